@@ -32,6 +32,7 @@ struct cli {
     struct secret *recovery; /* sent with the changes of the security officer; may be NULL */
     const struct cli_advice *advice; /* for the errors of the next requests; NULL: none */
     bool unsure;                     /* the outcome of a request is not known */
+    bool revoked;                    /* a node has said that the client is not enrolled */
     const char *partition_origin;    /* why cli_choose_partition() chose; NULL: --partition did */
     char only_partition[PARTITION_NAME_LENGTH_MAX + 1];
 };
@@ -111,17 +112,20 @@ const char *cli_role_variable(int role);
  * of @option. */
 int cli_role_password(struct cli *cli, int role, const char *option, const char *prompt,
                       struct secret **ret_password);
-/* Log in as the cluster's security officer, and ask for the password. With --user, log in as the
- * security officer with this name, or else as the auditor with this name, who may read the audit
- * trail. */
+/* Log in as the cluster's security officer. With --user, log in as the security officer with this
+ * name, or else as the auditor with this name. Like all logins, this takes the first that exists of
+ * a password or key on the command line, the role's variable, a login that `quadhsm login` has
+ * kept, and the terminal. */
 int cli_login_so(struct cli *cli);
+/* The same for a command that auditors may run. It also uses an auditor's kept login. */
+int cli_login_auditor(struct cli *cli);
 /* The same, but if neither role has the user, log in to @token as the partition's officer. */
 int cli_login_officer(struct cli *cli, struct quadhsm_token *token);
 /* Ask for the secret that cli_login_so() would ask for, to hand it to other commands. It is a
  * password, or the passphrase or PIN of --user-key, or NULL for a key that needs none.
  * Owns: secret_free(). */
 int cli_login_secret(struct cli *cli, struct secret **ret_secret);
-/* Log in as the monitor with the name in --user. */
+/* Log in as the monitor with the name in --user. Without --user, only use a kept login. */
 int cli_login_monitor(struct cli *cli);
 /* Give --partition a value if it has none: QUADHSM_PARTITION, or else the client's only partition.
  * A later cli_confirm() names that partition. */

@@ -332,9 +332,8 @@ static bool role_valid(enum quadhsm_role role)
     return role == QUADHSM_PO || role == QUADHSM_CO || role == QUADHSM_CU;
 }
 
-/* Make @ticket the token's login, and wipe it. @user is "" for the role's own PIN. */
-static void set_login(struct quadhsm_token *token, enum quadhsm_role role, const char *user,
-                      struct client_ticket *ticket, uint64_t revision)
+void token_set_login(struct quadhsm_token *token, enum quadhsm_role role, const char *user,
+                     struct client_ticket *ticket, uint64_t revision)
 {
     handle_lock(token->handle);
     (void)snprintf(token->user, sizeof token->user, "%s", user);
@@ -363,7 +362,7 @@ int token_login_user(struct quadhsm_token *token, const struct login_user *user)
     login_user_request(user, &login, &request);
     err = ask_ticket(token, &request, &ticket, &revision);
     if (err == QH_OK) {
-        set_login(token, role, user->name, &ticket, revision);
+        token_set_login(token, role, user->name, &ticket, revision);
     }
     return error_public(err);
 }
@@ -419,7 +418,7 @@ int impl_quadhsm_login(struct quadhsm_token *token, enum quadhsm_role role, cons
     }
     err = log_in(token, role, pin, pin_size, &ticket, &revision);
     if (err == QH_OK) {
-        set_login(token, role, "", &ticket, revision);
+        token_set_login(token, role, "", &ticket, revision);
     }
     return error_public(err);
 }
@@ -462,7 +461,7 @@ bool token_give_login(struct quadhsm_token *token, const struct token_login *log
                 sodium_memcmp(certificate, login->certificate, sizeof certificate) == 0;
 
     if (good) {
-        set_login(token, login->role, login->user, &ticket, login->revision);
+        token_set_login(token, login->role, login->user, &ticket, login->revision);
     }
     sodium_memzero(&ticket, sizeof ticket);
     return good;

@@ -38,6 +38,10 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
 /* Like quadhsm_login_user(), but also with a signature. */
 struct login_user;
 int token_login_user(struct quadhsm_token *token, const struct login_user *user);
+/* Log in with @ticket, which the caller got from a node at @revision. This wipes @ticket. @user is
+ * "" for the role's own PIN. */
+void token_set_login(struct quadhsm_token *token, enum quadhsm_role role, const char *user,
+                     struct client_ticket *ticket, uint64_t revision);
 /* The user that the configuration names for logins as CO and CU, or NULL. */
 const char *token_configured_user(const struct quadhsm_token *token);
 
