@@ -616,11 +616,17 @@ static const struct option_spec ask_options[] = {
 
 const struct command approval_commands[] = {
     {"approval", "policy", "", 0, 0, "Show or set which actions officers must approve.",
-     POLICY_TEXT, "quadhsm approval policy --needed 2 --for delete --for export", policy_options,
-     cli_so_options, run_policy},
+     POLICY_TEXT "\n\n"
+                 "The command names the kinds that it adds. The kind officers covers changes to\n"
+                 "officers, to administrators, and to the PINs of partitions that have objects.",
+     "quadhsm approval policy --needed 2 --for delete --for export", policy_options, cli_so_options,
+     run_policy},
     {"approval", "list", "", 0, 0, "List pending and granted approvals.", NULL,
      "quadhsm approval list", socket_options, cli_client_options, run_list},
-    {"approval", "show", "ID", 1, 1, "Show what an approval allows, and who signed.", NULL,
+    {"approval", "show", "ID", 1, 1, "Show what an approval allows, and who signed.",
+     "Shows the text that officers sign. Only the client and user that it names as the\n"
+     "asker can use the approval of a change or an export. The first digits of ID are\n"
+     "enough.",
      "quadhsm approval show 3f2a90c1", socket_options, cli_client_options, run_show},
     {"approval", "sign", "ID", 1, 1, "Approve a request as an officer.", SIGN_TEXT,
      "quadhsm approval sign 3f2a90c1 --key anna.pem", sign_options, cli_client_options, run_sign},
@@ -628,7 +634,9 @@ const struct command approval_commands[] = {
      "An approval that the other officers cannot complete any more is removed.",
      "quadhsm approval refuse 3f2a90c1 --key anna.pem", sign_options, cli_client_options,
      run_refuse},
-    {"approval", "cancel", "ID", 1, 1, "Cancel a request for approval.", NULL,
+    {"approval", "cancel", "ID", 1, 1, "Cancel a request for approval.",
+     "The security officer withdraws the request. Withdrawing that of another named\n"
+     "officer needs an approval itself, so use `quadhsm approval refuse` instead.",
      "quadhsm approval cancel 3f2a90c1", socket_options, cli_so_options, run_cancel},
     {"approval", "ask", "", 0, 0, "Ask for uses of a key that needs approvals.", ASK_TEXT,
      "quadhsm approval ask --partition payments --label root --uses 10 --within 12h", ask_options,

@@ -360,24 +360,35 @@ const struct command client_commands[] = {
     {"client", "check", "", 0, 0, "Find out why a client fails.",
      "Run it as the application's user, with the application's configuration. It tests the files,\n"
      "the certificate, the host names, each node, the clock and the partitions, and says what to\n"
-     "do about each fault. It needs no PIN and changes nothing. Warnings do not make it fail.",
+     "do about each fault. It needs no PIN and changes nothing. Warnings do not make it fail.\n\n"
+     "It also tests whether a renewed certificate and the cache can be written. Each\n"
+     "result is OK, WARNING or CRITICAL. A fault of a node is only a warning while another\n"
+     "node serves the client. After a critical result the exit status is 3 if no node can\n"
+     "be reached, and otherwise 1. The JSON has \"status\", and a list \"checks\" of objects\n"
+     "with \"check\", \"status\", \"what\" and \"advice\".",
      "quadhsm client check --config /etc/quadhsm/client.yaml", NULL, cli_client_options,
      checkup_run},
     {"client", "revoke", "NAME", 1, 1, "Take a client's access away.",
      "Access ends at once on every node that the others can reach. The command lists the\n"
      "remaining nodes, and says until when they may still serve the client (see partition\n"
-     "policy).",
+     "policy).\n\n"
+     "The maximum staleness of the client's partitions limits this time. Without it, such\n"
+     "a node serves the client for as long as it is cut off.",
      "quadhsm client revoke shop", revoke_options, cli_so_options, run_revoke},
     {"client", "grant", "NAME", 1, 1, "Let a client use a partition, in some or all roles.",
      "If the client has every role, --role limits it to the named roles. If it is limited\n"
      "already, --role adds them. cu uses keys, co also makes and destroys them, and po sets\n"
-     "PINs. If a client has cu but not co, its PKCS#11 applications log in with the PIN of cu.",
+     "PINs. If a client has cu but not co, its PKCS#11 applications log in with the PIN of cu.\n\n"
+     "The command shows what the client may do now and afterwards, and asks for a\n"
+     "confirmation if logins would end.",
      "quadhsm client grant www1 --partition web --role cu", grant_options, cli_so_options,
      access_run_grant},
     {"client", "deny", "NAME", 1, 1, "Withdraw a client's access to a partition or role.",
      "The affected logins end at once, including those of running applications. The command\n"
      "lists the nodes that have not received the change. To withdraw all access, use\n"
-     "`quadhsm client revoke`.",
+     "`quadhsm client revoke`.\n\n"
+     "The command refuses this for the last administrator's client that can log in as the\n"
+     "partition's officer. A client without any partition stays enrolled.",
      "quadhsm client deny www1 --partition web --role co", deny_options, cli_so_options,
      access_run_deny},
     {"client", "request", "NAME", 1, 1, "Make a certificate request for a client.",
@@ -389,7 +400,8 @@ const struct command client_commands[] = {
      "Running clients renew their certificates automatically. Use this command for a client that\n"
      "was offline for too long. Run it on the machine of a node. It uses that node's control\n"
      "socket. If the client's folder is lost, `quadhsm client enroll --control` makes a new "
-     "client.",
+     "client.\n"
+     "The command also replaces a certificate that was issued by a clock that was ahead.",
      "quadhsm client renew shop --dir /etc/quadhsm", renew_options, node_socket_options,
      renewal_run_renew},
     {.run = NULL},

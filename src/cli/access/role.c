@@ -489,7 +489,9 @@ const struct command role_commands[] = {
      "With --role so and without --partition, changes the security officer's password. All\n"
      "logins of the role end at once, unless --overlap gives applications time to get the new\n"
      "PIN. A second change also ends the overlap. If a PIN is typed on a terminal, the command\n"
-     "asks first.",
+     "asks first.\n\n"
+     "During an overlap the old PIN is valid only for logins, and cannot set another PIN.\n"
+     "The command never asks scripts that name files for both PINs.",
      "quadhsm role passwd --partition payments --role cu --overlap 1h", passwd_options,
      cli_client_options, run_passwd},
     {"role", "unlock", "", 0, 0, "Unlock a role after too many wrong PINs.",

@@ -392,7 +392,8 @@ const struct command user_commands[] = {
     {"user", "add", "NAME", 1, 1, "Add a named user to a role.",
      "The security officer adds users of so, auditor, monitor and po. A partition's officer adds\n"
      "users of co and cu. A user has a password, a key, or both. With --key, the private key\n"
-     "stays with the user, who logs in with --user NAME --user-key KEY.",
+     "stays with the user, who logs in with --user NAME --user-key KEY.\n"
+     "--key names the user's certificate or public key.",
      "quadhsm user add ann --role so --key ann.crt", set_options, cli_so_options, run_add},
     {"user", "reset", "NAME", 1, 1, "Give a user another password or key.",
      "Use this if the password or key is lost. All logins of the user end.",

@@ -67,16 +67,24 @@ static const struct option_spec verify_options[] = {
 
 const struct command audit_commands[] = {
     {"audit", "list", "", 0, 0, "Show who changed what, who used which key, and what was refused.",
-     "Each event is checked before it is shown. Uses of keys come from all nodes that answer.",
+     "Each event is checked before it is shown. Uses of keys come from all nodes that answer.\n\n"
+     "The exit status is 1 if events of a node are missing or were changed. The command\n"
+     "prints while it reads. If it fails after that has begun, its JSON has no closing\n"
+     "bracket.",
      "quadhsm audit list --since 7d --refused", audit_filter_options, cli_so_options,
      audit_list_run},
     {"audit", "export", "FILE", 1, 1, "Write the whole audit trail to a file.",
      "The file can be checked without the cluster. With a filter it has the chosen events as JSON "
-     "lines instead, which cannot be checked.",
+     "lines instead, which cannot be checked.\n\n"
+     "The cluster records an export of the whole trail, and stops warning about the events\n"
+     "in the file.",
      "quadhsm audit export 2026.qhaudit", audit_filter_options, cli_so_options, audit_export_run},
     {"audit", "verify", "FILE", 1, 1, "Check that an exported trail is complete and unchanged.",
      "Needs no cluster. Names the first event that is missing, moved, changed or cut off. With a "
-     "filter it then shows the chosen events.",
+     "filter it then shows the chosen events.\n\n"
+     "It also finds a node that was left out, and parts of another export. Use --without\n"
+     "for a node that was removed, has lost its disk, or did not answer. If a filter\n"
+     "chooses many events, they wait in a temporary file in TMPDIR or /var/tmp.",
      "quadhsm audit verify 2026.qhaudit --public-key 5f0c...", verify_options, audit_filter_options,
      run_verify},
     {"audit", "receipt", "FILE", 1, 1, "Check the receipt of a use of a key, and show it.",

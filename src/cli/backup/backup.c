@@ -335,18 +335,30 @@ const struct command backup_commands[] = {
      "no\n"
      "secret, so that a timer can run it: as an administrator's client, or on a node with\n"
      "--control. In a folder, the file is named after the cluster and the time. With -, the\n"
-     "backup goes to standard output. The cluster records when its last backup was made.",
+     "backup goes to standard output. The cluster records when its last backup was made.\n\n"
+     "The file has mode 0600. In a folder its name is CLUSTER-TIME.qhbackup. With --keep\n"
+     "the new backup always stays, and files with a later date go first. The cluster\n"
+     "records the time only of a backup that is safely written, and only if a majority of\n"
+     "the nodes answers.\n\n"
+     "For -, a FIFO or a name such as /dev/stdout, the backup is collected in memory and\n"
+     "then written. If it goes to standard output, all messages go to standard error. A\n"
+     "terminal is refused, and a reader that ends early is a failure.",
      "quadhsm backup create /var/backups/quadhsm --keep 14", backup_make_options,
      cli_client_options, backup_make_run},
     {"backup", "restore", "FILE", 1, 1, "Start a lost cluster again on a new machine.",
      "Runs on the machine of a node with an empty data directory, as root or as the node's user,\n"
-     "and makes that node the only one. Start it afterwards and join the others.",
+     "and makes that node the only one. Start it afterwards and join the others.\n\n"
+     "The node begins a new generation of the cluster. The command names what is left out.\n"
+     "FILE can be a pipe, and its origin is checked, as in `quadhsm backup verify`.",
      "quadhsm backup restore monday.qhbackup --recovery recovery.txt",
      backup_restore_cluster_options, NULL, backup_restore_cluster},
     {"backup", "secret", "", 0, 0, "Make the recovery secret that opens backups.",
      "Writes the secret once, as four lines that you can print and type in again. The cluster\n"
      "keeps the matching public key and seals its backups with it, so no node can open them.\n"
-     "With --need M --of N, writes N shares instead, any M of which replace the secret.",
+     "With --need M --of N, writes N shares instead, any M of which replace the secret.\n\n"
+     "The secret is bound to the cluster's audit key, and so proves the origin of a\n"
+     "backup. After an approval by officers or an interruption, run the command a second\n"
+     "time with --again.",
      "quadhsm backup secret --out recovery.txt", key_options, cli_so_options, run_key},
     {"backup", "show", "", 0, 0,
      "Show the recovery secret's name, the last backup and the time to undelete.", NULL,
@@ -354,7 +366,10 @@ const struct command backup_commands[] = {
     {"backup", "verify", "FILE", 1, 1, "Check a backup and show its contents.",
      "With the recovery secret, restores the cluster in memory, as `cluster restore` would.\n"
      "Without it, detects damage, and with --public-key checks the signature. Says whether the\n"
-     "origin is proved. FILE can be a pipe, or - for standard input.",
+     "origin is proved. FILE can be a pipe, or - for standard input.\n\n"
+     "The command names what a restore leaves out, and refuses a backup of another\n"
+     "cluster. A secret that an older command made proves no origin. With a pipe, here and\n"
+     "in the commands that restore, the secret comes from a file or from the terminal.",
      "quadhsm backup verify monday.qhbackup --recovery recovery.txt", backup_verify_options, NULL,
      backup_verify_run},
     {"backup", "keep", "PERIOD", 1, 1, "Set how long deleted partitions and keys can be restored.",
@@ -365,7 +380,9 @@ const struct command backup_commands[] = {
     {"backup", "restore-partition", "FILE PARTITION", 2, 2,
      "Restore a partition from a backup of this cluster.",
      "Restores a deleted partition with its PINs, users, rules and keys. If the partition still\n"
-     "exists, restores only its missing keys. Overwrites nothing, and names what it leaves out.",
+     "exists, restores only its missing keys. Overwrites nothing, and names what it leaves out.\n\n"
+     "The rule --so-reset deny needs the cluster's present recovery secret. Give it with\n"
+     "--present-recovery if the backup has an older one.",
      "quadhsm backup restore-partition monday.qhbackup payments --recovery recovery.txt",
      backup_part_partition_options, cli_so_options, backup_part_partition},
     {"backup", "restore-key", "FILE LABEL|ID", 2, 2, "Restore a key from a backup of this cluster.",

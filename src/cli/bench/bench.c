@@ -199,7 +199,10 @@ const struct command bench_commands[] = {
      "The\n"
      "load is real: other clients notice it. \"OpenSSL here\" is the rate of the same threads "
      "with\n"
-     "OpenSSL on this machine, without a cluster.",
+     "OpenSSL on this machine, without a cluster.\n\n"
+     "The output has the rate of each operation, the time within which half and 99 % of\n"
+     "the calls were answered, and the nodes that answered. If this machine's OpenSSL\n"
+     "lacks an algorithm, its rate is \"too old\", and null in JSON.",
      "quadhsm bench --partition payments --threads 32", options, cli_co_options, run_bench},
     {.run = NULL},
 };

@@ -50,26 +50,44 @@ const struct command node_commands[] = {
     {"node", "init", "", 0, 0, "Make a new cluster with this node as its only member.",
      "Sets the security officer's password and enrolls the first client. Makes its key and\n"
      "certificate request on this machine, and writes ca.crt, client.crt, client.key and\n"
-     "client.yaml to DIR. There is no default password, and no other way in.",
+     "client.yaml to DIR. There is no default password, and no other way in.\n\n"
+     "The password has at least 8 bytes. The client's private key never leaves DIR. If the\n"
+     "node unlocks with a passphrase, the command asks for a new one. The certificate of\n"
+     "--ca-cert needs CA:TRUE and the key usage keyCertSign, and may be an intermediate\n"
+     "one.",
      "quadhsm node init --cluster prod --admin alice --out ~/.config/quadhsm", init_options,
      node_socket_options, node_run_init},
     {"node", "join", "", 0, 0, "Join this new node to a cluster.",
-     "Waits until the node is a voter and has the cluster's records.",
+     "Waits until the node is a voter and has the cluster's records.\n\n"
+     "The command shows the progress, and gives up when nothing has arrived for 60\n"
+     "seconds. If it fails or is interrupted, run it again with the same token. If the\n"
+     "node has joined with a wrong address, correct its configuration and restart it.",
      "quadhsm cluster token | ssh hsm-b quadhsm node join --token-file -", join_options,
      node_socket_options, node_run_join},
-    {"node", "status", "", 0, 0, "Show the state of this node.", NULL, "quadhsm node status", NULL,
-     node_socket_options, node_run_status},
+    {"node", "status", "", 0, 0, "Show the state of this node.",
+     "\"Alone\" means that the node does not reach a majority of the nodes. It then still\n"
+     "uses keys, but refuses changes. The output also says how long ago the node last\n"
+     "heard from a majority. If that is longer than the maximum staleness of a partition,\n"
+     "the node refuses to serve the partition.\n\n"
+     "Further lines say if its disk or that of a peer has stalled, how far it has caught\n"
+     "up, which host names it cannot resolve, which nodes it does not hear, and which of\n"
+     "its connections the network has lately forgotten.",
+     "quadhsm node status", NULL, node_socket_options, node_run_status},
     {"node", "list", "", 0, 0, "List the cluster's nodes.", NULL, "quadhsm node list --json", NULL,
      cli_client_options, cluster_run_nodes},
     {"node", "remove", "NAME", 1, 1, "Remove a node from the cluster, dead or alive.",
      "Shows which losses the cluster tolerates before and after the removal, and refuses a\n"
      "removal that would break the quorum. The node's name is free afterwards. Its data\n"
-     "directory never works again, so stop the node and delete the directory.",
+     "directory never works again, so stop the node and delete the directory.\n\n"
+     "The command returns when the node has left. It also refuses a removal after which\n"
+     "witnesses would be a majority. If the removed node is started, it ends with status\n"
+     "70, and its log says what to do.",
      "quadhsm node remove gamma", remove_options, cli_so_options, members_run_remove},
     {"node", "replace", "NAME", 1, 1, "Let a new machine take the place of a dead node.",
      "Removes the dead node at once, and makes a token with which one new node of the same name "
      "can\n"
-     "join. Prints only the token on standard output, unless --out names a file.",
+     "join. Prints only the token on standard output, unless --out names a file.\n"
+     "The dead node must not answer, and the new node must have the same role.",
      "quadhsm node replace gamma --out gamma.token", replace_options, cli_so_options,
      members_run_replace},
     {"node", "drain", "NAME", 1, 1, "Send clients and leadership elsewhere, for maintenance.",
@@ -85,18 +103,25 @@ const struct command node_commands[] = {
      "be\n"
      "stopped. Several directories, for example copies from all nodes, are also compared with "
      "each\n"
-     "other. Without DIR, checks the directory that the node's configuration names.",
+     "other. Without DIR, checks the directory that the node's configuration names.\n"
+     "Run the command as root or as the user that runs quadhsmd. It needs no key.",
      "sudo -u quadhsm quadhsm node check", node_check_options, NULL, node_run_check},
     {"node", "rekey", "", 0, 0, "Change this node's passphrase or key file, or use another method.",
      "With the method member, nothing on the node's disk opens its keys. It gets them from\n"
      "running nodes (see quadhsm cluster unlock-policy).\n"
      "The node must be unlocked, but its old passphrase is not needed. If the configuration must\n"
      "change, the command says how. The old secret opens the node until it starts with the new\n"
-     "configuration. After any interruption, either the old or the new secret opens the node.",
+     "configuration. After any interruption, either the old or the new secret opens the node.\n\n"
+     "Without options the method stays, and a new passphrase or a new key in the key file\n"
+     "replaces the old one at once. An existing key file of --file is used as it is.",
      "quadhsm node rekey --method passphrase", rekey_options, node_socket_options, node_run_rekey},
     {"node", "unlock", "", 0, 0, "Open a locked node's keys with its passphrase or with shares.",
      "Each person can pass a share in a separate call. The node unlocks when it has enough\n"
-     "shares. Other nodes whose unlock.method is member then unlock automatically.",
+     "shares. Other nodes whose unlock.method is member then unlock automatically.\n\n"
+     "If too few shares arrive, the node forgets them 10 minutes after the last one. A\n"
+     "file or a paste may have several shares. A share that was given before is skipped\n"
+     "with a notice, and the command fails only if no share is new. Without options, a\n"
+     "node whose unlock.method is member asks the running nodes for its key at once.",
      "quadhsm node unlock --share share-1.txt", unlock_options, node_socket_options,
      node_run_unlock},
     {.run = NULL},
@@ -161,11 +186,29 @@ const struct command status_commands[] = {
 };
 
 const struct command cluster_commands[] = {
-    {"cluster", "status", "", 0, 0, STATUS_SUMMARY, STATUS_TEXT, "quadhsm cluster status --watch",
-     status_options, cli_client_options, cluster_run_status},
+    {"cluster", "status", "", 0, 0, STATUS_SUMMARY,
+     STATUS_TEXT
+     "\n\n"
+     "The first line says \"healthy\" if every node works, is a voter and hears all others,\n"
+     "and \"degraded\" if there is a fault but the cluster has a leader and a majority. With\n"
+     "\"no quorum\" or \"no leader\", keys can be used but changes wait. The line of a node\n"
+     "shows whether it leads (a star) and can use keys, the round-trip time with its\n"
+     "variation, its revision, and how far it is behind. The partitions follow with the\n"
+     "number of their keys.\n\n"
+     "Each finding of `quadhsm cluster check` has a line that says what to do. Findings\n"
+     "about upkeep, such as clocks that differ, leave the cluster healthy. In JSON they\n"
+     "are in \"findings\", and each node has the \"condition\" that it reports. During an\n"
+     "upgrade, the line with the format version names the nodes that keep the cluster from\n"
+     "storing data in a newer format.",
+     "quadhsm cluster status --watch", status_options, cli_client_options, cluster_run_status},
     {"cluster", "token", "", 0, 0, "Make a token with which one new node can join.",
      "Prints only the token, unless --out names a file. The token admits one node, once. Keep it\n"
-     "secret until it is used.",
+     "secret until it is used.\n\n"
+     "A token is valid for at most 86400 seconds. It ends early when the password of the\n"
+     "security officer who made it changes, or when the client that it was made with is\n"
+     "revoked. A node that joins with the token gets the cluster's keys, so do not\n"
+     "redirect the token to a file that others can read. A cluster accepts at most as many\n"
+     "witnesses as data nodes.",
      "quadhsm cluster token --witness --out token", token_options, cli_so_options,
      cluster_run_token},
     {"cluster", "transfer", "NAME", 0, 1, "Make another node lead.",
@@ -173,18 +216,27 @@ const struct command cluster_commands[] = {
      "quadhsm cluster transfer beta", NULL, cli_so_options, members_run_transfer},
     {"cluster", "recover", "", 0, 0,
      "Continue from one stopped node after a permanent loss of quorum.",
-     "Runs on the node's own machine, as root or as the user that runs quadhsmd.",
+     "Runs on the node's own machine, as root or as the user that runs quadhsmd.\n\n"
+     "If the command is interrupted, run it again. Afterwards the cluster refuses the\n"
+     "other nodes, and shows them as left out. They stop serving clients when they reach\n"
+     "the recovered node, and can join again with empty data directories. Changes that\n"
+     "only they had are lost. The earlier log stays in the data directory, as\n"
+     "raft.before-recover-GENERATION.",
      "quadhsm cluster recover --show", recover_options, NULL, cluster_run_recover},
     {"cluster", "unlock-shares", "", 0, 0, "Let several people together unlock nodes.",
      "Makes N shares, any M of which unlock any node that belongs to the cluster now or later. "
      "The\n"
      "cluster has no copy of them. After all nodes were down, M people unlock one of them with\n"
-     "`quadhsm node unlock --share`.",
+     "`quadhsm node unlock --share`.\n\n"
+     "After an approval by officers or an interruption, run the command a second time with\n"
+     "--again.",
      "quadhsm cluster unlock-shares --need 2 --of 3 --out shares", shares_options, cli_so_options,
      cluster_run_unlock_shares},
     {"cluster", "unlock-policy", "", 0, 0, "Show or change how restarted nodes get their key.",
      "With --members allow, running nodes give the cluster's key to restarted ones whose\n"
-     "unlock.method is member. Nothing on the disk of such a node opens its keys.",
+     "unlock.method is member. Nothing on the disk of such a node opens its keys.\n\n"
+     "This needs the shares of `quadhsm cluster unlock-shares`, because otherwise nobody\n"
+     "could unlock the nodes after all of them were down.",
      "quadhsm cluster unlock-policy --members allow", policy_options, cli_so_options,
      cluster_run_unlock_policy},
     {"cluster", "monitor", "on|off", 1, 1, "Switch the monitor role on or off.",
@@ -194,13 +246,25 @@ const struct command cluster_commands[] = {
     {"cluster", "check", "", 0, 0, "Check the cluster for Nagios, Icinga and the like.",
      "Prints one line with performance data, then a line with advice for each finding.\n"
      "W,C are the limits for WARNING and CRITICAL. A client that was enrolled with --monitor can "
-     "run it.\n"
+     "run it.\n\n"
+     "--full also applies to the size of the store. A cluster that never had a backup\n"
+     "passes --backup-days, and a backup dated a day or more in the future is a WARNING.\n"
+     "So are nodes that are not ready, clocks that differ and different builds.\n\n"
+     "A lost majority or leader, lost changes and forged log entries are CRITICAL. So is a\n"
+     "cluster that could not be unlocked after a power loss, that no officer can manage,\n"
+     "or whose next backup could not be restored. So are disks that are almost full, if\n"
+     "the cluster cannot lose all of these nodes. A check that exceeds --timeout ends with\n"
+     "UNKNOWN.\n\n"
      "exit status: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN",
      "quadhsm cluster check --can-lose 1,0", check_options, cli_client_options, check_run},
     {"cluster", "limits", "", 0, 0, "Show the limits of the cluster, or change them.",
      "Only a change needs the security officer's login. A lower limit of the audit trail drops its "
      "oldest events. The other limits cannot be lowered below their use.\n"
-     "Partitions and objects are counted as far as this client may see them.",
+     "Partitions and objects are counted as far as this client may see them.\n\n"
+     "A new cluster allows a store of 1536 MiB. Beyond its limit, objects are neither made\n"
+     "nor changed, but deleting and all administration work at any size. The older events\n"
+     "that are kept are those of security officers and of partitions' officers. A lower\n"
+     "limit of the audit trail is refused if no export has the events that it would drop.",
      "quadhsm cluster limits --partitions 20", limits_options, cli_so_options, cluster_run_limits},
     {.run = NULL},
 };

@@ -317,7 +317,8 @@ const struct command zeroize_commands[] = {
     {"zeroize", "cluster", "", 0, 0, "Destroy all nodes that can be reached, with all keys.",
      "Lists the nodes that it did not reach. Run `quadhsm zeroize node` on their machines, or on\n"
      "all machines if the cluster has no quorum. Type the cluster's name, or give it\n"
-     "with --confirm.",
+     "with --confirm.\n"
+     "The command needs a majority of the nodes.",
      "quadhsm zeroize cluster", confirm_options, cli_so_options, run_cluster},
     {.run = NULL},
 };

@@ -31,20 +31,28 @@ static const struct option_spec upgrade_options[] = {
 const struct command deploy_commands[] = {
     {"deploy", "plan", "FILE", 1, 1, "Show what `deploy apply` would do, and change nothing.",
      "FILE describes the hosts, partitions and clients of a cluster; conf/deploy/ has examples.\n"
-     "The hosts are reached with ssh, which must work without a prompt.",
+     "The hosts are reached with ssh, which must work without a prompt.\n\n"
+     "The Debian package installs the examples in /usr/share/doc/quadhsm/examples. ssh\n"
+     "uses its own configuration, keys and known hosts. quadhsm.yaml(5) describes FILE.",
      "quadhsm deploy plan quad.yaml", plan_options, client_options, deploy_run_plan},
     {"deploy", "apply", "FILE", 1, 1, "Make the cluster that a file describes.",
      "Installs the packages, writes the configurations, starts the nodes, makes the cluster,\n"
      "joins the other nodes, makes partitions and enrolls clients. The clients' folders are\n"
      "written on this machine. Skips everything that already matches the file, so you can run\n"
-     "the same command again after an interruption, or when officers have approved a step.",
+     "the same command again after an interruption, or when officers have approved a step.\n\n"
+     "The first hsm host makes the cluster. The clients' folders appear in the folder that\n"
+     "the file calls output. For a new cluster the command asks for the new password of\n"
+     "the security officer. For an existing one it logs in like other commands, and asks\n"
+     "once. With chaos: true in the file, this command and `quadhsm deploy upgrade` also\n"
+     "install quadhsm-chaos(1).",
      "quadhsm deploy apply quad.yaml --packages build/package", apply_options, officer_options,
      deploy_run_apply},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
      "Each node is drained, gets the packages, restarts, and serves clients again before the next\n"
      "one follows. Stops at the first problem. --back returns to older packages, which is "
      "possible\n"
-     "until all nodes have run the newer build (quadhsmd(8)).",
+     "until all nodes have run the newer build (quadhsmd(8)).\n"
+     "The node at which the command stops stays drained.",
      "quadhsm deploy upgrade quad.yaml --packages build/package", upgrade_options, officer_options,
      deploy_run_upgrade},
     {"deploy", "status", "FILE", 1, 1, "Show each host's packages, service and node.",

@@ -457,12 +457,17 @@ const struct command key_commands[] = {
     {"key", "show", "LABEL|ID", 1, 1, "Show a key.", NULL,
      "quadhsm key show signing --partition payments", NULL, common_options, run_show},
     {"key", "generate", "", 0, 0, "Make a key.",
-     "The private half stays in the cluster; without --extractable it cannot even leave wrapped.",
+     "The private half stays in the cluster; without --extractable it cannot even leave wrapped."
+     "\n\n"
+     "The Brainpool curves are P256, P320, P384 and P512, each as r1 and t1.\n"
+     "`quadhsm status` names the data nodes that lack OpenSSL 3.5 for post-quantum keys.",
      "quadhsm key generate --partition payments --type ec:P-256 --label signing", generate_options,
      common_options, run_generate},
     {"key", "destroy", "LABEL|ID", 1, 1, "Destroy a key, both halves of it.",
      "`quadhsm key undelete` restores the key within the period of `quadhsm backup keep`.\n"
-     "Otherwise only a backup can restore it. Asks first, unless --yes is given.",
+     "Otherwise only a backup can restore it. Asks first, unless --yes is given.\n\n"
+     "The command refuses a name that means several keys. The key's certificate stays, and\n"
+     "the command says how to remove it.",
      "quadhsm key destroy signing --partition payments", destroy_options, common_options,
      run_destroy},
     {"key", "import", "FILE", 0, 1, "Import a key and its certificates from a file.",
@@ -472,7 +477,19 @@ const struct command key_commands[] = {
      "a transfer key that the cluster makes, and the cluster unwraps it. Objects that the\n"
      "partition already has are skipped. Use --wrapped instead of FILE for a key that was wrapped\n"
      "elsewhere with a key from `quadhsm key wrapping-key`. Asks for the passphrase first, then\n"
-     "for the PIN of co. Compare the check value of a secret key with that of its source.",
+     "for the PIN of co. Compare the check value of a secret key with that of its source.\n\n"
+     "FILE can also be PKCS#7, or in OpenSSH's format without a passphrase. The command\n"
+     "imports all keys and certificates, and lists other contents. It refuses RSA keys\n"
+     "with more than two primes. An imported key is sensitive. If the import fails, the\n"
+     "command destroys the objects that it has made.\n\n"
+     "The first key gets the label. Further keys get their names in the file, or the label\n"
+     "with a number. A key is recognized by its id, and the command fails if another key\n"
+     "has that id. A secret or wrapped key without --id is recognized by its label and its\n"
+     "check value or public key. If another key has the label, the command warns.\n\n"
+     "Without --format a secret key is raw bytes. If they look like hexadecimal digits or\n"
+     "Base64, the command refuses a key of AES or triple DES, and warns for a generic\n"
+     "secret. It also warns for other text. The file of --wrapped has the output of\n"
+     "CKM_RSA_AES_KEY_WRAP, as raw bytes, Base64 or hexadecimal digits.",
      "quadhsm key import server.pem --partition payments --label server", keyimport_options,
      cli_co_options, keyimport_run},
     {"key", "export", "", 0, 0, "Export a wrapped key, or a public key.",
@@ -483,7 +500,9 @@ const struct command key_commands[] = {
      "      backup.pem --out server.wrapped",
      keyexport_options, cli_co_options, keyexport_run},
     {"key", "wrapping-key", "", 0, 0, "Make or find a key pair for importing wrapped keys.",
-     "The private half stays in the cluster and can only unwrap.",
+     "The private half stays in the cluster and can only unwrap.\n\n"
+     "Without --bits a new pair has the first size of 3072, 4096, 6144 and 8192 bits that\n"
+     "the partition's rules allow.",
      "quadhsm key wrapping-key --partition payments --out wrap.pem", keywrapped_options,
      cli_co_options, keywrapped_run},
     {"key", "deleted", "", 0, 0, "List a partition's destroyed keys that can be restored.",
@@ -491,7 +510,8 @@ const struct command key_commands[] = {
      "quadhsm key deleted --partition payments", NULL, po_options, trash_run_keys},
     {"key", "undelete", "[LABEL|ID]", 0, 1, "Restore a destroyed key, both halves of it.",
      "With --all, restores every destroyed key of the partition, for example after C_InitToken.\n"
-     "Asks for the PIN of po.",
+     "Asks for the PIN of po.\n"
+     "The certificates that have the key's id are also restored.",
      "quadhsm key undelete signing --partition payments", undelete_options, po_options,
      trash_run_key_undelete},
     {"key", "purge", "[LABEL|ID]", 0, 1, "Permanently remove a destroyed key now.",

@@ -392,22 +392,28 @@ const struct command partition_policy_command = {
 
 const struct command partition_commands[] = {
     {"partition", "create", "NAME", 1, 1, "Make a partition.",
-     "A partition has keys and roles of its own. NAME has 1 to 32 characters.",
+     "A partition has keys and roles of its own. NAME has 1 to 32 characters.\n\n"
+     "A claimable partition is claimed with `quadhsm partition init` or C_InitToken.\n"
+     "`quadhsm partition rules` explains the other options.",
      "quadhsm partition create payments", create_options, cli_so_options, run_create},
-    {"partition", "list", "", 0, 0, "List the partitions.", NULL, "quadhsm partition list", NULL,
-     cli_client_options, run_list},
+    {"partition", "list", "", 0, 0, "List the partitions.",
+     "Shows the state of their roles and their rules. A role is ready if it has a shared\n"
+     "PIN or a named user.",
+     "quadhsm partition list", NULL, cli_client_options, run_list},
     {"partition", "show", "NAME", 1, 1, "Show a partition and the state of its roles.", NULL,
      "quadhsm partition show payments", NULL, cli_client_options, run_show},
     {"partition", "delete", "NAME", 1, 1, "Delete a partition and all its keys.",
      "A partition that has keys is deleted only with --force. `quadhsm partition undelete`\n"
      "restores it within the period of `quadhsm backup keep`. Otherwise only a backup can\n"
-     "restore it.",
+     "restore it.\n"
+     "If there is no such period, the command says where copies remain.",
      "quadhsm partition delete payments", delete_options, cli_so_options, run_delete},
     {"partition", "init", "NAME", 1, 1, "Destroy a partition's contents and initialize it again.",
      "Works like C_InitToken, with the PIN of po or as a user of that role. Destroys all objects,\n"
      "and removes the PINs and users of co and cu. In a partition that was made with --claimable,\n"
      "the first call sets the PIN of po. Asks for the partition's name as a confirmation, unless\n"
-     "--yes is given.",
+     "--yes is given.\n"
+     "A claimable partition gets its PIN only while it has no PIN, user or object.",
      "quadhsm partition init payments", init_options, cli_client_options, run_init},
     {"partition", "deleted", "", 0, 0, "List the deleted partitions that can be restored.",
      "`quadhsm backup keep` sets how long they are kept.", "quadhsm partition deleted", NULL,
@@ -424,7 +430,17 @@ const struct command partition_commands[] = {
      "officer and po can tighten a rule, but only the security officer can loosen one. Keys that\n"
      "a rule excludes stay in the partition. Keys that are merely too short still decrypt,\n"
      "unwrap and verify. --so-reset deny binds the security officer: po lifts it, or the\n"
-     "security officer with --recovery.\n" POLICY_TEXT,
+     "security officer with --recovery.\n" POLICY_TEXT "\n\n"
+     "The defaults are --export wrapped, --max-staleness none and --legacy off. No new\n"
+     "legacy keys can be generated. Public RSA keys from 1024 bits verify without that\n"
+     "rule. --login is 1m to 7d. --mechanisms takes names or numbers.\n\n"
+     "--max-staleness is 10s to 365d. Clients of a node that refuses use other nodes.\n"
+     "After its machine has booted, a node refuses the partition until it has heard from a\n"
+     "majority. A node counts from up to 3 seconds before it lost contact. With timing:\n"
+     "cross-region, or with nodes more than 60 ms apart, this is up to 6 seconds, so\n"
+     "choose a minute or more there. Nodes whose build does not know the limit ignore it.\n\n"
+     "With --so-reset deny, the security officer needs the recovery secret to set the\n"
+     "partition's PINs and users, to lift this rule, and to replace that secret.",
      "quadhsm partition rules payments --fips on --rsa-min 3072", partition_rules_options,
      cli_so_options, partition_rules_run},
     {.run = NULL},

@@ -183,10 +183,22 @@ static const struct option_spec support_options[] = {
 
 const struct command support_commands[] = {
     {"support", "", "", 0, 0, "Collect states and logs in one file, for support.",
-     "The file has versions, configurations, the states of the cluster and of this machine's\n"
-     "node, the node's log and metrics, and facts about the machine. The command reports missing\n"
-     "parts, and also works when the node is down. On a node, run it as root, because other\n"
-     "users cannot read the node's log and data directory.",
+     "The command reports missing parts, and also works when the node is down. On a node,\n"
+     "run it as root, because other users cannot read the node's log and data directory.\n\n"
+     "The file is a compressed tar archive that only you can read:\n"
+     "  versions.txt   versions of Quadhsm and of the system\n"
+     "  client.yaml    the configurations, without comments\n"
+     "  node.yaml\n"
+     "  cluster.json   the output of cluster status,\n"
+     "  check.json     of cluster check\n"
+     "  node.json      and of node status\n"
+     "  log.txt        the end of the node's log\n"
+     "  metrics.txt    the node's metrics, if it has metrics.local\n"
+     "  system.txt     kernel, memory, disks, clock, the daemon's limits,\n"
+     "                 and the names and sizes of the node's files\n\n"
+     "It has no keys, PINs, passwords or labels of keys, and a log with a private key is\n"
+     "left out. It has addresses and the names of clients, users, partitions and machines.\n"
+     "Read it before you send it.",
      "quadhsm support --out support.tar.gz", support_options, NULL, run_support},
     {.run = NULL},
 };
