@@ -39,7 +39,9 @@ libqh_cli_a_SOURCES = \
 	src/cli/bench/latency.c src/cli/bench/latency.h \
 	src/cli/bench/load.c src/cli/bench/load.h \
 	src/cli/checkup/checkup.c src/cli/checkup/checkup.h \
+	src/cli/checkup/doctor.c \
 	src/cli/checkup/folder.c src/cli/checkup/folder.h \
+	src/cli/checkup/needs.c src/cli/checkup/needs.h \
 	src/cli/checkup/nodes.c src/cli/checkup/nodes.h \
 	src/cli/checkup/partitions.c src/cli/checkup/partitions.h \
 	src/cli/checkup/report.c src/cli/checkup/report.h \

@@ -100,6 +100,7 @@ libqh_node_a_SOURCES = \
 	src/node/disk/log_relay.c src/node/disk/log_relay.h \
 	src/node/disk/owner.c src/node/disk/owner.h \
 	src/node/disk/path.c src/node/disk/path.h \
+	src/node/disk/place.c src/node/disk/place.h \
 	src/node/disk/pulse.c src/node/disk/pulse.h \
 	src/node/disk/quorum_contact.c src/node/disk/quorum_contact.h \
 	src/node/disk/readers.c src/node/disk/readers.h \

@@ -99,6 +99,7 @@ tests_unit_cli_bench_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/checkup/unit
 tests_unit_cli_checkup_unit_SOURCES = \
+	tests/unit/cli/checkup/test_needs.c \
 	tests/unit/cli/checkup/test_nodes.c
 tests_unit_cli_checkup_unit_LDADD = $(CLI_TEST_LIBS)
 
@@ -557,6 +558,7 @@ tests_unit_node_disk_unit_SOURCES = \
 	tests/unit/node/disk/test_boot.c \
 	tests/unit/node/disk/test_key_file.c \
 	tests/unit/node/disk/test_log_relay.c \
+	tests/unit/node/disk/test_place.c \
 	tests/unit/node/disk/test_pulse.c \
 	tests/unit/node/disk/test_quorum_contact.c \
 	tests/unit/node/disk/test_rekey.c \

@@ -106,5 +106,5 @@ EXEMPT = {
         "partition show", "partition deleted", "user list", "approval list", "approval show", "client list",
         "client check", "client request", "key list", "key show", "key deleted", "key export", "audit list", "audit export",
         "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "deploy plan", "deploy status",
-        "support", "bench", "status", "version"], READS),
+        "support", "bench", "doctor", "status", "version"], READS),
 }

@@ -8,4 +8,7 @@
 /* Returns EXIT_DONE unless a result is critical. */
 int checkup_run(struct cli *cli);
 
+/* `quadhsm doctor`, which checks the cluster instead of the client. */
+extern const struct command doctor_commands[];
+
 #endif

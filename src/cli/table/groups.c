@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/version.h"
+#include "cli/checkup/checkup.h"
 #include "cli/cluster/commands.h"
 #include "cli/core/cli.h"
 #include "cli/partition/rules.h"
@@ -32,6 +33,7 @@ static const struct group groups[] = {
     {"client", "who may use the cluster", client_commands},
     {"cluster", "the cluster as a whole", cluster_commands},
     {"deploy", "clusters described in a file, over ssh", deploy_commands},
+    {"doctor", "check fitness for production", doctor_commands},
     {"key", "the keys of a partition", key_commands},
     {"migrate", "keys of other tokens, copied into a partition", migrate_commands},
     {"node", "this machine's node, and the cluster's membership", node_commands},

@@ -13,6 +13,7 @@
 #include "node/control/left_out.h"
 #include "node/control/witnesses.h"
 #include "node/control/trail.h"
+#include "node/disk/place.h"
 #include "node/jobs/membership.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
@@ -368,6 +369,41 @@ static QH_RESULT fill_audit(const struct node *node, Quadhsm__ClusterState *stat
     return QH_OK;
 }
 
+static Quadhsm__UnlockPlace find_unlock_place(const struct node_config *config)
+{
+    static const Quadhsm__UnlockPlace places[] = {
+        [PLACE_UNKNOWN] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN,
+        [PLACE_SHARED] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK,
+        [PLACE_APART] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_APART,
+    };
+
+    return config->unlock_file != NULL ? places[place_compare(config->unlock_file, config->data)]
+                                       : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
+}
+
+/* The setup is sent only on request, because the place of the unlock key takes system calls. */
+static QH_RESULT fill_setup(const struct request *request, const struct directory *directory,
+                            Quadhsm__ClusterState *state)
+{
+    if (!request->message->cluster_status->with_setup ||
+        control_keyring(request->node->control) == NULL) {
+        return QH_OK;
+    }
+    state->setup = wire_message_new(&quadhsm__setup__descriptor);
+    if (state->setup == NULL) {
+        return QH_ENOMEM;
+    }
+    state->setup->withheld = !sees_all(request, directory);
+    if (!state->setup->withheld) {
+        state->setup->unlock = find_unlock_place(request->node->config);
+        state->setup->officers = directory->so.verifier[0] != '\0';
+        for (unsigned i = 0; i < directory->user_count; i++) {
+            state->setup->officers += directory->users[i].role == HSM_ROLE_SO;
+        }
+    }
+    return QH_OK;
+}
+
 static QH_RESULT fill_cluster(struct request *request)
 {
     Quadhsm__ClusterState *state =
@@ -401,6 +437,7 @@ static QH_RESULT fill_cluster(struct request *request)
     fill_ends(request, directory, state);
     fill_backup(request->node, state);
     return fill_audit(request->node, state) == QH_OK &&
+                   fill_setup(request, directory, state) == QH_OK &&
                    fill_breaches(request, directory, &status, state) == QH_OK
                ? fill_lists(request, directory, &status, state)
                : QH_ENOMEM;

@@ -1,0 +1,229 @@
+/* `quadhsm doctor` asks each node about its setup, and prints what needs.c makes of the answers. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/checkup/checkup.h"
+#include "cli/checkup/needs.h"
+#include "cli/core/ask.h"
+#include "cli/status/gather.h"
+
+static const char older[] = "the node runs an older version; upgrade it";
+static const char withheld[] = "this client may not see it; use an administrator's or a monitor's";
+static const char silent[] = "the node does not answer, or is locked";
+static const char officers_older[] =
+    "the nodes run an older version; give the officer's password with --password-file";
+
+/* ---- asking ---- */
+
+static void take_setup(struct needs_facts *facts, unsigned index, const Quadhsm__Setup *setup)
+{
+    bool known = setup->unlock == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK ||
+                 setup->unlock == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_APART ||
+                 setup->unlock == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
+
+    facts->unlock[index].place = setup->unlock;
+    facts->unlock[index].place_unknown =
+        setup->withheld ? withheld
+        : known         ? NULL
+                        : "the node does not see which disks hold unlock.file and its data; "
+                          "compare them yourself";
+    /* The node that gave the cluster's facts has the newest records. */
+    if (facts->officers_unknown != NULL || facts->cluster.nodes[index].self) {
+        facts->officers_unknown = setup->withheld ? withheld : NULL;
+        facts->officers = setup->officers;
+    }
+}
+
+/* An older node may not know of backups, so the newest backup that any node reports counts. */
+static void ask_setup(struct cli *cli, struct needs_facts *facts, unsigned index)
+{
+    const struct facts_node *node = &facts->cluster.nodes[index];
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__ClusterStatus status = {.with_setup = true};
+    struct cli_request request = CLI_OP(cluster_status, &status);
+
+    request.node = node->name;
+    facts->unlock[index].place_unknown = silent;
+    if (!facts_answered(node) || node->state == FACTS_LOCKED || node->left_out ||
+        cli_try(cli, request, CLI_RESULT(CLUSTER), &answer) != QH_OK) {
+        return;
+    }
+    if (answer->cluster->setup != NULL) {
+        take_setup(facts, index, answer->cluster->setup);
+        facts->backup_unknown = NULL;
+    } else {
+        facts->unlock[index].place_unknown = older;
+    }
+    if (facts->cluster.backup_unix_s == 0) {
+        facts->cluster.backup_unix_s = answer->cluster->backup_unix_s;
+        facts->cluster.backup_age_s = answer->cluster->backup_age_s;
+    }
+}
+
+static void ask_recovery(struct cli *cli, struct needs_facts *facts, unsigned index)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__KeptList list = {0};
+    struct cli_request request = CLI_OP(kept_list, &list);
+    enum qh_err err;
+
+    request.node = facts->cluster.nodes[index].name;
+    err = cli_try(cli, request, CLI_RESULT(KEPT), &answer);
+    if (err == QH_OK) {
+        facts->recovery_unknown = NULL;
+        facts->has_recovery = answer->kept->backup_key_id.len > 0;
+    } else if (facts->recovery_unknown != NULL) {
+        facts->recovery_unknown = err == QH_EUNSUPPORTED ? older
+                                  : err == QH_EPERM      ? withheld
+                                                         : silent;
+    }
+}
+
+/* Older nodes list the officers only after a login. The command never prompts for one. */
+static int count_officers(struct cli *cli, struct needs_facts *facts)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__UserList list = {0};
+    int status;
+
+    if (options_text(&cli->options, "password-file") == NULL &&
+        options_text(&cli->options, "user") == NULL &&
+        cli_role_variable(QUADHSM__ROLE__ROLE_SO) == NULL) {
+        return EXIT_DONE;
+    }
+    status = cli_login_so(cli);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    facts->officers_unknown = "the nodes do not list their users; upgrade them";
+    if (cli_try(cli, CLI_OP(user_list, &list), CLI_RESULT(USERS), &answer) == QH_OK) {
+        facts->officers_unknown = NULL;
+        for (size_t i = 0; i < answer->users->n_users; i++) {
+            facts->officers += answer->users->users[i]->role == QUADHSM__ROLE__ROLE_SO;
+        }
+    }
+    return EXIT_DONE;
+}
+
+static int gather(struct cli *cli, struct needs_facts *facts)
+{
+    enum qh_err err = status_gather(cli->handle, (ProtobufCBinaryData){0, NULL}, &facts->cluster);
+
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the cluster's state");
+    }
+    verdict_judge(&facts->cluster, &verdict_default_limits, &facts->verdict);
+    facts->recovery_unknown = facts->backup_unknown = facts->officers_unknown = silent;
+    for (unsigned i = 0; i < facts->cluster.node_count; i++) {
+        ask_setup(cli, facts, i);
+        if (facts->unlock[i].place_unknown == older) {
+            facts->backup_unknown = facts->backup_unknown != NULL ? older : NULL;
+            facts->officers_unknown =
+                facts->officers_unknown == silent ? officers_older : facts->officers_unknown;
+        }
+        if (facts->unlock[i].place_unknown != silent &&
+            (facts->recovery_unknown != NULL || facts->cluster.nodes[i].self)) {
+            ask_recovery(cli, facts, i);
+        }
+    }
+    if (facts->cluster.backup_unix_s != 0) {
+        facts->backup_unknown = NULL;
+    }
+    return facts->officers_unknown == officers_older ? count_officers(cli, facts) : EXIT_DONE;
+}
+
+/* ---- printing ---- */
+
+static const struct {
+    const char *name;
+    enum output_style style;
+} states[] = {
+    [NEED_MET] = {"ok", STYLE_GOOD},
+    [NEED_UNKNOWN] = {"unknown", STYLE_WARN},
+    [NEED_LACKING] = {"lacking", STYLE_BAD},
+};
+
+static json_t *result_json(const struct need *need, const struct need_result *result)
+{
+    json_t *commands = json_array();
+
+    for (const char *const *command = result->commands; *command != NULL; command++) {
+        (void)json_array_append_new(commands, json_string(*command));
+    }
+    return json_pack("{s:s, s:s, s:o, s:o, s:o}", "check", need->name, "status",
+                     states[result->state].name, "what", cli_json_text(result->what), "advice",
+                     cli_json_maybe_text(result->advice), "commands", commands);
+}
+
+static void print_result(const struct output *output, const struct need_result *result)
+{
+    char safe[NEED_TEXT_ROOM];
+
+    output_safe(result->what, strlen(result->what), safe, sizeof safe);
+    (void)fprintf(output->out, "%s%-7s%s  %s\n", output_style(output, states[result->state].style),
+                  states[result->state].name, output_plain(output), safe);
+    if (result->advice != NULL) {
+        output_say(output, "%9s%s%s", "", result->advice, result->commands[0] != NULL ? ":" : "");
+    }
+    for (const char *const *command = result->commands; *command != NULL; command++) {
+        output_say(output, "%11s%s", "", *command);
+    }
+}
+
+static int report(const struct output *output, const struct needs_facts *facts)
+{
+    static const char *const verdicts[] = {
+        [NEED_MET] = "has what production needs",
+        [NEED_UNKNOWN] = "lacks nothing that could be checked, but some checks are open",
+        [NEED_LACKING] = "is not ready for production",
+    };
+    enum need_state worst = NEED_MET;
+    json_t *checks = json_array();
+
+    for (const struct need *need = needs; need->name != NULL; need++) {
+        struct need_result result = {0};
+
+        need->judge(facts, &result);
+        worst = result.state > worst ? result.state : worst;
+        (void)json_array_append_new(checks, result_json(need, &result));
+        if (!output->json) {
+            print_result(output, &result);
+        }
+    }
+    (void)output_result(output,
+                        json_pack("{s:o, s:s, s:o}", "cluster",
+                                  cli_json_text(facts->cluster.cluster), "status",
+                                  states[worst].name, "checks", checks),
+                        "cluster %s %s", facts->cluster.cluster, verdicts[worst]);
+    return worst == NEED_MET ? EXIT_DONE : EXIT_FAILED;
+}
+
+static int run_doctor(struct cli *cli)
+{
+    static struct needs_facts facts; /* too large for the stack */
+    int status = cli_open(cli);
+
+    if (status == EXIT_DONE) {
+        status = gather(cli, &facts);
+    }
+    return status == EXIT_DONE ? report(&cli->output, &facts) : status;
+}
+
+const struct command doctor_commands[] = {
+    {.group = "doctor",
+     .name = "",
+     .arguments = "",
+     .summary = "Say what the cluster lacks for production.",
+     .text =
+         "Checks for good health, a recovery secret, a recent backup, a second security officer,\n"
+         "a third place, and unlock keys that are off the data disks. Prints the commands that\n"
+         "cure each lack, and changes nothing. The exit status is 1 if something is lacking or\n"
+         "cannot be checked.\n"
+         "\n"
+         "Use an administrator's or a monitor's client. A login is needed only to count the\n"
+         "officers of nodes that run an older version.",
+     .example = "quadhsm doctor",
+     .options = cli_so_options,
+     .run = run_doctor},
+    {.run = NULL},
+};

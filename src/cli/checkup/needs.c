@@ -1,0 +1,240 @@
+/* The table of what production needs. See needs.h. */
+#include "cli/checkup/needs.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/duration.h"
+
+#define DAY_S 86400
+
+__attribute__((format(printf, 3, 4))) static void
+say(struct need_result *result, enum need_state state, const char *format, ...)
+{
+    va_list arguments;
+
+    result->state = state;
+    va_start(arguments, format);
+    (void)vsnprintf(result->what, sizeof result->what, format, arguments);
+    va_end(arguments);
+}
+
+static void cure(struct need_result *result, const char *advice, const char *first,
+                 const char *second)
+{
+    result->advice = advice;
+    result->commands[0] = first;
+    result->commands[1] = second;
+}
+
+static void judge_recovery(const struct needs_facts *facts, struct need_result *result)
+{
+    if (facts->recovery_unknown != NULL) {
+        say(result, NEED_UNKNOWN, "cannot tell whether there is a recovery secret: %s",
+            facts->recovery_unknown);
+    } else if (facts->has_recovery) {
+        say(result, NEED_MET, "there is a recovery secret");
+    } else {
+        say(result, NEED_LACKING, "there is no recovery secret, so no backup can be made");
+        cure(result, "make one, and keep it away from the nodes",
+             "quadhsm backup secret --out recovery.txt", NULL);
+    }
+}
+
+static void judge_backup(const struct needs_facts *facts, struct need_result *result)
+{
+    int64_t age_s = facts->cluster.backup_age_s;
+    bool impossible = facts->recovery_unknown == NULL && !facts->has_recovery;
+    char age[DURATION_TEXT_ROOM];
+
+    if (facts->backup_unknown != NULL && !impossible) {
+        say(result, NEED_UNKNOWN, "cannot tell when the last backup was made: %s",
+            facts->backup_unknown);
+        return;
+    }
+    duration_text(age_s > 0 ? (uint64_t)(age_s < 60 ? age_s : age_s - age_s % 60) : 0, age);
+    if (facts->cluster.backup_unix_s == 0) {
+        say(result, NEED_LACKING, "no backup is recorded");
+    } else if (age_s <= -DAY_S) {
+        say(result, NEED_LACKING, "the last backup is dated in the future");
+    } else if (age_s < (int64_t)verdict_default_limits.backup_days * DAY_S) {
+        say(result, NEED_MET, "the last backup is %s old", age);
+        return;
+    } else {
+        say(result, NEED_LACKING, "the last backup is %lld days old", (long long)(age_s / DAY_S));
+    }
+    cure(result, "make one into a folder, and let quadhsm-backup.timer repeat that on a node",
+         "quadhsm backup create .", NULL);
+}
+
+static void judge_officers(const struct needs_facts *facts, struct need_result *result)
+{
+    if (facts->officers_unknown != NULL) {
+        say(result, NEED_UNKNOWN, "cannot tell whether there is a second officer: %s",
+            facts->officers_unknown);
+    } else if (facts->officers > 1) {
+        say(result, NEED_MET, "there are %u security officers", facts->officers);
+    } else {
+        say(result, NEED_LACKING,
+            "there is no second officer, so one lost password or key stops administration");
+        cure(result, "give another person a login as security officer",
+             "quadhsm user add NAME --role so", NULL);
+    }
+}
+
+/* ---- places ---- */
+
+/* The voters of a cluster, and those of the region whose loss is the worst. */
+struct layout {
+    unsigned voters, witnesses;
+    const char *largest;
+    unsigned largest_voters;
+    const char *key_region; /* the only region that has keys; NULL if several have them */
+    bool unknown;
+};
+
+static bool votes(const struct facts_node *node)
+{
+    return node->voter && !node->leaving && !node->left_out;
+}
+
+static struct layout find_layout(const struct facts *facts)
+{
+    struct layout layout = {.largest = ""};
+    bool keys_spread = false;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+        unsigned here = 0;
+
+        if (!votes(node)) {
+            continue;
+        }
+        layout.voters++;
+        layout.unknown |= node->region[0] == '\0';
+        if (node_kind_has_master_key(node->kind)) {
+            keys_spread |=
+                layout.key_region != NULL && strcmp(layout.key_region, node->region) != 0;
+            layout.key_region = node->region;
+        } else {
+            layout.witnesses++;
+        }
+        for (unsigned j = 0; j < facts->node_count; j++) {
+            here += votes(&facts->nodes[j]) && strcmp(facts->nodes[j].region, node->region) == 0;
+        }
+        if (here > layout.largest_voters) {
+            layout.largest = node->region;
+            layout.largest_voters = here;
+        }
+    }
+    layout.key_region = keys_spread ? NULL : layout.key_region;
+    return layout;
+}
+
+/* This judges the layout, not the health of today. A third region is not enough if another region
+ * has half of the voters. */
+static void judge_places(const struct needs_facts *facts, struct need_result *result)
+{
+    static const char join[] = "quadhsm node join --token-file token";
+    struct layout layout = find_layout(&facts->cluster);
+    bool majority_stays = 2 * layout.largest_voters < layout.voters;
+
+    if (layout.unknown || layout.voters == 0) {
+        say(result, NEED_UNKNOWN,
+            "cannot tell whether there is a third place: the region of a voter is not known");
+        return;
+    }
+    if (layout.key_region != NULL) {
+        say(result, NEED_LACKING,
+            "there is no second and third place for the keys: only region %s has them",
+            layout.key_region);
+    } else if (!majority_stays) {
+        say(result, NEED_LACKING,
+            "a third place is missing: region %s has %u of %u voters, so its loss stops changes",
+            layout.largest, layout.largest_voters, layout.voters);
+    } else {
+        say(result, NEED_MET, "the cluster keeps its keys and a majority if any region is lost");
+        return;
+    }
+    /* Witnesses must not become a majority. */
+    if (layout.key_region == NULL && 2 * layout.largest_voters == layout.voters &&
+        2 * layout.witnesses < layout.voters) {
+        cure(result, "start a witness in a new region, and run the second command on its machine",
+             "quadhsm cluster token --witness --out token", join);
+    } else {
+        cure(result,
+             "start an hsm node in another region, run the second command on its machine, and "
+             "then ask the doctor again",
+             "quadhsm cluster token --out token", join);
+    }
+}
+
+/* ---- the unlock keys ---- */
+
+static void judge_unlock(const struct needs_facts *facts, struct need_result *result)
+{
+    uint32_t exposed = 0, unknown = 0;
+    const char *why = NULL;
+    char names[FACTS_TEXT_ROOM];
+
+    for (unsigned i = 0; i < facts->cluster.node_count; i++) {
+        const struct facts_node *node = &facts->cluster.nodes[i];
+        const char *reason = facts->unlock[i].place_unknown;
+
+        if (!node_kind_has_master_key(node->kind) || node->leaving || node->left_out) {
+            continue;
+        }
+        if (reason != NULL) {
+            why = why != NULL ? why : reason;
+            unknown |= strcmp(why, reason) == 0 ? FACTS_BIT(i) : 0;
+        } else if (facts->unlock[i].place == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK) {
+            exposed |= FACTS_BIT(i);
+        }
+    }
+    facts_names(&facts->cluster, exposed != 0 ? exposed : unknown, names);
+    if (exposed != 0) {
+        say(result, NEED_LACKING,
+            "the unlock key is on the data disk of %s, so a copy of that disk opens all keys%s",
+            names, unknown != 0 ? "; cannot tell for some other nodes" : "");
+        cure(result,
+             "on each of these nodes, make a key FILE on another disk (or use --method "
+             "passphrase), change the configuration as the command says, and restart the node",
+             "quadhsm node rekey --file FILE", NULL);
+    } else if (unknown != 0) {
+        say(result, NEED_UNKNOWN, "cannot tell where the unlock key of %s is: %s", names, why);
+    } else {
+        say(result, NEED_MET, "no node has its unlock key on its data disk");
+    }
+}
+
+/* The findings of `quadhsm cluster status`, except those that other rows cover. */
+static void judge_health(const struct needs_facts *facts, struct need_result *result)
+{
+    const struct findings *findings = &facts->verdict.findings;
+    const struct finding *worst = NULL;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < findings->count; i++) {
+        if (findings->all[i].kind != FINDING_BACKUP && findings->all[i].kind != FINDING_RESERVE) {
+            worst = count++ == 0 ? &findings->all[i] : worst;
+        }
+    }
+    if (worst == NULL) {
+        say(result, NEED_MET, "the cluster is healthy");
+        return;
+    }
+    say(result, NEED_LACKING, "%s%s", worst->what,
+        count > 1 ? "; `quadhsm cluster status` has more findings" : "");
+    result->advice = worst->advice[0] != '\0' ? worst->advice : NULL;
+}
+
+const struct need needs[] = {
+    {"health", judge_health},
+    {"recovery_secret", judge_recovery},
+    {"recent_backup", judge_backup},
+    {"second_officer", judge_officers},
+    {"third_place", judge_places},
+    {"unlock_key", judge_unlock},
+    {NULL, NULL},
+};

@@ -1,0 +1,48 @@
+/* Judges whether a cluster has what production needs, for `quadhsm doctor`. Each need is a row of
+ * the table `needs`. Pure. Thread: any. */
+#ifndef QH_CLI_CHECKUP_NEEDS_H
+#define QH_CLI_CHECKUP_NEEDS_H
+
+#include "health/verdict.h"
+#include "proto/quadhsm.pb-c.h"
+
+#define NEED_COMMANDS_MAX 2u
+#define NEED_TEXT_ROOM 1024u
+
+/* The command's knowledge about the cluster. A field that ends in _unknown is NULL if the fields
+ * after it are valid, and otherwise says why they are not. */
+struct needs_facts {
+    struct facts cluster;
+    struct verdict verdict;
+    const char *recovery_unknown;
+    bool has_recovery;
+    const char *backup_unknown; /* about cluster.backup_unix_s */
+    const char *officers_unknown;
+    unsigned officers;
+    struct {
+        const char *place_unknown;
+        Quadhsm__UnlockPlace place;
+    } unlock[NODES_MAX]; /* in the order of cluster.nodes */
+};
+
+/* From best to worst. */
+enum need_state { NEED_MET, NEED_UNKNOWN, NEED_LACKING };
+
+struct need_result {
+    enum need_state state;
+    char what[NEED_TEXT_ROOM];
+    const char *advice; /* NULL: none. It may point into the facts. */
+    /* These commands meet a need that is lacking. Words in capitals are the reader's choice. */
+    const char *commands[NEED_COMMANDS_MAX + 1]; /* ends with NULL */
+};
+
+struct need {
+    const char *name; /* in JSON; it never changes */
+    void (*judge)(const struct needs_facts *facts,
+                  struct need_result *result); /* @result is zero */
+};
+
+/* In the order in which an operator can meet them. The last row has no name. */
+extern const struct need needs[];
+
+#endif
