@@ -63,6 +63,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/cluster_state.c src/cli/core/cluster_state.h \
 	src/cli/core/control.c src/cli/core/control.h \
 	src/cli/core/defaults.c \
+	src/cli/core/installed.c src/cli/core/installed.h \
 	src/cli/core/node_socket.c src/cli/core/node_socket.h \
 	src/cli/core/offline.c src/cli/core/offline.h \
 	src/cli/core/outfile.c src/cli/core/outfile.h \
@@ -84,6 +85,10 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/ssh.c src/cli/deploy/ssh.h \
 	src/cli/deploy/status.c \
 	src/cli/deploy/upgrade.c \
+	src/cli/dev/children.c \
+	src/cli/dev/cluster.c \
+	src/cli/dev/dev.c src/cli/dev/dev.h \
+	src/cli/dev/folder.c \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \
 	src/cli/foreign/module_use.c \

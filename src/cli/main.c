@@ -23,7 +23,7 @@ static bool is_help(const char *text)
 /* Look for --json before the options are parsed, so that usage errors are also JSON. */
 static bool wants_json(int argc, char **argv)
 {
-    for (int i = 1; i < argc; i++) {
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
         if (strcmp(argv[i], "--json") == 0) {
             return true;
         }

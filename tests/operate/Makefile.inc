@@ -10,6 +10,7 @@ OPERATE = \
 	tests/operate/run-check.sh \
 	tests/operate/run-disasters.sh \
 	tests/operate/run-deploy-logins.sh \
+	tests/operate/run-dev.sh \
 	tests/operate/run-disk.sh \
 	tests/operate/run-drain.sh \
 	tests/operate/run-events.sh \

@@ -100,6 +100,7 @@ EXEMPT = {
     "migrate pkcs11": "it adds keys as `key import` does, and needs another token",
     "deploy apply": "it needs hosts with ssh and systemd, which tests/package/ has",
     "deploy upgrade": "it needs hosts with ssh and systemd, which tests/package/ has",
+    "dev": "it makes another cluster",
     "deploy relay": "it only carries the requests of `deploy apply`",
     **dict.fromkeys([
         "node check", "node status", "cluster status", "node list", "cluster check", "partition list",

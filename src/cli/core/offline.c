@@ -1,36 +1,25 @@
 /* Runs quadhsmd on a stopped node's data. See offline.h. */
 #include "cli/core/offline.h"
 
-#include <unistd.h>
-
 #include "base/os/process_run.h"
-
-/* Administrators' paths often lack the sbin folders. */
-static const char *find_daemon(const struct cli *cli)
-{
-    static const char *const places[] = {"/usr/sbin/quadhsmd", "/usr/local/sbin/quadhsmd"};
-    const char *named = options_text(&cli->options, "daemon");
-
-    for (size_t i = 0; named == NULL && i < sizeof places / sizeof places[0]; i++) {
-        if (access(places[i], X_OK) == 0) {
-            return places[i];
-        }
-    }
-    return named != NULL ? named : "quadhsmd";
-}
+#include "cli/core/installed.h"
 
 QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
                       json_t **ret_answer)
 {
     const char *config = options_text(&cli->options, "config");
+    char daemon[PATH_MAX];
     struct process_run run = {
-        .arguments.list = {find_daemon(cli), "--config", config != NULL ? config : OFFLINE_CONFIG},
+        .arguments.list = {daemon, "--config", config != NULL ? config : OFFLINE_CONFIG},
         .inputs = {{.base = input.base, .size = input.size}},
         .input_count = 1,
         .inherits_input = input.size == 0,
         .errors = PROCESS_ERRORS_SHOWN};
     enum qh_err err;
 
+    if (!installed_daemon(options_text(&cli->options, "daemon"), daemon)) {
+        return QH_ENOTFOUND;
+    }
     arguments_add_all(&run.arguments, options);
     err = process_run(&run, PROCESS_FOREVER);
     if (err == QH_OK) {

@@ -8,6 +8,7 @@
 #include "cli/checkup/checkup.h"
 #include "cli/cluster/commands.h"
 #include "cli/core/cli.h"
+#include "cli/dev/dev.h"
 #include "cli/partition/rules.h"
 
 static int run_version(struct cli *cli)
@@ -33,6 +34,7 @@ static const struct group groups[] = {
     {"client", "who may use the cluster", client_commands},
     {"cluster", "the cluster as a whole", cluster_commands},
     {"deploy", "clusters described in a file, over ssh", deploy_commands},
+    {"dev", "run a throw-away cluster", dev_commands},
     {"doctor", "check fitness for production", doctor_commands},
     {"key", "the keys of a partition", key_commands},
     {"migrate", "keys of other tokens, copied into a partition", migrate_commands},

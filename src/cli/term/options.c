@@ -223,6 +223,9 @@ QH_RESULT options_parse(const struct command *command, int count, const char *co
 
         if (only_arguments || text[0] != '-' || text[1] == '\0') {
             err = take_argument(&options, arguments[i], ret_error);
+        } else if (strcmp(text, "--") == 0 && strcmp(command->arguments, OPTIONS_REST) == 0) {
+            options.rest = arguments + i + 1;
+            break;
         } else if (strcmp(text, "--") == 0) {
             only_arguments = true;
             continue;

@@ -12,6 +12,7 @@
 #define OPTIONS_VALUES_MAX 96u
 #define OPTIONS_ARGUMENTS_MAX 16u
 #define OPTIONS_ERROR_ROOM 320u
+#define OPTIONS_REST "[-- COMMAND...]" /* the arguments of a command that runs another program */
 
 enum option_kind {
     OPTION_FLAG,
@@ -73,6 +74,9 @@ struct options {
     unsigned value_count;
     const char *arguments[OPTIONS_ARGUMENTS_MAX];
     unsigned argument_count;
+    /* The words after "--", if the command's arguments are OPTIONS_REST. NULL: there is no "--".
+     * The list ends with the NULL of main()'s arguments. */
+    const char *const *rest;
     bool help;
 };
 

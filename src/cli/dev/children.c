@@ -1,0 +1,237 @@
+/* Starts and ends the child processes of `quadhsm dev`, and takes its signals. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/os/arguments.h"
+#include "base/os/tail.h"
+#include "cli/dev/dev.h"
+
+#define STOP_MS 5000u /* for all nodes to end by themselves */
+#define STEP_LOG "step.log"
+#define LOG_TAIL_SIZE 1000u
+#define NOT_EXECUTABLE 126 /* as in a shell */
+
+/* ---- signals ---- */
+
+bool dev_is_stop_signal(int signal)
+{
+    return signal == SIGINT || signal == SIGTERM || signal == SIGHUP || signal == SIGQUIT;
+}
+
+/* A script's `&` makes a command ignore SIGINT, which is undone. SIGHUP stays ignored after
+ * `nohup`. */
+void dev_catch_signals(struct dev *dev)
+{
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGCHLD};
+    struct sigaction hangup;
+
+    (void)sigemptyset(&dev->signals);
+    (void)sigaction(SIGHUP, NULL, &hangup);
+    for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++) {
+        if (signals[i] != SIGHUP || hangup.sa_handler != SIG_IGN) {
+            (void)sigaddset(&dev->signals, signals[i]);
+            (void)signal(signals[i], SIG_DFL);
+        }
+    }
+    (void)sigprocmask(SIG_BLOCK, &dev->signals, &dev->old_mask);
+}
+
+siginfo_t dev_pause(struct dev *dev, unsigned timeout_ms)
+{
+    struct timespec timeout = {timeout_ms / 1000, (long)(timeout_ms % 1000) * 1000000};
+    siginfo_t info;
+
+    if (sigtimedwait(&dev->signals, &info, timeout_ms == PROCESS_FOREVER ? NULL : &timeout) < 0) {
+        return (siginfo_t){.si_signo = 0};
+    }
+    if (dev->stop_signal == 0 && dev_is_stop_signal(info.si_signo)) {
+        dev->stop_signal = info.si_signo;
+    }
+    return info;
+}
+
+int dev_interrupted(const struct dev *dev)
+{
+    return PROCESS_SIGNALED + dev->stop_signal;
+}
+
+/* ---- starting ---- */
+
+static void execute(const struct dev *dev, const char *const *words) __attribute__((noreturn));
+static void execute(const struct dev *dev, const char *const *words)
+{
+    int error;
+
+    (void)signal(SIGPIPE, SIG_DFL);
+    (void)signal(SIGXFSZ, SIG_DFL);
+    (void)sigprocmask(SIG_SETMASK, &dev->old_mask, NULL);
+    (void)execvp(words[0], (char *const *)(uintptr_t)words);
+    error = errno;
+    (void)dprintf(STDERR_FILENO, "quadhsm: cannot run %s: %s\n", words[0], strerror(error));
+    _exit(error == ENOENT ? PROCESS_NOT_STARTED : NOT_EXECUTABLE);
+}
+
+/* No setting of the user's real cluster may apply, and a node must not speak for the systemd
+ * service that this command may be part of. */
+static bool clean_environment(void)
+{
+    static const char prefix[] = "QUADHSM_";
+
+    for (size_t i = 0; environ != NULL && environ[i] != NULL;) {
+        char *name = strndup(environ[i], strcspn(environ[i], "="));
+        const char *entry = environ[i];
+
+        if (name == NULL) {
+            return false;
+        }
+        if (strncmp(name, prefix, sizeof prefix - 1) == 0 || strcmp(name, "NOTIFY_SOCKET") == 0) {
+            (void)unsetenv(name);
+        }
+        i += environ[i] == entry;
+        free(name);
+    }
+    return setenv("QUADHSM_CONFIG", DEV_STEP_CONFIG, 1) == 0;
+}
+
+/* The child has a session of its own, so that Ctrl-C reaches only this process, which then stops
+ * everything in order. */
+static int start_child(struct dev *dev, const char *const *words, const char *out, const char *log,
+                       int flags, struct process *ret_process)
+{
+    int in_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    int out_fd = openat(dev->home_fd, out, O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0600);
+    int log_fd = openat(dev->home_fd, log, O_WRONLY | O_CREAT | O_CLOEXEC | flags, 0600);
+    int status = EXIT_DONE;
+
+    if (in_fd < 0 || out_fd < 0 || log_fd < 0 || process_fork(SIGKILL, ret_process) != QH_OK) {
+        status =
+            output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno), "starting %s", words[0]);
+    } else if (ret_process->pid == 0) {
+        if (setsid() < 0 || fchdir(dev->home_fd) != 0 || fcntl(dev->home_fd, F_SETFD, 0) != 0 ||
+            dup2(in_fd, STDIN_FILENO) < 0 || dup2(out_fd, STDOUT_FILENO) < 0 ||
+            dup2(log_fd, STDERR_FILENO) < 0 || !clean_environment()) {
+            _exit(PROCESS_NOT_STARTED);
+        }
+        execute(dev, words);
+    }
+    (void)close(in_fd);
+    (void)close(out_fd);
+    (void)close(log_fd);
+    return status;
+}
+
+int dev_start_command(struct dev *dev, const char *const *words, struct process *ret_process)
+{
+    if (process_fork(SIGTERM, ret_process) != QH_OK) {
+        return output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno), "starting %s", words[0]);
+    }
+    if (ret_process->pid == 0) {
+        execute(dev, words);
+    }
+    return EXIT_DONE;
+}
+
+/* Report a failure with the end of the file @log, because a temporary folder will be gone. */
+static int fail_with_log(const struct dev *dev, const char *log, const char *what)
+{
+    char path[PATH_MAX];
+    char *text = NULL;
+    size_t size;
+
+    (void)snprintf(path, sizeof path, "%s/%s", dev->home, log);
+    if (tail_of_file(path, LOG_TAIL_SIZE, &text, &size) != QH_OK) {
+        text = NULL;
+    }
+    (void)output_fail(&dev->cli->output, QH_ESYSTEM, text, "%s", what);
+    free(text);
+    return EXIT_FAILED;
+}
+
+/* ---- nodes ---- */
+
+int dev_start_node(struct dev *dev, struct dev_node *node)
+{
+    char config[DEV_NAME_ROOM], name[DEV_NAME_ROOM];
+    const char *words[] = {dev->daemon, "--config", config, NULL};
+    int status;
+
+    (void)snprintf(config, sizeof config, "%s/node.yaml", node->name);
+    (void)snprintf(name, sizeof name, "%s.log", node->name);
+    status = start_child(dev, words, name, name, O_APPEND, &node->process);
+    (void)snprintf(name, sizeof name, "%s.pid", node->name);
+    return status == EXIT_DONE ? dev_folder_write(dev, name, "%d\n", (int)node->process.pid)
+                               : status;
+}
+
+bool dev_reap_node(const struct dev *dev, struct dev_node *node)
+{
+    char name[DEV_NAME_ROOM];
+
+    if (node->process.state == PROCESS_DOWN || !process_wait(&node->process, 0)) {
+        return false;
+    }
+    (void)snprintf(name, sizeof name, "%s.pid", node->name);
+    (void)unlinkat(dev->home_fd, name, 0);
+    return true;
+}
+
+int dev_fail_node(const struct dev *dev, const struct dev_node *node)
+{
+    char log[DEV_NAME_ROOM], what[2 * DEV_NAME_ROOM];
+
+    (void)snprintf(log, sizeof log, "%s.log", node->name);
+    if (node->process.state == PROCESS_DOWN) {
+        (void)snprintf(what, sizeof what, "node %s has ended with status %d", node->name,
+                       node->process.status);
+    } else {
+        (void)snprintf(what, sizeof what, "node %s is not ready after %u seconds", node->name,
+                       DEV_WAIT_MS / 1000);
+    }
+    return fail_with_log(dev, log, what);
+}
+
+/* Nodes whose data is thrown away need no orderly stop. */
+void dev_stop_nodes(struct dev *dev)
+{
+    uint64_t end_ms = clock_monotonic_ms() + STOP_MS;
+
+    for (unsigned i = 0; i < dev->node_count; i++) {
+        (void)process_signal(&dev->nodes[i].process, dev->temporary ? SIGKILL : SIGTERM);
+        (void)process_signal(&dev->nodes[i].process, SIGCONT); /* the user may have frozen it */
+    }
+    for (unsigned i = 0; i < dev->node_count; i++) {
+        uint64_t now_ms = clock_monotonic_ms();
+
+        (void)process_finish(&dev->nodes[i].process,
+                             now_ms < end_ms ? (unsigned)(end_ms - now_ms) : 0);
+    }
+}
+
+/* ---- steps ---- */
+
+int dev_run_step(struct dev *dev, const char *doing, const char *const *words)
+{
+    struct arguments arguments = {.list = {"/proc/self/exe"}};
+    struct process step = {0};
+    int status;
+
+    arguments_add_all(&arguments, words);
+    status = start_child(dev, arguments.list, DEV_STEP_OUT, STEP_LOG, O_TRUNC, &step);
+    while (status == EXIT_DONE && !process_wait(&step, 0)) {
+        (void)dev_pause(dev, PROCESS_FOREVER);
+        status = dev->stop_signal != 0 ? dev_interrupted(dev) : EXIT_DONE;
+        for (unsigned i = 0; i < dev->node_count && status == EXIT_DONE; i++) {
+            if (dev_reap_node(dev, &dev->nodes[i])) {
+                status = dev_fail_node(dev, &dev->nodes[i]);
+            }
+        }
+    }
+    process_kill(&step);
+    return status == EXIT_DONE && step.status != 0 && doing != NULL
+               ? fail_with_log(dev, STEP_LOG, doing)
+               : status;
+}

@@ -1,0 +1,191 @@
+/* `quadhsm dev` starts a throw-away cluster, and stops it at the end. See dev.h. */
+#include "cli/dev/dev.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/os/ssh.h"
+#include "cli/core/installed.h"
+
+static void say_node(const struct dev *dev, const struct dev_node *node)
+{
+    output_say(&dev->cli->output, "node %-5s  region %s  " DEV_HOST ":%u  process %d", node->name,
+               node->region, node->ports[DEV_CLIENT_PORT], (int)node->process.pid);
+}
+
+static json_t *ready_json(const struct dev *dev, const char *env)
+{
+    json_t *nodes = json_array();
+
+    for (unsigned i = 0; i < dev->node_count; i++) {
+        const struct dev_node *node = &dev->nodes[i];
+
+        (void)json_array_append_new(
+            nodes, json_pack("{s:s, s:s, s:o, s:i}", "node", node->name, "region", node->region,
+                             "address", json_sprintf(DEV_HOST ":%u", node->ports[DEV_CLIENT_PORT]),
+                             "pid", (int)node->process.pid));
+    }
+    return json_pack("{s:o, s:s, s:i, s:o}", "env", cli_json_text(env), "partition", DEV_PARTITION,
+                     "pid", (int)getpid(), "nodes", nodes);
+}
+
+/* The nodes are printed before DIR/env exists, and "ready" after it, so that a script can wait for
+ * either. */
+static int announce(const struct dev *dev)
+{
+    const struct output *output = &dev->cli->output;
+    char env[PATH_MAX];
+    char *quoted;
+    int status;
+
+    for (unsigned i = 0; i < dev->node_count; i++) {
+        say_node(dev, &dev->nodes[i]);
+    }
+    (void)fflush(output->out);
+    status = dev_folder_publish(dev, false);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    (void)snprintf(env, sizeof env, "%s/env", dev->dir);
+    quoted = ssh_quote(env);
+    (void)output_result(output, ready_json(dev, env),
+                        "the cluster is ready, for development only; %s",
+                        dev->temporary ? "its keys end with this command"
+                                       : "its keys and PINs are in the folder, unprotected");
+    if (!output->json) { /* a path must not be cut or escaped */
+        (void)fprintf(output->out,
+                      "next, in another shell:\n"
+                      "  . %s\n"
+                      "  quadhsm key generate --type ec:P-256 --label site\n",
+                      quoted != NULL ? quoted : env);
+    }
+    if (dev->node_count > 1) {
+        output_say(output, "kill a node to watch a failover; `kill -USR1 %d` starts it again",
+                   (int)getpid());
+    }
+    output_say(output, "Ctrl-C stops the cluster");
+    (void)fflush(output->out);
+    free(quoted);
+    return EXIT_DONE;
+}
+
+/* Note the nodes that have ended, and with @restart start them again. Returns how many run. */
+static unsigned tend_nodes(struct dev *dev, bool restart)
+{
+    unsigned running = 0;
+
+    for (unsigned i = 0; i < dev->node_count; i++) {
+        struct dev_node *node = &dev->nodes[i];
+
+        if (dev_reap_node(dev, node)) {
+            cli_notice(dev->cli, "node %s has ended with status %d", node->name,
+                       node->process.status);
+        }
+        if (restart && node->process.state == PROCESS_DOWN &&
+            dev_start_node(dev, node) == EXIT_DONE) {
+            cli_notice(dev->cli, "node %s starts again as process %d", node->name,
+                       (int)node->process.pid);
+        }
+        running += node->process.state != PROCESS_DOWN;
+    }
+    return running;
+}
+
+static int serve(struct dev *dev)
+{
+    int status = announce(dev);
+    int signal = 0;
+
+    while (status == EXIT_DONE && dev->stop_signal == 0) {
+        if (tend_nodes(dev, signal == SIGUSR1) == 0) {
+            return dev_fail_node(dev, &dev->nodes[0]);
+        }
+        signal = dev_pause(dev, PROCESS_FOREVER).si_signo;
+    }
+    return status;
+}
+
+/* The command decides what a signal means, and keeps its cluster until it has ended. The terminal's
+ * SIGINT and SIGQUIT have reached it already. */
+static int serve_command(struct dev *dev, const char *const *words)
+{
+    struct process command = {0};
+    int status = dev_folder_publish(dev, true);
+
+    status = status == EXIT_DONE ? dev_start_command(dev, words, &command) : status;
+    while (status == EXIT_DONE && !process_wait(&command, 0)) {
+        siginfo_t info = dev_pause(dev, PROCESS_FOREVER);
+
+        if (dev_is_stop_signal(info.si_signo) &&
+            (info.si_code != SI_KERNEL || info.si_signo == SIGHUP)) {
+            (void)process_signal(&command, info.si_signo);
+        }
+        (void)tend_nodes(dev, info.si_signo == SIGUSR1);
+    }
+    return status == EXIT_DONE ? command.status : status;
+}
+
+static int run_dev(struct cli *cli)
+{
+    struct dev dev = {.cli = cli};
+    const char *named = options_text(&cli->options, "daemon");
+    const char *const *command = cli->options.rest;
+    int status;
+
+    cli->output.local = true;
+    if (command != NULL && command[0] == NULL) {
+        return output_misuse(&cli->output, "the command after -- is missing");
+    }
+    if (!installed_daemon(named, dev.daemon)) {
+        return output_fail(&cli->output, QH_ENOTFOUND,
+                           "it was not found: install the package quadhsm-node, build without "
+                           "--disable-node, or give the "
+                           "path of quadhsmd with --daemon",
+                           "looking for the program %s", named != NULL ? named : "quadhsmd");
+    }
+    dev_catch_signals(&dev);
+    status = dev_folder_open(&dev, options_text(&cli->options, "dir"));
+    if (status == EXIT_DONE) {
+        status = dev_cluster_start(&dev, options_flag(&cli->options, "quad"));
+    }
+    if (status == EXIT_DONE) {
+        status = command != NULL ? serve_command(&dev, command) : serve(&dev);
+    }
+    dev_folder_withdraw(&dev);
+    dev_stop_nodes(&dev);
+    dev_folder_close(&dev);
+    return status;
+}
+
+static const struct option_spec options[] = {
+    OPT_FLAG("quad", "four nodes in two regions, instead of one"),
+    OPT_TEXT("dir", "DIR",
+             "keep the cluster here, and write DIR/env (default: a temporary folder)"),
+    OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not found"),
+    OPT_END,
+};
+
+const struct command dev_commands[] = {
+    {.group = "dev",
+     .name = "",
+     .arguments = OPTIONS_REST,
+     .summary = "Run a throw-away cluster for development.",
+     .text = "Starts nodes on free ports of 127.0.0.1, with a partition \"dev\", random PINs and a "
+             "client.\n"
+             "Needs no root, asks nothing, and stops the nodes when it ends. The same DIR gives "
+             "the same\n"
+             "keys again. Never use it for real keys, because all its secrets are in that folder.\n"
+             "\n"
+             "The shell file DIR/env exists while the cluster is ready. It sets QUADHSM_CONFIG,\n"
+             "QUADHSM_PARTITION, QUADHSM_PIN_FILE and QUADHSM_PASSWORD_FILE for quadhsm, and\n"
+             "QUADHSM_MODULE and QUADHSM_PIN for PKCS#11 programs. SIGUSR1 restarts nodes that "
+             "have ended.\n"
+             "\n"
+             "With COMMAND, runs that command with these variables, stops the cluster, and returns "
+             "the\n"
+             "command's exit status.",
+     .example = "quadhsm dev -- make check",
+     .options = options,
+     .run = run_dev},
+    {.run = NULL},
+};

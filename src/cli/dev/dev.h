@@ -1,0 +1,112 @@
+/* Runs a throw-away cluster on this machine, for `quadhsm dev`. The nodes are real quadhsmd
+ * processes, and ordinary quadhsm commands set them up.
+ *
+ *   DIR/env                        exists only while the cluster is ready
+ *   DIR/quadhsm-dev/               the home folder: everything else
+ *       lock                       marks the folder as this command's, and as in use
+ *       layout.json                the nodes and their ports; written when the cluster is complete
+ *       so.password, {po,co,cu}.pin
+ *       client/
+ *       NODE/, NODE.log, NODE.pid
+ *
+ * Functions that return an int return an exit status, and have reported what is wrong.
+ * Thread: the process has only one, because it forks and takes signals synchronously. */
+#ifndef QH_CLI_DEV_DEV_H
+#define QH_CLI_DEV_DEV_H
+
+#include <limits.h>
+#include <signal.h>
+
+#include "base/os/process.h"
+#include "cli/core/cli.h"
+
+#define DEV_NODES_MAX 4u
+#define DEV_HOME "quadhsm-dev"
+#define DEV_PARTITION "dev"
+#define DEV_HOST "127.0.0.1"
+#define DEV_NAME_ROOM 64u /* of a path below the home folder */
+#define DEV_WAIT_MS 120000u
+
+extern const struct command dev_commands[];
+
+enum dev_port { DEV_CLIENT_PORT, DEV_PEER_PORT, DEV_PORTS };
+
+struct dev_node {
+    const char *name, *region;
+    unsigned ports[DEV_PORTS];
+    struct process process;
+};
+
+struct dev {
+    struct cli *cli;
+    char daemon[PATH_MAX];
+
+    char *dir, *home; /* absolute; NULL until the folder is open */
+    bool temporary;
+    int home_fd; /* Children inherit its flock(), which so lasts until the last one has ended. */
+    int lock_fd; /* Only this process holds its flock(). */
+    struct process janitor;
+
+    sigset_t signals, old_mask;
+    int stop_signal; /* the first signal that has asked the command to end; 0: none */
+
+    unsigned node_count;
+    struct dev_node nodes[DEV_NODES_MAX];
+};
+
+/* ---- folder.c ---- */
+
+/* Make or open @dir, or a temporary folder if it is NULL, and lock it. From then on a janitor
+ * process does the work of dev_folder_close() if this process is killed.
+ * Owns: dev_folder_close(), whatever is returned. */
+int dev_folder_open(struct dev *dev, const char *dir);
+/* Remove DIR/env and the files with process ids. */
+void dev_folder_withdraw(const struct dev *dev);
+/* Also remove a temporary folder. All nodes must have ended. */
+void dev_folder_close(struct dev *dev);
+
+/* Replace the file @name of the home folder. Only its owner can read it. */
+int dev_folder_write(const struct dev *dev, const char *name, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* Make @name an empty subfolder of the home folder. */
+int dev_folder_empty(const struct dev *dev, const char *name);
+
+/* Write DIR/env, atomically. With @export, also set its variables in this process. */
+int dev_folder_publish(const struct dev *dev, bool export);
+
+/* ---- children.c ---- */
+
+/* Block the signals that dev_pause() takes. */
+void dev_catch_signals(struct dev *dev);
+/* Wait for a signal, or for the end of a child. Returns the signal, whose number is 0 after
+ * @timeout_ms. */
+siginfo_t dev_pause(struct dev *dev, unsigned timeout_ms);
+bool dev_is_stop_signal(int signal);
+/* The exit status of a start that a signal has interrupted. */
+int dev_interrupted(const struct dev *dev);
+
+/* Start a node. It is killed when this process ends. */
+int dev_start_node(struct dev *dev, struct dev_node *node);
+/* Returns true, once, when the node has ended. */
+bool dev_reap_node(const struct dev *dev, struct dev_node *node);
+/* Report the end of a node, or that it does not get ready, with the last lines of its log. */
+int dev_fail_node(const struct dev *dev, const struct dev_node *node);
+void dev_stop_nodes(struct dev *dev);
+
+/* Run this program with @words, which end with NULL, in the home folder and without the user's
+ * settings. Its output replaces DEV_STEP_OUT. If it fails, that is reported as a failure of @doing,
+ * or is ignored if @doing is NULL. */
+#define DEV_STEP_OUT "step.out"
+#define DEV_STEP_CONFIG "client/step.yaml"
+int dev_run_step(struct dev *dev, const char *doing, const char *const *words);
+
+/* Start the user's command with this process's streams, folder and environment. */
+int dev_start_command(struct dev *dev, const char *const *words, struct process *ret_process);
+
+/* ---- cluster.c ---- */
+
+/* Make the cluster, or start the one that the folder has, and wait until it is ready. A folder that
+ * has a quad starts it also without @quad. */
+int dev_cluster_start(struct dev *dev, bool quad);
+
+#endif

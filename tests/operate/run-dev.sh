@@ -1,0 +1,206 @@
+#!/bin/bash
+# `quadhsm dev` as a developer and a CI use it, and `quadhsm doctor` on its quad, whose lacks the doctor's own commands
+# cure. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/cluster.sh
+. "$(dirname "$0")/../lib/cluster.sh"
+
+need openssl pkcs11-tool
+
+# The user's own settings, which lead nowhere. The command must neither use nor change them.
+export HOME=$work/home XDG_RUNTIME_DIR=$work/home TMPDIR=$work/tmp
+export QUADHSM_CONFIG=/nonexistent QUADHSM_PIN_FILE=/nonexistent QUADHSM_PASSWORD_FILE=/nonexistent QUADHSM_PARTITION=real
+mkdir "$HOME" "$TMPDIR"
+cd "$work" || exit 1
+
+is_empty() { [ -z "$(ls -A "$1")" ]; }
+
+dev_start() { # NAME [OPTION...]
+    : >"$work/$1.log"
+    process_start "$1" "$quadhsm" dev "${@:2}"
+}
+
+dev_await() { # NAME DIR
+    process_soon "$1" grep -qs "^export QUADHSM_DEV_PID=${process_pid[$1]}$" "$2/env"
+}
+
+# Runs a command in another folder, with the environment of DIR.
+with() { # DIR COMMAND...
+    # shellcheck source=/dev/null
+    (. "$1/env" && cd / && "${@:2}")
+}
+
+node_pids() { # NAME: of a dev
+    sed -n 's/^node .* process //p' "$work/$1.log"
+}
+
+# A zombie has ended, too. Not every container reaps orphans.
+have_ended() { # PID...
+    [ $# -gt 0 ] && ! ps -o stat= -p "$*" | grep -qv Z
+}
+
+# Makes another program listen on the ports of DIR, until the process "squatter" is stopped.
+take_ports() { # DIR
+    : >"$work/squatter.log"
+    process_start squatter python3 -c 'import json, signal, socket, sys
+ports = sum(json.load(open(sys.argv[1]))["ports"], [])
+held = [socket.create_server(("127.0.0.1", port)) for port in ports]
+print("listening", flush=True)
+signal.pause()' "$1/quadhsm-dev/layout.json"
+    process_soon squatter grep -q listening "$work/squatter.log"
+}
+
+has_site() { # DIR
+    with "$1" "$quadhsm" key show site
+}
+
+# ---- refusals
+
+mkdir foreign alone
+echo precious >foreign/env
+check_refused "another program's env is refused" 1 'foreign/env' "$quadhsm" dev --dir foreign
+check "and stays as it is" prints '^precious$' cat foreign/env
+rm foreign/env && mkdir foreign/quadhsm-dev && touch foreign/quadhsm-dev/client
+check_refused "so is a foreign folder of the same name" 1 'foreign/quadhsm-dev' "$quadhsm" dev --dir foreign
+check "which gets no file" [ "$(ls -A foreign/quadhsm-dev)" = client ]
+check_refused "a missing daemon is named" 1 'quadhsm-node.*--disable-node' "$quadhsm" dev --dir unmade --daemon alone/quadhsmd
+check "before anything is made" [ ! -e unmade ]
+check_refused "-- needs a command" 2 'command after --' "$quadhsm" dev --
+printf '#!/bin/sh\necho "no room for a node" >&2\nexit 9\n' >alone/quadhsmd && chmod +x alone/quadhsmd
+check_refused "a node that cannot start ends the command, which shows its log" 1 'no room for a node' \
+    "$quadhsm" dev --daemon alone/quadhsmd
+check "nothing is left of it" is_empty "$TMPDIR"
+
+# ---- without a folder: two at once, one with a command, as an ordinary user with little locked memory
+
+dev_start killed
+as_user=()
+[ "$(id -u)" != 0 ] || ! setpriv --reuid=65534 --regid=65534 --clear-groups "$quadhsm" version >/dev/null 2>&1 ||
+    as_user=(setpriv --reuid=65534 --regid=65534 --clear-groups)
+[ "${QH_SANITIZE:-no}" != no ] || as_user+=(prlimit --memlock=4194304)
+chmod 711 "$work" && chmod 1777 "$TMPDIR"
+# shellcheck disable=SC2016
+check_refused "a command gets its words, the environment and the module, and gives the status" 7 '^20 words, --json$' \
+    "${as_user[@]}" "$quadhsm" dev -- sh -ec 'quadhsm key generate --type ec:P-256 --label site
+[ "${QH_SANITIZE:-no}" != no ] || pkcs11-tool --module "$QUADHSM_MODULE" --login --pin "$QUADHSM_PIN" -O | grep "Private Key"
+echo "$# words, $1"; exit 7' sh --json {2..20}
+run process_soon killed grep -q '^Ctrl-C' killed.log
+process_stop killed KILL
+# shellcheck disable=SC2046
+check "after SIGKILL the node ends" soon have_ended $(node_pids killed)
+check "and nothing is left of either" soon is_empty "$TMPDIR"
+
+# ---- a folder that is relative, too long for a socket, has quotes, and has other files
+
+dir="it's a \"\$dir\"/$(printf 'long%.0s' {1..30})"
+mkdir -p "$dir" && echo precious >"$dir/notes"
+dev_start dev --dir "$dir"
+run dev_await dev "$dir"
+check "the environment is all that a key command needs" with "$dir" "$quadhsm" key generate --type ec:P-256 --label site
+check_refused "a second command on the folder is refused" 1 'in use' "$quadhsm" dev --dir "$dir"
+check "and does not disturb the first" has_site "$dir"
+process_stop dev KILL
+check "SIGKILL leaves no env" soon [ ! -e "$dir/env" ]
+dev_start dev --dir "$dir"
+run dev_await dev "$dir"
+check "the folder gives the same keys again" has_site "$dir"
+check "SIGINT ends the command, although a script has started it" process_stop dev INT
+check "and leaves only the cluster and the user's files" [ "$(ls -A "$dir" | xargs)" = "notes quadhsm-dev" ]
+
+# ---- a quad
+
+run mv "$dir" quad
+dev_start dev --dir quad --quad
+run dev_await dev quad
+check "a folder that was moved grows to a quad with the same keys" has_site quad
+check "it names four processes" [ "$(node_pids dev | wc -l)" = 4 ]
+kill -KILL "$(cat quad/quadhsm-dev/alpha.pid)"
+check "a node can be killed" soon grep -q 'node alpha has ended' dev.log
+check "the others take a change" soon with quad "$quadhsm" key generate --type aes:256 --label late
+check "SIGTERM ends the command" process_stop dev TERM
+# shellcheck disable=SC2046
+check "and all nodes" have_ended $(node_pids dev)
+
+run take_ports quad
+dev_start dev --dir quad --json
+run dev_await dev quad
+check "when all its ports are taken, the quad moves, with the key that alpha has missed" with quad "$quadhsm" key show late
+check "--json names the nodes" soon python3 -c 'import json, sys
+sys.exit([node["node"] for node in json.load(open("dev.log"))["nodes"]] != ["alpha", "beta", "gamma", "delta"])'
+process_stop squatter
+check "the user's own folders are untouched" is_empty "$HOME"
+
+# ---- the doctor
+
+# shellcheck source=/dev/null
+. quad/env
+so_password=$QUADHSM_PASSWORD_FILE
+home=$QUADHSM_DEV_HOME
+
+# Succeeds if the checks that are not ok are exactly these, and the exit status fits.
+doctor_finds() { # [CHECK=STATUS...]
+    local status
+
+    "$quadhsm" doctor --json >doctor.json
+    status=$?
+    cat doctor.json
+    [ "$status" = $(($# > 0)) ] && python3 -c 'import json, sys
+checks = json.load(open("doctor.json"))["checks"]
+sys.exit([c["check"] + "=" + c["status"] for c in checks if c["status"] != "ok"] != sys.argv[1:])' "$@"
+}
+
+# Runs a command of the last report, with a value for its word in capitals, and with further options.
+cure() { # CHECK INDEX VALUE [OPTION...]
+    local -a words
+
+    mapfile -t words < <(python3 -c 'import json, sys
+check = next(c for c in json.load(open("doctor.json"))["checks"] if c["check"] == sys.argv[1])
+for word in check["commands"][int(sys.argv[2])].split()[1:]:
+    print(sys.argv[3] if word.isupper() else word)' "${@:1:3}")
+    "$quadhsm" "${words[@]}" "${@:4}"
+}
+
+restart_nodes() { # NAME...
+    local name
+
+    for name in "$@"; do
+        kill -KILL "$(cat "$home/$name.pid")" && soon [ ! -e "$home/$name.pid" ] || return 1
+    done
+    process_signal dev USR1
+    for name in "$@"; do
+        soon [ -e "$home/$name.pid" ] || return 1
+    done
+}
+
+run client_make shop dev
+QUADHSM_CONFIG=$work/shop/client.yaml check "an application's client cannot tell all" soon doctor_finds \
+    {recovery_secret,recent_backup}=lacking second_officer=unknown third_place=lacking unlock_key=unknown
+lacks=({recovery_secret,recent_backup,second_officer,third_place,unlock_key}=lacking)
+check "a new quad lacks five things" soon doctor_finds "${lacks[@]}"
+check_refused "the text has each with its command" 1 '^ +quadhsm cluster token --witness' "$quadhsm" doctor
+check "a recovery secret is made" cure recovery_secret 0 -
+check "a backup is made" cure recent_backup 0 -
+check "an officer is added" cure second_officer 0 ann --new-password-file "$so_password"
+node_config omega north witness
+run node_start omega
+check "a token is made" cure third_place 0 -
+check "a witness joins" cure third_place 1 - --control "$(socket omega)"
+check "only the unlock keys remain" soon doctor_finds unlock_key=lacking
+
+memory=$(mktemp -d /dev/shm/qh-test.XXXXXX) || give_up "/dev/shm cannot be written"
+remove_memory() { rm -rf "$memory"; }
+at_end remove_memory
+if [ "$(stat -c %d "$memory")" != "$(stat -c %d "$home")" ]; then
+    for name in alpha beta gamma delta; do
+        check "$name gets a key elsewhere" cure unlock_key 0 "$memory/$name.key" --control "$home/$name/control.sock"
+        sed -i "s|^  file: .*|  file: $memory/$name.key|" "$home/$name/node.yaml"
+    done
+    run restart_nodes alpha beta
+    run restart_nodes gamma delta
+    check "SIGUSR1 starts the nodes again, and nothing is lacking" soon doctor_finds
+    kill -KILL "$(cat "$home/delta.pid")"
+    check "the doctor cannot tell about a node that is down" soon doctor_finds health=lacking unlock_key=unknown
+fi
+check "SIGHUP ends the command" process_stop dev HUP
+
+finish
