@@ -87,9 +87,6 @@ include tests/package/Makefile.inc
 endif
 include tests/checks/Makefile.inc
 
-completionsdir = $(datadir)/bash-completion/completions
-completions_DATA = packaging/completions/quadhsm
-
 if NODE
 # The service and the daily backup: their units, their user and their directories.
 nodist_systemdsystemunit_DATA = conf/quadhsmd.service conf/quadhsm-backup.service

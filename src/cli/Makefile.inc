@@ -119,6 +119,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/login/signer_place.h \
 	src/cli/login/signer_token.c src/cli/login/signer_token.h \
 	src/cli/login/signer_uri.c src/cli/login/signer_uri.h \
+	src/cli/manual/complete.c src/cli/manual/complete.h \
+	src/cli/manual/manual.c src/cli/manual/manual.h \
 	src/cli/migrate/compare.c src/cli/migrate/compare.h \
 	src/cli/migrate/copy.c src/cli/migrate/copy.h \
 	src/cli/migrate/existing.c src/cli/migrate/existing.h \
@@ -146,6 +148,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/support/tarball.c src/cli/support/tarball.h \
 	src/cli/table/groups.c src/cli/table/groups.h \
 	src/cli/table/overview.c src/cli/table/overview.h \
+	src/cli/table/shells.h \
 	src/cli/term/newfile.c src/cli/term/newfile.h \
 	src/cli/term/options.c src/cli/term/options.h \
 	src/cli/term/output.c src/cli/term/output.h \
@@ -158,4 +161,34 @@ bin_PROGRAMS += quadhsm
 quadhsm_SOURCES = src/cli/main.c
 quadhsm_LDADD = $(COMMAND_LIBS)
 
-dist_man_MANS += doc/man/quadhsm.1 doc/man/quadhsm.yaml.5 doc/man/quadhsmd.8
+dist_man_MANS += doc/man/quadhsm.yaml.5 doc/man/quadhsmd.8
+
+# The command prints its own man page. A cross build cannot run it, so give make another command of this
+# version, or an emulator: QUADHSM_FOR_BUILD='qemu-aarch64 ./quadhsm'. Otherwise the page has only its prose.
+QUADHSM_FOR_BUILD = ./quadhsm$(EXEEXT)
+COMMAND_PAGE = src/cli/quadhsm.1
+nodist_man1_MANS = $(COMMAND_PAGE)
+CLEANFILES += $(COMMAND_PAGE)
+$(COMMAND_PAGE): $(srcdir)/doc/man/quadhsm.1.in quadhsm$(EXEEXT)
+	$(AM_V_GEN)if $(QUADHSM_FOR_BUILD) __manual <$(srcdir)/doc/man/quadhsm.1.in >$@.new; then :; \
+	elif test '$(host_triplet)' != '$(build_triplet)'; then \
+		echo 'warning: $@ lacks the commands: set QUADHSM_FOR_BUILD to a quadhsm that runs here' >&2; \
+		cat $(srcdir)/doc/man/quadhsm.1.in >$@.new; \
+	else rm -f $@.new; false; fi && mv $@.new $@
+
+# The completion scripts ask the command, so they are plain files. `quadhsm completion` prints copies of them.
+completionsdir = $(datadir)/bash-completion/completions
+completions_DATA = packaging/completions/quadhsm
+zshcompletionsdir = $(datadir)/zsh/site-functions
+zshcompletions_DATA = packaging/completions/_quadhsm
+fishcompletionsdir = $(datadir)/fish/vendor_completions.d
+fishcompletions_DATA = packaging/completions/quadhsm.fish
+nodist_libqh_cli_a_SOURCES = src/cli/table/shell_scripts.c
+CLEANFILES += src/cli/table/shell_scripts.c
+src/cli/table/shell_scripts.c: $(completions_DATA) $(zshcompletions_DATA) $(fishcompletions_DATA)
+	$(AM_V_GEN)$(MKDIR_P) src/cli/table && ( echo '#include "cli/table/shells.h"'; \
+	for pair in bash:$(completions_DATA) zsh:$(zshcompletions_DATA) fish:$(fishcompletions_DATA); do \
+		echo "const char shells_$${pair%%:*}[] ="; \
+		sed -e 's/[\\"?]/\\&/g' -e 's/.*/"&\\n"/' "$(srcdir)/$${pair#*:}" || exit; \
+		echo ';'; \
+	done ) >$@.new && mv $@.new $@

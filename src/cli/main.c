@@ -10,6 +10,8 @@
 #include "base/secret.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
+#include "cli/manual/complete.h"
+#include "cli/manual/manual.h"
 #include "cli/partition/rules.h"
 #include "cli/status/check.h"
 #include "cli/table/overview.h"
@@ -194,6 +196,17 @@ static int run_help(int count, char **words, const struct output *output)
     return flush_help(output);
 }
 
+/* The build runs `quadhsm __manual <TEMPLATE`. */
+static int run_manual(const struct output *output)
+{
+    enum qh_err err = manual_print(stdin, output->out);
+
+    if (err == QH_EINVAL) {
+        return output_misuse(output, "standard input is not the template doc/man/quadhsm.1.in");
+    }
+    return err == QH_OK ? EXIT_DONE : output_fail(output, err, NULL, "printing the man page");
+}
+
 int main(int argc, char **argv)
 {
     struct output output;
@@ -207,6 +220,13 @@ int main(int argc, char **argv)
     if (argc < 2) {
         overview_print(output.err);
         return EXIT_USAGE;
+    }
+    if (strcmp(argv[1], "__complete") == 0) {
+        complete_print(argc - 2, (const char *const *)argv + 2, output.out);
+        return flush_help(&output);
+    }
+    if (strcmp(argv[1], "__manual") == 0) {
+        return run_manual(&output);
     }
     return is_help(argv[1]) ? run_help(argc - 2, argv + 2, &output)
                             : run_words(argc - 1, argv + 1, &output);

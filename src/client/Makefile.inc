@@ -86,3 +86,36 @@ src/client/quadhsm.pc: $(srcdir)/src/client/quadhsm.pc.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) src/client && sed -e 's|@prefix[@]|$(prefix)|' \
 		-e 's|@libdir[@]|$(libdir)|' -e 's|@includedir[@]|$(includedir)|' \
 		-e 's|@VERSION[@]|$(VERSION)|' $(srcdir)/src/client/quadhsm.pc.in >$@
+
+# The man pages. Each further name in the section NAME of a page becomes a link to it. They are DATA
+# because --program-prefix must not rename them.
+librarymandir = $(mandir)/man3
+libraryman_DATA = \
+	doc/man/man3/quadhsm.3 \
+	doc/man/man3/quadhsm_bytes.3 \
+	doc/man/man3/quadhsm_create.3 \
+	doc/man/man3/quadhsm_encapsulate.3 \
+	doc/man/man3/quadhsm_endpoints.3 \
+	doc/man/man3/quadhsm_error_message.3 \
+	doc/man/man3/quadhsm_find.3 \
+	doc/man/man3/quadhsm_init_pin.3 \
+	doc/man/man3/quadhsm_login.3 \
+	doc/man/man3/quadhsm_mechanism_of.3 \
+	doc/man/man3/quadhsm_object_attribute.3 \
+	doc/man/man3/quadhsm_open.3 \
+	doc/man/man3/quadhsm_random.3 \
+	doc/man/man3/quadhsm_sign.3 \
+	doc/man/man3/quadhsm_token_open.3 \
+	doc/man/man3/quadhsm_want_receipt.3 \
+	doc/man/man3/quadhsm_wrap.3
+# Prints "PAGE LINK" for each link.
+library_links = (cd $(srcdir) && $(AWK) 'FNR == 1 { page = FILENAME; sub(/.*\//, "", page) } \
+	$$1 == ".Sh" { section = $$2 } \
+	section == "NAME" && $$1 == ".Nm" && $$2 ".3" != page { print page, $$2 ".3" }' $(libraryman_DATA))
+install-data-local:
+	$(MKDIR_P) "$(DESTDIR)$(librarymandir)"
+	$(library_links) | while read -r page link; do \
+		(cd "$(DESTDIR)$(librarymandir)" && rm -f "$$link" && ln -s "$$page" "$$link") || exit; \
+	done
+uninstall-local:
+	$(library_links) | while read -r page link; do rm -f "$(DESTDIR)$(librarymandir)/$$link" || exit; done

@@ -7,6 +7,8 @@ TREE_CHECKS = \
 	tests/checks/production.sh \
 	tests/checks/style.sh \
 	tests/checks/docs.sh \
+	tests/checks/manual.sh \
+	tests/checks/completion.sh \
 	tests/checks/built.sh \
 	tests/checks/counting.sh \
 	tests/checks/parts.sh \

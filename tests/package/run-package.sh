@@ -184,6 +184,9 @@ check_without_systemd() {
     check "quadhsm-chaos has a package of its own" prints '^quadhsm-chaos: ' inside dpkg-query -S /usr/bin/quadhsm-chaos
     check "quadhsm only suggests it" test "$(dpkg-deb -f "$root"/packages/quadhsm_*.deb | grep -i ':.*chaos')" = \
         'Suggests: quadhsm-chaos'
+    check "the links to the library's man pages survive their compression" \
+        prints 'Fo quadhsm_verify' inside zcat /usr/share/man/man3/quadhsm_verify.3.gz
+    check "zsh has the completion in its path" inside test -s /usr/share/zsh/vendor-completions/_quadhsm
     configure_node
     network_add "$address"
     check "the daemon runs" start_by_hand first

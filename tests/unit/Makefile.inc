@@ -77,6 +77,7 @@ tests_unit_base_os_unit_LDADD = $(CLIENT_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/unit
 tests_unit_cli_unit_SOURCES = \
+	tests/unit/cli/test_manual.c \
 	tests/unit/cli/test_main.c
 tests_unit_cli_unit_LDADD = $(CLI_TEST_LIBS)
 EXTRA_tests_unit_cli_unit_DEPENDENCIES = quadhsm$(EXEEXT)

@@ -101,6 +101,7 @@ EXEMPT = {
     "deploy apply": "it needs hosts with ssh and systemd, which tests/package/ has",
     "deploy upgrade": "it needs hosts with ssh and systemd, which tests/package/ has",
     "dev": "it makes another cluster",
+    "completion": "it only prints a script",
     "deploy relay": "it only carries the requests of `deploy apply`",
     **dict.fromkeys([
         "node check", "node status", "cluster status", "node list", "cluster check", "partition list",

@@ -10,6 +10,7 @@
 #include "cli/core/cli.h"
 #include "cli/dev/dev.h"
 #include "cli/partition/rules.h"
+#include "cli/table/shells.h"
 
 static int run_version(struct cli *cli)
 {
@@ -24,6 +25,42 @@ static const struct command version_commands[] = {
     {.run = NULL},
 };
 
+static int run_completion(struct cli *cli)
+{
+    static const struct {
+        const char *shell, *script;
+    } scripts[] = {{"bash", shells_bash}, {"zsh", shells_zsh}, {"fish", shells_fish}};
+    const char *shell = options_argument(&cli->options, 0);
+
+    for (size_t i = 0; i < sizeof(scripts) / sizeof(scripts[0]); i++) {
+        if (strcmp(scripts[i].shell, shell) != 0) {
+            continue;
+        }
+        if (cli->output.json) {
+            return output_result(&cli->output, json_pack("{s:s}", "script", scripts[i].script),
+                                 "%s", shell);
+        }
+        (void)fputs(scripts[i].script, cli->output.out);
+        return EXIT_DONE;
+    }
+    return output_misuse(&cli->output, "there is no completion for \"%s\"; write bash, zsh or fish",
+                         shell);
+}
+
+static const struct command completion_commands[] = {
+    {"completion", "", "bash|zsh|fish", 1, 1,
+     "Print the script with which a shell completes commands.",
+     "The script completes groups, commands, options and files, and needs no cluster. The\n"
+     "Debian package and `make install` install all three scripts. Otherwise add one line\n"
+     "to the shell's start-up file:\n"
+     "  ~/.bashrc                    source <(quadhsm completion bash)\n"
+     "  ~/.zshrc                     source <(quadhsm completion zsh)\n"
+     "  ~/.config/fish/config.fish   quadhsm completion fish | source",
+     "quadhsm completion fish >~/.config/fish/completions/quadhsm.fish", NULL, NULL,
+     run_completion},
+    {.run = NULL},
+};
+
 /* The overview has two columns for the commands without a second word, so their text has at most 28
  * characters. The text of another group has at most 67. */
 static const struct group groups[] = {
@@ -33,6 +70,7 @@ static const struct group groups[] = {
     {"bench", "measure the cluster's speed", bench_commands},
     {"client", "who may use the cluster", client_commands},
     {"cluster", "the cluster as a whole", cluster_commands},
+    {"completion", "print a shell's completion", completion_commands},
     {"deploy", "clusters described in a file, over ssh", deploy_commands},
     {"dev", "run a throw-away cluster", dev_commands},
     {"doctor", "check fitness for production", doctor_commands},

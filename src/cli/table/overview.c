@@ -83,7 +83,7 @@ void overview_print_all(FILE *file)
 {
     (void)fputs(USAGE "\ncommands:\n", file);
     for (const struct group *at = next_shown(NULL, true); at != NULL; at = next_shown(at, true)) {
-        (void)fprintf(file, "  quadhsm %-8s %s\n", at->name, at->commands->summary);
+        (void)fprintf(file, "  quadhsm %-10s %s\n", at->name, at->commands->summary);
     }
     for (const struct group *at = next_shown(NULL, false); at != NULL; at = next_shown(at, false)) {
         print_commands(at, file);
