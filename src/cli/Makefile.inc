@@ -21,7 +21,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/receipt.c src/cli/audit/receipt.h \
 	src/cli/audit/rows.c src/cli/audit/rows.h \
 	src/cli/audit/source.c src/cli/audit/source.h \
-	src/cli/audit/spool.c src/cli/audit/spool.h \
 	src/cli/audit/verify.c \
 	src/cli/audit/verify_chain.c src/cli/audit/verify_chain.h \
 	src/cli/audit/verify_file.c src/cli/audit/verify_file.h \
@@ -154,6 +153,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/term/output.c src/cli/term/output.h \
 	src/cli/term/password.c src/cli/term/password.h \
 	src/cli/term/progress.c src/cli/term/progress.h \
+	src/cli/term/spool.c src/cli/term/spool.h \
 	src/cli/term/stream.c src/cli/term/stream.h \
 	src/cli/term/typed.c src/cli/term/typed.h
 

@@ -38,7 +38,7 @@ void audit_live_close(struct audit_live *live)
 {
     for (size_t i = 0; i < live->count; i++) {
         audit_merge_drop(&live->lanes[i]);
-        audit_spool_close(&live->chains[i].spool);
+        spool_close(&live->chains[i].spool);
         audit_feed_close(&live->chains[i].feed);
     }
 }
@@ -84,7 +84,7 @@ static int fill(struct audit_live *live, size_t index)
     if (status != EXIT_DONE || chain->block == NULL) {
         return status;
     }
-    audit_spool_close(&chain->spool);
+    spool_close(&chain->spool);
     memcpy(chain->checker.chain, chain->feed.chain, sizeof chain->checker.chain);
     err = audit_checker_add(&chain->checker, chain->block, queue_event, &filling);
     if (err == QH_OK && index == 0 && chain->feed.ended) {
@@ -94,9 +94,8 @@ static int fill(struct audit_live *live, size_t index)
         return fail_check(live, &chain->checker, err);
     }
     live->lanes[index].at = 0;
-    live->lanes[index].end = audit_spool_size(&chain->spool);
-    return filling.err == QH_OK ? EXIT_DONE
-                                : audit_spool_fail(&live->source.cli->output, filling.err);
+    live->lanes[index].end = spool_size(&chain->spool);
+    return filling.err == QH_OK ? EXIT_DONE : spool_fail(&live->source.cli->output, filling.err);
 }
 
 /* ---- anchors ---- */
@@ -186,7 +185,7 @@ int audit_live_next(struct audit_live *live, const Quadhsm__AuditEvent **ret_eve
     }
     err = audit_merge_next(live->lanes, live->count, &index);
     if (err != QH_OK) {
-        return audit_spool_fail(&live->source.cli->output, err);
+        return spool_fail(&live->source.cli->output, err);
     }
     if (index == live->count) {
         live->ended = true;

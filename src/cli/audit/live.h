@@ -13,7 +13,7 @@ struct audit_live_chain {
     struct audit_feed feed;
     struct audit_checker checker;
     const Quadhsm__AuditBlock *block; /* the last one that was checked, or NULL */
-    struct audit_spool spool;         /* its chosen events and its anchors */
+    struct spool spool;               /* its chosen events and its anchors */
 };
 
 struct audit_live { /* must not move after audit_live_open() */

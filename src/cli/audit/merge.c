@@ -5,13 +5,13 @@
 
 #include "wire/frame.h"
 
-QH_RESULT audit_merge_put(struct audit_spool *spool, const Quadhsm__AuditEvent *event)
+QH_RESULT audit_merge_put(struct spool *spool, const Quadhsm__AuditEvent *event)
 {
     struct buffer frame;
     enum qh_err err = wire_pack(&event->base, &frame);
 
     if (err == QH_OK) {
-        err = audit_spool_write(spool, buffer_bytes(frame));
+        err = spool_write(spool, buffer_bytes(frame));
         wire_frame_free(&frame);
     }
     return err;
@@ -22,7 +22,7 @@ static QH_RESULT load_head(struct audit_lane *lane)
     uint8_t header[FRAME_HEADER_SIZE], *body;
     ProtobufCMessage *message;
     size_t size;
-    enum qh_err err = audit_spool_read(lane->spool, lane->at, header, sizeof header);
+    enum qh_err err = spool_read(lane->spool, lane->at, header, sizeof header);
 
     if (err == QH_OK) {
         err = wire_header_read(header, WIRE_FRAME_SIZE_MAX, &size);
@@ -31,8 +31,7 @@ static QH_RESULT load_head(struct audit_lane *lane)
         return err;
     }
     body = malloc(size);
-    err = body != NULL ? audit_spool_read(lane->spool, lane->at + sizeof header, body, size)
-                       : QH_ENOMEM;
+    err = body != NULL ? spool_read(lane->spool, lane->at + sizeof header, body, size) : QH_ENOMEM;
     if (err == QH_OK) {
         err = wire_unpack_whole(&quadhsm__audit_event__descriptor, (struct bytes){body, size},
                                 &message);

@@ -4,11 +4,11 @@
 #ifndef QH_CLI_AUDIT_MERGE_H
 #define QH_CLI_AUDIT_MERGE_H
 
-#include "cli/audit/spool.h"
+#include "cli/term/spool.h"
 #include "proto/audit.pb-c.h"
 
 struct audit_lane {
-    const struct audit_spool *spool;
+    const struct spool *spool;
     uint64_t at, end;          /* the offsets of the events that wait in the spool */
     Quadhsm__AuditEvent *head; /* the next event, which has left the spool; NULL: none */
     bool open;                 /* more events may be added when these are gone */
@@ -16,7 +16,7 @@ struct audit_lane {
 };
 
 /* Append an event in the form that lanes read. Errors: those of wire_pack() and the spool. */
-QH_RESULT audit_merge_put(struct audit_spool *spool, const Quadhsm__AuditEvent *event);
+QH_RESULT audit_merge_put(struct spool *spool, const Quadhsm__AuditEvent *event);
 
 /* Find the lane whose turn it is, or @count if all have ended. If this lane has a head, that is the
  * next event, and the caller drops it after use. Otherwise the caller must add events to the lane,

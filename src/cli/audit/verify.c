@@ -21,7 +21,7 @@ struct verify {
     const char *path;
     struct audit_filter filter;
     struct audit_chains chains;
-    struct audit_spool chosen;
+    struct spool chosen;
     struct audit_lane lanes[1 + AUDIT_CHAINS_MAX]; /* the trail comes first */
     json_t *restores; /* the events that explain jumps of the numbers */
     uint64_t skipped; /* the numbers that were left out before the last of them */
@@ -58,10 +58,10 @@ static void choose_event(void *data, const Quadhsm__AuditEvent *event)
     }
     if (lane->spool == NULL) {
         lane->spool = &verify->chosen;
-        lane->at = audit_spool_size(&verify->chosen);
+        lane->at = spool_size(&verify->chosen);
     }
     verify->err = audit_merge_put(&verify->chosen, event);
-    lane->end = audit_spool_size(&verify->chosen);
+    lane->end = spool_size(&verify->chosen);
 }
 
 static int take_block(void *data, const Quadhsm__AuditBlock *block)
@@ -272,7 +272,7 @@ static int show_chosen(struct verify *verify)
         enum qh_err err = audit_merge_next(verify->lanes, count, &index);
 
         if (err != QH_OK) {
-            status = audit_spool_fail(output, err);
+            status = spool_fail(output, err);
         } else if (index < count) {
             status = audit_rows_add(&rows, verify->lanes[index].head);
             audit_merge_drop(&verify->lanes[index]);
@@ -310,7 +310,7 @@ int audit_verify_run(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE])
         }
     }
     json_decref(verify.restores);
-    audit_spool_close(&verify.chosen);
+    spool_close(&verify.chosen);
     audit_chains_close(&verify.chains);
     return status;
 }

@@ -15,7 +15,7 @@ void audit_chains_close(struct audit_chains *chains)
     free(chains->uses);
     chains->uses = NULL;
     audit_nodes_close(&chains->nodes);
-    audit_spool_close(&chains->anchors);
+    spool_close(&chains->anchors);
 }
 
 static QH_RESULT found(struct audit_chains *chains, const char *format, ...)
@@ -49,7 +49,7 @@ int audit_chains_fail(const struct audit_chains *chains, const struct output *ou
     }
     return err == QH_ECORRUPT || err == QH_ESIGNATURE || err == QH_ENOTFOUND
                ? output_fail(output, err, chains->problem, "checking the audit trail")
-               : audit_spool_fail(output, err);
+               : spool_fail(output, err);
 }
 
 /* ---- the cluster's trail ---- */
@@ -70,8 +70,8 @@ static void see_event(void *data, const Quadhsm__AuditEvent *event)
         visit->err = audit_nodes_see(&visit->chains->nodes, event);
     }
     if (visit->err == QH_OK && audit_anchor_read(event, &anchor)) {
-        visit->err = audit_spool_write(&visit->chains->anchors,
-                                       (struct bytes){(const uint8_t *)&anchor, sizeof anchor});
+        visit->err = spool_write(&visit->chains->anchors,
+                                 (struct bytes){(const uint8_t *)&anchor, sizeof anchor});
     }
     visit->visit(visit->data, event);
 }
@@ -135,12 +135,12 @@ static QH_RESULT read_anchor(struct audit_chains *chains)
     uint64_t offset = chains->anchor_offset;
 
     chains->anchor_offset += sizeof chains->anchor;
-    return audit_spool_read(&chains->anchors, offset, &chains->anchor, sizeof chains->anchor);
+    return spool_read(&chains->anchors, offset, &chains->anchor, sizeof chains->anchor);
 }
 
 static bool has_anchors(const struct audit_chains *chains)
 {
-    return chains->anchor_offset < audit_spool_size(&chains->anchors);
+    return chains->anchor_offset < spool_size(&chains->anchors);
 }
 
 static QH_RESULT next_anchor(struct audit_chains *chains)

@@ -7,7 +7,7 @@
 #define QH_CLI_AUDIT_VERIFY_FILE_H
 
 #include "cli/audit/missing.h"
-#include "cli/audit/spool.h"
+#include "cli/term/spool.h"
 
 #define AUDIT_CHAINS_MAX 256u
 
@@ -19,7 +19,7 @@ struct audit_chains {      /* all zero at first, except @public and @tolerant */
     size_t use_count;
     uint64_t mark; /* 0: an older version has made the export, which does not name the members */
     struct audit_nodes nodes;
-    struct audit_spool anchors;
+    struct spool anchors;
     uint64_t anchor_offset;     /* how far the spool was searched for the current chain */
     struct audit_anchor anchor; /* its next anchor; event 0: there is none */
     char problem[AUDIT_PROBLEM_ROOM];

@@ -283,7 +283,7 @@ START_TEST(events_are_shown_by_time_and_each_chain_in_its_order)
         uint64_t number, revision, unix_ms;
     } given[] = {{1, 10, 100}, {2, 11, 300}, {3, 12, 250}, {1, 0, 200}, {2, 0, 400}};
     static const uint64_t expected[] = {1, 1, 2, 3, 2};
-    struct audit_spool spool = {0};
+    struct spool spool = {0};
     struct audit_lane lanes[2] = {{.spool = &spool}, {.spool = &spool}};
     size_t index;
 
@@ -295,7 +295,7 @@ START_TEST(events_are_shown_by_time_and_each_chain_in_its_order)
         event.revision = given[i].revision;
         event.unix_ms = given[i].unix_ms;
         ck_assert_int_eq(audit_merge_put(&spool, &event), QH_OK);
-        lanes[event.revision == 0].end = audit_spool_size(&spool);
+        lanes[event.revision == 0].end = spool_size(&spool);
     }
     lanes[1].at = lanes[0].end;
     for (unsigned i = 0; i < 5; i++) {
@@ -305,7 +305,7 @@ START_TEST(events_are_shown_by_time_and_each_chain_in_its_order)
     }
     ck_assert_int_eq(audit_merge_next(lanes, 2, &index), QH_OK);
     ck_assert_uint_eq(index, 2);
-    audit_spool_close(&spool);
+    spool_close(&spool);
 }
 END_TEST
 

@@ -6,7 +6,7 @@
 
 #include "base/os/file.h"
 #include "cli/audit/rows.h"
-#include "cli/audit/spool.h"
+#include "cli/term/spool.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/audit_cluster.h"
 
@@ -62,12 +62,12 @@ START_TEST(memory_does_not_grow_with_events_or_anchors)
     ck_assert_uint_eq(count_lines(fopen("lines", "r"), "\"sign\""), MANY);
 
     ck_assert_int_eq(SERVED_RUN("export", "file"), EXIT_DONE);
-    ck_assert_uint_lt(served.heap_size, AUDIT_SPOOL_MEMORY_MAX + MEGABYTE);
+    ck_assert_uint_lt(served.heap_size, SPOOL_MEMORY_MAX + MEGABYTE);
 
     served.out = fopen("verified", "w+");
     ck_assert_int_eq(SERVED_VERIFY("file", "--operation", "sign"), EXIT_DONE);
-    ck_assert_uint_lt(served.heap_size, 2 * AUDIT_SPOOL_MEMORY_MAX + 2 * MEGABYTE);
-    ck_assert_uint_gt(served.heap_size, 2 * AUDIT_SPOOL_MEMORY_MAX); /* the measurement works */
+    ck_assert_uint_lt(served.heap_size, 2 * SPOOL_MEMORY_MAX + 2 * MEGABYTE);
+    ck_assert_uint_gt(served.heap_size, 2 * SPOOL_MEMORY_MAX); /* the measurement works */
     ck_assert_uint_eq(count_lines(served.out, " sign "), MANY);
 
     served.out = NULL;
@@ -79,19 +79,19 @@ END_TEST
 
 START_TEST(a_spool_needs_a_file_only_beyond_its_memory)
 {
-    static uint8_t bytes[AUDIT_SPOOL_MEMORY_MAX] = {[AUDIT_SPOOL_MEMORY_MAX - 1] = 7};
+    static uint8_t bytes[SPOOL_MEMORY_MAX] = {[SPOOL_MEMORY_MAX - 1] = 7};
     const struct bytes more = {(const uint8_t *)"\x09", 1};
-    struct audit_spool spool = {0};
+    struct spool spool = {0};
     uint8_t both[2];
 
     ck_assert_int_eq(setenv("TMPDIR", "nowhere", 1), 0);
-    ck_assert_int_eq(audit_spool_write(&spool, (struct bytes){bytes, sizeof bytes}), QH_OK);
-    ck_assert_int_eq(audit_spool_write(&spool, more), QH_EIO);
+    ck_assert_int_eq(spool_write(&spool, (struct bytes){bytes, sizeof bytes}), QH_OK);
+    ck_assert_int_eq(spool_write(&spool, more), QH_EIO);
     ck_assert_int_eq(setenv("TMPDIR", ".", 1), 0);
-    ck_assert_int_eq(audit_spool_write(&spool, more), QH_OK);
-    ck_assert_int_eq(audit_spool_read(&spool, sizeof bytes - 1, both, sizeof both), QH_OK);
+    ck_assert_int_eq(spool_write(&spool, more), QH_OK);
+    ck_assert_int_eq(spool_read(&spool, sizeof bytes - 1, both, sizeof both), QH_OK);
     ck_assert_mem_eq(both, "\x07\x09", 2);
-    audit_spool_close(&spool);
+    spool_close(&spool);
 }
 END_TEST
 

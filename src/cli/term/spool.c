@@ -1,5 +1,5 @@
 /* Appends bytes to memory, and to a temporary file when there are many. */
-#include "cli/audit/spool.h"
+#include "cli/term/spool.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -13,16 +13,16 @@
 
 #define ROOM_FIRST 4096u
 
-void audit_spool_close(struct audit_spool *spool)
+void spool_close(struct spool *spool)
 {
     if (spool->has_file) {
         (void)close(spool->fd);
     }
     free(spool->memory);
-    *spool = (struct audit_spool){0};
+    *spool = (struct spool){0};
 }
 
-uint64_t audit_spool_size(const struct audit_spool *spool)
+uint64_t spool_size(const struct spool *spool)
 {
     return spool->stored + spool->used;
 }
@@ -38,11 +38,11 @@ static const char *folder(void)
     return access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
 }
 
-static bool open_file(struct audit_spool *spool)
+static bool open_file(struct spool *spool)
 {
     char path[PATH_MAX];
 
-    if (snprintf(path, sizeof path, "%s/quadhsm-audit.XXXXXX", folder()) >= (int)sizeof path) {
+    if (snprintf(path, sizeof path, "%s/quadhsm.XXXXXX", folder()) >= (int)sizeof path) {
         errno = ENAMETOOLONG;
         return false;
     }
@@ -51,7 +51,7 @@ static bool open_file(struct audit_spool *spool)
     return spool->has_file && unlink(path) == 0;
 }
 
-static QH_RESULT store(struct audit_spool *spool)
+static QH_RESULT store(struct spool *spool)
 {
     struct bytes bytes = {spool->memory, spool->used};
 
@@ -64,7 +64,7 @@ static QH_RESULT store(struct audit_spool *spool)
     return QH_OK;
 }
 
-static QH_RESULT grow(struct audit_spool *spool, size_t size)
+static QH_RESULT grow(struct spool *spool, size_t size)
 {
     size_t room = spool->room > 0 ? spool->room : ROOM_FIRST;
     uint8_t *memory;
@@ -81,11 +81,11 @@ static QH_RESULT grow(struct audit_spool *spool, size_t size)
     return QH_OK;
 }
 
-QH_RESULT audit_spool_write(struct audit_spool *spool, struct bytes bytes)
+QH_RESULT spool_write(struct spool *spool, struct bytes bytes)
 {
-    enum qh_err err = spool->used + bytes.size > AUDIT_SPOOL_MEMORY_MAX ? store(spool) : QH_OK;
+    enum qh_err err = spool->used + bytes.size > SPOOL_MEMORY_MAX ? store(spool) : QH_OK;
 
-    QH_ASSERT(bytes.size <= AUDIT_SPOOL_MEMORY_MAX);
+    QH_ASSERT(bytes.size <= SPOOL_MEMORY_MAX);
     if (err == QH_OK) {
         err = grow(spool, spool->used + bytes.size);
     }
@@ -96,12 +96,11 @@ QH_RESULT audit_spool_write(struct audit_spool *spool, struct bytes bytes)
     return err;
 }
 
-QH_RESULT audit_spool_read(const struct audit_spool *spool, uint64_t offset, void *base,
-                           size_t size)
+QH_RESULT spool_read(const struct spool *spool, uint64_t offset, void *base, size_t size)
 {
     uint8_t *to = base;
 
-    QH_ASSERT(offset + size <= audit_spool_size(spool));
+    QH_ASSERT(offset + size <= spool_size(spool));
     while (size > 0 && offset < spool->stored) {
         size_t wanted = spool->stored - offset < size ? (size_t)(spool->stored - offset) : size;
         ssize_t got = pread(spool->fd, to, wanted, (off_t)offset);
@@ -120,12 +119,12 @@ QH_RESULT audit_spool_read(const struct audit_spool *spool, uint64_t offset, voi
     return QH_OK;
 }
 
-int audit_spool_fail(const struct output *output, enum qh_err err)
+int spool_fail(const struct output *output, enum qh_err err)
 {
     char detail[256];
 
     if (err != QH_EIO) {
-        return output_fail(output, err, NULL, "reading the audit trail");
+        return output_fail(output, err, NULL, "keeping data in memory");
     }
     (void)snprintf(detail, sizeof detail, "%s: set TMPDIR to a writable folder with free space",
                    strerror(errno));
