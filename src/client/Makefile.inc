@@ -11,7 +11,7 @@ libqh_client_la_SOURCES = \
 	src/client/api/object.c src/client/api/object.h \
 	src/client/api/parameter_set.c src/client/api/parameter_set.h \
 	src/client/api/token.c src/client/api/token.h \
-	src/client/api/use.c \
+	src/client/api/use.c src/client/api/use_source.h \
 	src/client/api/use_stream.c src/client/api/use_stream.h \
 	src/client/api/wrap_derive.c \
 	src/client/call/attempt.c src/client/call/attempt.h \

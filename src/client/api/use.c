@@ -4,6 +4,7 @@
 
 #include "client/api/functions.h"
 #include "client/api/token.h"
+#include "client/api/use_source.h"
 #include "client/api/use_stream.h"
 #include "client/call/call.h"
 #include "client/core/error.h"
@@ -40,13 +41,14 @@ QH_RESULT output_take(const Quadhsm__Response *response, const struct output *ou
 }
 
 static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct quadhsm_object *key,
-               const struct quadhsm_mechanism *mechanism, ProtobufCBinaryData data,
+               const struct quadhsm_mechanism *mechanism, const struct use_source *source,
                ProtobufCBinaryData signature, const struct output *output)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Use message = QUADHSM__USE__INIT;
     Quadhsm__ObjectRef ref = message_object_ref(key);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
+    ProtobufCBinaryData data = message_bytes(source->base, source->size);
     Quadhsm__Response *response;
     struct client_ticket context;
     enum qh_err err;
@@ -55,6 +57,12 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
     message.receipt = use_receipt_begin();
     if (signature.len > USE_DATA_SIZE_MAX) {
         return QUADHSM_ESIGNATURESIZE;
+    }
+    if (source->read != NULL && data.len > 0 && data.len <= USE_DATA_SIZE_MAX) {
+        data = message_bytes(source->read(source->argument, 0, data.len), data.len);
+        if (data.data == NULL) {
+            return QUADHSM_ESYSTEM;
+        }
     }
     token_take_context(token, &context);
     message.kind = kind;
@@ -67,7 +75,7 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
         message.data.len = 0; /* a size query, whose answer does not depend on the data */
     }
     if (message.data.len > USE_DATA_SIZE_MAX) {
-        err = use_stream(token, &message, key->revision, output);
+        err = use_stream(token, &message, source, key->revision, output);
         sodium_memzero(&context, sizeof context);
         return error_public(err);
     }
@@ -89,42 +97,62 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
     return error_public(err);
 }
 
+int use_source_sign(struct quadhsm_token *token, const struct quadhsm_object *key,
+                    const struct quadhsm_mechanism *mechanism, const struct use_source *source,
+                    void *signature, size_t room, size_t *ret_size)
+{
+    struct output output = {.base = signature, .room = room, .ret_size = ret_size};
+
+    return use(token, QUADHSM__USE_KIND__USE_SIGN, key, mechanism, source, message_bytes(NULL, 0),
+               &output);
+}
+
+int use_source_verify(struct quadhsm_token *token, const struct quadhsm_object *key,
+                      const struct quadhsm_mechanism *mechanism, const struct use_source *source,
+                      const void *signature, size_t signature_size)
+{
+    return use(token, QUADHSM__USE_KIND__USE_VERIFY, key, mechanism, source,
+               message_bytes(signature, signature_size), NULL);
+}
+
 int impl_quadhsm_sign(struct quadhsm_token *token, const struct quadhsm_object *key,
                       const struct quadhsm_mechanism *mechanism, const void *data, size_t data_size,
                       void *signature, size_t room, size_t *ret_size)
 {
-    struct output output = {.base = signature, .room = room, .ret_size = ret_size};
+    struct use_source source = {.base = data, .size = data_size};
 
-    return use(token, QUADHSM__USE_KIND__USE_SIGN, key, mechanism, message_bytes(data, data_size),
-               message_bytes(NULL, 0), &output);
+    return use_source_sign(token, key, mechanism, &source, signature, room, ret_size);
 }
 
 int impl_quadhsm_verify(struct quadhsm_token *token, const struct quadhsm_object *key,
                         const struct quadhsm_mechanism *mechanism, const void *data,
                         size_t data_size, const void *signature, size_t signature_size)
 {
-    return use(token, QUADHSM__USE_KIND__USE_VERIFY, key, mechanism, message_bytes(data, data_size),
-               message_bytes(signature, signature_size), NULL);
+    struct use_source source = {.base = data, .size = data_size};
+
+    return use_source_verify(token, key, mechanism, &source, signature, signature_size);
 }
 
 int impl_quadhsm_encrypt(struct quadhsm_token *token, const struct quadhsm_object *key,
                          const struct quadhsm_mechanism *mechanism, const void *data,
                          size_t data_size, void *out, size_t room, size_t *ret_size)
 {
+    struct use_source source = {.base = data, .size = data_size};
     struct output output = {.base = out, .room = room, .ret_size = ret_size};
 
-    return use(token, QUADHSM__USE_KIND__USE_ENCRYPT, key, mechanism,
-               message_bytes(data, data_size), message_bytes(NULL, 0), &output);
+    return use(token, QUADHSM__USE_KIND__USE_ENCRYPT, key, mechanism, &source,
+               message_bytes(NULL, 0), &output);
 }
 
 int impl_quadhsm_decrypt(struct quadhsm_token *token, const struct quadhsm_object *key,
                          const struct quadhsm_mechanism *mechanism, const void *data,
                          size_t data_size, void *out, size_t room, size_t *ret_size)
 {
+    struct use_source source = {.base = data, .size = data_size};
     struct output output = {.base = out, .room = room, .ret_size = ret_size};
 
-    return use(token, QUADHSM__USE_KIND__USE_DECRYPT, key, mechanism,
-               message_bytes(data, data_size), message_bytes(NULL, 0), &output);
+    return use(token, QUADHSM__USE_KIND__USE_DECRYPT, key, mechanism, &source,
+               message_bytes(NULL, 0), &output);
 }
 
 int impl_quadhsm_random(struct quadhsm *handle, void *out, size_t size)

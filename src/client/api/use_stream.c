@@ -27,6 +27,7 @@
 struct stream {
     struct quadhsm_token *token;
     const Quadhsm__Use *use;
+    const struct use_source *source;
     uint64_t revision;
     uint8_t *out;
     size_t room;
@@ -70,6 +71,18 @@ static QH_RESULT ask_any(struct stream *call, Quadhsm__Request *request,
     return err;
 }
 
+/* The result has no data if the source has failed. */
+static ProtobufCBinaryData read_part(const struct stream *call)
+{
+    const struct use_source *source = call->source;
+    size_t left = source->size - call->offset;
+    size_t size = left < USE_DATA_SIZE_MAX ? left : USE_DATA_SIZE_MAX;
+
+    return message_bytes(source->read != NULL ? source->read(source->argument, call->offset, size)
+                                              : (const uint8_t *)source->base + call->offset,
+                         size);
+}
+
 /* *ret_again is set if the use can start over at another node. */
 static QH_RESULT send_part(struct stream *call, Quadhsm__Response **ret_response, bool *ret_again)
 {
@@ -79,10 +92,10 @@ static QH_RESULT send_part(struct stream *call, Quadhsm__Response **ret_response
     bool first = call->node[0] == '\0';
     enum qh_err err;
 
-    part.data.data += call->offset;
-    part.data.len -= call->offset;
-    if (part.data.len > USE_DATA_SIZE_MAX) {
-        part.data.len = USE_DATA_SIZE_MAX;
+    part.data = read_part(call);
+    if (part.data.data == NULL) {
+        *ret_again = false;
+        return QH_ESYSTEM;
     }
     message.id = message_bytes(call->id, sizeof call->id);
     message.pass = call->pass;
@@ -207,7 +220,7 @@ static bool overlap(const Quadhsm__Use *use, const struct output *output)
 {
     uintptr_t data = (uintptr_t)use->data.data, out = (uintptr_t)output->base;
 
-    return data < out + output->room && out < data + use->data.len;
+    return data != 0 && data < out + output->room && out < data + use->data.len;
 }
 
 /* Buffer the output, because it overlaps input that may have to be sent again. */
@@ -228,10 +241,11 @@ static QH_RESULT run_in_place(struct stream *call, const struct output *output)
     return err;
 }
 
-QH_RESULT use_stream(struct quadhsm_token *token, const Quadhsm__Use *use, uint64_t revision,
+QH_RESULT use_stream(struct quadhsm_token *token, const Quadhsm__Use *use,
+                     const struct use_source *source, uint64_t revision,
                      const struct output *output)
 {
-    struct stream call = {.token = token, .use = use, .revision = revision};
+    struct stream call = {.token = token, .use = use, .source = source, .revision = revision};
     size_t needed = output_size(use);
     enum qh_err err;
 
