@@ -155,7 +155,16 @@ libqh_cli_a_SOURCES = \
 	src/cli/term/progress.c src/cli/term/progress.h \
 	src/cli/term/spool.c src/cli/term/spool.h \
 	src/cli/term/stream.c src/cli/term/stream.h \
-	src/cli/term/typed.c src/cli/term/typed.h
+	src/cli/term/typed.c src/cli/term/typed.h \
+	src/cli/use/crypt.c \
+	src/cli/use/data.c src/cli/use/data.h \
+	src/cli/use/envelope.c src/cli/use/envelope.h \
+	src/cli/use/request.c \
+	src/cli/use/scheme.c src/cli/use/scheme.h \
+	src/cli/use/sign.c \
+	src/cli/use/subject.c src/cli/use/subject.h \
+	src/cli/use/use.h \
+	src/cli/use/usekey.c src/cli/use/usekey.h
 
 bin_PROGRAMS += quadhsm
 quadhsm_SOURCES = src/cli/main.c

@@ -84,3 +84,6 @@ tests_fuzz_fuzz_split_SOURCES = tests/fuzz/fuzz_split.c
 tests_fuzz_fuzz_split_LDADD = $(FUZZ_DRIVER) $(HSM_LIBS)
 tests_fuzz_fuzz_history_SOURCES = tests/fuzz/fuzz_history.c
 tests_fuzz_fuzz_history_LDADD = $(FUZZ_DRIVER) $(HISTORY_LIBS)
+FUZZ_TESTS += tests/fuzz/fuzz_use
+tests_fuzz_fuzz_use_SOURCES = tests/fuzz/fuzz_use.c
+tests_fuzz_fuzz_use_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)

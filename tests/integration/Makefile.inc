@@ -32,6 +32,7 @@ INTEGRATION = \
 	tests/integration/run-unlock.sh \
 	tests/integration/run-releases.sh \
 	tests/integration/run-upgrade.sh \
+	tests/integration/run-use.sh \
 	tests/integration/run-witness.sh
 dist_check_SCRIPTS += $(INTEGRATION)
 TESTS += $(INTEGRATION)

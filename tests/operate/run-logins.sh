@@ -147,6 +147,10 @@ does co key generate "${apps[@]}" --type ec:P-256 --label guarded --approval
 does co key import "${apps[@]}" --label imported "$work/plain.pem"
 does co key list "${apps[@]}"
 does co key show "${apps[@]}" first
+does co key sign "${apps[@]}" first --in "$secret" --out "$work/first.sig"
+does co key verify "${apps[@]}" first --in "$secret" --signature "$work/first.sig"
+does co key public "${apps[@]}" first
+does co key request "${apps[@]}" first
 does co key wrapping-key "${apps[@]}" --out "$work/wrapping.pem"
 does co key export "${apps[@]}" --label first --wrapped --wrapping-key "$work/wrapping.pem" --out "$work/first.wrapped"
 run "$quadhsm" cluster backup "$work/backup"
@@ -160,6 +164,11 @@ does co zeroize key "${apps[@]}" imported --yes
 check "nothing waits: each command has used its approval" nothing_waits
 does co approval ask "${apps[@]}" --label guarded
 does so approval cancel "$(unsigned)"
+guarded=(key sign guarded "${apps[@]}" --user co-password --pin-file "$secret" --in "$quadhsm" --out "$work/guarded.sig")
+run co approval ask "${apps[@]}" --label guarded --uses 1
+run approval_give "$(unsigned)"
+check "one approved use signs a file of more than 1 MiB" "$quadhsm" "${guarded[@]}"
+check_refused "the next signature is told to ask" 1 'approval ask' "$quadhsm" "${guarded[@]}"
 
 # ---- roles and users
 

@@ -171,6 +171,11 @@ tests_unit_cli_term_unit_SOURCES = \
 	tests/unit/cli/term/test_password.c
 tests_unit_cli_term_unit_LDADD = $(CLI_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/cli/use/unit
+tests_unit_cli_use_unit_SOURCES = \
+	tests/unit/cli/use/test_use.c
+tests_unit_cli_use_unit_LDADD = $(CLI_TEST_LIBS)
+
 UNIT_TESTS += tests/unit/client/api/unit
 tests_unit_client_api_unit_SOURCES = \
 	tests/unit/client/api/test_attribute.c \

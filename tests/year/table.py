@@ -108,5 +108,6 @@ EXEMPT = {
         "partition show", "partition deleted", "user list", "approval list", "approval show", "client list",
         "client check", "client request", "key list", "key show", "key deleted", "key export", "audit list", "audit export",
         "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "deploy plan", "deploy status",
+        "key sign", "key verify", "key encrypt", "key decrypt", "key public", "key request", "random",
         "support", "bench", "doctor", "status", "version"], READS),
 }

@@ -345,16 +345,7 @@ static int import_public(struct import *import)
         return EXIT_DONE;
     }
     begin_template(import, CKO_PUBLIC_KEY, &template);
-    if (import->key->key_type == CKK_RSA) {
-        attrlist_add_bytes(&template, CKA_MODULUS, public->modulus);
-        attrlist_add_bytes(&template, CKA_PUBLIC_EXPONENT, public->public_exponent);
-    } else if (pq_set_is_type(import->key->key_type)) {
-        attrlist_add_number(&template, CKA_PARAMETER_SET, public->parameter_set);
-        attrlist_add_bytes(&template, CKA_VALUE, public->value);
-    } else {
-        attrlist_add_bytes(&template, CKA_EC_PARAMS, public->ec_params);
-        attrlist_add_bytes(&template, CKA_EC_POINT, public->ec_point);
-    }
+    keyplan_add_public(&template, import->key->key_type, public);
     return create(import, &template, "public key");
 }
 

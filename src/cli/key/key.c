@@ -14,20 +14,8 @@
 #include "cli/object/template.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
-
-/* Open --partition and log in as --role. */
-static int open_logged_in(struct cli *cli, struct quadhsm_token **ret_token)
-{
-    const char *name = options_text(&cli->options, "role");
-    enum quadhsm_role role = QUADHSM_CO;
-
-    if (name != NULL && strcmp(name, "cu") == 0) {
-        role = QUADHSM_CU;
-    } else if (name != NULL && strcmp(name, "co") != 0) {
-        return output_misuse(&cli->output, "--role is co (makes and uses keys) or cu (uses them)");
-    }
-    return cli_open_logged_in(cli, role, ret_token);
-}
+#include "cli/use/use.h"
+#include "cli/use/usekey.h"
 
 /* ---- list and show ---- */
 
@@ -136,7 +124,7 @@ static int list_pages(struct cli *cli, struct quadhsm_token *token)
 static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    int status = open_logged_in(cli, &token);
+    int status = usekey_login(cli, &token);
 
     if (status != EXIT_DONE) {
         return status;
@@ -169,7 +157,7 @@ static int run_chosen(struct cli *cli, with_chosen act)
     const char *name = options_argument(&cli->options, 0);
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keyfind found;
-    int status = open_logged_in(cli, &token);
+    int status = usekey_login(cli, &token);
 
     if (status != EXIT_DONE) {
         return status;
@@ -410,7 +398,7 @@ static int run_generate(struct cli *cli)
     if (options_flag(&cli->options, "approval")) {
         attrlist_add_flag(plan.pair ? &plan.private : &plan.first, CKA_QUADHSM_APPROVAL, true);
     }
-    status = open_logged_in(cli, &token);
+    status = usekey_login(cli, &token);
     if (status == EXIT_DONE) {
         status = warn_of_twin(cli, token, &plan);
     }
@@ -463,6 +451,51 @@ const struct command key_commands[] = {
      "`quadhsm status` names the data nodes that lack OpenSSL 3.5 for post-quantum keys.",
      "quadhsm key generate --partition payments --type ec:P-256 --label signing", generate_options,
      common_options, run_generate},
+    {"key", "public", "LABEL|ID", 1, 1, "Print the public key as PEM.", NULL,
+     "quadhsm key public signing --out signing.pem", use_public_options, common_options,
+     use_run_public},
+    {"key", "sign", "LABEL|ID", 1, 1, "Sign a file or a pipe.",
+     "The key chooses the mechanism, within its CKA_ALLOWED_MECHANISMS and the partition's rules.\n"
+     "The hash is sha384 for curves of 320 and 384 bits, sha512 for larger curves, and otherwise\n"
+     "sha256. OpenSSL verifies signatures of RSA and EC keys, and those of other key pairs, "
+     "with\n\n"
+     "  openssl dgst -sha256 -verify PUBLIC.pem -signature SIG FILE\n"
+     "  openssl pkeyutl -verify -rawin -pubin -inkey PUBLIC.pem -sigfile SIG -in FILE\n\n"
+     "`quadhsm key public` writes PUBLIC.pem. A secret key makes an HMAC or a CMAC. Ed448 signs "
+     "at\n"
+     "most 64 MiB, and ML-DSA and SLH-DSA 1 MiB.\n\n" USE_FILES_TEXT,
+     "quadhsm key sign signing --in release.tar --out release.sig", use_sign_options,
+     common_options, use_run_sign},
+    {"key", "verify", "LABEL|ID", 1, 1, "Verify a signature.",
+     "Chooses the mechanism as `quadhsm key sign` does. The exit status is 0 only if the "
+     "signature\n"
+     "is valid, and 1 if it is invalid.",
+     "quadhsm key verify signing --in release.tar --signature release.sig", use_verify_options,
+     common_options, use_run_verify},
+    {"key", "encrypt", "LABEL|ID", 1, 1, "Encrypt a file or a pipe.",
+     "An AES key encrypts less than 64 GiB into a CMS AuthEnvelopedData with AES-GCM. An RSA key\n"
+     "encrypts a short secret with OAEP, 190 bytes with 2048 bits. With a copy of the key,\n"
+     "OpenSSL decrypts them:\n\n"
+     "  openssl cms -decrypt -binary -inform DER -secretkey HEX -in FILE\n"
+     "  openssl pkeyutl -decrypt -inkey PRIVATE.pem -in FILE \\\n"
+     "      -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256\n\n" USE_FILES_TEXT,
+     "quadhsm key encrypt data --in dump.sql --out dump.cms", use_encrypt_options, common_options,
+     use_run_encrypt},
+    {"key", "decrypt", "LABEL|ID", 1, 1, "Decrypt a file or a pipe.",
+     "Reads the formats of `quadhsm key encrypt`. The command writes nothing until it has checked\n"
+     "the whole message, so a long message for a pipe needs room in TMPDIR. Only its owner can\n"
+     "read the file of --out. OpenSSL encrypts for an RSA key with\n\n"
+     "  openssl pkeyutl -encrypt -pubin -inkey PUBLIC.pem -in FILE \\\n"
+     "      -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256\n\n" USE_FILES_TEXT,
+     "quadhsm key decrypt data --in dump.cms --out dump.sql", use_decrypt_options, common_options,
+     use_run_decrypt},
+    {"key", "request", "LABEL|ID", 1, 1, "Make a certificate request or a self-signed certificate.",
+     "Writes PEM. The subject is in UTF-8, and may also have the form \"O = Example, CN = www\".\n"
+     "TLS clients compare a host name only with --san. `quadhsm key import` stores the "
+     "certificate\n"
+     "beside the key.",
+     "quadhsm key request site --subject /CN=www.example.com --san www.example.com",
+     use_request_options, common_options, use_run_request},
     {"key", "destroy", "LABEL|ID", 1, 1, "Destroy a key, both halves of it.",
      "`quadhsm key undelete` restores the key within the period of `quadhsm backup keep`.\n"
      "Otherwise only a backup can restore it. Asks first, unless --yes is given.\n\n"

@@ -119,6 +119,20 @@ void keyplan_add_protection(struct attrlist *list, uint64_t object_class, bool e
     }
 }
 
+void keyplan_add_public(struct attrlist *list, uint64_t key_type, const struct key_public *public)
+{
+    if (key_type == CKK_RSA) {
+        attrlist_add_bytes(list, CKA_MODULUS, public->modulus);
+        attrlist_add_bytes(list, CKA_PUBLIC_EXPONENT, public->public_exponent);
+    } else if (pq_set_is_type((CK_KEY_TYPE)key_type)) {
+        attrlist_add_number(list, CKA_PARAMETER_SET, public->parameter_set);
+        attrlist_add_bytes(list, CKA_VALUE, public->value);
+    } else {
+        attrlist_add_bytes(list, CKA_EC_PARAMS, public->ec_params);
+        attrlist_add_bytes(list, CKA_EC_POINT, public->ec_point);
+    }
+}
+
 /* ---- generating ---- */
 
 /* Parse a decimal number without sign or blanks. Returns 0 for any other text. */

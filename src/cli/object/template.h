@@ -5,6 +5,7 @@
 
 #include "base/err.h"
 #include "cli/object/attrlist.h"
+#include "crypto/key/parts.h"
 
 #define KEYPLAN_ID_SIZE_MAX 64u
 
@@ -42,6 +43,8 @@ void keyplan_add_opening_uses(struct attrlist *list, uint64_t object_class);
 /* Add CKA_TOKEN and, except for public keys, that it is private, sensitive, and extractable or
  * not. */
 void keyplan_add_protection(struct attrlist *list, uint64_t object_class, bool extractable);
+/* Add the attributes that have the value of a public key. They point into @public. */
+void keyplan_add_public(struct attrlist *list, uint64_t key_type, const struct key_public *public);
 
 /* "P-256", from CKA_EC_PARAMS in any form. NULL if the curve is not supported. */
 const char *keyplan_curve_name(struct bytes ec_params);

@@ -11,6 +11,7 @@
 #include "cli/dev/dev.h"
 #include "cli/partition/rules.h"
 #include "cli/table/shells.h"
+#include "cli/use/use.h"
 
 static int run_version(struct cli *cli)
 {
@@ -74,10 +75,11 @@ static const struct group groups[] = {
     {"deploy", "clusters described in a file, over ssh", deploy_commands},
     {"dev", "run a throw-away cluster", dev_commands},
     {"doctor", "check fitness for production", doctor_commands},
-    {"key", "the keys of a partition", key_commands},
+    {"key", "make keys, and sign, verify, encrypt and decrypt with them", key_commands},
     {"migrate", "keys of other tokens, copied into a partition", migrate_commands},
     {"node", "this machine's node, and the cluster's membership", node_commands},
     {"partition", "separate key stores within the cluster", partition_commands},
+    {"random", "get random bytes", random_commands},
     {"role", "the PINs of a partition's roles", role_commands},
     {"status", "show the cluster's health", status_commands},
     {"support", "write a support bundle", support_commands},

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -156,19 +157,59 @@ static int sync_folder(const char *path)
     return errnum == EIO || errnum == ENOSPC || errnum == EDQUOT ? errnum : 0;
 }
 
-int outfile_new_commit(struct outfile_new *file, const struct output *output)
+static int name_new(struct outfile_new *file)
 {
-    int errnum = fsync(file->fd) == 0 ? 0 : errno;
+    return file->part != NULL ? name_part(file) : name_unnamed(file);
+}
 
-    if (errnum == 0) {
-        errnum = file->part != NULL ? name_part(file) : name_unnamed(file);
+/* Only rename() replaces a file atomically, so a file without a name first gets a temporary one. */
+static int name_over(struct outfile_new *file)
+{
+    const char *path = file->path;
+    int errnum = name_new(file);
+    char *part;
+
+    if (errnum != EEXIST) {
+        return errnum;
     }
+    if (file->part == NULL) {
+        if (asprintf(&part, "%s.%06x" PART_SUFFIX, path, randombytes_uniform(1u << 24)) < 0) {
+            return ENOMEM;
+        }
+        file->path = part;
+        errnum = name_unnamed(file);
+        file->path = path;
+        if (errnum != 0) {
+            free(part);
+            return errnum;
+        }
+        free(file->part);
+        file->part = part;
+    }
+    return rename(file->part, path) == 0 ? 0 : errno;
+}
+
+static int commit(struct outfile_new *file, const struct output *output,
+                  int (*name)(struct outfile_new *file))
+{
+    int errnum = fsync(file->fd) == 0 ? name(file) : errno;
+
     if (errnum == 0) {
         free(file->part);
         file->part = NULL;
         errnum = sync_folder(file->path);
     }
     return errnum == 0 ? EXIT_DONE : fail(file, output, errnum);
+}
+
+int outfile_new_commit(struct outfile_new *file, const struct output *output)
+{
+    return commit(file, output, name_new);
+}
+
+int outfile_new_replace(struct outfile_new *file, const struct output *output)
+{
+    return commit(file, output, name_over);
 }
 
 void outfile_new_close(struct outfile_new *file)

@@ -23,6 +23,8 @@ int outfile_new_write(struct outfile_new *file, const struct output *output, str
 int outfile_new_sync(struct outfile_new *file, const struct output *output);
 /* Give it its name. An existing file is not overwritten. */
 int outfile_new_commit(struct outfile_new *file, const struct output *output);
+/* The same, but an existing file is replaced atomically. */
+int outfile_new_replace(struct outfile_new *file, const struct output *output);
 /* Close the file. Without a commit it is removed. */
 void outfile_new_close(struct outfile_new *file);
 

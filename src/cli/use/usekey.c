@@ -1,0 +1,478 @@
+/* Finds and uses the key of a command. See usekey.h. */
+#include "cli/use/usekey.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/keyfile/keyfile.h"
+#include "cli/object/template.h"
+#include "cli/term/stream.h"
+
+#include "crypto/mech/name.h"
+
+#define SEVERAL_SHOWN_MAX 8u /* keys that an error lists */
+#define DETAIL_ROOM 1024u
+
+int usekey_login(struct cli *cli, struct quadhsm_token **ret_token)
+{
+    const char *name = options_text(&cli->options, "role");
+    enum quadhsm_role role = QUADHSM_CO;
+
+    if (name != NULL && strcmp(name, "cu") == 0) {
+        role = QUADHSM_CU;
+    } else if (name != NULL && strcmp(name, "co") != 0) {
+        return output_misuse(&cli->output, "--role is co (makes and uses keys) or cu (uses them)");
+    }
+    return cli_open_logged_in(cli, role, ret_token);
+}
+
+int usekey_fail(const struct usekey *key, int err, const char *detail)
+{
+    const char *verb = key->use == CKF_SIGN      ? "signing with"
+                       : key->use == CKF_VERIFY  ? "verifying with"
+                       : key->use == CKF_ENCRYPT ? "encrypting with"
+                       : key->use == CKF_DECRYPT ? "decrypting with"
+                                                 : "reading";
+
+    return detail != NULL ? output_fail(&key->cli->output, (enum qh_err)err, detail, "%s key %s",
+                                        verb, key->name)
+                          : cli_fail(key->cli, err, "%s key %s", verb, key->name);
+}
+
+int usekey_fail_size(const struct usekey *key, const struct data_in *in)
+{
+    uint64_t size_max = key->scheme.size_max;
+    bool whole_mib = size_max > 0 && size_max % (1u << 20) == 0;
+    char detail[DETAIL_ROOM];
+
+    (void)snprintf(
+        detail, sizeof(detail),
+        "%s takes at most %" PRIu64 " %s with this key, and %.200s has more; %s", key->algorithm,
+        whole_mib ? size_max >> 20 : size_max, whole_mib ? "MiB" : "bytes", in->name,
+        key->use == CKF_ENCRYPT ? "encrypt it with an AES key"
+                                : "sign a file with its hash, such as the output of sha512sum");
+    return usekey_fail(key, QH_ELIMIT, detail);
+}
+
+json_t *usekey_json(const struct usekey *key)
+{
+    json_t *result =
+        json_pack("{s:o, s:s}", "label", cli_json_text(key->info.label), "id", key->info.id);
+
+    if (key->use != 0) {
+        (void)json_object_set_new(result, "mechanism", json_string(mech_name(key->scheme.type)));
+        (void)json_object_set_new(
+            result, "hash",
+            cli_json_maybe_text(key->scheme.hash != NULL ? key->scheme.hash->name : NULL));
+    }
+    return result;
+}
+
+/* ---- finding ---- */
+
+static bool is_hidden(const struct quadhsm_object *object)
+{
+    return attrlist_class_is(object, CKO_PRIVATE_KEY) || attrlist_class_is(object, CKO_SECRET_KEY);
+}
+
+/* A private key that was made without its CKA_PUBLIC_KEY_INFO has only its id to compare. */
+static bool is_pair(const struct quadhsm_object *private, const struct quadhsm_object *public)
+{
+    uint64_t type =
+        attrlist_bytes_of(private, CKA_PUBLIC_KEY_INFO).size > 0 ? CKA_PUBLIC_KEY_INFO : CKA_ID;
+
+    return attrlist_class_is(private, CKO_PRIVATE_KEY) &&
+           bytes_compare(attrlist_bytes_of(private, type), attrlist_bytes_of(public, type)) == 0;
+}
+
+static int fail_several(const struct usekey *key)
+{
+    char detail[DETAIL_ROOM] = "this name matches several keys; name one of these objects:";
+    struct keyinfo info;
+
+    for (size_t i = 0, shown = 0; i < key->found.count && shown < SEVERAL_SHOWN_MAX; i++) {
+        const struct quadhsm_object *object = key->found.objects[i];
+        size_t length = strlen(detail);
+
+        if (is_hidden(object) || attrlist_class_is(object, CKO_PUBLIC_KEY)) {
+            keyinfo_of(object, &info);
+            (void)snprintf(detail + length, sizeof(detail) - length, "\n%s  %s %s", info.handle,
+                           info.type, info.size);
+            shown++;
+        }
+    }
+    return usekey_fail(key, QH_EINVAL, detail);
+}
+
+/* Certificates and data objects with the same name do not count. */
+static int pick(struct usekey *key)
+{
+    bool several = key->found.more;
+
+    for (size_t i = 0; i < key->found.count; i++) {
+        const struct quadhsm_object *object = key->found.objects[i];
+
+        if (is_hidden(object)) {
+            several = several || key->hidden != NULL;
+            key->hidden = object;
+        } else if (attrlist_class_is(object, CKO_PUBLIC_KEY)) {
+            several = several || key->public != NULL;
+            key->public = object;
+        }
+    }
+    if (several ||
+        (key->hidden != NULL && key->public != NULL && !is_pair(key->hidden, key->public))) {
+        return fail_several(key);
+    }
+    if (key->hidden == NULL && key->public == NULL) {
+        return keyfind_fail_none(key->cli, key->name);
+    }
+    keyinfo_of(key->hidden != NULL ? key->hidden : key->public, &key->info);
+    return EXIT_DONE;
+}
+
+int usekey_public_info(const struct usekey *key, struct bytes *ret_der)
+{
+    const struct quadhsm_object *object = key->public != NULL ? key->public : key->hidden;
+
+    if (attrlist_class_is(object, CKO_SECRET_KEY)) {
+        return usekey_fail(key, QH_EKEYTYPE, "a secret key has no public half; name a key pair");
+    }
+    *ret_der = attrlist_bytes_of(object, CKA_PUBLIC_KEY_INFO);
+    return ret_der->size > 0 ? EXIT_DONE
+                             : usekey_fail(key, QH_ENOTFOUND,
+                                           "it was made without its CKA_PUBLIC_KEY_INFO; "
+                                           "import its public key with `quadhsm key import`");
+}
+
+static int create_public(struct usekey *key, const struct keyfile_key *half)
+{
+    struct attrlist template = {.count = 0};
+    int err;
+
+    attrlist_add_number(&template, CKA_CLASS, CKO_PUBLIC_KEY);
+    attrlist_add_number(&template, CKA_KEY_TYPE, half->key_type);
+    attrlist_add_flag(&template, CKA_TOKEN, false);
+    attrlist_add_flag(&template, key->use == CKF_VERIFY ? CKA_VERIFY : CKA_ENCRYPT, true);
+    keyplan_add_public(&template, half->key_type, &half->public);
+    err = quadhsm_create(key->token, template.list, template.count, &key->made);
+    key->object = key->made;
+    return err == QUADHSM_OK ? EXIT_DONE : usekey_fail(key, err, NULL);
+}
+
+/* Applications can store a private key without its public half, and an object's id names only one
+ * half. A session object then takes the place of the public half. */
+static int make_public(struct usekey *key)
+{
+    SECRET_SCOPED struct secret *content = NULL;
+    char detail[KEYFILE_DETAIL_ROOM] = "";
+    struct keyfile file;
+    struct bytes der = {0};
+    int status = usekey_public_info(key, &der);
+    enum qh_err err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = secret_from(der.base, der.size, &content);
+    if (err == QH_OK) {
+        err = keyfile_parse(content, NULL, NULL, &file, detail);
+    }
+    if (err != QH_OK) {
+        return usekey_fail(key, err, detail);
+    }
+    status = create_public(key, &file.keys[0]);
+    keyfile_close(&file);
+    return status;
+}
+
+static int choose_half(struct usekey *key, struct scheme_wish *wish)
+{
+    bool hidden = key->use == CKF_SIGN || key->use == CKF_DECRYPT || key->public == NULL;
+    int status = EXIT_DONE;
+
+    if (hidden && key->hidden == NULL) {
+        return usekey_fail(key, QH_ENOTFOUND,
+                           "this name matches only a public key; name a private key");
+    }
+    key->object = hidden ? key->hidden : key->public;
+    wish->other_half = hidden ? key->public : key->hidden;
+    if ((key->use == CKF_VERIFY || key->use == CKF_ENCRYPT) &&
+        attrlist_class_is(key->object, CKO_PRIVATE_KEY)) {
+        wish->other_half = key->hidden;
+        status = make_public(key);
+    }
+    wish->key = key->object;
+    return status;
+}
+
+static int read_rules(struct usekey *key, struct allowed *ret_rules)
+{
+    const char *name = options_text(&key->cli->options, "partition");
+    struct token_partition *list = NULL;
+    size_t count = 0;
+    int err = token_partitions(key->cli->handle, &list, &count);
+
+    if (err != QUADHSM_OK) {
+        return cli_fail(key->cli, err, "reading the rules of partition %s", name);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(list[i].public.name, name) == 0) {
+            *ret_rules = list[i].allowed;
+        }
+    }
+    free(list);
+    return EXIT_DONE;
+}
+
+static int choose(struct usekey *key, const struct scheme_hash *hash)
+{
+    struct allowed rules = {.mechanism_count = 0};
+    struct scheme_wish wish = {.use = key->use, .rules = &rules, .hash = hash};
+    char detail[SCHEME_TEXT_ROOM];
+    int status = choose_half(key, &wish);
+    enum qh_err err;
+
+    if (status == EXIT_DONE) {
+        status = read_rules(key, &rules);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    wish.pss = (key->use & (CKF_SIGN | CKF_VERIFY)) != 0 && options_flag(&key->cli->options, "pss");
+    err = scheme_choose(&wish, &key->scheme, detail);
+    if (err != QH_OK) {
+        return err == QH_EINVAL ? output_misuse(&key->cli->output, "%s", detail)
+                                : usekey_fail(key, err, detail);
+    }
+    hash = key->scheme.hash;
+    (void)snprintf(key->algorithm, sizeof(key->algorithm), "%s%s%s", key->scheme.algorithm,
+                   hash != NULL ? " with " : "", hash != NULL ? hash->name : "");
+    return EXIT_DONE;
+}
+
+int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
+{
+    const char *hash_name = options_maybe_text(&cli->options, "hash");
+    const struct scheme_hash *hash = hash_name != NULL ? scheme_hash_named(hash_name) : NULL;
+    int status;
+
+    *key = (struct usekey){.cli = cli, .name = options_argument(&cli->options, 0), .use = use};
+    if (hash_name != NULL && hash == NULL) {
+        return output_misuse(&cli->output,
+                             "the hash \"%s\" is not known; write one of " SCHEME_HASH_NAMES,
+                             hash_name);
+    }
+    status = usekey_login(cli, &key->token);
+    if (status == EXIT_DONE) {
+        status = keyfind_open(cli, key->token, key->name, &key->found);
+    }
+    if (status == EXIT_DONE) {
+        status = pick(key);
+    }
+    return status == EXIT_DONE && use != 0 ? choose(key, hash) : status;
+}
+
+void usekey_close(struct usekey *key)
+{
+    quadhsm_object_free(key->made);
+    keyfind_close(&key->found);
+    quadhsm_token_close(key->token);
+    *key = (struct usekey){.cli = NULL};
+}
+
+int usekey_filter(struct cli *cli, CK_FLAGS use, unsigned flags,
+                  int (*act)(struct usekey *key, struct data_in *in, struct data_out *out))
+{
+    struct data_out out = {.file = {.fd = -1}, .fd = -1};
+    struct usekey key = {.cli = NULL};
+    struct data_in in;
+    int status = data_in_open(cli, "in", &in);
+
+    if (status == EXIT_DONE) {
+        status = data_out_open(cli, &in, flags, &out);
+    }
+    if (status == EXIT_DONE) {
+        status = usekey_open(cli, use, &key);
+    }
+    if (status == EXIT_DONE) {
+        status = act(&key, &in, &out);
+    }
+    usekey_close(&key);
+    data_out_close(&out);
+    data_in_close(&in);
+    return status;
+}
+
+/* ---- using ---- */
+
+/* A key with CKA_ALWAYS_AUTHENTICATE needs the PIN once more, right before its use. */
+static int authenticate(struct usekey *key)
+{
+    struct cli *cli = key->cli;
+    const char *pin_file = options_text(&cli->options, "pin-file");
+    SECRET_SCOPED struct secret *pin = NULL;
+    int status, err;
+
+    if (!attrlist_flag_of(key->object, CKA_ALWAYS_AUTHENTICATE)) {
+        return EXIT_DONE;
+    }
+    if (options_text(&cli->options, "user-key") != NULL ||
+        (pin_file != NULL && stream_is_named(pin_file))) {
+        return output_misuse(
+            &cli->output,
+            "key %s has CKA_ALWAYS_AUTHENTICATE and needs the PIN or "
+            "password a second time; type it, or give a regular file with --pin-file",
+            key->name);
+    }
+    status = options_text(&cli->options, "user") != NULL
+                 ? cli_password(cli, "pin-file", "password for this use of the key", false,
+                                PIN_SIZE_MIN, &pin)
+                 : cli_role_password(cli, (int)quadhsm_token_role(key->token), "pin-file",
+                                     "PIN for this use of the key", &pin);
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = quadhsm_login_context(key->token, secret_view(pin), secret_size(pin));
+    return err == QUADHSM_OK ? EXIT_DONE : usekey_fail(key, err, NULL);
+}
+
+static int hash_input(struct usekey *key, struct data_in *in, struct buffer *ret_data)
+{
+    uint8_t chunk[DATA_CHUNK_SIZE];
+    uint8_t hash[MECH_DIGEST_SIZE_MAX];
+    struct mech_digest *digest = NULL;
+    enum qh_err err = mech_digest_new(key->scheme.hash->type, &digest);
+    int status = EXIT_DONE;
+    size_t size = 0;
+
+    while (err == QH_OK && status == EXIT_DONE && !in->ended) {
+        status = data_in_read(in, chunk, sizeof(chunk), &size);
+        err = status == EXIT_DONE ? mech_digest_update(digest, (struct bytes){chunk, size}) : QH_OK;
+    }
+    if (err == QH_OK && status == EXIT_DONE) {
+        err = mech_digest_final(digest, hash, &size);
+    }
+    if (err == QH_OK && status == EXIT_DONE) {
+        err = scheme_encode_hash(&key->scheme, (struct bytes){hash, size}, ret_data);
+    }
+    mech_digest_free(digest);
+    return err == QH_OK ? status : usekey_fail(key, err, "");
+}
+
+/* Prepare the data for the node, which is @in or its hash. *ret_source may borrow *ret_hash. */
+static int prepare(struct usekey *key, struct data_in *in, struct buffer *ret_hash,
+                   struct use_source *ret_source)
+{
+    int status;
+
+    if (key->scheme.prehashed) {
+        status = hash_input(key, in, ret_hash);
+        *ret_source = (struct use_source){.base = ret_hash->base, .size = ret_hash->size};
+        return status;
+    }
+    status = data_in_keep(in, key->scheme.size_max, ret_source);
+    return status == EXIT_DONE && ret_source->size > key->scheme.size_max
+               ? usekey_fail_size(key, in)
+               : status;
+}
+
+static int sign(struct usekey *key, const struct data_in *in, const struct use_source *source,
+                struct buffer *ret_signature)
+{
+    uint8_t signature[SCHEME_SIGNATURE_SIZE_MAX];
+    size_t size = 0;
+    int err = use_source_sign(key->token, key->object, &key->scheme.mechanism, source, signature,
+                              sizeof(signature), &size);
+
+    if (err != QUADHSM_OK) {
+        return in->status != EXIT_DONE ? in->status : usekey_fail(key, err, NULL);
+    }
+    err = (int)scheme_to_openssl(&key->scheme, (struct bytes){signature, size}, ret_signature);
+    return err == QH_OK ? EXIT_DONE : usekey_fail(key, err, "");
+}
+
+int usekey_sign(struct usekey *key, struct data_in *in, struct buffer *ret_signature)
+{
+    struct use_source source = {.size = 0};
+    struct buffer hash = {0};
+    int status = prepare(key, in, &hash, &source);
+
+    if (status == EXIT_DONE) {
+        status = authenticate(key);
+    }
+    if (status == EXIT_DONE) {
+        status = sign(key, in, &source, ret_signature);
+    }
+    buffer_free(&hash);
+    return status;
+}
+
+/* OpenSSL 3.0 gives PSS the longest salt by default (RFC 8017, 9.1.1), and later versions a salt as
+ * long as the hash. A partition with the rule "fips" refuses the longer salt. */
+static int verify(struct usekey *key, const struct use_source *source, struct buffer signature)
+{
+    struct quadhsm_mechanism mechanism = key->scheme.mechanism;
+    size_t encoded_size = (key->scheme.bits + 6) / 8;
+    int err = use_source_verify(key->token, key->object, &mechanism, source, signature.base,
+                                signature.size);
+
+    if (err == QUADHSM_ESIGNATURE && key->scheme.pss && encoded_size > mechanism.salt_size + 2) {
+        mechanism.salt_size = (uint32_t)encoded_size - mechanism.salt_size - 2;
+        err = use_source_verify(key->token, key->object, &mechanism, source, signature.base,
+                                signature.size);
+        return err == QUADHSM_EMECHANISM ? QUADHSM_ESIGNATURE : err;
+    }
+    return err == QUADHSM_ESIGNATURESIZE ? QUADHSM_ESIGNATURE : err;
+}
+
+static int fail_signature(const struct usekey *key)
+{
+    char detail[DETAIL_ROOM];
+
+    (void)snprintf(detail, sizeof(detail), "it is not this key's signature of this data (%s)%s",
+                   key->algorithm,
+                   key->scheme.hash == NULL ? ""
+                   : key->scheme.key_type == CKK_RSA
+                       ? "; if it was made in another way, give --hash or --pss"
+                       : "; if it was made with another hash, give --hash");
+    return usekey_fail(key, QH_ESIGNATURE, detail);
+}
+
+int usekey_verify(struct usekey *key, struct data_in *in, struct bytes signature)
+{
+    struct use_source source = {.size = 0};
+    struct buffer hash = {0}, raw = {0};
+    int status = prepare(key, in, &hash, &source);
+    int err;
+
+    if (status == EXIT_DONE) {
+        err = (int)scheme_from_openssl(&key->scheme, signature, &raw);
+        err = err == QH_OK ? verify(key, &source, raw) : err;
+        status = in->status != EXIT_DONE || err == QUADHSM_OK ? in->status
+                 : err == QUADHSM_ESIGNATURE                  ? fail_signature(key)
+                                                              : usekey_fail(key, err, NULL);
+    }
+    buffer_free(&hash);
+    buffer_free(&raw);
+    return status;
+}
+
+int usekey_crypt(struct usekey *key, struct bytes data, const char *invalid, struct secret *result,
+                 size_t *ret_size)
+{
+    int status = authenticate(key);
+    int err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = (key->use == CKF_ENCRYPT ? quadhsm_encrypt : quadhsm_decrypt)(
+        key->token, key->object, &key->scheme.mechanism, data.base, data.size, secret_bytes(result),
+        secret_size(result), ret_size);
+    if (err == QUADHSM_ECIPHERTEXT || err == QUADHSM_ECIPHERTEXTSIZE) {
+        return usekey_fail(key, QH_ECIPHERTEXT, invalid);
+    }
+    return err == QUADHSM_OK ? EXIT_DONE : usekey_fail(key, err, NULL);
+}

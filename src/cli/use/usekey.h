@@ -1,0 +1,59 @@
+/* Logs in, finds the one key that the command's argument names, and uses it with the mechanism that
+ * scheme.h chooses. Functions that return an int have reported their error and return an exit
+ * status. Thread: one. */
+#ifndef QH_CLI_USE_USEKEY_H
+#define QH_CLI_USE_USEKEY_H
+
+#include "cli/object/describe.h"
+#include "cli/object/find.h"
+#include "cli/use/data.h"
+#include "cli/use/scheme.h"
+
+#define USEKEY_ALGORITHM_ROOM 48u
+
+struct usekey { /* all zero at first */
+    struct cli *cli;
+    struct quadhsm_token *token;
+    const char *name;
+    struct keyfind found;
+    /* The private or secret key, and the public key. One of them may be NULL. */
+    const struct quadhsm_object *hidden, *public;
+    struct quadhsm_object *made; /* a session object in place of a missing public half */
+    struct keyinfo info;
+    /* If usekey_open() got a use: */
+    CK_FLAGS use;
+    const struct quadhsm_object *object; /* the half for @use */
+    struct scheme scheme;
+    char algorithm[USEKEY_ALGORITHM_ROOM]; /* "ECDSA with sha256" */
+};
+
+/* Open the partition and log in as --role. Owns: quadhsm_token_close(). */
+int usekey_login(struct cli *cli, struct quadhsm_token **ret_token);
+
+/* Log in and find the key. Unless @use is 0, also choose the scheme for it, which follows --hash
+ * and --pss. Owns: usekey_close(), whatever was returned. */
+int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key);
+void usekey_close(struct usekey *key);
+
+/* Open --in, --out with these @flags, and the key, and call @act with them. The files come first,
+ * so that a wrong name costs neither a PIN nor an approved use. */
+int usekey_filter(struct cli *cli, CK_FLAGS use, unsigned flags,
+                  int (*act)(struct usekey *key, struct data_in *in, struct data_out *out));
+
+/* The SubjectPublicKeyInfo, which the key owns. */
+int usekey_public_info(const struct usekey *key, struct bytes *ret_der);
+/* The fields that describe the key and its scheme in a result. */
+json_t *usekey_json(const struct usekey *key);
+/* Report a failed use. @detail is NULL for the detail of the library. */
+int usekey_fail(const struct usekey *key, int err, const char *detail);
+/* Report that @in has more bytes than the scheme takes. */
+int usekey_fail_size(const struct usekey *key, const struct data_in *in);
+
+/* Sign or verify all of @in. The signature has OpenSSL's form. Owns: buffer_free(). */
+int usekey_sign(struct usekey *key, struct data_in *in, struct buffer *ret_signature);
+int usekey_verify(struct usekey *key, struct data_in *in, struct bytes signature);
+/* Encrypt or decrypt with one request. @invalid is the detail if the key refuses the ciphertext. */
+int usekey_crypt(struct usekey *key, struct bytes data, const char *invalid, struct secret *result,
+                 size_t *ret_size);
+
+#endif
