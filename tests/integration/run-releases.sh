@@ -114,6 +114,8 @@ check "an export of the release verifies" export_verifies 4bab16c now released '
 check "the release makes a backup" by 4bab16c run_command cluster backup "$work/released.qhbackup"
 check "this build's command makes one at its nodes" prints '"recorded": false' \
     "$quadhsm" cluster backup "$work/old-nodes.qhbackup" --json
+check_refused "the doctor cannot tell all about older nodes" 1 '^unknown .*unlock key.*older version' "$quadhsm" doctor
+check_refused "with a password it counts their officers" 1 '^(ok .*officers|lacking .*second officer)' as_so doctor
 run as_so partition delete old --yes
 run as_so partition purge old --yes
 check "they restore a partition without its users, which is told" prints "left out: user paula.* older" \

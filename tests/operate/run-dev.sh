@@ -17,7 +17,7 @@ is_empty() { [ -z "$(ls -A "$1")" ]; }
 
 dev_start() { # NAME [OPTION...]
     : >"$work/$1.log"
-    process_start "$1" "$quadhsm" dev "${@:2}"
+    process_start "$1" env --default-signal=HUP "$quadhsm" dev "${@:2}" # also under nohup
 }
 
 dev_await() { # NAME DIR
@@ -42,9 +42,11 @@ have_ended() { # PID...
 # Makes another program listen on the ports of DIR, until the process "squatter" is stopped.
 take_ports() { # DIR
     : >"$work/squatter.log"
-    process_start squatter python3 -c 'import json, signal, socket, sys
-ports = sum(json.load(open(sys.argv[1]))["ports"], [])
-held = [socket.create_server(("127.0.0.1", port)) for port in ports]
+    process_start squatter python3 -c 'import contextlib, json, signal, socket, sys
+held = []
+for port in sum(json.load(open(sys.argv[1]))["ports"], []):
+    with contextlib.suppress(OSError):  # it is taken already
+        held.append(socket.create_server(("127.0.0.1", port)))
 print("listening", flush=True)
 signal.pause()' "$1/quadhsm-dev/layout.json"
     process_soon squatter grep -q listening "$work/squatter.log"
@@ -56,7 +58,7 @@ has_site() { # DIR
 
 # ---- refusals
 
-mkdir foreign alone
+mkdir -p foreign alone/{bin,sbin}
 echo precious >foreign/env
 check_refused "another program's env is refused" 1 'foreign/env' "$quadhsm" dev --dir foreign
 check "and stays as it is" prints '^precious$' cat foreign/env
@@ -66,19 +68,36 @@ check "which gets no file" [ "$(ls -A foreign/quadhsm-dev)" = client ]
 check_refused "a missing daemon is named" 1 'quadhsm-node.*--disable-node' "$quadhsm" dev --dir unmade --daemon alone/quadhsmd
 check "before anything is made" [ ! -e unmade ]
 check_refused "-- needs a command" 2 'command after --' "$quadhsm" dev --
-printf '#!/bin/sh\necho "no room for a node" >&2\nexit 9\n' >alone/quadhsmd && chmod +x alone/quadhsmd
-check_refused "a node that cannot start ends the command, which shows its log" 1 'no room for a node' \
-    "$quadhsm" dev --daemon alone/quadhsmd
+mkdir -p damaged/quadhsm-dev && touch damaged/quadhsm-dev/quadhsm-dev.lock
+echo '{"survivor": 4, "ports": [[1, 2]]}' >damaged/quadhsm-dev/layout.json
+check_refused "a damaged layout is not taken for an unused folder" 1 'layout.json' "$quadhsm" dev --dir damaged
+
+# An installation whose daemon fails.
+cp "$quadhsm" alone/bin/
+printf '#!/bin/sh\necho "no room for a node" >&2\nexit 9\n' >alone/sbin/quadhsmd && chmod +x alone/sbin/quadhsmd
+check_refused "a node that cannot start ends the command, which shows its log" 1 'no room for a node' alone/bin/quadhsm dev
 check "nothing is left of it" is_empty "$TMPDIR"
+
+# shellcheck disable=SC2016
+recipe=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' "$top_srcdir/doc/guides/developing.md")
+check_refused "the guide's loop ends when the command fails" 1 'no room for a node' \
+    env PATH="$work/alone/bin:$PATH" sh -c "$recipe"
+check "and otherwise gives a cluster, in the folder of that failed start" \
+    env PATH="$bin:$PATH" sh -c "$recipe; quadhsm key list"
 
 # ---- without a folder: two at once, one with a command, as an ordinary user with little locked memory
 
 dev_start killed
 as_user=()
-[ "$(id -u)" != 0 ] || ! setpriv --reuid=65534 --regid=65534 --clear-groups "$quadhsm" version >/dev/null 2>&1 ||
+[ "$(id -u)" != 0 ] || ! setpriv --reuid=65534 --regid=65534 --clear-groups test -x "$bin/quadhsmd" ||
     as_user=(setpriv --reuid=65534 --regid=65534 --clear-groups)
-[ "${QH_SANITIZE:-no}" != no ] || as_user+=(prlimit --memlock=4194304)
 chmod 711 "$work" && chmod 1777 "$TMPDIR"
+# Sanitizers ignore mlock(), and root has no limit.
+if [ "${QH_SANITIZE:-no}" = no ] && [ "$("${as_user[@]}" id -u)" != 0 ]; then
+    check_refused "too little locked memory is explained" 1 'ulimit -l 8192' \
+        "${as_user[@]}" prlimit --memlock=65536 "$quadhsm" dev -- true
+    as_user+=(prlimit --memlock=4194304)
+fi
 # shellcheck disable=SC2016
 check_refused "a command gets its words, the environment and the module, and gives the status" 7 '^20 words, --json$' \
     "${as_user[@]}" "$quadhsm" dev -- sh -ec 'quadhsm key generate --type ec:P-256 --label site
@@ -105,7 +124,7 @@ dev_start dev --dir "$dir"
 run dev_await dev "$dir"
 check "the folder gives the same keys again" has_site "$dir"
 check "SIGINT ends the command, although a script has started it" process_stop dev INT
-check "and leaves only the cluster and the user's files" [ "$(ls -A "$dir" | xargs)" = "notes quadhsm-dev" ]
+check "and leaves only the cluster and the user's files" [ "$(ls -A "$dir")" = $'notes\nquadhsm-dev' ]
 
 # ---- a quad
 
@@ -119,12 +138,13 @@ check "a node can be killed" soon grep -q 'node alpha has ended' dev.log
 check "the others take a change" soon with quad "$quadhsm" key generate --type aes:256 --label late
 check "SIGTERM ends the command" process_stop dev TERM
 # shellcheck disable=SC2046
-check "and all nodes" have_ended $(node_pids dev)
+check "and all nodes" soon have_ended $(node_pids dev)
 
 run take_ports quad
 dev_start dev --dir quad --json
 run dev_await dev quad
-check "when all its ports are taken, the quad moves, with the key that alpha has missed" with quad "$quadhsm" key show late
+check "when all its ports are taken, the quad moves, with the key that alpha has missed" \
+    prints late with quad "$quadhsm" key list
 check "--json names the nodes" soon python3 -c 'import json, sys
 sys.exit([node["node"] for node in json.load(open("dev.log"))["nodes"]] != ["alpha", "beta", "gamma", "delta"])'
 process_stop squatter
@@ -175,7 +195,7 @@ restart_nodes() { # NAME...
 run client_make shop dev
 QUADHSM_CONFIG=$work/shop/client.yaml check "an application's client cannot tell all" soon doctor_finds \
     {recovery_secret,recent_backup}=lacking second_officer=unknown third_place=lacking unlock_key=unknown
-lacks=({recovery_secret,recent_backup,second_officer,third_place,unlock_key}=lacking)
+lacks=({recovery_secret,recent_backup,second_officer,third_place,unlock_key}"=lacking")
 check "a new quad lacks five things" soon doctor_finds "${lacks[@]}"
 check_refused "the text has each with its command" 1 '^ +quadhsm cluster token --witness' "$quadhsm" doctor
 check "a recovery secret is made" cure recovery_secret 0 -

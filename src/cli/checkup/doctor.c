@@ -8,7 +8,7 @@
 #include "cli/status/gather.h"
 
 static const char older[] = "the node runs an older version; upgrade it";
-static const char withheld[] = "this client may not see it; use an administrator's or a monitor's";
+static const char withheld[] = "this client may not see it; use an administrator's client";
 static const char silent[] = "the node does not answer, or is locked";
 static const char officers_older[] =
     "the nodes run an older version; give the officer's password with --password-file";
@@ -126,8 +126,9 @@ static int gather(struct cli *cli, struct needs_facts *facts)
             ask_recovery(cli, facts, i);
         }
     }
-    if (facts->cluster.backup_unix_s != 0) {
-        facts->backup_unknown = NULL;
+    if (facts->cluster.backup_unix_s != 0) { /* a backup proves a recovery secret to any client */
+        facts->has_recovery |= facts->recovery_unknown != NULL;
+        facts->backup_unknown = facts->recovery_unknown = NULL;
     }
     return facts->officers_unknown == officers_older ? count_officers(cli, facts) : EXIT_DONE;
 }
@@ -220,8 +221,8 @@ const struct command doctor_commands[] = {
          "cure each lack, and changes nothing. The exit status is 1 if something is lacking or\n"
          "cannot be checked.\n"
          "\n"
-         "Use an administrator's or a monitor's client. A login is needed only to count the\n"
-         "officers of nodes that run an older version.",
+         "Use an administrator's client. A login is needed only to count the officers of nodes\n"
+         "that run an older version.",
      .example = "quadhsm doctor",
      .options = cli_so_options,
      .run = run_doctor},

@@ -151,7 +151,8 @@ static void judge_places(const struct needs_facts *facts, struct need_result *re
             layout.key_region);
     } else if (!majority_stays) {
         say(result, NEED_LACKING,
-            "a third place is missing: region %s has %u of %u voters, so its loss stops changes",
+            "no third place keeps the majority: the loss of region %s takes %u of %u voters, and "
+            "stops changes",
             layout.largest, layout.largest_voters, layout.voters);
     } else {
         say(result, NEED_MET, "the cluster keeps its keys and a majority if any region is lost");
@@ -208,7 +209,7 @@ static void judge_unlock(const struct needs_facts *facts, struct need_result *re
     }
 }
 
-/* The findings of `quadhsm cluster status`, except those that other rows cover. */
+/* The findings of `quadhsm cluster status`, except the one about backups, which has its own row. */
 static void judge_health(const struct needs_facts *facts, struct need_result *result)
 {
     const struct findings *findings = &facts->verdict.findings;
@@ -216,7 +217,7 @@ static void judge_health(const struct needs_facts *facts, struct need_result *re
     unsigned count = 0;
 
     for (unsigned i = 0; i < findings->count; i++) {
-        if (findings->all[i].kind != FINDING_BACKUP && findings->all[i].kind != FINDING_RESERVE) {
+        if (findings->all[i].kind != FINDING_BACKUP) {
             worst = count++ == 0 ? &findings->all[i] : worst;
         }
     }
@@ -225,7 +226,7 @@ static void judge_health(const struct needs_facts *facts, struct need_result *re
         return;
     }
     say(result, NEED_LACKING, "%s%s", worst->what,
-        count > 1 ? "; `quadhsm cluster status` has more findings" : "");
+        count > 1 ? "; `quadhsm status` has more findings" : "");
     result->advice = worst->advice[0] != '\0' ? worst->advice : NULL;
 }
 

@@ -135,10 +135,14 @@ int dev_start_command(struct dev *dev, const char *const *words, struct process 
     return EXIT_DONE;
 }
 
-/* Report a failure with the end of the file @log, because a temporary folder will be gone. */
-static int fail_with_log(const struct dev *dev, const char *log, const char *what)
+/* Report a failure with the end of the file @log, because a temporary folder will be gone. A node's
+ * own advice about locked memory is for a service, not for a user. */
+static int fail_with_log(const struct dev *dev, const char *log, const char *what, const char *why)
 {
-    char path[PATH_MAX];
+    static const char lock_advice[] = "raise the limit with `ulimit -l 8192`, or start the "
+                                      "container with --ulimit memlock=8388608";
+    char path[PATH_MAX], detail[2 * LOG_TAIL_SIZE];
+    bool lacks_lock;
     char *text = NULL;
     size_t size;
 
@@ -146,9 +150,11 @@ static int fail_with_log(const struct dev *dev, const char *log, const char *wha
     if (tail_of_file(path, LOG_TAIL_SIZE, &text, &size) != QH_OK) {
         text = NULL;
     }
-    (void)output_fail(&dev->cli->output, QH_ESYSTEM, text, "%s", what);
+    lacks_lock = text != NULL && strstr(text, "KiB of locked memory") != NULL;
+    (void)snprintf(detail, sizeof detail, "%s; its last output was:\n%s%s", why,
+                   text != NULL ? text : "", lacks_lock ? lock_advice : "");
     free(text);
-    return EXIT_FAILED;
+    return output_fail(&dev->cli->output, QH_ECANCELED, detail, "%s", what);
 }
 
 /* ---- nodes ---- */
@@ -181,17 +187,16 @@ bool dev_reap_node(const struct dev *dev, struct dev_node *node)
 
 int dev_fail_node(const struct dev *dev, const struct dev_node *node)
 {
-    char log[DEV_NAME_ROOM], what[2 * DEV_NAME_ROOM];
+    char log[DEV_NAME_ROOM], what[DEV_NAME_ROOM], why[DEV_NAME_ROOM];
 
     (void)snprintf(log, sizeof log, "%s.log", node->name);
+    (void)snprintf(what, sizeof what, "running node %s", node->name);
     if (node->process.state == PROCESS_DOWN) {
-        (void)snprintf(what, sizeof what, "node %s has ended with status %d", node->name,
-                       node->process.status);
+        (void)snprintf(why, sizeof why, "it has ended with status %d", node->process.status);
     } else {
-        (void)snprintf(what, sizeof what, "node %s is not ready after %u seconds", node->name,
-                       DEV_WAIT_MS / 1000);
+        (void)snprintf(why, sizeof why, "it is not ready after %u seconds", DEV_WAIT_MS / 1000);
     }
-    return fail_with_log(dev, log, what);
+    return fail_with_log(dev, log, what, why);
 }
 
 /* Nodes whose data is thrown away need no orderly stop. */
@@ -232,6 +237,6 @@ int dev_run_step(struct dev *dev, const char *doing, const char *const *words)
     }
     process_kill(&step);
     return status == EXIT_DONE && step.status != 0 && doing != NULL
-               ? fail_with_log(dev, STEP_LOG, doing)
+               ? fail_with_log(dev, STEP_LOG, doing, "a command has failed")
                : status;
 }

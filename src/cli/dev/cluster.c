@@ -22,7 +22,7 @@
 
 #define LAYOUT "layout.json"
 #define NO_SURVIVOR (-1)
-#define READY_POLL_MS 10u
+#define READY_POLL_MS 25u
 #define SECRET_RANDOM_SIZE 12u
 
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})

@@ -170,20 +170,18 @@ const struct command dev_commands[] = {
      .name = "",
      .arguments = OPTIONS_REST,
      .summary = "Run a throw-away cluster for development.",
-     .text = "Starts nodes on free ports of 127.0.0.1, with a partition \"dev\", random PINs and a "
-             "client.\n"
-             "Needs no root, asks nothing, and stops the nodes when it ends. The same DIR gives "
-             "the same\n"
-             "keys again. Never use it for real keys, because all its secrets are in that folder.\n"
-             "\n"
-             "The shell file DIR/env exists while the cluster is ready. It sets QUADHSM_CONFIG,\n"
-             "QUADHSM_PARTITION, QUADHSM_PIN_FILE and QUADHSM_PASSWORD_FILE for quadhsm, and\n"
-             "QUADHSM_MODULE and QUADHSM_PIN for PKCS#11 programs. SIGUSR1 restarts nodes that "
-             "have ended.\n"
-             "\n"
-             "With COMMAND, runs that command with these variables, stops the cluster, and returns "
-             "the\n"
-             "command's exit status.",
+     .text =
+         "Starts nodes on free ports of 127.0.0.1, with a partition \"dev\", random PINs and a\n"
+         "client. Needs no root, asks nothing, and stops the nodes when it ends. The same DIR\n"
+         "gives the same keys again. Never use it for real keys, because all its secrets are\n"
+         "in that folder. SIGUSR1 starts the nodes that have ended again.\n"
+         "\n"
+         "The shell file DIR/env exists while the cluster is ready. It sets QUADHSM_CONFIG,\n"
+         "QUADHSM_PARTITION, QUADHSM_PIN_FILE and QUADHSM_PASSWORD_FILE for quadhsm, and\n"
+         "QUADHSM_MODULE and QUADHSM_PIN for PKCS#11 programs.\n"
+         "\n"
+         "With COMMAND, runs that command with these variables, stops the cluster, and returns\n"
+         "the command's exit status.",
      .example = "quadhsm dev -- make check",
      .options = options,
      .run = run_dev},

@@ -3,7 +3,7 @@
  *
  *   DIR/env                        exists only while the cluster is ready
  *   DIR/quadhsm-dev/               the home folder: everything else
- *       lock                       marks the folder as this command's, and as in use
+ *       quadhsm-dev.lock           marks the folder as this command's, and as in use
  *       layout.json                the nodes and their ports; written when the cluster is complete
  *       so.password, {po,co,cu}.pin
  *       client/
@@ -57,12 +57,13 @@ struct dev {
 /* ---- folder.c ---- */
 
 /* Make or open @dir, or a temporary folder if it is NULL, and lock it. From then on a janitor
- * process does the work of dev_folder_close() if this process is killed.
- * Owns: dev_folder_close(), whatever is returned. */
+ * process cleans up if this process is killed.
+ * Owns: the next two functions, whatever is returned. */
 int dev_folder_open(struct dev *dev, const char *dir);
-/* Remove DIR/env and the files with process ids. */
-void dev_folder_withdraw(const struct dev *dev);
-/* Also remove a temporary folder. All nodes must have ended. */
+/* Remove DIR/env and the files with process ids. Another command on the folder is no longer
+ * refused, and waits for dev_folder_close(). */
+void dev_folder_withdraw(struct dev *dev);
+/* Remove a temporary folder, or release a named one. All nodes must have ended. */
 void dev_folder_close(struct dev *dev);
 
 /* Replace the file @name of the home folder. Only its owner can read it. */

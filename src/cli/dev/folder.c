@@ -17,10 +17,11 @@
 #include "cli/core/installed.h"
 #include "cli/dev/dev.h"
 
-#define LOCK "lock"
+#define LOCK DEV_HOME ".lock"
 #define ENV "../env"
 #define ENV_MARK "# Written by `quadhsm dev`, which removes it when it ends."
 #define LOCK_POLL_MS 10u
+#define LOCK_GRACE_MS 200u /* for a command that has just got a signal */
 #define FOLDERS_OPEN_MAX 16
 
 static int fail(const struct dev *dev, const char *doing, const char *path)
@@ -98,7 +99,8 @@ static enum qh_err remove_if_pid(void *data, int dir_fd, const char *name)
     return QH_OK;
 }
 
-void dev_folder_withdraw(const struct dev *dev)
+/* Remove DIR/env and the files with process ids. */
+static void withdraw(const struct dev *dev)
 {
     if (dev->home_fd >= 0) {
         enum qh_err ignored;
@@ -212,7 +214,7 @@ static void run_janitor(struct dev *dev, int fd)
     }
     while (read(fd, &byte, 1) != 0 && errno == EINTR) {
     }
-    dev_folder_withdraw(dev);
+    withdraw(dev);
     (void)close(dev->home_fd);
     if (dev->temporary) {
         (void)flock(open(dev->home, O_RDONLY | O_CLOEXEC), LOCK_EX);
@@ -282,7 +284,22 @@ static int refuse_foreign(const struct dev *dev, const char *name)
         "using %s/%s", dev->dir, name);
 }
 
-/* The lock file is the first entry of a home folder, so a foreign folder is one without it. */
+/* Returns false, with errno, after @timeout_ms or a signal to stop. */
+static bool lock_within(struct dev *dev, int fd, unsigned timeout_ms)
+{
+    uint64_t end_ms = clock_monotonic_ms() + timeout_ms;
+
+    while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+        if (errno != EWOULDBLOCK || dev->stop_signal != 0 || clock_monotonic_ms() >= end_ms) {
+            return false;
+        }
+        (void)dev_pause(dev, LOCK_POLL_MS);
+    }
+    return true;
+}
+
+/* The lock file is the first entry of a home folder, so a foreign folder is one without it. The
+ * second lock waits for the children of a command that is ending, or was killed. */
 static int lock_home(struct dev *dev, int fd)
 {
     struct stat status;
@@ -292,24 +309,20 @@ static int lock_home(struct dev *dev, int fd)
         return refuse_foreign(dev, DEV_HOME);
     }
     dev->lock_fd = openat(fd, LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (dev->lock_fd < 0 || flock(dev->lock_fd, LOCK_EX | LOCK_NB) != 0) {
-        return errno != EWOULDBLOCK ? fail(dev, "locking", dev->home)
-                                    : output_fail(&dev->cli->output, QH_EEXIST,
-                                                  "it is in use by another `quadhsm dev`: use its "
-                                                  "file env, stop it, or give another --dir",
-                                                  "using %s", dev->dir);
+    if (dev->lock_fd >= 0 && lock_within(dev, dev->lock_fd, LOCK_GRACE_MS) &&
+        lock_within(dev, fd, DEV_WAIT_MS)) {
+        return EXIT_DONE;
     }
-    /* The children of a command that was killed may need a moment to end. */
-    for (uint64_t end_ms = clock_monotonic_ms() + DEV_WAIT_MS; flock(fd, LOCK_EX | LOCK_NB) != 0;) {
-        if (errno != EWOULDBLOCK || clock_monotonic_ms() >= end_ms) {
-            return fail(dev, "waiting for the end of the last nodes in", dev->home);
-        }
-        (void)dev_pause(dev, LOCK_POLL_MS);
-        if (dev->stop_signal != 0) {
-            return dev_interrupted(dev);
-        }
+    if (dev->stop_signal != 0) {
+        return dev_interrupted(dev);
     }
-    return EXIT_DONE;
+    if (errno != EWOULDBLOCK) {
+        return fail(dev, "locking", dev->home);
+    }
+    return output_fail(&dev->cli->output, QH_EEXIST,
+                       "it is in use by another `quadhsm dev`: use its file env, stop it, or give "
+                       "another --dir",
+                       "using %s", dev->dir);
 }
 
 static int open_home(struct dev *dev)
@@ -351,19 +364,24 @@ int dev_folder_open(struct dev *dev, const char *dir)
     if (status == EXIT_DONE) {
         status = open_home(dev);
     }
-    dev_folder_withdraw(dev);
+    withdraw(dev);
     return status == EXIT_DONE ? start_janitor(dev) : status;
+}
+
+void dev_folder_withdraw(struct dev *dev)
+{
+    withdraw(dev);
+    (void)close(dev->lock_fd);
+    dev->lock_fd = -1;
 }
 
 void dev_folder_close(struct dev *dev)
 {
-    dev_folder_withdraw(dev);
     if (dev->temporary && !remove_tree(dev->dir)) {
         (void)fail(dev, "removing", dev->dir);
     }
     process_kill(&dev->janitor);
     (void)close(dev->home_fd);
-    (void)close(dev->lock_fd);
     free(dev->home);
     free(dev->dir);
 }
