@@ -128,6 +128,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/object/attrlist.c src/cli/object/attrlist.h \
 	src/cli/object/describe.c src/cli/object/describe.h \
 	src/cli/object/find.c src/cli/object/find.h \
+	src/cli/object/listing.c src/cli/object/listing.h \
 	src/cli/object/template.c src/cli/object/template.h \
 	src/cli/object/transfer.c src/cli/object/transfer.h \
 	src/cli/object/trash.c src/cli/object/trash.h \

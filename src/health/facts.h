@@ -76,7 +76,9 @@ struct facts_node {
 
 struct facts_partition {
     char name[PARTITION_NAME_LENGTH_MAX + 1];
-    uint64_t keys;
+    uint64_t objects;
+    uint64_t keys;   /* A key pair counts once. */
+    bool keys_known; /* Only the command asks for @keys, and an older node does not count them. */
 };
 
 /* A state that leaves the owner without a way to the keys, in the words of the node. */

@@ -162,11 +162,11 @@ static void judge_room(const struct judge *judge)
     for (unsigned i = 0; i < facts->partition_count; i++) {
         const struct facts_partition *partition = &facts->partitions[i];
 
-        level = judge_high(100u * partition->keys / OBJECTS_MAX, limit);
+        level = judge_high(100u * partition->objects / OBJECTS_MAX, limit);
         if (level != FINDING_OK) {
             findings_advise(findings_add(judge->findings, FINDING_ROOM, level, FINDING_NO_NODE,
                                          "partition %s has %" PRIu64 " of %u objects",
-                                         partition->name, partition->keys, OBJECTS_MAX),
+                                         partition->name, partition->objects, OBJECTS_MAX),
                             "destroy keys that nobody uses, or use another partition for new ones");
         }
     }

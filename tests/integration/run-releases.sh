@@ -112,6 +112,8 @@ run substitutes_note released
 audit_key=$(by 4bab16c as_so audit key)
 check "an export of the release verifies" export_verifies 4bab16c now released 'uses of keys at node .*: events 1 to'
 check "the release makes a backup" by 4bab16c run_command cluster backup "$work/released.qhbackup"
+check "older nodes count only objects" prints 'serial .* objects' "$quadhsm" partition list
+check "and the status says so" prints '^partition +objects' "$quadhsm" status
 check "this build's command makes one at its nodes" prints '"recorded": false' \
     "$quadhsm" cluster backup "$work/old-nodes.qhbackup" --json
 check_refused "the doctor cannot tell all about older nodes" 1 '^unknown .*unlock key.*older version' "$quadhsm" doctor
@@ -146,6 +148,7 @@ run nodes_catch_up alpha beta
 run substitutes_note upgraded
 check_not "the answers change with the format" cmp "$work"/substitutes-{released,upgraded}
 check "so has the upgraded one" is_whole
+check "which counts the RSA pair as one key" prints '^apps +2$' "$quadhsm" status
 check "which also restores the users" prints "^user: paula" \
     as_so backup restore-partition "$work/released.qhbackup" old "${recovery[@]}" --yes --users
 check "the release verifies an export of this build" export_verifies now 4bab16c upgraded 'uses of keys at node beta'

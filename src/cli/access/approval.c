@@ -224,6 +224,14 @@ static int find(struct cli *cli, Quadhsm__Response **ret_response,
 
 /* ---- list and show ---- */
 
+static int compare_expiry(const void *left, const void *right)
+{
+    const Quadhsm__ApprovalInfo *a = *(Quadhsm__ApprovalInfo *const *)left;
+    const Quadhsm__ApprovalInfo *b = *(Quadhsm__ApprovalInfo *const *)right;
+
+    return (a->expires_unix_ms > b->expires_unix_ms) - (a->expires_unix_ms < b->expires_unix_ms);
+}
+
 static int run_list(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
@@ -231,6 +239,10 @@ static int run_list(struct cli *cli)
 
     if (status != EXIT_DONE) {
         return status;
+    }
+    if (response->approvals->n_approvals > 1) {
+        qsort(response->approvals->approvals, response->approvals->n_approvals,
+              sizeof(Quadhsm__ApprovalInfo *), compare_expiry);
     }
     if (cli->output.json) {
         json_t *list = json_array();

@@ -1,4 +1,5 @@
 /* `quadhsm client`: who may use the cluster. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -219,6 +220,14 @@ static int ask_list(struct cli *cli, Quadhsm__Response **ret_answer)
                    ret_answer);
 }
 
+static int compare_names(const void *left, const void *right)
+{
+    const Quadhsm__ClientInfo *a = *(Quadhsm__ClientInfo *const *)left;
+    const Quadhsm__ClientInfo *b = *(Quadhsm__ClientInfo *const *)right;
+
+    return strcmp(a->name, b->name);
+}
+
 static int run_list(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
@@ -229,6 +238,10 @@ static int run_list(struct cli *cli)
     }
     if (status != EXIT_DONE) {
         return status;
+    }
+    if (response->clients->n_clients > 1) {
+        qsort(response->clients->clients, response->clients->n_clients,
+              sizeof(Quadhsm__ClientInfo *), compare_names);
     }
     if (cli->output.json) {
         json_t *list = json_array();

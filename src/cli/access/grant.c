@@ -52,12 +52,31 @@ static const char *place_name(const Quadhsm__ClientInfo *info, size_t index)
     return info->n_partitions > 0 ? info->partitions[index] : NULL;
 }
 
+/* Return the index of the entry that is the @rank-th in the order of names. */
+static size_t place_at(const Quadhsm__ClientInfo *info, size_t rank)
+{
+    for (size_t i = 0; i < info->n_partitions; i++) {
+        size_t before = 0;
+
+        for (size_t k = 0; k < info->n_partitions; k++) {
+            int order = strcmp(info->partitions[k], info->partitions[i]);
+
+            before += order < 0 || (order == 0 && k < i);
+        }
+        if (before == rank) {
+            return i;
+        }
+    }
+    return 0;
+}
+
 void access_text(const Quadhsm__ClientInfo *info, bool every_role, char *ret_text, size_t room)
 {
     const char *between = "";
 
     ret_text[0] = '\0';
-    for (size_t i = 0; i < place_count(info); i++) {
+    for (size_t rank = 0; rank < place_count(info); rank++) {
+        size_t i = place_at(info, rank);
         const char *name = place_name(info, i);
         unsigned roles = roles_at(info, i);
         bool tell_roles = every_role || roles != PARTITION_ROLES;

@@ -1,5 +1,6 @@
 /* `quadhsm user`: the people behind the roles. */
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -320,6 +321,16 @@ static int log_in_to_list(struct cli *cli, struct quadhsm_token **ret_token)
     return status == EXIT_DONE ? cli_login_officer(cli, *ret_token) : status;
 }
 
+static int compare_users(const void *left, const void *right)
+{
+    const Quadhsm__UserInfo *a = *(Quadhsm__UserInfo *const *)left;
+    const Quadhsm__UserInfo *b = *(Quadhsm__UserInfo *const *)right;
+    int order = strcmp(a->partition, b->partition); /* The cluster's roles have "". */
+
+    order = order != 0 ? order : (a->role > b->role) - (a->role < b->role);
+    return order != 0 ? order : strcmp(a->name, b->name);
+}
+
 static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
@@ -331,6 +342,10 @@ static int run_list(struct cli *cli)
     if (status == EXIT_DONE) {
         request.token = token;
         status = cli_ask(cli, request, CLI_RESULT(USERS), "listing the users", &response);
+    }
+    if (status == EXIT_DONE && response->users->n_users > 1) {
+        qsort(response->users->users, response->users->n_users, sizeof(Quadhsm__UserInfo *),
+              compare_users);
     }
     if (status == EXIT_DONE && cli->output.json) {
         json_t *list = json_array();

@@ -391,8 +391,9 @@ static void say_partition(struct restoring *restoring)
     const struct output *output = &restoring->cli->output;
     const char *name = restoring->partition->name;
     uint64_t there = restoring->plan.object_count - restoring->restored;
-    uint64_t usable = trash_wait(restoring->cli, name, restoring->plan.object_count);
+    char usable[LISTING_COUNT_ROOM];
 
+    (void)trash_wait(restoring->cli, name, restoring->plan.object_count, usable);
     output_json_only(output,
                      json_pack("{s:o, s:b, s:I, s:I, s:O, s:O}", "partition", cli_json_text(name),
                                "made", !restoring->exists, "restored",
@@ -402,10 +403,8 @@ static void say_partition(struct restoring *restoring)
         output_say(output, "partition %s: %" PRIu64 " objects are restored, %" PRIu64 " were there",
                    name, restoring->restored, there);
     } else {
-        output_say(output,
-                   "partition %s is restored with the PINs of the backup and %" PRIu64
-                   " keys and other objects",
-                   name, usable);
+        output_say(output, "partition %s is restored with the PINs of the backup and %s", name,
+                   usable);
     }
     backup_input_say(output, "user", restoring->users);
     backup_input_say(output, "left out", restoring->left_out);
@@ -447,9 +446,9 @@ int backup_part_partition(struct cli *cli)
     if (status == EXIT_DONE) {
         status = cli_confirm(cli,
                              restoring.exists ? "partition %s is there: restore those of its %zu "
-                                                "keys and other objects that are missing"
+                                                "objects that are missing"
                                               : "restore partition %s with its PINs, users and %zu "
-                                                "keys and other objects",
+                                                "objects",
                              name, restoring.plan.object_count);
     }
     if (status == EXIT_DONE) {

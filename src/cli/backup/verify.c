@@ -2,6 +2,7 @@
 #include "cli/backup/verify.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "cli/core/backup_input.h"
 
@@ -13,9 +14,15 @@ static json_t *partitions_json(const struct backup_input *input)
 
     partitions = backup_reader_partitions(input->reader, &count);
     for (unsigned i = 0; i < count; i++) {
-        (void)json_array_append_new(list, json_pack("{s:o, s:I}", "partition",
-                                                    cli_json_text(partitions[i].name), "objects",
-                                                    (json_int_t)partitions[i].object_count));
+        size_t place = 0; /* in the order of names */
+
+        for (unsigned k = 0; k < i; k++) {
+            place += strcmp(partitions[k].name, partitions[i].name) < 0;
+        }
+        (void)json_array_insert_new(list, place,
+                                    json_pack("{s:o, s:I}", "partition",
+                                              cli_json_text(partitions[i].name), "objects",
+                                              (json_int_t)partitions[i].object_count));
     }
     return list;
 }

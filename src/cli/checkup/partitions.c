@@ -1,6 +1,7 @@
 /* Says as which role a PKCS#11 application logs in to each partition, and whether it can. */
 #include "cli/checkup/partitions.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "cli/core/cli.h"
@@ -67,6 +68,14 @@ static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
     }
 }
 
+static int compare_names(const void *left, const void *right)
+{
+    const Quadhsm__Slot *a = *(Quadhsm__Slot *const *)left;
+    const Quadhsm__Slot *b = *(Quadhsm__Slot *const *)right;
+
+    return strcmp(a->name, b->name);
+}
+
 void checkup_partitions_judge(struct checkup_report *report, const Quadhsm__Response *answer,
                               const struct client_config *config)
 {
@@ -85,6 +94,9 @@ void checkup_partitions_judge(struct checkup_report *report, const Quadhsm__Resp
                            "an administrator can run `quadhsm partition create` or `quadhsm client "
                            "grant`",
                            "this client may use no partition, so applications see no token");
+    }
+    if (answer->slots->n_slots > 1) {
+        qsort(answer->slots->slots, answer->slots->n_slots, sizeof(Quadhsm__Slot *), compare_names);
     }
     for (size_t i = 0; i < answer->slots->n_slots; i++) {
         judge_slot(report, answer->slots->slots[i], config);

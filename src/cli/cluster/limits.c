@@ -90,7 +90,7 @@ static uint64_t most_objects(const struct facts *view)
     uint64_t most = 0;
 
     for (unsigned i = 0; i < view->partition_count; i++) {
-        most = view->partitions[i].keys > most ? view->partitions[i].keys : most;
+        most = view->partitions[i].objects > most ? view->partitions[i].objects : most;
     }
     return most;
 }

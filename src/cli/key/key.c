@@ -11,6 +11,7 @@
 #include "cli/object/attrlist.h"
 #include "cli/object/describe.h"
 #include "cli/object/find.h"
+#include "cli/object/listing.h"
 #include "cli/object/template.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
@@ -18,21 +19,6 @@
 #include "cli/use/usekey.h"
 
 /* ---- list and show ---- */
-
-static void print_keys(const struct cli *cli, struct quadhsm_object *const *objects, size_t count,
-                       bool heads)
-{
-    static const char *const names[] = {"id", "label", "type", "size", "usage", NULL};
-    struct keyinfo info;
-    struct table table;
-
-    table_init(&table, names);
-    for (size_t i = 0; i < count; i++) {
-        keyinfo_of(objects[i], &info);
-        keyinfo_add_cells(&info, &table);
-    }
-    table_print(&table, &cli->output, 0, heads);
-}
 
 static json_t *keys_json(struct quadhsm_object *const *objects, size_t count)
 {
@@ -44,23 +30,6 @@ static json_t *keys_json(struct quadhsm_object *const *objects, size_t count)
         (void)json_array_append_new(list, keyinfo_json(&info));
     }
     return list;
-}
-
-/* Print one page of the elements of a JSON array. */
-static void print_json_page(const struct cli *cli, struct quadhsm_object *const *objects,
-                            size_t count, bool first)
-{
-    struct keyinfo info;
-
-    for (size_t i = 0; i < count; i++) {
-        json_t *object;
-
-        keyinfo_of(objects[i], &info);
-        object = keyinfo_json(&info);
-        (void)fputs(first && i == 0 ? "" : ",\n", cli->output.out);
-        (void)json_dumpf(object, cli->output.out, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-        json_decref(object);
-    }
 }
 
 static void print_one(const struct cli *cli, const struct quadhsm_object *object)
@@ -87,55 +56,50 @@ static void print_one(const struct cli *cli, const struct quadhsm_object *object
     table_print(&table, &cli->output, 0, false);
 }
 
-/* List the keys page by page, so that a hundred thousand keys need only the memory of one page. */
-static int list_pages(struct cli *cli, struct quadhsm_token *token)
+/* Read the objects page by page, so that only one page of their attributes is in memory. */
+static int read_pages(struct cli *cli, struct quadhsm_token *token, struct listing *listing)
 {
     struct quadhsm_place after;
-    bool first = true;
+    int status = EXIT_DONE;
     bool more = true;
 
-    while (more) {
+    while (more && status == EXIT_DONE) {
         struct quadhsm_object **objects = NULL;
         size_t count = 0;
-        int err =
-            quadhsm_find_page(token, NULL, 0, first ? NULL : &after, 0, &objects, &count, &more);
+        int err = quadhsm_find_page(token, NULL, 0, listing->count == 0 ? NULL : &after, 0,
+                                    &objects, &count, &more);
 
         if (err != QUADHSM_OK) {
             return cli_fail(cli, err, "listing the keys");
         }
-        if (cli->output.json) {
-            print_json_page(cli, objects, count, first);
-        } else if (count > 0 || !first) {
-            print_keys(cli, objects, count, first);
-        } else {
-            output_say(&cli->output, "none yet: `quadhsm key generate` makes one");
+        if (listing_add(listing, objects, count) != QH_OK) {
+            status = output_fail(&cli->output, QH_ENOMEM, NULL, "listing the keys");
         }
         if (count > 0) {
             memcpy(after.id, objects[count - 1]->id, sizeof(after.id));
             after.created = objects[count - 1]->created;
         }
         more = more && count > 0;
-        first = false;
         quadhsm_objects_free(objects, count);
     }
-    return EXIT_DONE;
+    return status;
 }
 
 static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    struct listing listing = {0};
     int status = usekey_login(cli, &token);
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = read_pages(cli, token, &listing);
     }
-    if (cli->output.json) {
-        (void)fputs("[\n", cli->output.out);
+    if (status == EXIT_DONE && listing.count == 0 && !cli->output.json) {
+        output_say(&cli->output, "none yet: `quadhsm key generate` makes one");
+    } else if (status == EXIT_DONE) {
+        listing_print(&listing, &cli->output);
     }
-    status = list_pages(cli, token);
-    if (cli->output.json && status == EXIT_DONE) {
-        (void)fputs("\n]\n", cli->output.out);
-    }
+    listing_close(&listing);
     return status;
 }
 
@@ -324,6 +288,7 @@ static int run_destroy(struct cli *cli)
 static int generate(struct cli *cli, struct quadhsm_token *token, const struct keyplan *plan)
 {
     struct quadhsm_object *objects[2] = {NULL, NULL};
+    struct listing listing = {0};
     struct progress *progress;
     char text[PROGRESS_TEXT_ROOM];
     size_t count = plan->pair ? 2 : 1;
@@ -343,9 +308,10 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
     }
     if (cli->output.json) {
         output_json(&cli->output, keys_json(objects, count));
-    } else {
-        print_keys(cli, objects, count, true);
+    } else if (listing_add(&listing, objects, count) == QH_OK) {
+        listing_print(&listing, &cli->output);
     }
+    listing_close(&listing);
     if (keyinfo_object_stops_libp11(objects[0])) {
         keyinfo_warn_libp11(&cli->output);
     }

@@ -151,7 +151,7 @@ static int send_restore(struct asking *asking, Quadhsm__KeptInfo *const *list, s
 
     for (size_t at = 0, done = 0; status == EXIT_DONE && at < count; at += done) {
         status = send_batch(asking, list + at, count - at, discard, rename, &done);
-        (void)snprintf(text, sizeof text, "%zu of %zu keys and other objects", at + done, count);
+        (void)snprintf(text, sizeof text, "%zu of %zu objects", at + done, count);
         progress_set(progress, text);
     }
     progress_end(progress);
@@ -168,6 +168,28 @@ static json_t *rows_of(const struct asking *asking, size_t count,
         (void)json_array_append_new(rows, row(asking->found[i]));
     }
     return rows;
+}
+
+static int compare_ids(const Quadhsm__KeptInfo *a, const Quadhsm__KeptInfo *b)
+{
+    return bytes_compare((struct bytes){a->id.data, a->id.len},
+                         (struct bytes){b->id.data, b->id.len});
+}
+
+/* Partitions have a name, and keys have a label. */
+static int compare_rows(const void *left, const void *right)
+{
+    const Quadhsm__KeptInfo *a = *(Quadhsm__KeptInfo *const *)left;
+    const Quadhsm__KeptInfo *b = *(Quadhsm__KeptInfo *const *)right;
+    int order = strcmp(a->name, b->name);
+
+    order = order != 0 ? order : strcmp(a->label, b->label);
+    order = order != 0 ? order : compare_ids(a, b);
+    if (order == 0 && a->until_unix_s != b->until_unix_s) {
+        return a->until_unix_s < b->until_unix_s ? -1 : 1;
+    }
+    return order != 0 ? order
+                      : (a->object_class < b->object_class) - (a->object_class > b->object_class);
 }
 
 static void cell_until(struct table *table, const json_t *unix_s)
@@ -204,6 +226,7 @@ int trash_run_partitions(struct cli *cli)
         status = output_result(&cli->output, json_array(),
                                "none: `quadhsm backup keep` says how long deleted ones are kept");
     } else if (status == EXIT_DONE) {
+        qsort(asking.found, asking.count, sizeof asking.found[0], compare_rows);
         output_rows(&cli->output, columns, rows_of(&asking, asking.count, partition_json));
     }
     close_asking(&asking);
@@ -239,31 +262,34 @@ static int choose_partition(struct asking *asking, Quadhsm__KeptInfo **ret_info)
 }
 
 /* Count the partition's objects that applications can use at the node that answers. */
-static uint64_t count_usable(struct cli *cli, const char *name)
+static uint64_t count_usable(struct cli *cli, const char *name, char ret_text[LISTING_COUNT_ROOM])
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__PartitionList list = {.name = wire_borrow(name)};
 
     if (cli_try(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS), &answer) != QH_OK ||
         answer->partitions->n_partitions != 1) {
+        (void)snprintf(ret_text, LISTING_COUNT_ROOM, "its keys");
         return 0;
     }
+    (void)listing_count_text(answer->partitions->partitions[0], ret_text);
     return answer->partitions->partitions[0]->object_count;
 }
 
-uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted)
+uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted,
+                    char ret_text[LISTING_COUNT_ROOM])
 {
     const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     struct progress *progress = progress_begin(&cli->output, true, "restoring the keys");
     uint64_t last_ms = clock_monotonic_ms();
-    uint64_t count = count_usable(cli, name);
+    uint64_t count = count_usable(cli, name, ret_text);
     char text[PROGRESS_TEXT_ROOM];
 
     while (count < wanted && clock_monotonic_ms() - last_ms < PATIENCE_MS) {
         uint64_t now;
 
         (void)nanosleep(&pause, NULL);
-        now = count_usable(cli, name);
+        now = count_usable(cli, name, ret_text);
         if (now != count) {
             last_ms = clock_monotonic_ms();
         }
@@ -278,19 +304,19 @@ uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted)
 
 static int say_undeleted(struct cli *cli, const char *name, const Quadhsm__KeptInfo *info)
 {
-    uint64_t count = trash_wait(cli, name, info->object_count);
+    char text[LISTING_COUNT_ROOM];
+    uint64_t count = trash_wait(cli, name, info->object_count, text);
 
     (void)output_result(&cli->output,
                         json_pack("{s:o, s:I, s:I}", "restored", cli_json_text(name), "objects",
                                   (json_int_t)info->object_count, "usable", (json_int_t)count),
-                        "partition %s is restored with its PINs and %" PRIu64
-                        " keys and other objects",
-                        name, info->object_count);
+                        "partition %s is restored with its PINs and %s", name, text);
     if (count < info->object_count) {
-        output_say(&cli->output,
-                   "%" PRIu64
-                   " of them can be used so far: `quadhsm partition list` shows the progress",
-                   count);
+        output_say(
+            &cli->output,
+            "%" PRIu64
+            " more objects cannot be used yet: `quadhsm partition show %s` shows the progress",
+            info->object_count - count, name);
     }
     return EXIT_DONE;
 }
@@ -388,6 +414,7 @@ int trash_run_keys(struct cli *cli)
         status = output_result(&cli->output, json_array(),
                                "none: `quadhsm backup keep` says how long destroyed ones are kept");
     } else if (status == EXIT_DONE) {
+        qsort(asking.found, asking.count, sizeof asking.found[0], compare_rows);
         output_rows(&cli->output, columns, rows_of(&asking, asking.count, key_json));
     }
     close_asking(&asking);
@@ -446,8 +473,7 @@ static bool fits_key(const struct asking *asking, size_t count, const Quadhsm__K
         if (compare_objects(other, info) == 0) {
             continue;
         }
-        if (bytes_compare((struct bytes){other->id.data, other->id.len},
-                          (struct bytes){info->id.data, info->id.len}) != 0 ||
+        if (compare_ids(other, info) != 0 ||
             (other->object_class == info->object_class && info->object_class != CKO_CERTIFICATE) ||
             (info->id.len == 0 &&
              !(trash_is_of_pair(info->object_class) && trash_is_of_pair(other->object_class)))) {
@@ -541,7 +567,34 @@ int trash_find_keys(struct cli *cli, struct quadhsm_token *token,
     return status;
 }
 
-static void say_changed(const struct asking *asking, size_t count, bool discard)
+static int compare_by_id(const void *left, const void *right)
+{
+    const Quadhsm__KeptInfo *a = *(Quadhsm__KeptInfo *const *)left;
+    const Quadhsm__KeptInfo *b = *(Quadhsm__KeptInfo *const *)right;
+
+    return compare_ids(a, b);
+}
+
+/* Count the key pairs among the first @count objects, which are sorted by id afterwards. */
+static size_t count_pairs(struct asking *asking, size_t count)
+{
+    size_t pairs = 0, private_count = 0, public_count = 0;
+
+    if (count > 1) {
+        qsort(asking->found, count, sizeof asking->found[0], compare_by_id);
+    }
+    for (size_t i = 0; i < count; i++) {
+        private_count += asking->found[i]->object_class == CKO_PRIVATE_KEY;
+        public_count += asking->found[i]->object_class == CKO_PUBLIC_KEY;
+        if (i + 1 == count || compare_ids(asking->found[i], asking->found[i + 1]) != 0) {
+            pairs += private_count < public_count ? private_count : public_count;
+            private_count = public_count = 0;
+        }
+    }
+    return pairs;
+}
+
+static void say_changed(struct asking *asking, size_t count, bool discard)
 {
     const struct output *output = &asking->cli->output;
     const char *what = discard ? "gone for good" : "restored";
@@ -549,7 +602,10 @@ static void say_changed(const struct asking *asking, size_t count, bool discard)
     if (output->json) {
         output_json(output, rows_of(asking, count, key_json));
     } else if (options_flag(&asking->cli->options, "all")) {
-        output_say(output, "%zu keys and other objects are %s", count, what);
+        size_t whole = count - count_pairs(asking, count);
+
+        output_say(output, "%zu %s %s", whole,
+                   whole == 1 ? "key or other object is" : "keys and other objects are", what);
     } else {
         for (size_t i = 0; i < count; i++) {
             output_say(output, "%s %s is %s", class_name(asking->found[i]->object_class),

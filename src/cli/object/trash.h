@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "cli/core/cli.h"
+#include "cli/object/listing.h"
 
 /* `quadhsm partition deleted`, `undelete` and `purge`, and the same commands for keys. */
 int trash_run_partitions(struct cli *cli);
@@ -33,7 +34,9 @@ int trash_find_keys(struct cli *cli, struct quadhsm_token *token,
                     uint8_t (*ret_ids)[OBJECT_ID_SIZE], size_t room, size_t *ret_count);
 
 /* Wait until applications can use @wanted objects of the restored partition @name, because the
- * nodes read them in step by step. Returns the number of usable objects. */
-uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted);
+ * nodes read them in step by step. Returns the number of usable objects, and writes what
+ * listing_count_text() says about them. */
+uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted,
+                    char ret_text[LISTING_COUNT_ROOM]);
 
 #endif

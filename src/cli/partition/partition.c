@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/limits.h"
 #include "cli/core/cli.h"
+#include "cli/object/listing.h"
 #include "cli/object/trash.h"
 #include "cli/partition/rules.h"
 #include "cli/partition/rules_text.h"
@@ -82,9 +83,19 @@ static void cell_role(struct table *table, const Quadhsm__PartitionInfo *info, i
 
 static void print_list(const struct cli *cli, const Quadhsm__PartitionInfoList *list)
 {
-    static const char *const heads[] = {"name", "serial", ">keys",  "po",     "co",
-                                        "cu",   ">rules", "export", "legacy", "max staleness",
-                                        NULL};
+    /* An older node counts only objects. */
+    bool keys = list->n_partitions == 0 || list->partitions[0]->keys_case != 0;
+    const char *const heads[] = {"name",
+                                 "serial",
+                                 keys ? ">keys" : ">objects",
+                                 "po",
+                                 "co",
+                                 "cu",
+                                 ">rules",
+                                 "export",
+                                 "legacy",
+                                 "max staleness",
+                                 NULL};
     char text[PARTITION_RULES_TEXT_ROOM];
     struct table table;
 
@@ -95,7 +106,7 @@ static void print_list(const struct cli *cli, const Quadhsm__PartitionInfoList *
 
         table_cell(&table, STYLE_BOLD, "%s", info->name);
         table_cell(&table, STYLE_PLAIN, "%s", info->serial);
-        table_cell(&table, STYLE_PLAIN, "%" PRIu64, info->object_count);
+        table_cell(&table, STYLE_PLAIN, "%" PRIu64, keys ? info->key_count : info->object_count);
         for (int role = QUADHSM_PO; role <= QUADHSM_CU; role++) {
             cell_role(&table, info, role);
         }
@@ -119,6 +130,14 @@ static int ask_list(struct cli *cli, const char *name, Quadhsm__Response **ret_a
                    "listing the partitions", ret_answer);
 }
 
+static int compare_names(const void *left, const void *right)
+{
+    const Quadhsm__PartitionInfo *a = *(Quadhsm__PartitionInfo *const *)left;
+    const Quadhsm__PartitionInfo *b = *(Quadhsm__PartitionInfo *const *)right;
+
+    return strcmp(a->name, b->name);
+}
+
 static int run_list(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
@@ -126,6 +145,10 @@ static int run_list(struct cli *cli)
 
     if (status != EXIT_DONE) {
         return status;
+    }
+    if (response->partitions->n_partitions > 1) {
+        qsort(response->partitions->partitions, response->partitions->n_partitions,
+              sizeof(Quadhsm__PartitionInfo *), compare_names);
     }
     if (cli->output.json) {
         json_t *list = json_array();
@@ -145,14 +168,15 @@ static void print_partition(const struct cli *cli, const Quadhsm__PartitionInfo 
     static const char *const heads[] = {"role", "state", ">wrong PINs", ">epoch", NULL};
     struct rules rules = partition_rules_of(info);
     char id[2 * PARTITION_ID_SIZE + 1] = "";
+    char count[LISTING_COUNT_ROOM];
     char text[PARTITION_RULES_TEXT_ROOM];
     struct table table;
 
     if (info->partition.len == PARTITION_ID_SIZE) {
         cli_hex(info->partition.data, info->partition.len, id, sizeof(id));
     }
-    output_say(&cli->output, "%s  serial %s, %" PRIu64 " keys, %s, id %s", info->name, info->serial,
-               info->object_count, partition_rules_summary(&rules, text), id);
+    output_say(&cli->output, "%s  serial %s, %s, %s, id %s", info->name, info->serial,
+               listing_count_text(info, count), partition_rules_summary(&rules, text), id);
     table_init(&table, heads);
     for (int role = QUADHSM_PO; role <= QUADHSM_CU; role++) {
         const Quadhsm__RoleInfo *found = find_role(info, role);

@@ -69,13 +69,13 @@ static void add_alert(struct check_value *value, struct verdict_pair alert, bool
 
 static void add_room(const struct facts *facts, struct list *list)
 {
-    uint64_t keys = 0;
+    uint64_t objects = 0;
 
     for (unsigned i = 0; i < facts->partition_count; i++) {
-        keys += facts->partitions[i].keys;
+        objects += facts->partitions[i].objects;
     }
     add(list, "partitions", facts->partition_count, "")->max = facts->partitions_max;
-    (void)add(list, "objects", (double)keys, "");
+    (void)add(list, "objects", (double)objects, "");
     add(list, "clients", facts->client_count, "")->max = CLIENTS_MAX;
     (void)add(list, "data", (double)facts->data_size, "B");
 }

@@ -241,7 +241,9 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         struct facts_partition *partition = &facts->partitions[facts->partition_count++];
 
         copy(partition->name, sizeof(partition->name), state->partitions[i]->name);
-        partition->keys = state->partitions[i]->object_count;
+        partition->objects = state->partitions[i]->object_count;
+        partition->keys_known = state->partitions[i]->keys_case != 0;
+        partition->keys = state->partitions[i]->key_count;
     }
     qsort(facts->partitions, facts->partition_count, sizeof(facts->partitions[0]),
           compare_partitions);

@@ -228,7 +228,8 @@ static void print_nodes(const struct facts *facts, const struct output *output)
 
 static void print_partitions(const struct facts *facts, const struct output *output)
 {
-    static const char *const heads[] = {"partition", ">keys", NULL};
+    bool keys = facts->partitions[0].keys_known;
+    const char *const heads[] = {"partition", keys ? ">keys" : ">objects", NULL};
     struct table table;
 
     if (facts->partition_count == 0) {
@@ -238,7 +239,8 @@ static void print_partitions(const struct facts *facts, const struct output *out
     table_init(&table, heads);
     for (unsigned i = 0; i < facts->partition_count; i++) {
         table_cell(&table, STYLE_PLAIN, "%s", facts->partitions[i].name);
-        table_cell(&table, STYLE_PLAIN, "%" PRIu64, facts->partitions[i].keys);
+        table_cell(&table, STYLE_PLAIN, "%" PRIu64,
+                   keys ? facts->partitions[i].keys : facts->partitions[i].objects);
     }
     table_print(&table, output, 0, true);
 }
@@ -374,7 +376,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
     for (unsigned i = 0; i < facts->partition_count; i++) {
         (void)json_array_append_new(
             partitions, json_pack("{s:o, s:I}", "name", cli_json_text(facts->partitions[i].name),
-                                  "keys", (json_int_t)facts->partitions[i].keys));
+                                  "keys", (json_int_t)facts->partitions[i].objects));
     }
     return json_pack(
         "{s:o, s:s, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, s:o, s:o, "

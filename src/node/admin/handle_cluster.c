@@ -6,6 +6,7 @@
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
 #include "hsm/last_backup.h"
+#include "node/admin/partition_info.h"
 #include "node/admin/admin.h"
 #include "node/admin/client_times.h"
 #include "node/admin/handlers.h"
@@ -171,7 +172,7 @@ static Quadhsm__PartitionInfo *make_partition(const struct view *view,
     info->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
     info->name = wire_string(partition->name);
     info->serial = wire_string(partition->serial);
-    info->object_count = view_object_count(view, partition->id);
+    partition_info_count(info, view, partition);
     info->revision = partition->mod_revision;
     info->max_staleness_s = partition->rules.max_staleness_s;
     return info;

@@ -87,9 +87,8 @@ static enum qh_err build_create(struct request *request, const struct store *sto
     }
     if (err == QH_OK) {
         answer = partition_info_begin(request, 1);
-        err = answer != NULL
-                  ? partition_info_add(answer, view_directory(request->node->view), &partition, 0)
-                  : QH_ENOMEM;
+        err = answer != NULL ? partition_info_add(answer, request->node->view, &partition)
+                             : QH_ENOMEM;
     }
     return err;
 }
@@ -203,8 +202,7 @@ static QH_RESULT fill_partitions(struct request *request)
         const struct directory_partition *partition = &directory->partitions[i];
 
         if (name[0] == '\0' || strcmp(name, partition->name) == 0) {
-            err = partition_info_add(list, view_directory(view), partition,
-                                     view_object_count(view, partition->id));
+            err = partition_info_add(list, view, partition);
         }
     }
     if (err == QH_OK && name[0] != '\0' && list->n_partitions == 0) {

@@ -18,10 +18,9 @@ static QH_RESULT answer(struct request *request, const struct directory_partitio
                         const struct rules *rules)
 {
     const struct view *view = request->node->view;
-    uint64_t count = view_object_count(view, partition->id);
     Quadhsm__PartitionInfoList *list = partition_info_begin(request, 1);
 
-    if (list == NULL || partition_info_add(list, view_directory(view), partition, count) != QH_OK) {
+    if (list == NULL || partition_info_add(list, view, partition) != QH_OK) {
         return QH_ENOMEM;
     }
     return rules_write(rules, &list->partitions[0]->base) ? QH_OK : QH_ENOMEM;

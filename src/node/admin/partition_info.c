@@ -63,8 +63,16 @@ Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t
     return list->partitions != NULL ? list : NULL;
 }
 
-QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct directory *directory,
-                             const struct directory_partition *partition, uint64_t object_count)
+void partition_info_count(Quadhsm__PartitionInfo *info, const struct view *view,
+                          const struct directory_partition *partition)
+{
+    info->object_count = view_object_count(view, partition->id);
+    info->keys_case = QUADHSM__PARTITION_INFO__KEYS_KEY_COUNT;
+    info->key_count = view_key_count(view, partition->id);
+}
+
+QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct view *view,
+                             const struct directory_partition *partition)
 {
     Quadhsm__PartitionInfo *info = wire_message_new(&quadhsm__partition_info__descriptor);
 
@@ -75,12 +83,12 @@ QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct dire
     info->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
     info->name = wire_string(partition->name);
     info->serial = wire_string(partition->serial);
-    info->object_count = object_count;
+    partition_info_count(info, view, partition);
     info->revision = partition->mod_revision;
-    info->claimable = partition->claimable && object_count == 0;
+    info->claimable = partition->claimable && info->object_count == 0;
     if (info->partition.data == NULL || info->name == NULL || info->serial == NULL ||
         !rules_write(&partition->rules, &info->base)) {
         return QH_ENOMEM;
     }
-    return fill_roles(directory, partition, info);
+    return fill_roles(view_directory(view), partition, info);
 }

@@ -4,11 +4,15 @@
 
 #include "hsm/directory.h"
 #include "node/request/request.h"
+#include "node/view/view.h"
 
 /* An answer with room for @room partitions. NULL without memory. */
 Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t room);
 /* Errors: QH_ENOMEM. */
-QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct directory *directory,
-                             const struct directory_partition *partition, uint64_t object_count);
+QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct view *view,
+                             const struct directory_partition *partition);
+/* Set the counts of objects and keys. */
+void partition_info_count(Quadhsm__PartitionInfo *info, const struct view *view,
+                          const struct directory_partition *partition);
 
 #endif

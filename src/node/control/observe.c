@@ -170,7 +170,7 @@ static void add_directory(const struct view *view, const struct directory *direc
 
         (void)snprintf(partition->name, sizeof partition->name, "%s",
                        directory->partitions[i].name);
-        partition->keys = view_object_count(view, directory->partitions[i].id);
+        partition->objects = view_object_count(view, directory->partitions[i].id);
     }
 }
 

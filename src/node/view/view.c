@@ -439,13 +439,25 @@ const struct view_object *view_object(const struct view *view,
     return state != NULL ? view_index_object(state->index, partition, id) : NULL;
 }
 
-uint64_t view_object_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE])
+static const struct view_line *line_of_all(const struct view *view, const uint8_t *partition)
 {
     const struct view_state *state = state_of(view);
-    const struct view_line *line =
-        state != NULL ? view_index_line(state->index, partition, VIEW_LINE_ALL, no_bytes) : NULL;
+
+    return state != NULL ? view_index_line(state->index, partition, VIEW_LINE_ALL, no_bytes) : NULL;
+}
+
+uint64_t view_object_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE])
+{
+    const struct view_line *line = line_of_all(view, partition);
 
     return line != NULL ? view_line_count(line) : 0;
+}
+
+uint64_t view_key_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE])
+{
+    const struct view_line *line = line_of_all(view, partition);
+
+    return line != NULL ? view_line_key_count(line) : 0;
 }
 
 /* Return true if no stored object can match the query, so that none has to be examined. */

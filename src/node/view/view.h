@@ -90,5 +90,8 @@ struct view_page {
 QH_RESULT view_find(const struct view *view, const struct view_query *query,
                     struct view_page *ret_page);
 uint64_t view_object_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE]);
+/* Count the secret, private and public keys. A private and a public key with the same CKA_ID count
+ * as one key. The cost does not depend on the number of objects. */
+uint64_t view_key_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE]);
 
 #endif

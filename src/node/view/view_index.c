@@ -33,10 +33,16 @@ struct view_entry {
  * entry has them. */
 struct view_line {
     struct cds_lfht_node node;
-    struct rcu_head rcu;
     struct view_entry *_Atomic first; /* NULL: not in use yet, or not any more */
-    struct view_entry *last;          /* only for the writer */
+    union {
+        struct { /* only for the writer */
+            struct view_entry *last;
+            int32_t unpaired; /* private keys minus public keys; see count_key() */
+        };
+        struct rcu_head rcu; /* once it is out of the table */
+    };
     _Atomic uint32_t count;
+    _Atomic uint32_t key_count; /* only in VIEW_LINE_ALL */
     enum view_line_kind kind;
 };
 
@@ -404,6 +410,33 @@ static void unlink_entry(struct view_index *index, struct view_line *line, struc
     }
 }
 
+/* Count the key @entry when it is @added to its @lines, or before it leaves them. A private and a
+ * public key are one key if they have the same CKA_ID, or if both have none. A half changes the
+ * count unless the other half is there without a partner. */
+static void count_key(const struct line_set *lines, const struct view_entry *entry, bool added)
+{
+    CK_OBJECT_CLASS object_class = entry->attributes.object_class;
+    struct view_line *all = lines->of[VIEW_LINE_ALL];
+    struct view_line *halves = lines->of[VIEW_LINE_ID] != NULL ? lines->of[VIEW_LINE_ID] : all;
+    int32_t side = (object_class == CKO_PRIVATE_KEY) - (object_class == CKO_PUBLIC_KEY);
+    int32_t others;
+
+    if (side == 0 && object_class != CKO_SECRET_KEY) {
+        return;
+    }
+    QH_ASSERT(all != NULL);
+    others = added ? halves->unpaired : halves->unpaired - side;
+    halves->unpaired = added ? others + side : others;
+    if (others * side < 0) {
+        return;
+    }
+    if (added) {
+        atomic_fetch_add_explicit(&all->key_count, 1, memory_order_relaxed);
+    } else {
+        atomic_fetch_sub_explicit(&all->key_count, 1, memory_order_relaxed);
+    }
+}
+
 /* ---- graves ---- */
 
 static void release_grave(struct rcu_head *head)
@@ -514,6 +547,7 @@ QH_RESULT view_index_add(struct view_index *index, struct view_entry *entry)
             link_entry(lines.of[kind], entry);
         }
     }
+    count_key(&lines, entry, true);
     view_table_add(&index->entries, object_hash(index, &key), &entry->node);
     return QH_OK;
 }
@@ -564,6 +598,8 @@ QH_RESULT view_index_put(struct view_index *index, struct view_entry *entry)
     if (err != QH_OK) {
         return err;
     }
+    count_key(&old_lines, old, false);
+    count_key(&lines, entry, true);
     link_instead(&lines, entry, &old_lines, old);
     cds_lfht_node_init(&entry->node);
     VIEW_RCU_RELEASE(&entry->node);
@@ -581,6 +617,7 @@ static void remove_entry(struct view_index *index, struct view_entry *entry)
     struct line_set lines;
 
     QH_ASSERT(find_lines(index, entry, &lines) == QH_OK);
+    count_key(&lines, entry, false);
     bury(index, entry);
     view_table_remove(&index->entries, &entry->node);
     unlink_all(index, &lines, entry);
@@ -640,6 +677,11 @@ const struct view_line *view_index_line(const struct view_index *index,
 uint64_t view_line_count(const struct view_line *line)
 {
     return atomic_load_explicit(&line->count, memory_order_relaxed);
+}
+
+uint64_t view_line_key_count(const struct view_line *line)
+{
+    return atomic_load_explicit(&line->key_count, memory_order_relaxed);
 }
 
 static const struct view_entry *entry_of_object(const struct view_object *object)

@@ -64,6 +64,8 @@ const struct view_line *view_index_line(const struct view_index *index,
                                         const uint8_t partition[PARTITION_ID_SIZE],
                                         enum view_line_kind kind, struct bytes value);
 uint64_t view_line_count(const struct view_line *line);
+/* Count the keys of a VIEW_LINE_ALL, as view_key_count() does. */
+uint64_t view_line_key_count(const struct view_line *line);
 /* Is @after in the line now? Then view_line_start() is quick. */
 bool view_line_has(const struct view_index *index, const struct view_line *line,
                    const uint8_t partition[PARTITION_ID_SIZE], const uint8_t *after);

@@ -4,6 +4,7 @@
 
 #include "base/cryptoki.h"
 #include "cli/object/describe.h"
+#include "cli/object/listing.h"
 #include "tests/lib/test.h"
 
 static struct keyinfo info;
@@ -91,6 +92,104 @@ START_TEST(object_without_attributes_is_shown_all_the_same)
 }
 END_TEST
 
+/* ---- lists ---- */
+
+static struct listing listing;
+
+static void add_half(const char *label, const uint8_t *object_class, size_t id_size)
+{
+    const struct quadhsm_attribute attributes[] = {
+        {CKA_CLASS, object_class, 8},
+        {CKA_LABEL, label, strlen(label)},
+        {CKA_KEY_TYPE, ec_type, 8},
+        {CKA_ID, id, id_size},
+        {object_class == private_class ? CKA_SIGN : CKA_VERIFY, yes, 1},
+        {CKA_DERIVE, yes, 1},
+        {CKA_EC_PARAMS, p256, 10},
+    };
+    struct quadhsm_object object = {.attributes = attributes, .attribute_count = 7};
+    struct quadhsm_object *objects[] = {&object};
+
+    ck_assert_int_eq(listing_add(&listing, objects, 1), QH_OK);
+}
+
+static char *print_listing(bool json)
+{
+    char *text = NULL;
+    size_t size = 0;
+    struct output output = {.out = open_memstream(&text, &size), .json = json};
+
+    listing_print(&listing, &output);
+    listing_close(&listing);
+    ck_assert_int_eq(fclose(output.out), 0);
+    return text;
+}
+
+START_TEST(list_is_sorted_and_has_one_row_for_a_pair)
+{
+    char *text;
+
+    add_half("web", public_class, 2);
+    add_half("twin", private_class, 0);
+    add_half("twin", public_class, 0);
+    add_half("odd", private_class, 2);
+    add_half("odd", public_class, 1);
+    add_half("twin", private_class, 0);
+    add_half("twin", private_class, 0);
+    add_half("twin", public_class, 0);
+    add_half("web", private_class, 2);
+    text = print_listing(false);
+    ck_assert_str_eq(text, "id    label  type        size   usage\n"
+                           "01    odd    EC public   P-256  verify,derive\n"
+                           "01a0  odd    EC private  P-256  sign,derive\n"
+                           "-     twin   EC pair     P-256  sign,derive,verify\n"
+                           "-     twin   EC pair     P-256  sign,derive,verify\n"
+                           "-     twin   EC private  P-256  sign,derive\n"
+                           "01a0  web    EC pair     P-256  sign,derive,verify\n");
+    free(text);
+}
+END_TEST
+
+/* The table is printed in parts of 4096 rows. */
+START_TEST(long_list_has_one_head_and_its_json_has_each_object)
+{
+    const size_t pairs = 4096u + (size_t)_i / 2;
+    size_t lines = 0;
+    char *text;
+
+    for (size_t i = 0; i < 2 * pairs; i++) {
+        add_half("many", i % 2 == 0 ? private_class : public_class, 0);
+    }
+    text = print_listing(_i % 2 == 1);
+    if (_i % 2 == 1) {
+        json_t *list = json_loads(text, 0, NULL);
+
+        ck_assert_uint_eq(json_array_size(list), 2 * pairs);
+        json_decref(list);
+    } else {
+        for (const char *at = text; *at != '\0'; at++) {
+            lines += *at == '\n';
+        }
+        ck_assert_uint_eq(lines, 1 + pairs);
+    }
+    free(text);
+}
+END_TEST
+
+START_TEST(count_names_objects_where_they_are_not_keys)
+{
+    Quadhsm__PartitionInfo partition = {.object_count = 2};
+    char text[LISTING_COUNT_ROOM];
+
+    ck_assert_str_eq(listing_count_text(&partition, text), "2 objects"); /* an older node */
+    partition.keys_case = QUADHSM__PARTITION_INFO__KEYS_KEY_COUNT;
+    partition.key_count = 1;
+    ck_assert_str_eq(listing_count_text(&partition, text), "1 key (2 objects)");
+    partition.key_count = 2;
+    ck_assert_str_eq(listing_count_text(&partition, text), "2 keys");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("keyinfo");
@@ -100,6 +199,9 @@ TEST_MAIN()
     tcase_add_test(tcase, public_rsa_key_is_shown_with_its_bits);
     tcase_add_test(tcase, post_quantum_key_is_shown_with_its_parameter_set);
     tcase_add_test(tcase, object_without_attributes_is_shown_all_the_same);
+    tcase_add_test(tcase, list_is_sorted_and_has_one_row_for_a_pair);
+    tcase_add_loop_test(tcase, long_list_has_one_head_and_its_json_has_each_object, 0, 4);
+    tcase_add_test(tcase, count_names_objects_where_they_are_not_keys);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

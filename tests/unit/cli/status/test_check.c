@@ -29,7 +29,7 @@ static void setup(void)
                           .client_count = 3,
                           .data_size = 4096};
     (void)snprintf(view.partitions[0].name, sizeof(view.partitions[0].name), "pay|ments");
-    view.partitions[0].keys = 12;
+    view.partitions[0].objects = 12;
     for (unsigned i = 0; i < NODES; i++) {
         struct facts_node *node = &view.nodes[i];
 
@@ -223,14 +223,14 @@ END_TEST
 
 START_TEST(partitions_and_clients_are_judged_by_what_they_can_hold)
 {
-    view.partitions[0].keys = OBJECTS_MAX / 100 * 80 - 1;
+    view.partitions[0].objects = OBJECTS_MAX / 100 * 80 - 1;
     view.client_count = CLIENTS_MAX / 100 * 80 - 1;
     ck_assert_int_eq(judge(), FINDING_OK);
-    view.partitions[0].keys++;
+    view.partitions[0].objects++;
     expect(FINDING_WARNING, "partition pay|ments has 800000 of 1000000 objects", "destroy");
-    view.partitions[0].keys = OBJECTS_MAX / 100 * 95;
+    view.partitions[0].objects = OBJECTS_MAX / 100 * 95;
     ck_assert_int_eq(judge(), FINDING_CRITICAL);
-    view.partitions[0].keys = 0;
+    view.partitions[0].objects = 0;
     view.client_count++;
     expect(FINDING_WARNING, "800 of 1000 clients are enrolled", "quadhsm client revoke");
 }
@@ -293,7 +293,7 @@ START_TEST(the_worst_cluster_has_room)
         (void)snprintf(view.nodes[i].version, sizeof(view.nodes[i].version), "%u", i);
     }
     for (unsigned i = 0; i < PARTITIONS_MAX; i++) {
-        view.partitions[i].keys = OBJECTS_MAX;
+        view.partitions[i].objects = OBJECTS_MAX;
     }
     ck_assert_int_eq(judge(), FINDING_CRITICAL);
     ck_assert_uint_gt(verdict.findings.count, 4 * NODES_MAX + PARTITIONS_MAX);

@@ -67,12 +67,15 @@ static void make_quad(void)
     nodes[1].leader = true;
     for (unsigned i = 0; i < 2; i++) {
         quadhsm__partition_info__init(&partitions[i]);
+        partitions[i].keys_case = QUADHSM__PARTITION_INFO__KEYS_KEY_COUNT;
         partition_list[i] = &partitions[i];
     }
     partitions[0].name = text_of("payments");
     partitions[0].object_count = 12;
+    partitions[0].key_count = 7;
     partitions[1].name = text_of("mail");
     partitions[1].object_count = 3;
+    partitions[1].key_count = 3;
     state.cluster_name = text_of("prod");
     state.leader = 2;
     state.term = 7;
@@ -359,7 +362,7 @@ START_TEST(text_groups_regions_with_the_witness_last)
                      "\n"
                      "partition  keys\n"
                      "mail          3\n"
-                     "payments     12\n");
+                     "payments      7\n");
     free(text);
 }
 END_TEST

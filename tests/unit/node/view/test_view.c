@@ -80,6 +80,73 @@ START_TEST(a_new_view_is_locked_and_empty)
 }
 END_TEST
 
+#define COUNTED_OBJECTS 10u
+static const CK_OBJECT_CLASS counted_classes[] = {CKO_PRIVATE_KEY, CKO_PUBLIC_KEY, CKO_SECRET_KEY,
+                                                  CKO_CERTIFICATE};
+static const char *const counted_ids[] = {"", "a", "b"};
+
+static void put_of_class(unsigned number, CK_OBJECT_CLASS object_class, const char *id)
+{
+    static const uint8_t x25519[] = {0x06, 0x03, 0x2b, 0x65, 0x6e}, value[32] = {9};
+    struct txn_builder builder;
+    struct template template;
+
+    if (object_class == CKO_SECRET_KEY) {
+        begin_aes(&template);
+    } else if (object_class == CKO_CERTIFICATE) {
+        begin_certificate(&template);
+    } else {
+        begin(&template, object_class, CKK_EC_MONTGOMERY);
+        with(&template, CKA_EC_PARAMS, span(x25519, sizeof x25519));
+        with(&template, object_class == CKO_PRIVATE_KEY ? CKA_VALUE : CKA_EC_POINT,
+             span(value, sizeof value));
+    }
+    with_text(&template, CKA_ID, id);
+    with_flag(&template, CKA_TOKEN, true);
+    begin_txn(&builder);
+    add_put(&builder, first, number, &template);
+    end_txn(&builder, true);
+}
+
+/* Objects come, change their class and id, and go in a fixed pseudo-random order. */
+START_TEST(a_key_pair_counts_as_one_key)
+{
+    unsigned counts[3][4] = {{0}}; /* by id and class */
+    unsigned *counted[COUNTED_OBJECTS] = {NULL};
+    uint32_t random = 1;
+
+    load();
+    for (unsigned step = 0; step < 400; step++) {
+        unsigned number, id, kind, keys = 0;
+
+        random = random * 1103515245u + 12345u;
+        number = (random >> 8) % COUNTED_OBJECTS;
+        id = (random >> 16) % 3;
+        kind = (random >> 24) % 5;
+        if (counted[number] != NULL) {
+            --*counted[number];
+        }
+        counted[number] = kind < 4 ? &counts[id][kind] : NULL;
+        if (kind < 4) {
+            counts[id][kind]++;
+            put_of_class(number, counted_classes[kind], counted_ids[id]);
+        } else {
+            destroy(first, number);
+        }
+        if (step % 100 == 99) {
+            load();
+        }
+        for (id = 0; id < 3; id++) {
+            keys += (counts[id][0] > counts[id][1] ? counts[id][0] : counts[id][1]) + counts[id][2];
+        }
+        view_enter();
+        ck_assert_uint_eq(view_key_count(view, first), keys);
+        ck_assert_uint_eq(view_key_count(view, second), 0);
+        view_leave();
+    }
+}
+END_TEST
+
 START_TEST(a_load_shows_what_the_store_has)
 {
     uint8_t id[OBJECT_ID_SIZE];
@@ -658,6 +725,7 @@ TEST_MAIN()
     tcase_add_test(content, a_new_view_is_locked_and_empty);
     tcase_add_test(content, a_load_shows_what_the_store_has);
     tcase_add_test(content, a_locked_view_shows_no_object);
+    tcase_add_test(content, a_key_pair_counts_as_one_key);
     tcase_add_test(content, what_is_applied_is_found_at_once);
     tcase_add_test(content, the_sealed_value_is_the_records);
     tcase_add_test(content, what_does_not_open_is_left_out_and_counted);
