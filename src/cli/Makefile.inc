@@ -147,6 +147,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/support/system.c \
 	src/cli/support/tarball.c src/cli/support/tarball.h \
 	src/cli/table/groups.c src/cli/table/groups.h \
+	src/cli/table/guess.c src/cli/table/guess.h \
 	src/cli/table/overview.c src/cli/table/overview.h \
 	src/cli/table/shells.h \
 	src/cli/term/newfile.c src/cli/term/newfile.h \
@@ -154,6 +155,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/term/output.c src/cli/term/output.h \
 	src/cli/term/password.c src/cli/term/password.h \
 	src/cli/term/progress.c src/cli/term/progress.h \
+	src/cli/term/similar.c src/cli/term/similar.h \
 	src/cli/term/spool.c src/cli/term/spool.h \
 	src/cli/term/stream.c src/cli/term/stream.h \
 	src/cli/term/typed.c src/cli/term/typed.h \

@@ -14,6 +14,7 @@
 #include "cli/manual/manual.h"
 #include "cli/partition/rules.h"
 #include "cli/status/check.h"
+#include "cli/table/guess.h"
 #include "cli/table/overview.h"
 #include "client/core/notice.h"
 
@@ -134,6 +135,27 @@ static int run_command(const struct command *command, const struct old_command *
                         "the command was carried out, but standard output cannot be written");
 }
 
+/* @first is the name of @group or, if @group is NULL, an unknown word. */
+static int refuse_words(const struct group *group, const char *first, const char *second,
+                        const struct output *output)
+{
+    const char *unknown = group != NULL ? second : first;
+    const char *gap = group != NULL ? " " : "";
+    const char *known = group != NULL ? first : "";
+    char guess[GUESS_ROOM];
+
+    guess_command(first, second, guess);
+    if (guess[0] == '\0' && unknown[0] == '-') { /* The value may be a secret, so it is left out. */
+        return output_misuse(
+            output,
+            "the option %.*s stands before the command; write `quadhsm %s%sCOMMAND [options]`",
+            (int)strcspn(unknown, "="), unknown, known, gap);
+    }
+    return output_misuse(output,
+                         "there is no command \"%s%s%.80s\"; `quadhsm %s%s--help` lists them%s%s",
+                         known, gap, unknown, known, gap, guess[0] != '\0' ? ". " : "", guess);
+}
+
 /* @words are the arguments after the group's name. */
 static int run_group(const struct group *group, int count, char **words,
                      const struct output *output)
@@ -162,8 +184,7 @@ static int run_group(const struct group *group, int count, char **words,
 
         return run_command(&renamed, old, count - 1, words + 1, output);
     }
-    return output_misuse(output, "there is no command \"%s %s\"; `quadhsm %s --help` lists them",
-                         group->name, words[0], group->name);
+    return refuse_words(group, group->name, words[0], output);
 }
 
 static int run_words(int count, char **words, const struct output *output)
@@ -172,8 +193,7 @@ static int run_words(int count, char **words, const struct output *output)
         groups_find(strcmp(words[0], "--version") == 0 ? "version" : words[0]);
 
     if (group == NULL) {
-        return output_misuse(output, "there is no command \"%s\"; `quadhsm --help` lists them",
-                             words[0]);
+        return refuse_words(NULL, words[0], count > 1 ? words[1] : "", output);
     }
     return run_group(group, count - 1, words + 1, output);
 }

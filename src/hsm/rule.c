@@ -97,7 +97,7 @@ const struct rule rule_table[RULE_COUNT] = {
 
     {.option = "max-staleness", .json = "max_staleness_s", FIELD(max_staleness_s),
      .kind = RULE_DURATION, .min = STALENESS_MIN_S, .max = STALENESS_MAX_S,
-     .argument = "LIMIT",
+     .argument = "TIME",
      .help = "how long a node that is cut off may serve it: 10m for example, or none",
      .syntax = "none or 10s to 365d, with a unit: 30s, 10m, 12h or 7d",
      .refusal = "the maximum staleness must be 10 seconds to 365 days, or none"},

@@ -383,7 +383,7 @@ static int set_policy(struct cli *cli, const Quadhsm__ApprovalPolicy *before)
     if (status != EXIT_DONE) {
         return status;
     }
-    policy.needed = options_number(&cli->options, "needed", before->needed);
+    policy.needed = options_number(&cli->options, "need", before->needed);
     if (set == 0) {
         set = before->needed > 0 ? before->kinds & ~before->implied : all_kinds();
     }
@@ -407,7 +407,7 @@ static int run_policy(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (options_text(&cli->options, "needed") != NULL ||
+    if (options_text(&cli->options, "need") != NULL ||
         options_many(&cli->options, "for", 0) != NULL) {
         status = set_policy(cli, response->approvals->policy);
     } else {
@@ -548,7 +548,7 @@ static int send_ask(struct cli *cli, struct quadhsm_token *token, const struct q
 
 static int run_ask(struct cli *cli)
 {
-    const char *name = options_text(&cli->options, "label");
+    const char *name = options_argument(&cli->options, 0);
     const char *within = options_text(&cli->options, "within");
     const char *role = options_text(&cli->options, "role");
     const char *client = options_text(&cli->options, "client");
@@ -589,7 +589,8 @@ static int run_ask(struct cli *cli)
 /* ---- the table ---- */
 
 static const struct option_spec policy_options[] = {
-    OPT_NUMBER("needed", "M", 0, NEEDED_MAX,
+    OPT_OLD("needed", "need"),
+    OPT_NUMBER("need", "M", 0, NEEDED_MAX,
                "the number of officers who must approve; 0 switches approvals off"),
     OPT_MANY("for", "KIND", "delete, loosen, export, restore, recover, nodes or all"),
     OPT_FLAG("all", "allow M to be all officers, although none can then be replaced"),
@@ -603,7 +604,7 @@ static const struct option_spec sign_options[] = {
     OPT_END,
 };
 static const struct option_spec ask_options[] = {
-    OPT_REQUIRED("label", "L", "the key's label, or its id"),
+    OPT_OLD("label", NULL),
     OPT_NUMBER("uses", "N", 1, USES_MAX, "how many (default: 1)"),
     OPT_TEXT("within", "TIME", "time limit after the last signature, such as 10m (default: 1h)"),
     OPT_TEXT("client", "NAME", "the only client that may make the uses (default: any)"),
@@ -631,7 +632,7 @@ const struct command approval_commands[] = {
      POLICY_TEXT "\n\n"
                  "The command names the kinds that it adds. The kind officers covers changes to\n"
                  "officers, to administrators, and to the PINs of partitions that have objects.",
-     "quadhsm approval policy --needed 2 --for delete --for export", policy_options, cli_so_options,
+     "quadhsm approval policy --need 2 --for delete --for export", policy_options, cli_so_options,
      run_policy},
     {"approval", "list", "", 0, 0, "List pending and granted approvals.", NULL,
      "quadhsm approval list", socket_options, cli_client_options, run_list},
@@ -650,8 +651,8 @@ const struct command approval_commands[] = {
      "The security officer withdraws the request. Withdrawing that of another named\n"
      "officer needs an approval itself, so use `quadhsm approval refuse` instead.",
      "quadhsm approval cancel 3f2a90c1", socket_options, cli_so_options, run_cancel},
-    {"approval", "ask", "", 0, 0, "Ask for uses of a key that needs approvals.", ASK_TEXT,
-     "quadhsm approval ask --partition payments --label root --uses 10 --within 12h", ask_options,
+    {"approval", "ask", "LABEL|ID", 1, 1, "Ask for uses of a key that needs approvals.", ASK_TEXT,
+     "quadhsm approval ask root --partition payments --uses 10 --within 12h", ask_options,
      cli_co_options, run_ask},
     {.run = NULL},
 };

@@ -33,6 +33,39 @@ static int read_role(struct cli *cli, bool or_so, int *ret_role)
         text, or_so ? ", so is the cluster's security officer" : "");
 }
 
+/* Return the option for the file with the new or the present secret of @role. The security officer
+ * has a password. `role passwd` also takes it from the options for PINs, which are its old forms.
+ */
+static const char *file_option(const struct cli *cli, int role, bool fresh)
+{
+    const char *pin = fresh ? "new-pin-file" : "pin-file";
+
+    if (role != QUADHSM__ROLE__ROLE_SO || options_maybe_text(&cli->options, pin) != NULL) {
+        return pin;
+    }
+    return fresh ? "new-password-file" : "password-file";
+}
+
+/* Refuse an option for a password that file_option() would not use. */
+static int check_files(struct cli *cli, int role)
+{
+    for (int fresh = 0; fresh <= 1; fresh++) {
+        const char *password = fresh ? "new-password-file" : "password-file";
+        const char *used = file_option(cli, role, fresh);
+
+        if (options_text(&cli->options, password) == NULL || strcmp(used, password) == 0) {
+            continue;
+        }
+        return role == QUADHSM__ROLE__ROLE_SO
+                   ? output_misuse(&cli->output, "--%s is an old form of --%s here; leave it out",
+                                   used, password)
+                   : output_misuse(&cli->output,
+                                   "%s has a PIN, and --%s is for --role so; give --%s instead",
+                                   cli_role_name(role), password, used);
+    }
+    return EXIT_DONE;
+}
+
 /* @which is "new", or says which existing PIN it is. */
 static int ask_pin(struct cli *cli, int role, const char *which, struct secret **ret_pin)
 {
@@ -43,10 +76,10 @@ static int ask_pin(struct cli *cli, int role, const char *which, struct secret *
     (void)snprintf(prompt, sizeof(prompt), "%s %s of %s", which, so ? "password" : "PIN",
                    so ? "the security officer" : cli_role_name(role));
     if (!fresh) {
-        return cli_role_password(cli, role, "pin-file", prompt, ret_pin);
+        return cli_role_password(cli, role, file_option(cli, role, false), prompt, ret_pin);
     }
-    return cli_password(cli, "new-pin-file", prompt, true, so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN,
-                        ret_pin);
+    return cli_password(cli, file_option(cli, role, true), prompt, true,
+                        so ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN, ret_pin);
 }
 
 /* ---- two PINs at once ---- */
@@ -76,11 +109,11 @@ static int read_overlap(struct cli *cli, uint32_t *ret_overlap_s)
 }
 
 /* Return true if a PIN is typed on the terminal. Scripts name files, and get no prompt. */
-static bool is_typed(const struct cli *cli, const char *first_option)
+static bool is_typed(const struct cli *cli, int role, const char *first_option)
 {
     return (options_text(&cli->options, first_option) == NULL &&
             options_maybe_text(&cli->options, "user-key") == NULL) ||
-           options_text(&cli->options, "new-pin-file") == NULL;
+           options_text(&cli->options, file_option(cli, role, true)) == NULL;
 }
 
 /* Return false if the role certainly has no overlap now. Only an administrator's client learns
@@ -218,8 +251,8 @@ static int init_pin(struct cli *cli, int role, uint32_t overlap_s)
         status = ask_pin(cli, role, "new", &pin);
     }
     if (status == EXIT_DONE && has_pin(cli, role)) {
-        status = warn_of_end(cli, role,
-                             is_typed(cli, role == QUADHSM_PO ? "password-file" : "pin-file"));
+        status = warn_of_end(
+            cli, role, is_typed(cli, role, role == QUADHSM_PO ? "password-file" : "pin-file"));
     }
     if (status != EXIT_DONE) {
         return status;
@@ -288,7 +321,7 @@ static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
         status = ask_pin(cli, role, "new", &new_pin);
     }
     if (status == EXIT_DONE) {
-        status = warn_of_end(cli, role, is_typed(cli, "pin-file"));
+        status = warn_of_end(cli, role, is_typed(cli, role, file_option(cli, role, false)));
     }
     if (status != EXIT_DONE) {
         return status;
@@ -306,9 +339,10 @@ static int end_overlap(struct cli *cli, int role)
     int status;
 
     if (options_text(&cli->options, "overlap") != NULL ||
-        options_text(&cli->options, "new-pin-file") != NULL) {
-        return output_misuse(&cli->output, "--end-overlap changes no PIN: leave --overlap and "
-                                           "--new-pin-file out");
+        options_text(&cli->options, file_option(cli, role, true)) != NULL) {
+        return output_misuse(&cli->output,
+                             "--end-overlap changes no PIN: leave --overlap and --%s out",
+                             file_option(cli, role, true));
     }
     status = check_versions(cli);
     if (status == EXIT_DONE) {
@@ -358,7 +392,10 @@ static int run_passwd(struct cli *cli)
         return output_misuse(&cli->output,
                              "the security officer belongs to the cluster: leave --partition out");
     }
-    status = has_partition ? cli_choose_partition(cli) : EXIT_DONE;
+    status = check_files(cli, role);
+    if (status == EXIT_DONE && has_partition) {
+        status = cli_choose_partition(cli);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -442,6 +479,8 @@ static int run_reset(struct cli *cli)
 #define PIN_OPTION(text) OPT_TEXT("pin-file", "FILE", (text))
 #define NEW_PIN_OPTION \
     OPT_TEXT("new-pin-file", "FILE", "the new PIN (-: the next line of standard input)")
+#define NEW_PASSWORD_OPTION \
+    OPT_TEXT("new-password-file", "FILE", "the new password (-: the next line of standard input)")
 
 #define OVERLAP_OPTION \
     OPT_TEXT("overlap", "TIME", "how long the old PIN and its logins stay valid, such as 1h")
@@ -460,10 +499,12 @@ static const struct option_spec init_options[] = {
 static const struct option_spec passwd_options[] = {
     OPT_PARTITION,
     ROLE_OPTION("so|po|co|cu"),
-    PIN_OPTION("the old PIN (-: standard input)"),
+    PIN_OPTION("the old PIN of po, co or cu (-: standard input)"),
     NEW_PIN_OPTION,
+    OPT_TEXT("password-file", "FILE", "the security officer's old password (-: standard input)"),
+    NEW_PASSWORD_OPTION,
     OVERLAP_OPTION,
-    OPT_FLAG("end-overlap", "only end the overlap; --pin-file has the current PIN"),
+    OPT_FLAG("end-overlap", "only end the overlap, with the current PIN or password"),
     YES_OPTION,
     OPT_END,
 };
@@ -475,7 +516,8 @@ static const struct option_spec unlock_options[] = {
 };
 static const struct option_spec reset_options[] = {
     BACKUP_INPUT_RECOVERY,
-    OPT_TEXT("new-pin-file", "FILE", "the new password (-: the next line of standard input)"),
+    NEW_PASSWORD_OPTION,
+    OPT_OLD("new-pin-file", "new-password-file"),
     OPT_END,
 };
 
@@ -491,7 +533,9 @@ const struct command role_commands[] = {
      "PIN. A second change also ends the overlap. If a PIN is typed on a terminal, the command\n"
      "asks first.\n\n"
      "During an overlap the old PIN is valid only for logins, and cannot set another PIN.\n"
-     "The command never asks scripts that name files for both PINs.",
+     "The command never asks scripts that name files for both PINs.\n\n"
+     "With --role so, --pin-file and --new-pin-file are old forms of --password-file and\n"
+     "--new-password-file.",
      "quadhsm role passwd --partition payments --role cu --overlap 1h", passwd_options,
      cli_client_options, run_passwd},
     {"role", "unlock", "", 0, 0, "Unlock a role after too many wrong PINs.",

@@ -372,8 +372,8 @@ const struct command backup_commands[] = {
      "in the commands that restore, the secret comes from a file or from the terminal.",
      "quadhsm backup verify monday.qhbackup --recovery recovery.txt", backup_verify_options, NULL,
      backup_verify_run},
-    {"backup", "keep", "PERIOD", 1, 1, "Set how long deleted partitions and keys can be restored.",
-     "PERIOD is a duration of up to a year, such as 7d or 12h, or none. A new cluster keeps\n"
+    {"backup", "keep", "TIME", 1, 1, "Set how long deleted partitions and keys can be restored.",
+     "TIME is a duration of up to a year, such as 7d or 12h, or none. A new cluster keeps\n"
      "nothing. While the policy on approvals has delete, the period is at least 7 days, and a\n"
      "shorter one than before needs an approval.",
      "quadhsm backup keep 7d", NULL, cli_so_options, run_keep},

@@ -10,7 +10,8 @@
 /* --out and --lifetime, for the tables of options. */
 #define JOIN_TOKEN_OPTIONS                                                     \
     OPT_TEXT("out", "FILE", "a new file for the token, readable only by you"), \
-        OPT_NUMBER("lifetime", "SECONDS", 1, 86400, "how long the token is valid (default: 3600)")
+        OPT_NUMBER("lifetime", "SECONDS", 1, 86400,                            \
+                   "how long the token is valid: 600 or 10m (default: 1h)")
 
 /* All functions return an exit status. If it is not EXIT_DONE, the error was reported. */
 

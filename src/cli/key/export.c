@@ -16,7 +16,7 @@
 const struct option_spec keyexport_options[] = {
     OPT_FLAG("wrapped", "export the key itself, always wrapped by --wrapping-key"),
     OPT_FLAG("public", "export the public key of a pair, as PEM"),
-    OPT_REQUIRED("label", "L", "the key's label, or its id"),
+    OPT_OLD("label", NULL),
     OPT_TEXT("wrapping-key", "FILE|LABEL",
              "an RSA public key in a PEM file, or an AES or RSA key of the partition"),
     OPT_TEXT("oaep-hash", "HASH", "with RSA: sha1, sha256 (default), sha384 or sha512"),
@@ -119,7 +119,7 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
     }
     if (err != QUADHSM_OK) {
         status = output_fail(&cli->output, (enum qh_err)err, reason(err), "exporting %s",
-                             options_text(&cli->options, "label"));
+                             options_argument(&cli->options, 0));
     } else {
         status = outfile_write(cli, (struct bytes){wrapped, size}, 0600);
     }
@@ -137,7 +137,7 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
 static int export(struct cli *cli, struct quadhsm_token *token, const struct keyfind *keys,
                   uint64_t hash)
 {
-    const char *label = options_text(&cli->options, "label");
+    const char *label = options_argument(&cli->options, 0);
     const char *name = options_text(&cli->options, "wrapping-key");
     const struct quadhsm_object *key =
         keyfind_only(cli, keys, KEYFIND_PRIVATE | KEYFIND_SECRET, label);
@@ -171,7 +171,7 @@ static int export(struct cli *cli, struct quadhsm_token *token, const struct key
 /* Both halves of a pair know the public key. An imported private key may have no public half. */
 static int export_public(struct cli *cli, const struct keyfind *keys)
 {
-    const char *label = options_text(&cli->options, "label");
+    const char *label = options_argument(&cli->options, 0);
     const char *path = options_text(&cli->options, "out");
     unsigned classes = KEYFIND_PRIVATE;
     const struct quadhsm_object *key;
@@ -235,7 +235,7 @@ int keyexport_run(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    status = keyfind_open(cli, token, options_text(&cli->options, "label"), &keys);
+    status = keyfind_open(cli, token, options_argument(&cli->options, 0), &keys);
     if (status == EXIT_DONE) {
         status = options_flag(&cli->options, "public") ? export_public(cli, &keys)
                                                        : export(cli, token, &keys, hash);

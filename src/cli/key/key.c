@@ -406,7 +406,9 @@ static const struct option_spec undelete_options[] = {ALL_OPTION, OPT_END};
 static const struct option_spec purge_options[] = {ALL_OPTION, OPT_YES, OPT_END};
 
 const struct command key_commands[] = {
-    {"key", "list", "", 0, 0, "List a partition's keys.", NULL,
+    {"key", "list", "", 0, 0, "List a partition's keys.",
+     "The list is sorted by label, and has one row for a key pair. With --json it has an\n"
+     "element for each object, so a pair has two.",
      "quadhsm key list --partition payments", NULL, common_options, run_list},
     {"key", "show", "LABEL|ID", 1, 1, "Show a key.", NULL,
      "quadhsm key show signing --partition payments", NULL, common_options, run_show},
@@ -491,12 +493,12 @@ const struct command key_commands[] = {
      "CKM_RSA_AES_KEY_WRAP, as raw bytes, Base64 or hexadecimal digits.",
      "quadhsm key import server.pem --partition payments --label server", keyimport_options,
      cli_co_options, keyimport_run},
-    {"key", "export", "", 0, 0, "Export a wrapped key, or a public key.",
+    {"key", "export", "LABEL|ID", 1, 1, "Export a wrapped key, or a public key.",
      "With --public, writes the public key of a pair as PEM. With --wrapped, writes the key\n"
-     "itself, if its CKA_EXTRACTABLE and the partition's policy allow it. An RSA wrapping key\n"
+     "itself, if its CKA_EXTRACTABLE and the partition's rules allow it. An RSA wrapping key\n"
      "uses CKM_RSA_AES_KEY_WRAP, and an AES key uses CKM_AES_KEY_WRAP_KWP (RFC 5649).",
-     "quadhsm key export --wrapped --partition payments --label server --wrapping-key \\\n"
-     "      backup.pem --out server.wrapped",
+     "quadhsm key export server --partition payments --wrapped --wrapping-key backup.pem \\\n"
+     "      --out server.wrapped",
      keyexport_options, cli_co_options, keyexport_run},
     {"key", "wrapping-key", "", 0, 0, "Make or find a key pair for importing wrapped keys.",
      "The private half stays in the cluster and can only unwrap.\n\n"
@@ -507,13 +509,13 @@ const struct command key_commands[] = {
     {"key", "deleted", "", 0, 0, "List a partition's destroyed keys that can be restored.",
      "`quadhsm backup keep` sets how long they are kept. Asks for the PIN of po.",
      "quadhsm key deleted --partition payments", NULL, po_options, trash_run_keys},
-    {"key", "undelete", "[LABEL|ID]", 0, 1, "Restore a destroyed key, both halves of it.",
+    {"key", "undelete", "LABEL|ID", 0, 1, "Restore a destroyed key, both halves of it.",
      "With --all, restores every destroyed key of the partition, for example after C_InitToken.\n"
      "Asks for the PIN of po.\n"
      "The certificates that have the key's id are also restored.",
      "quadhsm key undelete signing --partition payments", undelete_options, po_options,
      trash_run_key_undelete},
-    {"key", "purge", "[LABEL|ID]", 0, 1, "Permanently remove a destroyed key now.",
+    {"key", "purge", "LABEL|ID", 0, 1, "Permanently remove a destroyed key now.",
      "With --all, removes every destroyed key of the partition. Asks for the PIN of po, and for\n"
      "confirmation unless --yes is given.",
      "quadhsm key purge signing --partition payments", purge_options, po_options,

@@ -374,7 +374,7 @@ static const struct option_spec create_options[] = {
     OPT_FLAG("claimable", "the first C_InitToken of an enrolled client sets the PIN of po"),
     OPT_TEXT("export", "HOW",
              "how extractable keys may leave: wrapped, never or clear (default: wrapped)"),
-    OPT_TEXT("max-staleness", "LIMIT",
+    OPT_TEXT("max-staleness", "TIME",
              "how long a node that is cut off may serve it: 10m for example, or none (default)"),
     OPT_FLAG("legacy", "accept RSA below 2048 bits and triple DES, to decrypt and verify"),
     OPT_END,

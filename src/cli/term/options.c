@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/duration.h"
 #include "cli/term/output.h"
+#include "cli/term/similar.h"
 
 #define HELP_COLUMN 28
 
@@ -81,6 +83,62 @@ refuse(const struct command *command, char *ret_error, const char *format, ...)
     return QH_EINVAL;
 }
 
+/* ---- unknown options ---- */
+
+/* Each name of a row stands for the name of that row that the command has. Most are names of other
+ * tools. */
+static const char *const synonyms[] = {
+    "yes force y f",
+    "json format write-out w",
+    "out output output-file o",
+    "in input input-file i",
+    "config endpoints address c",
+    "partition token token-label slot namespace p",
+    "label name",
+    "type key-type",
+    "pin-file password-file passphrase-file pin password passphrase",
+    "need threshold key-threshold",
+    "of shares key-shares",
+    "lifetime ttl",
+};
+
+/* Return the name of the option that @word probably means, or NULL. */
+static const char *guess_option(const struct command *command, const char *word, size_t length)
+{
+    struct similar similar = {.typed = word, .length = length};
+    const struct option_spec *spec;
+
+    for (unsigned i = 0; (spec = options_spec_at(command, i)) != NULL; i++) {
+        (void)similar_offer(&similar, spec->name);
+    }
+    for (size_t i = 0; similar.best == NULL && i < sizeof(synonyms) / sizeof(synonyms[0]); i++) {
+        for (unsigned k = 0; (spec = options_spec_at(command, k)) != NULL; k++) {
+            if (similar_is_among(word, length, synonyms[i]) &&
+                similar_is_among(spec->name, strlen(spec->name), synonyms[i])) {
+                return spec->name;
+            }
+        }
+    }
+    return similar.best;
+}
+
+/* @text has @length characters with its dashes, and without its value. */
+static enum qh_err refuse_option(const struct command *command, const char *text, size_t length,
+                                 char *ret_error)
+{
+    size_t dashes = strspn(text, "-");
+    const char *guess = guess_option(command, text + dashes, length - dashes);
+    enum qh_err err = refuse(command, ret_error, "there is no option %.*s", (int)length, text);
+    size_t used = strlen(ret_error);
+
+    if (guess != NULL) {
+        (void)snprintf(ret_error + used, OPTIONS_ERROR_ROOM - used, ". Did you mean --%s?", guess);
+    }
+    return err;
+}
+
+/* ---- parsing ---- */
+
 /* Accept only decimal digits. */
 static bool parse_number(const char *text, unsigned min, unsigned max, unsigned *ret_number)
 {
@@ -100,6 +158,24 @@ static bool parse_number(const char *text, unsigned min, unsigned max, unsigned 
     }
     *ret_number = (unsigned)number;
     return true;
+}
+
+static bool is_seconds(const struct option_spec *spec)
+{
+    return strcmp(spec->argument, "SECONDS") == 0;
+}
+
+/* SECONDS may also be written like every TIME, such as 10m. */
+static bool parse_value(const struct option_spec *spec, const char *text, unsigned *ret_number)
+{
+    uint32_t seconds;
+
+    if (is_seconds(spec) && duration_parse(text, &seconds) && seconds >= spec->min &&
+        seconds <= spec->max) {
+        *ret_number = seconds;
+        return true;
+    }
+    return parse_number(text, spec->min, spec->max, ret_number);
 }
 
 static bool given(const struct options *options, const struct option_spec *spec)
@@ -134,9 +210,10 @@ static QH_RESULT take_value(struct options *options, const struct option_spec *s
         return refuse(options->command, ret_error, "there are too many options");
     }
     if ((spec->kind == OPTION_NUMBER || (spec->kind == OPTION_MAYBE && text != NULL)) &&
-        !parse_number(text, spec->min, spec->max, &number)) {
-        return refuse(options->command, ret_error, "--%s must be a number, %u to %u", spec->name,
-                      spec->min, spec->max);
+        !parse_value(spec, text, &number)) {
+        return refuse(options->command, ret_error, "--%s must be a number, %u to %u%s", spec->name,
+                      spec->min, spec->max,
+                      is_seconds(spec) ? ", or a time such as 30s or 1m within these seconds" : "");
     }
     if (text != NULL && text[0] == '\0') {
         return refuse(options->command, ret_error, "--%s is empty", spec->name);
@@ -174,7 +251,7 @@ static QH_RESULT take_option(struct options *options, const char *text, const ch
         text[1] == '-' ? find_typed(options->command, text + 2, length - 2) : NULL;
 
     if (spec == NULL) {
-        return refuse(options->command, ret_error, "there is no option %.*s", (int)length, text);
+        return refuse_option(options->command, text, length, ret_error);
     }
     if (spec->kind == OPTION_FLAG) {
         return equals == NULL
@@ -293,7 +370,7 @@ unsigned options_number(const struct options *options, const char *name, unsigne
     unsigned number = otherwise;
 
     if (text != NULL) {
-        QH_ASSERT(parse_number(text, spec->min, spec->max, &number));
+        QH_ASSERT(parse_value(spec, text, &number));
     }
     return number;
 }

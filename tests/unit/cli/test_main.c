@@ -12,6 +12,8 @@
 #include "cli/cluster/commands.h"
 #include "cli/core/cli.h"
 #include "cli/status/check.h"
+#include "cli/table/groups.h"
+#include "cli/table/guess.h"
 #include "tests/lib/test.h"
 
 #define PROGRAM "./quadhsm" /* tests run in the build directory */
@@ -118,13 +120,8 @@ END_TEST
 
 START_TEST(every_command_has_help_with_an_example_and_the_exit_status)
 {
-    static const struct command *const tables[] = {
-        node_commands, cluster_commands,  partition_commands, role_commands,    client_commands,
-        key_commands,  migrate_commands,  audit_commands,     backup_commands,  deploy_commands,
-        user_commands, approval_commands, zeroize_commands,   support_commands, bench_commands};
-
-    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
-        for (const struct command *at = tables[i]; at->run != NULL; at++) {
+    for (const struct group *group = groups_next(NULL); group != NULL; group = groups_next(group)) {
+        for (const struct command *at = group->commands; at->run != NULL; at++) {
             /* The only command of a group has no name. */
             ck_assert_int_eq(RUN(at->group, at->name[0] != '\0' ? at->name : "--json", "--help"),
                              0);
@@ -135,12 +132,134 @@ START_TEST(every_command_has_help_with_an_example_and_the_exit_status)
                                                                         : "\nexit status: 0 done"));
             ck_assert_ptr_nonnull(strstr(out_text, "--json"));
         }
-        ck_assert(tables[i]->run == NULL || RUN(tables[i]->group, "--help") == 0);
+        ck_assert(RUN(group->name, "--help") == 0);
     }
     ck_assert_int_eq(RUN("help", "--all"), 0);
     ck_assert_ptr_nonnull(strstr(out_text, "quadhsm partition create"));
     ck_assert_int_eq(RUN("--version"), 0);
     ck_assert_int_eq(strncmp(out_text, "quadhsm ", 8), 0);
+}
+END_TEST
+
+START_TEST(overview_fits_one_screen_and_names_each_group)
+{
+    unsigned lines = 0;
+    char word[64];
+
+    ck_assert_int_eq(RUN("--help"), 0);
+    for (const char *at = out_text; *at != '\0'; at += strcspn(at, "\n") + 1, lines++) {
+        ck_assert_msg(strcspn(at, "\n") <= 80, "too wide: %s", at);
+    }
+    ck_assert_uint_le(lines, 24);
+    for (const struct group *at = groups_next(NULL); at != NULL; at = groups_next(at)) {
+        (void)snprintf(word, sizeof(word), "  %s ", at->name);
+        ck_assert_msg(at->text == NULL || strstr(out_text, word) != NULL, "%s", at->name);
+    }
+    ck_assert_int_eq(RUN("help", "node"), 0);
+    ck_assert(strstr(out_text, "node check") < strstr(out_text, "node init"));
+    ck_assert_int_eq(RUN("help", "node", "list"), 0);
+    ck_assert_ptr_nonnull(strstr(out_text, "usage: quadhsm node list "));
+    ck_assert_int_eq(RUN("status", "-h"), 0);
+    ck_assert_int_eq(RUN("version", "--json"), 0);
+    ck_assert_ptr_nonnull(strstr(out_text, "\"version\": \"0."));
+}
+END_TEST
+
+START_TEST(old_command_has_its_help_and_is_in_no_list)
+{
+    for (const struct old_command *at = groups_old_commands; at->group != NULL; at++) {
+        char old[64], now[64];
+
+        (void)snprintf(old, sizeof(old), "quadhsm %s %s ", at->group, at->name);
+        (void)snprintf(now, sizeof(now), "old form of `quadhsm %s %s`", at->new_group,
+                       at->new_name);
+        ck_assert_int_eq(RUN(at->group, at->name, "--help"), 0);
+        ck_assert_ptr_nonnull(strstr(out_text, old));
+        ck_assert_ptr_nonnull(strstr(out_text, now));
+        ck_assert_int_eq(RUN("help", "--all"), 0);
+        ck_assert_ptr_null(strstr(out_text, old));
+    }
+}
+END_TEST
+
+START_TEST(help_that_cannot_be_written_fails)
+{
+    char path[192];
+
+    (void)snprintf(path, sizeof(path), "%s/out", dir);
+    ck_assert_int_eq(symlink("/dev/full", path), 0);
+    ck_assert_int_eq(RUN("--help"), 1);
+    says("standard output cannot be written");
+    ck_assert_int_eq(RUN("help", "--all"), 1);
+    ck_assert_int_eq(RUN("key", "--help"), 1);
+    ck_assert_int_eq(RUN("key", "list", "--help"), 1);
+    ck_assert_int_eq(RUN("--version"), 1);
+}
+END_TEST
+
+START_TEST(unknown_command_gets_a_suggestion)
+{
+    static const char *const rows[][3] = {
+        {"stauts", "", "status"},
+        {"partiton", "list", "partition list"},
+        {"partiton", "crate", "partition create"},
+        {"partiton", "", "partition"},
+        {"key", "genrate", "key generate"},
+        {"KEY", "List", "key list"},
+        {"keys", "", "key"},
+        {"key", "create", "key generate"},
+        {"key", "delete", "key destroy"},
+        {"key", "ls", "key list"},
+        {"list", "keys", "key list"},
+        {"member", "list", "node list"},
+        {"member", "remove", "node remove"},
+        {"member", "add", "node join"},
+        {"snapshot", "save", "backup create"},
+        {"snapshot", "restore", "backup restore"},
+        {"operator", "unseal", "node unlock"},
+        {"endpoint", "health", "status"},
+        {"client", "add", "client enroll"},
+        {"user", "delete", "user remove"},
+        {"cluster", "bakup", "backup create"},
+        {"drain", "beta", "node drain"},
+        {"-V", "", "version"},
+        {"frobnicate", "", NULL},
+        {"key", "frobnicate", NULL},
+        {"", "", NULL},
+    };
+    char text[GUESS_ROOM], wanted[GUESS_ROOM];
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        guess_command(rows[i][0], rows[i][1], text);
+        (void)snprintf(wanted, sizeof(wanted), "Did you mean `quadhsm %s`?",
+                       rows[i][2] != NULL ? rows[i][2] : "");
+        ck_assert_str_eq(text, rows[i][2] != NULL ? wanted : "");
+    }
+    for (const struct guess_phrase *at = guess_phrases; at->firsts != NULL; at++) {
+        const struct group *group = groups_find(at->group);
+
+        ck_assert_msg(group != NULL &&
+                          (at->name[0] == '\0' || groups_find_command(group, at->name) != NULL),
+                      "%s %s", at->group, at->name);
+    }
+    ck_assert_int_eq(RUN("ls"), 2);
+    says("`quadhsm key list`, `quadhsm node list`, `quadhsm partition list` or `quadhsm user "
+         "list`?");
+    ck_assert_int_eq(RUN("key", "delete", "site"), 2);
+    says("Did you mean `quadhsm key destroy`?");
+    ck_assert_int_eq(RUN("--config=c.yaml", "key", "list"), 2);
+    says("the option --config stands before the command");
+}
+END_TEST
+
+START_TEST(role_passwd_takes_a_password_only_for_the_officer)
+{
+    ck_assert_int_eq(RUN("role", "passwd", "--role", "co", "--password-file", "p"), 2);
+    says("give --pin-file instead");
+    ck_assert_int_eq(
+        RUN("role", "passwd", "--role", "so", "--new-password-file", "p", "--new-pin-file", "p"),
+        2);
+    says("--new-pin-file is an old form of --new-password-file");
 }
 END_TEST
 
@@ -191,6 +310,11 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 60); /* one test starts the command for each help text */
     tcase_add_test(tcase, wrong_use_ends_with_2_and_says_what_there_is);
     tcase_add_test(tcase, every_command_has_help_with_an_example_and_the_exit_status);
+    tcase_add_test(tcase, overview_fits_one_screen_and_names_each_group);
+    tcase_add_test(tcase, old_command_has_its_help_and_is_in_no_list);
+    tcase_add_test(tcase, help_that_cannot_be_written_fails);
+    tcase_add_test(tcase, unknown_command_gets_a_suggestion);
+    tcase_add_test(tcase, role_passwd_takes_a_password_only_for_the_officer);
     tcase_add_test(tcase, no_node_at_the_socket_ends_with_3);
     tcase_add_test(tcase, missing_configuration_ends_with_1_and_names_the_file);
     tcase_add_test(tcase, errors_are_json_when_asked_for);

@@ -4,6 +4,7 @@
 
 #include "cli/core/cli.h"
 #include "cli/term/options.h"
+#include "cli/term/similar.h"
 #include "tests/lib/test.h"
 
 static int run_nothing(struct cli *cli)
@@ -22,6 +23,9 @@ static const struct option_spec own[] = {
 };
 static const struct option_spec common[] = {
     {.name = "config", .kind = OPTION_TEXT, .argument = "FILE", .help = "a file"},
+    OPT_NUMBER("timeout", "SECONDS", 1, 60, "t"),
+    OPT_OLD("folder", "out"),
+    OPT_OLD("client", NULL),
     {.name = NULL},
 };
 static const struct command command = {
@@ -186,6 +190,75 @@ START_TEST(help_shows_every_option_an_example_and_the_exit_status)
 }
 END_TEST
 
+START_TEST(old_option_means_the_new_option_or_the_argument)
+{
+    ck_assert_int_eq(PARSE("--client", "-shop", "--folder", "d"), QH_OK);
+    ck_assert_str_eq(options_argument(&options, 0), "-shop");
+    ck_assert_str_eq(options_text(&options, "out"), "d");
+    ck_assert_int_eq(PARSE("a", "--folder=d", "--out=e"), QH_EINVAL);
+    error_has("--out is given twice");
+    ck_assert_int_eq(PARSE("a", "b", "--out=d", "--client=c"), QH_EINVAL);
+    error_has("one argument too many");
+    ck_assert_int_eq(PARSE("--out=d", "--client="), QH_EINVAL);
+    error_has("--client is empty");
+    ck_assert_int_eq(PARSE("--out=d", "--client"), QH_EINVAL);
+    error_has("--client lacks its NAME");
+}
+END_TEST
+
+START_TEST(seconds_may_have_a_unit)
+{
+    ck_assert_int_eq(PARSE("a", "--out=d", "--timeout=1m"), QH_OK);
+    ck_assert_uint_eq(options_number(&options, "timeout", 7), 60);
+    ck_assert_int_eq(PARSE("a", "--out=d", "--timeout=1m1s"), QH_EINVAL);
+    ck_assert_int_eq(PARSE("a", "--out=d", "--timeout=0s"), QH_EINVAL);
+    ck_assert_int_eq(PARSE("a", "--out=d", "--lifetime=1m"), QH_EINVAL);
+}
+END_TEST
+
+START_TEST(unknown_option_gets_a_suggestion_and_its_value_is_not_printed)
+{
+    static const char *const rows[][2] = {
+        {"--partiton=secret", "--partition?"},
+        {"-partition=secret", "--partition?"},
+        {"--part", "--partition?"},
+        {"--OUT", "--out?"},
+        {"--output", "--out?"},
+        {"-o", "--out?"},
+        {"--endpoints", "--config?"},
+        {"--format=secret", "--json?"},
+        {"--wacth", "--watch?"},
+        {"--force", NULL},
+        {"--foldr", NULL},
+        {"---", NULL},
+        {"--=secret", NULL},
+    };
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        const char *guess;
+
+        ck_assert_int_eq(PARSE(rows[i][0]), QH_EINVAL);
+        error_has("there is no option");
+        ck_assert_ptr_null(strstr(error, "secret"));
+        guess = strstr(error, "Did you mean ");
+        ck_assert_pstr_eq(guess != NULL ? guess + strlen("Did you mean ") : NULL, rows[i][1]);
+    }
+}
+END_TEST
+
+START_TEST(word_above_the_longest_length_is_similar_to_nothing)
+{
+    char name[SIMILAR_LENGTH_MAX + 2] = "";
+    struct similar longest = {.typed = name, .length = SIMILAR_LENGTH_MAX};
+    struct similar longer = {.typed = name, .length = SIMILAR_LENGTH_MAX + 1};
+
+    memset(name, 'a', SIMILAR_LENGTH_MAX + 1);
+    ck_assert(!similar_offer(&longest, name));
+    ck_assert(similar_offer(&longest, name + 1));
+    ck_assert(!similar_offer(&longer, name + 1));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("options");
@@ -200,6 +273,10 @@ TEST_MAIN()
     tcase_add_test(tcase, help_needs_nothing_else);
     tcase_add_test(tcase, repeated_options_are_bounded);
     tcase_add_test(tcase, help_shows_every_option_an_example_and_the_exit_status);
+    tcase_add_test(tcase, old_option_means_the_new_option_or_the_argument);
+    tcase_add_test(tcase, seconds_may_have_a_unit);
+    tcase_add_test(tcase, unknown_option_gets_a_suggestion_and_its_value_is_not_printed);
+    tcase_add_test(tcase, word_above_the_longest_length_is_similar_to_nothing);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
