@@ -306,7 +306,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The date of the last backup is {{ $value | humanizeDuration }} away
-          action: Run "quadhsm cluster backup", and look at "systemctl status quadhsm-backup.timer" on the nodes.
+          action: Run "quadhsm backup create", and look at "systemctl status quadhsm-backup.timer" on the nodes.
 
       # A node that is cut off has missed the last export, so the lowest value counts.
       - alert: QuadhsmAuditNeedsExport

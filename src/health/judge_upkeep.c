@@ -209,11 +209,11 @@ static void judge_backup(const struct judge *judge)
         findings_advise(findings_add(judge->findings, FINDING_BACKUP, FINDING_WARNING,
                                      FINDING_NO_NODE, "the last backup is %" PRId64 " day%s old",
                                      days, days == 1 ? "" : "s"),
-                        "run `quadhsm cluster backup`, and see `systemctl status "
+                        "run `quadhsm backup create`, and see `systemctl status "
                         "quadhsm-backup.timer` on the nodes");
     } else if (days < 0) {
         (void)add(judge, FINDING_BACKUP, FINDING_WARNING, "the last backup is dated in the future",
-                  "check the clocks of the nodes, then run `quadhsm cluster backup`");
+                  "check the clocks of the nodes, then run `quadhsm backup create`");
     }
 }
 

@@ -44,7 +44,7 @@ static const char usage[] =
     "  --seed N            which calls are chosen (default: 1)\n"
     "\n"
     "For check:\n"
-    "  --max-staleness TIME  the limit of the partition's policy, as 10s (default: none)\n"
+    "  --max-staleness TIME  the limit of the partition's rules, as 10s (default: none)\n"
     "  --clock-error-ms N    how wrong the hosts' clocks may be (default: what the files say)\n"
     "  --faults FILE         what quadhsm-chaos did meanwhile; may be repeated\n"
     "  --report FILE         write the verdict, a time line and the proofs as a page in HTML\n"

@@ -12,7 +12,7 @@
 #include "wire/kind.h"
 
 #define MAKE_SHARES "make shares with `quadhsm cluster unlock-shares`"
-#define OLDER_BACKUP "restore a backup from before the damage with `quadhsm cluster restore`"
+#define OLDER_BACKUP "restore a backup from before the damage with `quadhsm backup restore`"
 
 static const struct invariants_rule rules[BREACHES] = {
     [BREACH_NO_SETTINGS] = {INVARIANT_RESTORE, "the cluster would have no settings",
@@ -23,15 +23,15 @@ static const struct invariants_rule rules[BREACHES] = {
                              "cannot be restored",
                              OLDER_BACKUP},
     [BREACH_RECOVERY_KEY] = {INVARIANT_RESTORE,
-                             "no secret belongs to this recovery key, so nothing would open a "
-                             "backup: make one with `quadhsm backup key`",
-                             "no secret belongs to the recovery key, so nothing opens a new backup",
-                             "run `quadhsm backup key --replace`"},
+                             "no recovery secret belongs to this public key, so nothing would "
+                             "open a backup: make one with `quadhsm backup secret`",
+                             "no recovery secret belongs to the key that seals new backups",
+                             "run `quadhsm backup secret --replace`"},
     [BREACH_NO_DATA_NODE] = {INVARIANT_UNLOCK,
                              "no other node has the keys: join another hsm node first",
                              "no member of the cluster has the keys",
                              "make a backup while this node runs, and restore it with `quadhsm "
-                             "cluster restore`"},
+                             "backup restore`"},
     [BREACH_ALL_NODES_NEED_SHARES] =
         {INVARIANT_UNLOCK,
          "all nodes would have unlock.method member, and without shares nobody could unlock them "
@@ -60,7 +60,7 @@ static const struct invariants_rule rules[BREACHES] = {
          "nobody could fulfil it: first add an officer with `quadhsm user add --role so --key "
          "FILE`, or let `quadhsm approval policy` ask for fewer",
          "the policy needs more approvals than there are officers with a key of their own",
-         "restore a backup that has enough officers with `quadhsm cluster restore`"},
+         "restore a backup that has enough officers with `quadhsm backup restore`"},
     [BREACH_NO_ADMINISTRATOR] = {INVARIANT_ADMINISTER,
                                  "it is the last administrator, and nobody could manage the "
                                  "cluster any more: enroll another one first",

@@ -1,4 +1,4 @@
-/* Turns a backup into the records of a restored cluster, in memory. `quadhsm cluster restore`
+/* Turns a backup into the records of a restored cluster, in memory. `quadhsm backup restore`
  * writes the result to a data directory (node/recovery/restore.h), and `quadhsm backup verify`
  * discards it. Both run this code, so they cannot disagree about a file.
  *

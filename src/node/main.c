@@ -50,7 +50,7 @@ static const char usage[] =
     "  --show-survivor, --recover\n"
     "                  what `quadhsm cluster recover` runs\n"
     "  --restore-cluster BACKUP [--public-key KEY] [--passphrase-file FILE]\n"
-    "                  what `quadhsm cluster restore` runs\n"
+    "                  what `quadhsm backup restore` runs\n"
     "  --version       print the version and end\n"
     "  --help          print this and end\n"
     "\n"

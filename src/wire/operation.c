@@ -144,7 +144,7 @@ OP(BACKUP_DONE)      = {"backup_done",      CLIENT | LOCAL, NONE, 0, CHANGES, CO
     .harmless = "It only notes the time of a backup, which is sealed to the recovery secret."},
 OP(BACKUP_SETTINGS)  = {"backup_settings",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     LEADS_TO(ALL, RECOVER),
-    .harmless = "The recovery key stays, and deleted keys are kept at least as long as before."},
+    .harmless = "The recovery secret stays, and deleted keys are kept at least as long as before."},
 OP(KEPT_LIST)        = {"kept_list",        CLIENT,  MAY,  0,       READS,   QUICK,  .waits = true, .ticket_optional = true},
 OP(KEPT_RESTORE)     = {"kept_restore",     CLIENT,  MAY,  SO | PO, CHANGES, COMMIT, .waits = true,
     LEADS_TO(LEAVE | USE | LOSE | TRAIL, RESTORE)},

@@ -236,7 +236,7 @@ check_refused "a key that is not extractable stays" 1 "without --extractable" \
     key export --wrapped --label rsa --wrapping-key "$in/rsa.pub" --out "$work/no"
 check "the policy is changed" "$quadhsm" partition policy apps --export never --password-file "$so_password"
 check "and shown" sh -c "'$quadhsm' partition list --json | grep -q '\"export\": *\"never\"'"
-check_refused "now no key leaves" 1 "partition policy" \
+check_refused "now no key leaves" 1 "partition rules" \
     key export --wrapped --label der --wrapping-key "$in/rsa.pub" --out "$work/no"
 check "but keys still come in" import ed25519.pem late 45
 check "nothing was written for those" test ! -e "$work/no"

@@ -82,9 +82,9 @@ check_refused "a key whose curve has another generator is refused" 1 "do not tru
 
 # --- the policy
 check "old keys are not allowed at first" prints 'legacy off' "$quadhsm" partition show apps
-check_refused "so a small RSA key is refused, with the way" 1 "partition policy NAME --legacy on" \
+check_refused "so a small RSA key is refused, with the way" 1 "partition rules NAME --legacy on" \
     import small.pem small 30
-check_refused "and a key of triple DES" 1 "partition policy NAME --legacy on" import des3 des3 31 --secret des3
+check_refused "and a key of triple DES" 1 "partition rules NAME --legacy on" import des3 des3 31 --secret des3
 check_refused "nothing of them came in" 1 "not found" key show small
 check_refused "the policy is on or off" 2 "on or off" policy --legacy maybe
 check "the policy allows old keys" prints 'legacy on' policy --legacy on

@@ -53,7 +53,7 @@ run many 130
 run client_make www web
 run app_start
 
-check_refused "without a recovery secret there is no backup" 1 "quadhsm backup key" "$quadhsm" cluster backup "$file"
+check_refused "without a recovery secret there is no backup" 1 "quadhsm backup secret" "$quadhsm" cluster backup "$file"
 check "nothing is left of it" test ! -e "$file"
 check "the recovery secret is made" officer backup key --out "$work/recovery.txt"
 check "only its owner may read it" mode_is 600 "$work/recovery.txt"

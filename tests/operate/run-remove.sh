@@ -13,7 +13,7 @@ app_start
 
 node_kill delta
 app_tell "delta dies"
-check_refused "an unknown node cannot be removed" 1 "cluster nodes" officer node remove omega --yes
+check_refused "an unknown node cannot be removed" 1 "node list" officer node remove omega --yes
 check "delta is removed" officer node remove delta --yes
 cat "$work/check.out"
 check "three voters are left" soon voters 3

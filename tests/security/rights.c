@@ -51,7 +51,7 @@ static const struct right rights[] = {
 {OP(ROLE_UNLOCK), "po", SO, ABOUT_PO, QH_OK},
 {OP(ROLE_UNLOCK), "co or cu", SO | PO, 0, QH_OK},
 {OP(PARTITION_INIT), "with the PIN of po", EVERY, 0, QH_EPIN},
-{OP(BACKUP_READ), "sealed to the owner's recovery key", EVERY, ABOUT_ADMIN, QH_OK},
+{OP(BACKUP_READ), "sealed for the owner's recovery secret", EVERY, ABOUT_ADMIN, QH_OK},
 {OP(KEPT_LIST), "deleted partitions", OF_CLUSTER, ABOUT_CLUSTER | ABOUT_ADMIN, QH_OK},
 {OP(KEPT_LIST), "destroyed keys of a partition", EVERY & ~NOBODY, 0, QH_OK},
 {OP(KEPT_RESTORE), "a deleted partition", SO, ABOUT_CLUSTER | ABOUT_ADMIN, QH_ENOTFOUND},

@@ -48,7 +48,7 @@ static void refuse_others(CK_MECHANISM_TYPE type, CK_FLAGS flags)
     }
 }
 
-/* Quadhsm uses 3DES only to read old data, and only if the partition's policy allows it. */
+/* Quadhsm uses 3DES only to read old data, and only if the partition's rules allow it. */
 static bool is_triple_des(CK_MECHANISM_TYPE type)
 {
     return type >= CKM_DES3_KEY_GEN && type <= CKM_DES3_CMAC;

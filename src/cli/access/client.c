@@ -384,7 +384,7 @@ const struct command client_commands[] = {
     {"client", "revoke", "NAME", 1, 1, "Take a client's access away.",
      "Access ends at once on every node that the others can reach. The command lists the\n"
      "remaining nodes, and says until when they may still serve the client (see partition\n"
-     "policy).\n\n"
+     "rules).\n\n"
      "The maximum staleness of the client's partitions limits this time. Without it, such\n"
      "a node serves the client for as long as it is cut off.",
      "quadhsm client revoke shop", revoke_options, cli_so_options, run_revoke},

@@ -83,7 +83,8 @@ static int send_key(struct cli *cli, const struct secret *secret)
         return EXIT_DONE;
     }
     err = backup_ask_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
-    return err == QH_OK ? EXIT_DONE : share_sheets_fail(cli, err, "storing the recovery key");
+    return err == QH_OK ? EXIT_DONE
+                        : share_sheets_fail(cli, err, "registering the recovery secret");
 }
 
 static int write_secret(struct cli *cli, const struct secret *secret, const char *key_id,
@@ -140,7 +141,7 @@ static void say_key(struct cli *cli, const char *key_id, unsigned needed, unsign
             "nothing else does",
             path, count, key_id, needed);
         output_say(&cli->output, "next: give each share to a different person, delete the files, "
-                                 "and make a backup with `quadhsm cluster backup FILE`");
+                                 "and make a backup with `quadhsm backup create FILE`");
         return;
     }
     (void)output_result(&cli->output, result,
@@ -148,7 +149,7 @@ static void say_key(struct cli *cli, const char *key_id, unsigned needed, unsign
                         key_id);
     output_say(&cli->output,
                "next: print it or copy it to a safe place away from the nodes, delete the "
-               "file, and make a backup with `quadhsm cluster backup FILE`");
+               "file, and make a backup with `quadhsm backup create FILE`");
 }
 
 /* Make a secret that is bound to the cluster, or with --again read the secret of the earlier call.
@@ -255,7 +256,7 @@ static int run_show(struct cli *cli)
                   (json_int_t)response->kept->keep_s, "last_backup_unix_s",
                   cli_json_nonzero(made_unix_s)),
         "recovery secret  %s",
-        key_id[0] != '\0' ? key_id : "none: `quadhsm backup key --out FILE` makes one");
+        key_id[0] != '\0' ? key_id : "none: `quadhsm backup secret --out FILE` makes one");
     output_say(&cli->output, "last backup      %s",
                made_unix_s != 0 ? output_time(made_unix_s, TIME_MINUTE, made) : "none is recorded");
     output_say(&cli->output, "deleted things   %s%s",
@@ -364,7 +365,7 @@ const struct command backup_commands[] = {
      "Show the recovery secret's name, the last backup and the time to undelete.", NULL,
      "quadhsm backup show", NULL, cli_client_options, run_show},
     {"backup", "verify", "FILE", 1, 1, "Check a backup and show its contents.",
-     "With the recovery secret, restores the cluster in memory, as `cluster restore` would.\n"
+     "With the recovery secret, restores the cluster in memory, as `backup restore` would.\n"
      "Without it, detects damage, and with --public-key checks the signature. Says whether the\n"
      "origin is proved. FILE can be a pipe, or - for standard input.\n\n"
      "The command names what a restore leaves out, and refuses a backup of another\n"

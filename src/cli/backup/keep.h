@@ -1,4 +1,4 @@
-/* Names the backups in a folder, and removes older ones for `quadhsm cluster backup --keep`.
+/* Names the backups in a folder, and removes older ones for `quadhsm backup create --keep`.
  * Thread: one. */
 #ifndef QH_CLI_BACKUP_KEEP_H
 #define QH_CLI_BACKUP_KEEP_H

@@ -1,4 +1,4 @@
-/* `quadhsm cluster backup`: reads a backup from a node and writes it to a file or a pipe. After an
+/* `quadhsm backup create`: reads a backup from a node and writes it to a file or a pipe. After an
  * error there is no partial file. Thread: one. */
 #ifndef QH_CLI_BACKUP_MAKE_H
 #define QH_CLI_BACKUP_MAKE_H

@@ -312,7 +312,7 @@ static int check_cluster(struct cli *cli, const struct backup_input *input)
                 : output_fail(
                       &cli->output, QH_EREFUSED,
                       "single partitions and keys can be restored only into the cluster that made "
-                      "the backup: recreate that cluster with `quadhsm cluster restore`",
+                      "the backup: recreate that cluster with `quadhsm backup restore`",
                       "%s is of another cluster, %s", input->path, head->cluster_name);
 }
 
@@ -417,7 +417,7 @@ static int restore_partition(struct restoring *restoring)
 
     if (restoring->exists) {
         backup_input_note(restoring->left_out,
-                          "the PINs, rules and policy of the backup, because the partition exists");
+                          "the PINs and rules of the backup, because the partition exists");
     }
     if (!restoring->exists || options_flag(&restoring->cli->options, "users")) {
         status = send_partition(restoring);

@@ -1,4 +1,4 @@
-/* `quadhsm cluster restore`: starts a lost cluster again from a backup. Thread: one. */
+/* `quadhsm backup restore`: starts a lost cluster again from a backup. Thread: one. */
 #ifndef QH_CLI_BACKUP_RESTORE_H
 #define QH_CLI_BACKUP_RESTORE_H
 

@@ -8,9 +8,9 @@
 #include "hsm/restored.h"
 
 /* For the commands' tables. */
-#define BACKUP_INPUT_RECOVERY                                                            \
-    OPT_MANY("recovery", "FILE",                                                         \
-             "the recovery secret, as `quadhsm backup key` wrote it, or a share of it; " \
+#define BACKUP_INPUT_RECOVERY                                                               \
+    OPT_MANY("recovery", "FILE",                                                            \
+             "the recovery secret, as `quadhsm backup secret` wrote it, or a share of it; " \
              "repeat it for each share (-, or without it: typed)")
 
 #define BACKUP_INPUT_PUBLIC_KEY                                                                   \

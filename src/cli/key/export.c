@@ -15,7 +15,7 @@
 
 const struct option_spec keyexport_options[] = {
     OPT_FLAG("wrapped", "export the key itself, always wrapped by --wrapping-key"),
-    OPT_FLAG("public", "export the public key of a pair, as PEM"),
+    OPT_FLAG("public", "old form of `quadhsm key public`"),
     OPT_OLD("label", NULL),
     OPT_TEXT("wrapping-key", "FILE|LABEL",
              "an RSA public key in a PEM file, or an AES or RSA key of the partition"),
@@ -89,7 +89,7 @@ static const char *reason(int err)
     case QUADHSM_EUNEXTRACTABLE:
         return "it was made or imported without --extractable, which cannot be changed";
     case QUADHSM_EPOLICY:
-        return "the partition's policy is that no key leaves it: see `quadhsm partition policy`";
+        return "the partition's rules let no key leave it: see `quadhsm partition rules`";
     case QUADHSM_ENOTWRAPPABLE:
         return "its CKA_WRAP_WITH_TRUSTED asks for a wrapping key that is CKA_TRUSTED";
     case QUADHSM_EKEYUSE:
@@ -207,7 +207,7 @@ static int check_options(struct cli *cli, uint64_t *ret_hash)
 
     if (public == options_flag(&cli->options, "wrapped")) {
         return output_misuse(&cli->output, "give --wrapped, because keys leave wrapped or not at "
-                                           "all, or --public for the public key");
+                                           "all, or use `quadhsm key public` for the public key");
     }
     if (public && (wrapping_key || options_text(&cli->options, "oaep-hash") != NULL)) {
         return output_misuse(&cli->output,

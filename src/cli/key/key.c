@@ -493,8 +493,8 @@ const struct command key_commands[] = {
      "CKM_RSA_AES_KEY_WRAP, as raw bytes, Base64 or hexadecimal digits.",
      "quadhsm key import server.pem --partition payments --label server", keyimport_options,
      cli_co_options, keyimport_run},
-    {"key", "export", "LABEL|ID", 1, 1, "Export a wrapped key, or a public key.",
-     "With --public, writes the public key of a pair as PEM. With --wrapped, writes the key\n"
+    {"key", "export", "LABEL|ID", 1, 1, "Export a key, wrapped by another key.",
+     "`quadhsm key public` writes the public key of a pair. With --wrapped, writes the key\n"
      "itself, if its CKA_EXTRACTABLE and the partition's rules allow it. An RSA wrapping key\n"
      "uses CKM_RSA_AES_KEY_WRAP, and an AES key uses CKM_AES_KEY_WRAP_KWP (RFC 5649).",
      "quadhsm key export server --partition payments --wrapped --wrapping-key backup.pem \\\n"

@@ -59,7 +59,7 @@ static const struct {
 };
 #define COPIED_COUNT (sizeof(copied) / sizeof(copied[0]))
 #define IDENTITY_MAX 4u
-#define TOO_WEAK "too weak, unless the partition's policy allows old keys"
+#define TOO_WEAK "too weak, unless the partition's rules allow old keys"
 
 struct copy {
     struct migration *migration;
@@ -516,7 +516,7 @@ static int copy_object(struct copy *copy)
         return EXIT_DONE;
     }
     if (copy->migration->dry_run) {
-        /* Only a real import would show whether the partition's policy accepts a weak key. */
+        /* Only a real import would show whether the partition's rules accept a weak key. */
         bool weak = hidden && copy->item->key_type == CKK_DES3;
 
         decide(copy, weak ? MIGRATE_LEFT : MIGRATE_COPIED,

@@ -18,7 +18,7 @@ void status_view_post_quantum(const struct facts *facts, char ret_text[FACTS_TEX
 
 void status_view_print(const struct facts *facts, const struct verdict *verdict,
                        const struct output *output);
-/* Print the plain table of `cluster nodes`. */
+/* Print the plain table of `node list`. */
 void status_view_print_nodes(const struct facts *facts, const struct output *output);
 json_t *status_view_nodes_json(const struct facts *facts);
 json_t *status_view_json(const struct facts *facts, const struct verdict *verdict);

@@ -4,7 +4,7 @@
  *
  *   head   8 bytes "QHBACKUP", u32 version (1), u32 format version of the records
  *          16 bytes cluster, u64 time, revision, generation, record count
- *          5 bytes id of the recovery key, u8 1 if the file is signed, 2 zeroes
+ *          5 bytes id of the recovery secret, u8 1 if the file is signed, 2 zeroes
  *          64 bytes cluster's name, 64 bytes node's name, both padded with zeroes
  *          112 bytes crypto_box_seal() of the cluster master key and the file's own key
  *          24 bytes header of the crypto_secretstream with that key

@@ -257,7 +257,7 @@ static QH_RESULT check_share(const struct shamir_set *set, enum shamir_kind kind
                           ? "this is a share of the recovery secret of backups; nodes are unlocked "
                             "with shares of `quadhsm cluster unlock-shares`"
                           : "this is a share that unlocks nodes; backups need shares of `quadhsm "
-                            "backup key`";
+                            "backup secret`";
         return QH_EINVAL;
     }
     if (set->count == 0) {

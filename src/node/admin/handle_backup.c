@@ -47,7 +47,7 @@ static enum qh_err build_done(struct request *request, const struct store *store
     Qhrec__LastBackup last;
 
     if (!view_directory(view)->has_backup_key) {
-        *ret_detail = "the cluster has no recovery key, so it has made no backup";
+        *ret_detail = "the cluster has no recovery secret, so it has made no backup";
         return QH_EREFUSED;
     }
     qhrec__last_backup__init(&last);
@@ -72,7 +72,7 @@ static QH_RESULT change_key(const Quadhsm__BackupSettings *message, Qhrec__Setti
     struct bytes old = {settings->backup_key.data, settings->backup_key.len};
 
     if (old.size > 0 && !message->replace && bytes_compare(key, old) != 0) {
-        *ret_detail = "the cluster has a recovery key already. With --replace, new backups open "
+        *ret_detail = "the cluster has a recovery secret already. With --replace, new backups open "
                       "only with the new secret, and older ones still need the older secret";
         return QH_EEXIST;
     }

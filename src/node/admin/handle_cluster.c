@@ -486,7 +486,7 @@ static QH_RESULT check_removal(const struct control *control, const struct direc
     struct replica_status status;
 
     if (node == NULL) {
-        *ret_detail = "the cluster has no node of this name: see quadhsm cluster nodes";
+        *ret_detail = "the cluster has no node of this name: see quadhsm node list";
         return QH_ENOTFOUND;
     }
     replica_status(control_replica(control), &status);
@@ -585,7 +585,7 @@ static QH_RESULT check_drain(const struct request *request, const struct directo
                              const char **ret_detail)
 {
     if (node == NULL) {
-        *ret_detail = "the cluster has no node of this name: see quadhsm cluster nodes";
+        *ret_detail = "the cluster has no node of this name: see quadhsm node list";
         return QH_ENOTFOUND;
     }
     if (!node_kind_serves(node->kind)) {

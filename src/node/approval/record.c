@@ -383,7 +383,7 @@ static void put_sentence(const char *text, char *ret_line, size_t room)
 QH_RESULT approval_record_tell(struct request *request, const Quadhsm__Approval *approval,
                                const char *verb, const char *officer)
 {
-    /* The text of an older node can have the public half of a recovery key. */
+    /* The text of an older node can have the public half of a recovery secret. */
     bool shown = approval->binding.len > 0 || approval->subject.len == 0;
     const size_t room = AUDIT_DETAILS_LENGTH_MAX + 1;
     char *details = malloc(room);

@@ -161,7 +161,7 @@ void sentence_monitor_set(struct draft *draft)
 /* ---- backups and unlocking ---- */
 
 /* Only the id of the key appears, as on its sheets. Anybody who knows the public half of a recovery
- * key can make an unsigned backup that opens with the secret. */
+ * secret can make an unsigned backup that opens with the secret. */
 static void say_key_id(struct draft *draft, const uint8_t key[RECOVERY_PUBLIC_SIZE])
 {
     uint8_t id[RECOVERY_ID_SIZE];

@@ -147,7 +147,7 @@ static QH_RESULT refuse_use(struct request *request)
     return approval_record_refuse_text(
         request, off ? approval_use_off
                      : "each use of this key has to be approved: ask for some with `quadhsm "
-                       "approval ask --partition P --label L --uses N`, and officers sign that");
+                       "approval ask LABEL --partition P --uses N`, and officers sign that");
 }
 
 static enum qh_err build_take(struct request *request, const struct store *store,

@@ -88,7 +88,7 @@ static QH_RESULT judge_setting(const struct judging *judging,
     if (!judging->directory->has_backup_key) {
         return refuse(judging, QH_EREFUSED,
                       "the cluster has no recovery secret, so with this rule nobody could replace "
-                      "a lost PIN of po: first make one with `quadhsm backup key`");
+                      "a lost PIN of po: first make one with `quadhsm backup secret`");
     }
     if (partition->roles[HSM_ROLE_PO].verifier[0] == '\0' &&
         !directory_role_has_users(judging->directory, partition->id, HSM_ROLE_PO)) {

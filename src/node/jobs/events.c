@@ -198,7 +198,7 @@ static void add_members(struct events *events, const struct replica_status *stat
 /* ---- recovered or restored ---- */
 
 /* After a recovery or a restore, the cluster has only this node until others join. `quadhsm cluster
- * recover` adds 1 to the generation. `quadhsm cluster restore` continues with a multiple of
+ * recover` adds 1 to the generation. `quadhsm backup restore` continues with a multiple of
  * RESTORED_GENERATIONS. */
 static void tell_generation(const struct replica_status *status)
 {

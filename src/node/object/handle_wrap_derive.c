@@ -122,7 +122,7 @@ static QH_RESULT wrap_material(struct request *request, struct key *wrapping,
 static const char *explain_wrap(const struct request *request, enum qh_err err)
 {
     if (err == QH_EPOLICY) {
-        return "no key leaves this partition: see quadhsm partition policy";
+        return "no key leaves this partition: see quadhsm partition rules";
     }
     if (err == QH_EAPPROVAL && request->response->detail[0] == '\0') {
         return "officers approve exports of keys in the store, for a public key or by a key in the "

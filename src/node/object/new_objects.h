@@ -29,7 +29,7 @@ struct new_objects { /* request->state */
 struct new_objects *new_objects_new(struct request *request);
 
 /* End the request with the objects in @new_objects, or with the error @err. Objects are refused
- * here if the partition's policy does not allow them (QH_EPOLICY, and the errors of
+ * here if the partition's rules do not allow them (QH_EPOLICY, and the errors of
  * rules_judge_made()), or if older nodes of the cluster could not use them (QH_EUNSUPPORTED). */
 void new_objects_finish(struct request *request, enum qh_err err);
 

@@ -13,7 +13,7 @@
 
 const char object_context_weak[] =
     "it is too weak for anything new: RSA keys have 2048 to 8192 bits, and triple DES is outdated. "
-    "To decrypt and verify existing data with it, run quadhsm partition policy NAME --legacy on";
+    "To decrypt and verify existing data with it, run quadhsm partition rules NAME --legacy on";
 
 QH_RESULT object_context_open(const struct request *request, struct object_context *ret_context)
 {

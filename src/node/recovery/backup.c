@@ -273,8 +273,8 @@ static QH_RESULT find(const struct request *request, struct backup **ret_backup,
     }
     err = begin(request->node, read->backup.data, ret_backup);
     if (err == QH_EREFUSED) {
-        *ret_detail = "the cluster has no recovery key yet, to which backups are sealed: run "
-                      "quadhsm backup key --out FILE";
+        *ret_detail = "the cluster has no recovery secret yet, which backups need: run "
+                      "quadhsm backup secret --out FILE";
     }
     if (err == QH_OK) {
         if (backup != NULL) {

@@ -1,5 +1,5 @@
 /* Founds a lost cluster again from a backup. It turns an empty data directory into a node that is
- * the only member of a new generation and has the records of the backup. `quadhsm cluster restore`
+ * the only member of a new generation and has the records of the backup. `quadhsm backup restore`
  * runs quadhsmd for this. The node must not run. */
 #ifndef QH_NODE_RECOVERY_RESTORE_H
 #define QH_NODE_RECOVERY_RESTORE_H

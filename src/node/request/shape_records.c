@@ -39,7 +39,8 @@ static QH_RESULT check_settings(const Quadhsm__BackupSettings *settings, const c
     bool keeps = settings->keep_case == QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
 
     if (settings->key.len != 0 && settings->key.len != BACKUP_KEY_SIZE) {
-        return shape_fail(QH_EINVAL, "a recovery key has 32 bytes", ret_detail);
+        return shape_fail(QH_EINVAL, "the public half of a recovery secret has 32 bytes",
+                          ret_detail);
     }
     if (keeps && settings->keep_s > KEEP_S_MAX) {
         return shape_fail(QH_ELIMIT, "what is deleted can be kept for at most a year", ret_detail);

@@ -356,7 +356,7 @@ START_TEST(the_rule_needs_new_nodes_a_recovery_secret_and_an_officer)
     ck_assert_int_eq(set_rule(HSM_ROLE_SO, DENY, 0), QH_EUNSUPPORTED);
     fixture_write_format(8);
     ck_assert_int_eq(set_rule(HSM_ROLE_SO, DENY, 0), QH_EREFUSED);
-    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "quadhsm backup key"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "quadhsm backup secret"));
     ck_assert_int_eq(set_settings(recovery, 0), QH_OK);
     ck_assert_int_eq(set_rule(HSM_ROLE_SO, DENY, 0), QH_EREFUSED);
     ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "no officer"));

@@ -133,7 +133,7 @@ START_TEST(a_weak_key_unwraps_while_the_policy_allows_it_and_stays)
         ck_assert_uint_eq(answer_value(0, CKA_VALUE_LEN).base[0], 32);
         set_legacy(false);
         run_unwrap(HSM_ROLE_CO, keys[i], wrapped, &mechanism, &of_aes, QH_EPOLICY);
-        ck_assert_ptr_nonnull(strstr(asked.response->detail, "quadhsm partition policy NAME"));
+        ck_assert_ptr_nonnull(strstr(asked.response->detail, "quadhsm partition rules NAME"));
         ck_assert_ptr_nonnull(strstr(asked.response->detail, "--legacy on"));
         run_copy(HSM_ROLE_CO, i == 0 ? keys[i] : none, i == 1 ? keys[i] : none, &empty, QH_EPOLICY);
     }
