@@ -14,9 +14,14 @@ static QH_RESULT check_role(Quadhsm__Role role, const char **ret_detail)
     return QH_OK;
 }
 
-static QH_RESULT check_login(const Quadhsm__Login *login, const char **ret_detail)
+/* Auditors and monitors share no password, so they can only renew a ticket. */
+static QH_RESULT check_login(const Quadhsm__Request *message, const char **ret_detail)
 {
-    enum qh_err err = check_role(login->role, ret_detail);
+    const Quadhsm__Login *login = message->login;
+    bool named_only =
+        login->role == QUADHSM__ROLE__ROLE_AUDITOR || login->role == QUADHSM__ROLE__ROLE_MONITOR;
+    bool renews = message->ticket.len > 0 && login->pin.len == 0;
+    enum qh_err err = named_only && renews ? QH_OK : check_role(login->role, ret_detail);
 
     return err == QH_OK && login->pin.len > PIN_SIZE_MAX ? QH_EPIN : err;
 }
@@ -100,7 +105,7 @@ QH_RESULT shape_check_users(const Quadhsm__Request *message, const char **ret_de
 {
     switch ((int)message->op_case) {
     case QUADHSM__REQUEST__OP_LOGIN:
-        return check_login(message->login, ret_detail);
+        return check_login(message, ret_detail);
     case QUADHSM__REQUEST__OP_ROLE_INIT:
         return check_role_init(message->role_init, ret_detail);
     case QUADHSM__REQUEST__OP_ROLE_PASSWD:
