@@ -112,12 +112,15 @@ libqh_cli_a_SOURCES = \
 	src/cli/keyfile/pkcs8.c \
 	src/cli/keyfile/secret.c \
 	src/cli/keyfile/tsig.c \
-	src/cli/login/login.c \
+	src/cli/login/commands.c src/cli/login/commands.h \
+	src/cli/login/kept.c src/cli/login/kept.h \
+	src/cli/login/login.c src/cli/login/login.h \
 	src/cli/login/manager.c src/cli/login/manager.h \
 	src/cli/login/signer.c src/cli/login/signer.h \
 	src/cli/login/signer_place.h \
 	src/cli/login/signer_token.c src/cli/login/signer_token.h \
 	src/cli/login/signer_uri.c src/cli/login/signer_uri.h \
+	src/cli/login/ticket_file.c src/cli/login/ticket_file.h \
 	src/cli/manual/complete.c src/cli/manual/complete.h \
 	src/cli/manual/manual.c src/cli/manual/manual.h \
 	src/cli/migrate/compare.c src/cli/migrate/compare.h \

@@ -10,6 +10,7 @@
 #include "base/secret.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
+#include "cli/login/kept.h"
 #include "cli/manual/complete.h"
 #include "cli/manual/manual.h"
 #include "cli/partition/rules.h"
@@ -130,6 +131,7 @@ static int run_command(const struct command *command, const struct old_command *
         return output_fail(output, QH_ESYSTEM, NULL, "starting");
     }
     status = command->run(&cli);
+    kept_forget_revoked(&cli);
     cli_close(&cli);
     return flush_output(output, status,
                         "the command was carried out, but standard output cannot be written");

@@ -135,7 +135,8 @@ tests_unit_cli_keyfile_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/login/unit
 tests_unit_cli_login_unit_SOURCES = \
-	tests/unit/cli/login/test_signer.c
+	tests/unit/cli/login/test_signer.c \
+	tests/unit/cli/login/test_ticket_file.c
 tests_unit_cli_login_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/object/unit

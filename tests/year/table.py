@@ -102,6 +102,8 @@ EXEMPT = {
     "deploy upgrade": "it needs hosts with ssh and systemd, which tests/package/ has",
     "dev": "it makes another cluster",
     "completion": "it only prints a script",
+    "login": "it only keeps a ticket in a file, which gives no more than its password",
+    "logout": "it only removes a file",
     "deploy relay": "it only carries the requests of `deploy apply`",
     **dict.fromkeys([
         "node check", "node status", "cluster status", "node list", "cluster check", "partition list",

@@ -138,7 +138,7 @@ static int add_nodes(struct audit_source *source, const Quadhsm__AuditBlock *end
 int audit_source_open(struct cli *cli, bool with_nodes, struct audit_source *ret_source)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    int status = cli_login_so(cli);
+    int status = cli_login_auditor(cli);
 
     if (status == EXIT_DONE) {
         status = ask_end(cli, "asking for the key of the audit trail", &answer);

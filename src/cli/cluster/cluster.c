@@ -93,7 +93,7 @@ static int watch(struct cli *cli, unsigned seconds)
 
 int cluster_run_status(struct cli *cli)
 {
-    int status = options_text(&cli->options, "user") != NULL ? cli_login_monitor(cli) : EXIT_DONE;
+    int status = cli_login_monitor(cli);
 
     if (status != EXIT_DONE) {
         return status;

@@ -1,11 +1,17 @@
-/* The logins of commands: as a role, or as one of its named users. Declared in cli.h. */
+/* The logins of commands: as a role, or as one of its named users. Declared in cli.h and login.h.
+ */
+#include "cli/login/login.h"
+
 #include <stdio.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "cli/core/ask.h"
+#include "cli/login/kept.h"
 #include "cli/login/signer.h"
 #include "client/api/login_user.h"
+
+#define DOING_ROOM 80u
 
 /* ---- users ---- */
 
@@ -85,6 +91,19 @@ static int fail_login(struct cli *cli, int err, const char *name)
     return err == QUADHSM_ESIGNATURE || err == QUADHSM_ENOTFOUND ? EXIT_LOGIN : status;
 }
 
+/* Describe a login with the shared password of @role. A variable is named, because a wrong password
+ * in it would otherwise lock the role without anybody seeing why. Returns @ret_text. */
+static const char *describe_shared(const struct cli *cli, int role, const char *option,
+                                   char ret_text[DOING_ROOM])
+{
+    const char *variable =
+        options_text(&cli->options, option) == NULL ? cli_role_variable(role) : NULL;
+
+    (void)snprintf(ret_text, DOING_ROOM, "logging in as %s%s%s", cli_role_name(role),
+                   variable != NULL ? " with " : "", variable != NULL ? variable : "");
+    return ret_text;
+}
+
 static int ask_shared(struct cli *cli, struct secret **ret_password)
 {
     return cli_role_password(cli, QUADHSM__ROLE__ROLE_SO, "password-file",
@@ -135,9 +154,10 @@ static int log_in_shared(struct cli *cli)
 
     if (status == EXIT_DONE) {
         Quadhsm__Login login = {.role = QUADHSM__ROLE__ROLE_SO, .pin = cli_borrow(password)};
+        char doing[DOING_ROOM];
 
         status = cli_ask(cli, CLI_OP(login, &login), CLI_RESULT(LOGIN),
-                         "logging in as security officer", &response);
+                         describe_shared(cli, (int)login.role, "password-file", doing), &response);
     }
     return status == EXIT_DONE ? keep_ticket(cli, response->login) : status;
 }
@@ -160,80 +180,28 @@ static int ask_login(struct cli *cli, const struct person *person, Quadhsm__Role
     return *ret_err == QH_OK ? keep_ticket(cli, response->login) : EXIT_DONE;
 }
 
-static int log_in_person(struct cli *cli, const struct person *person, Quadhsm__Role first,
-                         Quadhsm__Role second)
-{
-    enum qh_err err = QH_OK;
-    int status = ask_login(cli, person, first, &err);
-
-    if (status == EXIT_DONE && err == QH_ENOTFOUND) {
-        status = ask_login(cli, person, second, &err);
-    }
-    if (status != EXIT_DONE || err == QH_OK) {
-        return status;
-    }
-    if (err == QH_ENOTFOUND) {
-        (void)output_fail(
-            &cli->output, err,
-            "no user of this name has a role that may do this: see `quadhsm user list`",
-            "logging in as %s", person->name);
-        return EXIT_LOGIN;
-    }
-    return fail_login(cli, (int)err, person->name);
-}
-
-/* Log in as --user in the first of two roles that has this user, or else with the shared password.
- */
-static int log_in_cluster(struct cli *cli, Quadhsm__Role first, Quadhsm__Role second)
-{
-    struct person person = {.name = NULL};
-    int status = cli_open(cli);
-
-    if (status == EXIT_DONE) {
-        status = person_open(cli, "password-file", &person);
-    }
-    if (status == EXIT_DONE) {
-        status =
-            person.name != NULL ? log_in_person(cli, &person, first, second) : log_in_shared(cli);
-    }
-    person_close(&person);
-    return status;
-}
-
-int cli_login_monitor(struct cli *cli)
-{
-    return log_in_cluster(cli, QUADHSM__ROLE__ROLE_MONITOR, QUADHSM__ROLE__ROLE_SO);
-}
-
-/* Also try the auditor role, because auditors read the audit trail with the same commands. */
-int cli_login_so(struct cli *cli)
-{
-    return log_in_cluster(cli, QUADHSM__ROLE__ROLE_SO, QUADHSM__ROLE__ROLE_AUDITOR);
-}
-
 /* ---- roles of a partition ---- */
 
-static int log_in_token_person(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role,
-                               const struct person *person)
+static int ask_token_login(struct cli *cli, const struct person *person, Quadhsm__Role role,
+                           struct quadhsm_token *token, enum qh_err *ret_err)
 {
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
     struct client_ticket ticket;
     struct login_user user;
-    int status, err;
+    int status;
 
     client_token_ticket(token, &ticket);
-    status = person_prove(cli, person, (Quadhsm__Role)role, ticket.partition, signature, &user);
-    if (status != EXIT_DONE) {
-        return status;
+    status = person_prove(cli, person, role, ticket.partition, signature, &user);
+    if (status == EXIT_DONE) {
+        *ret_err = (enum qh_err)token_login_user(token, &user);
     }
-    err = token_login_user(token, &user);
-    return err == QUADHSM_OK ? EXIT_DONE : fail_login(cli, err, person->name);
+    return status;
 }
 
 static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
 {
     SECRET_SCOPED struct secret *pin = NULL;
-    char prompt[32];
+    char prompt[32], doing[DOING_ROOM];
     int status;
     int err;
 
@@ -243,51 +211,132 @@ static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enu
         return status;
     }
     err = quadhsm_login(token, role, secret_view(pin), secret_size(pin));
-    return err == QUADHSM_OK ? EXIT_DONE
-                             : cli_fail(cli, err, "logging in as %s", cli_role_name((int)role));
+    return err == QUADHSM_OK
+               ? EXIT_DONE
+               : cli_fail(cli, err, "%s", describe_shared(cli, (int)role, "pin-file", doing));
 }
 
-/* A user's password may also be in --password-file, if the command has that option. */
-static const char *token_pin_option(const struct cli *cli)
+/* ---- any role ---- */
+
+static int log_in_person(struct cli *cli, const struct person *person, const Quadhsm__Role *roles,
+                         struct quadhsm_token *token, Quadhsm__Role *ret_role)
 {
-    return options_text(&cli->options, "pin-file") == NULL &&
-                   options_maybe_text(&cli->options, "password-file") != NULL
-               ? "password-file"
-               : "pin-file";
+    enum qh_err err = QH_ENOTFOUND;
+    int status = EXIT_DONE;
+    size_t i = 0;
+
+    for (; status == EXIT_DONE && err == QH_ENOTFOUND && roles[i] != LOGIN_ROLE(NONE); i++) {
+        *ret_role = roles[i];
+        status = cli_role_is_of_partition(roles[i])
+                     ? ask_token_login(cli, person, roles[i], token, &err)
+                     : ask_login(cli, person, roles[i], &err);
+    }
+    if (status != EXIT_DONE || err == QH_OK) {
+        return status;
+    }
+    if (err == QH_ENOTFOUND && i > 1) {
+        (void)output_fail(
+            &cli->output, err,
+            "no user of this name has a role that may do this: see `quadhsm user list`",
+            "logging in as %s", person->name);
+        return EXIT_LOGIN;
+    }
+    return fail_login(cli, (int)err, person->name);
 }
 
-int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
+int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token *token,
+               const char *pin_option, Quadhsm__Role *ret_role)
 {
     struct person person;
-    int status = person_open(cli, token_pin_option(cli), &person);
+    int status = person_open(cli, pin_option, &person);
 
-    if (status == EXIT_DONE) {
-        status = person.name != NULL ? log_in_token_person(cli, token, role, &person)
-                                     : log_in_token_shared(cli, token, role);
+    *ret_role = roles[0];
+    if (status == EXIT_DONE && person.name != NULL) {
+        status = log_in_person(cli, &person, roles, token, ret_role);
+    } else if (status == EXIT_DONE) {
+        status = cli_role_is_of_partition(roles[0])
+                     ? log_in_token_shared(cli, token, (enum quadhsm_role)roles[0])
+                     : log_in_shared(cli);
     }
     person_close(&person);
     return status;
+}
+
+/* Does the command line or the environment say how to log in as @role? */
+static bool has_credential(const struct cli *cli, Quadhsm__Role role, const char *pin_option)
+{
+    return options_text(&cli->options, pin_option) != NULL ||
+           options_text(&cli->options, "user-key") != NULL ||
+           (options_text(&cli->options, "user") == NULL && cli_role_variable((int)role) != NULL);
+}
+
+/* A user's password may also be in --password-file, if the command has that option. */
+static const char *pin_option_of(const struct cli *cli, Quadhsm__Role role)
+{
+    bool in_password_file = options_text(&cli->options, "user") != NULL &&
+                            options_maybe_text(&cli->options, "pin-file") == NULL &&
+                            options_maybe_text(&cli->options, "password-file") != NULL;
+
+    return !cli_role_is_of_partition(role) || in_password_file ? "password-file" : "pin-file";
+}
+
+/* Use a kept login of one of the roles @kept, or else log in as login_anew() does. A ticket is
+ * bound to its client, so none is kept for a control socket. */
+static int log_in(struct cli *cli, const Quadhsm__Role *kept, const Quadhsm__Role *roles,
+                  struct quadhsm_token *token)
+{
+    const char *pin_option = pin_option_of(cli, roles[0]);
+    Quadhsm__Role role;
+    bool found = false;
+    int status = cli_open(cli);
+
+    if (status == EXIT_DONE && !cli->at_socket && !has_credential(cli, roles[0], pin_option)) {
+        status = kept_resume(cli, kept, token, &found);
+    }
+    return status == EXIT_DONE && !found ? login_anew(cli, roles, token, pin_option, &role)
+                                         : status;
+}
+
+int cli_login_monitor(struct cli *cli)
+{
+    const Quadhsm__Role *roles = LOGIN_ROLES(LOGIN_ROLE(MONITOR), LOGIN_ROLE(SO));
+    bool found;
+    int status = cli_open(cli);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    return options_text(&cli->options, "user") != NULL
+               ? log_in(cli, roles, roles, NULL)
+               : kept_resume(cli, LOGIN_ROLES(LOGIN_ROLE(MONITOR)), NULL, &found);
+}
+
+/* An auditor is also logged in, so that the node can say that the command needs another role. */
+int cli_login_so(struct cli *cli)
+{
+    return log_in(cli, LOGIN_ROLES(LOGIN_ROLE(SO)),
+                  LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(AUDITOR)), NULL);
+}
+
+int cli_login_auditor(struct cli *cli)
+{
+    return log_in(cli, LOGIN_ROLES(LOGIN_ROLE(AUDITOR), LOGIN_ROLE(SO)),
+                  LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(AUDITOR)), NULL);
 }
 
 int cli_login_officer(struct cli *cli, struct quadhsm_token *token)
 {
-    struct person person;
-    enum qh_err err = QH_OK;
-    int status = person_open(cli, "password-file", &person);
+    return log_in(cli, LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(PO)),
+                  LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(AUDITOR), LOGIN_ROLE(PO)), token);
+}
 
-    if (status == EXIT_DONE) {
-        status = person.name != NULL ? ask_login(cli, &person, QUADHSM__ROLE__ROLE_SO, &err)
-                                     : log_in_shared(cli);
-    }
-    if (status == EXIT_DONE && err == QH_ENOTFOUND) {
-        status = ask_login(cli, &person, QUADHSM__ROLE__ROLE_AUDITOR, &err);
-    }
-    if (status == EXIT_DONE && err != QH_OK) {
-        status = err == QH_ENOTFOUND ? log_in_token_person(cli, token, QUADHSM_PO, &person)
-                                     : fail_login(cli, (int)err, person.name);
-    }
-    person_close(&person);
-    return status;
+/* Where co is only the default, a person who has logged in as cu acts as cu. */
+int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
+{
+    bool or_cu = role == QUADHSM_CO && options_maybe_text(&cli->options, "role") == NULL;
+
+    return log_in(cli, LOGIN_ROLES((Quadhsm__Role)role, or_cu ? LOGIN_ROLE(CU) : LOGIN_ROLE(NONE)),
+                  LOGIN_ROLES((Quadhsm__Role)role), token);
 }
 
 int cli_open_logged_in(struct cli *cli, enum quadhsm_role role, struct quadhsm_token **ret_token)

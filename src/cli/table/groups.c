@@ -9,6 +9,7 @@
 #include "cli/cluster/commands.h"
 #include "cli/core/cli.h"
 #include "cli/dev/dev.h"
+#include "cli/login/commands.h"
 #include "cli/partition/rules.h"
 #include "cli/table/shells.h"
 #include "cli/use/use.h"
@@ -76,6 +77,8 @@ static const struct group groups[] = {
     {"dev", "run a throw-away cluster", dev_commands},
     {"doctor", "check fitness for production", doctor_commands},
     {"key", "make keys, and sign, verify, encrypt and decrypt with them", key_commands},
+    {"login", "log in for the next minutes", login_commands},
+    {"logout", "remove the kept logins", logout_commands},
     {"migrate", "keys of other tokens, copied into a partition", migrate_commands},
     {"node", "this machine's node, and the cluster's membership", node_commands},
     {"partition", "separate key stores within the cluster", partition_commands},

@@ -1,0 +1,18 @@
+/* Logs in with a password or a key, never with a kept login. Other commands than `quadhsm login`
+ * use the functions of cli.h. Thread: one. */
+#ifndef QH_CLI_LOGIN_LOGIN_H
+#define QH_CLI_LOGIN_LOGIN_H
+
+#include "cli/core/cli.h"
+
+/* Log in as --user in the first of @roles that has this user, or else with the shared password of
+ * the first role. @roles end with ROLE_NONE. @token is needed for roles of a partition, and gets
+ * their login. @pin_option names the file of the user's password. Returns an exit status. */
+int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token *token,
+               const char *pin_option, Quadhsm__Role *ret_role);
+
+/* A list of roles. */
+#define LOGIN_ROLES(...) ((const Quadhsm__Role[]){__VA_ARGS__, QUADHSM__ROLE__ROLE_NONE})
+#define LOGIN_ROLE(name) QUADHSM__ROLE__ROLE_##name
+
+#endif

@@ -1,0 +1,184 @@
+#!/bin/bash
+# `quadhsm login` and `logout`, and the defaults for the partition and the password files. No command has a terminal, so
+# one that would ask for a password fails. Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # check calls the functions
+set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
+need openssl python3
+production_without officers shares authority names audit # the scenario makes the officers
+
+export XDG_RUNTIME_DIR="$work/run time"
+logins=$XDG_RUNTIME_DIR/quadhsm-logins
+mkdir "$XDG_RUNTIME_DIR"
+secret=$work/secret
+printf 'the password of everybody' >"$secret"
+
+q() { setsid --wait "$quadhsm" "$@"; }
+by() { QUADHSM_CONFIG=$work/$1/client.yaml q "${@:2}"; } # CLIENT ARGUMENT...
+with() { (export "${1?}" && "${@:2}"); }                 # NAME=VALUE COMMAND...
+asks() { check_refused "$1" 1 "no terminal" "${@:2}"; }  # SENTENCE COMMAND...
+kept() { [ "$(find "$logins" -type f | wc -l)" = "$1" ]; }
+
+run cluster_single
+check_refused "a client without a partition is told so" 1 "may use no partition" q key list
+run partition_make apps
+run client_make shop apps
+
+# ---- defaults
+
+check "the only partition needs no name" q key generate --type ec:P-256 --label key --pin-file "$pins/co"
+check "QUADHSM_PIN_FILE has the PIN of co" with QUADHSM_PIN_FILE="$pins/co" prints key q key list
+asks "and not that of cu" with QUADHSM_PIN_FILE="$pins/cu" q key list --role cu
+check_refused "a wrong PIN names the variable" 4 "with QUADHSM_PIN_FILE" with QUADHSM_PIN_FILE="$pins/cu" q key list
+check "the option wins" with QUADHSM_PIN_FILE="$pins/cu" q key list --pin-file "$pins/co"
+check_refused "a variable cannot take standard input" 2 "names standard input" with QUADHSM_PIN_FILE=- q key list
+check_refused "a question names the partition that was not given" 2 "partition is apps .the only one" \
+    q zeroize key key --pin-file "$pins/co"
+check "QUADHSM_PASSWORD_FILE has the officer's password" with QUADHSM_PASSWORD_FILE="$so_password" \
+    q partition create 'a second'
+check_refused "several partitions are listed" 2 "2 partitions.*: a second, apps$" q key list --pin-file "$pins/co"
+check "QUADHSM_PARTITION chooses" with QUADHSM_PARTITION=apps q key list --pin-file "$pins/co"
+check "unless the option does" with QUADHSM_PARTITION=none q key list --partition apps --pin-file "$pins/co"
+check "a client that may use one of them needs no name" prints '"partition": *"apps"' \
+    by shop user add una --role cu --pin-file "$pins/po" --new-password-file "$secret" --json
+
+# ---- the security officer
+
+check_refused "at first nobody is logged in" 4 "no kept login" q login --status
+check_not "and no command has made the folder" test -e "$logins"
+check_refused "a wrong password gives no login" 4 "wrong" q login --password-file "$secret"
+check_refused "a login lasts at most 12 hours" 2 "1s to 12h" q login --ttl 12h1s
+check_refused "and at least a second" 2 "1s to 12h" q login --ttl 0s
+check_refused "a password is not tried as a PIN" 2 "give --pin-file" q login --role co --password-file "$so_password"
+check "the longest login is accepted" q login --ttl 12h --password-file "$so_password"
+check "the officer logs in for 15 minutes" prints "as security officer for 1(5m|4m)" \
+    q login --password-file "$so_password"
+check_not "the file has no password" grep -rqF "$(cat "$so_password")" "$logins"
+check "commands need no password" q user add eve --role auditor --new-password-file "$secret"
+check "another login only shows it" prints "logged in as security officer" q login
+check_refused "a password on the command line wins" 4 "wrong" q user list --password-file "$secret"
+check_refused "so does one in the environment" 4 "wrong" with QUADHSM_PASSWORD_FILE="$secret" q user list
+asks "and another user" q user list --user eve
+asks "the login is not that of co" q key list --partition apps
+asks "nor that of another client" by shop audit list
+asks "nor one for the control socket" q client enroll local --admin --out "$work/local" --control "$(socket alpha)"
+run q user add mia --role monitor --new-password-file "$secret"
+
+# ---- other roles
+
+check "an application's client logs in as co" with QUADHSM_PIN_FILE="$pins/co" prints "as co of apps" by shop login
+check "and lists keys" prints key by shop key list
+check "each client has a file" kept 2
+check "an auditor logs in by name" prints "eve .auditor." by shop login --user eve --password-file "$secret"
+check "and reads the trail" by shop audit list
+check "a monitor logs in" by shop login --user mia --password-file "$secret"
+check "and sees all partitions" prints "a second" by shop status --json
+check "all logins are shown" prints "^eve mia apps $" eval \
+    'by shop login --status --json | sed -nE "s/.*\"(user|partition)\": *\"([a-z]+)\".*/\2/p" | tr "\n" " "'
+check "logout says what it cannot do" prints "cannot withdraw" by shop logout
+asks "then the PIN is needed again" by shop key list
+check "the other client is still logged in" q user list
+check "a second logout does no harm" prints "nobody was" by shop logout
+check "the role of a partition's user is found" prints "una .cu of apps." \
+    by shop login --user una --password-file "$secret"
+check_refused "the library does not use the ticket" 1 "logging in.*wrong" "$bin/tests/integration/qh-client" \
+    --config "$work/shop/client.yaml" --partition apps --pin-file "$pins/co" --label key
+check "commands then act as cu" prints key by shop key list
+check "also with the user's name" by shop key list --role cu --user una
+asks "but not if they ask for co" by shop key list --role co
+
+# ---- logins that end
+
+run q login --role po --partition apps --pin-file "$pins/po"
+run q user remove una --role cu --partition apps --yes
+check_refused "the login of a removed user ends" 4 "no longer accepts the ticket" by shop key list
+asks "and is gone" by shop key list
+run by shop login --pin-file "$pins/co"
+run q role init --role co --partition apps --new-pin-file "$pins/co" --yes
+check_refused "a new PIN ends a login" 4 "login of co of apps has ended" by shop login --status
+run by shop login --pin-file "$pins/co"
+for _ in {1..10}; do
+    by shop key list --pin-file "$secret" >/dev/null 2>&1
+done
+check_refused "so does a lockout" 4 "have locked the role" by shop key list
+run q role unlock --role co --partition apps
+run by shop login --pin-file "$pins/co"
+check "the client and the officer have their files" kept 3
+run q client revoke shop --yes
+check_refused "a revoked client loses its logins" 1 "login of co of apps is removed" by shop key list
+check "logout --all needs no configuration" with QUADHSM_CONFIG=/nonexistent q logout --all
+check "no file is left" kept 0
+
+# `role init` logs in, and then opens the file of the new PIN. That PIN comes only after the login has expired. A busy
+# machine may need more time to start the command.
+outlives_ticket() {
+    local ttl writer
+
+    mkfifo "$work/pin.pipe" || return 1
+    for ttl in 1 4 16 64; do
+        q login --role po --partition apps --pin-file "$pins/po" --ttl "${ttl}s" || continue
+        cp "$logins"/* "$work/ticket" && ticket_name=$(ls "$logins") || return 1
+        { wait_for 70 not q login --status >/dev/null && cat "$pins/cu"; } >"$work/pin.pipe" &
+        writer=$!
+        q role init --role cu --partition apps --new-pin-file "$work/pin.pipe" --yes && return 0
+        cat "$work/pin.pipe" >/dev/null
+        wait "$writer"
+    done
+    return 1
+}
+# Puts the expired ticket back, in a file that says that it has minutes left.
+ticket_prolong() {
+    python3 -c 'import struct, sys, time
+data = sys.stdin.buffer.read()
+end = int(time.time() + 240) * 1000
+sys.stdout.buffer.write(data[:37] + struct.pack("<QQ", end, end) + data[53:])' <"$work/ticket" >"$logins/$ticket_name"
+}
+check "a command may run longer than the ticket" outlives_ticket
+cp "$work/ticket" "$logins/$ticket_name"
+check_refused "an expired login is reported" 4 "it expired at" q key deleted --partition apps
+check "and removed" kept 0
+run ticket_prolong
+check_refused "the ticket has also expired at the cluster" 4 "no longer accepts" q key deleted --partition apps
+
+# ---- the folder
+
+run q login --password-file "$so_password"
+chmod 750 "$logins"
+check_refused "a folder that is too open is ignored" 1 "ignored: other users have access" q user list
+check_refused "and gets no login" 1 "cannot hold logins" q login --password-file "$so_password"
+chmod 700 "$logins"
+bare() { (unset XDG_RUNTIME_DIR && TMPDIR=$work q "$@"); }
+check "without a runtime directory, login says where the ticket is" prints "ticket is in $work/quadhsm-logins-" \
+    bare login --password-file "$so_password"
+check "and commands find it" bare user list
+
+# ---- officers with keys, approvals, and a failover
+
+run production_officers
+run production_approvals
+check "an officer logs in with a key" q login --user ben --user-key "$officers/ben.pem"
+check_refused "and still needs an approval" 1 "must approve" q partition delete 'a second' --yes
+check "which fits the next command" approved q partition delete 'a second' --yes
+deleted_by_ben() { q audit list | grep -E 'ben.*partition_delete'; }
+check "the trail names the officer" deleted_by_ben
+run q login --pin-file "$pins/co"
+run q backup create "$work/backup"
+restore() { q backup restore-key "$work/backup" key --partition apps --recovery "$recovery_secret"; }
+run q key destroy key --yes
+check "an approval in one login serves one command" approved restore
+run q key destroy key --yes
+check_refused "and not the next one with the same ticket" 1 "must approve" restore
+
+node_config beta east hsm
+run node_join beta
+run soon node_is_ready beta
+run nodes_catch_up alpha beta
+sed "s/$net\.1:7600/$net.2:7600/" "$QUADHSM_CONFIG" >"$work/admin/beta.yaml"
+node_kill alpha
+check "another node accepts the ticket" soon q key list --config "$work/admin/beta.yaml"
+node_kill beta
+check_refused "without any node a command fails" 3 "" q audit list
+check "and the logins stay" kept 2
+check "logout needs no node" prints "logged out ben" q logout
+finish
