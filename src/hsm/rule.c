@@ -63,7 +63,7 @@ const struct rule rule_table[RULE_COUNT] = {
 
     {.option = "audit", .json = "audit", FIELD(uses),
      .kind = RULE_CHOICE, .choices = audit_choices,
-     .argument = "DETAIL",
+     .argument = "nothing|failures|counts|all",
      .help = "which uses of keys are audited: nothing, failures, counts or all",
      .syntax = "nothing, failures, counts or all",
      .refusal = "this node does not know the detail of the audit trail"},
@@ -91,7 +91,8 @@ const struct rule rule_table[RULE_COUNT] = {
 
     {.option = "export", .json = "export", FIELD(export),
      .kind = RULE_CHOICE, .choices = export_choices,
-     .argument = "HOW", .help = "how extractable keys may leave: wrapped, never or clear",
+     .argument = "wrapped|never|clear",
+     .help = "how extractable keys may leave: wrapped, never or clear",
      .syntax = "wrapped, never or clear",
      .refusal = "this node does not know the policy on export"},
 

@@ -12,7 +12,7 @@ const struct option_spec audit_filter_options[] = {
     OPT_TEXT("until", "TIME", "up to then"),
     OPT_TEXT("client", "NAME", "what this client did"),
     OPT_TEXT("by-user", "NAME", "what this user did"),
-    OPT_TEXT("role", "ROLE", "so, auditor, monitor, po, co or cu"),
+    OPT_TEXT("role", "so|auditor|monitor|po|co|cu", "what this role did"),
     OPT_TEXT("partition", "P", "in this partition"),
     OPT_TEXT("key", "LABEL|ID", "about this key"),
     OPT_TEXT("operation", "NAME", "such as login, generate, client_revoke or sign"),

@@ -19,7 +19,8 @@ const struct option_spec keyexport_options[] = {
     OPT_OLD("label", NULL),
     OPT_TEXT("wrapping-key", "FILE|LABEL",
              "an RSA public key in a PEM file, or an AES or RSA key of the partition"),
-    OPT_TEXT("oaep-hash", "HASH", "with RSA: sha1, sha256 (default), sha384 or sha512"),
+    OPT_TEXT("oaep-hash", "sha1|sha256|sha384|sha512",
+             "with RSA: the hash of OAEP (default: sha256)"),
     OPT_REQUIRED("out", "FILE", "a new file for the key"),
     OPT_END,
 };

@@ -372,7 +372,7 @@ static int run_delete(struct cli *cli)
 
 static const struct option_spec create_options[] = {
     OPT_FLAG("claimable", "the first C_InitToken of an enrolled client sets the PIN of po"),
-    OPT_TEXT("export", "HOW",
+    OPT_TEXT("export", "wrapped|never|clear",
              "how extractable keys may leave: wrapped, never or clear (default: wrapped)"),
     OPT_TEXT("max-staleness", "TIME",
              "how long a node that is cut off may serve it: 10m for example, or none (default)"),

@@ -9,7 +9,7 @@
 /* ---- options ---- */
 
 static const struct option_spec login_options[] = {
-    OPT_TEXT("role", "ROLE", "so (default) or po"),
+    OPT_TEXT("role", "so|po", "the role to log in as (default: so)"),
     OPT_PO_PIN,
     SHARE_INPUT_OVERRIDE("recovery"),
     OPT_END,
