@@ -1,6 +1,7 @@
 #!/bin/bash
 # `quadhsm dev` as a developer and a CI use it, and `quadhsm doctor` on its quad, whose lacks the doctor's own commands
 # cure. Ends with "N passed, N failed".
+# Not on production.sh: the cluster is the one that `quadhsm dev` makes, which must lack what production needs.
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
