@@ -294,7 +294,7 @@ START_TEST(errors_are_json_when_asked_for)
         json_integer_value(json_object_get(json_object_get(object, "error"), "exit_status")), 1);
     json_decref(object);
     ck_assert_int_eq(RUN("--json", "nodes"), 2);
-    ck_assert_int_eq(RUN("key", "list", "--json"), 2);
+    ck_assert_int_eq(RUN("key", "show", "--json"), 2);
     object = json_loads(err_text, 0, NULL);
     ck_assert_ptr_nonnull(object);
     json_decref(object);
