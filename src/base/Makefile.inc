@@ -10,6 +10,7 @@ libqh_base_la_SOURCES = \
 	src/base/duration.c src/base/duration.h \
 	src/base/err.c src/base/err.h \
 	src/base/escape.c src/base/escape.h \
+	src/base/explain.c src/base/explain.h \
 	src/base/forward.h \
 	src/base/host.c src/base/host.h \
 	src/base/html.c src/base/html.h \

@@ -17,6 +17,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "base/os/memory.h"
 #include "base/os/thread.h"
 
@@ -222,7 +223,7 @@ QH_RESULT secret_new(size_t size, struct secret **ret_secret)
     enum qh_err err;
 
     if (size == 0 || size > SECRET_SIZE_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a secret has 1 to %u bytes", SECRET_SIZE_MAX);
     }
     secret = calloc(1, sizeof *secret);
     if (secret == NULL) {

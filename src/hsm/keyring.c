@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "crypto/core/seal.h"
 
 #define KEYRING_CLUSTER_SIZE 16u
@@ -103,7 +104,7 @@ QH_RESULT keyring_seal(const struct keyring *keyring, struct bytes record_key, u
         return QH_EINVAL;
     }
     if (plain.size > STORE_VALUE_SIZE_MAX - SEAL_OVERHEAD) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a record has at most %u bytes", STORE_VALUE_SIZE_MAX);
     }
     base = malloc(plain.size + SEAL_OVERHEAD);
     if (base == NULL) {
@@ -173,7 +174,7 @@ QH_RESULT keyring_sign(const struct keyring *keyring, struct bytes record_key, s
     enum qh_err err;
 
     if (plain.size > STORE_VALUE_SIZE_MAX - SEAL_MAC_SIZE) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a record has at most %u bytes", STORE_VALUE_SIZE_MAX);
     }
     err = signed_data(keyring, record_key, plain, &data);
     if (err != QH_OK) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "crypto/core/seal.h"
 #include "hsm/object_private.h"
 #include "hsm/object_split.h"
@@ -118,7 +119,8 @@ QH_RESULT object_encode(const struct object *object, enum object_form form,
     /* The wide form also counts, so that the limit for users is the same in all clusters. */
     if (size > OBJECT_PLAIN_MAX ||
         OBJECT_HEADER_SIZE + object->block_size + material_size > OBJECT_PLAIN_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, EXPLAIN_OBJECT "%u bytes: shorten its attributes",
+                             STORE_VALUE_SIZE_MAX);
     }
     err = secret_new(size, &plain);
     if (err != QH_OK) {

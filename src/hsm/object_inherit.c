@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/explain.h"
 #include "hsm/object_private.h"
 
 static const uint8_t flags[] = {0, 1};
@@ -19,7 +20,8 @@ static const struct {
 static enum qh_err add(struct object_inherited *inherited, CK_ATTRIBUTE_TYPE type, bool value)
 {
     if (inherited->all.count == ATTRIBUTES_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, EXPLAIN_OBJECT "%u attributes, with those that the node adds",
+                             ATTRIBUTES_MAX);
     }
     inherited->list[inherited->all.count++] =
         (struct attribute){.type = type, .value = {&flags[value], 1}};

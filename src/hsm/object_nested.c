@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "base/explain.h"
+
 #define HIDDEN_CLASSES (CLASS_PRIVATE | CLASS_SECRET)
 
 /* The rule of an attribute for private and secret keys, because only those can be wrapped,
@@ -28,12 +30,14 @@ static QH_RESULT read_nested(struct bytes value, struct attribute list[NESTED_AT
     unsigned count = 0;
 
     if (value.size > NESTED_SIZE_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a template in an attribute has at most %u bytes",
+                             NESTED_SIZE_MAX);
     }
     bytes_reader_init(&reader, value.base, value.size);
     while (reader.left > 0) {
         if (count == NESTED_ATTRIBUTES_MAX) {
-            return QH_ELIMIT;
+            return explain_limit(NULL, "a template in an attribute has at most %u attributes",
+                                 NESTED_ATTRIBUTES_MAX);
         }
         list[count].type = bytes_read_u64(&reader);
         list[count].value = bytes_read_span(&reader, bytes_read_u32(&reader));
@@ -137,7 +141,7 @@ QH_RESULT object_merge(const struct object *key, CK_ATTRIBUTE_TYPE type, struct 
     enum qh_err err = QH_OK;
 
     if (count > ATTRIBUTES_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a template has at most %u attributes", ATTRIBUTES_MAX);
     }
     if (count > 0) {
         memcpy(ret_merged->list, template.list, count * sizeof template.list[0]);

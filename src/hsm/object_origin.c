@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "hsm/object_private.h"
 
 static const struct {
@@ -95,7 +96,10 @@ static QH_RESULT add(struct origins *origins, const struct origin *origin)
         }
     }
     if (origins->count == ORIGINS_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL,
+                             "a key holds bytes of at most %u keys in the token: make it from the "
+                             "first key instead of a copy",
+                             ORIGINS_MAX);
     }
     origins->list[origins->count++] = *origin;
     return QH_OK;

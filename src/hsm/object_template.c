@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "crypto/key/pq_set.h"
 #include "crypto/mech/mech.h"
 #include "hsm/object_private.h"
@@ -12,11 +13,11 @@
 QH_RESULT template_check(struct attributes template)
 {
     if (template.count > ATTRIBUTES_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a template has at most %u attributes", ATTRIBUTES_MAX);
     }
     for (unsigned i = 0; i < template.count; i++) {
         if (template.list[i].value.size > ATTRIBUTE_SIZE_MAX) {
-            return QH_ELIMIT;
+            return explain_limit(NULL, "an attribute has at most %u bytes", ATTRIBUTE_SIZE_MAX);
         }
         for (unsigned j = 0; j < i; j++) {
             if (template.list[j].type == template.list[i].type &&
@@ -492,7 +493,8 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
         return QH_ETEMPLATE;
     }
     if (draft->count > ATTRIBUTES_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, EXPLAIN_OBJECT "%u attributes, with those that the node adds",
+                             ATTRIBUTES_MAX);
     }
     for (unsigned i = 0; i < draft->count; i++) {
         size += OBJECT_ATTRIBUTE_SIZE + draft->list[i].value.size;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "base/secret.h"
 #include "crypto/core/seal.h"
 #include "wire/frame.h"
@@ -290,7 +291,7 @@ static QH_RESULT message_pack(const ProtobufCMessage *message, struct secret **r
     enum qh_err err;
 
     if (size >= STORE_VALUE_SIZE_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a record has at most %u bytes", STORE_VALUE_SIZE_MAX);
     }
     err = secret_new(1 + size, &plain);
     if (err != QH_OK) {

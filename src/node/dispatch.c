@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/explain.h"
 #include "node/change/change.h"
 #include "node/disk/quorum_contact.h"
 #include "node/control/wait.h"
@@ -89,7 +90,9 @@ static struct verdict check_client(struct request *request, const struct operati
 
     request->caller->cache.enrolled = client != NULL;
     if (client == NULL) {
-        return refused(QH_ENOTENROLLED, "an administrator can enroll it: quadhsm client enroll");
+        return refused(
+            QH_ENOTENROLLED,
+            "this client is not enrolled; an administrator can enroll it: quadhsm client enroll");
     }
     if (client->monitor && !operation->monitors) {
         return refused(QH_EPERM, "this client only monitors the cluster");
@@ -245,7 +248,12 @@ static struct verdict check_partition(struct request *request, const struct oper
     /* Only marked operations count, so officers can change a limit that an application exhausts. */
     if (operation->ticket_optional &&
         !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
-        return refused(QH_EBUSY, "the partition's rules allow no more operations in this second");
+        return refused(
+            QH_EBUSY,
+            explain_text(
+                "the partition's rules allow no more operations in this second; the limit is %u: "
+                "the security officer raises it with quadhsm partition rules %s --operations N",
+                (unsigned)partition->rules.operations_max, partition->name));
     }
     return check_staleness(request, partition);
 }

@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -70,6 +71,27 @@ struct options {
     enum qh_err (*offline)(const struct node_config *config); /* for a stopped node, or NULL */
 };
 
+/* @what may be NULL if getopt_long() has said it. Returns the exit status. */
+static int misuse(const char *what)
+{
+    if (what != NULL) {
+        (void)fprintf(stderr, "quadhsmd: %s\n", what);
+    }
+    (void)fputs("usage: quadhsmd --config FILE [--check]; see quadhsmd --help\n", stderr);
+    return 2;
+}
+
+/* Returns the exit status, or -1 to continue. */
+static int take_arguments(int argc, char **argv, struct options *options)
+{
+    options->dirs = argv + optind;
+    options->dir_count = (unsigned)(argc - optind);
+    if (options->dir_count > 0) {
+        return options->check_data ? -1 : misuse("it takes no arguments besides its options");
+    }
+    return options->config != NULL ? -1 : misuse("--config FILE is missing");
+}
+
 /* Returns the exit status, or -1 to continue. */
 static int parse_options(int argc, char **argv, struct options *ret_options)
 {
@@ -125,20 +147,13 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
             (void)fputs(usage, stdout);
             return 0;
         default:
-            (void)fputs(usage, stderr);
-            return 2;
+            return misuse(strncmp(argv[optind - 1], "--daemon", 8) == 0
+                              ? "it always runs in the foreground; for the background, use "
+                                "`systemctl start quadhsmd`"
+                              : NULL);
         }
     }
-    ret_options->dirs = argv + optind;
-    ret_options->dir_count = (unsigned)(argc - optind);
-    if (ret_options->check_data && ret_options->dir_count > 0) {
-        return -1;
-    }
-    if (ret_options->config == NULL || optind != argc) {
-        (void)fputs(usage, stderr);
-        return 2;
-    }
-    return -1;
+    return take_arguments(argc, argv, ret_options);
 }
 
 /* The process exits here instead of returning from main(), because libraft's memory is not released
@@ -307,7 +322,9 @@ static int run(struct node_config *config)
         err = watchdog_start(&node);
     }
     if (err != QH_OK) {
-        log_error("node cannot start: %s (%s)", err_message(err), err_name(err));
+        log_error("node cannot start: %s code=%s",
+                  err == QH_ENOMEM || err == QH_ESYSTEM ? err_message(err) : "see the error above",
+                  err_name(err));
         return 1;
     }
     log_info("started: node=%s version=%s", config->node, version_text());

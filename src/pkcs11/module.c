@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/explain.h"
 #include "base/os/fork.h"
 #include "base/os/thread.h"
 #include "base/shield.h"
@@ -279,7 +280,9 @@ size_t module_slot_count(void)
 QH_RESULT module_add_slot(struct slot *slot)
 {
     if (module.slot_count >= MODULE_SLOTS_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(
+            NULL, "the module has at most %u slots: call C_Finalize to forget deleted partitions",
+            MODULE_SLOTS_MAX);
     }
     slot->index = module.slot_count;
     module.slots[module.slot_count++] = slot;

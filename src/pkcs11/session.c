@@ -3,6 +3,8 @@
  * the failure of a node ends no session. */
 #include <stdlib.h>
 
+#include "base/explain.h"
+#include "client/core/reason.h"
 #include "pkcs11/find.h"
 #include "pkcs11/login_user.h"
 #include "pkcs11/module.h"
@@ -21,8 +23,12 @@ static CKR_RESULT add_session(struct session *session)
         return CKR_SESSION_READ_WRITE_SO_EXISTS;
     }
     err = handle_add(module_sessions(), &session->item);
+    if (err == QH_ELIMIT) {
+        reason_give("%s", explain_take_limit());
+        return CKR_SESSION_COUNT;
+    }
     if (err != QH_OK) {
-        return err == QH_ELIMIT ? CKR_SESSION_COUNT : CKR_HOST_MEMORY;
+        return CKR_HOST_MEMORY;
     }
     session->references = 1;
     slot->session_count++;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "client/api/client.h"
 #include "client/core/reason.h"
 #include "pkcs11/allowed_info.h"
 #include "pkcs11/general.h"
@@ -233,7 +234,9 @@ CKR_RESULT slot_find(CK_SLOT_ID id, struct slot **ret_slot)
         return CKR_SLOT_ID_INVALID;
     }
     if (gone) {
-        reason_give("the partition was deleted, or this client may no longer use it");
+        reason_give(
+            "%s", client_refusal(module_client(),
+                                 "the partition was deleted, or this client may no longer use it"));
         return CKR_TOKEN_NOT_PRESENT;
     }
     *ret_slot = slot;
@@ -250,8 +253,9 @@ static CKR_RESULT copy_list(CK_SLOT_ID *list, CK_ULONG *count)
         present++;
     }
     if (present == 0) {
-        reason_give("this client may use no partition; an administrator can run `quadhsm client "
-                    "grant`");
+        reason_give(
+            "%s", client_refusal(module_client(), "this client may use no partition; an "
+                                                  "administrator can run `quadhsm client grant`"));
     }
     template_set_ulong(count, present);
     if (list != NULL && room < present) {

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 
 #define TXN_COUNTS_OFFSET 2u /* offset of the compare count; the write count follows */
 
@@ -143,7 +144,9 @@ static bool open_gap(struct txn_builder *builder, size_t offset, size_t size,
         return false;
     }
     if (size > STORE_TXN_SIZE_MAX - builder->size) {
-        fail_build(builder, QH_ELIMIT);
+        fail_build(builder,
+                   explain_limit(NULL, "a change has at most %u bytes: ask for less at once",
+                                 STORE_TXN_SIZE_MAX));
         return false;
     }
     if (size > builder->room - builder->size) {
@@ -170,7 +173,8 @@ static bool check_key(struct txn_builder *builder, struct bytes key, size_t size
         return false;
     }
     if (key.size > STORE_KEY_SIZE_MAX) {
-        fail_build(builder, QH_ELIMIT);
+        fail_build(builder, explain_limit(NULL, "the key of a record has at most %u bytes",
+                                          STORE_KEY_SIZE_MAX));
         return false;
     }
     return true;
@@ -236,7 +240,9 @@ void txn_build_compare(struct txn_builder *builder, enum txn_compare_kind kind, 
         return;
     }
     if (builder->compare_count == STORE_COMPARES_MAX) {
-        fail_build(builder, QH_ELIMIT);
+        fail_build(builder,
+                   explain_limit(NULL, "a change compares at most %u records: ask for less at once",
+                                 STORE_COMPARES_MAX));
         return;
     }
     /* This moves the write of the answer, which txn_build_once() may already have added. */
@@ -257,7 +263,9 @@ static bool open_write(struct txn_builder *builder, struct bytes key, size_t siz
                        struct bytes_writer *ret_writer)
 {
     if (builder->write_count == STORE_WRITES_MAX) {
-        fail_build(builder, QH_ELIMIT);
+        fail_build(builder,
+                   explain_limit(NULL, "a change writes at most %u records: ask for less at once",
+                                 STORE_WRITES_MAX));
         return false;
     }
     return check_key(builder, key, 1) && open_gap(builder, builder->size, size, ret_writer);
@@ -269,7 +277,8 @@ void txn_build_put(struct txn_builder *builder, struct bytes key, struct bytes v
     struct bytes_writer writer;
 
     if (value.size > STORE_VALUE_SIZE_MAX || expires_after > STORE_EXPIRES_AFTER_MAX) {
-        fail_build(builder, QH_ELIMIT);
+        fail_build(builder,
+                   explain_limit(NULL, "a record has at most %u bytes", STORE_VALUE_SIZE_MAX));
         return;
     }
     if (!open_write(builder, key, 3 + key.size + 8 + value.size, &writer)) {

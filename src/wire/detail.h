@@ -4,5 +4,7 @@
 #define QH_WIRE_DETAIL_H
 
 #define DETAIL_DISK_STALLED "the disk of this node has stalled"
+/* With QH_ENOQUORUM. The try stays pending at the node. */
+#define DETAIL_PIN_WRONG "the PIN is wrong, which no majority can record now"
 
 #endif

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 
 /* A chunk of the arena for a message that is released as a whole. Its memory follows this
  * header. */
@@ -134,7 +135,8 @@ QH_RESULT wire_header_read(const uint8_t header[FRAME_HEADER_SIZE], size_t size_
     bytes_reader_init(&reader, header, FRAME_HEADER_SIZE);
     size = bytes_read_u32(&reader);
     if (size == 0 || size > size_max) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a frame is empty or too large: it has 1 to %zu bytes",
+                             size_max);
     }
     *ret_size = size;
     return QH_OK;
@@ -146,7 +148,8 @@ QH_RESULT wire_pack(const ProtobufCMessage *message, struct buffer *ret_frame)
     struct bytes_writer writer;
 
     if (size == 0 || size > WIRE_FRAME_SIZE_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a request or an answer has at most %u bytes: send less at once",
+                             WIRE_FRAME_SIZE_MAX);
     }
     if (buffer_new(FRAME_HEADER_SIZE + size, ret_frame) != QH_OK) {
         return QH_ENOMEM;

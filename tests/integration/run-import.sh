@@ -161,7 +161,7 @@ check_refused "a wrong passphrase is" 1 "wrong, or the file is damaged" \
     import rsa.p12 bad 90 --passphrase-file "$in/wrong"
 check_refused "no passphrase and nobody to ask is" 1 "passphrase-file" setsid -w \
     "$quadhsm" key import "$in/rsa.enc.pem" --label bad --partition apps --pin-file "$pins/co"
-check_refused "a huge file is" 1 "65,536" import huge bad 90
+check_refused "a huge file is" 1 "65536" import huge bad 90
 check_refused "an empty one is" 1 "empty" import empty bad 90
 check_refused "a directory is" 1 "directory" import folder bad 90
 check_refused "none is" 1 "No such file" import nothing bad 90

@@ -169,8 +169,21 @@ if $hosted; then
     wish=
 fi
 
+# --- refusals that depend on the client name it
+printf 'not the PIN' >"$work/wrong" && chmod 600 "$work/wrong"
+as_web() { "$quadhsm" "$@" --config "$work/web/client.yaml"; }
+named="this is client web, from $work/web/client.yaml"
+check_refused "a client that may not be officer is named" 1 "^quadhsm: [a-z ]*: only clients that .*$named" \
+    as_web partition create more --password-file "$so_password"
+check_refused "also in JSON, which keeps its message" 1 "\"detail\": \"only for clients .*$named" as_web client list --json
+advises '"message": "not permitted"'
+check_refused "and for a partition that it lacks" 1 "$named" as_web key list --partition other --pin-file "$pins/co"
+check_refused "a wrong old PIN is reported before the new one is asked for" 4 "wrong PIN" \
+    setsid -w "$quadhsm" role passwd --partition apps --role cu --pin-file "$work/wrong"
+
 # --- a node that is down, and a client that is revoked
 run client_make old apps
+run client_make fresh apps
 run officer client revoke old --yes
 run nodes_catch_up alpha beta
 node_kill beta
@@ -181,6 +194,7 @@ seeds "$alpha"
 finds "a revoked client" 1 'CRITICAL +node .*not enrolled'
 advises "the client was revoked"
 check_refused "every command says so" 1 'the client was revoked' "$quadhsm" cluster status --config "$yaml"
+advises "this is client old, from $yaml"
 if $hosted; then
     mkdir "$work/jail"
     check "syslog is reached after chroot" \
@@ -188,4 +202,19 @@ if $hosted; then
     check "fifty failures repeat no line" test -z "$(sort "$work/printed" | uniq -d)"
     check "and are only a few lines" test "$(wc -l <"$work/printed")" -lt 10
 fi
+
+# --- what is certain does not wait for the time-out, which is ten minutes here
+yaml=$work/fresh/client.yaml
+echo "timeout_ms: 600000" >>"$yaml"
+certain() { timeout 120 setsid -w "$quadhsm" "$@" --config "$yaml"; }
+check_refused "a wrong PIN is reported without a majority" 4 "wrong PIN" certain key list --partition apps --pin-file "$work/wrong"
+check "and the right one still logs in" certain key list --partition apps --pin-file "$pins/co"
+node_kill alpha
+check_refused "no password is asked for if no node listens" 3 "no node can be reached" certain partition create more
+advises "Connection refused"
+
+# --- the daemon's own errors
+check_refused "quadhsmd does not detach" 2 "runs in the foreground" "$bin/quadhsmd" --daemon
+check_refused "a wrong --daemon is named" 1 "$work/none cannot be run" "$quadhsm" node check --daemon "$work/none" "$work/alpha"
+check_refused "as is another program" 1 "check that it is quadhsmd" "$quadhsm" node check --daemon /bin/true "$work/alpha"
 finish

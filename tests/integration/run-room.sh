@@ -67,7 +67,7 @@ check "keys are made just below the limit" key generate --type ec:P-256 --label 
 check "so is the object that crosses it" data_make 1 32000
 check "the store has reached the limit" not store_below $((2 << 20))
 check_refused "the next object is refused" 1 "limit of size" data_make 1 1
-check_refused "the refusal says what to do" 1 "limit of size: delete" key generate --type ec:P-256 --label above
+check_refused "the refusal says what to do" 1 "limit of size, [0-9]* MiB: delete" key generate --type ec:P-256 --label above
 check_refused "the check is critical" 2 "new objects are refused" "$quadhsm" cluster check
 
 check "at the limit a key is destroyed" key destroy old --yes

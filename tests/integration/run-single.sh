@@ -11,7 +11,7 @@ check "it is ready" wait_for 10 node_is_ready alpha
 check_refused "a second init is refused" 1 "belongs to a cluster already" \
     node_control init alpha --cluster x --admin y --out "$work/y" --password-file "$so_password"
 check "a partition and its roles are made" partition_make apps
-check_refused "a second partition of that name is refused" 1 "exists" \
+check_refused "a second partition of that name is refused" 1 "there is a partition of this name" \
     "$quadhsm" partition create apps --password-file "$so_password"
 printf 'not the password\n' >"$work/wrong"
 chmod 600 "$work/wrong"
@@ -80,7 +80,7 @@ check "all keys survived the restart" key show rsa
 for n in 2 3 4 5 6 7 8 9 10; do
     "$quadhsm" partition create "p$n" --password-file "$so_password" >/dev/null || echo "partition p$n failed"
 done
-check_refused "an eleventh partition is refused" 1 "limit" \
+check_refused "an eleventh partition is refused" 1 "^quadhsm: .*partitions, 10: .*cluster limits --partitions" \
     "$quadhsm" partition create p11 --password-file "$so_password"
 check_refused "a partition with keys is not deleted by mistake" 1 "force|keys|objects" \
     "$quadhsm" partition delete apps --yes --password-file "$so_password"

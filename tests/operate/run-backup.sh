@@ -77,8 +77,8 @@ head -c -5000 "$file" >"$work/cut.qhbackup"
 change_byte "$file" "$work/changed.qhbackup" 20000
 change_byte "$file" "$work/head.qhbackup" 60
 for kind in cut changed head; do
-    check_refused "a file that is damaged is refused ($kind)" 1 "stored data is damaged" "$quadhsm" backup verify "$work/$kind.qhbackup"
-    check_refused "also with the secret ($kind)" 1 "stored data is damaged" "$quadhsm" backup verify "$work/$kind.qhbackup" "${recovery[@]}"
+    check_refused "a file that is damaged is refused ($kind)" 1 "the backup is damaged" "$quadhsm" backup verify "$work/$kind.qhbackup"
+    check_refused "also with the secret ($kind)" 1 "the backup is damaged" "$quadhsm" backup verify "$work/$kind.qhbackup" "${recovery[@]}"
 done
 sed 's/^3: ./3: ?/' "$work/recovery.txt" >"$work/typo.txt"
 check_refused "a typing error is found in its line" 1 "line 3" "$quadhsm" backup verify "$file" --recovery "$work/typo.txt"
@@ -104,7 +104,7 @@ run node_kill beta
 mv "$work/beta" "$work/beta.old"
 check_refused "a cluster is restored only where there is no node" 1 "there is a node" restore "$file" "${recovery[@]}" --yes
 rm -rf "${work:?}/alpha" "$work"/*.counters
-check_refused "a damaged file restores nothing" 1 "stored data is damaged" restore "$work/changed.qhbackup" "${recovery[@]}" --yes
+check_refused "a damaged file restores nothing" 1 "the backup is damaged" restore "$work/changed.qhbackup" "${recovery[@]}" --yes
 check "the cluster is restored on a new disk" prints "generation [0-9]{5,}000, revision [0-9]{10,}" restore "$file" "${recovery[@]}" --yes
 run node_start alpha
 check "it starts, and the shares of the lost cluster unlock it" node_unlock alpha

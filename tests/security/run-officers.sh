@@ -49,7 +49,7 @@ sign ann >"$work/again" 2>&1 # counts once
 check_refused "one is not enough" 1 'needs 1 more' as eve user add dan --role so --key "$work/dan.pub" --new-password-file "$work/dan.password"
 check "bob signs it" sign bob
 check "then dan becomes an officer" as eve user add dan --role so --key "$work/dan.pub" --new-password-file "$work/dan.password"
-check_refused "once" 1 'exists already' as eve user add dan --role so --key "$work/dan.pub" --new-password-file "$work/dan.password"
+check_refused "once" 1 'the role has a user of this name' as eve user add dan --role so --key "$work/dan.pub" --new-password-file "$work/dan.password"
 
 # --- eve leaves
 waits "eve's removal needs two others" as ann user remove eve --role so --yes

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/explain.h"
 #include "base/os/memory.h"
 
 static enum qh_err fail(int errnum)
@@ -181,7 +182,9 @@ QH_RESULT file_read_open(int fd, uint64_t size_max, struct buffer *ret_content)
     }
     if ((uint64_t)info.st_size > size_max) {
         errno = EFBIG;
-        return QH_ELIMIT;
+        return explain_limit(
+            NULL, "the file has more than the %zu bytes that such a file can have: check its name",
+            size_max);
     }
     if (buffer_new((size_t)info.st_size, &content) != QH_OK) {
         return fail(ENOMEM);

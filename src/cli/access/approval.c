@@ -101,9 +101,10 @@ static const Quadhsm__ApprovalInfo *choose(struct cli *cli, const Quadhsm__Appro
         return found;
     }
     (void)output_fail(&cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
-                      count == 0 ? "`quadhsm approval list` shows which exist; it may have been "
+                      count == 0 ? "there is no such approval: `quadhsm approval list` shows which "
+                                   "exist; it may have been "
                                    "used or cancelled, or it has expired"
-                                 : "write more digits of its id",
+                                 : "several approvals begin like this: write more digits of its id",
                       "approval %s", wanted);
     return NULL;
 }

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/explain.h"
 #include "cli/core/outfile.h"
 #include "cli/core/pemfile.h"
 #include "client/net/renewal_file.h"
@@ -89,7 +90,8 @@ static int check_free(struct cli *cli, const char *dir, size_t count)
     for (size_t i = 0; i < count; i++) {
         if (has_file(dir, names[i])) {
             return output_fail(&cli->output, QH_EEXIST,
-                               "nothing is overwritten: name another folder with --out, or move "
+                               "it exists already, and nothing is overwritten: name another folder "
+                               "with --out, or move "
                                "that file away",
                                "%s/%s", dir, names[i]);
         }
@@ -265,7 +267,8 @@ int credentials_begin_again(struct cli *cli, const char *dir, const char *client
     *ret_credentials = (struct credentials){0};
     if (status == EXIT_DONE && !has_file(dir, KEY_FILE) && !may_make_key) {
         status = output_fail(&cli->output, QH_ENOTFOUND,
-                             "name the client's folder with --dir, or give a request that was made "
+                             "the file is not there: name the client's folder with --dir, or give "
+                             "a request that was made "
                              "on its machine with --csr",
                              "%s/" KEY_FILE, dir);
     }
@@ -319,7 +322,13 @@ static int write_yaml(struct cli *cli, const char *dir, const char *const *endpo
               : 0;
     if (at >= YAML_ROOM) {
         free(text);
-        return output_fail(&cli->output, QH_ELIMIT, NULL, "writing client.yaml");
+        return output_fail(
+            &cli->output,
+            explain_limit(
+                NULL,
+                "the configuration would have more than %u bytes: name fewer or shorter addresses",
+                (unsigned)YAML_ROOM),
+            NULL, "writing client.yaml");
     }
     status = write_file(cli, dir, "client.yaml", 0644, text, at);
     free(text);

@@ -10,6 +10,7 @@
 #include "cli/core/ask.h"
 #include "cli/core/backup_input.h"
 #include "cli/core/cluster_state.h"
+#include "cli/core/early.h"
 #include "cli/core/node_socket.h"
 #include "cli/core/share_input.h"
 #include "cli/login/manager.h"
@@ -315,8 +316,15 @@ static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
     };
     SECRET_SCOPED struct secret *old_pin = NULL;
     SECRET_SCOPED struct secret *new_pin = NULL;
-    int status = ask_pin(cli, role, "old", &old_pin);
+    int status = cli_open(cli);
 
+    if (status == EXIT_DONE) {
+        status = ask_pin(cli, role, "old", &old_pin);
+    }
+    if (status == EXIT_DONE) {
+        status =
+            early_check_pin(cli, (Quadhsm__Role)role, NULL, old_pin, file_option(cli, role, true));
+    }
     if (status == EXIT_DONE) {
         status = ask_pin(cli, role, "new", &new_pin);
     }

@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "cli/core/ask.h"
+#include "cli/core/early.h"
 #include "cli/core/share_input.h"
 #include "cli/login/manager.h"
 #include "cli/login/signer.h"
@@ -283,9 +284,15 @@ static int run_passwd(struct cli *cli)
     int status = read_role(cli, &passwd.role);
 
     if (status == EXIT_DONE) {
+        status = cli_open(cli);
+    }
+    if (status == EXIT_DONE) {
         (void)snprintf(prompt, sizeof(prompt), "old password of %.*s", (int)USER_NAME_LENGTH_MAX,
                        name);
         status = cli_password(cli, "password-file", prompt, false, PIN_SIZE_MIN, &old_password);
+    }
+    if (status == EXIT_DONE) {
+        status = early_check_pin(cli, passwd.role, name, old_password, "new-password-file");
     }
     if (status == EXIT_DONE) {
         status = ask_new(cli, passwd.role, name, &new_password);

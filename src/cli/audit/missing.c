@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "hsm/audit_jump.h"
 
 #define EXPORT_AGAIN "export the trail again while the node runs"
@@ -47,7 +48,7 @@ QH_RESULT audit_nodes_get(struct audit_nodes *nodes, const char *name, struct au
         }
     }
     if (nodes->count == AUDIT_NODES_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "an export names at most %u nodes", AUDIT_NODES_MAX);
     }
     node = reallocarray(nodes->list, nodes->count + 1, sizeof *node);
     if (node == NULL) {

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/distance.h"
+#include "base/explain.h"
 
 /* For events that are in no block yet. The leader looks for them once a second, and a block takes
  * three round trips from there to this command. */
@@ -83,7 +84,7 @@ static int add_node(struct audit_source *source, const char *node)
     char safe[4 * NODE_NAME_LENGTH_MAX + 5];
 
     if (err == QH_OK && source->node_count == NODES_MAX) {
-        err = QH_ELIMIT;
+        err = explain_limit(NULL, "uses are read from at most %u nodes", NODES_MAX);
     }
     if (err == QH_OK) {
         (void)snprintf(source->nodes[source->node_count++], sizeof source->nodes[0], "%s", node);

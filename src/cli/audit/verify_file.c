@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "cli/audit/anchor.h"
 #include "crypto/audit/export.h"
 #include "wire/frame.h"
@@ -44,8 +45,9 @@ int audit_chains_fail(const struct audit_chains *chains, const struct output *ou
                       enum qh_err err)
 {
     if (err == QH_ELIMIT) {
-        return output_fail(output, err, NULL, "checking a trail that names more than %u nodes",
-                           AUDIT_NODES_MAX);
+        return output_fail(output, err,
+                           explain_text("an export names at most %u nodes", AUDIT_NODES_MAX),
+                           "checking the audit trail");
     }
     return err == QH_ECORRUPT || err == QH_ESIGNATURE || err == QH_ENOTFOUND
                ? output_fail(output, err, chains->problem, "checking the audit trail")

@@ -440,8 +440,9 @@ static int choose_place(struct making *making, const char *path)
         return open_stream(making, path);
     }
     return making->folder == NULL && exists(path)
-               ? output_fail(output, QH_EEXIST, "nothing is overwritten: name another file", "%s",
-                             path)
+               ? output_fail(output, QH_EEXIST,
+                             "it exists already, and nothing is overwritten: name another file",
+                             "%s", path)
                : EXIT_DONE;
 }
 

@@ -278,7 +278,7 @@ static int find_partition(struct restoring *restoring, const char *name)
     if (restoring->partition == NULL) {
         return output_fail(
             &cli->output, QH_ENOTFOUND,
-            "`quadhsm backup verify --recovery FILE` lists the partitions in the backup",
+            "\n`quadhsm backup verify --recovery FILE` lists the partitions in the backup",
             "partition %s in the backup", name);
     }
     err = quadhsm_partitions(cli->handle, &present, &count);
@@ -340,10 +340,7 @@ static int make_plan(struct restoring *restoring)
                                             (struct bytes){restoring->id, restoring->id_size});
 
     if (err != QH_OK) {
-        return output_fail(
-            &restoring->cli->output, err,
-            err == QH_ELIMIT ? "too many objects have this key's id: name it by its id" : NULL,
-            "reading the backup");
+        return output_fail(&restoring->cli->output, err, NULL, "reading the backup");
     }
     note_objects(restoring);
     return EXIT_DONE;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "cli/object/trash.h"
 
 #define NAMED_MAX 64u /* halves and certificates with the given name whose companions are found */
@@ -73,7 +74,9 @@ static bool is_companion(struct search *search, const struct object *object, con
         }
     }
     if (related && plan->companion_count == BACKUP_PLAN_COMPANIONS_MAX) {
-        search->err = QH_ELIMIT;
+        search->err = explain_limit(
+            NULL, "more than %u objects have this key's id, which is the limit: name it by its id",
+            BACKUP_PLAN_COMPANIONS_MAX);
     } else if (related) {
         memcpy(plan->companions[plan->companion_count++], id, OBJECT_ID_SIZE);
     }

@@ -18,7 +18,7 @@
 #define DISK_HANGS_MS 5000u                  /* A disk with a write of this age is not just slow. */
 #define DISK_WAIT_MS (DISK_HANGS_MS + 2000u) /* The nodes report once a second. */
 
-#define LISTS_NODES "`quadhsm node list` lists the nodes of the cluster"
+#define LISTS_NODES "the cluster has no node of this name: `quadhsm node list` lists them"
 #define TOKEN_AGAIN                                                                             \
     "if an interrupted `node replace` has removed the node, get the token for the new machine " \
     "with `quadhsm cluster token`, or `quadhsm cluster token --witness`"

@@ -210,7 +210,7 @@ static int find_partition(struct cli *cli, const char *name, uint8_t ret_id[PART
     }
     if (response->partitions->n_partitions != 1 ||
         response->partitions->partitions[0]->partition.len != PARTITION_ID_SIZE) {
-        return output_fail(&cli->output, QH_ENOTFOUND, "`quadhsm partition list` names them",
+        return output_fail(&cli->output, QH_ENOTFOUND, "\n`quadhsm partition list` names them",
                            "partition %s", name);
     }
     memcpy(ret_id, response->partitions->partitions[0]->partition.data, PARTITION_ID_SIZE);

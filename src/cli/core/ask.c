@@ -89,8 +89,10 @@ int cli_malformed(struct cli *cli, const char *doing)
 {
     cli->unsure = true; /* The node may have done what it was asked to. */
     return output_fail(&cli->output, QH_EMALFORMED,
-                       cli->output.local ? "use the same version of quadhsm as the node"
-                                         : "use the same version of quadhsm as the nodes",
+                       cli->output.local ? "the answer is not what this command expects: use the "
+                                           "same version of quadhsm as the node"
+                                         : "the answer is not what this command expects: use the "
+                                           "same version of quadhsm as the nodes",
                        "%s", doing);
 }
 

@@ -47,7 +47,8 @@ static int fail(struct cli *cli, const struct backup_input *input, enum qh_err e
         problem = backup_reader_problem(input->reader);
     }
     if (problem != NULL) {
-        (void)snprintf(detail, sizeof detail, "%s: use another backup", problem);
+        (void)snprintf(detail, sizeof detail, "the backup is damaged: %s: use another backup",
+                       problem);
         return output_fail(&cli->output, err, detail, "%s", name_of(input));
     }
     switch ((int)err) {
@@ -62,7 +63,10 @@ static int fail(struct cli *cli, const struct backup_input *input, enum qh_err e
         return output_fail(&cli->output, QH_EPERM, detail,
                            "opening %s with another recovery secret", name_of(input));
     default:
-        return output_fail(&cli->output, err, err == QH_EIO ? strerror(input->errnum) : NULL,
+        return output_fail(&cli->output, err,
+                           err == QH_EIO        ? strerror(input->errnum)
+                           : err == QH_ECORRUPT ? "the backup is damaged: use another backup"
+                                                : NULL,
                            "reading %s", name_of(input));
     }
 }

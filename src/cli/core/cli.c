@@ -10,7 +10,9 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/paste.h"
+#include "cli/core/early.h"
 #include "cli/term/password.h"
+#include "client/api/client.h"
 #include "wire/frame.h"
 
 #define REPORT_ROOM 2048u
@@ -42,8 +44,7 @@ int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char 
     cli->revoked = cli->revoked || err == QH_ENOTENROLLED;
     for (const struct cli_advice *at = cli->advice; at != NULL && at->err != QH_OK; at++) {
         if (at->err == err) {
-            (void)snprintf(text, sizeof(text), "%.1500s%s%s", detail, detail[0] != '\0' ? "\n" : "",
-                           at->text);
+            (void)snprintf(text, sizeof(text), "%.1500s%s%s", detail, "\n", at->text);
             return output_fail(&cli->output, err, text, "%s", what);
         }
     }
@@ -70,7 +71,11 @@ int cli_open(struct cli *cli)
         return EXIT_DONE;
     }
     err = quadhsm_open(options_text(&cli->options, "config"), &cli->handle);
-    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "opening the client's configuration");
+    if (err != QUADHSM_OK) {
+        return cli_fail(cli, err, "opening the client's configuration");
+    }
+    client_set_interactive(cli->handle);
+    return EXIT_DONE;
 }
 
 void cli_close(struct cli *cli)
@@ -99,8 +104,13 @@ int cli_password(struct cli *cli, const char *option, const char *prompt, bool f
         .size_min = size_min,
     };
     char detail[PASSWORD_DETAIL_ROOM];
-    enum qh_err err = password_get(&ask, ret_password, detail);
+    int status = ask.file == NULL ? early_reach(cli) : EXIT_DONE;
+    enum qh_err err;
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = password_get(&ask, ret_password, detail);
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&cli->output, err, detail, "reading the %s", prompt);
 }
@@ -207,10 +217,13 @@ int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token)
     name = options_text(&cli->options, "partition");
     err = quadhsm_token_open_name(cli->handle, name, ret_token);
     if (err == QUADHSM_ENOTFOUND) {
-        return output_fail(&cli->output, QH_ENOTFOUND,
-                           "`quadhsm partition list` shows which exist; this client may be "
-                           "enrolled only for other partitions",
-                           "opening partition \"%s\"", name);
+        char detail[REPORT_ROOM];
+
+        (void)snprintf(detail, sizeof(detail),
+                       "%s\nit may not exist, which `quadhsm partition list` shows, or the client "
+                       "needs `quadhsm client grant`",
+                       quadhsm_error_detail());
+        return output_fail(&cli->output, QH_ENOTFOUND, detail, "opening partition \"%s\"", name);
     }
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "opening partition \"%s\"", name);
 }

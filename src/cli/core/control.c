@@ -58,7 +58,8 @@ static QH_RESULT connect_to(struct call *call)
         return say(call, QH_ETIMEOUT, FROZEN, call->silence_ms / 1000);
     }
     if (err == QH_EINVAL) {
-        return say(call, err, "the socket's path is too long: %.150s", path);
+        return say(call, err, "the socket's path is too long; the limit is 107 bytes: %.150s",
+                   path);
     }
     if (err == QH_ESYSTEM) {
         return say(call, err, "no socket: %s", strerror(errnum));
@@ -193,7 +194,7 @@ static QH_RESULT receive(const struct call *call, Quadhsm__Response **ret_respon
     }
     body = malloc(size);
     if (body == NULL) {
-        return say(call, QH_ENOMEM, "the answer is too large");
+        return say(call, QH_ENOMEM, "there is no memory for the answer");
     }
     err = receive_all(call, body, size);
     if (err == QH_OK) {
@@ -237,7 +238,7 @@ static QH_RESULT converse(struct call *call, const Quadhsm__Request *request,
     numbered.id = 1; /* a connection has one request at a time */
     err = wire_pack(&numbered.base, &frame);
     if (err != QH_OK) {
-        return say(call, err, "the request is too large");
+        return err;
     }
     err = send_all(call, frame.base, frame.size);
     wire_frame_free(&frame);

@@ -10,6 +10,7 @@
 #include "cli/core/cli.h"
 #include "cli/term/password.h"
 #include "cli/term/stream.h"
+#include "client/api/client.h"
 
 #define PARTITION_VARIABLE "QUADHSM_PARTITION"
 #define PARTITIONS_NAMED_MAX 24u /* so many names of any length fit into one message */
@@ -100,10 +101,12 @@ static int find_only_partition(struct cli *cli)
         return cli_fail(cli, err, "looking for this client's partition");
     }
     if (count == 0) {
-        status = output_fail(&cli->output, QH_ENOTFOUND,
-                             "this client may use no partition; make one with `quadhsm partition "
-                             "create`, or give access with `quadhsm client grant`",
-                             "looking for this client's partition");
+        status = output_fail(
+            &cli->output, QH_ENOTFOUND,
+            client_refusal(cli->handle,
+                           "this client may use no partition; make one with `quadhsm partition "
+                           "create`, or give access with `quadhsm client grant`"),
+            "looking for this client's partition");
     } else if (count > 1) {
         status = refuse_several(cli, list, count);
     } else {

@@ -4,6 +4,35 @@
 #include "base/os/process_run.h"
 #include "cli/core/installed.h"
 
+/* Why the last offline_ask() has failed, or "" if the daemon has said why. */
+static char problem[PROCESS_ERR_ROOM + 512];
+
+static enum qh_err judge(const struct cli *cli, const struct process_run *run, enum qh_err err)
+{
+    const char *daemon = options_text(&cli->options, "daemon");
+
+    problem[0] = '\0';
+    if (err == QH_ENOTFOUND && daemon == NULL) {
+        (void)snprintf(problem, sizeof problem,
+                       "quadhsmd was not found: run this on the node's machine, or give its path "
+                       "with --daemon");
+    } else if (err != QH_OK) {
+        (void)snprintf(
+            problem, sizeof problem,
+            "%.200s cannot be run (%s): give the path of the program quadhsmd with --daemon",
+            daemon != NULL ? daemon : "quadhsmd",
+            run->err[0] != '\0' ? run->err : "it is missing or not executable");
+    } else if (run->status != 1) {
+        (void)snprintf(problem, sizeof problem,
+                       "%.200s has ended with status %d and without an answer: check that it is "
+                       "quadhsmd, in the version of this command",
+                       run->arguments.list[0], run->status);
+    }
+    return err == QH_OK                             ? QH_EREFUSED
+           : err == QH_ENOTFOUND || err == QH_EPERM ? QH_ENOTFOUND
+                                                    : QH_ESYSTEM;
+}
+
 QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
                       json_t **ret_answer)
 {
@@ -18,30 +47,24 @@ QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct 
     enum qh_err err;
 
     if (!installed_daemon(options_text(&cli->options, "daemon"), daemon)) {
-        return QH_ENOTFOUND;
+        return judge(cli, &run, QH_ENOTFOUND);
     }
     arguments_add_all(&run.arguments, options);
     err = process_run(&run, PROCESS_FOREVER);
-    if (err == QH_OK) {
-        *ret_answer = run.status == 0 ? json_loads(run.out, 0, NULL) : NULL;
-        err = *ret_answer != NULL ? QH_OK : QH_EREFUSED;
-    } else {
-        err = err == QH_ENOTFOUND || err == QH_EPERM ? QH_ENOTFOUND : QH_ESYSTEM;
-    }
+    *ret_answer = err == QH_OK && run.status == 0 ? json_loads(run.out, 0, NULL) : NULL;
+    err = *ret_answer != NULL ? QH_OK : judge(cli, &run, err);
     process_run_close(&run);
     return err;
 }
 
 int offline_fail(struct cli *cli, enum qh_err err, const char *what)
 {
-    if (err == QH_EREFUSED && !cli->output.json) {
+    if (problem[0] == '\0' && !cli->output.json) {
         (void)fprintf(cli->output.err, "quadhsm: %s failed: see the message of quadhsmd above\n",
                       what);
         return (int)output_exit_status(err);
     }
     return output_fail(&cli->output, err,
-                       err == QH_ENOTFOUND  ? "quadhsmd was not found: give its path with --daemon"
-                       : err == QH_EREFUSED ? "see the message of quadhsmd above"
-                                            : NULL,
-                       "%s", what);
+                       problem[0] != '\0' ? problem : "see the message of quadhsmd above", "%s",
+                       what);
 }

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/explain.h"
 #include "base/os/folder.h"
 #include "cli/term/newfile.h"
 
@@ -92,7 +93,8 @@ int outfile_check_name(const struct cli *cli, const char *advice)
         return output_misuse(&cli->output, "--out cannot be empty or standard output: give a name");
     }
     if (lstat(path, &status) == 0) {
-        return output_fail(&cli->output, QH_EEXIST, advice, "%s", path);
+        return output_fail(&cli->output, QH_EEXIST,
+                           explain_text("it exists already, and %s", advice), "%s", path);
     }
     return errno == ENOENT ? EXIT_DONE
                            : output_fail(&cli->output, err_from_errno(errno), strerror(errno),

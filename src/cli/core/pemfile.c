@@ -31,9 +31,10 @@ static int read_all(struct cli *cli, const char *path, struct secret **ret_text,
     enum qh_err err = secret_new(FILE_SIZE_MAX, &text);
 
     if (err != QH_OK) {
-        return output_fail(&cli->output, err,
-                           "the limit of locked memory may be too low (ulimit -l)", "reading %s",
-                           path);
+        return output_fail(
+            &cli->output, err,
+            "memory cannot be locked: the limit of locked memory may be too low (ulimit -l)",
+            "reading %s", path);
     }
     err = file_read_into(path, secret_bytes(text), FILE_SIZE_MAX, ret_size);
     if (err != QH_OK) {

@@ -134,11 +134,12 @@ int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secr
         return output_fail(&cli->output, err, NULL, "making the shares");
     }
     if (outfile_make_folder(folder) != 0) {
-        status =
-            output_fail(&cli->output, err_from_errno(errno),
-                        errno == EEXIST ? "nothing is overwritten: name another folder with --out"
-                                        : strerror(errno),
-                        "making the folder %s", folder);
+        status = output_fail(
+            &cli->output, err_from_errno(errno),
+            errno == EEXIST
+                ? "it exists already, and nothing is overwritten: name another folder with --out"
+                : strerror(errno),
+            "making the folder %s", folder);
     } else {
         /* The first share is written last, so it shows that the folder is complete. */
         for (unsigned i = count; i > 0 && status == EXIT_DONE; i--) {
@@ -226,11 +227,11 @@ static int check_numbers(struct cli *cli, unsigned needed)
 static int check_complete(struct cli *cli)
 {
     return is_missing(cli, 1)
-               ? output_fail(
-                     &cli->output, QH_ENOTFOUND,
-                     "if the command was interrupted before it wrote this file, the cluster "
-                     "has not changed: run it with a new folder and without --again",
-                     "%s/share-1.txt", options_text(&cli->options, "out"))
+               ? output_fail(&cli->output, QH_ENOTFOUND,
+                             "the file is not there; if the command was interrupted before it "
+                             "wrote this file, the cluster "
+                             "has not changed: run it with a new folder and without --again",
+                             "%s/share-1.txt", options_text(&cli->options, "out"))
                : EXIT_DONE;
 }
 
@@ -265,9 +266,9 @@ int share_sheets_check(const struct cli *cli)
 {
     return options_flag(&cli->options, "again")
                ? EXIT_DONE
-               : outfile_check_name(cli,
-                                    "nothing is overwritten: give another name with --out, or add "
-                                    "--again to finish the command that wrote it");
+               : outfile_check_name(cli, "it exists already, and nothing is overwritten: give "
+                                         "another name with --out, or add "
+                                         "--again to finish the command that wrote it");
 }
 
 static bool is_refusal(enum qh_err err)

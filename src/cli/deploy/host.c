@@ -434,7 +434,8 @@ int deploy_join(struct deploy *deploy, unsigned index)
     int status;
 
     /* A cluster with older nodes makes only tokens for any node. */
-    if (err == QH_OK && strstr(token.err, err_message(QH_EUNSUPPORTED)) != NULL) {
+    if (err == QH_OK && token.status != 0 &&
+        strstr(token.err, "all nodes must run the new version") != NULL) {
         process_run_close(&token);
         err = run_token(deploy, host, false, arguments, &token);
     }

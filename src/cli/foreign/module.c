@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "base/limits.h"
 
 #define SLOTS_MAX 1024u
@@ -150,7 +151,7 @@ static int choose_slot(struct cli *cli, const char *slot, struct source *source)
     }
     if (!read_token(source, (CK_SLOT_ID)number)) {
         return output_fail(&cli->output, QH_ENOTFOUND,
-                           "`pkcs11-tool --module MODULE --list-slots` shows which exist",
+                           "\n`pkcs11-tool --module MODULE --list-slots` shows which exist",
                            "slot %s", slot);
     }
     return EXIT_DONE;
@@ -288,7 +289,7 @@ QH_RESULT source_read(const struct source *source, CK_OBJECT_HANDLE object, CK_A
         err = QH_ENOTFOUND;
     }
     if (err == QH_OK && size > ATTRIBUTE_SIZE_MAX) {
-        err = QH_ELIMIT;
+        err = explain_limit(NULL, "an attribute has more than %u bytes", ATTRIBUTE_SIZE_MAX);
     }
     if (err != QH_OK || size == 0) {
         if (err == QH_OK) {

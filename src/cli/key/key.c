@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/explain.h"
 #include "cli/core/cli.h"
 #include "cli/core/unreached.h"
 #include "cli/key/export.h"
@@ -128,10 +129,11 @@ static int run_chosen(struct cli *cli, with_chosen act)
     }
     status = keyfind_open(cli, token, name, &found);
     if (status == EXIT_DONE && found.more) {
-        status = output_fail(
-            &cli->output, QH_EINVAL,
-            "too many keys have this name; give an object's id from `quadhsm key list --json`",
-            "key %s", name);
+        status = output_fail(&cli->output, QH_EINVAL,
+                             explain_text("too many keys have this name; the limit is %u objects: "
+                                          "give an object's id from `quadhsm key list --json`",
+                                          KEYFIND_MAX),
+                             "key %s", name);
     } else if (status == EXIT_DONE) {
         status = found.count == 0 ? keyfind_fail_none(cli, name)
                                   : act(cli, token, found.objects, found.count);

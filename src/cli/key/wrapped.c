@@ -301,12 +301,14 @@ static int fail_unwrap(struct cli *cli, int err)
 {
     const char *hint =
         err == QUADHSM_EWRAPPED || err == QUADHSM_EWRAPPEDSIZE
-            ? "check that it was wrapped for this key, with RSA-OAEP, the hash of --oaep-hash and "
+            ? "it cannot be unwrapped: check that it was wrapped for this key, with RSA-OAEP, the "
+              "hash of --oaep-hash and "
               "an AES key of 256 bits. A private key has to be PKCS#8 in DER inside, of the type "
               "that --type says: `openssl pkcs8 -topk8 -nocrypt -outform DER`. An RSA key must "
               "have exactly two primes"
-        : err == QUADHSM_EKEYUSE ? "`quadhsm key wrapping-key` makes a key that may unwrap"
-                                 : quadhsm_error_detail();
+        : err == QUADHSM_EKEYUSE
+            ? "this key may not unwrap: `quadhsm key wrapping-key` makes a key that may unwrap"
+            : quadhsm_error_detail();
 
     return output_fail(&cli->output, (enum qh_err)err, hint, "importing %s",
                        options_text(&cli->options, "label"));

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "base/limits.h"
 #include "cli/keyfile/keyfile_private.h"
 #include "crypto/key/curve.h"
@@ -47,7 +48,8 @@ static QH_RESULT encode(X509 *x509, struct keyfile_certificate *ret_certificate)
 
     for (unsigned i = 0; i < PARTS; i++) {
         if (sizes[i] <= 0 || sizes[i] > (int)ATTRIBUTE_SIZE_MAX) {
-            return QH_ELIMIT;
+            return explain_limit(NULL, "a certificate has at most %u bytes of DER",
+                                 ATTRIBUTE_SIZE_MAX);
         }
         size += (size_t)sizes[i];
     }
@@ -103,9 +105,9 @@ QH_RESULT keyfile_take_certificate(struct keyfile_reading *reading, X509 *certif
     enum qh_err err;
 
     if (file->certificate_count == KEYFILE_CERTIFICATES_MAX) {
-        (void)snprintf(reading->detail, KEYFILE_DETAIL_ROOM, "a file has at most %u certificates",
-                       KEYFILE_CERTIFICATES_MAX);
-        return QH_ELIMIT;
+        return keyfile_say(
+            reading, QH_ELIMIT, "%s",
+            explain_text("a file has at most %u certificates; split it", KEYFILE_CERTIFICATES_MAX));
     }
     *next = (struct keyfile_certificate){.block = NULL};
     err = check_curve(reading, certificate);

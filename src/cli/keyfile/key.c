@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "cli/keyfile/keyfile_private.h"
 #include "client/api/parameter_set.h"
 #include "crypto/key/id.h"
@@ -293,7 +294,9 @@ QH_RESULT keyfile_add(struct keyfile_reading *reading, struct keyfile_key *key, 
 
     if (file->key_count == KEYFILE_KEYS_MAX) {
         release(key);
-        return keyfile_say(reading, QH_ELIMIT, "a file may have at most 16 keys; split it");
+        return keyfile_say(
+            reading, QH_ELIMIT, "%s",
+            explain_text("a file may have at most %u keys; split it", KEYFILE_KEYS_MAX));
     }
     if (name != NULL) {
         (void)snprintf(key->name, sizeof(key->name), "%s", name);

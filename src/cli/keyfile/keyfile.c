@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/explain.h"
 #include "base/os/file.h"
 #include "base/paste.h"
 #include "cli/keyfile/keyfile_private.h"
@@ -46,7 +47,8 @@ static QH_RESULT read_open(int fd, struct secret **ret_content, char *ret_detail
         return say(ret_detail, QH_EINVAL, "the file is empty");
     }
     if (size == KEYFILE_SIZE_MAX && read(fd, &more, 1) != 0) {
-        return say(ret_detail, QH_ELIMIT, "a key file may have at most 65,536 bytes");
+        return say(ret_detail, QH_ELIMIT,
+                   explain_text("a key file may have at most %u bytes", KEYFILE_SIZE_MAX));
     }
     return secret_from(secret_view(buffer), size, ret_content);
 }

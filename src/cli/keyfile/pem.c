@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "base/paste.h"
 
 #define LINE 64u
@@ -171,7 +172,7 @@ static QH_RESULT write_pem(const char *label, struct bytes body, struct secret *
     SECRET_SCOPED struct secret *room = NULL;
     struct bytes_writer writer;
     size_t size = body.size + body.size / LINE + 4 * KEYTEXT_LABEL_ROOM;
-    enum qh_err err = size <= SECRET_SIZE_MAX ? secret_new(size, &room) : QH_ELIMIT;
+    enum qh_err err = secret_new(size, &room);
 
     if (err != QH_OK) {
         return err;
@@ -181,7 +182,8 @@ static QH_RESULT write_pem(const char *label, struct bytes body, struct secret *
     write_header(&body, &writer);
     write_body(body, &writer);
     write_line(END, label, &writer);
-    return writer.failed ? QH_ELIMIT : secret_from(secret_view(room), writer.size, ret_pem);
+    return writer.failed ? explain_limit(NULL, "a key has at most %u bytes as PEM", SECRET_SIZE_MAX)
+                         : secret_from(secret_view(room), writer.size, ret_pem);
 }
 
 QH_RESULT keytext_next(struct keytext *text, char ret_label[KEYTEXT_LABEL_ROOM],
@@ -258,5 +260,6 @@ QH_RESULT keytext_clean(const struct secret *content, struct secret **ret_pem)
     if (err != QH_ENOTFOUND || writer.size == 0) {
         return err;
     }
-    return writer.failed ? QH_ELIMIT : secret_from(writer.base, writer.size, ret_pem);
+    return writer.failed ? explain_limit(NULL, "a key has at most %u bytes as PEM", SECRET_SIZE_MAX)
+                         : secret_from(writer.base, writer.size, ret_pem);
 }

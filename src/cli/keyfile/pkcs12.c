@@ -2,9 +2,10 @@
  * keyfile.h. */
 #include <openssl/pkcs12.h>
 
+#include "base/explain.h"
 #include "cli/keyfile/keyfile_private.h"
 
-#define DEPTH_MAX 4u /* levels of nested bags */
+#define BAG_DEPTH_MAX 4u /* levels of nested bags */
 #define PART_DAMAGED "it is PKCS#12, but one of its parts is damaged"
 
 static QH_RESULT take_bags(struct keyfile_reading *reading, const STACK_OF(PKCS12_SAFEBAG) * bags,
@@ -47,9 +48,12 @@ static QH_RESULT take_bag(struct keyfile_reading *reading, PKCS12_SAFEBAG *bag, 
     case NID_certBag:
         return take_certificate(reading, bag);
     case NID_safeContentsBag:
-        return depth < DEPTH_MAX
+        return depth < BAG_DEPTH_MAX
                    ? take_bags(reading, PKCS12_SAFEBAG_get0_safes(bag), depth + 1)
-                   : keyfile_say(reading, QH_ELIMIT, "its parts are nested too deeply");
+                   : keyfile_say(
+                         reading, QH_ELIMIT, "%s",
+                         explain_text("its parts are nested too deeply: at most %u levels are read",
+                                      BAG_DEPTH_MAX));
     case NID_crlBag:
         keyfile_leave(reading->file, "a revocation list");
         return QH_OK;

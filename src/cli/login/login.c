@@ -45,7 +45,9 @@ static int person_open(struct cli *cli, const char *pin_option, struct person *r
                                  : output_misuse(&cli->output, "--user-key needs --user NAME");
     }
     if (strlen(ret_person->name) > USER_NAME_LENGTH_MAX) {
-        return output_misuse(&cli->output, "the name given with --user is too long");
+        return output_misuse(&cli->output,
+                             "the name given with --user is too long: it has at most %u characters",
+                             USER_NAME_LENGTH_MAX);
     }
     if (place.key != NULL) {
         place.pin_file = options_text(&cli->options, pin_option);

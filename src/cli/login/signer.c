@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/core/early.h"
 #include "cli/keyfile/keyfile.h"
 #include "cli/login/signer_token.h"
 #include "cli/login/signer_uri.h"
@@ -140,9 +141,13 @@ static int open_file(struct cli *cli, const struct cli_signer_place *place,
 int cli_signer_open(struct cli *cli, const struct cli_signer_place *place,
                     struct cli_signer **ret_signer)
 {
-    struct cli_signer *signer = calloc(1, sizeof(*signer));
-    int status;
+    int status = place->pin_file == NULL ? early_reach(cli) : EXIT_DONE;
+    struct cli_signer *signer;
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    signer = calloc(1, sizeof(*signer));
     if (signer == NULL) {
         return output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
     }

@@ -62,8 +62,8 @@ static int find_key(struct cli *cli, const struct source *source, const struct s
     }
     return output_fail(&cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
                        count == 0
-                           ? "`pkcs11-tool --module MODULE --login --list-objects` lists the keys"
-                           : "name one with object=LABEL or id=%01",
+                           ? "\n`pkcs11-tool --module MODULE --login --list-objects` lists the keys"
+                           : "several keys match: name one with object=LABEL or id=%01",
                        "looking for %s %s key of the token %s", count == 0 ? "the" : "only one",
                        half, source->name);
 }

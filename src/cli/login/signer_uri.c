@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/explain.h"
+
 static int digit(char c)
 {
     static const char digits[] = "0123456789abcdef";
@@ -90,7 +92,10 @@ static QH_RESULT take(struct signer_uri *uri, const char *text, size_t length, b
     }
     if (!decode(equals + 1, length - name_length - 1, (uint8_t *)to, &size) || size == 0 ||
         (to != (char *)uri->id && strlen(to) != size)) {
-        return refuse(ret_detail, "a value is empty, too long or has a wrong escape", text, length);
+        return refuse(ret_detail,
+                      explain_text("a value is empty, has a wrong escape or more than %u bytes",
+                                   SIGNER_URI_TEXT_ROOM - 1),
+                      text, length);
     }
     uri->id_size = to == (char *)uri->id ? size : uri->id_size;
     return QH_OK;

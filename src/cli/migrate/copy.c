@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "cli/migrate/compare.h"
 #include "cli/object/find.h"
 #include "cli/object/template.h"
@@ -411,14 +412,16 @@ static int verify(struct copy *copy, const struct quadhsm_object *object)
 static void refuse(struct copy *copy, int err)
 {
     const char *detail = quadhsm_error_detail();
-    bool large = err == QUADHSM_ELIMIT && detail[0] == '\0';
+    /* Older nodes give no detail for an object that is too large. */
+    bool large =
+        err == QUADHSM_ELIMIT && (detail[0] == '\0' || strstr(detail, EXPLAIN_OBJECT) != NULL);
     bool never = large || copy->weak || err == QUADHSM_EKEYSIZE || err == QUADHSM_ECURVE ||
                  err == QUADHSM_EKEYTYPE;
 
     if (copy->weak) {
         detail = TOO_WEAK;
-    } else if (large) {
-        detail = "the object is too large";
+    } else if (large && detail[0] == '\0') {
+        detail = explain_text(EXPLAIN_OBJECT "%u bytes", STORE_VALUE_SIZE_MAX);
     } else if (detail[0] == '\0') {
         detail = quadhsm_error_message(err);
     }
@@ -564,8 +567,9 @@ static int consider(struct copy *copy)
     }
     if (err != QH_OK) {
         decide(copy, err == QH_ELIMIT ? MIGRATE_LEFT : MIGRATE_FAILED,
-               err == QH_ELIMIT ? "an attribute has more than 32,768 bytes"
-                                : "the other module does not tell its attributes");
+               err == QH_ELIMIT
+                   ? explain_text("an attribute has more than %u bytes", ATTRIBUTE_SIZE_MAX)
+                   : "the other module does not tell its attributes");
         return EXIT_DONE;
     }
     status = look(copy);

@@ -181,7 +181,8 @@ static int run_softhsm(struct cli *cli)
 
     if (conf != NULL && (access(conf, R_OK) != 0 || setenv("SOFTHSM2_CONF", conf, 1) != 0)) {
         return output_fail(&cli->output, QH_ENOTFOUND,
-                           "--conf names the softhsm2.conf of the token, and it must be readable",
+                           "the file cannot be read: --conf names the softhsm2.conf of the token, "
+                           "and it must be readable",
                            "reading %s", conf);
     }
     for (size_t i = 0; path == NULL && i < sizeof(places) / sizeof(places[0]); i++) {
@@ -189,7 +190,8 @@ static int run_softhsm(struct cli *cli)
     }
     if (path == NULL) {
         return output_fail(&cli->output, QH_ENOTFOUND,
-                           "install the package softhsm2, or name its library with --module FILE",
+                           "it is not installed: install the package softhsm2, or name its library "
+                           "with --module FILE",
                            "looking for libsofthsm2.so");
     }
     return run_module(cli, path);

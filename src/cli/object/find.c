@@ -178,7 +178,7 @@ static bool is_of(const struct quadhsm_object *object, unsigned classes)
 int keyfind_fail_none(struct cli *cli, const char *name)
 {
     return output_fail(&cli->output, QH_ENOTFOUND,
-                       "`quadhsm key list` shows which exist; write a label or an id", "key %s",
+                       "\n`quadhsm key list` shows which exist; write a label or an id", "key %s",
                        name);
 }
 

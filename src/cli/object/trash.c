@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/cryptoki.h"
+#include "base/explain.h"
 #include "cli/core/ask.h"
 #include "cli/term/progress.h"
 
@@ -252,7 +253,7 @@ static int choose_partition(struct asking *asking, Quadhsm__KeptInfo **ret_info)
         status = output_fail(
             &asking->cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
             count == 0
-                ? "`quadhsm partition deleted` names those that can be "
+                ? "\n`quadhsm partition deleted` names those that can be "
                   "restored"
                 : "several partitions have this name: give an id from `quadhsm partition deleted`",
             "deleted partition %s", name);
@@ -525,7 +526,7 @@ static int choose_keys(struct asking *asking, bool whole, size_t *ret_count)
     }
     if (count == 0 || name[0] == '\0') {
         return output_fail(&asking->cli->output, QH_ENOTFOUND,
-                           "`quadhsm key deleted` names those that can be restored",
+                           "\n`quadhsm key deleted` names those that can be restored",
                            "destroyed key %s", name);
     }
     if (several) {
@@ -549,10 +550,12 @@ int trash_find_keys(struct cli *cli, struct quadhsm_token *token,
 
     count = status == EXIT_DONE ? drop_copies(&asking, count) : 0;
     if (status == EXIT_DONE && count > room) {
-        status = output_fail(
-            &cli->output, QH_ELIMIT,
-            "this name matches too many objects: give an object from `quadhsm key deleted`",
-            "destroyed key %s", options_argument(&cli->options, 0));
+        status = output_fail(&cli->output,
+                             explain_limit(NULL,
+                                           "this name matches too many objects; the limit is %zu: "
+                                           "give an object from `quadhsm key deleted`",
+                                           (size_t)room),
+                             NULL, "destroyed key %s", options_argument(&cli->options, 0));
     }
     if (status == EXIT_DONE) {
         *ret_count = 0;

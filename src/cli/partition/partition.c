@@ -11,6 +11,7 @@
 #include "cli/object/trash.h"
 #include "cli/partition/rules.h"
 #include "cli/partition/rules_text.h"
+#include "client/api/client.h"
 
 /* ---- list and show ---- */
 
@@ -204,7 +205,7 @@ static int run_show(struct cli *cli)
     }
     if (response->partitions->n_partitions != 1) {
         status =
-            output_fail(&cli->output, QH_ENOTFOUND, "`quadhsm partition list` shows which exist",
+            output_fail(&cli->output, QH_ENOTFOUND, "\n`quadhsm partition list` shows which exist",
                         "partition \"%s\"", name);
     } else if (cli->output.json) {
         output_json(&cli->output, partition_json(response->partitions->partitions[0]));
@@ -268,8 +269,9 @@ static int read_state(struct cli *cli, const char *name, bool *ret_unclaimed)
     free(list);
     return found ? EXIT_DONE
                  : output_fail(&cli->output, QH_ENOTFOUND,
-                               "`quadhsm partition list` shows which exist; this client may be "
-                               "enrolled only for other partitions",
+                               client_refusal(cli->handle,
+                                              "this client may use no partition of this name: "
+                                              "`quadhsm partition list` shows which exist"),
                                "partition %s", name);
 }
 

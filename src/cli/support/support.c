@@ -73,8 +73,8 @@ static int write_bundle(const struct output *output, const char *path, const cha
     }
     status = err == QH_OK ? outfile_new_commit(&file, output)
                           : output_fail(output, err,
-                                        err == QH_ENOTFOUND ? "install gzip"
-                                                            : "check whether the disk is full",
+                                        err == QH_ENOTFOUND ? "gzip is missing: install gzip"
+                                                            : "\ncheck whether the disk is full",
                                         "writing %s", path);
     outfile_new_close(&file);
     return status;

@@ -18,8 +18,9 @@
 static int fail(const struct outfile_new *file, const struct output *output, int errnum)
 {
     return output_fail(output, err_from_errno(errnum),
-                       errnum == EEXIST ? "nothing is overwritten: name another file"
-                                        : strerror(errnum),
+                       errnum == EEXIST
+                           ? "it exists already, and nothing is overwritten: name another file"
+                           : strerror(errnum),
                        "writing %s", file->path);
 }
 

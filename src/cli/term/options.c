@@ -207,7 +207,8 @@ static QH_RESULT take_value(struct options *options, const struct option_spec *s
         return refuse(options->command, ret_error, "--%s is given twice", spec->name);
     }
     if (options->value_count == OPTIONS_VALUES_MAX) {
-        return refuse(options->command, ret_error, "there are too many options");
+        return refuse(options->command, ret_error, "there are too many options: give at most %u",
+                      OPTIONS_VALUES_MAX);
     }
     if ((spec->kind == OPTION_NUMBER || (spec->kind == OPTION_MAYBE && text != NULL)) &&
         !parse_value(spec, text, &number)) {

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 
 #define TEXT_ROOM 1024u
 #define LINE_ROOM 2048u
@@ -186,6 +187,8 @@ const char *output_hint(enum qh_err err)
         return "type its passphrase: `quadhsm node unlock` on that node";
     case QH_EUNINITIALIZED:
         return "`quadhsm node init` makes a new cluster, `quadhsm node join` joins one";
+    case QH_ELIMIT:
+        return "`quadhsm cluster limits` shows the limits that can be raised";
     case QH_EBUSY:
     case QH_ECONFLICT:
         return "try again";
@@ -224,6 +227,7 @@ static const char *hint_beside(const struct output *output, enum qh_err err, con
     case QH_ETIMEOUT:
     case QH_EUNKNOWN:
     case QH_ETLS:
+    case QH_ENOTENROLLED:
     case QH_ENOQUORUM:
     case QH_ESYSTEM:
         return hint_for(err, detail);
@@ -277,6 +281,49 @@ static void join_lines(const char *text, char *ret_text, size_t room)
     }
 }
 
+/* Return what has happened, if @detail does not begin with it. Otherwise return NULL. */
+static const char *headline(const struct output *output, enum qh_err err, const char *detail)
+{
+    bool has_none = detail[0] == '\0' || detail[0] == '\n';
+
+    if ((err == QH_ECONN || err == QH_ETIMEOUT) && !output->local) {
+        return err == QH_ECONN ? "no node can be reached" : "no node has answered in time";
+    }
+    if (err == QH_ELIMIT && has_none) {
+        return "the node refuses it for a limit, and is too old to say which";
+    }
+    return has_none || explain_code_suffices(err) ? err_message(err) : NULL;
+}
+
+static void fail_text(const struct output *output, enum qh_err err, const char *what,
+                      const char *detail)
+{
+    const char *first = headline(output, err, detail);
+    const char *rest = detail;
+    char line[2 * TEXT_ROOM];
+
+    if (first == NULL) {
+        size_t length = strcspn(detail, "\n");
+
+        output_safe(detail, length, line, sizeof(line));
+        first = line;
+        rest += length;
+    }
+    (void)fprintf(output->err, "quadhsm: %s: %s\n", what, first);
+    output_detail(output, rest + (rest[0] == '\n' ? 1 : 0));
+    output_detail(output, hint_beside(output, err, detail));
+}
+
+/* The code that has met a limit in this process may have passed on only the code, or EFBIG. */
+static const char *detail_of(enum qh_err err, const char *given)
+{
+    const char *limit = err == QH_ELIMIT ? explain_take_limit() : NULL;
+
+    given = given != NULL ? given : "";
+    return limit != NULL && (given[0] == '\0' || strcmp(given, strerror(EFBIG)) == 0) ? limit
+                                                                                      : given;
+}
+
 int output_fail(const struct output *output, enum qh_err err, const char *detail,
                 const char *format, ...)
 {
@@ -289,7 +336,7 @@ int output_fail(const struct output *output, enum qh_err err, const char *detail
     (void)vsnprintf(what, sizeof(what), format, arguments);
     va_end(arguments);
     output_safe(what, strlen(what), safe, sizeof(safe));
-    detail = detail != NULL ? detail : "";
+    detail = detail_of(err, detail);
     if (output->json) {
         char safe_detail[4 * TEXT_ROOM];
 
@@ -297,9 +344,7 @@ int output_fail(const struct output *output, enum qh_err err, const char *detail
         fail_json(output, err, safe, safe_detail, status);
         return status;
     }
-    (void)fprintf(output->err, "quadhsm: %s: %s\n", safe, err_message(err));
-    output_detail(output, detail);
-    output_detail(output, hint_beside(output, err, detail));
+    fail_text(output, err, safe, detail);
     return status;
 }
 

@@ -67,8 +67,10 @@ void output_json(const struct output *output, json_t *value);
 /* The same, but print only with --json. It is the counterpart of output_say(). */
 void output_json_only(const struct output *output, json_t *value);
 
-/* Print "quadhsm: what: message", the detail and a hint on stderr, or an object with --json.
- * @detail may be NULL or "". Returns the exit status for @err. */
+/* Print "quadhsm: what: first line of @detail", the other lines and a hint on stderr, or an object
+ * with --json. The first line of @detail therefore says what has happened. The message of @err
+ * takes its place if @detail is NULL or that line is empty, and precedes it if the message says
+ * more than a kind of error (base/explain.h). Returns the exit status for @err. */
 int output_fail(const struct output *output, enum qh_err err, const char *detail,
                 const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* Report a usage error that the tables of options cannot detect. Returns EXIT_USAGE. */

@@ -243,10 +243,10 @@ QH_RESULT password_get(const struct password_ask *ask, struct secret **ret_passw
     }
     terminal = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
     if (terminal < 0) {
-        (void)snprintf(ret_detail, PASSWORD_DETAIL_ROOM,
-                       "%s: there is no terminal to ask on; give --%s FILE, or --%s - for standard "
-                       "input",
-                       ask->prompt, ask->option, ask->option);
+        (void)snprintf(
+            ret_detail, PASSWORD_DETAIL_ROOM,
+            "there is no terminal to ask on; give --%s FILE, or --%s - for standard input",
+            ask->option, ask->option);
         return QH_EINVAL;
     }
     err = password_prompt(terminal, ask, ret_password, ret_detail);

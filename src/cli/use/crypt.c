@@ -5,6 +5,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "cli/use/envelope.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
@@ -180,8 +181,10 @@ static int encrypt_chunks(struct message *message)
         status = data_in_read(message->in, message->chunk, sizeof(message->chunk), &size);
         total += size;
         if (total > ENVELOPE_CONTENT_SIZE_MAX) {
-            return usekey_fail(message->key, QH_ELIMIT,
-                               "AES-GCM encrypts less than 64 GiB in one message; split the data");
+            return usekey_fail(
+                message->key, QH_ELIMIT,
+                explain_text("AES-GCM encrypts less than %u GiB in one message; split the data",
+                             (unsigned)(ENVELOPE_CONTENT_SIZE_MAX >> 30) + 1));
         }
         if (status == EXIT_DONE && size > 0) {
             status = data_out_write(message->out, envelope_chunk(size, frame));

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/explain.h"
 #include "base/limits.h"
 #include "base/os/file.h"
 #include "base/os/system.h"
@@ -307,9 +308,11 @@ static int write_stream(struct data_out *out, struct bytes bytes)
 int data_out_write(struct data_out *out, struct bytes bytes)
 {
     if (out->held != NULL && bytes.size > DATA_HELD_SIZE_MAX - out->size) {
-        return output_fail(&out->cli->output, QH_ELIMIT,
-                           "a result in JSON or on a terminal has at most 1 MiB; give --out FILE",
-                           "printing");
+        return output_fail(
+            &out->cli->output, QH_ELIMIT,
+            explain_text("a result in JSON or on a terminal has at most %u MiB; give --out FILE",
+                         DATA_HELD_SIZE_MAX >> 20),
+            "printing");
     }
     if (out->held != NULL && bytes.size > 0) {
         memcpy(out->held + out->size, bytes.base, bytes.size);

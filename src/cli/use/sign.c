@@ -196,8 +196,10 @@ static int write_random(struct cli *cli, struct data_out *out, enum form form, s
 
     err = err == QH_OK ? secret_new(2 * room + 5, &text) : err;
     if (err != QH_OK) {
-        return output_fail(&cli->output, err, "raise the limit of locked memory with `ulimit -l`",
-                           "getting random bytes");
+        return output_fail(
+            &cli->output, err,
+            "memory cannot be locked: raise the limit of locked memory with `ulimit -l`",
+            "getting random bytes");
     }
     while (left > 0 && status == EXIT_DONE) {
         size_t size = left < room ? left : room;

@@ -207,6 +207,28 @@ void client_resume(struct quadhsm *handle)
     handle_unlock(handle);
 }
 
+void client_set_interactive(struct quadhsm *handle)
+{
+    handle->interactive = true;
+}
+
+bool client_was_served(struct quadhsm *handle)
+{
+    bool served;
+
+    handle_lock(handle);
+    served = handle->served;
+    handle_unlock(handle);
+    return served;
+}
+
+const char *client_refusal(struct quadhsm *handle, const char *text)
+{
+    error_set_detail("%s", text);
+    handle_name_client(handle, QH_ENOTENROLLED);
+    return quadhsm_error_detail();
+}
+
 bool client_can_read_files(const struct quadhsm *handle)
 {
     const struct client_config *config = handle->config;

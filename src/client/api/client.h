@@ -17,6 +17,17 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
 void client_suspend(struct quadhsm *handle);
 void client_resume(struct quadhsm *handle);
 
+/* A person waits for the calls of @handle, so they fail as soon as the result is certain. That is
+ * when no node has answered yet and nothing listens at any address for CALL_ABSENT_MS, or when all
+ * nodes that run lack a majority and call a PIN wrong. Thread: before the first call. */
+void client_set_interactive(struct quadhsm *handle);
+/* Returns true if a node has answered a call of this process. */
+bool client_was_served(struct quadhsm *handle);
+
+/* Word a refusal that depends on the client: @text, the client's name and the path of its
+ * configuration. Returns quadhsm_error_detail(), which this replaces. This takes no lock. */
+const char *client_refusal(struct quadhsm *handle, const char *text);
+
 /* Returns true if this process can still read the files from which @handle was opened. */
 bool client_can_read_files(const struct quadhsm *handle);
 

@@ -274,6 +274,7 @@ int impl_quadhsm_token_open_name(struct quadhsm *handle, const char *name,
     free(list);
     if (error == QUADHSM_ENOTFOUND) {
         error_set_detail("this client may use no partition \"%s\"", name);
+        handle_name_client(handle, QH_ENOTFOUND);
     }
     return error;
 }

@@ -5,9 +5,11 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/explain.h"
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
+#include "client/core/error.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 
@@ -316,6 +318,9 @@ static bool begin(struct call *call, struct attempt *attempt)
     keep_certificate(call, attempt->shared);
     err = submit(call, attempt);
     if (err != QH_OK) {
+        const char *limit = err == QH_ELIMIT ? explain_take_limit() : NULL;
+
+        error_set_detail("%s", limit != NULL ? limit : "");
         call_let_go(call, attempt);
         call_end(call, err); /* too large for a frame, or out of memory */
         return true;

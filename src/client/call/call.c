@@ -173,6 +173,21 @@ static void end_refused(struct call *call)
     call_end(call, call->maybe_done ? QH_ETIMEOUT : QH_ETICKET);
 }
 
+/* Return true if a person waits for the call, and another round would bring the same errors. */
+static bool is_certain(const struct call *call, uint64_t now_ms)
+{
+    bool served;
+
+    if (!call->handle->interactive || call->round.uncertain) {
+        return false;
+    }
+    handle_lock(call->handle);
+    served = call->handle->served;
+    handle_unlock(call->handle);
+    return call->pin_wrong ||
+           (!served && !call->accepted && now_ms >= call->begun_ms + CALL_ABSENT_MS);
+}
+
 /* In CALL_EXHAUSTED, pause before the next round, or give up if it cannot succeed. */
 static void end_round(struct call *call, uint64_t now_ms)
 {
@@ -183,7 +198,8 @@ static void end_round(struct call *call, uint64_t now_ms)
         end_refused(call);
         return;
     }
-    if (call->only != NULL ? !may_have_restarted(call) : !call->round.hopeful) {
+    if (is_certain(call, now_ms) ||
+        (call->only != NULL ? !may_have_restarted(call) : !call->round.hopeful)) {
         call_end(call, worst != QH_OK ? worst : call->only != NULL ? QH_ENOTFOUND : QH_ECONN);
         return;
     }
@@ -297,11 +313,21 @@ static void run(struct call *call)
 
 /* ---- the call ---- */
 
+static bool is_login(const struct call *call)
+{
+    return call->request->op_case == QUADHSM__REQUEST__OP_LOGIN ||
+           call->request->op_case == QUADHSM__REQUEST__OP_USER_LOGIN;
+}
+
 static void explain(const struct call *call)
 {
     switch ((int)call->result) {
     case QH_ENOQUORUM:
-        error_set_detail("keys can be used, changes wait for a majority of the nodes (%s)",
+        error_set_detail("%s (%s)",
+                         is_login(call)
+                             ? "the PIN is wrong, or this client has given a wrong one before, so "
+                               "the login needs a majority of the nodes"
+                             : "keys can be used, changes wait for a majority of the nodes",
                          call->report.text);
         return;
     case QH_EUNKNOWN:
@@ -349,11 +375,19 @@ static void conclude(struct call *call)
     if (call->result == QH_OK || kind_verdict(call->request, call->result) == KIND_FINAL) {
         return;
     }
+    if (call->pin_wrong && call->handle->interactive) {
+        call->result = QH_EPIN;
+        error_set_detail("only nodes without a majority have checked it, and they do not know a "
+                         "PIN that was changed elsewhere (%s)",
+                         call->report.text);
+        return;
+    }
     if (call->maybe_done && call->request->op_case != QUADHSM__REQUEST__OP_LOGIN) {
         call->result = QH_EUNKNOWN;
     }
     explain(call);
     explain_certificate(call);
+    handle_name_client(call->handle, call->result);
 }
 
 /* @traced_ns is the time at which the call began, or 0 without a trace. */
@@ -456,7 +490,8 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
         guest_explain();
         return QH_ESYSTEM;
     }
-    call.deadline_ms = clock_monotonic_ms() + call.limit_ms;
+    call.begun_ms = clock_monotonic_ms();
+    call.deadline_ms = call.begun_ms + call.limit_ms;
     draw = (call.once || kind_uses_keys(request)) && given_id.len == 0;
     if (draw) {
         request->request_id = (ProtobufCBinaryData){.data = request_id, .len = sizeof request_id};

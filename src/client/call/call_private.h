@@ -48,6 +48,8 @@
 /* For each millisecond to the farthest node, the default time-out of a change grows by this much.
  */
 #define CALL_FAR_ROUND_TRIPS 25u
+/* An interactive call waits so long for a node to listen, which covers a quick restart. */
+#define CALL_ABSENT_MS 1000u
 #define CALL_QUEUE_MS 600000u      /* the longest wait in queues for Argon2id */
 #define CALL_QUEUE_SILENT_MS 2000u /* without a report of progress, which comes every 500 ms */
 #define CALL_QUEUE_LOOK_MS 100u    /* how often a queued call wakes up after its deadline */
@@ -66,6 +68,7 @@ struct call_round {
     size_t tried_count;
     bool reused_failed; /* a connection that existed before this call broke */
     bool hopeful;       /* the call may succeed if it waits */
+    bool uncertain; /* a node has failed, but is neither absent nor has it called the PIN wrong */
 };
 
 struct call {
@@ -87,6 +90,7 @@ struct call {
     unsigned work_ms;      /* additional time while a node works on it; 0 if it is not slow */
 
     /* The progress. */
+    uint64_t begun_ms;
     uint64_t deadline_ms;
     unsigned transfer_ms; /* the part of the deadline that was added for moving much data far */
     unsigned distance_ms; /* the part that was added because the nodes are far away */
@@ -108,6 +112,8 @@ struct call {
     /* The result. */
     struct report report;
     struct refusal refusal;      /* of the ticket that came with the request */
+    bool accepted;               /* something has listened at the address of a node */
+    bool pin_wrong;              /* a node without a majority has said so */
     bool maybe_done;             /* a node got the request but did not answer */
     enum qh_err result;          /* in ENDED */
     Quadhsm__Response *response; /* in ENDED, with QH_OK */

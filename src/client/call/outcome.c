@@ -9,6 +9,7 @@
 #include "client/core/error.h"
 #include "client/core/notice.h"
 #include "client/policy/classify.h"
+#include "wire/detail.h"
 #include "wire/frame.h"
 
 #define BEHIND_MS \
@@ -42,6 +43,11 @@ void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err e
     }
     if (kind_verdict(call->request, err) == KIND_ELSEWHERE) {
         call->round.hopeful = true;
+    }
+    if (err == QH_ENOQUORUM && strcmp(text, DETAIL_PIN_WRONG) == 0) {
+        call->pin_wrong = true;
+    } else if (err != QH_ECONN || lookup_is_pending(endpoint)) {
+        call->round.uncertain = true;
     }
     call->maybe_done = call->maybe_done || (call->once && err == QH_EUNKNOWN);
 }
@@ -131,6 +137,7 @@ void call_take_failure(struct call *call, size_t index)
 
     call_note(call, attempt.endpoint, channel_error(channel), channel_error_text(channel));
     call->round.reused_failed = call->round.reused_failed || attempt.reused;
+    call->accepted = call->accepted || channel_was_accepted(channel);
     if (shared_channel_end(attempt.exchange) && call->once) {
         call->maybe_done = true;
     }
@@ -242,6 +249,7 @@ void call_take_answer(struct call *call, size_t index)
         }
     } else if (err != QH_OK) {
         error_set_detail("%s", response->detail);
+        handle_name_client(call->handle, err);
         wire_message_free(&response->base);
         call_end(call, err);
     } else {

@@ -9,6 +9,7 @@
 #include "base/os/fork.h"
 #include "base/shield.h"
 #include "client/cluster/ranking.h"
+#include "client/core/error.h"
 #include "client/core/notice.h"
 
 bool handle_is_broken(const struct quadhsm *handle)
@@ -25,6 +26,28 @@ void handle_lock(struct quadhsm *handle)
 void handle_unlock(struct quadhsm *handle)
 {
     mutex_unlock(&handle->lock);
+}
+
+/* Nodes of all versions use these words in each refusal that another client might not get. */
+static bool depends_on_client(enum qh_err err, const char *detail)
+{
+    static const char *const words[] = {
+        "this client",      "this certificate",         "only for clients", "only clients that",
+        "another client's", "the client's certificate", "the client has"};
+
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (strstr(detail, words[i]) != NULL) {
+            return true;
+        }
+    }
+    return err == QH_ENOTENROLLED || err == QH_ETLS || err == QH_EPEER || err == QH_EPINLOCKED;
+}
+
+void handle_name_client(struct quadhsm *handle, enum qh_err err)
+{
+    if (depends_on_client(err, quadhsm_error_detail())) {
+        error_add_detail("this is client %s, from %s", handle->name, handle->config->path);
+    }
 }
 
 void handle_saw_revision(struct quadhsm *handle, uint64_t revision)

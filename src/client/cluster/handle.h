@@ -28,11 +28,12 @@ struct tickets;
 struct quadhsm {
     struct quadhsm *next, **where; /* in the process's list; *@where points to this one */
     struct mutex lock;
-    unsigned faults;              /* shield_faults() when it was opened; never changes */
-    struct client_config *config; /* never changes */
-    SSL_CTX *context;             /* never changes; has the first certificate */
-    struct renewal renewal;       /* of the certificate */
-    struct socket_address source; /* local address; size 0: none; never changes */
+    unsigned faults;                       /* shield_faults() when it was opened; never changes */
+    struct client_config *config;          /* never changes */
+    SSL_CTX *context;                      /* never changes; has the first certificate */
+    struct renewal renewal;                /* of the certificate */
+    char name[CLIENT_NAME_LENGTH_MAX + 1]; /* the client's, from its certificate; never changes */
+    struct socket_address source;          /* local address; size 0: none; never changes */
     struct endpoints endpoints;
     struct buffer addresses;  /* the text of the file of lookup.h */
     struct endpoint *current; /* where calls go, with a reference; NULL: none yet */
@@ -48,7 +49,8 @@ struct quadhsm {
     struct tickets *logins; /* of all open tokens */
     struct client_revision_proof revision_proof;
     bool threads_forbidden;
-    bool suspended; /* by client_suspend(); only its caller reads it */
+    bool interactive; /* see client_set_interactive(); set before the first call */
+    bool suspended;   /* by client_suspend(); only its caller reads it */
     atomic_uint level;
     bool served; /* a node has answered a call of this process */
     atomic_uint timeout_ms;
@@ -65,6 +67,10 @@ bool handle_is_broken(const struct quadhsm *handle);
 
 void handle_lock(struct quadhsm *handle);
 void handle_unlock(struct quadhsm *handle);
+
+/* If the error @err and this thread's detail depend on which client asks, append the client's name
+ * and the path of its configuration to the detail. Thread: any. */
+void handle_name_client(struct quadhsm *handle, enum qh_err err);
 
 /* Note the revision of an answer. */
 void handle_saw_revision(struct quadhsm *handle, uint64_t revision);

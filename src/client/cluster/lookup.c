@@ -100,6 +100,14 @@ void lookup_explain(const struct endpoint *endpoint, char *text, size_t room)
     }
 }
 
+bool lookup_is_pending(const struct endpoint *endpoint)
+{
+    struct resolver_answer answer;
+
+    resolver_peek(endpoint->host, endpoint->port, &answer);
+    return answer.pending_ms > 0 || (answer.count == 0 && answer.problem == NULL);
+}
+
 /* The caller holds the lock. */
 static bool all_fail(const struct endpoints *endpoints)
 {

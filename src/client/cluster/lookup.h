@@ -52,6 +52,8 @@ uint64_t lookup_refund_ms(const struct quadhsm *handle, uint64_t before_ms);
 
 /* Append to the string @text that the endpoint's name does not resolve, if that is so. */
 void lookup_explain(const struct endpoint *endpoint, char *text, size_t room);
+/* Returns true if a lookup of the endpoint's name may still bring an address. */
+bool lookup_is_pending(const struct endpoint *endpoint);
 
 /* ---- for the thread that owns the probes ---- */
 

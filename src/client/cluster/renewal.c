@@ -73,6 +73,16 @@ void renewal_look(struct quadhsm *handle)
 
 void renewal_open(struct quadhsm *handle)
 {
+    char subject[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX] = "";
+    size_t prefix = strlen(PKI_CLIENT_PREFIX);
+
+    fork_gate_enter();
+    (void)X509_NAME_get_text_by_NID(
+        X509_get_subject_name(SSL_CTX_get0_certificate(handle->context)), NID_commonName, subject,
+        (int)sizeof subject);
+    fork_gate_leave();
+    (void)snprintf(handle->name, sizeof handle->name, "%.*s", (int)CLIENT_NAME_LENGTH_MAX,
+                   strncmp(subject, PKI_CLIENT_PREFIX, prefix) == 0 ? subject + prefix : subject);
     /* The first check always reads the file, because it may have been replaced meanwhile. */
     renewal_state_open(&handle->renewal, SSL_CTX_get0_certificate(handle->context));
 }
@@ -219,7 +229,6 @@ void renewal_explain(struct quadhsm *handle, char ret_text[RENEWAL_TEXT_ROOM])
 {
     const struct renewal *renewal = &handle->renewal;
     uint64_t now_s = clock_unix_ms() / 1000;
-    char name[64] = "";
     char day[16] = "";
     struct tm fields;
     time_t ends;
@@ -227,10 +236,6 @@ void renewal_explain(struct quadhsm *handle, char ret_text[RENEWAL_TEXT_ROOM])
     ret_text[0] = '\0';
     handle_lock(handle);
     ends = (time_t)renewal_state_ends_unix_s(renewal);
-    fork_gate_enter();
-    (void)X509_NAME_get_text_by_NID(X509_get_subject_name(renewal->current), NID_commonName, name,
-                                    (int)sizeof name);
-    fork_gate_leave();
     if (gmtime_r(&ends, &fields) != NULL) {
         (void)strftime(day, sizeof day, "%Y-%m-%d", &fields);
     }
@@ -239,10 +244,7 @@ void renewal_explain(struct quadhsm *handle, char ret_text[RENEWAL_TEXT_ROOM])
             ret_text, RENEWAL_TEXT_ROOM,
             "this client's certificate ended on %s: run `quadhsm client renew %s` on the "
             "machine of a node",
-            day,
-            strncmp(name, PKI_CLIENT_PREFIX, strlen(PKI_CLIENT_PREFIX)) == 0
-                ? name + strlen(PKI_CLIENT_PREFIX)
-                : name);
+            day, handle->name);
     } else if (renewal->trouble[0] != '\0' && now_s + WARN_S >= (uint64_t)ends) {
         (void)snprintf(ret_text, RENEWAL_TEXT_ROOM, "this client's certificate ends on %s, and %s",
                        day, renewal->trouble);

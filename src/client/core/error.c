@@ -94,6 +94,24 @@ void error_set_detail(const char *format, ...)
     va_end(arguments);
 }
 
+void error_add_detail(const char *format, ...)
+{
+    char clause[DETAIL_ROOM / 2];
+    size_t at = strlen(detail), most;
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(clause, sizeof clause, format, arguments);
+    va_end(arguments);
+    most = sizeof detail - sizeof "; " - strlen(clause);
+    at = at < most ? at : most;
+    if (at > 0) {
+        detail[at++] = ';';
+        detail[at++] = ' ';
+    }
+    memcpy(detail + at, clause, strlen(clause) + 1);
+}
+
 void error_clear(void)
 {
     detail[0] = '\0';

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/explain.h"
+#include "client/core/error.h"
 
 /* One allocation holds the object, its attributes and their values. */
 struct block {
@@ -29,10 +31,16 @@ QH_RESULT message_template(const struct quadhsm_attribute *attributes, size_t co
                            struct message_template *ret_template)
 {
     if (count > ATTRIBUTES_MAX) {
-        return QH_ELIMIT;
+        const char *why;
+        enum qh_err err =
+            explain_limit(&why, "a template has at most %u attributes", ATTRIBUTES_MAX);
+
+        error_set_detail("%s", why);
+        return err;
     }
     for (size_t i = 0; i < count; i++) {
         if (attributes[i].size > ATTRIBUTE_SIZE_MAX) {
+            error_set_detail("an attribute has at most %u bytes", ATTRIBUTE_SIZE_MAX);
             return QH_EATTRVALUE;
         }
         quadhsm__attribute__init(&ret_template->attributes[i]);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "client/core/notice.h"
 
 /* This leaves room in a line for the function and its result. */
@@ -76,8 +77,13 @@ void reason_give_error(const char *what, enum qh_err err, const char *detail)
         reason.text[0] = '\0';
         return;
     }
-    reason_give("%s", err_message(err));
-    append_lines(detail, ": ");
+    if (detail[0] == '\0' || explain_code_suffices(err) || err == QH_ECONN || err == QH_ETIMEOUT) {
+        reason_give("%s", err_message(err));
+        append_lines(detail, ": ");
+    } else {
+        reason_give("%s", "");
+        append_lines(detail, "");
+    }
     append_lines(advice_for(err), "; ");
     if (!reason.keeps) {
         notice_failure("%s: %s", what, reason.text);

@@ -30,6 +30,7 @@ struct channel {
     char expected[NODE_NAME_LENGTH_MAX + 1];
     char node[NODE_NAME_LENGTH_MAX + 1];
     struct wire_buffer out, in; /* frames */
+    bool accepted;              /* the TCP connection was established */
     bool may_wait;
     uint64_t progress_ms;
     enum qh_err error;
@@ -189,6 +190,7 @@ static bool step_connect(struct channel *channel)
         channel_fail(channel, QH_ECONN, strerror(error));
         return false;
     }
+    channel->accepted = true;
     channel->state = CHANNEL_HANDSHAKE;
     return true;
 }
@@ -471,6 +473,11 @@ const struct socket_address *channel_address(const struct channel *channel)
 int channel_fd(const struct channel *channel)
 {
     return channel->link.fd;
+}
+
+bool channel_was_accepted(const struct channel *channel)
+{
+    return channel->accepted;
 }
 
 enum qh_err channel_error(const struct channel *channel)

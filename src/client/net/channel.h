@@ -100,6 +100,8 @@ void channel_fail(struct channel *channel, enum qh_err error, const char *text);
  * is kept. */
 enum qh_err channel_error(const struct channel *channel);
 const char *channel_error_text(const struct channel *channel);
+/* Returns true if something listened at the address, even if the channel has failed since. */
+bool channel_was_accepted(const struct channel *channel);
 /* When the node last reported progress, by clock_monotonic_ms(); 0 if it never did. */
 uint64_t channel_progress_ms(const struct channel *channel);
 /* The node's name in its certificate, or "" before the end of the handshake. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "crypto/recovery/paper.h"
 
 #define HEAD_SIZE PAPER_DATA_SIZE
@@ -111,7 +112,9 @@ QH_RESULT shamir_make(enum shamir_kind kind, const struct secret *secret, unsign
     enum qh_err err;
 
     if (needed < SHAMIR_NEEDED_MIN || needed > count || count > SHAMIR_SHARES_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL,
+                             "there are at most %u shares, and from %u to all of them are needed",
+                             SHAMIR_SHARES_MAX, SHAMIR_NEEDED_MIN);
     }
     recovery_public(secret, public);
     recovery_id(public, head.id);

@@ -1,6 +1,7 @@
 /* Changes which partitions and roles a client may use. */
 #include <string.h>
 
+#include "base/explain.h"
 #include "hsm/formats.h"
 #include "node/admin/access.h"
 #include "node/admin/admin.h"
@@ -85,7 +86,8 @@ static QH_RESULT access_set(struct access *access, const uint8_t *partition, uns
     } else if (index < access->count) {
         access->roles[index] = roles;
     } else if (access->count == PARTITIONS_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a client has at most %u partitions: deny it another one first",
+                             PARTITIONS_MAX);
     } else if (roles != 0) {
         access_add(access, partition, roles);
     }
@@ -286,7 +288,7 @@ static QH_RESULT make_plan(const struct directory *directory, const Quadhsm__Cli
     access_spell_out(directory, &plan->after);
     err = access_set(&plan->after, partition->id, roles);
     if (err != QH_OK) {
-        *ret_detail = "a client has at most 64 partitions: deny it another one first";
+        *ret_detail = explain_take_limit();
         return err;
     }
     err = check_officer(directory, plan->client, &plan->before, &plan->after, partition->id, roles,

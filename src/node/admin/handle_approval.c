@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "crypto/audit/approval.h"
 #include "crypto/core/signer.h"
 #include "hsm/formats.h"
@@ -180,8 +181,8 @@ static QH_RESULT check_policy(const struct directory *directory,
         return QH_EUNSUPPORTED;
     }
     if (policy->needed > APPROVAL_OFFICERS_MAX) {
-        *ret_detail = "a policy can ask for at most 7 officers";
-        return QH_ELIMIT;
+        return explain_limit(ret_detail, "a policy can ask for at most %u officers",
+                             APPROVAL_OFFICERS_MAX);
     }
     if (policy->needed > officers) {
         *ret_detail = "there are fewer officers with a key, so nobody could fulfil it: first add "

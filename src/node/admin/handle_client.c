@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/explain.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/admin/access.h"
@@ -98,8 +99,10 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
         return QH_EEXIST;
     }
     if (store_count_prefix(store, record_key_bytes(&prefix)) >= CLIENTS_MAX) {
-        *ret_detail = "the cluster has the maximum number of clients: revoke one first";
-        return QH_ELIMIT;
+        return explain_limit(ret_detail,
+                             "the cluster has the maximum number of clients, %u, which cannot be "
+                             "raised: revoke one first",
+                             CLIENTS_MAX);
     }
     answer = request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
     if (answer == NULL) {
@@ -131,7 +134,10 @@ void handle_client_enroll(struct request *request)
                        "a client's name has 1 to 57 letters, digits, '-', '.' and '_', with a "
                        "letter or digit at both ends");
     } else if (enroll->n_partitions > PARTITIONS_MAX) {
-        request_answer(request, QH_ELIMIT, "a client is enrolled for at most 64 partitions");
+        request_answer(
+            request,
+            explain_limit(NULL, "a client is enrolled for at most %u partitions", PARTITIONS_MAX),
+            NULL);
     } else if (is_monitor(request) && (enroll->admin || enroll->n_partitions > 0)) {
         request_answer(
             request, QH_EINVAL,

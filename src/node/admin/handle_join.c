@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/explain.h"
 #include "base/log.h"
 #include "crypto/core/seal.h"
 #include "crypto/pki/pki.h"
@@ -141,8 +142,10 @@ static QH_RESULT check_names(struct request *request, const Quadhsm__Join *join,
         err = QH_EVERSION;
     }
     if (directory->node_count >= NODES_MAX && unfinished == NULL) {
-        *ret_detail = "the cluster has the maximum number of nodes: remove one first";
-        err = QH_ELIMIT;
+        err = explain_limit(ret_detail,
+                            "the cluster has the maximum number of nodes, %u, which cannot be "
+                            "raised: remove one first",
+                            NODES_MAX);
     }
     for (unsigned i = 0; i < directory->node_count; i++) {
         if ((unfinished == NULL && strcmp(directory->nodes[i].name, join->node) == 0) ||

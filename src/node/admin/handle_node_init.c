@@ -384,9 +384,10 @@ static void found(struct request *request)
     boot_watch_end(&watch);
     if (err != QH_OK) {
         log_error("the new node cannot start: %s", err_message(err));
-        request_answer(request, err,
-                       "see the node's log; then remove its data directory, start "
-                       "the daemon again and repeat");
+        request_answer(
+            request, err,
+            "the new node cannot start: see the node's log; then remove its data directory, start "
+            "the daemon again and repeat");
         return;
     }
     request_progress(request, "founding the cluster");

@@ -409,9 +409,9 @@ static void start_joined(struct request *request)
     boot_watch_end(&watch);
     if (err != QH_OK) {
         log_error("the joined node cannot start: %s", err_message(err));
-        request_answer(
-            request, err,
-            "see the node's log, fix the cause and restart quadhsmd; it then continues to join");
+        request_answer(request, err,
+                       "the joined node cannot start: see the node's log, fix the cause and "
+                       "restart quadhsmd; it then continues to join");
         return;
     }
     await_voter(request);

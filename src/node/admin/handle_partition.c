@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/admin/partition_info.h"
@@ -126,7 +127,10 @@ static QH_RESULT move_to_trash(const struct store *store, uint64_t until_unix_s,
     struct record_key in_trash = record_key_deleted(until_unix_s, id);
 
     if (store_count_prefix(store, record_key_bytes(&prefix)) >= TRASH_PARTITIONS_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL,
+                             "%u deleted partitions are kept, which is the limit: remove one for "
+                             "good with quadhsm partition purge",
+                             TRASH_PARTITIONS_MAX);
     }
     change_put(list, record_key_bytes(&in_trash), value);
     return QH_OK;
@@ -176,9 +180,7 @@ static enum qh_err build_delete(struct request *request, const struct store *sto
     if (err == QH_ENOTFOUND) {
         *ret_detail = "there is no partition of this name: see quadhsm partition list";
     } else if (err == QH_ELIMIT) {
-        *ret_detail =
-            "64 deleted partitions are kept, which is the limit: remove one for good with "
-            "quadhsm partition purge NAME";
+        *ret_detail = explain_take_limit();
     }
     return err;
 }

@@ -2,6 +2,7 @@
  * records arrive sealed as the cluster wrote them, and none replaces an existing one. */
 #include <string.h>
 
+#include "base/explain.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/admin/bring_back.h"
@@ -47,6 +48,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     struct record_key objects = record_prefix_objects(key->base + 2);
     struct record_key mark = record_key_returning(key->base + 2);
     Quadhsm__KeptInfo *info;
+    enum qh_err err;
 
     if (directory_partition_by_name(directory, partition->name) != NULL) {
         *restoring->ret_detail =
@@ -58,9 +60,9 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
                                  "undelete, or remove it with quadhsm partition purge";
         return QH_EEXIST;
     }
-    if (room_for_partition(directory, restoring->store, restoring->list, restoring->ret_detail) !=
-        QH_OK) {
-        return QH_ELIMIT;
+    err = room_for_partition(directory, restoring->store, restoring->list, restoring->ret_detail);
+    if (err != QH_OK) {
+        return err;
     }
     if (store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0) {
         /* The partition was just deleted and still has objects. The mark brings them back. */
@@ -142,9 +144,10 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
             return QH_OK;
         }
         if (directory->user_count + ++restoring->users_added > USERS_MAX) {
-            *restoring->ret_detail =
-                "the cluster has the maximum number of users: remove some first";
-            return QH_ELIMIT;
+            return explain_limit(restoring->ret_detail,
+                                 "the cluster has the maximum number of users, %u, which cannot be "
+                                 "raised: remove some first",
+                                 USERS_MAX);
         }
         change_compare(restoring->list, TXN_ABSENT, key, 0);
         change_put(restoring->list, key, value);

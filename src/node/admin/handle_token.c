@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clocks.h"
+#include "base/explain.h"
 #include "crypto/pki/pki.h"
 #include "hsm/join_token.h"
 #include "hsm/ticket.h"
@@ -170,8 +171,10 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
 
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_token, &expired);
     if (store_count_prefix(store, record_key_bytes(&prefix)) - expired.count >= TOKENS_MAX) {
-        *ret_detail = "64 tokens wait to be used: use one, or wait until one expires";
-        return QH_ELIMIT;
+        return explain_limit(
+            ret_detail,
+            "%u tokens wait to be used, which is the limit: use one, or wait until one expires",
+            TOKENS_MAX);
     }
     /* Compares see the state before the expired tokens are deleted. */
     change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), TOKENS_MAX + expired.count);

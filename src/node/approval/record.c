@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/clocks.h"
+#include "base/explain.h"
 #include "crypto/audit/approval.h"
 #include "crypto/core/signer.h"
 #include "hsm/formats.h"
@@ -309,9 +310,11 @@ static QH_RESULT check_room(const struct request *request, const struct store *s
                    &long_count);
     }
     if (count >= APPROVALS_MAX || long_count >= APPROVALS_LONG_MAX) {
-        *ret_detail = "too many approvals are open: quadhsm approval list shows them, and quadhsm "
-                      "approval cancel takes one back";
-        return QH_ELIMIT;
+        return explain_limit(
+            ret_detail,
+            "too many approvals are open; the limit is %u, and %u with a long text: quadhsm "
+            "approval list shows them, and quadhsm approval cancel takes one back",
+            APPROVALS_MAX, APPROVALS_LONG_MAX);
     }
     change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix),
                    is_long ? count + 1 : APPROVALS_MAX);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "node/approval/asker.h"
 #include "node/approval/sentence_private.h"
 #include "wire/operation.h"
@@ -243,9 +244,10 @@ static void write_sentence(struct draft *draft, struct sentence *sentence)
     if (!is_understood(draft->message)) {
         phrase_unknown(draft);
     } else if (!write_once(draft, sentence, false) && !write_once(draft, sentence, true)) {
-        draft->err = QH_ELIMIT;
-        draft->detail = "the request is too long for officers to read and sign: ask for less at "
-                        "once";
+        draft->err = explain_limit(&draft->detail,
+                                   "the request is too long for officers to read and sign; its "
+                                   "text can have %u characters: ask for less at once",
+                                   APPROVAL_TEXT_LENGTH_MAX);
     } else if (draft->err == QH_OK) {
         draft->err = bind_all(draft->request, sentence);
     }

@@ -30,7 +30,7 @@ struct sentence {
 /* The sentence of a change that was just built, so that request->response has its answer. With
  * @whole_trash, a KeptRestore stands for all destroyed objects of its partition.
  *
- * Errors: with a static detail, QH_EUNSUPPORTED (the operation has no row, or the request has a
+ * Errors: with a detail, QH_EUNSUPPORTED (the operation has no row, or the request has a
  *         field that the row does not know), QH_ELIMIT (too long) and QH_EINVAL; QH_ENOMEM.
  * Owns:   free(). */
 QH_RESULT sentence_of_request(const struct request *request, const struct store *store,

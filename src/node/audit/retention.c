@@ -1,6 +1,7 @@
 /* Removes the blocks of the audit trail that are over a limit. */
 #include "node/audit/retention.h"
 
+#include "base/explain.h"
 #include "base/log.h"
 #include "hsm/formats.h"
 #include "node/audit/blocks.h"
@@ -263,8 +264,10 @@ QH_RESULT audit_retention_gate(const struct request *request, const Quadhsm__Aud
     if (use.so_events < use.officer_events_max || passes_when_full(request, &use)) {
         return QH_OK;
     }
-    *ret_detail = "the audit trail is full of security officers' events, and with approvals on it "
-                  "drops none: raise the limit above its use with quadhsm cluster limits "
-                  "--audit-officer-events N; to drop the oldest events, lower it first";
-    return QH_ELIMIT;
+    return explain_limit(
+        ret_detail,
+        "the audit trail is full of security officers' events; its limit is %llu, and with "
+        "approvals on it drops none: raise the limit above its use with quadhsm cluster limits "
+        "--audit-officer-events N; to drop the oldest events, lower it first",
+        (unsigned long long)use.officer_events_max);
 }

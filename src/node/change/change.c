@@ -1,6 +1,7 @@
 /* Changes of the store on behalf of requests. */
 #include "node/change/change.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/explain.h"
 #include "crypto/core/seal.h"
 #include "hsm/keyring.h"
 #include "node/approval/gate.h"
@@ -33,7 +35,7 @@ struct change {
     bool before;         /* started by change_run_before() */
     uint64_t barrier;    /* the barrier that retry_after_barrier() began, or 0 */
     enum qh_err refusal; /* the answer if the barrier does not complete in time */
-    const char *detail;  /* the text for @refusal */
+    char detail[2 * EXPLAIN_ROOM]; /* the text for @refusal, or "" */
 };
 
 struct delayed {
@@ -54,6 +56,15 @@ static struct request *end(struct change *change)
 static void answer(struct change *change, enum qh_err err, const char *detail)
 {
     request_answer(end(change), err, detail);
+}
+
+/* Give the answer that retry_after_barrier() has delayed. */
+static void answer_refusal(struct change *change)
+{
+    char detail[sizeof change->detail];
+
+    memcpy(detail, change->detail, sizeof detail);
+    answer(change, change->refusal, detail[0] != '\0' ? detail : NULL);
 }
 
 /* Answer with the response as it was built, or continue with @then. The response may be a refusal:
@@ -303,7 +314,7 @@ static bool retry_after_barrier(struct change *change, enum qh_err err, const ch
     }
     delayed = job_state(control, &change_job);
     change->refusal = err;
-    change->detail = detail;
+    (void)snprintf(change->detail, sizeof change->detail, "%s", detail != NULL ? detail : "");
     change->next = delayed->after_barrier;
     delayed->after_barrier = change;
     change->barrier = control_wait_begin_barrier(control);
@@ -333,6 +344,9 @@ static QH_RESULT build_list(const struct change *change, struct change_list *lis
     }
     if (err == QH_OK && list->err == QH_OK && list->count > 0) {
         err = audit_event_put(list, request, ret_detail);
+    }
+    if (err == QH_ELIMIT && *ret_detail == NULL) {
+        *ret_detail = explain_take_limit();
     }
     return err == QH_OK ? list->err : err;
 }
@@ -517,7 +531,7 @@ static void look_again(const struct job *job)
             answer_failure(change, QH_EBUSY);
         } else if (control_is_stopping(control) || control_is_alone(job->node) ||
                    job->now_ms >= change->request->deadline_ms) {
-            answer(change, change->refusal, change->detail);
+            answer_refusal(change);
         } else {
             change->next = delayed->after_barrier;
             delayed->after_barrier = change;

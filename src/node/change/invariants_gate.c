@@ -1,6 +1,7 @@
 /* The gate for changes that would break an invariant. */
 #include "node/change/invariants_gate.h"
 
+#include "base/explain.h"
 #include "hsm/invariants.h"
 #include "node/control/change_list_private.h"
 
@@ -20,7 +21,8 @@ QH_RESULT invariants_gate(const struct keyring *keyring, const struct store *sto
             continue;
         }
         if (count == STORE_WRITES_MAX) {
-            return QH_ELIMIT;
+            return explain_limit(NULL, "a change writes at most %u records: ask for less at once",
+                                 STORE_WRITES_MAX);
         }
         writes[count++] =
             (struct txn_write){.kind = item->step == CHANGE_PUT ? TXN_PUT : TXN_DELETE,

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/explain.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -37,9 +38,13 @@ QH_RESULT room_gate(const struct request *request, const struct store *store,
         request->message->op_case == QUADHSM__REQUEST__OP_KEPT_RESTORE || !writes_object(list)) {
         return QH_OK;
     }
-    *ret_detail = "the store has reached its limit of size: delete keys or partitions and purge "
-                  "the deleted ones, or see whether quadhsm cluster limits can raise the limit";
-    return QH_ELIMIT;
+    return explain_limit(ret_detail,
+                         "the store has reached its limit of size, %u MiB: delete keys or "
+                         "partitions and purge the deleted ones%s",
+                         (unsigned)(directory->store_size_max >> 20),
+                         directory->store_size_max >> 20 < STORE_SIZE_MAX_MIB
+                             ? ", or raise the limit with quadhsm cluster limits --store-mib N"
+                             : "; the limit cannot be raised further");
 }
 
 QH_RESULT room_for_partition(const struct directory *directory, const struct store *store,
@@ -51,34 +56,36 @@ QH_RESULT room_for_partition(const struct directory *directory, const struct sto
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), directory->partitions_max);
         return QH_OK;
     }
-    *ret_detail = directory->partitions_max < PARTITIONS_MAX
-                      ? "the cluster has the maximum number of partitions: raise it with quadhsm "
-                        "cluster limits --partitions N, or delete a partition"
-                      : "the cluster has the maximum number of partitions, and quadhsm cluster "
-                        "limits cannot raise it further: delete a partition first";
-    return QH_ELIMIT;
+    return explain_limit(
+        ret_detail, "the cluster has the maximum number of partitions, %u%s",
+        (unsigned)directory->partitions_max,
+        directory->partitions_max < PARTITIONS_MAX
+            ? ": raise it with quadhsm cluster limits --partitions N, or delete a partition"
+            : ", and quadhsm cluster limits cannot raise it further: delete a partition first");
 }
 
 /* request_answer() keeps the detail only in a response without a result. */
-static void tell_full(struct request *request, const struct directory_partition *partition,
-                      uint64_t present, uint64_t count)
+static QH_RESULT refuse_full(struct request *request, const struct directory_partition *partition,
+                             uint64_t present, uint64_t count)
 {
     bool by_rule = partition->rules.objects_max > 0;
-    char text[320];
+    const char *text;
     char *detail;
+    enum qh_err err = explain_limit(
+        &text,
+        "the partition is full: %s %" PRIu32 " objects, it has %" PRIu64
+        ", and this would add %" PRIu64 ": destroy some%s",
+        by_rule ? "its rule \"objects\" allows" : "it can have",
+        by_rule ? partition->rules.objects_max : OBJECTS_MAX, present, count,
+        by_rule ? ", or let the security officer raise the limit with quadhsm partition "
+                  "rules NAME --objects"
+                : "");
 
-    (void)snprintf(text, sizeof text,
-                   "the partition is full: %s %" PRIu32 " objects, it has %" PRIu64
-                   ", and this would add %" PRIu64 ": destroy some%s",
-                   by_rule ? "its rule \"objects\" allows" : "it can have",
-                   by_rule ? partition->rules.objects_max : OBJECTS_MAX, present, count,
-                   by_rule ? ", or let the security officer raise the limit with quadhsm partition "
-                             "rules NAME --objects"
-                           : "");
     detail = request_reset_response(request) == QH_OK ? wire_string(text) : NULL;
     if (detail != NULL) {
         request->response->detail = detail;
     }
+    return err;
 }
 
 QH_RESULT room_for_objects(struct request *request, const struct store *store,
@@ -95,8 +102,7 @@ QH_RESULT room_for_objects(struct request *request, const struct store *store,
         return QH_ENOTFOUND;
     }
     if (count > 0 && present + count > most) {
-        tell_full(request, partition, present, count);
-        return QH_ELIMIT;
+        return refuse_full(request, partition, present, count);
     }
     change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
     if (count > 0) {

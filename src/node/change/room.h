@@ -17,12 +17,12 @@ uint64_t room_store_size(const struct store *store);
  * Objects are the only records whose number and size have no small bound. All other changes pass,
  * so that the owner can always delete, log in, approve and administer. Changes that are in progress
  * at the same time can take the store beyond its limit, for which STORE_SIZE_MAX_MIB leaves room.
- * Errors: QH_ELIMIT, with a static detail. */
+ * Errors: QH_ELIMIT, with a detail. */
 QH_RESULT room_gate(const struct request *request, const struct store *store,
                     const struct change_list *list, const char **ret_detail);
 
 /* Check that the cluster may have another partition, and make this a condition of the change.
- * Errors: QH_ELIMIT, with a static detail. */
+ * Errors: QH_ELIMIT, with a detail. */
 QH_RESULT room_for_partition(const struct directory *directory, const struct store *store,
                              struct change_list *list, const char **ret_detail);
 

@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "base/explain.h"
 #include "node/control/change_list_private.h"
 
 void change_list_clear(struct change_list *list)
@@ -25,7 +26,8 @@ static void list_add(struct change_list *list, struct change_item item, struct b
         struct change_item *items;
 
         if (room > 2 * (STORE_COMPARES_MAX + STORE_WRITES_MAX)) {
-            list->err = QH_ELIMIT;
+            list->err = explain_limit(
+                NULL, "a change writes at most %u records: ask for less at once", STORE_WRITES_MAX);
             return;
         }
         items = realloc(list->items, room * sizeof *items);

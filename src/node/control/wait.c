@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/distance.h"
+#include "base/explain.h"
 #include "node/control/change_list_private.h"
 #include "node/control/control_private.h"
 
@@ -130,7 +131,10 @@ static void begin_wait(struct request *request)
     request->state_free = NULL;
     if (control->wait_count >= CONTROL_WAITING_MAX) {
         free(wait);
-        request_answer(request, QH_EBUSY, "too many requests wait for this node to catch up");
+        request_answer(request, QH_EBUSY,
+                       explain_text("too many requests wait for this node to catch up; the limit "
+                                    "is %u: ask another one",
+                                    CONTROL_WAITING_MAX));
         return;
     }
     if (wait->linearizable) {

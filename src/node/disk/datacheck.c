@@ -1,6 +1,7 @@
 /* Checks and compares data directories. */
 #include "node/disk/datacheck.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdbool.h>
@@ -54,20 +55,48 @@ static QH_RESULT summarize(const char *dir, struct summary *ret_summary)
     return err == QH_OK ? summarize_store(dir, ret_summary) : err;
 }
 
+/* Do this before taking the lock, which would leave a file in any directory. */
+static QH_RESULT check_is_data(const char *dir)
+{
+    struct identity identity;
+    enum qh_err err;
+
+    if (access(dir, R_OK | X_OK) != 0) {
+        err = err_from_errno(errno);
+        log_error("the directory cannot be read: %s dir=%s; %s", strerror(errno), dir,
+                  err == QH_EPERM ? "run this as root or as the node's user"
+                                  : "name the directory of data: in the node's configuration");
+        return err;
+    }
+    err = identity_load(dir, &identity);
+    if (err == QH_ENOTFOUND) {
+        log_error("the directory has no file identity dir=%s; it is not the data directory of a "
+                  "node, the node was never in a cluster, or the file is lost",
+                  dir);
+        return err;
+    }
+    return QH_OK;
+}
+
 static QH_RESULT check(const char *dir, struct summary *ret_summary)
 {
-    enum qh_err err;
+    enum qh_err err = check_is_data(dir);
     int lock;
 
-    err = datadir_lock(dir, &lock);
     if (err == QH_OK) {
-        err = summarize(dir, ret_summary);
-        (void)close(lock);
+        err = datadir_lock(dir, &lock); /* logs why it fails */
     }
-    if (err == QH_EBUSY) {
-        log_error("a node uses this directory: stop it first dir=%s", dir);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = summarize(dir, ret_summary);
+    (void)close(lock);
+    if (err == QH_EPERM) {
+        log_error(
+            "a file of the directory cannot be read dir=%s; run this as root or as the node's user",
+            dir);
     } else if (err != QH_OK) {
-        log_error("not whole: %s (%s) dir=%s", err_message(err), err_name(err), dir);
+        log_error("not whole: %s code=%s dir=%s", err_message(err), err_name(err), dir);
     }
     return err;
 }

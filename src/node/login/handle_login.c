@@ -1,12 +1,14 @@
 /* Lists slots, and logs users in. */
 #include <string.h>
 
+#include "node/control/control.h"
 #include "node/login/challenge.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
 #include "node/object/slot_list.h"
 #include "node/request/node.h"
+#include "wire/detail.h"
 #include "wire/frame.h"
 
 static const char out_of_memory[] = "the node is out of memory: ask another one";
@@ -115,6 +117,12 @@ static void verify(struct request *request)
     enum qh_err err;
 
     if (!login_verify(request)) {
+        return;
+    }
+    /* This tells the client nothing new, because the right PIN would have logged it in. */
+    if (!login->right && !login->by_key && control_is_alone(request->node) &&
+        login_clean(request)) {
+        request_answer(request, QH_ENOQUORUM, DETAIL_PIN_WRONG);
         return;
     }
     if (!login->right || !login_clean(request)) {

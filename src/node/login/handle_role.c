@@ -1,6 +1,7 @@
 /* Sets, changes and unlocks the PINs of roles. */
 #include <stdlib.h>
 
+#include "base/explain.h"
 #include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/request/node.h"
@@ -28,8 +29,8 @@ static QH_RESULT check_overlap(const struct request *request, uint32_t overlap_s
                                const char **ret_detail)
 {
     if (overlap_s > QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S) {
-        *ret_detail = "the old PIN can stay valid for at most 30 days";
-        return QH_ELIMIT;
+        return explain_limit(ret_detail, "the old PIN can stay valid for at most %u days",
+                             (unsigned)QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S / 86400u);
     }
     return overlap_s > 0 ? view_require(request->node->view, FEATURE_PIN_OVERLAP, ret_detail)
                          : QH_OK;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "crypto/core/signer.h"
 #include "crypto/pki/pki.h"
 #include "node/login/handlers.h"
@@ -155,8 +156,10 @@ static QH_RESULT add_user(const struct request *request, const struct keyring *k
 
     /* The count omits stored users whose partition has been initialized since. */
     if (view_directory(request->node->view)->user_count >= USERS_MAX) {
-        *ret_detail = "the cluster has the maximum number of users: remove one first";
-        return QH_ELIMIT;
+        return explain_limit(ret_detail,
+                             "the cluster has the maximum number of users, %u, which cannot be "
+                             "raised: remove one first",
+                             USERS_MAX);
     }
     err = check_partition(request, keyring, store, role, list, ret_detail);
     if (err == QH_OK) {

@@ -1,6 +1,7 @@
 /* Destroys objects and sets their attributes. handle_find.c finds objects, and handle_make.c makes
  * them. */
 
+#include "base/explain.h"
 #include "crypto/core/seal.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
@@ -138,10 +139,12 @@ static QH_RESULT remember_mark(const struct request *request, const struct objec
     enum qh_err err;
 
     if (before.size >= VIEW_ORIGIN_MARKED_MAX * OBJECT_ID_SIZE) {
-        *ret_detail = "1,024 existing keys of this partition were already marked, and destroying "
-                      "them frees no place: make a new key with quadhsm key generate --approval, "
-                      "or copy this key with the mark and destroy the original";
-        return QH_ELIMIT;
+        return explain_limit(
+            ret_detail,
+            "%u existing keys of this partition were already marked, which is the limit, and "
+            "destroying them frees no place: make a new key with quadhsm key generate --approval, "
+            "or copy this key with the mark and destroy the original",
+            VIEW_ORIGIN_MARKED_MAX);
     }
     err = buffer_new(before.size + OBJECT_ID_SIZE, &marked);
     if (err != QH_OK) {

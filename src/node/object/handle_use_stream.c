@@ -9,6 +9,7 @@
  * destroyed or marked, the login ends, or the client is revoked. */
 #include <sodium.h>
 
+#include "base/explain.h"
 #include "crypto/stream/stream.h"
 #include "node/approval/need.h"
 #include "node/object/handlers.h"
@@ -131,8 +132,9 @@ static const char *explain(const struct part *part, enum qh_err err)
         return "an approval is for uses with at most 1 MiB of data each: sign a hash";
     }
     if (err == QH_EBUSY) {
-        return "too many long uses of keys are under way, by this client or in total: try again "
-               "later";
+        return explain_text("too many long uses of keys are under way; a node allows %u for a "
+                            "client, %u in total and %u MiB for their data: try again later",
+                            STREAMS_CLIENT_MAX, STREAMS_MAX, STREAMS_KEPT_MAX >> 20);
     }
     if (err == QH_EDATA && part->params.type == CKM_EDDSA) {
         return "the data changed while it was being signed: keep it unchanged until the call "

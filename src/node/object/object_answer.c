@@ -2,6 +2,7 @@
 #include "node/object/object_answer.h"
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "node/object/object_pack.h"
 #include "node/request/request.h"
 #include "wire/frame.h"
@@ -13,7 +14,7 @@ QH_RESULT object_answer_template(Quadhsm__Attribute **list, size_t count,
                                  struct attributes *ret_template)
 {
     if (count > ATTRIBUTES_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "a template has at most %u attributes", ATTRIBUTES_MAX);
     }
     for (size_t i = 0; i < count; i++) {
         room[i].type = list[i]->type;
@@ -136,7 +137,8 @@ QH_RESULT object_answer_add(struct object_answer *answer, const struct object *o
     err = fill_object(message, object, export, id, session);
     size = FIELD_OVERHEAD + protobuf_c_message_get_packed_size(&message->base);
     if (err == QH_OK && answer->size + size > OBJECT_ANSWER_SIZE_MAX) {
-        err = QH_ELIMIT;
+        err = explain_limit(NULL, "an answer has at most %u bytes: ask for less",
+                            WIRE_FRAME_SIZE_MAX);
     }
     if (err != QH_OK) {
         wire_message_free(&message->base);

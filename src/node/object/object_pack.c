@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/explain.h"
 #include "node/request/request.h"
 #include "wire/frame.h"
 
@@ -123,7 +124,8 @@ QH_RESULT object_pack_add(struct object_pack *pack, const struct object *object,
         return err;
     }
     if (total > size_max) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "an answer has at most %u bytes: ask for less",
+                             WIRE_FRAME_SIZE_MAX);
     }
     err = grow(pack, total);
     if (err != QH_OK) {

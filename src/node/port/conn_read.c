@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "node/port/conn_private.h"
 #include "wire/frame.h"
 
@@ -50,8 +51,11 @@ static QH_RESULT read_header(struct conn *conn, const uint8_t *header, size_t *r
 static void refuse_over_quota(struct conn *conn, const Quadhsm__Request *message)
 {
     conn_log_end(conn, QH_EBUSY, CONN_QUOTA_TEXT);
-    conn_put_error(conn, message->id, QH_EBUSY,
-                   "this certificate has too many connections to this node");
+    conn_put_error(
+        conn, message->id, QH_EBUSY,
+        explain_text("this certificate has too many connections to this node; the limit is %u: "
+                     "raise limits.connections_per_client in the node's configuration",
+                     conn->service->node->config->client_connections_max));
     conn_end(conn);
 }
 
@@ -104,7 +108,7 @@ static size_t take_frames(struct conn *conn, struct bytes input)
             break;
         }
         if (read_header(conn, header, &size) != QH_OK) {
-            refuse(conn, QH_ELIMIT, "a frame is empty or too large");
+            refuse(conn, QH_ELIMIT, explain_take_limit());
             break;
         }
         if (input.size - taken - FRAME_HEADER_SIZE < size) {

@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include "base/clock.h"
+#include "base/explain.h"
 #include "node/port/conn_private.h"
 #include "node/request/workers.h"
 #include "raft-glue/net/tls.h"
@@ -112,7 +113,8 @@ static QH_RESULT put_response(struct conn *conn, const Quadhsm__Response *respon
     uint8_t *room;
 
     if (size > WIRE_FRAME_SIZE_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL, "an answer has at most %u bytes: ask for less",
+                             WIRE_FRAME_SIZE_MAX);
     }
     if (conn->out.size == 0) {
         conn->wrote_ms = uv_now(&conn->service->loop);
@@ -171,10 +173,14 @@ void conn_answered(struct request *request)
         }
         if (err != QH_OK) {
             conn_put_error(conn, request->message->id, err,
-                           err == QH_ELIMIT ? "the answer is too large: ask for less" : "");
+                           err == QH_ELIMIT ? explain_take_limit() : "");
         }
         if (conn->out.size > CONN_OUT_SIZE_MAX) {
-            conn_fail(conn, QH_ELIMIT, "it does not read its answers");
+            const char *why;
+
+            err = explain_limit(&why, "it does not read its answers, of which %u MiB may wait",
+                                CONN_OUT_SIZE_MAX >> 20);
+            conn_fail(conn, err, why);
         }
     } else if (conn->handle_closed && conn->in_flight == 0) {
         conn_free(conn);

@@ -6,8 +6,10 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/explain.h"
 #include "base/log.h"
 #include "node/request/node.h"
+#include "node/request/workers.h"
 #include "node/view/key_memory.h"
 #include "wire/frame.h"
 
@@ -108,7 +110,10 @@ void request_run_on(struct request *request, enum request_place place,
     request->run = run;
     if (!(place == REQUEST_CALLER ? request->caller->resume(request)
                                   : request->node->post[place](request, place))) {
-        request_answer(request, QH_EBUSY, "the node has too much to do: ask another one");
+        request_answer(request, QH_EBUSY,
+                       explain_text("the node has too much to do; %u requests may wait for its "
+                                    "workers, and %u logins of one client: ask another one",
+                                    WORKERS_QUEUE_MAX, WORKERS_SLOW_CLIENT_MAX));
     }
 }
 
@@ -154,6 +159,9 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
 
     QH_ASSERT(!request->answered);
     request->answered = true;
+    if (err == QH_ELIMIT && detail == NULL) {
+        detail = explain_take_limit();
+    }
     if (err != QH_OK && request->response != NULL &&
         request->response->result_case != QUADHSM__RESPONSE__RESULT__NOT_SET) {
         drop_result(request);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/explain.h"
 #include "crypto/recovery/recovery.h"
 #include "hsm/ticket.h"
 #include "node/request/shape_private.h"
@@ -20,8 +21,12 @@ bool shape_text_valid(const char *text)
 
 QH_RESULT shape_check_name(const char *name, const char **ret_detail)
 {
-    return shape_text_valid(name) ? QH_OK
-                                  : shape_fail(QH_EINVAL, "the name is too long", ret_detail);
+    return shape_text_valid(name)
+               ? QH_OK
+               : shape_fail(QH_EINVAL,
+                            explain_text("the name is too long: it has at most %u characters",
+                                         SHAPE_TEXT_LENGTH_MAX),
+                            ret_detail);
 }
 
 QH_RESULT shape_check_pin(ProtobufCBinaryData pin)

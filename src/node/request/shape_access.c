@@ -1,6 +1,7 @@
 /* Checks requests about access: clients, certificates and the ways to unlock the keys. */
 #include <string.h>
 
+#include "base/explain.h"
 #include "crypto/pki/pki.h"
 #include "crypto/recovery/recovery.h"
 #include "node/request/shape_private.h"
@@ -17,10 +18,12 @@ static QH_RESULT check_enroll(const Quadhsm__ClientEnroll *enroll, const char **
         return err;
     }
     if (enroll->csr.len > PKI_DER_SIZE_MAX) {
-        return shape_fail(QH_ELIMIT, "the certificate request is too large", ret_detail);
+        return explain_limit(ret_detail, "a certificate request has at most %u bytes",
+                             PKI_DER_SIZE_MAX);
     }
     if (enroll->n_partitions > PARTITIONS_MAX) {
-        return shape_fail(QH_ELIMIT, "too many partitions", ret_detail);
+        return explain_limit(ret_detail, "a client is enrolled for at most %u partitions",
+                             PARTITIONS_MAX);
     }
     for (size_t i = 0; i < enroll->n_partitions && err == QH_OK; i++) {
         err = shape_check_name(enroll->partitions[i], ret_detail);
@@ -66,16 +69,24 @@ static QH_RESULT check_reset(const Quadhsm__PasswordReset *reset, const char **r
 
 static QH_RESULT check_csr(ProtobufCBinaryData csr, const char **ret_detail)
 {
-    if (csr.len == 0 || csr.len > PKI_DER_SIZE_MAX) {
-        *ret_detail = "a certificate request has 1 to 8,192 bytes";
-        return csr.len == 0 ? QH_EINVAL : QH_ELIMIT;
+    if (csr.len == 0) {
+        return shape_fail(QH_EINVAL, "the certificate request is empty", ret_detail);
+    }
+    if (csr.len > PKI_DER_SIZE_MAX) {
+        return explain_limit(ret_detail, "a certificate request has at most %u bytes",
+                             PKI_DER_SIZE_MAX);
     }
     return QH_OK;
 }
 
 static QH_RESULT check_text(const char *name, const char **ret_detail)
 {
-    return shape_text_valid(name) ? QH_OK : shape_fail(QH_EINVAL, "a name is too long", ret_detail);
+    return shape_text_valid(name)
+               ? QH_OK
+               : shape_fail(QH_EINVAL,
+                            explain_text("the name is too long: it has at most %u characters",
+                                         SHAPE_TEXT_LENGTH_MAX),
+                            ret_detail);
 }
 
 static QH_RESULT check_reissue(const Quadhsm__ClientReissue *reissue, const char **ret_detail)
@@ -95,8 +106,10 @@ static QH_RESULT check_node(const Quadhsm__NodeRenew *renew, const char **ret_de
 
     if (err == QH_OK && (renew->certificate.len > PKI_DER_SIZE_MAX ||
                          renew->signature.len > SHAPE_SIGNATURE_SIZE_MAX)) {
-        *ret_detail = "the proof is too large";
-        err = QH_ELIMIT;
+        err = explain_limit(
+            ret_detail,
+            "the proof is too large: a certificate has at most %u bytes, and a signature %u",
+            PKI_DER_SIZE_MAX, SHAPE_SIGNATURE_SIZE_MAX);
     }
     return err == QH_OK ? check_csr(renew->csr, ret_detail) : err;
 }

@@ -1,6 +1,7 @@
 /* Checks requests about the cluster and its nodes: founding, joining and unlocking. */
 #include <string.h>
 
+#include "base/explain.h"
 #include "crypto/pki/pki.h"
 #include "crypto/recovery/shamir.h"
 #include "node/request/shape_private.h"
@@ -10,10 +11,14 @@
 static QH_RESULT check_node_init(const Quadhsm__NodeInit *init, const char **ret_detail)
 {
     if (!shape_text_valid(init->cluster_name) || !shape_text_valid(init->admin_name)) {
-        return shape_fail(QH_EINVAL, "a name is too long", ret_detail);
+        return shape_fail(QH_EINVAL,
+                          explain_text("the name is too long: it has at most %u characters",
+                                       SHAPE_TEXT_LENGTH_MAX),
+                          ret_detail);
     }
     if (init->admin_csr.len > PKI_DER_SIZE_MAX) {
-        return shape_fail(QH_ELIMIT, "the certificate request is too large", ret_detail);
+        return explain_limit(ret_detail, "a certificate request has at most %u bytes",
+                             PKI_DER_SIZE_MAX);
     }
     if (init->so_password.len > PIN_SIZE_MAX) {
         return QH_EPINRANGE;
@@ -24,7 +29,10 @@ static QH_RESULT check_node_init(const Quadhsm__NodeInit *init, const char **ret
 static QH_RESULT check_node_join(const Quadhsm__NodeJoin *join, const char **ret_detail)
 {
     if (strnlen(join->token, SHAPE_TOKEN_LENGTH_MAX + 1) > SHAPE_TOKEN_LENGTH_MAX) {
-        return shape_fail(QH_EINVAL, "the token is too long", ret_detail);
+        return shape_fail(QH_EINVAL,
+                          explain_text("the token is too long: it has at most %u characters",
+                                       SHAPE_TOKEN_LENGTH_MAX),
+                          ret_detail);
     }
     return shape_check_pin(join->passphrase);
 }
@@ -38,10 +46,15 @@ static QH_RESULT check_join(const Quadhsm__Join *join, const char **ret_detail)
     if (!shape_text_valid(join->node) || !shape_text_valid(join->region) ||
         !shape_text_valid(join->peer_host) || !shape_text_valid(join->client_host) ||
         join->peer_port > UINT16_MAX || join->client_port > UINT16_MAX) {
-        return shape_fail(QH_EINVAL, "a name or an address is out of range", ret_detail);
+        return shape_fail(QH_EINVAL,
+                          explain_text("a name or an address is out of range: it has at most %u "
+                                       "characters, and a port is at most 65535",
+                                       SHAPE_TEXT_LENGTH_MAX),
+                          ret_detail);
     }
     if (join->csr.len > PKI_DER_SIZE_MAX) {
-        return shape_fail(QH_ELIMIT, "the certificate request is too large", ret_detail);
+        return explain_limit(ret_detail, "a certificate request has at most %u bytes",
+                             PKI_DER_SIZE_MAX);
     }
     return QH_OK;
 }
@@ -51,11 +64,18 @@ static QH_RESULT check_announce(const Quadhsm__Announce *announce, const char **
     if (!shape_text_valid(announce->node) || !shape_text_valid(announce->peer_host) ||
         !shape_text_valid(announce->client_host) || announce->peer_port > UINT16_MAX ||
         announce->client_port > UINT16_MAX) {
-        return shape_fail(QH_EINVAL, "a name or an address is out of range", ret_detail);
+        return shape_fail(QH_EINVAL,
+                          explain_text("a name or an address is out of range: it has at most %u "
+                                       "characters, and a port is at most 65535",
+                                       SHAPE_TEXT_LENGTH_MAX),
+                          ret_detail);
     }
     if (announce->proof.len > 32 || announce->certificate.len > PKI_DER_SIZE_MAX ||
         announce->signature.len > SHAPE_SIGNATURE_SIZE_MAX) {
-        return shape_fail(QH_ELIMIT, "the proof is too large", ret_detail);
+        return explain_limit(
+            ret_detail,
+            "the proof is too large: a certificate has at most %u bytes, and a signature %u",
+            PKI_DER_SIZE_MAX, SHAPE_SIGNATURE_SIZE_MAX);
     }
     return QH_OK;
 }
@@ -68,13 +88,13 @@ static bool is_retention(uint32_t events)
 static QH_RESULT check_limits(const Quadhsm__ClusterLimits *limits, const char **ret_detail)
 {
     if (limits->partitions_max > PARTITIONS_MAX || limits->store_max_mib > STORE_SIZE_MAX_MIB) {
-        return shape_fail(QH_ELIMIT,
-                          "a cluster can have at most 64 partitions and a store of 1536 MiB",
-                          ret_detail);
+        return explain_limit(ret_detail,
+                             "a cluster can have at most %u partitions and a store of %u MiB",
+                             PARTITIONS_MAX, STORE_SIZE_MAX_MIB);
     }
     if (!is_retention(limits->audit_events) || !is_retention(limits->audit_officer_events)) {
-        return shape_fail(
-            QH_ELIMIT, "a limit of the audit trail must be from 100 to 1000000 events", ret_detail);
+        return explain_limit(ret_detail, "a limit of the audit trail must be from %u to %u events",
+                             AUDIT_RETENTION_MIN, AUDIT_RETENTION_MAX);
     }
     return QH_OK;
 }

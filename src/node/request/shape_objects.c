@@ -1,4 +1,5 @@
 /* Checks the requests of applications: objects, and the uses of keys. */
+#include "base/explain.h"
 #include "hsm/ticket.h"
 #include "node/request/shape_private.h"
 #include "node/request/streams.h"
@@ -7,11 +8,12 @@ static QH_RESULT check_template(Quadhsm__Attribute *const *template, size_t coun
                                 const char **ret_detail)
 {
     if (count > ATTRIBUTES_MAX) {
-        return shape_fail(QH_ELIMIT, "a template has at most 64 attributes", ret_detail);
+        return explain_limit(ret_detail, "a template has at most %u attributes", ATTRIBUTES_MAX);
     }
     for (size_t i = 0; i < count; i++) {
         if (template[i] -> value.len > ATTRIBUTE_SIZE_MAX) {
-            return shape_fail(QH_ELIMIT, "an attribute has at most 32,768 bytes", ret_detail);
+            return explain_limit(ret_detail, "an attribute has at most %u bytes",
+                                 ATTRIBUTE_SIZE_MAX);
         }
     }
     return QH_OK;
@@ -27,7 +29,8 @@ static QH_RESULT check_ref(const Quadhsm__ObjectRef *ref, const char **ret_detai
         return shape_fail(QH_EINVAL, "an object's id has 16 bytes", ret_detail);
     }
     if (ref->session.len > STORE_VALUE_SIZE_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(ret_detail, EXPLAIN_OBJECT "%u bytes: shorten its attributes",
+                             STORE_VALUE_SIZE_MAX);
     }
     return QH_OK;
 }
@@ -41,13 +44,23 @@ static QH_RESULT check_mechanism(const Quadhsm__Mechanism *mechanism, const char
         mechanism->label.len > SHAPE_LABEL_SIZE_MAX || mechanism->salt_size > SHAPE_SALT_SIZE_MAX ||
         mechanism->tag_bits > 128 || mechanism->counter_bits > 128 ||
         mechanism->context.len > SHAPE_CONTEXT_SIZE_MAX) {
-        return QH_EPARAMETER;
+        return shape_fail(
+            QH_EPARAMETER,
+            explain_text("a parameter of the mechanism is too large; the limits in bytes are %u "
+                         "for the IV, %u for AAD, %u for the label, %u for the salt, %u for the "
+                         "context, and 16 for the tag and the counter",
+                         SHAPE_IV_SIZE_MAX, USE_DATA_SIZE_MAX, SHAPE_LABEL_SIZE_MAX,
+                         SHAPE_SALT_SIZE_MAX, SHAPE_CONTEXT_SIZE_MAX),
+            ret_detail);
     }
     if (mechanism->public_data.len > SHAPE_DERIVE_SIZE_MAX ||
         mechanism->shared_data.len > SHAPE_DERIVE_SIZE_MAX ||
         mechanism->salt.len > SHAPE_DERIVE_SIZE_MAX ||
         mechanism->info.len > SHAPE_DERIVE_SIZE_MAX) {
-        return QH_EPARAMETER;
+        return shape_fail(
+            QH_EPARAMETER,
+            explain_text("each input of a derivation has at most %u bytes", SHAPE_DERIVE_SIZE_MAX),
+            ret_detail);
     }
     return mechanism->salt_key != NULL ? check_ref(mechanism->salt_key, ret_detail) : QH_OK;
 }
@@ -55,7 +68,7 @@ static QH_RESULT check_mechanism(const Quadhsm__Mechanism *mechanism, const char
 static QH_RESULT check_random(const Quadhsm__Random *random, const char **ret_detail)
 {
     if (random->size == 0 || random->size > RANDOM_SIZE_MAX) {
-        return shape_fail(QH_ELIMIT, "1 to 65,536 random bytes in one request", ret_detail);
+        return explain_limit(ret_detail, "one request gives 1 to %u random bytes", RANDOM_SIZE_MAX);
     }
     return QH_OK;
 }
@@ -66,7 +79,7 @@ static QH_RESULT check_find(const Quadhsm__Find *find, const char **ret_detail)
         return shape_fail(QH_EINVAL, "an object's id has 16 bytes", ret_detail);
     }
     if (find->limit > SHAPE_FIND_LIMIT_MAX) {
-        return shape_fail(QH_ELIMIT, "at most 1,000 objects in one answer", ret_detail);
+        return explain_limit(ret_detail, "an answer has at most %u objects", SHAPE_FIND_LIMIT_MAX);
     }
     return check_template(find->template_, find->n_template_, ret_detail);
 }
@@ -125,10 +138,15 @@ static QH_RESULT check_use(const Quadhsm__Use *use, const char **ret_detail)
         return shape_fail(QH_EINVAL, "this use of a key is not known", ret_detail);
     }
     if (use->data.len > USE_DATA_SIZE_MAX) {
-        return QH_EDATASIZE;
+        return shape_fail(
+            QH_EDATASIZE,
+            explain_text("one request has at most %u bytes of data", USE_DATA_SIZE_MAX),
+            ret_detail);
     }
     if (use->signature.len > SHAPE_SIGNATURE_SIZE_MAX) {
-        return QH_ESIGNATURESIZE;
+        return shape_fail(
+            QH_ESIGNATURESIZE,
+            explain_text("a signature has at most %u bytes", SHAPE_SIGNATURE_SIZE_MAX), ret_detail);
     }
     return check_context(use->context_ticket);
 }
@@ -172,7 +190,9 @@ static QH_RESULT check_unwrap(const Quadhsm__Unwrap *unwrap, const char **ret_de
         err = check_mechanism(unwrap->mechanism, ret_detail);
     }
     if (err == QH_OK && unwrap->wrapped.len > WRAPPED_SIZE_MAX) {
-        err = QH_EWRAPPEDSIZE;
+        err = shape_fail(QH_EWRAPPEDSIZE,
+                         explain_text("a wrapped key has at most %u bytes", WRAPPED_SIZE_MAX),
+                         ret_detail);
     }
     if (err == QH_OK) {
         err = check_template(unwrap->template_, unwrap->n_template_, ret_detail);

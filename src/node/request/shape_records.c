@@ -1,6 +1,7 @@
 /* Checks requests about what the store holds: partitions, backups, the trash and audit events. */
 #include <string.h>
 
+#include "base/explain.h"
 #include "hsm/rules.h"
 #include "node/request/shape_private.h"
 
@@ -43,7 +44,8 @@ static QH_RESULT check_settings(const Quadhsm__BackupSettings *settings, const c
                           ret_detail);
     }
     if (keeps && settings->keep_s > KEEP_S_MAX) {
-        return shape_fail(QH_ELIMIT, "what is deleted can be kept for at most a year", ret_detail);
+        return explain_limit(
+            ret_detail, "what is deleted can be kept for at most a year (%u seconds)", KEEP_S_MAX);
     }
     if (settings->key.len == 0 && !keeps) {
         return shape_fail(QH_EINVAL, "the request names nothing to change", ret_detail);
@@ -54,24 +56,27 @@ static QH_RESULT check_settings(const Quadhsm__BackupSettings *settings, const c
 static QH_RESULT check_restore(const Quadhsm__RecordRestore *restore, const char **ret_detail)
 {
     if (restore->n_records > STORE_WRITES_MAX || restore->n_ids > SHAPE_FIND_LIMIT_MAX) {
-        return shape_fail(QH_ELIMIT, "too many records in one request", ret_detail);
+        return explain_limit(ret_detail,
+                             "one request restores at most %u records, and names at most %u ids",
+                             STORE_WRITES_MAX, SHAPE_FIND_LIMIT_MAX);
     }
     for (size_t i = 0; i < restore->n_records; i++) {
         const Quadhsm__BackupRecord *record = restore->records[i];
 
         if (record->key.len == 0 || record->key.len > STORE_KEY_SIZE_MAX ||
             record->value.len > STORE_VALUE_SIZE_MAX) {
-            return shape_fail(QH_ELIMIT, "a record is too large", ret_detail);
+            return explain_limit(ret_detail, "a record has at most %u bytes, and its key 1 to %u",
+                                 STORE_VALUE_SIZE_MAX, STORE_KEY_SIZE_MAX);
         }
     }
     for (size_t i = 0; i < restore->n_ids; i++) {
         if (restore->ids[i].len > ATTRIBUTE_SIZE_MAX) {
-            return shape_fail(QH_ELIMIT, "an id is too long", ret_detail);
+            return explain_limit(ret_detail, "an id has at most %u bytes", ATTRIBUTE_SIZE_MAX);
         }
     }
     return strnlen(restore->label, ATTRIBUTE_SIZE_MAX + 1) <= ATTRIBUTE_SIZE_MAX
                ? QH_OK
-               : shape_fail(QH_ELIMIT, "the label is too long", ret_detail);
+               : explain_limit(ret_detail, "a label has at most %u bytes", ATTRIBUTE_SIZE_MAX);
 }
 
 static QH_RESULT check_trash_restore(const Quadhsm__Request *message, const char **ret_detail)

@@ -1,6 +1,7 @@
 /* Checks requests about roles, named users and approvals. */
 #include <string.h>
 
+#include "base/explain.h"
 #include "crypto/core/signer.h"
 #include "node/request/shape_private.h"
 
@@ -63,7 +64,7 @@ static QH_RESULT check_user_set(const Quadhsm__UserSet *set, const char **ret_de
         return QH_EPINRANGE;
     }
     if (set->public_key.len > PUBLIC_KEY_SIZE_MAX) {
-        return shape_fail(QH_ELIMIT, "a public key has at most 2,048 bytes", ret_detail);
+        return explain_limit(ret_detail, "a public key has at most %u bytes", PUBLIC_KEY_SIZE_MAX);
     }
     return check_user(set->name, set->role, ret_detail);
 }
@@ -93,7 +94,11 @@ static QH_RESULT check_sign(const Quadhsm__ApprovalSign *sign, const char **ret_
         return shape_fail(QH_EINVAL, "an approval's id has 16 bytes", ret_detail);
     }
     if (strnlen(sign->officer, USER_NAME_LENGTH_MAX + 1) > USER_NAME_LENGTH_MAX) {
-        return shape_fail(QH_EINVAL, "the officer's name is too long", ret_detail);
+        return shape_fail(
+            QH_EINVAL,
+            explain_text("the officer's name is too long: it has at most %u characters",
+                         USER_NAME_LENGTH_MAX),
+            ret_detail);
     }
     if (sign->signature.len > SIGNER_SIGNATURE_SIZE_MAX) {
         return QH_ESIGNATURESIZE;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "node/request/node.h"
 
 static size_t copy_name(uint8_t *to, struct bytes from)
@@ -32,7 +33,10 @@ static QH_RESULT add(struct request *request, const Quadhsm__ObjectRef *ref,
         }
     }
     if (keys->count == USED_KEYS_MAX) {
-        return QH_ELIMIT;
+        return explain_limit(NULL,
+                             "a key holds bytes of at most %u keys in the token: make it from the "
+                             "first key instead of a copy",
+                             ORIGINS_MAX);
     }
     keys->count++;
     key->ref = ref;

@@ -1,6 +1,7 @@
 /* Translates the library's errors to PKCS#11 return values. */
 #include "pkcs11/client/ckr.h"
 
+#include "base/explain.h"
 #include "client/core/reason.h"
 
 static const struct {
@@ -104,7 +105,9 @@ static CK_RV explained(CK_RV rv, int error)
                  rv == CKR_DEVICE_MEMORY || rv == CKR_FUNCTION_NOT_SUPPORTED;
 
     if (vague && !reason_is_given()) {
-        reason_give("%s", err_message((enum qh_err)error));
+        const char *limit = error == QUADHSM_ELIMIT ? explain_take_limit() : NULL;
+
+        reason_give("%s", limit != NULL ? limit : err_message((enum qh_err)error));
     }
     return rv;
 }

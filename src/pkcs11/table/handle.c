@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "base/explain.h"
+
 #define BUCKETS_FIRST 64u
 
 void handle_table_init(struct handle_table *table, size_t count_max)
@@ -52,7 +54,10 @@ QH_RESULT handle_add(struct handle_table *table, struct handle_item *item)
     struct handle_item **bucket;
 
     if (table->count >= table->count_max) {
-        return QH_ELIMIT;
+        return explain_limit(NULL,
+                             "the process has %zu handles of this kind, which is the limit: close "
+                             "sessions that it no longer needs",
+                             (size_t)table->count_max);
     }
     if (table->count >= table->bucket_count && grow(table) != QH_OK) {
         return QH_ENOMEM;

@@ -269,7 +269,7 @@ START_TEST(no_node_at_the_socket_ends_with_3)
 
     (void)snprintf(path, sizeof(path), "%s/control.sock", dir);
     ck_assert_int_eq(RUN("node", "status", "--control", path), 3);
-    says("asking the node: no connection\n  nobody listens at ");
+    says("asking the node: nobody listens at ");
     says("start quadhsmd");
 }
 END_TEST

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/log.h"
@@ -173,7 +174,7 @@ START_TEST(a_directory_in_use_is_left_alone)
     fill(0, 5, 0, 50);
     ck_assert_int_eq(datadir_lock(dirs[0], &lock), QH_OK);
     ck_assert_int_eq(check(dirs[0], NULL, NULL), 1);
-    ck_assert_ptr_nonnull(strstr(output, "stop it first"));
+    ck_assert_ptr_nonnull(strstr(output, "stop that process first"));
     (void)close(lock);
     ck_assert_int_eq(check(dirs[0], NULL, NULL), 0);
 }
@@ -181,8 +182,16 @@ END_TEST
 
 START_TEST(a_folder_that_is_no_data_directory_is_named)
 {
+    char path[300];
+
     ck_assert_int_eq(check("/nonexistent", NULL, NULL), 1);
-    ck_assert_ptr_nonnull(strstr(output, "/nonexistent"));
+    ck_assert_ptr_nonnull(strstr(output, "No such file or directory dir=/nonexistent"));
+    (void)snprintf(path, sizeof(path), "%s/other", dirs[0]);
+    ck_assert_int_eq(mkdir(path, 0700), 0);
+    ck_assert_int_eq(check(path, NULL, NULL), 1);
+    ck_assert_ptr_nonnull(strstr(output, "it is not the data directory of a node"));
+    ck_assert_ptr_null(strstr(output, "not whole"));
+    ck_assert_int_eq(rmdir(path), 0); /* no lock file was left */
 }
 END_TEST
 

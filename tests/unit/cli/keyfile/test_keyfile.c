@@ -404,7 +404,7 @@ START_TEST(files_are_bounded_before_they_are_parsed)
     ck_assert_uint_eq(secret_size(content), KEYFILE_SIZE_MAX);
     secret_free(content);
     write_bytes(much, KEYFILE_SIZE_MAX + 1);
-    refuses(QH_ELIMIT, "65,536");
+    refuses(QH_ELIMIT, "65536");
     write_bytes(much, 0);
     refuses(QH_EINVAL, "empty");
     ck_assert_int_eq(unlink(path), 0);

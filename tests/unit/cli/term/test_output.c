@@ -1,7 +1,9 @@
 /* Tests the command's output: tables, safe text, errors and exit status. */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "cli/term/output.h"
 #include "tests/lib/test.h"
 
@@ -169,7 +171,7 @@ END_TEST
 START_TEST(nodes_that_were_tried_stand_beside_what_to_do)
 {
     (void)output_fail(&output, QH_ECONN, "a:1: refused", "asking");
-    said("quadhsm: asking: no connection\n"
+    said("quadhsm: asking: no node can be reached\n"
          "  a:1: refused\n"
          "  check that the nodes run and that their addresses are listed under endpoints: in the "
          "client's "
@@ -181,18 +183,35 @@ START_TEST(an_error_of_a_file_is_not_blamed_on_locked_memory)
 {
     (void)output_fail(&output, QH_ESYSTEM, "Not a directory", "writing a/b");
     (void)output_fail(&output, QH_ESYSTEM, "Cannot allocate memory", "locking");
-    said("quadhsm: writing a/b: an operating system call failed\n"
-         "  Not a directory\n"
-         "quadhsm: locking: an operating system call failed\n"
-         "  Cannot allocate memory\n"
+    said("quadhsm: writing a/b: Not a directory\n"
+         "quadhsm: locking: Cannot allocate memory\n"
          "  if memory cannot be locked, raise the limit: `ulimit -l unlimited`\n");
+}
+END_TEST
+
+START_TEST(error_begins_with_what_happened)
+{
+    (void)output_fail(&output, QH_EPERM, "only co may do this\nlog in as co", "signing");
+    (void)output_fail(&output, QH_ENOTFOUND, "\nsee the list", "key a");
+    said("quadhsm: signing: only co may do this\n  log in as co\n"
+         "quadhsm: key a: not found\n  see the list\n");
+}
+END_TEST
+
+START_TEST(limit_is_named_although_only_its_code_was_passed_on)
+{
+    (void)output_fail(&output, explain_limit(NULL, "at most %u", 3u), strerror(EFBIG), "reading");
+    (void)output_fail(&output, QH_ELIMIT, NULL, "asking");
+    said("quadhsm: reading: at most 3\n"
+         "quadhsm: asking: the node refuses it for a limit, and is too old to say which\n"
+         "  `quadhsm cluster limits` shows the limits that can be raised\n");
 }
 END_TEST
 
 START_TEST(error_cannot_be_forged_by_its_parts)
 {
     (void)output_fail(&output, QH_EREFUSED, "one\ntwo\033[H", "x\ny");
-    said("quadhsm: x\\x0ay: refused by the cluster's policy\n  one\n  two\\x1b[H\n");
+    said("quadhsm: x\\x0ay: one\n  two\\x1b[H\n");
 }
 END_TEST
 
@@ -326,6 +345,8 @@ TEST_MAIN()
     tcase_add_test(tcase, what_the_cluster_says_to_do_stands_alone);
     tcase_add_test(tcase, nodes_that_were_tried_stand_beside_what_to_do);
     tcase_add_test(tcase, an_error_of_a_file_is_not_blamed_on_locked_memory);
+    tcase_add_test(tcase, error_begins_with_what_happened);
+    tcase_add_test(tcase, limit_is_named_although_only_its_code_was_passed_on);
     tcase_add_test(tcase, error_cannot_be_forged_by_its_parts);
     tcase_add_test(tcase, error_is_an_object_with_json);
     tcase_add_test(tcase, exit_status_tells_the_kinds_of_failure_apart);

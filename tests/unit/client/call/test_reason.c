@@ -17,8 +17,7 @@ START_TEST(a_wrong_configuration_is_named_in_one_line)
     ck_assert_int_gt(fputs("timeout: 5\nspeed: 9\n", file), 0);
     ck_assert_int_eq(fclose(file), 0);
     ck_assert_int_eq(quadhsm_open(path, &handle), QUADHSM_ECONFIG);
-    SYSLOG_HAS("quadhsm_open: the configuration is invalid: ", "client.yaml:1: ", "; /",
-               "client.yaml:2: speed");
+    SYSLOG_HAS("quadhsm_open: /", "client.yaml:1: ", "; /", "client.yaml:2: speed");
     SYSLOG_IS_EMPTY();
 }
 END_TEST
@@ -41,7 +40,7 @@ START_TEST(a_refusal_has_the_reason_of_the_node)
     open_ready(1);
     peer_set_error(peers[0], QH_EREFUSED, "rule 7\nforbids it");
     ck_assert_int_eq(call_use(0), QH_EREFUSED);
-    SYSLOG_HAS("request use: refused by the cluster's policy: rule 7; forbids it");
+    SYSLOG_HAS("request use: rule 7; forbids it");
 }
 END_TEST
 
@@ -74,7 +73,7 @@ START_TEST(the_module_keeps_only_a_reason_that_still_counts)
     fail_and_then(QH_OK);
     ck_assert_ptr_null(reason_end(false));
     fail_and_then(QH_OK);
-    ck_assert_pstr_eq(reason_end(true), "not permitted: not this role");
+    ck_assert_pstr_eq(reason_end(true), "not this role");
     fail_and_then(QH_EPIN);
     ck_assert_ptr_null(reason_end(true));
     SYSLOG_IS_EMPTY();
