@@ -24,7 +24,7 @@ build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmi
 debian_packages=(build-essential debhelper dpkg-dev lintian)
 # For the parts of scripts/test; scripts/testing/parts.sh says which part needs which.
 unit_packages=(softhsm2)
-check_packages=(clang-format groff-base man-db mandoc zsh fish)
+check_packages=(clang-format groff-base man-db mandoc zsh fish python3)
 lint_packages=(clang-tidy shellcheck mypy)
 clang_packages=(clang softhsm2)
 cluster_packages=(git python3 openssl xxd faketime opensc softhsm2 iproute2 procps jose)

@@ -57,7 +57,7 @@ row package all wait one_by_one cluster,host,system,debian \
 
 row checks default,all compute quick_tests check \
     'style, layers, names, documents, built files' \
-    tests/checks/{layers,loops,names,production,style,docs,manual,completion,built,counting,parts,selftest}.sh
+    tests/checks/{layers,loops,names,production,style,docs,texts,manual,completion,built,counting,parts,selftest}.sh
 row clang all compute build_clang clang \
     'everything that compiles, with clang; warnings are errors'
 row fuzz all,long compute fuzz clang \

@@ -7,6 +7,7 @@ TREE_CHECKS = \
 	tests/checks/production.sh \
 	tests/checks/style.sh \
 	tests/checks/docs.sh \
+	tests/checks/texts.sh \
 	tests/checks/manual.sh \
 	tests/checks/completion.sh \
 	tests/checks/built.sh \
@@ -19,4 +20,4 @@ SLOW_CHECKS = tests/checks/lint.sh tests/checks/tarball.sh
 
 dist_check_SCRIPTS += $(TREE_CHECKS) $(SLOW_CHECKS)
 TESTS += $(TREE_CHECKS) $(SLOW_CHECKS)
-EXTRA_DIST += tests/checks/code.awk tests/checks/exports.txt
+EXTRA_DIST += tests/checks/code.awk tests/checks/exports.txt tests/checks/texts.py
