@@ -66,6 +66,7 @@ static void print_arguments(const char *text, FILE *file)
 
         (void)fputs(" \\&", file);
         print_escaped(text, size, file);
+        (void)fputs(text[size - 1] == ']' ? "\\&" : "", file);
         text += size;
     }
 }
@@ -342,9 +343,11 @@ void manual_print_command(const struct command *command, FILE *file)
     (void)fputs(".It ", file);
     print_name(command->group, command->name, file);
     if (command->arguments[0] != '\0') {
-        (void)fputs(command->arguments_min > 0 ? " Ar" : " Oo Ar", file);
+        bool bare = command->arguments_min > 0 || command->arguments[0] == '[';
+
+        (void)fputs(bare ? " Ar" : " Oo Ar", file);
         print_arguments(command->arguments, file);
-        (void)fputs(command->arguments_min > 0 ? "" : " Oc", file);
+        (void)fputs(bare ? "" : " Oc", file);
     }
     for (unsigned i = 0; (spec = options_spec_at(command, i)) != NULL; i++) {
         if (spec->required) {

@@ -393,7 +393,9 @@ void options_print_usage(const struct command *command, FILE *file)
 
     (void)fprintf(file, "usage: quadhsm %s%s%s", command->group, gap(command), command->name);
     if (command->arguments[0] != '\0') {
-        (void)fprintf(file, command->arguments_min > 0 ? " %s" : " [%s]", command->arguments);
+        bool bare = command->arguments_min > 0 || command->arguments[0] == '[';
+
+        (void)fprintf(file, bare ? " %s" : " [%s]", command->arguments);
     }
     for (unsigned i = 0; (spec = options_spec_at(command, i)) != NULL; i++) {
         if (spec->required) {
