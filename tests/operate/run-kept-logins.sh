@@ -178,7 +178,8 @@ sed "s/$net\.1:7600/$net.2:7600/" "$QUADHSM_CONFIG" >"$work/admin/beta.yaml"
 node_kill alpha
 check "another node accepts the ticket" soon q key list --config "$work/admin/beta.yaml"
 node_kill beta
-check_refused "without any node a command fails" 3 "" q audit list
+{ sed '/^timeout_ms:/d' "$QUADHSM_CONFIG" && echo "timeout_ms: 100"; } >"$work/admin/hasty.yaml"
+check_refused "without any node a command fails" 3 "logging in as ben" q audit list --config "$work/admin/hasty.yaml"
 check "and the logins stay" kept 2
 check "logout needs no node" prints "logged out ben" q logout
 finish
