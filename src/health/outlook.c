@@ -162,13 +162,11 @@ void outlook_deny_changes(struct outlook *outlook)
 
 void outlook_text(const struct outlook *outlook, char ret_text[FACTS_TEXT_ROOM])
 {
-    char spare[24] = "none";
+    char reserve[40] = "one more failure stops changes";
 
     if (outlook->spare > 0) {
-        (void)snprintf(spare, sizeof(spare), "%u", outlook->spare);
+        (void)snprintf(reserve, sizeof(reserve), "%u more can be lost", outlook->spare);
     }
-    (void)snprintf(ret_text, FACTS_TEXT_ROOM,
-                   outlook->majority ? "%u of %u voters answer, %s more can be lost"
-                                     : "%u of %u voters answer, which is no majority",
-                   outlook->answering, outlook->voters, spare);
+    (void)snprintf(ret_text, FACTS_TEXT_ROOM, "%u of %u voters answer, %s", outlook->answering,
+                   outlook->voters, outlook->majority ? reserve : "which is no majority");
 }

@@ -42,7 +42,7 @@ void outlook_deny_changes(struct outlook *outlook);
 /* Returns true if the node can write a new log entry now. */
 bool outlook_can_store(const struct facts_node *node);
 
-/* "3 of 4 voters answer, none more can be lost". */
+/* "3 of 4 voters answer, one more failure stops changes". */
 void outlook_text(const struct outlook *outlook, char ret_text[FACTS_TEXT_ROOM]);
 
 #endif

@@ -172,7 +172,7 @@ static void write_headline(struct verdict *verdict, unsigned alive)
     append(verdict, "%u of %u voters", outlook->answering, outlook->voters);
     append_briefs(verdict, true);
     if (outlook->spare == 0) {
-        append(verdict, ", can lose none without changes waiting");
+        append(verdict, ", one more failure stops changes");
     } else {
         append(verdict, ", can lose %u more", outlook->spare);
     }

@@ -64,7 +64,7 @@ check "a cut link of the leader is named" \
     all_name beta "the link between alpha and gamma is cut in both directions" link_cut alpha gamma
 check "also by one end" soon node_finds alpha link_cut alpha gamma
 check "and by the other" soon node_finds gamma link_cut alpha gamma
-check "no further failure is promised" soon status_says 'degraded: 2 of 3 voters, .* can lose none'
+check "no further failure is promised" soon status_says 'degraded: 2 of 3 voters, .* one more failure stops changes'
 check "node status names the peer" soon prints '^gamma hears nothing from alpha: ' node_control status gamma
 check_refused "a refused transfer names the link" 1 'its link to the leader is cut' officer cluster transfer gamma
 run wan_unlink alpha gamma

@@ -113,7 +113,7 @@ static void add_fault(const char *fault)
     }
 }
 
-#define NONE "can lose none without changes waiting"
+#define NONE "one more failure stops changes"
 
 static const struct row {
     const char *layout, *faults;

@@ -158,7 +158,7 @@ START_TEST(lost_nodes_are_named_and_the_reserve_shrinks)
     lose("omega");
     ck_assert_int_eq(judge(), VERDICT_DEGRADED);
     ck_assert_str_eq(verdict, "degraded: 3 of 5 voters, gamma unreachable, omega not connected, "
-                              "can lose none without changes waiting");
+                              "one more failure stops changes");
 }
 END_TEST
 
@@ -192,7 +192,7 @@ START_TEST(the_reserve_counts_voters_that_answer)
     endpoints[0].readiness = QUADHSM_UNREACHABLE; /* it hangs, and keeps its connections */
     (void)judge();
     outlook_text(&judged.outlook, text);
-    ck_assert_str_eq(text, "3 of 5 voters answer, none more can be lost");
+    ck_assert_str_eq(text, "3 of 5 voters answer, one more failure stops changes");
     lose("delta");
     (void)judge();
     ck_assert(!judged.outlook.majority);
@@ -239,7 +239,7 @@ START_TEST(single_node_can_lose_none)
     state.n_nodes = 1;
     node_list[0] = &nodes[1];
     ck_assert_int_eq(judge(), VERDICT_HEALTHY);
-    ck_assert_str_eq(verdict, "healthy: 1 of 1 voters, can lose none without changes waiting");
+    ck_assert_str_eq(verdict, "healthy: 1 of 1 voters, one more failure stops changes");
 }
 END_TEST
 
@@ -408,7 +408,7 @@ START_TEST(the_conditions_of_nodes_are_shown_with_advice)
     nodes[0].condition = &gamma;
     nodes[3].condition = &beta;
     shows("degraded: 3 of 5 voters, beta has a stalled disk, beta cannot resolve names, gamma "
-          "catching up (37 %, about 2m10s left), can lose none");
+          "catching up (37 %, about 2m10s left), one more failure stops changes");
     shows("\nthe disk of beta has stalled, and a write has waited for 4.2 s: check the device");
     shows("\nbeta cannot resolve the host name of omega: check the name service of beta");
     shows("rev 4711  catching up, 37 %");
