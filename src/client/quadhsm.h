@@ -23,7 +23,7 @@
  *   thread uses it any more. A call blocks until it is answered, at most for the handle's timeout.
  *   Only the generation of RSA keys, the use of more than 1 MiB of data and the check of a PIN may
  *   take longer. The library installs no signal handlers. For its log see quadhsm.yaml(5).
- * Fork: a child may go on with handles and tokens. See doc/guides/host-programs.md for more. */
+ * Fork: a child may keep using handles and tokens. See doc/guides/host-programs.md for more. */
 #ifndef QUADHSM_H
 #define QUADHSM_H
 
@@ -128,27 +128,27 @@ QUADHSM_API void quadhsm_close(struct quadhsm *handle);
 enum quadhsm_level { QUADHSM_LOCAL = 0, QUADHSM_SESSION = 1, QUADHSM_LINEARIZABLE = 2 };
 QUADHSM_API void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level level);
 /* The time limit of each call, 100 to 600,000 ms. The default is timeout_ms of the configuration,
- * or else 10 s, and up to 20 s for changes at far nodes. RSA key pairs, much data for a far node
- * and logins in a node's queue get additional time; quadhsm.yaml(5) has the amounts.
+ * or else 10 s, and up to 20 s for changes at far nodes. RSA key pairs, large data for a far
+ * node and logins in a node's queue get additional time; quadhsm.yaml(5) has the amounts.
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_set_timeout(struct quadhsm *handle, unsigned timeout_ms);
-/* The time in which a key must be used: 50 to 600,000 ms, or 0 for none. The default is deadline_ms
- * of the configuration. A signature, for example, also goes to another node after a quarter of this
- * time at the latest, and fails when the time is over. A use can therefore happen twice. At a far
- * node it gets one more round trip for each 8 KiB. Reads move on as early, but have the whole
- * timeout. Logins, changes, SLH-DSA and data of more than 64 KiB have only the timeout.
+/* The time limit for one use of a key: 50 to 600,000 ms, or 0 for none. The default is deadline_ms
+ * of the configuration. After at most a quarter of this time the call also goes to another node, so
+ * a use can happen twice. At a far node the call gets one more round trip for each 8 KiB. Reads
+ * also go to another node this early, but fail only at the timeout. Logins, changes, SLH-DSA and
+ * data of more than 64 KiB have only the timeout.
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_set_deadline(struct quadhsm *handle, unsigned deadline_ms);
 /* Do not start a thread. The library then measures the nodes, renews logins and looks up host names
- * during calls. A lookup that hangs holds its call beyond the time limit; the nodes with an address
- * still get their time, and no further lookup begins after the limit. Call this before the first
- * call that uses the cluster. */
+ * during calls. A lookup that hangs can make a call exceed its time limit. The call then starts no
+ * further lookup, but still tries the nodes whose addresses are known. Call this function before
+ * the first call that uses the cluster. */
 QUADHSM_API void quadhsm_forbid_threads(struct quadhsm *handle);
 
 enum quadhsm_readiness {
     QUADHSM_UNREACHABLE = -1,
     QUADHSM_UNINITIALIZED = 0, /* belongs to no cluster yet */
-    QUADHSM_LOCKED = 1,        /* has no cluster key, so it cannot use keys */
+    QUADHSM_LOCKED = 1,        /* has no master key, so it cannot use keys */
     QUADHSM_READY = 2,
     QUADHSM_DRAINING = 3, /* about to stop */
     QUADHSM_STALE = 4,    /* behind or cut off for longer than allowed */
@@ -233,7 +233,7 @@ QUADHSM_API int quadhsm_login(struct quadhsm_token *token, enum quadhsm_role rol
  * Errors: also ENOTFOUND (the role has no such user). */
 QUADHSM_API int quadhsm_login_user(struct quadhsm_token *token, enum quadhsm_role role,
                                    const char *user, const void *password, size_t password_size);
-/* Prove the PIN again for this thread's next use of a key that has CKA_ALWAYS_AUTHENTICATE. @pin is
+/* Give the PIN again for this thread's next use of a key that has CKA_ALWAYS_AUTHENTICATE. @pin is
  * the PIN or password of the current login.
  * Errors: those of quadhsm_login(), ENOLOGIN. */
 QUADHSM_API int quadhsm_login_context(struct quadhsm_token *token, const void *pin,
@@ -246,8 +246,8 @@ QUADHSM_API enum quadhsm_role quadhsm_token_role(struct quadhsm_token *token);
  * Errors: EPINRANGE, EINVAL. */
 QUADHSM_API int quadhsm_init_pin(struct quadhsm_token *token, enum quadhsm_role role,
                                  const void *pin, size_t pin_size);
-/* Change the PIN of a role, which is proved by the old one. If the token is logged in as a named
- * user of this role, or else if the configuration names a user, this changes that user's password.
+/* Change the PIN of a role. If the token is logged in as a named user of this role, change that
+ * user's password instead. Otherwise, if the configuration names a user, change its password.
  * Logins with the old PIN end, but this token stays logged in.
  * Errors: EPIN, EPINLOCKED, ENOPIN, EPINRANGE, EINVAL. */
 QUADHSM_API int quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role,
@@ -344,14 +344,14 @@ QUADHSM_API int quadhsm_find_key(struct quadhsm_token *token, uint64_t object_cl
 QUADHSM_API int quadhsm_find(struct quadhsm_token *token,
                              const struct quadhsm_attribute *attributes, size_t count, size_t limit,
                              struct quadhsm_object ***ret_list, size_t *ret_count);
-/* The place of an object in the order of quadhsm_find(). Copy both fields from the object. The
- * place stays valid when the object is destroyed. @created may be 0 if it is not known, but if the
- * object was destroyed long ago, the next page is then the first one again. */
+/* A cursor for quadhsm_find_page(). Copy both fields from the last object of a page. The cursor
+ * stays valid when that object is destroyed. @created may be 0 if it is not known, but the search
+ * then starts again at the first page if the object was destroyed long ago. */
 struct quadhsm_place {
     uint8_t id[QUADHSM_OBJECT_ID_SIZE];
     uint64_t created;
 };
-/* Read one page of what quadhsm_find() finds, with one request. The page begins after the place
+/* Read one page of the results of quadhsm_find(), with one request. The page begins after
  * @after, or with the first object if @after is NULL. It has at most @limit objects; 0 means as
  * many as a node sends at once. If *ret_more is true, there are more objects after the last one of
  * this page.
@@ -370,8 +370,8 @@ QUADHSM_API int quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADH
 
 /* Create an object from its attributes. If CKA_TOKEN is false, it is a session object.
  *
- * This and all other changes happen once, even if the library has to send the request several
- * times.
+ * Like all changes, this call takes effect only once, even if the library has to send the request
+ * several times.
  * Errors: ETEMPLATE, EINCOMPLETE, EATTRIBUTE, EATTRVALUE, EREADONLY, EKEYSIZE, ECURVE, ELIMIT,
  *   ENOLOGIN, EPOLICY.
  * Owns: release *ret_object with quadhsm_object_free(), also in the functions below. */
@@ -434,7 +434,7 @@ struct quadhsm_mechanism {
     const void *info;
     size_t info_size;
 };
-/* These functions make the mechanisms that are used most. They set all other fields to 0.
+/* These functions make the most common mechanisms. They set all other fields to 0.
  *
  * quadhsm_mechanism_of() is for mechanisms without parameters: QUADHSM_CKM_ECDSA_SHA256,
  * QUADHSM_CKM_EDDSA, QUADHSM_CKM_SHA256_HMAC, QUADHSM_CKM_SHA256_RSA_PKCS, and those that generate
@@ -544,8 +544,8 @@ QUADHSM_API int quadhsm_derive(struct quadhsm_token *token, const struct quadhsm
  * secret has 32 bytes and becomes a new secret key with @attributes, such as an AES key. Send the
  * ciphertext to the other side, which gets the same secret with quadhsm_decapsulate(). @room and
  * *ret_size are as in quadhsm_sign(); with EROOM there is no new key. (PKCS#11 v3.2,
- * C_EncapsulateKey) Errors: those of quadhsm_create(), EMECHANISM, EPARAMETER, EKEYTYPE, EKEYUSE,
- * EROOM. */
+ * C_EncapsulateKey)
+ * Errors: those of quadhsm_create(), EMECHANISM, EPARAMETER, EKEYTYPE, EKEYUSE, EROOM. */
 QUADHSM_API int quadhsm_encapsulate(struct quadhsm_token *token, const struct quadhsm_object *key,
                                     const struct quadhsm_mechanism *mechanism,
                                     const struct quadhsm_attribute *attributes, size_t count,

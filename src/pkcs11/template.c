@@ -535,7 +535,7 @@ static CKR_RESULT give_nested(const struct quadhsm_attribute *has, CK_ATTRIBUTE 
     return result;
 }
 
-/* What it means that an object lacks an attribute which its class can have. NULL for others. */
+/* Return the default of an attribute that the object's class has but the object lacks, or NULL. */
 static const struct quadhsm_attribute *implied(const struct quadhsm_object *object,
                                                CK_ATTRIBUTE_TYPE type)
 {

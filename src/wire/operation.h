@@ -39,7 +39,7 @@ enum operation_access {
     OPERATION_CHANGES,
 };
 
-/* What takes the longest in the operation. */
+/* The slowest step of the operation. */
 enum operation_pace {
     OPERATION_QUICK,
     OPERATION_KEY,    /* a key is used; how long this takes depends on the mechanism */

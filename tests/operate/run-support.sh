@@ -1,6 +1,6 @@
 #!/bin/bash
-# `quadhsm support` writes what somebody who helps needs, also when the node is down, and no secret: the cluster's
-# PINs, passwords, keys and tokens are looked for in it, as they are, as hex and as base64. Ends with "N passed,
+# `quadhsm support` writes a support bundle, even when the node is down. The bundle must have no secret, so the test
+# searches it for the cluster's PINs, passwords, keys and tokens, raw, as hex and as base64. Ends with "N passed,
 # N failed".
 set -u
 # shellcheck source=tests/lib/production.sh

@@ -220,7 +220,8 @@ static QH_RESULT open_tls(struct attempt *attempt)
         return QH_ETLS;
     }
     if (!is_node(attempt->ssl)) {
-        (void)snprintf(attempt->detail, attempt->detail_room, "whoever answers is no node");
+        (void)snprintf(attempt->detail, attempt->detail_room,
+                       "the server at this address is not a data node");
         return QH_EPEER;
     }
     return QH_OK;

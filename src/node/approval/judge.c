@@ -199,7 +199,7 @@ static struct verdict judge_zeroize(const struct trial *trial)
 
 /* ---- partitions ---- */
 
-/* Destroyed objects count, because whoever has a PIN gets them when they are undeleted. */
+/* Destroyed objects count, because a PIN gives access to them when they are undeleted. */
 static bool is_empty(const struct trial *trial)
 {
     struct record_key objects = record_prefix_objects(trial->message->partition.data);

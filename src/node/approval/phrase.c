@@ -139,7 +139,7 @@ static void say_origin(struct draft *draft, const struct origin *origin)
     SAY(draft, ")");
 }
 
-/* Whoever makes a copy chooses its label, so the label does not tell whose bytes it holds. */
+/* The creator of a copy chooses its label, so the label does not identify the original key. */
 static void say_origins(struct draft *draft, const struct object *object)
 {
     struct origins origins;

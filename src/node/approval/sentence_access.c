@@ -107,7 +107,7 @@ static void say_public_key(struct draft *draft, struct bytes key)
                           sodium_base64_VARIANT_ORIGINAL_NO_PADDING));
 }
 
-/* Whoever holds the key of one user could act as the other too. */
+/* If two users had the same key, one person could act as both. */
 static void say_new_key(struct draft *draft, struct bytes key)
 {
     say_public_key(draft, key);

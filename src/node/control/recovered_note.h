@@ -1,4 +1,4 @@
-/* What the note of a recovery says. recovered.h writes and reads it. */
+/* Defines the fields of the note that a recovery leaves. recovered.h writes and reads the note. */
 #ifndef QH_NODE_CONTROL_RECOVERED_NOTE_H
 #define QH_NODE_CONTROL_RECOVERED_NOTE_H
 

@@ -7,7 +7,7 @@
 #include "node/object/object_answer.h"
 #include "node/request/request.h"
 
-/* The place of a request's objects. Valid inside view_enter(). */
+/* The cluster, partition and record format of a request's objects. Valid inside view_enter(). */
 struct object_context {
     const uint8_t *cluster;
     const struct directory_partition *partition;

@@ -30,7 +30,7 @@ enum request_origin {
     REQUEST_FROM_CONTROL /* access to the node's control socket, or the node itself */
 };
 
-/* Who a caller is. */
+/* The identity of a caller. */
 struct principal {
     enum request_origin origin;
     /* Of a client's certificate, or see hsm/local_admin.h. Tickets are bound to it. */

@@ -29,7 +29,7 @@ struct request {
     uint64_t deadline_ms;        /* clock_monotonic_ms() */
     uint64_t began_ns;           /* clock_monotonic_ns() */
 
-    /* Who asks. These begin as copies from the caller's principal. Authorization then sets @client,
+    /* These fields begin as copies from the caller's principal. Authorization then sets @client,
      * and a handler that identifies a joiner sets @fingerprint. */
     enum request_origin origin;
     uint8_t fingerprint[FINGERPRINT_SIZE];

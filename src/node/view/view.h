@@ -61,7 +61,7 @@ const struct view_object *view_object(const struct view *view,
                                       const uint8_t partition[PARTITION_ID_SIZE],
                                       const uint8_t id[OBJECT_ID_SIZE]);
 
-/* What to look for, and where to stop. */
+/* The criteria and limits of a search. */
 struct view_query {
     const uint8_t *partition;
     struct attributes template;

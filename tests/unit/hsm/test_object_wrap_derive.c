@@ -450,7 +450,7 @@ START_TEST(a_certificate_may_be_elsewhere)
 }
 END_TEST
 
-START_TEST(an_officer_s_trust_is_for_what_is_not_private)
+START_TEST(officer_creates_trusted_objects_only_if_not_private)
 {
     struct object *object = NULL;
     struct template template;
@@ -503,6 +503,6 @@ TEST_MAIN()
     group = add_case(suite, "tables");
     tcase_add_test(group, montgomery_pairs_and_hkdf_keys_are_generated);
     tcase_add_test(group, a_certificate_may_be_elsewhere);
-    tcase_add_test(group, an_officer_s_trust_is_for_what_is_not_private);
+    tcase_add_test(group, officer_creates_trusted_objects_only_if_not_private);
     return test_main(suite);
 }

@@ -584,7 +584,7 @@ START_TEST(a_node_with_a_leader_ends_a_login_when_it_is_up_to_date)
 }
 END_TEST
 
-START_TEST(a_clock_that_contradicts_the_client_s_does_not_end_a_login)
+START_TEST(wrong_clock_of_a_node_does_not_end_a_login)
 {
     uint8_t room[TICKET_SIZE_MAX];
     ProtobufCBinaryData ticket = fixture_ticket_expired(HSM_ROLE_CO, false, room);
@@ -733,7 +733,7 @@ static Suite *make_suite(void)
     group = add_case(suite, "tickets");
     tcase_add_test(group, a_node_without_a_leader_does_not_end_a_login_that_it_may_not_know);
     tcase_add_test(group, a_node_with_a_leader_ends_a_login_when_it_is_up_to_date);
-    tcase_add_test(group, a_clock_that_contradicts_the_client_s_does_not_end_a_login);
+    tcase_add_test(group, wrong_clock_of_a_node_does_not_end_a_login);
     tcase_add_test(group, a_client_of_the_first_release_asks_other_nodes_before_its_login_expires);
     group = add_case(suite, "staleness");
     tcase_add_test(group, without_a_limit_a_partition_is_served_for_ever);

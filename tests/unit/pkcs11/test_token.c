@@ -214,7 +214,7 @@ START_TEST(the_user_of_a_limited_client_is_the_crypto_user)
 }
 END_TEST
 
-START_TEST(a_process_that_runs_hears_of_its_client_s_limit)
+START_TEST(running_process_learns_that_its_client_is_limited_to_cu)
 {
     CK_TOKEN_INFO info;
 
@@ -331,7 +331,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_name_says_which_role_logs_in);
     tcase_add_test(tcase, a_name_says_which_user_logs_in);
     tcase_add_test(tcase, the_user_of_a_limited_client_is_the_crypto_user);
-    tcase_add_test(tcase, a_process_that_runs_hears_of_its_client_s_limit);
+    tcase_add_test(tcase, running_process_learns_that_its_client_is_limited_to_cu);
     tcase_add_test(tcase, the_user_type_of_network_hsms_is_the_crypto_user);
     tcase_add_test(tcase, the_configuration_can_choose_the_crypto_user);
     tcase_add_test(tcase, a_logout_ends_what_was_done_with_private_keys);

@@ -194,7 +194,7 @@ static void *give_up(void *data)
     return ask_often(NULL);
 }
 
-START_TEST(whoever_gives_up_does_not_disturb_others)
+START_TEST(abandoned_call_does_not_disturb_other_calls)
 {
     pthread_t threads[THREADS];
 
@@ -567,7 +567,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, threads_share_a_channel);
     tcase_add_test(tcase, a_reader_that_gives_up_leaves_others_their_answers);
-    tcase_add_test(tcase, whoever_gives_up_does_not_disturb_others);
+    tcase_add_test(tcase, abandoned_call_does_not_disturb_other_calls);
     tcase_add_test(tcase, the_last_thread_that_returns_sends_for_all);
     tcase_add_test(tcase, a_thread_that_does_not_run_stops_no_request);
     tcase_add_test(tcase, a_thread_that_does_not_run_stops_no_answer);

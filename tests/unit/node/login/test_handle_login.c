@@ -299,7 +299,7 @@ static void let_pass(uint64_t ms)
     directory->so.logins.seen_ms -= ms;
 }
 
-START_TEST(a_node_with_a_wrong_clock_changes_nobody_s_wait)
+START_TEST(wrong_clock_does_not_change_the_wait_of_an_officer)
 {
     static const int64_t days[] = {-10, 0, 10};
 
@@ -406,7 +406,7 @@ START_TEST(a_ticket_without_a_pin_is_renewed_at_once_and_changes_nothing)
 }
 END_TEST
 
-START_TEST(the_security_officer_s_ticket_is_renewed_as_such)
+START_TEST(renewed_ticket_keeps_the_role_of_security_officer)
 {
     uint64_t later_ms = clock_unix_ms() + 60000;
 
@@ -671,11 +671,11 @@ TEST_MAIN()
     tcase_add_test(tcase, a_failure_counted_elsewhere_at_the_same_time_is_added_to);
     tcase_add_test(tcase, what_is_missing_or_not_allowed_is_told);
     tcase_add_test(tcase, with_the_ticket_of_the_login_it_is_for_one_operation);
-    tcase_add_test(tcase, a_node_with_a_wrong_clock_changes_nobody_s_wait);
+    tcase_add_test(tcase, wrong_clock_does_not_change_the_wait_of_an_officer);
     tcase_add_test(tcase, a_ticket_without_a_pin_is_renewed_at_once_and_changes_nothing);
     tcase_add_test(tcase, a_renewal_can_ask_for_a_shorter_ticket_but_not_for_a_longer_one);
     tcase_add_test(tcase, a_lockout_stops_only_renewals_that_ask_for_it);
-    tcase_add_test(tcase, the_security_officer_s_ticket_is_renewed_as_such);
+    tcase_add_test(tcase, renewed_ticket_keeps_the_role_of_security_officer);
     tcase_add_test(tcase, renewal_gives_nothing_that_was_not_had);
     tcase_add_test(tcase, a_ticket_that_is_newer_than_the_records_waits_for_a_majority);
     tcase_add_test(tcase, a_node_whose_clock_is_late_renews_nothing);
