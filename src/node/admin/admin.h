@@ -51,7 +51,7 @@ QH_RESULT admin_open_cmk(const Quadhsm__JoinDone *done, const uint8_t *box_publi
  * destroyed. @partition may be NULL. The first two return NULL without memory. */
 Quadhsm__KeptInfoList *admin_items_begin(struct request *request, size_t room);
 Quadhsm__KeptInfo *admin_items_add(Quadhsm__KeptInfoList *list, const uint8_t *partition);
-/* Add the class and the label of @object. Errors: QH_ENOMEM. */
+/* Add the class, the id and the label of @object. Errors: QH_ENOMEM. */
 QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *object);
 
 /* SHA-256 of what a proof covers: its purpose, the TLS exporter and the message. Errors: QH_ENOMEM.

@@ -51,16 +51,12 @@ static QH_RESULT name_destroyed(Quadhsm__KeptInfoList *list, ProtobufCBinaryData
                                 const struct object *object,
                                 const struct directory_partition *partition)
 {
-    const struct attribute *id = object != NULL ? object_attribute(object, CKA_ID) : NULL;
     Quadhsm__KeptInfo *info = list != NULL ? admin_items_add(list, NULL) : NULL;
 
     if (info == NULL) {
         return QH_ENOMEM;
     }
     info->object = wire_bytes(wire_span(key));
-    if (id != NULL) {
-        info->id = wire_bytes(id->value);
-    }
     if (partition != NULL) {
         info->label = wire_string(partition->name);
     }
