@@ -2,6 +2,7 @@
 #include "node/usage/usage.h"
 
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -406,5 +407,9 @@ void usage_free(struct node *node)
     atomic_store(&usage->stopping, true);
     usage_end(usage);
     (void)pthread_join(usage->thread, NULL);
+    /* The writer may have answered a request whose thread has not left usage_record() yet. */
+    while (atomic_load(&usage->inside) > 0) {
+        (void)sched_yield();
+    }
     release(usage);
 }
