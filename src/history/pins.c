@@ -249,17 +249,26 @@ QH_RESULT pins_run(const struct pins_options *options, struct record *record,
     return err;
 }
 
+static bool has_pin(const struct pin_client *client, const struct secret *pin)
+{
+    return quadhsm_login(client->user, QUADHSM_CU, secret_view(pin), secret_size(pin)) ==
+           QUADHSM_OK;
+}
+
 QH_RESULT pins_restore(const struct pins_options *options)
 {
     struct pin_client client;
     enum qh_err err = client_open(options->access, options->po_pin, &client);
-    int error;
+    int error = QUADHSM_OK;
 
     if (err != QH_OK) {
         return err;
     }
-    error = quadhsm_init_pin(client.officer, QUADHSM_CU, secret_view(options->cu_pin),
-                             secret_size(options->cu_pin));
+    /* Officers are not asked to approve a PIN that cu already has. */
+    if (!token_has_approvals(client.user) || !has_pin(&client, options->cu_pin)) {
+        error = quadhsm_init_pin(client.officer, QUADHSM_CU, secret_view(options->cu_pin),
+                                 secret_size(options->cu_pin));
+    }
     if (error != QUADHSM_OK) {
         (void)fprintf(stderr, "quadhsm-history: setting the PIN of cu: %s. %s\n",
                       quadhsm_error_message(error), quadhsm_error_detail());

@@ -21,7 +21,8 @@ QH_RESULT pins_check(const struct access_options *access);
  * is reported on standard error. Errors: QH_ESYSTEM, QH_ENOMEM. */
 QH_RESULT pins_run(const struct pins_options *options, struct record *record,
                    const _Atomic bool *stopping);
-/* Restore the PIN without recording the call. Errors: QH_ESYSTEM; standard error says why. */
+/* Restore the PIN without recording the call. On a cluster with approvals, a PIN that is already
+ * right is left alone. Errors: QH_ESYSTEM; standard error says why. */
 QH_RESULT pins_restore(const struct pins_options *options);
 
 #endif

@@ -374,14 +374,14 @@ int run_clean(const struct run_options *options)
     if (err == QH_OK) {
         err = own_clean(&options->access, pins.co, &count);
     }
+    if (err == QH_OK) {
+        (void)printf("%u keys destroyed\n", count);
+    }
     if (err == QH_OK && pins.po != NULL) {
         restore.po_pin = pins.po;
         restore.cu_pin = pins.cu;
         err = pins_restore(&restore);
     }
     pins_close(&pins);
-    if (err == QH_OK) {
-        (void)printf("%u keys destroyed\n", count);
-    }
     return err == QH_OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }

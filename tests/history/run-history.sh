@@ -125,4 +125,11 @@ check "clean destroys the keys" prints '^[1-9][0-9]* keys destroyed' "$history" 
 check "all of them" prints '^0 keys destroyed' "$history" clean "${own[@]}"
 check "cu has its PIN again" "$quadhsm" role passwd --partition apps --role cu --pin-file "$pins/cu" \
     --new-pin-file "$pins/co"
+run nodes_catch_up alpha beta gamma
+check_refused "officers must approve a PIN that clean has to set" 1 'quadhsm approval sign' \
+    "$history" clean "${own[@]}" "${pin[@]}"
+id=$(sed -n 's/.*approval sign \([0-9a-f]*\) .*/\1/p' "$work/check.out")
+run admin approval sign "$id" --key "$work/anna.pem" --yes
+check "then clean sets it" "$history" clean "${own[@]}" "${pin[@]}"
+check "and cu has it" soon cu_has_its_pin
 finish
