@@ -22,6 +22,7 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     const uint8_t *partition; /* the id in the request's first record, if that is a partition's */
     uint64_t generation;      /* of this partition after the change */
     unsigned users_added;
+    bool partition_added;
     bool names_change;
 };
 
@@ -74,7 +75,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     }
     info->name = wire_string(partition->name);
     restoring->generation = partition->generation;
-    restoring->names_change = true;
+    restoring->names_change = restoring->partition_added = true;
     return put_unclaimable(restoring, key, partition, value);
 }
 
@@ -157,8 +158,9 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    if (added) {
-        info->name = wire_string(user->name); /* for the audit event */
+    /* For the audit event. A user whom the sweep has not removed yet also comes back. */
+    if (added || restoring->partition_added) {
+        info->name = wire_string(user->name);
     }
     info->id = wire_bytes((struct bytes){key.base + 2, USER_ID_SIZE});
     return info->id.data != NULL ? QH_OK : QH_ENOMEM;

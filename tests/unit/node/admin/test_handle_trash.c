@@ -543,6 +543,45 @@ START_TEST(a_restored_partition_cannot_be_claimed)
 }
 END_TEST
 
+/* The audit event takes its names from the answer. */
+START_TEST(a_user_is_named_whether_or_not_the_sweep_has_removed_the_record)
+{
+    uint8_t id[USER_ID_SIZE] = {8};
+    struct record_key keys[2] = {[1] = record_key_user(id)};
+    Qhrec__Partition *partition = load_first(&keys[0]);
+    struct buffer sealed[2];
+    struct bytes values[2];
+    Qhrec__RoleAuth auth;
+    Qhrec__User user;
+    const ProtobufCMessage *messages[2] = {&partition->base, &user.base};
+
+    qhrec__role_auth__init(&auth);
+    qhrec__user__init(&user);
+    auth.role = HSM_ROLE_PO;
+    user.id = (ProtobufCBinaryData){sizeof id, id};
+    user.name = (char[]){"ann"};
+    user.auth = &auth;
+    user.partition = partition->id;
+    fixture_write_format(4);
+    for (unsigned i = 0; i < 2; i++) {
+        ck_assert_int_eq(record_seal(fixture.keyring, &keys[i], (struct bytes){NULL, 0},
+                                     messages[i], &sealed[i]),
+                         QH_OK);
+        values[i] = buffer_bytes(sealed[i]);
+    }
+    if (_i == 1) {
+        fixture_put(&keys[1], &user.base);
+    }
+    ck_assert_int_eq(delete_partition("first"), QH_OK);
+    ck_assert_int_eq(put_all_back(keys, values, 2), QH_OK);
+    ck_assert_uint_eq(fixture.answer->kept->n_kept, 2);
+    ck_assert_str_eq(fixture.answer->kept->kept[1]->name, "ann");
+    buffer_free(&sealed[0]);
+    buffer_free(&sealed[1]);
+    wire_message_free(&partition->base);
+}
+END_TEST
+
 /* ---- the rule "objects" ---- */
 
 static void allow_objects(uint32_t objects_max)
@@ -645,6 +684,8 @@ TEST_MAIN()
     tcase_add_test(tcase, records_go_back_as_they_were_and_no_others);
     tcase_add_loop_test(tcase, a_compact_record_goes_back_only_if_all_nodes_read_it, 5, 7);
     tcase_add_test(tcase, a_restored_partition_cannot_be_claimed);
+    tcase_add_loop_test(tcase, a_user_is_named_whether_or_not_the_sweep_has_removed_the_record, 0,
+                        2);
     tcase_add_loop_test(tcase, an_object_comes_back_only_within_the_limit, 0, 2);
     tcase_add_loop_test(tcase, an_object_that_is_made_meanwhile_counts, 0, 2);
     suite_add_tcase(suite, tcase);
