@@ -63,9 +63,19 @@ static const struct peer_report *find_report(const struct replica *replica, uint
     return NULL;
 }
 
+/* The time at which anything last came from the peer. */
+static uint64_t last_read_ms(const struct replica *replica, uint64_t id)
+{
+    uint64_t raft_ms = transport_heard_ms(replica->transport, TRANSPORT_RAFT, id);
+    uint64_t rpc_ms = transport_heard_ms(replica->transport, TRANSPORT_RPC, id);
+
+    return raft_ms > rpc_ms ? raft_ms : rpc_ms;
+}
+
 bool replica_hears(const struct replica *replica, uint64_t id)
 {
     const struct peer_report *report = find_report(replica, id);
+    uint64_t heard_ms;
 
     if (id == replica->raft.id) {
         return true;
@@ -73,10 +83,12 @@ bool replica_hears(const struct replica *replica, uint64_t id)
     if (!transport_peer_present(replica->transport, id)) {
         return false;
     }
-    /* A peer that has just connected has not sent a report yet, and a node of the first release
-     * never sends any. */
-    return report == NULL || !transport_peer_reads_reports(replica->transport, id) ||
-           uv_now(replica->loop) < report->received_ms + replica_reports_silence_ms(replica, id);
+    if (!transport_peer_reads_reports(replica->transport, id)) {
+        return true; /* a node of the first release never sends any */
+    }
+    /* A peer that has just connected has not sent a report yet, and may freeze before it does. */
+    heard_ms = report != NULL ? report->received_ms : last_read_ms(replica, id);
+    return uv_now(replica->loop) < heard_ms + replica_reports_silence_ms(replica, id);
 }
 
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id)

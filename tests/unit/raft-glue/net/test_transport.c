@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "raft-glue/replica_private.h"
 #include "tests/lib/test.h"
 #include "tests/lib/transport_fixture.h"
 
@@ -115,6 +116,30 @@ START_TEST(three_nodes_are_all_connected_with_each_other)
     ck_assert(transport_peer_present(fixture.nodes[0].transport, 2));
     ck_assert(transport_peer_present(fixture.nodes[0].transport, 3));
     ck_assert(!transport_peer_present(fixture.nodes[0].transport, 4));
+}
+END_TEST
+
+/* Move everything that node 0 has read into the past. */
+static void age_reads(unsigned ms)
+{
+    for (struct conn *conn = fixture.nodes[0].transport->inbound; conn != NULL; conn = conn->next) {
+        conn->read_ms = uv_now(conn->env->loop) - ms;
+    }
+}
+
+START_TEST(a_peer_that_freezes_before_its_first_report_is_not_heard_for_ever)
+{
+    static struct replica replica;
+    unsigned silence_ms;
+
+    replica.transport = fixture.nodes[0].transport;
+    replica.loop = replica.transport->loop;
+    FIXTURE_WAIT(&fixture, transport_peer_reads_reports(replica.transport, 2));
+    silence_ms = replica_reports_silence_ms(&replica, 2);
+    age_reads(silence_ms - 1);
+    ck_assert(replica_hears(&replica, 2));
+    age_reads(silence_ms);
+    ck_assert(!replica_hears(&replica, 2));
 }
 END_TEST
 
@@ -610,6 +635,7 @@ TEST_MAIN()
     tcase_add_test(tcase, frames_arrive_on_both_channels_with_the_name_of_their_sender);
     tcase_add_test(tcase, each_side_hears_the_hello_of_the_other);
     tcase_add_test(tcase, three_nodes_are_all_connected_with_each_other);
+    tcase_add_test(tcase, a_peer_that_freezes_before_its_first_report_is_not_heard_for_ever);
     tcase_add_test(tcase, frames_of_all_sizes_keep_their_order);
     tcase_add_test(tcase, a_frame_is_handed_to_the_kernel_before_send_returns);
     tcase_add_test(tcase, the_callback_comes_once_and_later);
