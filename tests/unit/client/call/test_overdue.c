@@ -59,18 +59,28 @@ static void *use_key(void *result)
     return NULL;
 }
 
+static pthread_barrier_t crowd_start;
+
+static void *use_key_with_others(void *result)
+{
+    (void)pthread_barrier_wait(&crowd_start);
+    return use_key(result);
+}
+
 static void use_in_crowd(void)
 {
     pthread_t threads[CROWD];
     enum qh_err results[CROWD];
 
+    ck_assert_int_eq(pthread_barrier_init(&crowd_start, NULL, CROWD), 0);
     for (unsigned i = 0; i < CROWD; i++) {
-        ck_assert_int_eq(pthread_create(&threads[i], NULL, use_key, &results[i]), 0);
+        ck_assert_int_eq(pthread_create(&threads[i], NULL, use_key_with_others, &results[i]), 0);
     }
     for (unsigned i = 0; i < CROWD; i++) {
         ck_assert_int_eq(pthread_join(threads[i], NULL), 0);
         ck_assert_int_eq(results[i], QH_OK);
     }
+    ck_assert_int_eq(pthread_barrier_destroy(&crowd_start), 0);
 }
 
 /* ---- current nodes ---- */
@@ -347,8 +357,9 @@ START_TEST(forgotten_connections_cost_no_call)
     unsigned count = _i == 0 ? 1 : PEERS;
 
     open_ready(count);
-    peer_set_delay(peers[0], 5);
-    while (LOCKED(endpoint(0)->pool.count) < 4) {
+    /* The calls must overlap, however long this machine takes to start their threads. */
+    for (unsigned delay_ms = 5; LOCKED(endpoint(0)->pool.count) < 4; delay_ms += 10) {
+        peer_set_delay(peers[0], delay_ms);
         use_in_crowd();
     }
     peer_set_delay(peers[0], 0);
