@@ -17,7 +17,7 @@
 #define VALUE_SIZE 2000u
 #define CLOSED_MIN 3u /* closed segments */
 #define COMPACTED_WRITES_MAX 60000u
-#define WRITES_TURN 2000u
+#define WRITES_TURN 200u /* the files pass quickly through the wanted state */
 
 /* A case selects a file in raft/ by the prefix of its name and its position in sorted order. */
 enum which { FIRST, MIDDLE, LAST };
@@ -186,6 +186,22 @@ static bool is_noted(struct cluster *cluster, const void *data)
     return is;
 }
 
+static bool write_until_compacted(struct scenario *scenario, unsigned *done)
+{
+    scenario->writer.on = true;
+    while (!is_compacted(scenario)) {
+        if (!scenario_expect(scenario, *done < COMPACTED_WRITES_MAX,
+                             "log not compacted after %u writes", *done) ||
+            !scenario_expect(scenario,
+                             writer_wait_acks(&scenario->writer, WRITES_TURN, FAULTS_WAIT_MS),
+                             "the cluster acknowledges no writes")) {
+            return false;
+        }
+        *done += WRITES_TURN;
+    }
+    return scenario_goes_on(scenario);
+}
+
 static bool make_original(struct scenario *scenario)
 {
     unsigned done = 0;
@@ -196,21 +212,16 @@ static bool make_original(struct scenario *scenario)
     /* Few concurrent writes make many log entries, and the number of entries triggers snapshots. */
     scenario->writer.options.outstanding = 2;
     scenario->writer.options.rate = 0;
-    while (!is_compacted(scenario)) {
-        if (!scenario_expect(scenario, done < COMPACTED_WRITES_MAX,
-                             "log not compacted after %u writes", done) ||
+    /* Each case reads all of this data several times, so the first chance is taken. */
+    do {
+        if (!write_until_compacted(scenario, &done) || !scenario_settle(scenario) ||
             !scenario_expect(scenario,
-                             writer_wait_acks(&scenario->writer, WRITES_TURN, FAULTS_WAIT_MS),
-                             "the cluster acknowledges no writes")) {
+                             cluster_wait(&scenario->cluster, is_noted, NULL, FAULTS_WAIT_MS),
+                             "no note of the closed segments")) {
             return false;
         }
-        done += WRITES_TURN;
-    }
-    if (!scenario_goes_on(scenario) || !scenario_settle(scenario) ||
-        !scenario_expect(scenario, cluster_wait(&scenario->cluster, is_noted, NULL, FAULTS_WAIT_MS),
-                         "no note of the closed segments")) {
-        return false;
-    }
+    } while (!is_compacted(scenario));
+    (void)printf("the files to damage are made by %u writes\n", done);
     cluster_kill_all(&scenario->cluster);
     return true;
 }
