@@ -35,9 +35,27 @@ tidy() {
         grep -E ': (warning|error): ' | LC_ALL=C sort -u
 }
 
+# What a script learns from a file that it sources: the names of its variables, and the files that it sources in turn.
+summary() { # FILE
+    sed -nE 's/^ *(# shellcheck source=.*|\. .*|declare -g?A .*[^(\\])$/\1/p' "$1"
+    grep -vE '^ *(local |#)' "$1" | grep -oE '\b[A-Za-z_][A-Za-z0-9_]*=' | sort -u | while read -r name; do
+        if grep -qE "^$name\(" "$1"; then echo "$name()"; else echo "$name\$1"; fi
+    done
+}
+
+# A sourced file is analysed anew for each script, which takes ten times as long. So shellcheck works in a copy of the
+# tree, where FILE is only a summary, and FILE.whole is checked.
 shells() {
-    grep -rlE --exclude-dir=corpus '^#!/bin/(ba|da)?sh|^# shellcheck shell=' scripts tests tools packaging .ci | LC_ALL=C sort |
-        xargs -n 12 -P "$(nproc)" shellcheck -x -P SCRIPTDIR -S warning -e SC2034,SC2120 -f gcc
+    grep -rlE --exclude-dir=corpus '^#!/bin/(ba|da)?sh|^# shellcheck shell=' scripts tests tools packaging .ci |
+        LC_ALL=C sort >"$work/scripts"
+    mkdir "$work/tree" && xargs cp --parents -t "$work/tree" tests/.shellcheckrc <"$work/scripts" || echo "cannot copy the scripts"
+    while read -r file; do
+        mv "$work/tree/$file" "$work/tree/$file.whole"
+        ! grep -q '^# shellcheck shell=' "$file" || summary "$file" >"$work/tree/$file"
+    done <"$work/scripts"
+    sed 's/$/.whole/' "$work/scripts" |
+        env -C "$work/tree" xargs -n 12 -P "$(nproc)" shellcheck -x -P SCRIPTDIR -S warning -e SC2034,SC2120 -f gcc 2>&1 |
+        sed 's/\.whole:/:/'
 }
 
 # The programs that have no annotations yet. All others must pass.
