@@ -11,6 +11,15 @@ system=$(. /etc/os-release 2>/dev/null && printf '%s %s' "${ID-}" "${VERSION_ID-
 # libtool 2.4.7 finds out too late that dash can cut strings, and would start sed dozens of times for each link.
 quick_shell=(CONFIG_SHELL=/bin/dash _G_HAVE_XSI_OPS=yes)
 
+# The folders in which tests spend most of their time.
+busy_folders='raft-glue src/base src/crypto src/history src/hsm src/store src/wire'
+
+# Print a word for CFLAGS on the command line of make, which optimises only the objects of some folders.
+optimised_in() { # FOLDERS
+    # shellcheck disable=SC2016 # make expands it
+    printf '$(if $(filter $(addsuffix /%%,%s),$@),-O1,-O0 -U_FORTIFY_SOURCE)' "$1"
+}
+
 # The packages for each purpose. Each script installs only those that it needs. etcd-server and
 # etcd-client are for the benchmarks' comparison only and are never installed from here.
 client_packages=( # for ./configure --disable-node

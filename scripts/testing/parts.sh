@@ -7,6 +7,7 @@
 # The lanes, each in the order of its rows:
 #   first     before everything else
 #   wait      tests that mostly wait, and have deadlines
+#   idle      beside them: long tests that hardly compute
 #   compute   beside them, at the lowest priority
 #   sanitize  afterwards: tests that need a build of the lane compute
 #   foreign   beside them
@@ -42,13 +43,13 @@ row security all wait scenarios cluster,released \
     'the claims of the threat model' 'tests/security/*'
 row interop all wait scenarios cluster,host,interop \
     "other people's programs on real nodes" 'tests/interop/*'
-row monitoring all wait scenarios cluster,host,monitoring \
+row monitoring all idle scenarios cluster,host,monitoring \
     'metrics, alerts and the status page' 'tests/monitoring/*'
-row rounds all,long wait scenarios cluster,host \
+row rounds all,long idle scenarios cluster,host \
     'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
 row chaos all wait scenarios cluster,host \
     'quadhsm-chaos and quadhsm-history' 'tests/chaos/*' 'tests/history/*'
-row year all,long wait scenarios cluster \
+row year all,long idle scenarios cluster \
     'generated years of commands, clock jumps and losses' 'tests/year/*'
 row torture all,long wait one_by_one cluster \
     'kills processes of the log on real disks' 'tests/torture/*'

@@ -97,9 +97,18 @@ count_passed() { # WHAT
 count_failed() { # WHAT [LOG]
     failed=$((failed + 1))
     say "   FAILED: $1"
+    note_failure "$@"
     if [ $# -gt 1 ]; then
         show_log "$2"
     fi
+}
+
+# Keep the gist of a failure for the end of the output, because some services show only that.
+note_failure() { # WHAT [LOG]
+    {
+        say "  $1"
+        [ $# -lt 2 ] || grep -m 2 -A 2 -E '^(FAILED|SUMMARY: )|:[FE]:|(error|warning): ' "$2" | cut -c 1-200 | sed 's/^/    | /'
+    } >>"$log/failures" 2>/dev/null
 }
 
 show_log() { # FILE
@@ -243,6 +252,7 @@ count_test() { # NAME TEST
     failed=$((failed + bad))
     if [ "$bad" -gt 0 ]; then
         say "   FAILED: $2"
+        note_failure "$1/$2" "$file"
         show_log "$file"
     fi
 }
@@ -269,7 +279,13 @@ finish() {
     say
     say "Summary ($((SECONDS / 60)) min $((SECONDS % 60)) s, $skipped skipped; logs in build/log and beside the tests)"
     [ "${#summary[@]}" -eq 0 ] || printf '  %s\n' "${summary[@]}"
-    show_slowest
+    if [ "$failed" -eq 0 ]; then
+        show_slowest
+    else
+        say
+        say "What failed"
+        cat "$log/failures"
+    fi
     say
     say "$passed passed, $failed failed"
     [ "$failed" -eq 0 ]

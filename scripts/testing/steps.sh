@@ -44,31 +44,16 @@ generate_sources() { # NAME
     return 1
 }
 
-# The product is optimised, because its code runs often. The tests' own code is not: it would take longer to
-# optimise than to run.
-make_sanitized() { # NAME WHAT TARGET... [VARIABLE=VALUE]...
-    local name=$1 what=$2
-    local -a libraries settings=() targets=()
-    local argument
-
-    for argument in "${@:3}"; do
-        case $argument in
-        *=*) settings+=("$argument") ;;
-        *) targets+=("$argument") ;;
-        esac
-    done
-    mapfile -t libraries < <(make_words "$name" LIBRARIES LTLIBRARIES)
-    step "$name-libraries" "$what: the libraries" \
-        make -k -j"$jobs" -C "$build/$name" "${libraries[@]}" "${settings[@]}" CFLAGS='-g1 -O1 -Werror' &&
-        step "$name" "$what: the rest" \
-            make -k -j"$jobs" -C "$build/$name" "${targets[@]}" "${settings[@]}" CFLAGS='-g1 -O0 -Werror'
+# Only the folders whose code runs often are optimised. The rest would take longer to optimise than to run.
+make_sanitized() { # NAME WHAT FOLDERS TARGET... [VARIABLE=VALUE]...
+    step "$1" "$2" make -k -j"$jobs" -C "$build/$1" "${@:4}" CFLAGS="-g1 $(optimised_in "$3") -Werror"
 }
 
 # One build for three parts: warnings, sanitized unit tests, fuzzing.
 make_with_clang() { # TARGET...
     # With all checks of UBSan, clang needs minutes for the files of unrolled vector code. ASan
     # finds what the omitted ones would.
-    make_sanitized clang "clang, warnings are errors" "$@" \
+    make_sanitized clang "clang, warnings are errors" "$busy_folders" "$@" \
         RSA8_CFLAGS="$(make_words clang RSA8_CFLAGS | tr '\n' ' ')\
 -fno-sanitize=alignment,null,object-size,pointer-overflow,array-bounds"
 }
@@ -126,7 +111,7 @@ thread_programs() {
 
 make_with_tsan() { # PROGRAM...
     configure_in tsan --enable-sanitize=thread CFLAGS='-g1 -O1' && generate_sources tsan &&
-        make_sanitized tsan "ThreadSanitizer" "$@" tests/lib/quickhash.la
+        make_sanitized tsan "ThreadSanitizer" 'src raft-glue proto' "$@" tests/lib/quickhash.la
 }
 
 build_tsan() {
@@ -179,7 +164,9 @@ on_debian13() { # build|test|drill
     if [ "$status" -ne 0 ] && [ "$bad" -eq 0 ]; then
         count_failed "scripts/debian13 ended without a count of its failures"
     fi
-    [ "$status" -eq 0 ] || show_log "$file"
+    [ "$status" -ne 0 ] || return 0
+    note_failure "scripts/debian13 --$1" "$file"
+    show_log "$file"
 }
 
 build_debian13() {

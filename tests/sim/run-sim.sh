@@ -5,7 +5,8 @@
 # guard show each rule on its own, too.)
 #
 # SIM_SEEDS: how many seeds over all scenarios, 253 if it is not set. Prints "N passed, N failed"
-# at its end. Without the guard, the first 92 of them show enough violations.
+# at its end. Without the guard, the first 92 of them show enough violations. SIM_EACH_RULE=no leaves out the runs with
+# one rule off, which test the simulator and not the product.
 set -u
 sim=${top_builddir:-.}/tests/sim/qh-sim
 seeds=${SIM_SEEDS:-253}
@@ -61,21 +62,23 @@ grep -v -e ' seed ' -e '^    replay' "$out"
 check "the same $ran seeds" "$ran" -ge "$unguarded"
 check "violations show without the guard ($violations)" "$violations" -gt 0
 
-echo
-echo "One rule off at a time:"
-needs_rule "R1 and R2 (either alone is enough there)" $((1 << 0 | 1 << 1)) coups-three 100
-needs_rule "R4 alone" $((1 << 3)) disk-errors 20
-needs_rule "R5 alone" $((1 << 4)) three 20
-needs_rule "R6 alone" $((1 << 5)) heirs 400
-needs_rule "R10 alone" $((1 << 6)) rollback 300
-needs_rule "R15 alone" $((1 << 9)) wan 5
-needs_rule "R16 alone" $((1 << 10)) slow-snapshots 60
-needs_rule "R17 alone" $((1 << 11)) lone 20
-needs_rule "R18 alone" $((1 << 12)) lone 60
-needs_rule "R19 alone" $((1 << 13)) lone 600
-needs_rule "R21 alone" $((1 << 15)) liar 20
-needs_rule "R23 and R24" $((1 << 17 | 1 << 18)) narrow-log 2
-needs_rule "R24 alone" $((1 << 18)) narrow-snapshot 2
+if [ "${SIM_EACH_RULE:-yes}" = yes ]; then
+    echo
+    echo "One rule off at a time:"
+    needs_rule "R1 and R2 (either alone is enough there)" $((1 << 0 | 1 << 1)) coups-three 100
+    needs_rule "R4 alone" $((1 << 3)) disk-errors 20
+    needs_rule "R5 alone" $((1 << 4)) three 20
+    needs_rule "R6 alone" $((1 << 5)) heirs 400
+    needs_rule "R10 alone" $((1 << 6)) rollback 300
+    needs_rule "R15 alone" $((1 << 9)) wan 5
+    needs_rule "R16 alone" $((1 << 10)) slow-snapshots 60
+    needs_rule "R17 alone" $((1 << 11)) lone 20
+    needs_rule "R18 alone" $((1 << 12)) lone 60
+    needs_rule "R19 alone" $((1 << 13)) lone 600
+    needs_rule "R21 alone" $((1 << 15)) liar 20
+    needs_rule "R23 and R24" $((1 << 17 | 1 << 18)) narrow-log 2
+    needs_rule "R24 alone" $((1 << 18)) narrow-snapshot 2
+fi
 
 echo
 echo "Disks that went back, and nobody looks:"
