@@ -31,12 +31,13 @@ INTEGRATION = \
 	tests/integration/run-tls-keys.sh \
 	tests/integration/run-unlock.sh \
 	tests/integration/run-releases.sh \
+	tests/integration/run-commands.sh \
 	tests/integration/run-upgrade.sh \
 	tests/integration/run-use.sh \
 	tests/integration/run-witness.sh
 dist_check_SCRIPTS += $(INTEGRATION)
 TESTS += $(INTEGRATION)
-EXTRA_DIST += tests/integration/logged-host.py
+EXTRA_DIST += tests/integration/logged-host.py tests/integration/same-commands.py
 EXTRA_DIST += tests/integration/count-trips.py tests/integration/lose-answer.py
 EXTRA_DIST += tests/lib/cluster.sh tests/lib/released-build.sh
 
