@@ -94,6 +94,11 @@ wan_sent() { # FROM TO
     wan_ask sent "${wan_place[$1]}" "${wan_place[$2]}"
 }
 
+# Prints those of these bytes that TCP sent again, after a loss or a late acknowledgement.
+wan_resent() { # FROM TO
+    wan_ask resent "${wan_place[$1]}" "${wan_place[$2]}"
+}
+
 wan_start() {
     mkfifo "$work/wan"
     process_start router "$bin/tests/wan/qh-router" wan "$work/wan"

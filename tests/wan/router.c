@@ -11,7 +11,8 @@
  *   FILE unlink FROM TO                      removes that setting
  *   FILE forget                              drops all packets of the present TCP connections
  *   FILE bar FROM TO PORT                    drops what FROM sends to this port of TO; 0 ends it
- *   FILE sent FROM TO                        prints the bytes so far; 0.0 is every place */
+ *   FILE sent FROM TO                        prints the bytes so far; 0.0 is every place
+ *   FILE resent FROM TO                      prints those of them that TCP sent again */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/if_tun.h>
@@ -43,6 +44,12 @@ struct packet {
     uint8_t bytes[];
 };
 
+struct flow {
+    uint64_t key;
+    unsigned era;
+    uint32_t next[2]; /* for each direction, the first sequence number that was never sent */
+};
+
 /* A place is 256 * region + host. */
 struct link {
     unsigned from, to;
@@ -58,14 +65,11 @@ static struct {
     unsigned link_count;
     struct {
         unsigned from, to;
-        uint64_t size;
+        uint64_t size, resent_size;
     } pairs[PAIRS_MAX];
     unsigned pair_count;
     /* A hash table of the connections, each with the value of @era when it was opened. */
-    struct {
-        uint64_t key;
-        unsigned era;
-    } flows[FLOWS_MAX];
+    struct flow flows[FLOWS_MAX];
     unsigned era;
     struct {
         unsigned from, to, port;
@@ -109,7 +113,7 @@ static struct link *find_link(unsigned from, unsigned to)
     return best;
 }
 
-static void count(unsigned from, unsigned to, size_t size)
+static void count(unsigned from, unsigned to, size_t size, bool resent)
 {
     unsigned i = 0;
 
@@ -121,11 +125,12 @@ static void count(unsigned from, unsigned to, size_t size)
         router.pairs[i].from = from;
         router.pairs[i].to = to;
         router.pairs[i].size += size;
+        router.pairs[i].resent_size += resent ? size : 0;
     }
 }
 
-/* As in a firewall, only a SYN makes a connection known. */
-static bool is_forgotten(const uint8_t *tcp, unsigned from, unsigned to)
+/* As in a firewall, only a SYN makes a connection known. Returns NULL for other connections. */
+static struct flow *find_flow(const uint8_t *tcp, unsigned from, unsigned to)
 {
     uint64_t one = (uint64_t)from << 16 | (unsigned)tcp[0] << 8 | tcp[1];
     uint64_t other = (uint64_t)to << 16 | (unsigned)tcp[2] << 8 | tcp[3];
@@ -144,7 +149,21 @@ static bool is_forgotten(const uint8_t *tcp, unsigned from, unsigned to)
         router.flows[at].key = key;
         router.flows[at].era = router.era;
     }
-    return router.flows[at].key != key || router.flows[at].era != router.era;
+    return router.flows[at].key == key ? &router.flows[at] : NULL;
+}
+
+/* Note the segment of @size bytes, and return true if it has only data that was sent before. */
+static bool note_segment(uint32_t *next, const uint8_t *tcp, size_t size)
+{
+    uint32_t first =
+        (uint32_t)tcp[4] << 24 | (uint32_t)tcp[5] << 16 | (uint32_t)tcp[6] << 8 | tcp[7];
+    uint32_t end = first + (uint32_t)size - (uint32_t)(tcp[12] >> 4) * 4u;
+
+    if ((tcp[13] & TCP_SYN) != 0 || (int32_t)(end - *next) > 0) {
+        *next = end;
+        return false;
+    }
+    return end != first;
 }
 
 static bool is_barred(const uint8_t *tcp, unsigned from, unsigned to)
@@ -185,6 +204,7 @@ static void enqueue(struct link *link, const uint8_t *bytes, size_t size)
 static void route(uint8_t *ip, size_t size)
 {
     unsigned from, to;
+    struct flow *flow;
     struct link *link;
 
     if (size < HEADERS_SIZE || ip[0] != 0x45 || ip[13] != 1 || ip[17] != 2) {
@@ -194,8 +214,10 @@ static void route(uint8_t *ip, size_t size)
     ip[17] = 1;
     from = (unsigned)ip[14] << 8 | ip[15];
     to = (unsigned)ip[18] << 8 | ip[19];
-    count(from, to, size);
-    if (ip[9] == IPPROTO_TCP && (is_barred(ip + 20, from, to) || is_forgotten(ip + 20, from, to))) {
+    flow =
+        ip[9] == IPPROTO_TCP && !is_barred(ip + 20, from, to) ? find_flow(ip + 20, from, to) : NULL;
+    count(from, to, size, flow != NULL && note_segment(&flow->next[from < to], ip + 20, size - 20));
+    if (ip[9] == IPPROTO_TCP && (flow == NULL || flow->era != router.era)) {
         return;
     }
     link = find_link(from, to);
@@ -279,10 +301,10 @@ static uint64_t obey(char *line)
         router.bar.from = from;
         router.bar.to = to;
         router.bar.port = (unsigned)strtoul(next_word(&line), NULL, 10);
-    } else if (strcmp(verb, "sent") == 0) {
+    } else if (strcmp(verb, "sent") == 0 || strcmp(verb, "resent") == 0) {
         for (unsigned i = 0; i < router.pair_count; i++) {
             if (covers(from, router.pairs[i].from) && covers(to, router.pairs[i].to)) {
-                size += router.pairs[i].size;
+                size += verb[0] == 'r' ? router.pairs[i].resent_size : router.pairs[i].size;
             }
         }
     } else {

@@ -17,9 +17,13 @@ has_snapshot() { # NAME
 was_sent() { # BYTES
     [ $(($(wan_sent east gamma) - before)) -ge "$1" ]
 }
+# The leader has no say in what TCP repeats, which grows whenever the router waits for a processor.
 was_sent_at_most() { # BYTES
-    echo "sent: $(($(wan_sent east gamma) - before))"
-    ! was_sent "$1"
+    local resent=$(($(wan_resent east gamma) - resent_before))
+    local sent=$(($(wan_sent east gamma) - before))
+
+    echo "sent: $sent, of which TCP repeated $resent"
+    [ $((sent - resent)) -lt "$1" ]
 }
 beta_leads() {
     node_leads beta || { officer cluster transfer beta && node_leads beta; }
@@ -52,7 +56,7 @@ run wan_link east west 40 0 20000
 run wan_link beta gamma 40 0 2000
 run node_start gamma
 run officer cluster token --out "$work/gamma.token"
-before=$(wan_sent east gamma)
+before=$(wan_sent east gamma) resent_before=$(wan_resent east gamma)
 join_in_background &
 run wait_for 60 was_sent $((size / 50))
 check "a node that joins is not ready" node_is gamma starting
@@ -70,7 +74,7 @@ check "it shows the progress and the remaining time" prints 'copying the records
     cat "$work/join.out"
 check "the node is ready then" node_is_ready gamma
 check "it got a snapshot" has_snapshot gamma
-check "it was sent at most 1.3 times the records" was_sent_at_most $((size * 13 / 10))
+check "it was sent at most 1.25 times the records" was_sent_at_most $((size * 5 / 4))
 
 run soon as_client app key show first
 run node_stop gamma
@@ -79,7 +83,7 @@ run store 40
 size=$(($(store_size) - size))
 run wan_link east gamma 40 0 1000
 run wan_cut east app
-before=$(wan_sent east gamma)
+before=$(wan_sent east gamma) resent_before=$(wan_resent east gamma)
 run node_start gamma
 run wait_for 60 grep -q 'catching up: .* applied=[1-9]' "$work/gamma.log"
 check "a node that returns is not ready while it is far behind" soon node_is gamma starting
@@ -90,7 +94,7 @@ check "without a leader it is ready" wait_for 30 node_is_ready gamma
 run wan_unlink east gamma
 check "it catches up" wait_for 60 node_has gamma "$(node_revision alpha)"
 check "it is ready then" soon node_is_ready gamma
-check "it was sent at most 1.3 times what it had missed" was_sent_at_most $((size * 13 / 10))
+check "it was sent at most 1.25 times what it had missed" was_sent_at_most $((size * 5 / 4))
 
 run wan_link east delta 0 0 100
 run node_start delta

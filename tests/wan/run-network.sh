@@ -41,6 +41,8 @@ check "a round trip takes its time" takes_at_least 200 1
 run wan_link east west 0 0 800
 check "the bandwidth is limited" takes_at_least 500 50000
 check "bytes are counted" test "$(wan_sent west alpha)" -gt 50000
+once=$(($(wan_sent west alpha) - $(wan_resent west alpha)))
+check "and those that TCP repeats are told apart" test "$once" -gt 50000 -a "$once" -lt 60000
 run wan_cut alpha west
 check_refused "a node's setting wins over its region's" 1 'timed out' transfer 0.5 1
 run wan_unlink alpha west
