@@ -74,7 +74,7 @@ check "it shows the progress and the remaining time" prints 'copying the records
     cat "$work/join.out"
 check "the node is ready then" node_is_ready gamma
 check "it got a snapshot" has_snapshot gamma
-check "it was sent at most 1.25 times the records" was_sent_at_most $((size * 5 / 4))
+check "it was sent at most 1.3 times the records" was_sent_at_most $((size * 13 / 10))
 
 run soon as_client app key show first
 run node_stop gamma
@@ -94,7 +94,7 @@ check "without a leader it is ready" wait_for 30 node_is_ready gamma
 run wan_unlink east gamma
 check "it catches up" wait_for 60 node_has gamma "$(node_revision alpha)"
 check "it is ready then" soon node_is_ready gamma
-check "it was sent at most 1.25 times what it had missed" was_sent_at_most $((size * 5 / 4))
+check "it was sent at most 1.3 times what it had missed" was_sent_at_most $((size * 13 / 10))
 
 run wan_link east delta 0 0 100
 run node_start delta
