@@ -5,7 +5,7 @@
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
-need openssl python3 pkcs11-tool
+need openssl xxd python3 pkcs11-tool
 large_mib=${QH_USE_MIB:-6} # more than a spool keeps in memory
 oaep=(-pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256)
 secret=000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f
@@ -35,11 +35,13 @@ head -c $((large_mib << 20)) /dev/urandom >large
 printf 'the end' >>large
 head -c 1048576 large >mib
 head -c 1048577 large >mib+1
-echo "$secret" >secret.hex
-run openssl genpkey -algorithm rsa -pkeyopt rsa_keygen_bits:2048 -out rsa.pem
-run q key import rsa.pem --label rsa
-run q key import secret.hex --secret aes --format hex --label aes
-run q key import secret.hex --secret generic --format hex --label hmac
+# Each `quadhsm key import` of a secret would cost the cluster an RSA key pair.
+xxd -r -p <<<"$secret" >secret.bin
+run openssl genpkey -algorithm rsa -pkeyopt rsa_keygen_bits:2048 -outform DER -out rsa.der
+run openssl pkey -inform DER -in rsa.der -out rsa.pem
+run module --write-object rsa.der --type privkey --label rsa --id 70 --usage-sign --usage-decrypt
+run module --write-object secret.bin --type secrkey --key-type AES:32 --label aes --id 73 --usage-decrypt
+run module --write-object secret.bin --type secrkey --label hmac --id 74 --usage-sign
 
 # ---- signatures
 
@@ -86,6 +88,7 @@ ed ed25519
 ed448 ed448
 EOF
 check "the public key is OpenSSL's" cmp <(q key public rsa | tee rsa.pub) <(openssl pkey -in rsa.pem -pubout)
+run q key import rsa.pub --label rsa --id 70
 check "RSA signs with PKCS#1 v1.5" signs rsa binary '' -sha256
 check "and with PSS" signs rsa binary '--pss --hash SHA-512' -sha512 -sigopt rsa_padding_mode:pss
 check "an empty file is signed" signs site empty '' -sha256
@@ -113,8 +116,9 @@ check_refused "and a huge one" 1 'signature is invalid' q key verify hmac --in t
 check_refused "two inputs cannot share a pipe" 2 'both come from standard input' q key verify site --signature -
 check_refused "PSS is for RSA" 2 'leave --pss out' q key sign site --pss --out new
 check_refused "a public key does not sign" 1 'only a public key' q key sign own-ec --out new
-check_refused "a curve does not encrypt" 1 'AES and RSA keys' q key encrypt site --out new
-check_refused "an AES key for encryption does not sign" 1 'CKA_SIGN is false' q key sign aes --out new
+check_refused "a curve does not encrypt" 1 'name an AES or RSA key' q key encrypt site --out new
+run q key generate --type aes:192 --label other
+check_refused "an AES key for encryption does not sign" 1 'CKA_SIGN is false' q key sign other --out new
 check_refused "a secret key has no public half" 1 'no public half' q key public aes
 check_refused "a folder is no input" 1 'Is a directory' q key sign site --in . --out new
 
@@ -132,6 +136,7 @@ print(*[key["object"] for key in json.load(sys.stdin) if "private" in key["type"
 run q key sign "$private" --in text --out sig
 check "a private key verifies without its public half" q key verify "$private" --role cu --pin-file "$pins/cu" --in text --signature sig
 run q key generate --type aes:128 --label k1
+run nodes_catch_up alpha beta
 check_refused "a label of two keys lists them" 1 '[0-9a-f]{32}  AES 128' q key sign k1 --out new
 
 run module --keypairgen --key-type EC:prime256v1 --id 71 --label only --usage-sign --allowed-mechanisms ECDSA-SHA384
@@ -172,10 +177,10 @@ check "binary data" aes_both_ways binary -aes-128-gcm
 check "and a large file" aes_both_ways large -aes-256-gcm -stream
 check "only the owner reads the plaintext" prints '^600$' stat -c %a plain
 { head -c 5000 large.cms && printf 'sixteen new bytes' && tail -c +5018 large.cms; } >changed
+head -c -1 binary.cms >short
 check "a changed message gives no plaintext" gives_nothing changed
-check "nor does one that is cut off" gives_nothing <(head -c -1 binary.cms)
-run q key generate --type aes:192 --label other
-check_refused "another key is told the right one" 1 'names the key with id [0-9a-f]{16}' q key decrypt other --in binary.cms
+check "nor does one that is cut off" gives_nothing short
+check_refused "another key is told the right one" 1 'names the key with id 73' q key decrypt other --in binary.cms
 check_refused "other data is told the format" 1 'not a CMS AuthEnvelopedData' q key decrypt aes --in text
 check "AES-192 works in a pipe" cmp <(q key encrypt other <binary | q key decrypt other) binary
 
@@ -213,7 +218,8 @@ issues() {
         openssl verify -CAfile ca.crt -verify_hostname www.example.com -verify_ip ::1 -verify_email a@example.com site.crt
 }
 is_beside() {
-    q key import site.crt --label site && [ "$(q key show site --json | grep '"id"' | uniq -c | awk '{ print $1 }')" = 3 ]
+    q key import site.crt --label site && nodes_catch_up alpha beta &&
+        [ "$(q key show site --json | grep '"id"' | uniq -c | awk '{ print $1 }')" = 3 ]
 }
 for arguments in rsa 'rsa --pss' p521 ed ${post_quantum:-}; do
     # shellcheck disable=SC2086 # a label and an option

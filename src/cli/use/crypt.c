@@ -33,7 +33,8 @@ static int new_secret(const struct usekey *key, size_t size, struct secret **ret
 
     return err == QH_OK
                ? EXIT_DONE
-               : usekey_fail(key, err, "raise the limit of locked memory with `ulimit -l`");
+               : usekey_fail(key, err,
+                             "there is no locked memory; raise the limit with `ulimit -l`");
 }
 
 /* ---- RSA ---- */

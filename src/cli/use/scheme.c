@@ -230,10 +230,9 @@ static enum qh_err explain(const struct scheme_wish *wish, enum hurdle hurdle,
         (void)snprintf(
             ret_detail, SCHEME_TEXT_ROOM, "%s",
             (wish->use & SIGNS) != 0
-                ? "this command signs and verifies with RSA, EC, Ed25519, Ed448, ML-DSA, "
-                  "SLH-DSA, HMAC and AES keys; name such a key"
-                : "this command encrypts and decrypts with AES and RSA keys; name such "
-                  "a key");
+                ? "this command has no signatures for this type of key; name an RSA, EC, Ed25519, "
+                  "Ed448, ML-DSA, SLH-DSA, HMAC or AES key"
+                : "this command has no encryption for this type of key; name an AES or RSA key");
         return QH_EKEYTYPE;
     case HURDLE_WISH:
         (void)snprintf(ret_detail, SCHEME_TEXT_ROOM, "this key uses %s%s%s; leave %s out",

@@ -5,6 +5,7 @@
 
 #include "base/cryptoki.h"
 #include "client/api/token.h"
+#include "client/api/use_source.h"
 #include "tests/lib/stopwatch.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
@@ -184,7 +185,36 @@ static void encrypt(void)
     check_encrypted(out, size);
 }
 
+/* Gives each part in the same memory, and fails when the count in @argument is used up. */
+static const void *read_part(void *argument, size_t offset, size_t size)
+{
+    unsigned *reads_left = argument;
+
+    ck_assert_uint_le(size, USE_DATA_SIZE_MAX);
+    return (*reads_left)-- > 0 ? memcpy(out, data + offset, size) : NULL;
+}
+
 /* ---- cases ---- */
+
+START_TEST(source_is_read_again_after_a_failover_and_its_error_ends_the_use)
+{
+    unsigned reads_left = 100;
+    const struct use_source source = {.size = SIZE, .read = read_part, .argument = &reads_left};
+    uint64_t sum = 0, expected = 0;
+    size_t size = 0;
+
+    for (size_t i = 0; i < SIZE; i++) {
+        expected += 2u * data[i];
+    }
+    set_answers(dies, works);
+    ck_assert_int_eq(use_source_sign(token, &key, &hmac, &source, &sum, sizeof sum, &size),
+                     QUADHSM_OK);
+    ck_assert_uint_eq(sum, expected);
+    reads_left = 2;
+    ck_assert_int_eq(use_source_sign(token, &key, &hmac, &source, &sum, sizeof sum, &size),
+                     QUADHSM_ESYSTEM);
+}
+END_TEST
 
 START_TEST(all_parts_go_to_the_node_that_answered_the_first)
 {
@@ -353,6 +383,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, set_up_token, tear_down_token);
     tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, all_parts_go_to_the_node_that_answered_the_first);
+    tcase_add_test(tcase, source_is_read_again_after_a_failover_and_its_error_ends_the_use);
     tcase_add_test(tcase, data_is_sent_twice_if_the_node_wants_it_twice);
     tcase_add_test(tcase, another_node_begins_again_when_the_first_dies);
     tcase_add_test(tcase, encryption_in_place_survives_the_death_of_a_node);
