@@ -1,15 +1,17 @@
 #!/bin/bash
 # A pair is backed up while an application signs, and loses both disks. The cluster starts again on a new
 # machine from the backup, a second node joins, and the application's key signs with the old certificate.
-# Damaged and foreign files are refused. A partition and a key are also restored one by one. Ends with
-# "N passed, N failed".
+# Damaged and foreign files are refused. A partition and a key are also restored one by one. Runs the commands
+# of doc/guides/backup.md. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "$0")/../lib/guide.sh"
 recovery=(--recovery "$work/recovery.txt")
-file=$work/first.qhbackup
+file=$work/monday.qhbackup
 folder=$work/backups
 
 mode_is() { # MODE FILE
@@ -26,6 +28,16 @@ objects() { # PARTITION COUNT
 
 on_node() { # NAME ARGUMENT...: a backup without any client, as a timer makes it
     env -u QUADHSM_CONFIG "$quadhsm" cluster backup "${@:2}" --control "$(socket "$1")"
+}
+
+# The machines of the guide are this one, and its users are the one who runs the scenario.
+ssh() { # HOST COMMAND
+    mkdir -p "$work/$1" && (cd "$work/$1" && sh -c "$2")
+}
+
+sudo() { # -u USER COMMAND...
+    unset QUADHSM_CONFIG
+    "${@:3}"
 }
 
 change_byte() { # FROM TO OFFSET
@@ -52,26 +64,35 @@ run partition_make web
 run many 130
 run client_make www web
 run app_start
+guide_open doc/guides/backup.md
+guide_value=([/var/backups/quadhsm]=$folder [/run/quadhsm/control.sock]=$(socket beta) [signing]=many-7 [payments]=web)
+guide_exempt 'systemctl enable --now quadhsm-backup.timer' "it needs systemd; tests/package/run-package.sh runs it"
+guide_exempt 'systemctl restart quadhsmd' "it needs systemd; this scenario starts the node"
 
 check_refused "without a recovery secret there is no backup" 1 "quadhsm backup secret" "$quadhsm" cluster backup "$file"
 check "nothing is left of it" test ! -e "$file"
-check "the recovery secret is made" officer backup key --out "$work/recovery.txt"
+check "the recovery secret is made" guide officer 'backup secret'
 check "only its owner may read it" mode_is 600 "$work/recovery.txt"
 check_refused "a second one only replaces it on demand" 1 "--replace" officer backup key --out "$work/other.txt"
 check "and leaves no file" test ! -e "$work/other.txt"
 check "the cluster says which one it is" prints "recovery secret +[0-9A-Z]{4}-" "$quadhsm" backup show
-check "a backup is made" prints "only the recovery secret" "$quadhsm" cluster backup "$file"
+check "a backup is made" prints "only the recovery secret" guide "$quadhsm" 'create monday'
 check "only its owner may read it" mode_is 600 "$file"
 check_refused "it is not overwritten" 1 "nothing is overwritten" "$quadhsm" cluster backup "$file"
+run guide "$quadhsm" pipefail
+check "one goes through a pipe" guide "$quadhsm" '| ssh'
+check "and arrives whole" "$quadhsm" backup verify "$work/vault/monday.qhbackup"
 mkdir "$folder"
-check "a node makes one on its control socket" on_node beta "$folder"
+check "a node makes one on its control socket" guide "$quadhsm" sudo
 check "and another one, in place of the first" prints "removed test-" on_node beta "$folder" --keep 1
 check "one is left" test "$(find "$folder" -name '*.qhbackup' | wc -l)" = 1
 check_refused "other clients may not" 1 "administrators" env QUADHSM_CONFIG="$work/www/client.yaml" "$quadhsm" cluster backup "$work/www.qhbackup"
 app_tell "backups were made"
 
 check "without the secret the file is found whole" prints "the file is whole. Only the secret" "$quadhsm" backup verify "$file"
-check "with the secret it says what it has" prints "^web +130" "$quadhsm" backup verify "$file" "${recovery[@]}"
+check "with the secret it says what it has" prints "^web +130" guide "$quadhsm" 'verify monday.qhbackup --recovery'
+check "the audit key proves its origin without the secret" \
+    guide "$quadhsm" --public-key KEY="$(officer audit key | grep -oE '[0-9a-f]{64}')"
 check "also as JSON" prints '"authentic": true' "$quadhsm" backup verify "$file" "${recovery[@]}" --json
 head -c -5000 "$file" >"$work/cut.qhbackup"
 change_byte "$file" "$work/changed.qhbackup" 20000
@@ -84,14 +105,18 @@ sed 's/^3: ./3: ?/' "$work/recovery.txt" >"$work/typo.txt"
 check_refused "a typing error is found in its line" 1 "line 3" "$quadhsm" backup verify "$file" --recovery "$work/typo.txt"
 check_refused "what is no backup is refused" 1 "no backup" "$quadhsm" backup verify "$work/alpha.yaml"
 
-check "a partition is deleted" officer partition delete web --force --yes
+check "a period is chosen" guide officer 'backup keep'
+check "a partition is deleted" guide officer 'partition delete '
+check "it is among the deleted ones" soon prints "^web +130" guide "$quadhsm" 'partition deleted'
+check "it comes back" prints "130 keys" guide officer 'partition undelete'
+check "it is deleted again" officer partition delete web --force --yes
 run officer partition purge web --yes
-check "it is restored from the backup" prints "130 keys" officer backup restore-partition "$file" web "${recovery[@]}" --yes
+check "it is restored from the backup" prints "130 keys" guide officer restore-partition --yes
 partition=web
 check "its keys are there, with its PINs" key show many-129
 check "so are its clients" env QUADHSM_CONFIG="$work/www/client.yaml" "$quadhsm" key show many-0 --partition web --pin-file "$pins/co"
 check "a key is destroyed" key destroy many-7 --yes
-check "it is restored from the backup" officer backup restore-key "$file" many-7 --partition web "${recovery[@]}"
+check "it is restored from the backup" guide officer restore-key
 check "it is there" key show many-7
 check_refused "an existing one is not overwritten" 1 "still has it" officer backup restore-key "$file" many-7 --partition web "${recovery[@]}"
 partition=apps
@@ -105,7 +130,8 @@ mv "$work/beta" "$work/beta.old"
 check_refused "a cluster is restored only where there is no node" 1 "there is a node" restore "$file" "${recovery[@]}" --yes
 rm -rf "${work:?}/alpha" "$work"/*.counters
 check_refused "a damaged file restores nothing" 1 "the backup is damaged" restore "$work/changed.qhbackup" "${recovery[@]}" --yes
-check "the cluster is restored on a new disk" prints "generation [0-9]{5,}000, revision [0-9]{10,}" restore "$file" "${recovery[@]}" --yes
+check "the cluster is restored on a new disk" prints "generation [0-9]{5,}000, revision [0-9]{10,}" \
+    guide "$quadhsm" 'backup restore ' --yes --config alpha.yaml --daemon "$bin/quadhsmd"
 run node_start alpha
 check "it starts, and the shares of the lost cluster unlock it" node_unlock alpha
 check "and its log says that others should join" soon grep -q "the cluster was restored from a backup and has only this node" "$work/alpha.log"
@@ -132,4 +158,5 @@ check "both vote" soon voters 2
 check "keys are made with both" soon key generate --type ec:P-256 --label last
 check "the restored cluster makes backups for the same secret" "$quadhsm" cluster backup "$work/second.qhbackup"
 check "which it opens" "$quadhsm" backup verify "$work/second.qhbackup" "${recovery[@]}"
+guide_close
 finish

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "$0")/../lib/guide.sh"
 
 need openssl pkcs11-tool
 
@@ -79,12 +81,29 @@ printf '#!/bin/sh\necho "no room for a node" >&2\nexit 9\n' >alone/sbin/quadhsmd
 check_refused "a node that cannot start ends the command, which shows its log" 1 'no room for a node' alone/bin/quadhsm dev
 check "nothing is left of it" is_empty "$TMPDIR"
 
-# shellcheck disable=SC2016
-recipe=$(sed -n '/^```sh$/,/^```$/{/^```/!p}' "$top_srcdir/doc/guides/developing.md")
-check_refused "the guide's loop ends when the command fails" 1 'no room for a node' \
-    env PATH="$work/alone/bin:$PATH" sh -c "$recipe"
-check "and otherwise gives a cluster, in the folder of that failed start" \
-    env PATH="$bin:$PATH" sh -c "$recipe; quadhsm key list"
+# ---- the README
+
+# The first command would build the tree, and then start this shell. scripts/debian13 runs the block with that command.
+first_signature() {
+    local command
+
+    cp "$top_srcdir/README.md" . || return 1
+    for command in "${readme[@]:1}"; do
+        printf '%s\n' "${command//\/tmp\//}"
+    done | "$quadhsm" dev -- sh -e
+}
+
+guide_open README.md
+mapfile -t readme < <(guide_block "$top_srcdir/README.md" 'A first signature')
+check "the README needs at most five commands for a signature" [ "${#readme[@]}" -le 5 ]
+check "the first one opens a shell with a cluster" [ "${readme[0]}" = 'scripts/quickstart --shell' ]
+check "the others make a signature that OpenSSL accepts" prints '^Verified OK$' first_signature
+for command in "${readme[@]}"; do
+    guide_done "$command"
+done
+guide_exempt scripts/quickstart "it builds the tree; scripts/debian13 runs it"
+guide_exempt scripts/test "it runs this scenario"
+guide_close
 
 # ---- without a folder: two at once, one with a command, as an ordinary user with little locked memory
 

@@ -1,48 +1,60 @@
 #!/bin/bash
-# Each row of the table in doc/guides/disasters.md: the thing is lost, and the commands of the row bring it back. A row
-# fails if it has no function here, or if that function does not run every command that the row names. After each row an
-# application signs and an officer makes a change that needs an approval. Ends with "N passed, N failed".
+# Each row of the table in doc/guides/disasters.md: the thing is lost, and the commands of the row bring it back. They are
+# taken from the guide. A row fails if it has no function here, or if that function does not run each of its commands. After
+# each row an application signs and an officer makes a change that needs an approval. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # the rows call the functions
 set -u
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "$0")/../lib/guide.sh"
 
-guide=$top_srcdir/doc/guides/disasters.md
 backup=$work/latest.qhbackup
 nodes=(alpha beta gamma delta omega)
 passphrase=$work/passphrase
 
-# Notes each command that succeeds.
-noting_quadhsm() {
-    "$bin/quadhsm" "$@" && echo "quadhsm $1 $2" >>"$work/ran"
+guide_value=([P]=apps [ROLE]=cu [LABEL]=key [BACKUP]=$backup [SECRET]=$recovery_secret)
+
+with_approval() { # ARGUMENT...
+    approved "$quadhsm" "$@"
 }
-quadhsm=noting_quadhsm
 
 new_secret() { # FILE
     openssl rand -hex 8 >"$1"
 }
 
 backup_make() {
-    rm -f "$backup" && "$quadhsm" cluster backup "$backup"
+    rm -f "$backup" && "$quadhsm" backup create "$backup"
 }
 
 # The officers have no client, and sign on the machine of a node.
-at_node() { # NODE COMMAND...
-    local control
-
+signing_at() ( # NODE COMMAND...
     control=$(socket "$1")
-    shift
-    (
-        approval_sign() { "$quadhsm" approval sign "$2" --yes --key "$officers/$1.pem" --control "$control"; }
-        "$@" --control "$control"
-    )
+    approval_sign() { "$quadhsm" approval sign "$2" --yes --key "$officers/$1.pem" --control "$control"; }
+    "${@:2}"
+)
+
+# ---- commands that several rows have
+
+on_node() { # NODE WORDS [WORD=VALUE...] [OPTION...]
+    guide "$quadhsm" "${@:2}" --config "$work/$1.yaml"
 }
 
 administrator_make() { # NODE CLIENT
-    rm -rf "$work/admin" && at_node "$1" officer client enroll "$2" --admin --out "$work/admin" &&
+    rm -rf "$work/admin" &&
+        signing_at "$1" guide officer 'client enroll' NEW="$2" DIR="$work/admin" SOCKET="$(socket "$1")" &&
         echo "timeout_ms: 60000" >>"$work/admin/client.yaml"
+}
+
+shares_pass() { # NODE
+    on_node "$1" 'node unlock' SHARE="$unlock_shares/share-1.txt" &&
+        on_node "$1" 'node unlock' SHARE="$unlock_shares/share-3.txt" && wait_for 30 node_is_ready "$1"
+}
+
+alpha_recover() {
+    on_node alpha 'cluster recover' --yes --daemon "$bin/quadhsmd"
 }
 
 machine_lose() { # NODE
@@ -56,10 +68,10 @@ nodes_replace() { # NODE...
 
     for name in "$@"; do
         rm -f "$work/$name.token"
-        soon officer node replace "$name" --yes --out "$work/$name.token" || return 1
+        soon guide officer 'node replace' NODE="$name" TOKEN="$name.token" --yes || return 1
     done
     for name in "$@"; do
-        node_start "$name" && node_control join "$name" --token-file "$work/$name.token" || return 1
+        node_start "$name" && on_node "$name" 'node join' TOKEN="$name.token" || return 1
     done
 }
 
@@ -71,53 +83,51 @@ alpha_restore() {
         machine_lose "$name"
     done
     node_unlock_configure alpha member
-    "$quadhsm" cluster restore "$backup" --recovery "$recovery_secret" --yes --config "$work/alpha.yaml" \
-        --daemon "$bin/quadhsmd" && node_start alpha && node_unlock alpha
+    on_node alpha 'backup restore' --yes --daemon "$bin/quadhsmd" && node_start alpha && shares_pass alpha
 }
 
 # ---- the rows
 
 lost_the_pin_of_co_or_cu() {
-    new_secret "$pins/cu" && approved "$quadhsm" role init --partition apps --role cu --pin-file "$pins/po" \
-        --new-pin-file "$pins/cu" --overlap 1h
+    new_secret "$pins/cu" && guide with_approval 'role init' --pin-file "$pins/po" --new-pin-file "$pins/cu" --overlap 1h
 }
 
 lost_the_password_of_a_named_user_of_a_partition() {
-    local -a carol=(carol --role co --partition apps --pin-file "$pins/po" --new-password-file "$pins/carol")
+    local -a answers=(--pin-file "$pins/po" --new-password-file "$pins/carol")
 
-    new_secret "$pins/carol" && approved "$quadhsm" user add "${carol[@]}" &&
-        new_secret "$pins/carol" && approved "$quadhsm" user reset "${carol[@]}" &&
+    new_secret "$pins/carol" && approved "$quadhsm" user add carol --role co --partition apps "${answers[@]}" &&
+        new_secret "$pins/carol" && guide with_approval 'user reset' NAME=carol ROLE=co "${answers[@]}" &&
         "$quadhsm" key list --partition apps --user carol --pin-file "$pins/carol"
 }
 
 lost_the_pin_of_po() {
-    new_secret "$pins/po" && officer role init --partition apps --role po --new-pin-file "$pins/po" &&
+    new_secret "$pins/po" && guide officer 'role init' --new-pin-file "$pins/po" &&
         "$quadhsm" role unlock --partition apps --role cu --pin-file "$pins/po"
 }
 
 lost_the_password_or_key_of_an_officer() {
     local acting_officer=ben
 
-    officer_key_make anna && officer user reset anna --role so --key "$officers/anna.pub"
+    officer_key_make anna && guide officer 'user reset' NAME=anna NEW.pub="$officers/anna.pub"
 }
 
 lost_the_password_of_the_only_officer() {
     new_secret "$so_password" &&
-        at_node alpha approved "$quadhsm" role reset --recovery "$recovery_secret" --new-pin-file "$so_password" &&
+        signing_at alpha guide with_approval 'role reset' --new-password-file "$so_password" --config alpha.yaml &&
         "$quadhsm" user list --password-file "$so_password" && officer user remove --role so --yes
 }
 
 lost_the_folder_of_an_application() {
-    rm -r "$work/shop" && officer client revoke shop --yes && officer client enroll shop --partition apps --out "$work/shop" &&
-        officer client grant shop --partition apps --role cu --yes
+    rm -r "$work/shop" && guide officer 'client revoke' NAME=shop --yes &&
+        guide officer 'client enroll' NAME=shop DIR=shop && guide officer 'client grant' NAME=shop --yes
 }
 
 lost_the_folder_of_the_last_administrator() {
-    administrator_make beta second && officer client revoke admin --yes
+    administrator_make beta second && guide officer 'client revoke' OLD=admin --yes
 }
 
 lost_a_share_that_unlocks_nodes() {
-    rm -r "$unlock_shares" && officer cluster unlock-shares --need 2 --of 3 --out "$unlock_shares" --replace &&
+    rm -r "$unlock_shares" && guide officer unlock-shares DIR="$unlock_shares" &&
         nodes_catch_up "${nodes[@]}"
 }
 
@@ -125,40 +135,45 @@ lost_the_passphrase_of_a_node() {
     new_secret "$passphrase" && node_control rekey delta --method passphrase --new-passphrase-file "$passphrase" &&
         node_stop delta && node_unlock_configure delta passphrase && node_start delta &&
         node_control unlock delta --passphrase-file "$passphrase" || return 1
-    new_secret "$passphrase" && node_stop delta && node_start delta && node_unlock delta &&
-        node_control rekey delta --new-passphrase-file "$passphrase" &&
+    new_secret "$passphrase" && node_stop delta && node_start delta && shares_pass delta &&
+        on_node delta 'node rekey' --new-passphrase-file "$passphrase" &&
         node_stop delta && node_start delta && node_control unlock delta --passphrase-file "$passphrase" &&
         node_control rekey delta --method member && node_stop delta && node_unlock_configure delta member &&
         node_restart delta
 }
 
 lost_the_recovery_secret() {
-    rm "$recovery_secret" && officer backup key --out "$recovery_secret" --replace && backup_make &&
+    rm -f "$recovery_secret" "$backup" && guide officer 'backup secret' && guide "$quadhsm" 'backup create' &&
         "$quadhsm" backup verify "$backup" --recovery "$recovery_secret"
 }
 
 lost_a_key() {
     officer backup keep 1d && key destroy key --yes &&
-        approved "$quadhsm" key undelete key --partition apps --pin-file "$pins/po"
+        guide with_approval 'key undelete' --pin-file "$pins/po"
 }
 
 lost_a_key_after_that_period() {
     backup_make && key destroy key --yes &&
         approved "$quadhsm" key purge key --partition apps --pin-file "$pins/po" --yes &&
-        officer backup restore-key "$backup" key --partition apps --recovery "$recovery_secret"
+        guide officer restore-key
 }
 
 lost_a_partition() {
-    officer partition delete apps --force --yes && officer partition undelete apps
+    officer partition delete apps --force --yes && guide officer 'partition undelete'
 }
 
 lost_a_partition_after_that_period() {
     backup_make && officer partition delete apps --force --yes && officer partition purge apps --yes &&
-        officer backup restore-partition "$backup" apps --recovery "$recovery_secret" --yes
+        guide officer restore-partition --yes
 }
 
 lost_the_power_everywhere() {
-    power_cut "${nodes[@]}" && cluster_unlock gamma alpha beta delta
+    local name
+
+    power_cut "${nodes[@]}" && shares_pass gamma || return 1
+    for name in alpha beta delta; do
+        wait_for 30 node_is_ready "$name" || return 1
+    done
 }
 
 lost_a_node() {
@@ -177,37 +192,30 @@ lost_a_region_and_with_it_the_majority() {
     machine_lose omega
     machine_lose gamma
     machine_lose delta
-    node_stop alpha && "$quadhsm" cluster recover --yes --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" || return 1
+    node_stop alpha && alpha_recover || return 1
     machine_lose beta
-    node_start alpha && node_unlock alpha && nodes_replace beta gamma delta && soon voters 4
+    node_start alpha && shares_pass alpha && nodes_replace beta gamma delta && soon voters 4
 }
 
 lost_the_majority_and_the_shares() {
     machine_lose beta
     machine_lose gamma
     machine_lose delta
-    rm -r "$unlock_shares" && node_control rekey alpha --method file --file "$(node_key_file alpha)" && node_stop alpha &&
-        node_unlock_configure alpha file &&
-        "$quadhsm" cluster recover --yes --config "$work/alpha.yaml" --daemon "$bin/quadhsmd" && node_restart alpha &&
-        soon officer_alone user list && officer cluster unlock-shares --need 2 --of 3 --out "$unlock_shares" --replace
+    rm -r "$unlock_shares" && on_node alpha 'node rekey' FILE="$(node_key_file alpha)" && node_stop alpha &&
+        node_unlock_configure alpha file && alpha_recover && node_restart alpha &&
+        soon officer_alone user list && guide officer unlock-shares DIR="$unlock_shares"
 }
 
 lost_everything() {
-    backup_make && alpha_restore && administrator_make alpha third && node_join beta && soon voters 2
+    backup_make && alpha_restore && administrator_make alpha third && node_start beta &&
+        guide officer 'cluster token' TOKEN=last.token && on_node beta 'node join' TOKEN=last.token && soon voters 2
 }
 
 # ---- running the table
 
-rows() { # prints "LOST|COMMANDS" of each row
-    awk -F ' [|] ' '/^[|] lost [|]/ { on = 1; next } !/^[|]/ { on = 0 } on && !/^[|] ---/ { print substr($1, 3) "|" $3 }' "$guide"
-}
-
-ran_all() { # COMMANDS
-    local command
-
-    while read -r command; do
-        grep -qxF "$command" "$work/ran" || { echo "the test has not run $command" && return 1; }
-    done < <(grep -oE 'quadhsm [a-z]+ [a-z-]+' <<<"$1")
+rows() { # prints the first cell of each row
+    awk -F ' [|] ' '/^[|] lost [|]/ { on = 1; next } !/^[|]/ { on = 0 } on && !/^[|] ---/ { print substr($1, 3) }' \
+        "$top_srcdir/$guide_file"
 }
 
 application_signs() {
@@ -219,13 +227,13 @@ owner_is_in_control() {
     soon application_signs && soon officer_alone user list && not officer_alone cluster token && officer cluster token
 }
 
-try_row() { # LOST COMMANDS
+try_row() { # LOST
     local function=lost_${1//[^[:alpha:]]/_}
 
     function=${function//__/_}
-    : >"$work/ran"
+    guide_place=$1
     check "lost: $1" "${function,,}"
-    check "    by the commands of the guide" ran_all "$2"
+    check "    by the commands of the guide" guide_is_done
     check "    the key signs, and the officers approve" owner_is_in_control
     [ "$failed" -eq 0 ] || finish
 }
@@ -233,9 +241,11 @@ try_row() { # LOST COMMANDS
 run cluster_quad --witness
 run app_prepare
 run client_make shop apps
+guide_open doc/guides/disasters.md
 mapfile -t table < <(rows)
 check "the guide has a row for each function" test "${#table[@]}" = "$(declare -F | grep -c ' lost_')"
 for row in "${table[@]}"; do
-    try_row "${row%%|*}" "${row#*|}"
+    try_row "$row"
 done
+guide_close
 finish

@@ -1,22 +1,26 @@
 #!/bin/bash
 # The Debian packages in a fresh Debian system without a compiler. First without systemd: install, make a
 # node, sign through the PKCS#11 module, purge, install again. Then under systemd, with a network address that
-# arrives 15 seconds late: the same node, a new node, an upgrade, a purge. Ends with "N passed, N failed".
+# arrives 15 seconds late: the same node, a new node, an upgrade, a second node, a purge. The operator's commands are
+# taken from doc/guides/install.md. Ends with "N passed, N failed".
 #
 # Needs root for debootstrap and for namespaces. Where systemd-nspawn cannot boot the system, the scenario says so
-# and leaves out the part under systemd.
+# and leaves out the part under systemd. QH_PACKAGES names a folder with the packages, if they are not to be built from
+# this tree.
 set -u
 # shellcheck source=tests/lib/scenario.sh
 . "$(dirname "$0")/../lib/scenario.sh"
 # shellcheck source=tests/package/system.sh
 . "$(dirname "$0")/system.sh"
+# shellcheck source=tests/lib/guide.sh
+. "$(dirname "$0")/../lib/guide.sh"
 [ "$(id -u)" -eq 0 ] || skip "this needs root"
 need debootstrap dpkg-buildpackage ip nsenter systemd-nspawn unshare
 
 root=$work/system/root
 # Outside 127.0.0.0/8, so that it can be missing. It exists only in the namespaces of this scenario.
 address=10.77.0.1
-packages=$top_srcdir/build/package
+packages=${QH_PACKAGES:-$top_srcdir/build/package}
 libraries=/usr/lib/$(dpkg-architecture -q DEB_HOST_MULTIARCH)
 module=$libraries/pkcs11/libquadhsm-pkcs11.so
 
@@ -79,10 +83,33 @@ network_add() { # lo|ADDRESS
 
 # ---- what an operator does
 
+# Root's home is the clone of the guide.
+root_shell() { # SCRIPT
+    inside bash -c "cd || exit; $1"
+}
+
+online_shell() { # SCRIPT
+    inside_online bash -c "cd || exit; $1"
+}
+
+# The command must report that something is lacking.
+lacking_shell() { # SCRIPT
+    root_shell "$1"
+    [ $? -eq 1 ]
+}
+
+typed() { # WORDS [OPTION...]: runs the guide's command that contains the words
+    guide_in root_shell "$@"
+}
+
 # shellcheck disable=SC2046 # the names are words
 install_packages() {
+    local quiet=(-q -y --no-install-recommends)
+
     inside_online apt-get -q -o Acquire::Languages=none update &&
-        inside_online apt-get -q install -y --no-install-recommends $(files_in packages) opensc gnutls-bin p11-kit
+        guide_in online_shell 'apt install ./build/package/quadhsm' "${quiet[@]}" &&
+        guide_in online_shell 'apt install ./build/package/libquadhsm' "${quiet[@]}" &&
+        inside_online apt-get install "${quiet[@]}" $(files_in packages | grep -E '(-chaos|-dev)_') opensc gnutls-bin
 }
 
 # shellcheck disable=SC2046
@@ -95,24 +122,19 @@ purge_packages() {
 }
 
 configure_node() {
-    sed "s/127\.0\.0\.1/$address/" "$root/usr/share/doc/quadhsm-node/examples/single.yaml" \
-        >"$root/etc/quadhsm/node.yaml"
+    typed 'cp /usr/share' && sed -i "s/127\.0\.0\.1/$address/" "$root/etc/quadhsm/node.yaml"
 }
 
 # Makes a cluster of the running node, a partition and the application's client.
 make_cluster() {
-    local password=(--password-file /root/password)
-
-    inside rm -rf /root/.config/quadhsm /root/www
-    inside quadhsm node init --cluster test --admin admin --out /root/.config/quadhsm "${password[@]}" &&
-        soon inside quadhsm partition create web "${password[@]}" &&
-        inside quadhsm role init --partition web --role po "${password[@]}" --new-pin-file /root/pin &&
-        inside quadhsm role init --partition web --role co --pin-file /root/pin --new-pin-file /root/pin &&
-        inside quadhsm client enroll www --partition web --out /root/www "${password[@]}"
+    inside rm -rf /root/ops /root/www1
+    typed 'node init' --password-file password && typed export && soon typed login --password-file password &&
+        soon typed 'partition create' && typed '--role po' --new-pin-file pin &&
+        typed '--role co' --pin-file pin --new-pin-file pin && typed 'client enroll'
 }
 
 pkcs11_tool() { # ARGUMENT...
-    inside env QUADHSM_CONFIG=/root/www/client.yaml \
+    inside env QUADHSM_CONFIG=/root/www1/client.yaml \
         pkcs11-tool --module "$module" --token-label web --login --pin 12345678 "$@"
 }
 
@@ -128,7 +150,11 @@ sign() {
 }
 
 p11_kit_lists_token() {
-    prints 'token=web' inside env QUADHSM_CONFIG=/root/www/client.yaml p11tool --list-tokens
+    prints 'token=web' inside env QUADHSM_CONFIG=/root/www1/client.yaml p11tool --list-tokens
+}
+
+application_has_token() {
+    inside useradd www && inside cp -r /root/www1 /srv/www1 && typed chown && prints 'token: web' typed 'p11-kit list-modules'
 }
 
 has_keys() {
@@ -187,13 +213,15 @@ check_without_systemd() {
     check "the links to the library's man pages survive their compression" \
         prints 'Fo quadhsm_verify' inside zcat /usr/share/man/man3/quadhsm_verify.3.gz
     check "zsh has the completion in its path" inside test -s /usr/share/zsh/vendor-completions/_quadhsm
-    configure_node
+    run configure_node
     network_add "$address"
     check "the daemon runs" start_by_hand first
     check "a cluster, a partition and a client are made" make_cluster
     check "the PKCS#11 module makes a key" make_key
     check "the key signs" sign
     check "p11-kit knows the module" p11_kit_lists_token
+    check "also for the application's user" application_has_token
+    check "the doctor says what the new cluster lacks" prints 'quadhsm backup secret' guide_in lacking_shell doctor
     check "the node stops" stop_by_hand first
     printf 'another build\n' >"$root$libraries/libraft.so.2"
     check "with another libraft in the system the daemon runs" start_by_hand second
@@ -239,7 +267,17 @@ needrestart_spares() { # UNIT
 new_node() {
     inside systemctl stop quadhsmd &&
         inside sh -c 'rm -rf /var/lib/quadhsm/* /etc/quadhsm/*.counters /etc/quadhsm/unlock.key' &&
-        inside systemctl start quadhsmd
+        typed 'systemctl start' && soon inside quadhsm node status
+}
+
+# The second machine is the same one, with other ports and folders.
+second_node_joins() {
+    sed 's/^node: .*/node: beta/; s/:760/:761/; s,^data: .*,data: /root/beta,; /^control:/d; s,^  file: .*,  file: /root/beta.key,' \
+        "$root/etc/quadhsm/node.yaml" >"$root/root/beta.yaml" &&
+        inside systemd-run --unit=beta --property=LimitMEMLOCK=infinity /usr/sbin/quadhsmd --config /root/beta.yaml &&
+        soon inside quadhsm node status --config /root/beta.yaml &&
+        typed 'cluster token' && typed 'node join' --config /root/beta.yaml &&
+        soon prints '2 of 2 voters' typed 'quadhsm status'
 }
 
 check_under_systemd() {
@@ -256,7 +294,7 @@ check_under_systemd() {
     run inside systemctl kill --kill-whom=main --signal=HUP quadhsmd
     check "the service outlives SIGHUP" soon node_answers
     check_not "the backup timer waits for the owner" inside systemctl is-active quadhsm-backup.timer
-    run inside systemctl enable --now quadhsm-backup.timer
+    run root_shell "$(guide_block "$top_srcdir/doc/guides/backup.md" 'Back up' | grep '^systemctl')"
     check "an upgrade does not stop the daemon" upgrade
     check "nor the backup timer" inside systemctl is-active quadhsm-backup.timer
     check "needrestart is told not to restart the node" needrestart_spares quadhsmd.service
@@ -264,6 +302,11 @@ check_under_systemd() {
     check "an upgrade does not start a node that was stopped" upgrade_stopped
     check "the operator can start it" inside systemctl start quadhsmd
     check "the key signs after the upgrade" soon sign
+    check "a second node joins" second_node_joins
+    run inside systemctl stop beta
+    check "the commands for an installation without packages work" typed systemd-sysusers
+    check "and enable the service" typed 'systemctl daemon-reload'
+    guide_close inside quadhsm
     check "the packages are purged under systemd" purge_packages
     check_not "no daemon runs any more" pgrep --ns "$leader" --nslist pid -x quadhsmd
     check "the keys are still there after the upgrade and the purge" has_keys
@@ -274,15 +317,23 @@ check_under_systemd() {
 # Side by side, because the one mostly computes and the other mostly waits.
 system_base >"$work/system.log" 2>&1 &
 system=$!
-check "the packages are built, and lintian finds no error" "$top_srcdir/scripts/package" --check
+[ -n "${QH_PACKAGES:-}" ] ||
+    check "the packages are built, and lintian finds no error" "$top_srcdir/scripts/package" --check
 wait "$system" || give_up "debootstrap failed: $(tail -n 5 "$work/system.log")"
 at_end system_leave
 run system_mount "$work/system"
-mkdir "$root/packages" "$root/upgrade"
+mkdir "$root/packages" "$root/upgrade" "$root/root/build"
+ln -s /packages "$root/root/build/package"
 run cp "$packages"/*.deb "$root/packages"
 version=$(dpkg-deb -f "$root"/packages/quadhsm-node_*.deb Version)
 printf 'the officer of these tests\n' >"$root/root/password"
 printf 12345678 >"$root/root/pin"
+guide_open doc/guides/install.md
+guide_exempt 'editor /etc/quadhsm/node.yaml' "the scenario edits with sed"
+for command in 'scripts/install-deps --client' 'autoreconf -fi && mkdir build && cd build' \
+    '../configure --disable-node && make && sudo make install && sudo ldconfig'; do
+    guide_exempt "$command" "this system has no compiler; scripts/debian13 makes such a build"
+done
 run system_enter
 check_without_systemd
 process_stop chroot KILL
