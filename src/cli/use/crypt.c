@@ -33,7 +33,7 @@ static int new_secret(const struct usekey *key, size_t size, struct secret **ret
 
     return err == QH_OK
                ? EXIT_DONE
-               : usekey_fail(key, err,
+               : usekey_fail(key, (int)err,
                              "there is no locked memory; raise the limit with `ulimit -l`");
 }
 
@@ -232,7 +232,7 @@ static bool read_message(void *argument, void *base, size_t room, size_t *ret_si
 
 static int status_of_reading(const struct message *message, enum qh_err err)
 {
-    return err == QH_ECIPHERTEXT ? usekey_fail(message->key, err, message->reader.problem)
+    return err == QH_ECIPHERTEXT ? usekey_fail(message->key, (int)err, message->reader.problem)
                                  : message->read_status;
 }
 

@@ -180,7 +180,7 @@ static int make_public(struct usekey *key)
         err = keyfile_parse(content, NULL, NULL, &file, detail);
     }
     if (err != QH_OK) {
-        return usekey_fail(key, err, detail);
+        return usekey_fail(key, (int)err, detail);
     }
     status = create_public(key, &file.keys[0]);
     keyfile_close(&file);
@@ -244,7 +244,7 @@ static int choose(struct usekey *key, const struct scheme_hash *hash)
     err = scheme_choose(&wish, &key->scheme, detail);
     if (err != QH_OK) {
         return err == QH_EINVAL ? output_misuse(&key->cli->output, "%s", detail)
-                                : usekey_fail(key, err, detail);
+                                : usekey_fail(key, (int)err, detail);
     }
     hash = key->scheme.hash;
     (void)snprintf(key->algorithm, sizeof(key->algorithm), "%s%s%s", key->scheme.algorithm,
@@ -358,7 +358,7 @@ static int hash_input(struct usekey *key, struct data_in *in, struct buffer *ret
         err = scheme_encode_hash(&key->scheme, (struct bytes){hash, size}, ret_data);
     }
     mech_digest_free(digest);
-    return err == QH_OK ? status : usekey_fail(key, err, "");
+    return err == QH_OK ? status : usekey_fail(key, (int)err, "");
 }
 
 /* Prepare the data for the node, which is @in or its hash. *ret_source may borrow *ret_hash. */
