@@ -10,7 +10,6 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/paste.h"
-#include "cli/core/early.h"
 #include "cli/term/password.h"
 #include "client/api/client.h"
 #include "wire/frame.h"
@@ -104,7 +103,7 @@ int cli_password(struct cli *cli, const char *option, const char *prompt, bool f
         .size_min = size_min,
     };
     char detail[PASSWORD_DETAIL_ROOM];
-    int status = ask.file == NULL ? early_reach(cli) : EXIT_DONE;
+    int status = ask.file == NULL ? cli_reach(cli) : EXIT_DONE;
     enum qh_err err;
 
     if (status != EXIT_DONE) {

@@ -91,6 +91,9 @@ extern const struct option_spec cli_co_options[];
 
 /* Read the client's configuration. */
 int cli_open(struct cli *cli);
+/* Check that a node answers this client. Does nothing if the client is not open, or if a node has
+ * answered already. */
+int cli_reach(struct cli *cli);
 /* Wipe secrets and close the handle. Always call this at the end. */
 void cli_close(struct cli *cli);
 /* Tell a person on stderr what the command is about to do, or what to do next. Prints nothing with

@@ -1,10 +1,10 @@
-/* Asks the cluster before the command asks a person. See early.h. */
+/* Asks the cluster before the command asks a person. See early.h, and cli.h for cli_reach(). */
 #include "cli/core/early.h"
 
 #include "cli/core/ask.h"
 #include "client/api/client.h"
 
-int early_reach(struct cli *cli)
+int cli_reach(struct cli *cli)
 {
     Quadhsm__Ping ping = {0};
     enum qh_err err;

@@ -1,13 +1,9 @@
-/* Finds out that a command will fail before a person types something for it. Both functions return
- * an exit status, and have reported the error unless it is EXIT_DONE. Thread: one. */
+/* Finds out that a command will fail before a person types something for it. The function returns
+ * an exit status, and has reported the error unless it is EXIT_DONE. Thread: one. */
 #ifndef QH_CLI_CORE_EARLY_H
 #define QH_CLI_CORE_EARLY_H
 
 #include "cli/core/cli.h"
-
-/* Check that a node answers this client. Does nothing if the client is not open, or if a node has
- * answered already. */
-int early_reach(struct cli *cli);
 
 /* Check the old @pin of @role, or of its @user unless that is NULL, if the new one will be typed
  * because @new_option was not given. Only a wrong or locked PIN is an error here. */

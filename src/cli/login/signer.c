@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/core/early.h"
 #include "cli/keyfile/keyfile.h"
 #include "cli/login/signer_token.h"
 #include "cli/login/signer_uri.h"
@@ -141,7 +140,7 @@ static int open_file(struct cli *cli, const struct cli_signer_place *place,
 int cli_signer_open(struct cli *cli, const struct cli_signer_place *place,
                     struct cli_signer **ret_signer)
 {
-    int status = place->pin_file == NULL ? early_reach(cli) : EXIT_DONE;
+    int status = place->pin_file == NULL ? cli_reach(cli) : EXIT_DONE;
     struct cli_signer *signer;
 
     if (status != EXIT_DONE) {
