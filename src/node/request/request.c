@@ -9,7 +9,6 @@
 #include "base/explain.h"
 #include "base/log.h"
 #include "node/request/node.h"
-#include "node/request/workers.h"
 #include "node/view/key_memory.h"
 #include "wire/frame.h"
 

@@ -11,4 +11,7 @@ enum request_place {
     REQUEST_PLACES
 };
 
+#define WORKERS_QUEUE_MAX 4096u /* waiting requests of each kind; then the answer is QH_EBUSY */
+#define WORKERS_SLOW_CLIENT_MAX 256u /* the same for one client in the queue of Argon2id */
+
 #endif

@@ -17,9 +17,7 @@
 #include "node/request/node.h"
 #include "node/request/request.h"
 
-#define WORKERS_QUEUE_MAX 4096u /* waiting requests of each kind; then the answer is QH_EBUSY */
-#define WORKERS_SLOW_CLIENT_MAX 256u /* the same for one client in the queue of Argon2id */
-#define WORKERS_SLOW_STALL_MS 5000u  /* after this time with one request, the queue stands still */
+#define WORKERS_SLOW_STALL_MS 5000u /* after this time with one request, the queue stands still */
 
 enum workers_kind { WORKERS_FAST, WORKERS_SLOW, WORKERS_PRIMES };
 #define WORKERS_KINDS 3u
