@@ -253,9 +253,9 @@ static CKR_RESULT copy_list(CK_SLOT_ID *list, CK_ULONG *count)
         present++;
     }
     if (present == 0) {
-        reason_give(
-            "%s", client_refusal(module_client(), "this client may use no partition; an "
-                                                  "administrator can run `quadhsm client grant`"));
+        reason_give("%s", client_refusal(module_client(),
+                                         "this client may use no partition; an "
+                                         "administrator can run `quadhsm client grant`"));
     }
     template_set_ulong(count, present);
     if (list != NULL && room < present) {
