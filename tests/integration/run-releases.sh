@@ -117,6 +117,7 @@ check "and the status says so" prints '^partition +objects' "$quadhsm" status
 check "this build's command makes one at its nodes" prints '"recorded": false' \
     "$quadhsm" cluster backup "$work/old-nodes.qhbackup" --json
 check_refused "the doctor cannot tell all about older nodes" 1 '^unknown .*unlock key.*older version' "$quadhsm" doctor
+QUADHSM_PASSWORD_FILE=$pins/co check_refused "and tries no password of the environment" 1 '^unknown .*second officer' "$quadhsm" doctor
 check_refused "with a password it counts their officers" 1 '^(ok .*officers|lacking .*second officer)' as_so doctor
 run as_so partition delete old --yes
 run as_so partition purge old --yes

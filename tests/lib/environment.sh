@@ -5,7 +5,7 @@
 export QUADHSM_LOG="${QUADHSM_LOG:-syslog=/dev/null}"
 
 # The commands take no defaults and no logins from the person who runs the tests.
-unset QUADHSM_PARTITION QUADHSM_PIN_FILE QUADHSM_PASSWORD_FILE
+unset QUADHSM_DEV_HOME QUADHSM_PARTITION QUADHSM_PIN_FILE QUADHSM_PASSWORD_FILE
 
 # With quickhash.so a PIN costs no time. These tests have the real Argon2id: the unit tests of it, scenarios whose
 # nodes get other environments, and whatever measures. So does every test that is started by hand.

@@ -35,6 +35,15 @@ check "the option wins" with QUADHSM_PIN_FILE="$pins/cu" q key list --pin-file "
 check_refused "a variable cannot take standard input" 2 "names standard input" with QUADHSM_PIN_FILE=- q key list
 check_refused "a question names the partition that was not given" 2 "partition is apps .the only one" \
     q zeroize key key --pin-file "$pins/co"
+mkdir -p "$work/dev/client" && cp "$secret" "$work/dev/secret" && cp "$work/admin/client.crt" "$work/dev/client/ca.crt"
+in_dev() { # ARGUMENT...
+    QUADHSM_DEV_HOME=$work/dev QUADHSM_PARTITION=dev QUADHSM_PIN_FILE=$work/dev/secret QUADHSM_PASSWORD_FILE=$work/dev/secret q "$@"
+}
+asks "the PIN and the partition of quadhsm dev are not for another cluster" in_dev key list
+asks "nor is its password" in_dev user list
+asks "also at a control socket" in_dev client enroll local --admin --out "$work/local" --control "$(socket alpha)"
+cp "$work/admin/ca.crt" "$work/dev/client/ca.crt" && cp "$pins/co" "$work/dev/secret"
+check "they are for each client of its own cluster" in_dev key list --partition apps --config "$work/shop/client.yaml"
 check "QUADHSM_PASSWORD_FILE has the officer's password" with QUADHSM_PASSWORD_FILE="$so_password" \
     q partition create 'a second'
 check_refused "several partitions are listed" 2 "2 partitions.*: a second, apps$" q key list --pin-file "$pins/co"

@@ -5,13 +5,15 @@
 #include "cli/checkup/checkup.h"
 #include "cli/checkup/needs.h"
 #include "cli/core/ask.h"
+#include "cli/login/kept.h"
+#include "cli/login/login.h"
 #include "cli/status/gather.h"
 
 static const char older[] = "the node runs an older version; upgrade it";
 static const char withheld[] = "this client may not see it; use an administrator's client";
 static const char silent[] = "the node does not answer, or is locked";
 static const char officers_older[] =
-    "the nodes run an older version; give the officer's password with --password-file";
+    "the nodes run an older version; run `quadhsm login`, or give --password-file";
 
 /* ---- asking ---- */
 
@@ -79,20 +81,18 @@ static void ask_recovery(struct cli *cli, struct needs_facts *facts, unsigned in
     }
 }
 
-/* Older nodes list the officers only after a login. The command never prompts for one. */
+/* Older nodes list the officers only after a login. A checkup must not count towards a lockout, so
+ * it takes a password only if the command line asks for that. */
 static int count_officers(struct cli *cli, struct needs_facts *facts)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__UserList list = {0};
-    int status;
+    bool logged_in = options_text(&cli->options, "password-file") != NULL ||
+                     options_text(&cli->options, "user") != NULL;
+    int status = logged_in ? cli_login_so(cli)
+                           : kept_resume(cli, LOGIN_ROLES(LOGIN_ROLE(SO)), NULL, &logged_in);
 
-    if (options_text(&cli->options, "password-file") == NULL &&
-        options_text(&cli->options, "user") == NULL &&
-        cli_role_variable(QUADHSM__ROLE__ROLE_SO) == NULL) {
-        return EXIT_DONE;
-    }
-    status = cli_login_so(cli);
-    if (status != EXIT_DONE) {
+    if (status != EXIT_DONE || !logged_in) {
         return status;
     }
     facts->officers_unknown = "the nodes do not list their users; upgrade them";
@@ -222,7 +222,8 @@ const struct command doctor_commands[] = {
          "cannot be checked.\n"
          "\n"
          "Use an administrator's client. A login is needed only to count the officers of nodes\n"
-         "that run an older version.",
+         "that run an older version. For that it uses a kept login, --password-file or --user,\n"
+         "and never QUADHSM_PASSWORD_FILE.",
      .example = "quadhsm doctor",
      .options = cli_so_options,
      .run = run_doctor},

@@ -19,10 +19,10 @@
 
 #include "base/os/process.h"
 #include "cli/core/cli.h"
+#include "cli/core/defaults.h"
 
 #define DEV_NODES_MAX 4u
 #define DEV_HOME "quadhsm-dev"
-#define DEV_PARTITION "dev"
 #define DEV_HOST "127.0.0.1"
 #define DEV_NAME_ROOM 64u /* of a path below the home folder */
 #define DEV_WAIT_MS 120000u

@@ -8,8 +8,8 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
-#include "base/os/system.h"
 #include "cli/core/ask.h"
+#include "cli/core/defaults.h"
 #include "cli/login/kept.h"
 #include "cli/login/login.h"
 
@@ -188,12 +188,12 @@ static Quadhsm__Role find_user_role(struct cli *cli)
     struct token_partition *list = NULL;
     size_t count = 0;
 
-    name = name != NULL ? name : system_variable("QUADHSM_PARTITION");
+    name = name != NULL ? name : defaults_partition();
     if (token_partitions(cli->handle, &list, &count) != QUADHSM_OK) {
         return role; /* the login will report the error */
     }
     for (size_t i = 0; i < count; i++) {
-        if (name != NULL && name[0] != '\0' ? strcmp(list[i].public.name, name) == 0 : count == 1) {
+        if (name != NULL ? strcmp(list[i].public.name, name) == 0 : count == 1) {
             role = (Quadhsm__Role)list[i].user_role;
         }
     }
