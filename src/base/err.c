@@ -41,6 +41,15 @@ enum qh_err err_from_errno(int errnum)
         return QH_ENOSPACE;
     case EIO:
     case EROFS:
+    /* A file may be a pipe or a socket, or on a network file system. QH_ECONN would blame a node,
+     * so only the code that talks to one returns it. */
+    case EPIPE:
+    case ECONNREFUSED:
+    case ECONNRESET:
+    case ECONNABORTED:
+    case ENOTCONN:
+    case EHOSTUNREACH:
+    case ENETUNREACH:
         return QH_EIO;
     case ENOENT:
         return QH_ENOTFOUND;
@@ -49,14 +58,6 @@ enum qh_err err_from_errno(int errnum)
     case EACCES:
     case EPERM:
         return QH_EPERM;
-    case ECONNREFUSED:
-    case ECONNRESET:
-    case ECONNABORTED:
-    case EPIPE:
-    case ENOTCONN:
-    case EHOSTUNREACH:
-    case ENETUNREACH:
-        return QH_ECONN;
     default:
         return QH_ESYSTEM;
     }

@@ -190,6 +190,12 @@ ln -s text link
 check_refused "--out is not the input" 2 'file that this command reads' q key encrypt aes --in text --out link
 check_refused "nor the PIN" 2 'file that this command reads' q key sign site --in text --out "$pins/co"
 check_refused "a full disk is reported" 1 'No space' q key encrypt aes --in text --out /dev/full
+into_short_pipe() { # ARGUMENT...
+    q "$@" | head -c 1 >/dev/null
+    return "${PIPESTATUS[0]}"
+}
+check_refused "a reader that ends early is no fault of a node" 1 'standard output: Broken pipe' into_short_pipe random 100000000
+check_refused "nor when it reads a ciphertext" 1 'standard output: Broken pipe' into_short_pipe key encrypt aes --in large
 check_refused "a terminal gets no signature" 2 'garble' on_terminal key sign site --in text
 check_refused "and no binary plaintext" 2 'garble' on_terminal key decrypt aes --in binary.cms
 run q key encrypt aes --in text --out text.cms

@@ -230,7 +230,7 @@ static int commit_file(struct making *making)
     if (errnum == 0) {
         return EXIT_DONE;
     }
-    return output_fail(&making->cli->output, errnum == EPIPE ? QH_EIO : err_from_errno(errnum),
+    return output_fail(&making->cli->output, err_from_errno(errnum),
                        errnum == EPIPE ? "broken pipe: its reader ended before it had the whole "
                                          "backup. Discard its copy, and make the backup again"
                                        : strerror(errnum),

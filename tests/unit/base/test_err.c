@@ -29,7 +29,8 @@ START_TEST(errno_is_translated)
     ck_assert_int_eq(err_from_errno(0), QH_OK);
     ck_assert_int_eq(err_from_errno(ENOSPC), QH_ENOSPACE);
     ck_assert_int_eq(err_from_errno(EROFS), QH_EIO);
-    ck_assert_int_eq(err_from_errno(ECONNRESET), QH_ECONN);
+    ck_assert_int_eq(err_from_errno(EPIPE), QH_EIO);
+    ck_assert_int_eq(err_from_errno(ECONNRESET), QH_EIO);
     ck_assert_int_eq(err_from_errno(ENOTTY), QH_ESYSTEM);
 }
 END_TEST
