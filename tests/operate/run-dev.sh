@@ -137,6 +137,11 @@ dev_start dev --dir "$dir"
 run dev_await dev "$dir"
 check "the environment is all that a key command needs" with "$dir" "$quadhsm" key generate --type ec:P-256 --label site
 check_refused "a second command on the folder is refused" 1 'in use' "$quadhsm" dev --dir "$dir"
+guide_script() { # DIR: what the guide's script knows as hsm
+    ln -sfn "$1" hsm && PATH=$(dirname "$quadhsm"):$PATH \
+        sh -c "$(sed -n '/^```sh$/,/^```$/{/```/!p}' "$top_srcdir/doc/guides/developing.md") && quadhsm key show site"
+}
+check_refused "so the guide's script fails there" 1 'in use' guide_script "$dir"
 check "and does not disturb the first" has_site "$dir"
 process_stop dev KILL
 check "SIGKILL leaves no env" soon [ ! -e "$dir/env" ]
@@ -144,7 +149,8 @@ dev_start dev --dir "$dir"
 run dev_await dev "$dir"
 check "the folder gives the same keys again" has_site "$dir"
 check "SIGINT ends the command, although a script has started it" process_stop dev INT
-check "and leaves only the cluster and the user's files" [ "$(ls -A "$dir")" = $'notes\nquadhsm-dev' ]
+check "the guide's script starts the cluster and uses it" guide_script "$dir"
+check "both leave only the cluster and the user's files" [ "$(ls -A "$dir")" = $'notes\nquadhsm-dev' ]
 
 # ---- a quad
 
