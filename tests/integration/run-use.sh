@@ -137,7 +137,15 @@ run q key sign "$private" --in text --out sig
 check "a private key verifies without its public half" q key verify "$private" --role cu --pin-file "$pins/cu" --in text --signature sig
 run q key generate --type aes:128 --label k1
 run nodes_catch_up alpha beta
-check_refused "a label of two keys lists them" 1 '[0-9a-f]{32}  AES 128' q key sign k1 --out new
+check_refused "a label of two keys lists them" 1 '^  [0-9a-f]{16}  AES 128' q key sign k1 --out new
+lists_ids() { # LABEL
+    diff <(q key sign "$1" --out new 2>&1 | awk 'NR > 1 { print $1 }' | sort) <(q key list | awk -v label="$1" '$2 == label { print $1 }' | sort)
+}
+check "by the ids of the list of keys" lists_ids k1
+run q key generate --type ed25519 --label twin --id 75
+run module --keypairgen --key-type EC:prime256v1 --id 75 --label twin --usage-sign
+run nodes_catch_up alpha beta
+check_refused "or by their objects, if the ids are equal" 1 '[0-9a-f]{32}  EC private' q key sign twin --out new
 
 run module --keypairgen --key-type EC:prime256v1 --id 71 --label only --usage-sign --allowed-mechanisms ECDSA-SHA384
 run q key public only --out only.pub
@@ -197,7 +205,10 @@ into_short_pipe() { # ARGUMENT...
 check_refused "a reader that ends early is no fault of a node" 1 'standard output: Broken pipe' into_short_pipe random 100000000
 check_refused "nor when it reads a ciphertext" 1 'standard output: Broken pipe' into_short_pipe key encrypt aes --in large
 check_refused "a terminal gets no signature" 2 'garble' on_terminal key sign site --in text
-check_refused "and no binary plaintext" 2 'garble' on_terminal key decrypt aes --in binary.cms
+asks_for_data() { on_terminal "$@" <<<$'\004' | grep 'end it with Ctrl-D'; }
+check "and is then not asked for data" not asks_for_data key sign site
+check "as it is with --out" asks_for_data key sign site --out typed.sig
+check_refused "a terminal gets no binary plaintext" 2 'garble' on_terminal key decrypt aes --in binary.cms
 run q key encrypt aes --in text --out text.cms
 check "but text" prints '^a line' on_terminal key decrypt aes --in text.cms
 check "no refusal has left a file" test ! -e new
@@ -237,6 +248,8 @@ check "the subject is OpenSSL's" cmp <(names_of site.csr) <(names_of own.csr)
 check "the certificate is stored with the id of the key" is_beside
 check "the label still names one key" signs site text '' -sha256
 check_refused "a request has no lifetime" 2 'give --self-signed' q key request site --days 9
+run q key import ca.crt --label authority
+check_refused "a certificate is not taken for a missing name" 1 'type ".*certificate", but no key' q key public authority
 check_refused "a wrong subject is a usage error" 2 'unknown attribute "X"' q key request site --subject /X=1
 
 # ---- random bytes

@@ -135,7 +135,7 @@ static int run_chosen(struct cli *cli, with_chosen act)
                                           KEYFIND_MAX),
                              "key %s", name);
     } else if (status == EXIT_DONE) {
-        status = found.count == 0 ? keyfind_fail_none(cli, name)
+        status = found.count == 0 ? keyfind_fail_none(cli, &found, name)
                                   : act(cli, token, found.objects, found.count);
     }
     keyfind_close(&found);

@@ -7,6 +7,8 @@
 
 #include "base/cryptoki.h"
 #include "base/distance.h"
+#include "base/explain.h"
+#include "cli/object/describe.h"
 #include "cli/object/template.h"
 #include "client/api/client.h"
 
@@ -175,11 +177,18 @@ static bool is_of(const struct quadhsm_object *object, unsigned classes)
            (object_class == CKO_SECRET_KEY && (classes & KEYFIND_SECRET) != 0);
 }
 
-int keyfind_fail_none(struct cli *cli, const char *name)
+int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *name)
 {
-    return output_fail(&cli->output, QH_ENOTFOUND,
-                       "\n`quadhsm key list` shows which exist; write a label or an id", "key %s",
-                       name);
+    const char *detail = "\n`quadhsm key list` shows which exist; write a label or an id";
+    struct keyinfo info;
+
+    if (found->count > 0) {
+        keyinfo_of(found->objects[0], &info);
+        detail = explain_text("this name matches an object of the type \"%s\", but no key that the "
+                              "command can use; `quadhsm key list` shows the keys",
+                              info.type);
+    }
+    return output_fail(&cli->output, QH_ENOTFOUND, detail, "key %s", name);
 }
 
 struct quadhsm_object *keyfind_only(struct cli *cli, const struct keyfind *found, unsigned classes,
@@ -195,7 +204,7 @@ struct quadhsm_object *keyfind_only(struct cli *cli, const struct keyfind *found
         }
     }
     if (count == 0 && !found->more) {
-        (void)keyfind_fail_none(cli, name);
+        (void)keyfind_fail_none(cli, found, name);
         return NULL;
     }
     if (count != 1 || found->more) {

@@ -36,8 +36,8 @@ int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token);
 /* Does the object agree with all attributes in @wanted? Attributes that it lacks are ignored. */
 bool keyfind_agrees(const struct quadhsm_object *object, const struct attrlist *wanted);
 
-/* Report that no key has this name. Returns an exit status. */
-int keyfind_fail_none(struct cli *cli, const char *name);
+/* Report that @found is empty, or has only objects of the wrong class. Returns an exit status. */
+int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *name);
 /* Return the only object of these @classes, a set of KEYFIND_... If there is none or more than one,
  * report that and return NULL. */
 #define KEYFIND_PUBLIC 1u

@@ -75,8 +75,7 @@ int data_in_open(struct cli *cli, const char *option, struct data_in *ret_in)
         return fail_errno(&cli->output, "reading", ret_in->name);
     }
     if (given == NULL && isatty(ret_in->fd)) {
-        cli_notice(cli, "there is no --%s, so the data comes from the terminal; end it with Ctrl-D",
-                   option);
+        ret_in->to_prompt = cli;
     }
     return standard ? check_shared(cli, option) : EXIT_DONE;
 }
@@ -101,6 +100,11 @@ int data_in_read(struct data_in *in, void *base, size_t room, size_t *ret_size)
 {
     size_t size = in->memory.size < room ? in->memory.size : room;
 
+    if (in->to_prompt != NULL) {
+        cli_notice(in->to_prompt,
+                   "there is no --in, so the data comes from the terminal; end it with Ctrl-D");
+        in->to_prompt = NULL;
+    }
     if (size > 0) {
         memcpy(base, in->memory.base, size);
         in->memory = (struct bytes){in->memory.base + size, in->memory.size - size};

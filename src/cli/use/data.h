@@ -16,9 +16,10 @@
 
 struct data_in {
     const struct output *output;
-    const char *name;    /* for messages */
-    int fd;              /* -1: the data is in @memory */
-    struct bytes memory; /* the bytes that have not been read */
+    const char *name;      /* for messages */
+    int fd;                /* -1: the data is in @memory */
+    struct bytes memory;   /* the bytes that have not been read */
+    struct cli *to_prompt; /* set until the first read, if the user must type the data */
     bool ended;
     int status; /* of the last read through a struct use_source */
     /* After data_in_keep(), the data is in @spool, or in the file from @start on. */

@@ -12,7 +12,7 @@
 #include "crypto/mech/name.h"
 
 #define SEVERAL_SHOWN_MAX 8u /* keys that an error lists */
-#define DETAIL_ROOM 1024u
+#define DETAIL_ROOM 2048u
 
 int usekey_login(struct cli *cli, struct quadhsm_token **ret_token)
 {
@@ -76,6 +76,11 @@ static bool is_hidden(const struct quadhsm_object *object)
     return attrlist_class_is(object, CKO_PRIVATE_KEY) || attrlist_class_is(object, CKO_SECRET_KEY);
 }
 
+static bool is_key(const struct quadhsm_object *object)
+{
+    return is_hidden(object) || attrlist_class_is(object, CKO_PUBLIC_KEY);
+}
+
 /* A private key that was made without its CKA_PUBLIC_KEY_INFO has only its id to compare. */
 static bool is_pair(const struct quadhsm_object *private, const struct quadhsm_object *public)
 {
@@ -86,19 +91,48 @@ static bool is_pair(const struct quadhsm_object *private, const struct quadhsm_o
            bytes_compare(attrlist_bytes_of(private, type), attrlist_bytes_of(public, type)) == 0;
 }
 
+/* Return the name to list for @object, or NULL if its private half stands for it. This is the id
+ * that `key list` shows, unless that also names another of the keys. */
+static const char *name_among(const struct keyfind *found, const struct quadhsm_object *object,
+                              const struct keyinfo *info)
+{
+    struct bytes id = attrlist_bytes_of(object, CKA_ID);
+    bool has_half = false;
+
+    if (id.size == 0 || id.size > KEYPLAN_ID_SIZE_MAX) {
+        return info->handle;
+    }
+    for (size_t i = 0; i < found->count; i++) {
+        const struct quadhsm_object *other = found->objects[i];
+
+        if (other == object || !is_key(other) ||
+            bytes_compare(attrlist_bytes_of(other, CKA_ID), id) != 0) {
+            continue;
+        }
+        if (has_half || is_hidden(object) == is_hidden(other) ||
+            !(is_pair(object, other) || is_pair(other, object))) {
+            return info->handle;
+        }
+        has_half = true;
+    }
+    return has_half && !is_hidden(object) ? NULL : info->id;
+}
+
 static int fail_several(const struct usekey *key)
 {
-    char detail[DETAIL_ROOM] = "this name matches several keys; name one of these objects:";
+    char detail[DETAIL_ROOM] = "this name matches several keys; name one of these instead:";
     struct keyinfo info;
 
     for (size_t i = 0, shown = 0; i < key->found.count && shown < SEVERAL_SHOWN_MAX; i++) {
         const struct quadhsm_object *object = key->found.objects[i];
         size_t length = strlen(detail);
+        const char *name;
 
-        if (is_hidden(object) || attrlist_class_is(object, CKO_PUBLIC_KEY)) {
-            keyinfo_of(object, &info);
-            (void)snprintf(detail + length, sizeof(detail) - length, "\n%s  %s %s", info.handle,
-                           info.type, info.size);
+        keyinfo_of(object, &info);
+        name = is_key(object) ? name_among(&key->found, object, &info) : NULL;
+        if (name != NULL) {
+            (void)snprintf(detail + length, sizeof(detail) - length, "\n%s  %s %s", name, info.type,
+                           info.size);
             shown++;
         }
     }
@@ -126,7 +160,7 @@ static int pick(struct usekey *key)
         return fail_several(key);
     }
     if (key->hidden == NULL && key->public == NULL) {
-        return keyfind_fail_none(key->cli, key->name);
+        return keyfind_fail_none(key->cli, &key->found, key->name);
     }
     keyinfo_of(key->hidden != NULL ? key->hidden : key->public, &key->info);
     return EXIT_DONE;
