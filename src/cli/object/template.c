@@ -170,6 +170,22 @@ static QH_RESULT plan_rsa(const char *size, struct keyplan *plan, const char **r
     return QH_OK;
 }
 
+/* OpenSSL and SEC 2 have other names for NIST's curves. */
+static const char *own_curve_name(const char *name)
+{
+    static const char *const names[][2] = {
+        {"prime256v1", "P-256"}, {"secp256r1", "P-256"}, {"secp384r1", "P-384"},
+        {"secp521r1", "P-521"},  {"secp224r1", "P-224"},
+    };
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcasecmp(names[i][0], name) == 0) {
+            return names[i][1];
+        }
+    }
+    return name;
+}
+
 /* Curves of type CKK_EC need the prefix "ec:". The other curves need only their name. */
 static QH_RESULT plan_curve(const char *name, bool ec, struct keyplan *plan,
                             const char **ret_problem)
@@ -177,7 +193,7 @@ static QH_RESULT plan_curve(const char *name, bool ec, struct keyplan *plan,
     for (size_t i = 0; i < CURVES; i++) {
         CK_KEY_TYPE key_type = curves[i].key_type;
 
-        if (strcasecmp(curves[i].name, name) == 0 && (ec || key_type != CKK_EC)) {
+        if (strcasecmp(curves[i].name, own_curve_name(name)) == 0 && (ec || key_type != CKK_EC)) {
             attrlist_add_bytes(&plan->first, CKA_EC_PARAMS, curves[i].oid);
             plan_pair(key_type == CKK_EC           ? CKM_EC_KEY_PAIR_GEN
                       : key_type == CKK_EC_EDWARDS ? CKM_EC_EDWARDS_KEY_PAIR_GEN

@@ -83,6 +83,10 @@ START_TEST(curves_have_their_mechanism)
     flag_is(true, CKA_DECRYPT, 0);
     plans("ec:p-384");
     ck_assert_uint_eq(planned(false, CKA_EC_PARAMS)->size, 7);
+    plans("ec:prime256v1");
+    ck_assert_uint_eq(planned(false, CKA_EC_PARAMS)->size, 10);
+    plans("ec:secp384r1");
+    ck_assert_uint_eq(planned(false, CKA_EC_PARAMS)->size, 7);
     plans("ec:secp256k1");
     plans("ed25519");
     ck_assert_uint_eq(plan.mechanism.type, CKM_EC_EDWARDS_KEY_PAIR_GEN);
