@@ -70,6 +70,8 @@ check_refused "so is a foreign folder of the same name" 1 'foreign/quadhsm-dev' 
 check "which gets no file" [ "$(ls -A foreign/quadhsm-dev)" = client ]
 check_refused "a missing daemon is named" 1 'quadhsm-node.*--disable-node' "$quadhsm" dev --dir unmade --daemon alone/quadhsmd
 check "before anything is made" [ ! -e unmade ]
+check_refused "a command needs --" 2 'write -- before' "$quadhsm" dev bash
+check_refused "a file needs --in" 2 'give a file with --in' "$quadhsm" key sign site file
 check_refused "-- needs a command" 2 'command after --' "$quadhsm" dev --
 mkdir -p damaged/quadhsm-dev && touch damaged/quadhsm-dev/quadhsm-dev.lock
 echo '{"survivor": 4, "ports": [[1, 2]]}' >damaged/quadhsm-dev/layout.json
@@ -79,6 +81,7 @@ check_refused "a damaged layout is not taken for an unused folder" 1 'layout.jso
 cp "$quadhsm" alone/bin/
 printf '#!/bin/sh\necho "no room for a node" >&2\nexit 9\n' >alone/sbin/quadhsmd && chmod +x alone/sbin/quadhsmd
 check_refused "a node that cannot start ends the command, which shows its log" 1 'no room for a node' alone/bin/quadhsm dev
+check_refused "too few descriptors are explained" 1 'ulimit -n 2048' prlimit --nofile=256 "$quadhsm" dev -- true
 check "nothing is left of it" is_empty "$TMPDIR"
 
 # ---- the README
@@ -150,7 +153,11 @@ run dev_await dev "$dir"
 check "the folder gives the same keys again" has_site "$dir"
 check "SIGINT ends the command, although a script has started it" process_stop dev INT
 check "the guide's script starts the cluster and uses it" guide_script "$dir"
-check "both leave only the cluster and the user's files" [ "$(ls -A "$dir")" = $'notes\nquadhsm-dev' ]
+on_terminal() { python3 -ISc 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))' "$@"; }
+# shellcheck disable=SC2016
+check "a terminal is told of the cluster, and the PIN also fits cu" prints 'cluster is ready.*stops when sh ends' \
+    on_terminal "$quadhsm" dev --dir "$dir" -- sh -c 'echo "$QUADHSM_PIN" | quadhsm key list --role cu --pin-file -'
+check "all leave only the cluster and the user's files" [ "$(ls -A "$dir")" = $'notes\nquadhsm-dev' ]
 
 # ---- a quad
 

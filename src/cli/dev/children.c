@@ -135,14 +135,24 @@ int dev_start_command(struct dev *dev, const char *const *words, struct process 
     return EXIT_DONE;
 }
 
-/* Report a failure with the end of the file @log, because a temporary folder will be gone. A node's
- * own advice about locked memory is for a service, not for a user. */
+/* A node's own advice about its limits is for a service, not for a user. */
+static const char *advice_for(const char *log)
+{
+    if (strstr(log, "KiB of locked memory") != NULL) {
+        return "raise the limit with `ulimit -l 8192`, or start the container with --ulimit "
+               "memlock=8388608";
+    }
+    if (strstr(log, "file descriptors and may open") != NULL) {
+        return "fewer are enough for development: raise the limit with `ulimit -n 2048`, or start "
+               "the container with --ulimit nofile=2048";
+    }
+    return "";
+}
+
+/* Report a failure with the end of the file @log, because a temporary folder will be gone. */
 static int fail_with_log(const struct dev *dev, const char *log, const char *what, const char *why)
 {
-    static const char lock_advice[] = "raise the limit with `ulimit -l 8192`, or start the "
-                                      "container with --ulimit memlock=8388608";
     char path[PATH_MAX], detail[2 * LOG_TAIL_SIZE];
-    bool lacks_lock;
     char *text = NULL;
     size_t size;
 
@@ -150,9 +160,8 @@ static int fail_with_log(const struct dev *dev, const char *log, const char *wha
     if (tail_of_file(path, LOG_TAIL_SIZE, &text, &size) != QH_OK) {
         text = NULL;
     }
-    lacks_lock = text != NULL && strstr(text, "KiB of locked memory") != NULL;
     (void)snprintf(detail, sizeof detail, "%s; its last output was:\n%s%s", why,
-                   text != NULL ? text : "", lacks_lock ? lock_advice : "");
+                   text != NULL ? text : "", text != NULL ? advice_for(text) : "");
     free(text);
     return output_fail(&dev->cli->output, QH_ECANCELED, detail, "%s", what);
 }

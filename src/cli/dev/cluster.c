@@ -209,10 +209,13 @@ static int configure_client(const struct dev *dev)
                : status;
 }
 
-static int make_secret(const struct dev *dev, const char *name)
+/* Write one random secret to each of the files @names, which end with NULL. */
+static int make_secret(const struct dev *dev, const char *const *names)
 {
     SECRET_SCOPED struct secret *secret = NULL;
     enum qh_err err = secret_new(3 * SECRET_RANDOM_SIZE + 1, &secret);
+    int status = EXIT_DONE;
+    const char *text;
     uint8_t *random;
 
     if (err != QH_OK) {
@@ -221,9 +224,12 @@ static int make_secret(const struct dev *dev, const char *name)
     }
     random = secret_bytes(secret);
     randombytes_buf(random, SECRET_RANDOM_SIZE);
-    return dev_folder_write(dev, name, "%s\n",
-                            sodium_bin2hex((char *)random + SECRET_RANDOM_SIZE,
-                                           2 * SECRET_RANDOM_SIZE + 1, random, SECRET_RANDOM_SIZE));
+    text = sodium_bin2hex((char *)random + SECRET_RANDOM_SIZE, 2 * SECRET_RANDOM_SIZE + 1, random,
+                          SECRET_RANDOM_SIZE);
+    for (; *names != NULL && status == EXIT_DONE; names++) {
+        status = dev_folder_write(dev, *names, "%s\n", text);
+    }
+    return status;
 }
 
 /* ---- waiting ---- */
@@ -360,7 +366,9 @@ static int complete(struct dev *dev)
 
 static int make(struct dev *dev)
 {
-    static const char *const secrets[] = {"so.password", "po.pin", "co.pin", "cu.pin"};
+    /* co and cu share a PIN, so that QUADHSM_PIN fits an application with either role. */
+    const char *const *const secrets[] = {WORDS("so.password"), WORDS("po.pin"),
+                                          WORDS("co.pin", "cu.pin")};
     const char *const *const steps[] = {
         WORDS("partition", "create", DEV_PARTITION, AS_SO),
         WORDS(SET_PIN("po"), AS_SO),

@@ -112,6 +112,10 @@ static int serve_command(struct dev *dev, const char *const *words)
     struct process command = {0};
     int status = dev_folder_publish(dev, true);
 
+    if (status == EXIT_DONE && isatty(STDERR_FILENO)) {
+        cli_notice(dev->cli, "the cluster is ready, for development only; it stops when %s ends",
+                   words[0]);
+    }
     status = status == EXIT_DONE ? dev_start_command(dev, words, &command) : status;
     while (status == EXIT_DONE && !process_wait(&command, 0)) {
         siginfo_t info = dev_pause(dev, PROCESS_FOREVER);
@@ -174,7 +178,8 @@ const struct command dev_commands[] = {
          "Starts nodes on free ports of 127.0.0.1, with a partition \"dev\", random PINs and a\n"
          "client. Needs no root, asks nothing, and stops the nodes when it ends. The same DIR\n"
          "gives the same keys again. Never use it for real keys, because all its secrets are\n"
-         "in that folder. SIGUSR1 starts the nodes that have ended again.\n"
+         "in that folder. SIGUSR1 starts the nodes that have ended again. Without COMMAND, it\n"
+         "ends with status 1 when its last node has ended.\n"
          "\n"
          "The shell file DIR/env exists while the cluster is ready. It sets QUADHSM_CONFIG,\n"
          "QUADHSM_PARTITION, QUADHSM_PIN_FILE and QUADHSM_PASSWORD_FILE for quadhsm, and\n"

@@ -192,7 +192,12 @@ static QH_RESULT take_argument(struct options *options, const char *text, char *
 {
     if (options->argument_count == options->command->arguments_max ||
         options->argument_count == OPTIONS_ARGUMENTS_MAX) {
-        return refuse(options->command, ret_error, "\"%s\" is one argument too many", text);
+        const struct command *command = options->command;
+
+        return refuse(command, ret_error, "\"%s\" is one argument too many%s", text,
+                      strcmp(command->arguments, OPTIONS_REST) == 0 ? ": write -- before a command"
+                      : find_spec(command, "in") != NULL            ? ": give a file with --in"
+                                                                    : "");
     }
     options->arguments[options->argument_count++] = text;
     return QH_OK;
