@@ -210,8 +210,13 @@ certain() { timeout 120 setsid -w "$quadhsm" "$@" --config "$yaml"; }
 check_refused "a wrong PIN is reported without a majority" 4 "wrong PIN" certain key list --partition apps --pin-file "$work/wrong"
 check "and the right one still logs in" certain key list --partition apps --pin-file "$pins/co"
 node_kill alpha
-check_refused "no password is asked for if no node listens" 3 "no node can be reached" certain partition create more
+sed '/^timeout_ms:/d' "$yaml" >"$work/fresh/plain.yaml"
+yaml=$work/fresh/plain.yaml check_refused "no password is asked for if no node listens" 3 "no node can be reached" \
+    certain partition create more
 advises "Connection refused"
+check "  and how to wait" grep -qF "set timeout_ms in $work/fresh/plain.yaml" "$work/said"
+still_waits() { timeout 2 "$quadhsm" partition list --config "$yaml"; [ $? = 124 ]; }
+check "with timeout_ms a command waits for a node" still_waits
 
 # --- the daemon's own errors
 check_refused "quadhsmd does not detach" 2 "runs in the foreground" "$bin/quadhsmd" --daemon

@@ -13,6 +13,7 @@
 #include "cli/core/defaults.h"
 #include "cli/term/password.h"
 #include "client/api/client.h"
+#include "client/cluster/handle.h"
 #include "wire/frame.h"
 
 #define REPORT_ROOM 2048u
@@ -47,6 +48,13 @@ int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char 
             (void)snprintf(text, sizeof(text), "%.1500s%s%s", detail, "\n", at->text);
             return output_fail(&cli->output, err, text, "%s", what);
         }
+    }
+    if (err == QH_ECONN && cli->handle != NULL && !cli->at_socket &&
+        !cli->handle->config->timeout_given && !client_was_served(cli->handle)) {
+        (void)snprintf(text, sizeof(text),
+                       "%.1500s\nto wait for a node that is starting, set timeout_ms in %.400s",
+                       detail, cli->handle->config->path);
+        detail = text;
     }
     return output_fail(&cli->output, err, detail, "%s", what);
 }

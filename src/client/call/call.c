@@ -173,7 +173,8 @@ static void end_refused(struct call *call)
     call_end(call, call->maybe_done ? QH_ETIMEOUT : QH_ETICKET);
 }
 
-/* Return true if a person waits for the call, and another round would bring the same errors. */
+/* Return true if a person waits for the call, and another round would bring the same errors.
+ * Whoever has set timeout_ms wants to wait that long for a node to start. */
 static bool is_certain(const struct call *call, uint64_t now_ms)
 {
     bool served;
@@ -184,8 +185,8 @@ static bool is_certain(const struct call *call, uint64_t now_ms)
     handle_lock(call->handle);
     served = call->handle->served;
     handle_unlock(call->handle);
-    return call->pin_wrong ||
-           (!served && !call->accepted && now_ms >= call->begun_ms + CALL_ABSENT_MS);
+    return call->pin_wrong || (!served && !call->accepted && !call->handle->config->timeout_given &&
+                               now_ms >= call->begun_ms + CALL_ABSENT_MS);
 }
 
 /* In CALL_EXHAUSTED, pause before the next round, or give up if it cannot succeed. */
