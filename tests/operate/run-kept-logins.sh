@@ -51,11 +51,20 @@ check "QUADHSM_PARTITION chooses" with QUADHSM_PARTITION=apps q key list --pin-f
 check "unless the option does" with QUADHSM_PARTITION=none q key list --partition apps --pin-file "$pins/co"
 check "a client that may use one of them needs no name" prints '"partition": *"apps"' \
     by shop user add una --role cu --pin-file "$pins/po" --new-password-file "$secret" --json
+check "a command finds the role of a user" prints key by shop key list --user una --pin-file "$secret"
+check_refused "or names the roles that it has tried" 4 "may do this .co, cu." by shop key list --user eve --pin-file "$secret"
+{ cat "$work/shop/client.yaml" && echo "user: una"; } >"$work/shop/una.yaml"
+check "the same for the user of the configuration" prints key q key list --config "$work/shop/una.yaml" --pin-file "$secret"
+run officer client enroll till --partition apps --out "$work/till"
+run officer client grant till --partition apps --role cu --yes
+check_refused "a client that is limited to cu is told the option" 1 "give --role cu" by till key list --pin-file "$pins/cu"
+check "which its users do not need" prints key by till key list --user una --pin-file "$secret"
 
 # ---- the security officer
 
 check_refused "at first nobody is logged in" 4 "no kept login" q login --status
 check_not "and no command has made the folder" test -e "$logins"
+check_refused "login asks for the user's partition" 4 "give --partition" q login --user una --password-file "$secret"
 check_refused "a wrong password gives no login" 4 "wrong" q login --password-file "$secret"
 check_refused "a login lasts at most 12 hours" 2 "1s to 12h" q login --ttl 12h1s
 check_refused "and at least a second" 2 "1s to 12h" q login --ttl 0s
@@ -95,6 +104,7 @@ check_refused "the library does not use the ticket" 1 "logging in.*wrong" "$bin/
     --config "$work/shop/client.yaml" --partition apps --pin-file "$pins/co" --label key
 check "commands then act as cu" prints key by shop key list
 check "also with the user's name" by shop key list --role cu --user una
+check_refused "and a refusal says so" 1 "has acted as cu" by shop key generate --type aes:256 --label no
 asks "but not if they ask for co" by shop key list --role co
 
 # ---- logins that end
@@ -147,6 +157,9 @@ check "a command may run longer than the ticket" outlives_ticket
 cp "$work/ticket" "$logins/$ticket_name"
 check_refused "an expired login is reported" 4 "it expired at" q key deleted --partition apps
 check "and removed" kept 0
+cp "$work/ticket" "$logins/$ticket_name"
+check_refused "the advice repeats the login" 4 "login --role po --partition '?apps'? --config" \
+    q key deleted --partition apps --config "$QUADHSM_CONFIG"
 run ticket_prolong
 check_refused "the ticket has also expired at the cluster" 4 "no longer accepts" q key deleted --partition apps
 

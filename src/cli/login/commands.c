@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "cli/core/ask.h"
-#include "cli/core/defaults.h"
 #include "cli/login/kept.h"
 #include "cli/login/login.h"
 
@@ -179,28 +178,6 @@ static void add_roles(struct target *target, const Quadhsm__Role *roles)
     }
 }
 
-/* Return the role in which the client's applications log in to the partition that commands would
- * choose: co, or cu if the client is limited to that. ROLE_NONE if there is no such partition. */
-static Quadhsm__Role find_user_role(struct cli *cli)
-{
-    const char *name = options_text(&cli->options, "partition");
-    Quadhsm__Role role = LOGIN_ROLE(NONE);
-    struct token_partition *list = NULL;
-    size_t count = 0;
-
-    name = name != NULL ? name : defaults_partition();
-    if (token_partitions(cli->handle, &list, &count) != QUADHSM_OK) {
-        return role; /* the login will report the error */
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (name != NULL ? strcmp(list[i].public.name, name) == 0 : count == 1) {
-            role = (Quadhsm__Role)list[i].user_role;
-        }
-    }
-    free(list);
-    return role;
-}
-
 /* Only an administrator's client may list the partitions. */
 static int ask_admin(struct cli *cli, bool *ret_admin)
 {
@@ -227,14 +204,14 @@ static int guess_roles(struct cli *cli, struct target *target)
             return EXIT_DONE;
         }
         add_roles(target, LOGIN_ROLES(LOGIN_ROLE(AUDITOR), LOGIN_ROLE(MONITOR)));
-        if (find_user_role(cli) == LOGIN_ROLE(NONE)) {
+        if (login_user_role(cli) == LOGIN_ROLE(NONE)) {
             return EXIT_DONE;
         }
     }
     if (status == EXIT_DONE) {
         status = cli_open_token(cli, &target->token);
     }
-    if (status == EXIT_DONE && find_user_role(cli) == LOGIN_ROLE(CU)) {
+    if (status == EXIT_DONE && login_user_role(cli) == LOGIN_ROLE(CU)) {
         add_roles(target, LOGIN_ROLES(LOGIN_ROLE(CU), LOGIN_ROLE(PO), LOGIN_ROLE(CO)));
     } else {
         add_roles(target, LOGIN_ROLES(LOGIN_ROLE(CO), LOGIN_ROLE(CU), LOGIN_ROLE(PO)));

@@ -5,14 +5,17 @@
 #include <openssl/x509v3.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/os/ssh.h"
 #include "client/cluster/handle.h"
 #include "wire/frame.h"
 
-#define DETAIL_ROOM 512u
+#define NEXT_ROOM 1024u
+#define DETAIL_ROOM (NEXT_ROOM + 512u)
 
 static void hash_part(crypto_generichash_state *state, const void *base, size_t size)
 {
@@ -125,10 +128,37 @@ const char *kept_refusal(enum qh_err err)
 
 /* ---- resuming ---- */
 
+/* Append an option for a shell to @text, unless @value is NULL or empty. */
+static void add_option(char text[NEXT_ROOM], const char *name, const char *value)
+{
+    char *quoted = value != NULL && value[0] != '\0' ? ssh_quote(value) : NULL;
+    size_t length = strlen(text);
+
+    if (quoted != NULL) {
+        (void)snprintf(text + length, NEXT_ROOM - length, " --%s %s", name, quoted);
+    }
+    free(quoted);
+}
+
+static void advise_login(const struct cli *cli, const struct ticket_file *file,
+                         char ret_text[NEXT_ROOM])
+{
+    size_t length;
+
+    (void)snprintf(ret_text, NEXT_ROOM, "log in again with `quadhsm login --role %s",
+                   cli_role_word((int)file->role));
+    add_option(ret_text, "partition", file->partition_name);
+    add_option(ret_text, "user", file->user);
+    add_option(ret_text, "config", options_maybe_text(&cli->options, "config"));
+    length = strlen(ret_text);
+    (void)snprintf(ret_text + length, NEXT_ROOM - length, "`%s",
+                   file->user[0] != '\0' ? ", and --user-key if the user has a key" : "");
+}
+
 static int fail_ended(struct cli *cli, const struct ticket_folder *folder,
                       const struct ticket_file *file, enum qh_err err, const char *reason)
 {
-    char title[KEPT_TITLE_ROOM], next[128], detail[DETAIL_ROOM];
+    char title[KEPT_TITLE_ROOM], next[NEXT_ROOM], detail[DETAIL_ROOM];
     bool removed = ticket_file_remove(folder, file) == QH_OK;
 
     if (err == QH_EPINLOCKED) {
@@ -138,9 +168,7 @@ static int fail_ended(struct cli *cli, const struct ticket_folder *folder,
         (void)snprintf(next, sizeof(next), "ask an officer for a new client");
         cli->revoked = true;
     } else {
-        (void)snprintf(next, sizeof(next), "log in again with `quadhsm login --role %s%s%s`",
-                       cli_role_word((int)file->role), file->user[0] != '\0' ? " --user " : "",
-                       file->user);
+        advise_login(cli, file, next);
         err = QH_ETICKET;
     }
     (void)snprintf(detail, sizeof(detail), "%s\nthe ticket %s; %s", reason,

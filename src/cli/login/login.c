@@ -3,15 +3,20 @@
 #include "cli/login/login.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "cli/core/ask.h"
+#include "cli/core/defaults.h"
 #include "cli/login/kept.h"
 #include "cli/login/signer.h"
+#include "client/api/client.h"
 #include "client/api/login_user.h"
+#include "client/cluster/handle.h"
 
 #define DOING_ROOM 80u
+#define DETAIL_ROOM 1024u
 
 /* ---- users ---- */
 
@@ -184,6 +189,39 @@ static int ask_login(struct cli *cli, const struct person *person, Quadhsm__Role
 
 /* ---- roles of a partition ---- */
 
+Quadhsm__Role login_user_role(struct cli *cli)
+{
+    const char *name = options_text(&cli->options, "partition");
+    Quadhsm__Role role = LOGIN_ROLE(NONE);
+    struct token_partition *list = NULL;
+    size_t count = 0;
+
+    name = name != NULL ? name : defaults_partition();
+    if (token_partitions(cli->handle, &list, &count) != QUADHSM_OK) {
+        return role; /* the login will report the error */
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (name != NULL ? strcmp(list[i].public.name, name) == 0 : count == 1) {
+            role = (Quadhsm__Role)list[i].user_role;
+        }
+    }
+    free(list);
+    return role;
+}
+
+/* Could the command line have chosen the role, and has it not? */
+static bool lacks_role(const struct cli *cli)
+{
+    const struct option_spec *spec;
+
+    for (unsigned i = 0; (spec = options_spec_at(cli->options.command, i)) != NULL; i++) {
+        if (strcmp(spec->name, "role") == 0) {
+            return options_text(&cli->options, "role") == NULL;
+        }
+    }
+    return false;
+}
+
 static int ask_token_login(struct cli *cli, const struct person *person, Quadhsm__Role role,
                            struct quadhsm_token *token, enum qh_err *ret_err)
 {
@@ -200,6 +238,22 @@ static int ask_token_login(struct cli *cli, const struct person *person, Quadhsm
     return status;
 }
 
+/* The PIN is not tried as that of cu, because the PIN of co would count as a wrong one. */
+static int refuse_co(struct cli *cli)
+{
+    char detail[DETAIL_ROOM], what[DOING_ROOM];
+    bool is_cu;
+
+    (void)snprintf(detail, sizeof(detail), "%s", quadhsm_error_detail());
+    is_cu = login_user_role(cli) == LOGIN_ROLE(CU);
+    return output_fail(&cli->output, QH_EPERM,
+                       is_cu ? client_refusal(cli->handle,
+                                              "this client may not log in to the partition as this "
+                                              "role, but as cu: give --role cu and the PIN of cu")
+                             : detail,
+                       "%s", describe_shared(cli, QUADHSM_CO, "pin-file", what));
+}
+
 static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
 {
     SECRET_SCOPED struct secret *pin = NULL;
@@ -213,12 +267,41 @@ static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enu
         return status;
     }
     err = quadhsm_login(token, role, secret_view(pin), secret_size(pin));
+    if (err == QUADHSM_ENOTFOUND && role == QUADHSM_CO && lacks_role(cli) &&
+        cli->handle->config->user_name[0] != '\0') { /* the user of the configuration may be a cu */
+        role = QUADHSM_CU;
+        err = quadhsm_login(token, role, secret_view(pin), secret_size(pin));
+    } else if (err == QUADHSM_EPERM && role == QUADHSM_CO && lacks_role(cli)) {
+        return refuse_co(cli);
+    }
     return err == QUADHSM_OK
                ? EXIT_DONE
                : cli_fail(cli, err, "%s", describe_shared(cli, (int)role, "pin-file", doing));
 }
 
 /* ---- any role ---- */
+
+static int fail_unknown(struct cli *cli, const char *name, const Quadhsm__Role *roles)
+{
+    char tried[DOING_ROOM] = "", detail[DETAIL_ROOM];
+    bool of_partition = false;
+    size_t length = 0;
+
+    for (; *roles != LOGIN_ROLE(NONE); roles++) {
+        length += (size_t)snprintf(tried + length, sizeof(tried) - length, "%s%s",
+                                   length > 0 ? ", " : "", cli_role_word((int)*roles));
+        of_partition = of_partition || cli_role_is_of_partition(*roles);
+    }
+    (void)snprintf(
+        detail, sizeof(detail),
+        "no user of this name has a role that may do this (%s): see `quadhsm user list%s`%s", tried,
+        of_partition ? " --partition P" : "",
+        !of_partition && strcmp(cli->options.command->group, "login") == 0
+            ? "\nfor a user of a partition, give --partition P"
+            : "");
+    (void)output_fail(&cli->output, QH_ENOTFOUND, detail, "logging in as %s", name);
+    return EXIT_LOGIN;
+}
 
 static int log_in_person(struct cli *cli, const struct person *person, const Quadhsm__Role *roles,
                          struct quadhsm_token *token, Quadhsm__Role *ret_role)
@@ -237,11 +320,7 @@ static int log_in_person(struct cli *cli, const struct person *person, const Qua
         return status;
     }
     if (err == QH_ENOTFOUND && i > 1) {
-        (void)output_fail(
-            &cli->output, err,
-            "no user of this name has a role that may do this: see `quadhsm user list`",
-            "logging in as %s", person->name);
-        return EXIT_LOGIN;
+        return fail_unknown(cli, person->name, roles);
     }
     return fail_login(cli, (int)err, person->name);
 }
@@ -332,13 +411,30 @@ int cli_login_officer(struct cli *cli, struct quadhsm_token *token)
                   LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(AUDITOR), LOGIN_ROLE(PO)), token);
 }
 
-/* Where co is only the default, a person who has logged in as cu acts as cu. */
+/* Where co is only the default, a user of cu or a person who has logged in as cu acts as cu. */
 int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
 {
-    bool or_cu = role == QUADHSM_CO && options_maybe_text(&cli->options, "role") == NULL;
+    static const struct cli_advice as_cu[] = {
+        {QH_EPERM, "the command has acted as cu; if it needs co, run `quadhsm login --role co`, or "
+                   "give the PIN or a user of co"},
+        {QH_OK, NULL},
+    };
+    const Quadhsm__Role *both = LOGIN_ROLES(LOGIN_ROLE(CO), LOGIN_ROLE(CU));
+    const Quadhsm__Role *cu_first = LOGIN_ROLES(LOGIN_ROLE(CU), LOGIN_ROLE(CO));
+    const Quadhsm__Role *only = LOGIN_ROLES((Quadhsm__Role)role);
+    bool is_limited;
+    int status;
 
-    return log_in(cli, LOGIN_ROLES((Quadhsm__Role)role, or_cu ? LOGIN_ROLE(CU) : LOGIN_ROLE(NONE)),
-                  LOGIN_ROLES((Quadhsm__Role)role), token);
+    if (role != QUADHSM_CO || options_maybe_text(&cli->options, "role") != NULL) {
+        return log_in(cli, only, only, token);
+    }
+    is_limited =
+        options_text(&cli->options, "user") != NULL && login_user_role(cli) == LOGIN_ROLE(CU);
+    status = log_in(cli, both, is_limited ? cu_first : both, token);
+    if (status == EXIT_DONE && quadhsm_token_role(token) == QUADHSM_CU && cli->advice == NULL) {
+        cli->advice = as_cu;
+    }
+    return status;
 }
 
 int cli_open_logged_in(struct cli *cli, enum quadhsm_role role, struct quadhsm_token **ret_token)

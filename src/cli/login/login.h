@@ -11,6 +11,10 @@
 int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token *token,
                const char *pin_option, Quadhsm__Role *ret_role);
 
+/* Return the role in which the client's applications log in to the partition that commands would
+ * choose: co, or cu if the client is limited to that. ROLE_NONE if there is no such partition. */
+Quadhsm__Role login_user_role(struct cli *cli);
+
 /* A list of roles. */
 #define LOGIN_ROLES(...) ((const Quadhsm__Role[]){__VA_ARGS__, QUADHSM__ROLE__ROLE_NONE})
 #define LOGIN_ROLE(name) QUADHSM__ROLE__ROLE_##name
