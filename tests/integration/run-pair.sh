@@ -26,6 +26,8 @@ node_config beta east hsm
 check "the first node" node_init alpha
 check "the second node joins" node_join beta
 check "both are ready" wait_for 20 node_is_ready beta
+check "a member that joins again is told that it is one" prints "member of this cluster already" \
+    node_control join beta --token-file "$work/token"
 check "a partition" partition_make apps
 check "a key" key generate --type ec:P-256 --label ec
 check "the key signs" sign ec

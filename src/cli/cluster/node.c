@@ -446,8 +446,15 @@ static int join_node(struct cli *cli, const Quadhsm__NodeState *state)
         Quadhsm__NodeJoin join = {.token = (char *)secret_bytes(token),
                                   .passphrase = cli_borrow(passphrase)};
 
-        status = cli_ask(cli, CLI_OP(node_join, &join), CLI_ANY_RESULT, "joining the cluster",
+        status = cli_ask(cli, CLI_OP(node_join, &join), CLI_ANY_RESULT,
+                         state->member ? "checking the node's membership" : "joining the cluster",
                          &response);
+    }
+    if (status == EXIT_DONE && state->member) {
+        cli_notice(cli,
+                   "%s is a member of this cluster already, so nothing has changed; to add "
+                   "another node, run the command on that node's machine",
+                   state->node);
     }
     if (status == EXIT_DONE && response->detail[0] != '\0') {
         (void)fprintf(cli->output.err, "quadhsm: warning: %s\n", response->detail);
