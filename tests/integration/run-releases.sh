@@ -116,6 +116,7 @@ check "older nodes count only objects" prints 'serial .* objects' "$quadhsm" par
 check "and the status says so" prints '^partition +objects' "$quadhsm" status
 check "this build's command makes one at its nodes" prints '"recorded": false' \
     "$quadhsm" cluster backup "$work/old-nodes.qhbackup" --json
+check "and does not say that there is none" prints 'last backup +unknown' "$quadhsm" backup show
 check_refused "the doctor cannot tell all about older nodes" 1 '^unknown .*unlock key.*older version' "$quadhsm" doctor
 QUADHSM_PASSWORD_FILE=$pins/co check_refused "and tries no password of the environment" 1 '^unknown .*second officer' "$quadhsm" doctor
 check_refused "with a password it counts their officers" 1 '^(ok .*officers|lacking .*second officer)' as_so doctor

@@ -220,6 +220,18 @@ static int run_key(struct cli *cli)
 
 /* ---- settings ---- */
 
+/* A node that does not know its setup may be too old to record backups. */
+static const char *explain_no_backup(struct cli *cli)
+{
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__ClusterStatus status = {.with_setup = true};
+
+    return cli_try(cli, CLI_OP(cluster_status, &status), CLI_RESULT(CLUSTER), &response) == QH_OK &&
+                   response->cluster->setup == NULL
+               ? "unknown: the node runs an older version"
+               : "none is recorded";
+}
+
 /* Returns 0 if the cluster has recorded none. */
 static uint64_t ask_last_backup(struct cli *cli)
 {
@@ -258,7 +270,8 @@ static int run_show(struct cli *cli)
         "recovery secret  %s",
         key_id[0] != '\0' ? key_id : "none: `quadhsm backup secret --out FILE` makes one");
     output_say(&cli->output, "last backup      %s",
-               made_unix_s != 0 ? output_time(made_unix_s, TIME_MINUTE, made) : "none is recorded");
+               made_unix_s != 0 ? output_time(made_unix_s, TIME_MINUTE, made)
+                                : explain_no_backup(cli));
     output_say(&cli->output, "deleted things   %s%s",
                response->kept->keep_s > 0 ? "can be restored for " : "cannot be restored",
                response->kept->keep_s > 0 ? period : "");
