@@ -61,7 +61,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/cli.c src/cli/core/cli.h \
 	src/cli/core/cluster_state.c src/cli/core/cluster_state.h \
 	src/cli/core/control.c src/cli/core/control.h \
-	src/cli/core/defaults.c src/cli/core/defaults.h \
+	src/cli/core/defaults.c \
 	src/cli/core/early.c src/cli/core/early.h \
 	src/cli/core/installed.c src/cli/core/installed.h \
 	src/cli/core/node_socket.c src/cli/core/node_socket.h \
@@ -72,6 +72,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/share_mend.c src/cli/core/share_mend.h \
 	src/cli/core/share_sheets.c src/cli/core/share_sheets.h \
 	src/cli/core/unreached.c src/cli/core/unreached.h \
+	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
 	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
 	src/cli/deploy/host.c src/cli/deploy/host.h \

@@ -10,7 +10,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/paste.h"
-#include "cli/core/defaults.h"
+#include "cli/core/variables.h"
 #include "cli/term/password.h"
 #include "client/api/client.h"
 #include "client/cluster/handle.h"
@@ -83,7 +83,7 @@ int cli_open(struct cli *cli)
         return cli_fail(cli, err, "opening the client's configuration");
     }
     client_set_interactive(cli->handle);
-    defaults_note_client(cli->handle);
+    variables_note_client(cli->handle);
     return EXIT_DONE;
 }
 

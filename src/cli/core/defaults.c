@@ -1,89 +1,18 @@
 /* Finds values for the options that a command line leaves out: in the environment, and in the
- * client's list of partitions. Declared in cli.h and defaults.h. */
-#include "cli/core/defaults.h"
-
-#include <limits.h>
+ * client's list of partitions. Declared in cli.h. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/limits.h"
-#include "base/os/file.h"
-#include "base/os/system.h"
 #include "cli/core/cli.h"
+#include "cli/core/variables.h"
 #include "cli/term/password.h"
 #include "cli/term/stream.h"
 #include "client/api/client.h"
-#include "client/cluster/handle.h"
 
-#define PARTITION_VARIABLE "QUADHSM_PARTITION"
-#define DEV_HOME_VARIABLE "QUADHSM_DEV_HOME"
-#define AUTHORITY_FILE_SIZE_MAX (1u << 20)
 #define PARTITIONS_NAMED_MAX 24u /* so many names of any length fit into one message */
-
-/* An empty variable counts as unset, so that `NAME= quadhsm ...` turns a default off. */
-static const char *variable_text(const char *name)
-{
-    const char *text = name != NULL ? system_variable(name) : NULL;
-
-    return text != NULL && text[0] != '\0' ? text : NULL;
-}
-
-/* ---- the variables of `quadhsm dev` ---- */
-
-static bool at_dev_cluster;
-
-static bool is_below(const char *folder, const char *path)
-{
-    size_t length = strlen(folder);
-
-    return strncmp(path, folder, length) == 0 && path[length] == '/';
-}
-
-/* The authority stands for the cluster, so further clients of that cluster count too. */
-void defaults_note_client(const struct quadhsm *handle)
-{
-    const char *home = variable_text(DEV_HOME_VARIABLE);
-    struct buffer ours = {NULL, 0}, devs = {NULL, 0};
-    char path[PATH_MAX];
-
-    at_dev_cluster = home != NULL &&
-                     snprintf(path, sizeof(path), "%s/client/ca.crt", home) < (int)sizeof(path) &&
-                     file_read(path, AUTHORITY_FILE_SIZE_MAX, &devs) == QH_OK &&
-                     file_read(handle->config->ca, AUTHORITY_FILE_SIZE_MAX, &ours) == QH_OK &&
-                     ours.size > 0 && ours.size == devs.size &&
-                     memcmp(ours.base, devs.base, ours.size) == 0;
-    buffer_free(&ours);
-    buffer_free(&devs);
-}
-
-void defaults_note_socket(const char *path)
-{
-    const char *home = variable_text(DEV_HOME_VARIABLE);
-    char real_home[PATH_MAX], real_path[PATH_MAX];
-
-    at_dev_cluster = home != NULL && realpath(home, real_home) != NULL &&
-                     realpath(path, real_path) != NULL && is_below(real_home, real_path);
-}
-
-/* The file that the variable @name names, or NULL if it is not set or does not count. */
-static const char *variable_file(const char *name)
-{
-    const char *home = variable_text(DEV_HOME_VARIABLE);
-    const char *file = variable_text(name);
-
-    return file != NULL && home != NULL && !at_dev_cluster && is_below(home, file) ? NULL : file;
-}
-
-const char *defaults_partition(void)
-{
-    const char *name = variable_text(PARTITION_VARIABLE);
-    bool of_dev = name != NULL && variable_text(DEV_HOME_VARIABLE) != NULL &&
-                  strcmp(name, DEV_PARTITION) == 0;
-
-    return of_dev && !at_dev_cluster ? NULL : name;
-}
 
 /* ---- passwords ---- */
 
@@ -93,7 +22,7 @@ const char *cli_role_variable(int role)
                        : role == QUADHSM__ROLE__ROLE_CO ? "QUADHSM_PIN_FILE"
                                                         : NULL;
 
-    return variable_file(name) != NULL ? name : NULL;
+    return variables_file(name) != NULL ? name : NULL;
 }
 
 int cli_role_password(struct cli *cli, int role, const char *option, const char *prompt,
@@ -101,7 +30,7 @@ int cli_role_password(struct cli *cli, int role, const char *option, const char 
 {
     const char *variable = cli_role_variable(role);
     struct password_ask ask = {
-        .file = variable_text(variable),
+        .file = variables_file(variable),
         .option = option,
         .prompt = prompt,
         .size_min = role == QUADHSM__ROLE__ROLE_SO ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN,
@@ -182,8 +111,8 @@ int cli_choose_partition(struct cli *cli)
     if (options_text(&cli->options, "partition") != NULL) {
         return EXIT_DONE;
     }
-    status = defaults_partition() != NULL ? EXIT_DONE : cli_open(cli);
-    name = defaults_partition();
+    status = variables_partition() != NULL ? EXIT_DONE : cli_open(cli);
+    name = variables_partition();
     if (status == EXIT_DONE && name == NULL) {
         status = find_only_partition(cli);
     }

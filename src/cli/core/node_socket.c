@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "cli/core/control.h"
-#include "cli/core/defaults.h"
+#include "cli/core/variables.h"
 #include "cli/term/progress.h"
 #include "config/node_config.h"
 
@@ -59,7 +59,7 @@ int node_socket_open(struct cli *cli)
         return status;
     }
     cli->at_socket = true;
-    defaults_note_socket(path);
+    variables_note_socket(path);
     err = control_open(path, &cli->socket);
     free(path);
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "opening the control socket");

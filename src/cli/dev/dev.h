@@ -19,7 +19,7 @@
 
 #include "base/os/process.h"
 #include "cli/core/cli.h"
-#include "cli/core/defaults.h"
+#include "cli/core/variables.h"
 
 #define DEV_NODES_MAX 4u
 #define DEV_HOME "quadhsm-dev"

@@ -8,7 +8,7 @@
 
 #include "base/limits.h"
 #include "cli/core/ask.h"
-#include "cli/core/defaults.h"
+#include "cli/core/variables.h"
 #include "cli/login/kept.h"
 #include "cli/login/signer.h"
 #include "client/api/client.h"
@@ -196,7 +196,7 @@ Quadhsm__Role login_user_role(struct cli *cli)
     struct token_partition *list = NULL;
     size_t count = 0;
 
-    name = name != NULL ? name : defaults_partition();
+    name = name != NULL ? name : variables_partition();
     if (token_partitions(cli->handle, &list, &count) != QUADHSM_OK) {
         return role; /* the login will report the error */
     }

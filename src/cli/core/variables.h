@@ -1,0 +1,22 @@
+/* Reads the variables that stand in for options. Those of `quadhsm dev` count only for its own
+ * cluster. Elsewhere its PIN and password would be wrong ones, and lock a role. A command ignores
+ * them until one of the first two functions has found that it talks to that cluster. Thread: one.
+ */
+#ifndef QH_CLI_CORE_VARIABLES_H
+#define QH_CLI_CORE_VARIABLES_H
+
+#include "client/quadhsm.h"
+
+#define PARTITION_VARIABLE "QUADHSM_PARTITION"
+#define DEV_PARTITION "dev" /* the partition of `quadhsm dev` */
+
+/* The command has opened this client, or the control socket at @path. */
+void variables_note_client(const struct quadhsm *handle);
+void variables_note_socket(const char *path);
+
+/* The file in the variable @name. NULL if @name is NULL, is not set or does not count. */
+const char *variables_file(const char *name);
+/* The value of QUADHSM_PARTITION, or NULL if it is not set or does not count. */
+const char *variables_partition(void);
+
+#endif
