@@ -446,7 +446,7 @@ tests_unit_cli_audit_unit_SOURCES = \
 	tests/unit/cli/audit/test_audit_stream.c \
 	tests/unit/fixture/audit_cluster.c
 tests_unit_cli_audit_unit_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=cli_login_so \
+	-Wl,--wrap=cli_login_auditor \
 	-Wl,--wrap=client_call \
 	-Wl,--wrap=client_call_node \
 	-Wl,--wrap=quadhsm_endpoints \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/audit/anchor.h"
+#include "cli/audit/verify_file.h"
 
 int audit_live_open(struct audit_live *live, struct cli *cli, const struct audit_filter *filter)
 {
@@ -46,8 +47,7 @@ void audit_live_close(struct audit_live *live)
 static int fail_check(const struct audit_live *live, const struct audit_checker *checker,
                       enum qh_err err)
 {
-    return output_fail(&live->source.cli->output, err, checker->problem,
-                       "checking the audit trail");
+    return audit_check_fail(&live->source.cli->output, err, checker->problem);
 }
 
 /* ---- blocks ---- */

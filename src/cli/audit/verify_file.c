@@ -41,6 +41,15 @@ static QH_RESULT report(struct audit_chains *chains, const struct audit_checker 
     return checker->left_out ? QH_ENOTFOUND : err;
 }
 
+int audit_check_fail(const struct output *output, enum qh_err err, const char *problem)
+{
+    char detail[AUDIT_PROBLEM_ROOM + 32];
+
+    (void)snprintf(detail, sizeof detail, "%s%s", err == QH_ECORRUPT ? "it is damaged: " : "",
+                   problem);
+    return output_fail(output, err, detail, "checking the audit trail");
+}
+
 int audit_chains_fail(const struct audit_chains *chains, const struct output *output,
                       enum qh_err err)
 {
@@ -50,7 +59,7 @@ int audit_chains_fail(const struct audit_chains *chains, const struct output *ou
                            "checking the audit trail");
     }
     return err == QH_ECORRUPT || err == QH_ESIGNATURE || err == QH_ENOTFOUND
-               ? output_fail(output, err, chains->problem, "checking the audit trail")
+               ? audit_check_fail(output, err, chains->problem)
                : spool_fail(output, err);
 }
 

@@ -37,6 +37,9 @@ QH_RESULT audit_chains_end(struct audit_chains *chains);
 /* Report an error of these functions. Returns an exit status. */
 int audit_chains_fail(const struct audit_chains *chains, const struct output *output,
                       enum qh_err err);
+/* Report the @problem that a check has found, and say whether it is damage or only a gap. Returns
+ * an exit status. */
+int audit_check_fail(const struct output *output, enum qh_err err, const char *problem);
 
 /* The number of uses of keys that were checked. */
 uint64_t audit_chains_uses(const struct audit_chains *chains);
