@@ -44,7 +44,7 @@ check "another key" key generate --type ec:P-256 --label ec2
 node_stop alpha
 
 damage "a changed log segment is refused" "segment|damage" flip_segment
-damage "a cut log segment is refused" "segment|damage" cut_segment
+damage "a cut log segment is refused" "refused: the file ends inside a batch" cut_segment
 damage "a sealed cluster key that is cut is refused" "cluster key|unlock" truncate -s 20 "$work/alpha/cmk"
 damage "a changed one, too" "cluster key|unlock" flip "$work/alpha/cmk" 60
 damage "a lost one, too" "cluster key" rm "$work/alpha/cmk"

@@ -57,7 +57,7 @@ def cluster_limits(owner: Owner) -> None:
 
 def partition_policy(owner: Owner) -> None:
     option = owner.pick([*POLICIES, "--legacy on", "--legacy off"])
-    owner.may(f"partition policy {owner.pick(owner.records.partitions)} {option} {owner.officer()}")
+    owner.may(f"partition rules {owner.pick(owner.records.partitions)} {option} {owner.officer()}")
 
 
 def partition_rules(owner: Owner) -> None:

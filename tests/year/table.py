@@ -37,7 +37,7 @@ DRAWS = [
     command("cluster monitor", 1, people.cluster_monitor),
     command("cluster limits", 1, keys.cluster_limits),
     command("partition create", 2, keys.partition_create),
-    Draw("partition policy", 1, keys.partition_policy, "partition rules"),
+    Draw("a rule on export or legacy keys", 1, keys.partition_policy, "partition rules"),
     command("partition rules", 2, keys.partition_rules),
     command("partition init", 1, keys.partition_init),
     command("partition delete", 2, keys.partition_delete),

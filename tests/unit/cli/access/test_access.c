@@ -46,7 +46,7 @@ START_TEST(partitions_are_told_with_their_roles)
     uint32_t roles[] = {CU, ALL};
     Quadhsm__ClientInfo info = fill(partitions, 2, roles, 2);
 
-    expect(&info, "web: cu; mail: po, co, cu", "web: cu; mail",
+    expect(&info, "mail: po, co, cu; web: cu", "mail, web: cu",
            "[{\"partition\":\"web\",\"roles\":[\"cu\"]},"
            "{\"partition\":\"mail\",\"roles\":[\"po\",\"co\",\"cu\"]}]");
 }
@@ -57,7 +57,7 @@ START_TEST(an_older_node_names_no_roles)
     char *partitions[] = {web, mail};
     Quadhsm__ClientInfo info = fill(partitions, 2, NULL, 0);
 
-    expect(&info, "web: po, co, cu; mail: po, co, cu", "web, mail",
+    expect(&info, "mail: po, co, cu; web: po, co, cu", "mail, web",
            "[{\"partition\":\"web\",\"roles\":[\"po\",\"co\",\"cu\"]},"
            "{\"partition\":\"mail\",\"roles\":[\"po\",\"co\",\"cu\"]}]");
     info = fill(NULL, 0, NULL, 0);
@@ -83,7 +83,7 @@ START_TEST(text_is_cut_to_fit)
     char text[12];
 
     access_text(&info, true, text, sizeof text);
-    ck_assert_str_eq(text, "web: po, co");
+    ck_assert_str_eq(text, "mail: po, c");
 }
 END_TEST
 
