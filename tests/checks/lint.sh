@@ -48,13 +48,14 @@ summary() { # FILE
 shells() {
     grep -rlE --exclude-dir=corpus '^#!/bin/(ba|da)?sh|^# shellcheck shell=' scripts tests tools packaging .ci |
         LC_ALL=C sort >"$work/scripts"
-    mkdir "$work/tree" && xargs cp --parents -t "$work/tree" tests/.shellcheckrc <"$work/scripts" || echo "cannot copy the scripts"
+    mkdir "$work/tree"
+    find tests -name .shellcheckrc | cat - "$work/scripts" | xargs -r cp --parents -t "$work/tree" 2>&1
     while read -r file; do
         mv "$work/tree/$file" "$work/tree/$file.whole"
         ! grep -q '^# shellcheck shell=' "$file" || summary "$file" >"$work/tree/$file"
     done <"$work/scripts"
     sed 's/$/.whole/' "$work/scripts" |
-        env -C "$work/tree" xargs -n 12 -P "$(nproc)" shellcheck -x -P SCRIPTDIR -S warning -e SC2034,SC2120 -f gcc 2>&1 |
+        env -C "$work/tree" xargs -r -n 12 -P "$(nproc)" shellcheck -x -P SCRIPTDIR -S warning -e SC2034,SC2120 -f gcc 2>&1 |
         sed 's/\.whole:/:/'
 }
 
