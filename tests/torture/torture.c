@@ -21,8 +21,10 @@
 #define VALUE_SIZE 600u
 #define PUT_TIMEOUT_MAX_MS 3000u
 #define START_TIMEOUT_MS 30000u
-#define ROUND_TIMEOUT_MS 60000u /* until writes are acknowledged again */
-#define HEAL_TIMEOUT_MS 120000u
+/* Until writes are acknowledged again, usually also by the nodes that were struck. These read the
+ * whole store first, which grows with each round. On a busy machine that took over a minute. */
+#define ROUND_TIMEOUT_MS 300000u
+#define HEAL_TIMEOUT_MS 300000u
 #define MOMENT_MAX_MS 250u /* of writes before an event */
 #define DOWN_MAX_MS 250u
 #define FREEZE_MIN_MS 100u
