@@ -113,7 +113,7 @@ app_tell "the web server logs in as cu"
 check "then it can be limited to that" officer client grant www --partition apps --role cu --yes
 cat "$work/check.out"
 check "it can make no key any more" app_makes 0xe2
-check_refused "nor can anybody as its co" 1 "client grant" sign_as www "$work/july"
+check_refused "nor can anybody as its co" 1 "may not log in to the partition as this role, but as cu" sign_as www "$work/july"
 sed -i '/^pkcs11:/,$d' "$work/www/client.yaml"
 app_order reload
 app_tell "limited, it needs no configuration for that"
