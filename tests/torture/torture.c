@@ -25,6 +25,10 @@
  * whole store first, which grows with each round. On a busy machine that took over a minute. */
 #define ROUND_TIMEOUT_MS 300000u
 #define HEAL_TIMEOUT_MS 300000u
+/* After this long a wait, the writer slows down. Otherwise each slow start would add records that
+ * make the next one slower. */
+#define SLOW_AFTER_MS 500u
+#define SLOW_RATE 25u
 #define MOMENT_MAX_MS 250u /* of writes before an event */
 #define DOWN_MAX_MS 250u
 #define FREEZE_MIN_MS 100u
@@ -226,18 +230,24 @@ static bool writes_again(const struct torture *torture, const uint64_t *before, 
  * next event comes while they are still catching up. */
 static bool wait_writes(struct torture *torture, const struct victims *victims)
 {
-    uint64_t end_ns = clock_monotonic_ns() + (uint64_t)ROUND_TIMEOUT_MS * NS_PER_MS;
+    uint64_t begin_ms = clock_monotonic_ms();
     uint64_t all_before = torture->writer.counters.acknowledged;
     bool victims_too = draw_below(torture, 4) > 0;
     uint64_t before[CLUSTER_NODES_MAX];
 
     memcpy(before, torture->writer.acks_of, sizeof before);
     while (!writes_again(torture, before, all_before, victims_too ? victims : NULL)) {
-        if (clock_monotonic_ns() >= end_ns) {
+        uint64_t waited_ms = clock_monotonic_ms() - begin_ms;
+
+        if (waited_ms >= ROUND_TIMEOUT_MS) {
             return false;
+        }
+        if (waited_ms >= SLOW_AFTER_MS && torture->writer.counters.acknowledged > all_before) {
+            torture->writer.options.rate = SLOW_RATE;
         }
         turn(torture);
     }
+    torture->writer.options.rate = torture->options.rate;
     return true;
 }
 
