@@ -161,8 +161,11 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
     if (err == QH_ELIMIT && detail == NULL) {
         detail = explain_take_limit();
     }
+    /* A detail that the handler has put into the response gives way to @detail. */
     if (err != QH_OK && request->response != NULL &&
-        request->response->result_case != QUADHSM__RESPONSE__RESULT__NOT_SET) {
+        (request->response->result_case != QUADHSM__RESPONSE__RESULT__NOT_SET ||
+         (detail != NULL && request->response->detail != NULL &&
+          request->response->detail[0] != '\0'))) {
         drop_result(request);
     }
     /* The response is NULL if memory ran out. The caller then reports that error. */
