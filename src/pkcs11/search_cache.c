@@ -1,4 +1,4 @@
-/* Caches search results by template, in a table where a newer search replaces an older one. */
+/* Caches search results by template, in a ring where a new search replaces the oldest. */
 #include "pkcs11/search_cache.h"
 
 #include <sodium.h>
@@ -18,6 +18,8 @@ struct cached {
 };
 
 static struct cached *cached[SEARCH_CACHE_MAX];
+static uint64_t hashes[SEARCH_CACHE_MAX];           /* of the templates in @cached */
+static size_t next_index;                           /* the place of the next search */
 static uint8_t hash_key[crypto_shorthash_KEYBYTES]; /* the hashed values are untrusted */
 static bool hash_key_made;
 
@@ -72,7 +74,7 @@ void search_template_close(struct search_template *template)
 
 /* ---- what was found ---- */
 
-static struct cached **place_of(const struct search_template *template)
+static uint64_t hash_of(const struct search_template *template)
 {
     uint8_t hash[crypto_shorthash_BYTES];
     uint64_t number;
@@ -83,7 +85,7 @@ static struct cached **place_of(const struct search_template *template)
     }
     crypto_shorthash(hash, template->bytes, template->size, hash_key);
     memcpy(&number, hash, sizeof number);
-    return &cached[number % SEARCH_CACHE_MAX];
+    return number;
 }
 
 static void drop(struct cached **place)
@@ -122,15 +124,41 @@ static bool answers(const struct cached *entry, const struct search_cache_key *k
            sodium_memcmp(entry->bytes, template->bytes, template->size) == 0;
 }
 
+/* Returns NULL if the search is not kept. */
+static struct cached **find_place(const struct search_cache_key *key, uint64_t hash)
+{
+    for (size_t i = 0; i < SEARCH_CACHE_MAX; i++) {
+        if (hashes[i] == hash && cached[i] != NULL && answers(cached[i], key)) {
+            return &cached[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns an empty place. An earlier result of the same search leaves its place to the new one. */
+static struct cached **take_place(const struct search_cache_key *key)
+{
+    uint64_t hash = hash_of(key->template);
+    struct cached **place = find_place(key, hash);
+
+    if (place == NULL) {
+        place = &cached[next_index];
+        hashes[next_index] = hash;
+        next_index = (next_index + 1) % SEARCH_CACHE_MAX;
+    }
+    drop(place);
+    return place;
+}
+
 CK_OBJECT_HANDLE *search_cache_get(const struct search_cache_key *key,
                                    const struct handle_table *objects, uint64_t now_ms,
                                    size_t *ret_count)
 {
-    struct cached **place = place_of(key->template);
-    const struct cached *entry = *place;
+    struct cached **place = find_place(key, hash_of(key->template));
+    const struct cached *entry = place != NULL ? *place : NULL;
     CK_OBJECT_HANDLE *handles;
 
-    if (entry == NULL || !answers(entry, key)) {
+    if (entry == NULL) {
         return NULL;
     }
     if (now_ms >= entry->until_ms || entry->revision != key->revision ||
@@ -157,8 +185,7 @@ void search_cache_put(const struct search_cache_key *key, uint64_t until_ms,
         template->size > SEARCH_CACHE_TEMPLATE_MAX) {
         return;
     }
-    place = place_of(template);
-    drop(place);
+    place = take_place(key);
     entry = calloc(1, sizeof *entry + count * sizeof *handles);
     if (entry == NULL) {
         return;

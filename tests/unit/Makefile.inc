@@ -398,6 +398,7 @@ tests_unit_pkcs11_unit_SOURCES = \
 	tests/unit/pkcs11/test_object.c \
 	tests/unit/pkcs11/test_race.c \
 	tests/unit/pkcs11/test_repair.c \
+	tests/unit/pkcs11/test_search_cache.c \
 	tests/unit/pkcs11/test_template.c \
 	tests/unit/pkcs11/test_token.c \
 	tests/unit/pkcs11/test_use.c \
