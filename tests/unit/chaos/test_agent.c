@@ -108,7 +108,7 @@ static pid_t node_pid(void)
     pid_t pid = 0;
     enum qh_err err = site_find(&site, &pid);
 
-    ck_assert(err == QH_OK || err == QH_ENOTFOUND);
+    ck_assert_msg(err == QH_OK || err == QH_ENOTFOUND, "%s", site.error);
     site_close(&site);
     return pid;
 }
@@ -172,7 +172,10 @@ static struct contact begin(enum fault_kind kind, uint32_t duration_s)
     ck_assert_msg(contact.state == CONTACT_READY, "%s", contact.error);
     contact_tell(&contact, 1, AGENT_GO);
     ck_assert(contact_wait(&contact, 1, CONTACT_BEGUN, 20000, NULL));
-    ck_assert_msg(contact.state == CONTACT_BEGUN, "%s", contact.error);
+    /* A short fault may have ended before this process has read that it has begun. */
+    ck_assert_msg(contact.state == CONTACT_BEGUN ||
+                      (duration_s == 1 && contact.state == CONTACT_ENDED),
+                  "%s", contact.error);
     return contact;
 }
 
@@ -193,17 +196,35 @@ START_TEST(fault_lasts_until_the_controller_ends_it)
 }
 END_TEST
 
+/* Returns the result of connect(). */
+static int connect_node(int flags, int *ret_fd)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+
+    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%.100s/s", folder);
+    *ret_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | flags, 0);
+    ck_assert_int_ge(*ret_fd, 0);
+    return connect(*ret_fd, (struct sockaddr *)&address, sizeof(address));
+}
+
+/* The node closes its connections in order, so its queue is empty when it has closed a new one. */
+static void wait_for_empty_queue(void)
+{
+    char byte;
+    int fd;
+
+    ck_assert_int_eq(connect_node(0, &fd), 0);
+    ck_assert_int_eq(read(fd, &byte, 1), 0);
+    (void)close(fd);
+}
+
 /* Connect until the queue of the node's control socket is full. */
 static void fill_queue(int ret_fds[200])
 {
-    struct sockaddr_un address = {.sun_family = AF_UNIX};
     int result = 0;
 
-    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%.100s/s", folder);
     for (unsigned i = 0; i < 200; i++) {
-        ret_fds[i] = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        ck_assert_int_ge(ret_fds[i], 0);
-        result = connect(ret_fds[i], (struct sockaddr *)&address, sizeof(address));
+        result = connect_node(SOCK_NONBLOCK, &ret_fds[i]);
     }
     ck_assert_int_ne(result, 0);
 }
@@ -223,6 +244,7 @@ START_TEST(frozen_node_that_was_asked_too_often_is_thawed)
     contact_close(&contact);
     ck_assert(conduct_undo(plan, NULL, true, FAULT_KILL));
     wait_for_state(pid, 'T', false);
+    wait_for_empty_queue();
     for (unsigned i = 0; i < 200; i++) {
         (void)close(fds[i]);
     }
@@ -243,6 +265,18 @@ START_TEST(fault_ends_when_the_controller_is_gone)
 }
 END_TEST
 
+START_TEST(killed_node_is_down_while_the_fault_lasts)
+{
+    struct contact contact;
+
+    start_node();
+    contact = begin(FAULT_KILL, 3600);
+    ck_assert_int_eq(node_pid(), 0);
+    contact_close(&contact);
+    ck_assert_int_gt(node_pid(), 0);
+}
+END_TEST
+
 START_TEST(killed_node_runs_again_after_its_time)
 {
     struct contact contact;
@@ -251,7 +285,6 @@ START_TEST(killed_node_runs_again_after_its_time)
     start_node();
     pid = node_pid();
     contact = begin(FAULT_KILL, 1);
-    ck_assert_int_eq(node_pid(), 0);
     ck_assert(contact_wait(&contact, 1, CONTACT_ENDED, 20000, NULL));
     ck_assert_msg(contact.state == CONTACT_ENDED, "%s", contact.error);
     ck_assert_int_gt(node_pid(), 0);
@@ -369,6 +402,7 @@ TEST_MAIN()
     tcase_add_test(tcase, fault_lasts_until_the_controller_ends_it);
     tcase_add_test(tcase, fault_ends_when_the_controller_is_gone);
     tcase_add_test(tcase, frozen_node_that_was_asked_too_often_is_thawed);
+    tcase_add_test(tcase, killed_node_is_down_while_the_fault_lasts);
     tcase_add_test(tcase, killed_node_runs_again_after_its_time);
     tcase_add_test(tcase, node_of_systemd_is_held_and_started_by_systemctl);
     tcase_add_test(tcase, node_that_does_not_run_is_not_frozen);
