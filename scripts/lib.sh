@@ -255,6 +255,12 @@ sum_log() { # LOG: prints "LINES PASSED FAILED"
          END { print lines + 0, passed + 0, failed + 0 }' "$1"
 }
 
+# The lines of a log that say why it failed, or else its last lines. Check marks a failure with F, an error with E, and
+# either with S if it happened in a fixture.
+failure_lines() { # LOG
+    grep -a -m 2 -A 2 -E '^(FAILED|SUMMARY: )|:[FES]:|(error|warning): ' "$1" || tail -n 6 "$1"
+}
+
 # What became of a test that make has run. Automake keeps its output in TEST.log and its result in TEST.trs. The
 # outcome is "counted", "skipped", "died" (it ended without a count of its failures) or "missing".
 test_outcome() { # TEST: prints "OUTCOME PASSED FAILED"

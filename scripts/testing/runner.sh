@@ -107,7 +107,7 @@ count_failed() { # WHAT [LOG]
 note_failure() { # WHAT [LOG]
     {
         say "  $1"
-        [ $# -lt 2 ] || grep -m 2 -A 2 -E '^(FAILED|SUMMARY: )|:[FE]:|(error|warning): ' "$2" | cut -c 1-200 | sed 's/^/    | /'
+        [ $# -lt 2 ] || failure_lines "$2" | cut -c 1-200 | sed 's/^/    | /'
     } >>"$log/failures" 2>/dev/null
 }
 

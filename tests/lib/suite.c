@@ -1,4 +1,5 @@
 /* The main function of a program of unit tests. It runs the suites that TEST_MAIN() registered. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,13 +56,18 @@ static int run(const struct test_suite *suite, char *program)
                                                          : EXIT_FAILURE);
     }
     if (child < 0 || waitpid(child, &status, 0) != child) {
-        perror(suite->name);
+        (void)printf("FAILED: the suite %s has no process: %s\n", suite->name, strerror(errno));
         return EXIT_FAILURE;
     }
     if (WIFEXITED(status) && (WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == TEST_SKIPPED)) {
         return WEXITSTATUS(status);
     }
-    (void)printf("The suite %s failed.\n", suite->name);
+    if (WIFEXITED(status)) {
+        (void)printf("FAILED: the suite %s, with exit status %d\n", suite->name,
+                     WEXITSTATUS(status));
+    } else {
+        (void)printf("FAILED: the suite %s, by signal %d\n", suite->name, WTERMSIG(status));
+    }
     return EXIT_FAILURE;
 }
 
@@ -79,6 +85,8 @@ int main(int argc, char **argv)
 
     /* The client's log runs, but its lines stay out of this machine's syslog. */
     (void)setenv("QUADHSM_LOG", "syslog=/dev/null", 0);
+    /* Check's own limit of 4 s would end a test that waits for a busy disk. */
+    (void)setenv("CK_DEFAULT_TIMEOUT", "30", 0);
     if (inherited != NULL) {
         return find(inherited)->main(argc, argv);
     }
