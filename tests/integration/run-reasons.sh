@@ -209,6 +209,24 @@ echo "timeout_ms: 600000" >>"$yaml"
 certain() { timeout 120 setsid -w "$quadhsm" "$@" --config "$yaml"; }
 check_refused "a wrong PIN is reported without a majority" 4 "wrong PIN" certain key list --partition apps --pin-file "$work/wrong"
 check "and the right one still logs in" certain key list --partition apps --pin-file "$pins/co"
+
+# The node cannot store these failures, but it allows no more of them than a majority would.
+uses_up_tries() {
+    local try
+
+    for try in 2 3 4 5 6 7 8 9 10; do
+        certain key list --partition apps --pin-file <(echo "guess-$try") 2>&1 | grep "wrong PIN" || return 1
+    done
+}
+is_not_checked() { # PIN-FILE
+    "$quadhsm" key list --partition apps --pin-file "$1" --config "$work/fresh/hasty.yaml" 2>&1 |
+        grep "wrong PINs of this client wait to be counted"
+}
+sed 's/^timeout_ms:.*/timeout_ms: 500/' "$yaml" >"$work/fresh/hasty.yaml"
+check "ten wrong PINs are reported" uses_up_tries
+check "an eleventh is not checked" soon is_not_checked "$work/wrong"
+check "nor is the right one" soon is_not_checked "$pins/co"
+check "which still works for another client" key list
 node_kill alpha
 sed '/^timeout_ms:/d' "$yaml" >"$work/fresh/plain.yaml"
 yaml=$work/fresh/plain.yaml check_refused "no password is asked for if no node listens" 3 "no node can be reached" \

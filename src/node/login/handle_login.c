@@ -119,7 +119,8 @@ static void verify(struct request *request)
     if (!login_verify(request)) {
         return;
     }
-    /* This tells the client nothing new, because the right PIN would have logged it in. */
+    /* This tells the client nothing new, because the right PIN would have logged it in. After
+     * QH_ENOQUORUM the try stays pending, which limits the guesses (login_pending.h). */
     if (!login->right && !login->by_key && control_is_alone(request->node) &&
         login_clean(request)) {
         request_answer(request, QH_ENOQUORUM, DETAIL_PIN_WRONG);
