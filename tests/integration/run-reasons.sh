@@ -175,9 +175,19 @@ as_web() { "$quadhsm" "$@" --config "$work/web/client.yaml"; }
 named="this is client web, from $work/web/client.yaml"
 check_refused "a client that may not be officer is named" 1 "^quadhsm: [a-z ]*: only clients that .*$named" \
     as_web partition create more --password-file "$so_password"
+check_refused "and is not asked for the password" 1 "^quadhsm: logging in as security officer: only for clients .*$named" \
+    setsid -w "$quadhsm" partition create more --config "$work/web/client.yaml"
+check_refused "nor for the old one" 1 "only for clients .*$named" \
+    setsid -w "$quadhsm" role passwd --role so --config "$work/web/client.yaml"
 check_refused "also in JSON, which keeps its message" 1 "\"detail\": \"only for clients .*$named" as_web client list --json
 advises '"message": "not permitted"'
 check_refused "and for a partition that it lacks" 1 "$named" as_web key list --partition other --pin-file "$pins/co"
+copy 'user: nosuch'
+check_refused "an unknown user of the configuration is a failed login" 4 "logging in as nosuch: .*no such user" \
+    "$quadhsm" key list --partition apps --pin-file "$pins/co" --config "$yaml"
+advises "\"user:\" in $yaml"
+check_refused "a PIN that cannot be read is named once" 1 '^quadhsm: reading the PIN of co: the file of --pin-file' \
+    as_web key list --partition apps --pin-file "$work/none"
 check_refused "a wrong old PIN is reported before the new one is asked for" 4 "wrong PIN" \
     setsid -w "$quadhsm" role passwd --partition apps --role cu --pin-file "$work/wrong"
 

@@ -79,7 +79,7 @@ check_refused "a password on the command line wins" 4 "wrong" q user list --pass
 check_refused "so does one in the environment" 4 "wrong" with QUADHSM_PASSWORD_FILE="$secret" q user list
 asks "and another user" q user list --user eve
 asks "the login is not that of co" q key list --partition apps
-asks "nor that of another client" by shop audit list
+check_refused "nor that of another client" 1 "logging in as security officer: only for clients" by shop audit list
 asks "nor one for the control socket" q client enroll local --admin --out "$work/local" --control "$(socket alpha)"
 run q user add mia --role monitor --new-password-file "$secret"
 

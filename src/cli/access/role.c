@@ -318,6 +318,9 @@ static int change_secret(struct cli *cli, int role, uint32_t overlap_s)
     SECRET_SCOPED struct secret *new_pin = NULL;
     int status = cli_open(cli);
 
+    if (status == EXIT_DONE && role == QUADHSM__ROLE__ROLE_SO) {
+        status = early_check_officer(cli, file_option(cli, role, false));
+    }
     if (status == EXIT_DONE) {
         status = ask_pin(cli, role, "old", &old_pin);
     }

@@ -16,6 +16,23 @@ int cli_reach(struct cli *cli)
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "connecting to the cluster");
 }
 
+/* Each release refuses this request unless the client is an administrator's. */
+int early_check_officer(struct cli *cli, const char *option)
+{
+    Quadhsm__PartitionList list = {.name = wire_borrow(NULL)};
+    enum qh_err err;
+
+    if (cli->at_socket || options_text(&cli->options, option) != NULL ||
+        cli_role_variable(QUADHSM__ROLE__ROLE_SO) != NULL) {
+        return EXIT_DONE;
+    }
+    err = cli_try(cli, CLI_OP(partition_list, &list), CLI_ANY_RESULT, NULL);
+    return err == QH_OK ? EXIT_DONE
+                        : cli_fail(cli, (int)err, "%s",
+                                   err == QH_EPERM ? "logging in as security officer"
+                                                   : "connecting to the cluster");
+}
+
 int early_check_pin(struct cli *cli, Quadhsm__Role role, const char *user, struct secret *pin,
                     const char *new_option)
 {

@@ -66,6 +66,7 @@ static enum qh_err ask_passphrase(void *argument, struct secret **ret_passphrase
         .option = "passphrase-file",
         .prompt = "passphrase of the file",
         .size_min = 1,
+        .with_name = true,
     };
 
     return password_get(&ask, ret_passphrase, ret_detail);

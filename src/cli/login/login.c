@@ -8,6 +8,7 @@
 
 #include "base/limits.h"
 #include "cli/core/ask.h"
+#include "cli/core/early.h"
 #include "cli/core/variables.h"
 #include "cli/login/kept.h"
 #include "cli/login/signer.h"
@@ -157,8 +158,11 @@ static int log_in_shared(struct cli *cli)
 {
     SECRET_SCOPED struct secret *password = NULL;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = ask_shared(cli, &password);
+    int status = early_check_officer(cli, "password-file");
 
+    if (status == EXIT_DONE) {
+        status = ask_shared(cli, &password);
+    }
     if (status == EXIT_DONE) {
         Quadhsm__Login login = {.role = QUADHSM__ROLE__ROLE_SO, .pin = cli_borrow(password)};
         char doing[DOING_ROOM];
@@ -254,9 +258,21 @@ static int refuse_co(struct cli *cli)
                        "%s", describe_shared(cli, QUADHSM_CO, "pin-file", what));
 }
 
+/* The configuration has named @user, which the command line does not show. */
+static int fail_configured(struct cli *cli, const char *user)
+{
+    char detail[DETAIL_ROOM];
+
+    (void)snprintf(detail, sizeof(detail), "%.500s\nthe name comes from \"user:\" in %.400s",
+                   quadhsm_error_detail(), cli->handle->config->path);
+    (void)output_fail(&cli->output, QH_ENOTFOUND, detail, "logging in as %s", user);
+    return EXIT_LOGIN;
+}
+
 static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role)
 {
     SECRET_SCOPED struct secret *pin = NULL;
+    const char *user = role != QUADHSM_PO ? token_configured_user(token) : NULL;
     char prompt[32], doing[DOING_ROOM];
     int status;
     int err;
@@ -267,12 +283,14 @@ static int log_in_token_shared(struct cli *cli, struct quadhsm_token *token, enu
         return status;
     }
     err = quadhsm_login(token, role, secret_view(pin), secret_size(pin));
-    if (err == QUADHSM_ENOTFOUND && role == QUADHSM_CO && lacks_role(cli) &&
-        cli->handle->config->user_name[0] != '\0') { /* the user of the configuration may be a cu */
-        role = QUADHSM_CU;
+    if (err == QUADHSM_ENOTFOUND && role == QUADHSM_CO && lacks_role(cli) && user != NULL) {
+        role = QUADHSM_CU; /* the user of the configuration may be a cu */
         err = quadhsm_login(token, role, secret_view(pin), secret_size(pin));
     } else if (err == QUADHSM_EPERM && role == QUADHSM_CO && lacks_role(cli)) {
         return refuse_co(cli);
+    }
+    if (err == QUADHSM_ENOTFOUND && user != NULL) {
+        return fail_configured(cli, user);
     }
     return err == QUADHSM_OK
                ? EXIT_DONE

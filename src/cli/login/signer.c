@@ -67,6 +67,7 @@ static enum qh_err ask_passphrase(void *argument, struct secret **ret_passphrase
         .option = place->pin_option,
         .prompt = "passphrase of the key",
         .size_min = 1,
+        .with_name = true,
     };
     SECRET_SCOPED struct secret *passphrase = NULL;
     enum qh_err err = password_get(&ask, &passphrase, ret_detail);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <termios.h>
@@ -25,18 +26,17 @@ static void on_signal(int number)
     caught = number;
 }
 
-static enum qh_err say(char *ret_detail, enum qh_err err, const struct password_ask *ask,
-                       const char *text)
+__attribute__((format(printf, 4, 5))) static enum qh_err
+say(char *ret_detail, enum qh_err err, const struct password_ask *ask, const char *format, ...)
 {
-    (void)snprintf(ret_detail, PASSWORD_DETAIL_ROOM, "%s: %s", ask->prompt, text);
-    return err;
-}
+    int length =
+        ask->with_name ? snprintf(ret_detail, PASSWORD_DETAIL_ROOM, "%.64s: ", ask->prompt) : 0;
+    va_list arguments;
 
-static enum qh_err say_range(char *ret_detail, const struct password_ask *ask)
-{
-    (void)snprintf(ret_detail, PASSWORD_DETAIL_ROOM, "%s: %zu to %u bytes are needed", ask->prompt,
-                   ask->size_min, PIN_SIZE_MAX);
-    return QH_EPINRANGE;
+    va_start(arguments, format);
+    (void)vsnprintf(ret_detail + length, PASSWORD_DETAIL_ROOM - (size_t)length, format, arguments);
+    va_end(arguments);
+    return err;
 }
 
 /* Copy the password from @buffer, without the byte order mark and any line end. Refuse a new
@@ -54,7 +54,8 @@ static QH_RESULT take(const struct password_ask *ask, const struct secret *buffe
         size -= sizeof(mark);
     }
     if (size < ask->size_min || size > PIN_SIZE_MAX) {
-        return say_range(ret_detail, ask);
+        return say(ret_detail, QH_EPINRANGE, ask, "%zu to %u bytes are needed", ask->size_min,
+                   PIN_SIZE_MAX);
     }
     if (ask->fresh && !utf8_is_text((const char *)text, size)) {
         return say(ret_detail, QH_EINVAL, ask,
@@ -220,10 +221,9 @@ static QH_RESULT from_file(const struct password_ask *ask, struct secret **ret_p
     }
     err = file_read_into(ask->file, secret_bytes(buffer), BUFFER_SIZE, &size);
     if (err != QH_OK) {
-        (void)snprintf(ret_detail, PASSWORD_DETAIL_ROOM,
-                       "%s: the file of --%s cannot be read: %.100s: %s", ask->prompt, ask->option,
-                       ask->file, strerror(errno));
-        return errno == EISDIR ? QH_EIO : err;
+        return say(ret_detail, errno == EISDIR ? QH_EIO : err, ask,
+                   "the file of --%s cannot be read: %.100s: %s", ask->option, ask->file,
+                   strerror(errno));
     }
     return take(ask, buffer, size, ret_password, ret_detail);
 }

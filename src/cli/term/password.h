@@ -17,6 +17,7 @@ struct password_ask {
     const char *prompt; /* "PIN of co" */
     bool fresh;         /* a new one, which must be typed twice */
     size_t size_min;    /* bytes */
+    bool with_name;     /* details begin with @prompt, because the caller's message lacks it */
 };
 
 /* Get the password. Line ends of any system and a byte order mark are not part of it. Errors:

@@ -107,7 +107,7 @@ START_TEST(size_is_checked_on_both_sides)
     memset(text, 'x', sizeof(text));
     write_file("123\n", 4);
     ck_assert_int_eq(get_file(4), QH_EPINRANGE);
-    ck_assert_str_eq(detail, "PIN of co: 4 to 255 bytes are needed");
+    ck_assert_str_eq(detail, "4 to 255 bytes are needed");
     write_file("1234567\n", 8);
     ck_assert_int_eq(get_file(8), QH_EPINRANGE);
     write_file(text, PIN_SIZE_MAX);
@@ -129,6 +129,17 @@ START_TEST(size_is_checked_on_both_sides)
     write_file("", 0);
     ck_assert_int_eq(get_file(4), QH_EPINRANGE);
     ck_assert_ptr_null(password);
+}
+END_TEST
+
+START_TEST(detail_names_the_password_on_request)
+{
+    struct password_ask ask = {
+        .file = path, .prompt = "passphrase", .size_min = 1, .with_name = true};
+
+    write_file("", 0);
+    ck_assert_int_eq(password_get(&ask, &password, detail), QH_EPINRANGE);
+    ck_assert_str_eq(detail, "passphrase: 1 to 255 bytes are needed");
 }
 END_TEST
 
@@ -247,7 +258,7 @@ START_TEST(new_password_is_typed_twice)
     ck_assert_int_eq(ask_typist(&typist, true), QH_OK);
     password_is("12345");
     ck_assert_int_eq(ask_typist(&other, true), QH_EINVAL);
-    ck_assert_str_eq(detail, "PIN of co: typed differently the second time; try again");
+    ck_assert_str_eq(detail, "typed differently the second time; try again");
     ck_assert_ptr_null(password);
 }
 END_TEST
@@ -257,7 +268,7 @@ START_TEST(too_short_a_password_is_not_asked_for_again)
     struct typist typist = {.prompts = 1, .lines = {"123\n"}};
 
     ck_assert_int_eq(ask_typist(&typist, true), QH_EPINRANGE);
-    ck_assert_str_eq(detail, "PIN of co: 4 to 255 bytes are needed");
+    ck_assert_str_eq(detail, "4 to 255 bytes are needed");
 }
 END_TEST
 
@@ -282,6 +293,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, line_ends_and_marks_are_not_part_of_it);
     tcase_add_test(tcase, new_pin_has_no_invisible_characters);
     tcase_add_test(tcase, size_is_checked_on_both_sides);
+    tcase_add_test(tcase, detail_names_the_password_on_request);
     tcase_add_test(tcase, missing_file_is_named_with_its_option);
     tcase_add_test(tcase, lines_of_standard_input_are_taken_one_by_one);
     tcase_add_test(tcase, typed_password_is_not_shown);
