@@ -82,7 +82,7 @@ for n in 2 3 4 5 6 7 8 9 10; do
 done
 check_refused "an eleventh partition is refused" 1 "^quadhsm: .*partitions, 10: .*cluster limits --partitions" \
     "$quadhsm" partition create p11 --password-file "$so_password"
-check_refused "a partition with keys is not deleted by mistake" 1 "force|keys|objects" \
+check_refused "a partition with keys is not deleted by mistake" 1 "it has 2 keys \(4 objects\).*--force" \
     "$quadhsm" partition delete apps --yes --password-file "$so_password"
 check "an empty one is" "$quadhsm" partition delete p10 --yes --password-file "$so_password"
 check "and leaves room" "$quadhsm" partition create p11 --password-file "$so_password"

@@ -105,14 +105,24 @@ void handle_partition_create(struct request *request)
 
 /* ---- delete ---- */
 
-static QH_RESULT refuse_delete(struct request *request, uint64_t count)
+/* A key pair counts as one key. The view lacks objects that are damaged or not indexed yet, and
+ * only the @objects of the store are counted then. */
+static QH_RESULT refuse_delete(struct request *request, const uint8_t id[PARTITION_ID_SIZE],
+                               uint64_t objects)
 {
-    char text[128];
+    const struct view *view = request->node->view;
+    uint64_t keys = view_object_count(view, id) == objects ? view_key_count(view, id) : 0;
+    char count[80], text[160];
 
+    if (keys == 0 || keys == objects) {
+        (void)snprintf(count, sizeof count, "%" PRIu64 " %s%s", objects,
+                       keys > 0 ? "key" : "object", objects == 1 ? "" : "s");
+    } else {
+        (void)snprintf(count, sizeof count, "%" PRIu64 " key%s (%" PRIu64 " objects)", keys,
+                       keys == 1 ? "" : "s", objects);
+    }
     (void)snprintf(text, sizeof text,
-                   "it has %" PRIu64 " objects, which would be lost: delete them first, or use "
-                   "--force",
-                   count);
+                   "it has %s, which would be lost: empty it first, or use --force", count);
     request->response->detail = wire_string(text);
     request->response->error = QH_EREFUSED;
     return request->response->detail != NULL ? QH_OK : QH_ENOMEM;
@@ -152,7 +162,7 @@ static QH_RESULT delete_partition(struct request *request, const struct store *s
     }
     if (!request->message->partition_delete->force) {
         if (count > 0) {
-            return refuse_delete(request, count);
+            return refuse_delete(request, id, count);
         }
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&objects), 1);
     }

@@ -273,7 +273,7 @@ START_TEST(a_partition_with_objects_goes_only_by_force)
 {
     put_object(3);
     ck_assert_int_eq(delete_partition("first", false), QH_EREFUSED);
-    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "1 objects"));
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "it has 1 object,"));
     ck_assert_ptr_nonnull(fixture_partition(3));
     ck_assert_int_eq(delete_partition("first", true), QH_OK);
     ck_assert_ptr_null(fixture_partition(3));
