@@ -79,19 +79,9 @@ static QH_RESULT check_csr(ProtobufCBinaryData csr, const char **ret_detail)
     return QH_OK;
 }
 
-static QH_RESULT check_text(const char *name, const char **ret_detail)
-{
-    return shape_text_valid(name)
-               ? QH_OK
-               : shape_fail(QH_EINVAL,
-                            explain_text("the name is too long: it has at most %u characters",
-                                         SHAPE_TEXT_LENGTH_MAX),
-                            ret_detail);
-}
-
 static QH_RESULT check_reissue(const Quadhsm__ClientReissue *reissue, const char **ret_detail)
 {
-    enum qh_err err = check_text(reissue->name, ret_detail);
+    enum qh_err err = shape_check_name(reissue->name, ret_detail);
 
     if (err == QH_OK && reissue->so_password.len > PIN_SIZE_MAX) {
         *ret_detail = "the security officer's password has 8 to 255 bytes";
@@ -102,7 +92,7 @@ static QH_RESULT check_reissue(const Quadhsm__ClientReissue *reissue, const char
 
 static QH_RESULT check_node(const Quadhsm__NodeRenew *renew, const char **ret_detail)
 {
-    enum qh_err err = check_text(renew->node, ret_detail);
+    enum qh_err err = shape_check_name(renew->node, ret_detail);
 
     if (err == QH_OK && (renew->certificate.len > PKI_DER_SIZE_MAX ||
                          renew->signature.len > SHAPE_SIGNATURE_SIZE_MAX)) {
