@@ -3,6 +3,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/audit/approval.c src/crypto/audit/approval.h \
 	src/crypto/audit/chain.c src/crypto/audit/chain.h \
 	src/crypto/audit/export.c src/crypto/audit/export.h \
+	src/crypto/audit/statement.c src/crypto/audit/statement.h \
 	src/crypto/audit/usage.c src/crypto/audit/usage.h \
 	src/crypto/core/der.c src/crypto/core/der.h \
 	src/crypto/core/library.c src/crypto/core/library.h \

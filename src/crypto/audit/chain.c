@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
+#include "crypto/audit/statement.h"
 
 /* These strings give each hash and signature its own domain. */
 static const char link_purpose[] = "quadhsm audit link 1";
@@ -40,39 +41,18 @@ static void write_head(const struct audit_head *head, uint8_t ret_bytes[HEAD_SIZ
     QH_ASSERT(!writer.failed && writer.size == HEAD_SIZE);
 }
 
-static QH_RESULT open_key(const struct secret *seed, uint8_t ret_public[AUDIT_PUBLIC_SIZE],
-                          struct secret **ret_key)
-{
-    struct secret *key;
-    enum qh_err err = secret_new(crypto_sign_SECRETKEYBYTES, &key);
-
-    QH_ASSERT(secret_size(seed) == crypto_sign_SEEDBYTES);
-    if (err == QH_OK) {
-        (void)crypto_sign_seed_keypair(ret_public, secret_bytes(key), secret_view(seed));
-        *ret_key = key;
-    }
-    return err;
-}
-
 QH_RESULT audit_sign(const struct secret *seed, const struct audit_head *head,
                      uint8_t ret_signature[AUDIT_SIGNATURE_SIZE])
 {
-    SECRET_SCOPED struct secret *key = NULL;
-    uint8_t public[AUDIT_PUBLIC_SIZE], bytes[HEAD_SIZE];
-    enum qh_err err = open_key(seed, public, &key);
+    uint8_t bytes[HEAD_SIZE];
 
-    if (err == QH_OK) {
-        write_head(head, bytes);
-        (void)crypto_sign_detached(ret_signature, NULL, bytes, sizeof bytes, secret_view(key));
-    }
-    return err;
+    write_head(head, bytes);
+    return statement_sign(seed, (struct bytes){bytes, sizeof bytes}, ret_signature);
 }
 
 QH_RESULT audit_public(const struct secret *seed, uint8_t ret_public[AUDIT_PUBLIC_SIZE])
 {
-    SECRET_SCOPED struct secret *key = NULL;
-
-    return open_key(seed, ret_public, &key);
+    return statement_public(seed, ret_public);
 }
 
 QH_RESULT audit_check(const uint8_t public[AUDIT_PUBLIC_SIZE], const struct audit_head *head,
@@ -81,10 +61,7 @@ QH_RESULT audit_check(const uint8_t public[AUDIT_PUBLIC_SIZE], const struct audi
     uint8_t bytes[HEAD_SIZE];
 
     write_head(head, bytes);
-    return signature.size == AUDIT_SIGNATURE_SIZE &&
-                   crypto_sign_verify_detached(signature.base, bytes, sizeof bytes, public) == 0
-               ? QH_OK
-               : QH_ESIGNATURE;
+    return statement_check(public, (struct bytes){bytes, sizeof bytes}, signature);
 }
 
 void audit_older_name(const uint8_t cluster[16], uint32_t role, uint64_t oldest_position,

@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "crypto/audit/statement.h"
 
 static const char members_purpose[] = "quadhsm export members 1";
 static const char mark_purpose[] = "quadhsm export mark 1";
@@ -32,18 +32,10 @@ static void write_statement(const struct audit_members *members,
 QH_RESULT audit_export_sign(const struct secret *seed, const struct audit_members *members,
                             uint8_t ret_signature[AUDIT_SIGNATURE_SIZE])
 {
-    SECRET_SCOPED struct secret *key = NULL;
-    uint8_t public[AUDIT_PUBLIC_SIZE], statement[STATEMENT_SIZE];
-    enum qh_err err = secret_new(crypto_sign_SECRETKEYBYTES, &key);
+    uint8_t statement[STATEMENT_SIZE];
 
-    QH_ASSERT(secret_size(seed) == crypto_sign_SEEDBYTES);
-    if (err == QH_OK) {
-        (void)crypto_sign_seed_keypair(public, secret_bytes(key), secret_view(seed));
-        write_statement(members, statement);
-        (void)crypto_sign_detached(ret_signature, NULL, statement, sizeof statement,
-                                   secret_view(key));
-    }
-    return err;
+    write_statement(members, statement);
+    return statement_sign(seed, (struct bytes){statement, sizeof statement}, ret_signature);
 }
 
 QH_RESULT audit_export_check(const uint8_t public[AUDIT_PUBLIC_SIZE],
@@ -52,11 +44,7 @@ QH_RESULT audit_export_check(const uint8_t public[AUDIT_PUBLIC_SIZE],
     uint8_t statement[STATEMENT_SIZE];
 
     write_statement(members, statement);
-    return signature.size == AUDIT_SIGNATURE_SIZE &&
-                   crypto_sign_verify_detached(signature.base, statement, sizeof statement,
-                                               public) == 0
-               ? QH_OK
-               : QH_ESIGNATURE;
+    return statement_check(public, (struct bytes){statement, sizeof statement}, signature);
 }
 
 uint64_t audit_export_mark(struct bytes end_signature)

@@ -4,7 +4,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "crypto/audit/statement.h"
 
 static const char name_purpose[] = "quadhsm uses chain 1";
 static const char receipt_purpose[] = "quadhsm use receipt 1";
@@ -35,18 +35,10 @@ static void write_statement(struct bytes body, uint8_t ret_statement[STATEMENT_S
 QH_RESULT audit_receipt_sign(const struct secret *seed, struct bytes body,
                              uint8_t ret_signature[AUDIT_SIGNATURE_SIZE])
 {
-    SECRET_SCOPED struct secret *key = NULL;
-    uint8_t public[AUDIT_PUBLIC_SIZE], statement[STATEMENT_SIZE];
-    enum qh_err err = secret_new(crypto_sign_SECRETKEYBYTES, &key);
+    uint8_t statement[STATEMENT_SIZE];
 
-    QH_ASSERT(secret_size(seed) == crypto_sign_SEEDBYTES);
-    if (err == QH_OK) {
-        (void)crypto_sign_seed_keypair(public, secret_bytes(key), secret_view(seed));
-        write_statement(body, statement);
-        (void)crypto_sign_detached(ret_signature, NULL, statement, sizeof statement,
-                                   secret_view(key));
-    }
-    return err;
+    write_statement(body, statement);
+    return statement_sign(seed, (struct bytes){statement, sizeof statement}, ret_signature);
 }
 
 QH_RESULT audit_receipt_check(const uint8_t public[AUDIT_PUBLIC_SIZE], struct bytes body,
@@ -55,9 +47,5 @@ QH_RESULT audit_receipt_check(const uint8_t public[AUDIT_PUBLIC_SIZE], struct by
     uint8_t statement[STATEMENT_SIZE];
 
     write_statement(body, statement);
-    return signature.size == AUDIT_SIGNATURE_SIZE &&
-                   crypto_sign_verify_detached(signature.base, statement, sizeof statement,
-                                               public) == 0
-               ? QH_OK
-               : QH_ESIGNATURE;
+    return statement_check(public, (struct bytes){statement, sizeof statement}, signature);
 }
