@@ -86,20 +86,18 @@ check "nothing is left of it" is_empty "$TMPDIR"
 
 # ---- the README
 
-# The first command would build the tree, and then start this shell. scripts/debian13 runs the block with that command.
+# The first command would build the tree in build/, and then start this shell. scripts/debian13 runs the block with that
+# command.
 first_signature() {
-    local command
-
-    cp "$top_srcdir/README.md" . || return 1
-    for command in "${readme[@]:1}"; do
-        printf '%s\n' "${command//\/tmp\//}"
-    done | "$quadhsm" dev -- sh -e
+    cp "$top_srcdir/README.md" . && mkdir build || return 1
+    printf '%s\n' "${readme[@]:1}" | "$quadhsm" dev -- sh -e
 }
 
 guide_open README.md
 mapfile -t readme < <(guide_block "$top_srcdir/README.md" 'A first signature')
 check "the README needs at most five commands for a signature" [ "${#readme[@]}" -le 5 ]
 check "the first one opens a shell with a cluster" [ "${readme[0]}" = 'scripts/quickstart --shell' ]
+check "no file has a fixed name in a shared folder" not grep /tmp/ <(printf '%s\n' "${readme[@]}")
 check "the others make a signature that OpenSSL accepts" prints '^Verified OK$' first_signature
 for command in "${readme[@]}"; do
     guide_done "$command"
