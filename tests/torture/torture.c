@@ -21,8 +21,9 @@
 #define VALUE_SIZE 600u
 #define PUT_TIMEOUT_MAX_MS 3000u
 #define START_TIMEOUT_MS 30000u
-/* Until writes are acknowledged again, usually also by the nodes that were struck. These read the
- * whole store first, which grows with each round. On a busy machine that took over a minute. */
+/* These limit the wait until writes are acknowledged again, usually also by the nodes that were
+ * struck. The limits are high, because such a node first reads the whole store, which grows with
+ * each round. */
 #define ROUND_TIMEOUT_MS 300000u
 #define HEAL_TIMEOUT_MS 300000u
 /* After this long a wait, the writer slows down. Otherwise each slow start would add records that
