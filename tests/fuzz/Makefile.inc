@@ -90,3 +90,6 @@ tests_fuzz_fuzz_history_LDADD = $(FUZZ_DRIVER) $(HISTORY_LIBS)
 FUZZ_TESTS += tests/fuzz/fuzz_use
 tests_fuzz_fuzz_use_SOURCES = tests/fuzz/fuzz_use.c
 tests_fuzz_fuzz_use_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
+FUZZ_TESTS += tests/fuzz/fuzz_layout
+tests_fuzz_fuzz_layout_SOURCES = tests/fuzz/fuzz_layout.c
+tests_fuzz_fuzz_layout_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)

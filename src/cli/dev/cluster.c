@@ -19,9 +19,9 @@
 #include "base/os/folder.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
+#include "cli/dev/layout.h"
 
 #define LAYOUT "layout.json"
-#define NO_SURVIVOR (-1)
 #define READY_POLL_MS 25u
 #define SECRET_RANDOM_SIZE 12u
 
@@ -63,49 +63,41 @@ static json_t *read_json(const struct dev *dev, const char *name)
 
 static int write_layout(const struct dev *dev, int survivor)
 {
-    json_t *layout = json_pack("{s:i, s:[]}", "survivor", survivor, "ports");
+    struct layout layout = {.node_count = dev->node_count, .survivor = survivor};
+    json_t *json;
     char *text;
     int status;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
-        const unsigned *ports = dev->nodes[i].ports;
-
-        (void)json_array_append_new(json_object_get(layout, "ports"),
-                                    json_pack("[i, i]", (int)ports[0], (int)ports[1]));
+        memcpy(layout.ports[i], dev->nodes[i].ports, sizeof layout.ports[i]);
     }
-    text = json_dumps(layout, 0);
+    json = layout_to_json(&layout);
+    text = json_dumps(json, 0);
     status = text != NULL ? dev_folder_write(dev, LAYOUT, "%s\n", text)
                           : output_fail(&dev->cli->output, QH_ENOMEM, NULL, "writing " LAYOUT);
     free(text);
-    json_decref(layout);
+    json_decref(json);
     return status;
 }
 
 static int read_layout(struct dev *dev, int *ret_survivor)
 {
-    json_t *layout = read_json(dev, LAYOUT);
-    json_t *ports = json_object_get(layout, "ports");
-    size_t count = json_array_size(ports);
-    long long survivor = cli_json_field(layout, "survivor");
-    bool valid = (count == 1 || count == DEV_NODES_MAX) && survivor >= NO_SURVIVOR &&
-                 survivor < (long long)count;
+    json_t *json = read_json(dev, LAYOUT);
+    struct layout layout;
+    bool valid = layout_from_json(json, &layout);
 
-    for (size_t i = 0; valid && i < count * DEV_PORTS; i++) {
-        json_int_t port =
-            json_integer_value(json_array_get(json_array_get(ports, i / DEV_PORTS), i % DEV_PORTS));
-
-        valid = port > 0 && port <= UINT16_MAX;
-        dev->nodes[i / DEV_PORTS].ports[i % DEV_PORTS] = (unsigned)port;
-    }
-    json_decref(layout);
+    json_decref(json);
     if (!valid) {
         return output_fail(
             &dev->cli->output, QH_EMALFORMED,
             "the file is damaged: remove its folder to begin without keys, or give another --dir",
             "reading %s/" LAYOUT, dev->home);
     }
-    dev->node_count = (unsigned)count;
-    *ret_survivor = (int)survivor;
+    for (unsigned i = 0; i < layout.node_count; i++) {
+        memcpy(dev->nodes[i].ports, layout.ports[i], sizeof layout.ports[i]);
+    }
+    dev->node_count = layout.node_count;
+    *ret_survivor = layout.survivor;
     return EXIT_DONE;
 }
 
@@ -361,7 +353,7 @@ static int complete(struct dev *dev)
         }
     }
     status = status == EXIT_DONE ? await(dev, GOAL_SERVES) : status;
-    return status == EXIT_DONE ? write_layout(dev, NO_SURVIVOR) : status;
+    return status == EXIT_DONE ? write_layout(dev, LAYOUT_NO_SURVIVOR) : status;
 }
 
 static int make(struct dev *dev)
@@ -466,7 +458,7 @@ static int rebuild(struct dev *dev, int survivor)
 int dev_cluster_start(struct dev *dev, bool quad)
 {
     bool exists = folder_has(dev->home, LAYOUT), changed = false;
-    int survivor = NO_SURVIVOR;
+    int survivor = LAYOUT_NO_SURVIVOR;
     unsigned old_count;
     int status;
 
@@ -479,11 +471,11 @@ int dev_cluster_start(struct dev *dev, bool quad)
     if (status != EXIT_DONE || !exists) {
         return status == EXIT_DONE ? make(dev) : status;
     }
-    if (changed && survivor == NO_SURVIVOR) {
+    if (changed && survivor == LAYOUT_NO_SURVIVOR) {
         status = choose_survivor(dev, old_count, &survivor);
     }
     if (status != EXIT_DONE) {
         return status;
     }
-    return survivor == NO_SURVIVOR ? resume(dev) : rebuild(dev, survivor);
+    return survivor == LAYOUT_NO_SURVIVOR ? resume(dev) : rebuild(dev, survivor);
 }
