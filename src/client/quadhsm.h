@@ -92,7 +92,7 @@ enum quadhsm_error {
     QUADHSM_ENOTWRAPPABLE = 57, /* because of its class or its CKA_WRAP_WITH_TRUSTED */
     QUADHSM_EWRAPPED = 58,
     QUADHSM_EWRAPPEDSIZE = 59,
-    QUADHSM_EPOLICY = 60, /* see quadhsm partition policy */
+    QUADHSM_EPOLICY = 60, /* see quadhsm partition rules */
     QUADHSM_EWRAPTEMPLATE = 61,
     QUADHSM_EAPPROVAL = 63,  /* officers must approve it first; see quadhsm approval list */
     QUADHSM_EUNRECORDED = 64 /* the required audit record of the use cannot be written */

@@ -3,7 +3,7 @@
  * partition` all come from it. rules_judge.h and the handlers enforce the rules. Pure. Thread: any.
  *
  * A rule's field has the same name in `struct rules` and in the messages. Most rules are fields of
- * the nested message Rules (proto/rules.proto). The three that `quadhsm partition policy` sets are
+ * the nested message Rules (proto/rules.proto). The rules export, legacy and max-staleness are
  * fields of the enclosing message, such as PartitionInfo or the partition's record. */
 #ifndef QH_HSM_RULE_H
 #define QH_HSM_RULE_H
