@@ -2,6 +2,7 @@
  * work. */
 #include <poll.h>
 
+#include "base/clock.h"
 #include "crypto/avx512/p256x8_private.h"
 #include "crypto/avx512/rsa8.h"
 #include "node/object/use_batch.h"
@@ -492,8 +493,12 @@ START_TEST(p256_signatures_that_arrive_together_are_made_together)
     send_signatures(&client, count, wrong);
     check_signatures(&client, count, wrong);
     flip_table();
-    ck_assert(fixture_logged("P-256 signatures wrongly: results=8") == (_i == 0));
-    ck_assert(fixture_logged("P-256 signatures wrongly: results=3") == (_i == 0));
+    if (_i == 0) {
+        ck_assert(fixture_until_logged("P-256 signatures wrongly: results=8"));
+        ck_assert(fixture_until_logged("P-256 signatures wrongly: results=3"));
+    } else {
+        ck_assert(!fixture_logged("wrongly"));
+    }
     fixture_hang_up(&client);
 }
 END_TEST
@@ -536,9 +541,16 @@ START_TEST(slow_operations_run_on_a_worker_and_fast_ones_do_not_wait_for_it)
 }
 END_TEST
 
+static bool one_request_waits(void *data)
+{
+    (void)data;
+    return workers_queued(fixture.node.workers) == 1;
+}
+
 START_TEST(a_request_that_waited_too_long_for_a_worker_is_not_begun)
 {
     struct fixture_client client;
+    uint64_t expired_ms;
     struct use use;
 
     fixture_generate_rsa(2048, KEY);
@@ -547,8 +559,11 @@ START_TEST(a_request_that_waited_too_long_for_a_worker_is_not_begun)
     use_init(&use, CKM_SHA256_RSA_PKCS, KEY);
     use.request.timeout_ms = 1;
     ck_assert(fixture_send(&client, &use.request));
-    (void)poll(NULL, 0, 20); /* let the request's timeout expire */
-    ck_assert(fixture_alive());
+    ck_assert(fixture_until(one_request_waits, NULL));
+    expired_ms = clock_monotonic_ms() + use.request.timeout_ms;
+    while (clock_monotonic_ms() <= expired_ms) {
+        (void)poll(NULL, 0, 1);
+    }
     fixture_release_worker();
     ck_assert_int_eq(use_answer(&use, &client), QH_ETIMEOUT);
     fixture_hang_up(&client);

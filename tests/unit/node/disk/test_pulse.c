@@ -22,15 +22,16 @@ static void *sleep_after_a_beat(void *data)
 START_TEST(a_sleeping_thread_waits_until_its_next_beat)
 {
     struct thread thread;
+    uint64_t waited_ms;
 
     semaphore_init(&began);
     semaphore_init(&go);
     ck_assert_int_eq(thread_start(sleep_after_a_beat, NULL, 1u << 20, &thread), QH_OK);
     semaphore_wait(&began);
-    while (pulse_look(&pulse, LOOK_MS) == 0) {
+    while ((waited_ms = pulse_look(&pulse, LOOK_MS)) <= LOOK_MS) {
         thread_sleep_us(1000);
     }
-    ck_assert_uint_eq(pulse_look(&pulse, LOOK_MS), 2 * LOOK_MS);
+    ck_assert_uint_eq(waited_ms, 2 * LOOK_MS);
     semaphore_post(&go);
     thread_join(&thread);
     ck_assert_uint_eq(pulse_look(&pulse, LOOK_MS), 0);

@@ -122,11 +122,9 @@ static int dial(uint16_t port)
 {
     struct sockaddr_in address = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    const struct timeval patience = {.tv_sec = 20};
     int fd = socket(AF_INET, SOCK_STREAM, 0);
 
     ck_assert_int_ge(fd, 0);
-    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
     return fd;
 }
@@ -356,13 +354,19 @@ START_TEST(a_client_that_does_not_read_holds_up_nobody)
 }
 END_TEST
 
+static bool has_a_sample(void *data)
+{
+    (void)data;
+    ck_assert_int_eq(ask_local(SCRAPE), 200);
+    return !says("quadhsm_control_age_seconds +Inf\n");
+}
+
 START_TEST(metrics_are_there_while_the_control_thread_hangs)
 {
     ck_assert_int_eq(ask_local(SCRAPE), 200); /* it does not run yet */
     ck_assert(says("quadhsm_control_age_seconds +Inf\n"));
     start_control();
-    ck_assert_int_eq(ask_local(SCRAPE), 200);
-    ck_assert(!says("quadhsm_control_age_seconds +Inf\n"));
+    ck_assert(fixture_until(has_a_sample, NULL));
 }
 END_TEST
 

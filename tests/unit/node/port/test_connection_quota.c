@@ -63,7 +63,7 @@ START_TEST(a_client_beyond_its_quota_is_told_that_the_node_is_busy)
     ck_assert_int_eq(fixture_ping(&more), QH_EBUSY);
     ck_assert_int_eq(fixture_ping(&more), -1); /* that was the end of the connection */
     fixture_hang_up(&more);
-    ck_assert(fixture_logged("limits.connections_per_client"));
+    ck_assert(fixture_until_logged("limits.connections_per_client"));
     for (unsigned i = 0; i < SHARE; i++) {
         ck_assert_int_eq(fixture_ping(&clients[i]), QH_OK);
     }
@@ -104,7 +104,7 @@ START_TEST(a_refused_connection_that_asks_nothing_is_closed)
     fixture_connect(&more, "app");
     ck_assert(!fixture_read(&more, &byte, 1));
     fixture_hang_up(&more);
-    ck_assert(fixture_logged("limits.connections_per_client"));
+    ck_assert(fixture_until_logged("limits.connections_per_client"));
 }
 END_TEST
 

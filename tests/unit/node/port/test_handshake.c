@@ -21,18 +21,16 @@ static void end(void)
 START_TEST(a_slow_handshake_is_given_up)
 {
     static const uint8_t beginning[] = {0x16, 0x03, 0x01, 0x02, 0x00, 0x01};
-    const struct timeval patience = {.tv_sec = (CONN_HANDSHAKE_MS + FIXTURE_PATIENCE_MS) / 1000};
     uint64_t begun_ms = clock_monotonic_ms();
     int fd = fixture_dial();
     char answer[16];
 
-    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience), 0);
     ck_assert_int_eq(send(fd, beginning, sizeof beginning, 0), sizeof beginning);
-    ck_assert_int_eq(recv(fd, answer, sizeof answer, 0), 0); /* a time-out would give -1 */
+    ck_assert_int_eq(recv(fd, answer, sizeof answer, 0), 0);
     /* A starting client waits in line for most of its default time-out of 10 s. */
     ck_assert_uint_ge(clock_monotonic_ms() - begun_ms, 10000);
     (void)close(fd);
-    ck_assert(fixture_logged("the handshake took too long"));
+    ck_assert(fixture_until_logged("the handshake took too long"));
     ck_assert(fixture_alive());
 }
 END_TEST

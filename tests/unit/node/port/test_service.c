@@ -109,7 +109,7 @@ START_TEST(a_client_without_a_certificate_is_refused)
 {
     ck_assert_int_eq(ping_of(NULL, WIRE_ALPN_CLIENT, "ca"), -1);
     ck_assert(fixture_alive());
-    ck_assert(fixture_logged("peer did not return a certificate"));
+    ck_assert(fixture_until_logged("peer did not return a certificate"));
 }
 END_TEST
 
@@ -127,7 +127,7 @@ START_TEST(an_expired_certificate_is_refused_though_it_is_enrolled)
     fixture_enroll("client:old", 2, false, 0);
     ck_assert_int_eq(ping_of("client:old", WIRE_ALPN_CLIENT, "ca"), -1);
     ck_assert(fixture_alive());
-    ck_assert(fixture_logged("expired"));
+    ck_assert(fixture_until_logged("expired"));
 }
 END_TEST
 
@@ -136,7 +136,7 @@ START_TEST(a_node_is_no_client)
     fixture_enroll("alpha", 2, true, 0);
     ck_assert_int_eq(ping_of("alpha", WIRE_ALPN_CLIENT, "ca"), -1);
     ck_assert(fixture_alive());
-    ck_assert(fixture_logged("not a client's"));
+    ck_assert(fixture_until_logged("not a client's"));
 }
 END_TEST
 
@@ -265,27 +265,33 @@ START_TEST(a_joiner_without_a_certificate_may_join_and_nothing_else)
 }
 END_TEST
 
+static bool connects(const char *file, const char *alpn)
+{
+    struct fixture_client client;
+    bool connected = fixture_connect_as(&client, file, alpn, "ca");
+
+    fixture_hang_up(&client);
+    return connected;
+}
+
+static bool a_joiner_connects(void *data)
+{
+    (void)data;
+    return connects(NULL, WIRE_ALPN_JOIN);
+}
+
 START_TEST(joiners_are_counted_and_do_not_take_the_clients_place)
 {
-    struct fixture_client clients[CONN_JOINS_MAX], more;
+    struct fixture_client clients[CONN_JOINS_MAX];
 
     for (unsigned i = 0; i < CONN_JOINS_MAX; i++) {
         ck_assert(fixture_connect_as(&clients[i], NULL, WIRE_ALPN_JOIN, "ca"));
         ck_assert_int_eq(call_join(&clients[i]), QH_OK);
     }
-    ck_assert(!fixture_connect_as(&more, NULL, WIRE_ALPN_JOIN, "ca"));
-    fixture_hang_up(&more);
+    ck_assert(!a_joiner_connects(NULL));
     ck_assert(fixture_alive());
     fixture_hang_up(&clients[0]);
-    for (unsigned tries = 0;; tries++) { /* until the node has seen it */
-        bool joined = fixture_connect_as(&more, NULL, WIRE_ALPN_JOIN, "ca");
-
-        fixture_hang_up(&more);
-        if (joined) {
-            break;
-        }
-        ck_assert_uint_lt(tries, 1000);
-    }
+    ck_assert(fixture_until(a_joiner_connects, NULL));
     for (unsigned i = 1; i < CONN_JOINS_MAX; i++) {
         fixture_hang_up(&clients[i]);
     }
@@ -338,8 +344,8 @@ START_TEST(an_empty_or_oversized_frame_is_told_and_ends_the_connection)
     put_u32(header, UINT32_MAX);
     ck_assert_int_eq(answer_to("app", header, sizeof header), QH_ELIMIT);
     ck_assert(fixture_alive());
-    ck_assert(fixture_logged("a frame is empty or too large"));
-    ck_assert(fixture_logged("address=\"127.0.0.1:"));
+    ck_assert(fixture_until_logged("a frame is empty or too large"));
+    ck_assert(fixture_until_logged("address=\"127.0.0.1:"));
 }
 END_TEST
 
@@ -524,6 +530,12 @@ START_TEST(requests_of_a_lost_connection_run_to_their_end)
 }
 END_TEST
 
+static bool a_client_connects(void *data)
+{
+    (void)data;
+    return connects("app", WIRE_ALPN_CLIENT);
+}
+
 START_TEST(connections_beyond_the_limit_are_closed)
 {
     struct fixture_client clients[4];
@@ -532,27 +544,13 @@ START_TEST(connections_beyond_the_limit_are_closed)
         fixture_connect(&clients[i], "app");
         ck_assert_int_eq(fixture_ping(&clients[i]), QH_OK);
     }
-    {
-        struct fixture_client more;
-
-        ck_assert(!fixture_connect_as(&more, "app", WIRE_ALPN_CLIENT, "ca"));
-        fixture_hang_up(&more);
-    }
-    ck_assert(fixture_logged("there are 4 connections already"));
+    ck_assert(!a_client_connects(NULL));
+    ck_assert(fixture_until_logged("there are 4 connections already"));
     for (unsigned i = 0; i < 4; i++) {
         ck_assert_int_eq(fixture_ping(&clients[i]), QH_OK);
     }
     fixture_hang_up(&clients[0]);
-    for (unsigned tries = 0;; tries++) { /* until the node has seen it */
-        struct fixture_client more;
-        bool connected = fixture_connect_as(&more, "app", WIRE_ALPN_CLIENT, "ca");
-
-        fixture_hang_up(&more);
-        if (connected) {
-            break;
-        }
-        ck_assert_uint_lt(tries, 1000);
-    }
+    ck_assert(fixture_until(a_client_connects, NULL));
     for (unsigned i = 1; i < 4; i++) {
         fixture_hang_up(&clients[i]);
     }
@@ -570,7 +568,7 @@ START_TEST(strangers_who_say_nothing_do_not_take_the_clients_places)
     fixture_connect(&client, "app");
     ck_assert_int_eq(fixture_ping(&client), QH_OK);
     fixture_hang_up(&client);
-    ck_assert(fixture_logged("its handshake is the oldest"));
+    ck_assert(fixture_until_logged("its handshake is the oldest"));
     for (unsigned i = 0; i < 8; i++) {
         (void)close(strangers[i]);
     }
@@ -708,7 +706,7 @@ START_TEST(a_second_node_on_the_same_port_does_not_start)
     ck_assert_ptr_null(second);
     tls.key_file = ca;
     ck_assert_int_eq(services_start(&fixture.node, &tls, &second), QH_ETLS);
-    ck_assert(fixture_logged("cannot use the private key"));
+    ck_assert(fixture_until_logged("cannot use the private key"));
     ck_assert(fixture_alive());
 }
 END_TEST
