@@ -228,6 +228,7 @@ void fixture_start_with(struct fixture *fixture, unsigned node,
 
     at->closed = false;
     ck_assert_int_eq(transport_new(&fixture->loop, config, callbacks, &at->transport), QH_OK);
+    at->transport->env.handshake_ms = 2 * FIXTURE_PATIENCE_MS;
     ck_assert_int_eq(transport_listen(at->transport), QH_OK);
     ck_assert_uint_ne(transport_port(at->transport), 0);
 }

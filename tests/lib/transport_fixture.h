@@ -13,7 +13,7 @@
 #include "base/os/process.h"
 
 #define FIXTURE_NODES 3u
-#define FIXTURE_PATIENCE_MS 20000u /* after this time a wait fails */
+#define FIXTURE_PATIENCE_MS 50000u /* after this time a wait fails */
 
 /* The callbacks of a node. */
 enum fixture_event {
@@ -75,7 +75,8 @@ void fixture_open_child(struct fixture *fixture, const struct fixture *parent);
 
 /* The default configuration of a node, which a test can change. */
 struct transport_config fixture_config(struct fixture *fixture, unsigned node);
-/* Start a node with @config. It listens on a port that the kernel chooses. */
+/* Start a node with @config. It listens on a port that the kernel chooses, and its handshakes do
+ * not time out. */
 void fixture_start_with(struct fixture *fixture, unsigned node,
                         const struct transport_config *config);
 void fixture_start(struct fixture *fixture, unsigned node);

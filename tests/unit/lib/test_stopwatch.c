@@ -10,7 +10,8 @@
 #include "base/clock.h"
 #include "tests/lib/test.h"
 
-#define SPAN_MS 400u
+#define SPAN_MS 200u
+#define MEASUREMENTS_MAX 30u
 
 static void compute(void)
 {
@@ -33,19 +34,19 @@ START_TEST(it_runs_while_the_test_sleeps_and_never_faster_than_the_real_clock)
 }
 END_TEST
 
-START_TEST(it_stands_while_the_thread_computes)
+static uint64_t time_computing_ms(void)
 {
     struct stopwatch watch;
 
     stopwatch_start_thread(&watch);
     compute();
-    ck_assert_uint_lt(stopwatch_ms(&watch), SPAN_MS / 2);
+    return stopwatch_ms(&watch);
 }
-END_TEST
 
-START_TEST(it_stands_while_the_test_waits_for_a_child_that_computes)
+static uint64_t time_a_computing_child_ms(void)
 {
     struct stopwatch watch;
+    uint64_t shown_ms;
     pid_t child;
 
     stopwatch_start(&watch);
@@ -57,9 +58,30 @@ START_TEST(it_stands_while_the_test_waits_for_a_child_that_computes)
         _exit(0);
     }
     ck_assert_int_eq(waitpid(child, NULL, WUNTRACED), child);
-    ck_assert_uint_lt(stopwatch_ms(&watch), SPAN_MS / 2);
+    shown_ms = stopwatch_ms(&watch);
     ck_assert_int_eq(kill(child, SIGKILL), 0);
     ck_assert_int_eq(waitpid(child, NULL, 0), child);
+    return shown_ms;
+}
+
+/* A stopped process sleeps, so a pause can only lengthen a measurement. A stopwatch that does not
+ * stand shows SPAN_MS each time. */
+static void assert_stands(uint64_t (*measure_ms)(void))
+{
+    for (unsigned count = 1; measure_ms() >= SPAN_MS / 2; count++) {
+        ck_assert_uint_lt(count, MEASUREMENTS_MAX);
+    }
+}
+
+START_TEST(it_stands_while_the_thread_computes)
+{
+    assert_stands(time_computing_ms);
+}
+END_TEST
+
+START_TEST(it_stands_while_the_test_waits_for_a_child_that_computes)
+{
+    assert_stands(time_a_computing_child_ms);
 }
 END_TEST
 

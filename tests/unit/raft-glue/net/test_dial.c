@@ -38,13 +38,25 @@ static void dial(const char *host, uint16_t port)
 
 /* ---- Addresses. */
 
+/* Keep the kernel from giving a port to other programs while no node listens on it. The socket
+ * stays open until the test ends. */
+static uint16_t reserve_port(void)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t size = sizeof address;
+    int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
+
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on), 0);
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)&address, size), 0);
+    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&address, &size), 0);
+    return ntohs(address.sin_port);
+}
+
 START_TEST(a_peer_that_is_not_there_yet_is_dialled_until_it_is)
 {
     struct transport_config config = fixture_config(&fixture, 1);
 
-    fixture_start(&fixture, 1); /* to find a free port */
-    config.listen_port = transport_port(fixture.nodes[1].transport);
-    fixture_stop(&fixture, 1);
+    config.listen_port = reserve_port();
     dial("127.0.0.1", config.listen_port);
     FIXTURE_WAIT(&fixture, transport_counters(fixture.nodes[0].transport)->dialled >= 6);
     ck_assert_uint_eq(fixture.nodes[0].up[TRANSPORT_RAFT][2], 0);
@@ -154,8 +166,8 @@ START_TEST(a_peer_is_found_again_while_its_name_hangs)
 {
     struct transport_config config = fixture_config(&fixture, 1);
 
-    fixture_start(&fixture, 1);
-    config.listen_port = transport_port(fixture.nodes[1].transport);
+    config.listen_port = reserve_port();
+    fixture_start_with(&fixture, 1, &config);
     name_server_set("beta.test", "127.0.0.1");
     dial("beta.test", config.listen_port);
     FIXTURE_WAIT(&fixture, both_up(0, 1));

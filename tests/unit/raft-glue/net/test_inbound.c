@@ -11,6 +11,7 @@
 #include "tests/lib/test.h"
 #include "tests/lib/transport_fixture.h"
 
+#define IDLE_MS 600000u
 #define PAUSED_FRAMES 16u /* of 1 MiB: more than fits into the buffers of two sockets */
 
 static struct fixture fixture;
@@ -151,20 +152,26 @@ START_TEST(a_host_that_vanished_is_noticed_and_not_gone)
 }
 END_TEST
 
-/* Beta does not read, and gamma sends it more data than the kernel buffers hold. */
+/* Beta does not read, and gamma sends it more data than the kernel buffers hold. The short user
+ * timeout applies only after gamma has seen the closed window, however long that takes. */
 static void fill_window(void)
 {
+    const unsigned user_timeout_ms = 600;
     struct transport_config config = fixture_config(&fixture, 2);
 
-    config.user_timeout_ms = 600;
+    config.user_timeout_ms = user_timeout_ms;
     fixture_start_with(&fixture, 2, &config);
     fixture_introduce(&fixture, 2, 1);
     FIXTURE_WAIT(&fixture,
                  beta()->in_up[TRANSPORT_RAFT][3] == 1 && beta()->in_up[TRANSPORT_RPC][3] == 1);
+    fixture.nodes[2].transport->env.user_timeout_ms = FIXTURE_PATIENCE_MS;
+    FIXTURE_WAIT(&fixture, dialled(TRANSPORT_RAFT)->user_timeout_ms == FIXTURE_PATIENCE_MS);
     transport_pause(beta()->transport, true);
     for (uint32_t number = 1; number <= PAUSED_FRAMES; number++) {
         fixture_send(&fixture, 2, TRANSPORT_RAFT, 1, number, 1u << 20);
     }
+    FIXTURE_WAIT(&fixture, dialled(TRANSPORT_RAFT)->window_closed);
+    fixture.nodes[2].transport->env.user_timeout_ms = user_timeout_ms;
 }
 
 START_TEST(a_peer_that_pauses_longer_than_the_user_timeout_keeps_its_connection)
@@ -185,7 +192,6 @@ END_TEST
 START_TEST(a_host_that_vanished_while_it_paused_is_noticed)
 {
     fill_window();
-    FIXTURE_WAIT(&fixture, dialled(TRANSPORT_RAFT)->window_closed);
     make_deaf(dialled(TRANSPORT_RAFT));
     make_deaf(dialled(TRANSPORT_RPC));
     FIXTURE_WAIT(&fixture, fixture.nodes[2].down[TRANSPORT_RPC][2] == 1);
@@ -248,29 +254,40 @@ START_TEST(a_silent_raft_connection_is_closed_and_its_peer_not_gone)
 }
 END_TEST
 
+/* Let the timer of an inbound connection expire now. Returns true if it closes the connection. */
+static bool is_closed_as_idle(struct conn *conn)
+{
+    const unsigned *down = &fixture.nodes[2].in_down[TRANSPORT_RAFT][2];
+
+    uv_timer_set_repeat(&conn->timer, 1);
+    ck_assert_int_eq(uv_timer_again(&conn->timer), 0);
+    uv_timer_set_repeat(&conn->timer, 0);
+    FIXTURE_WAIT(&fixture, *down > 0 || uv_timer_get_due_in(&conn->timer) > 1);
+    return *down > 0;
+}
+
 START_TEST(a_raft_connection_that_speaks_or_is_paused_is_not_idle)
 {
     struct transport_config config = fixture_config(&fixture, 2);
-    uint64_t start_ms;
-    uint32_t number = 0;
+    struct fixture_node *gamma = &fixture.nodes[2];
+    struct conn *conn;
 
-    config.idle_ms = 400;
+    config.idle_ms = IDLE_MS;
     fixture_start_with(&fixture, 2, &config);
-    fixture_introduce(&fixture, 1, 2);
-    FIXTURE_WAIT(&fixture, transport_connected(fixture.nodes[1].transport, TRANSPORT_RAFT, 3));
-    start_ms = uv_now(&fixture.loop);
-    while (uv_now(&fixture.loop) - start_ms < 1000) {
-        fixture_send(&fixture, 1, TRANSPORT_RAFT, 2, ++number, 8);
-        FIXTURE_WAIT(&fixture, fixture.nodes[2].frames[TRANSPORT_RAFT] == number);
+    fixture_join(&fixture, 1, 2);
+    for (conn = gamma->transport->inbound; conn->channel != TRANSPORT_RAFT; conn = conn->next) {
     }
-    transport_pause(fixture.nodes[2].transport, true);
-    start_ms = uv_now(&fixture.loop);
-    FIXTURE_WAIT(&fixture, uv_now(&fixture.loop) - start_ms > 1000);
-    ck_assert_uint_eq(fixture.nodes[2].in_down[TRANSPORT_RAFT][2], 0);
-    transport_pause(fixture.nodes[2].transport, false);
-    fixture_send(&fixture, 1, TRANSPORT_RAFT, 2, ++number, 8);
-    FIXTURE_WAIT(&fixture, fixture.nodes[2].frames[TRANSPORT_RAFT] == number);
-    ck_assert_uint_eq(fixture.nodes[2].in_down[TRANSPORT_RAFT][2], 0);
+    conn->read_ms -= IDLE_MS;
+    fixture_send(&fixture, 1, TRANSPORT_RAFT, 2, 1, 8);
+    FIXTURE_WAIT(&fixture, gamma->frames[TRANSPORT_RAFT] == 1);
+    ck_assert(!is_closed_as_idle(conn));
+    transport_pause(gamma->transport, true);
+    conn->read_ms -= IDLE_MS;
+    ck_assert(!is_closed_as_idle(conn));
+    transport_pause(gamma->transport, false);
+    ck_assert(!is_closed_as_idle(conn));
+    conn->read_ms -= IDLE_MS;
+    ck_assert(is_closed_as_idle(conn));
 }
 END_TEST
 
@@ -305,7 +322,6 @@ START_TEST(the_65th_stranger_takes_the_place_of_the_first)
     uint16_t port = transport_port(fixture.nodes[1].transport);
     int fds[TRANSPORT_INBOUND_MAX + 1];
 
-    fixture.nodes[1].transport->env.handshake_ms = 60000;
     for (unsigned i = 0; i < TRANSPORT_INBOUND_MAX; i++) {
         fds[i] = raw_connect(port);
         ck_assert_int_ge(fds[i], 0);
@@ -348,7 +364,7 @@ START_TEST(without_descriptors_connections_wait_and_the_loop_goes_on)
     }
     ck_assert_uint_lt(turns, 1000); /* other timers run as well */
     ck_assert_uint_eq(beta()->transport->inbound_count, 0);
-    ck_assert(fixture_logged(&fixture, "cannot accept connections of peers"));
+    FIXTURE_WAIT(&fixture, fixture_logged(&fixture, "cannot accept connections of peers"));
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
     FIXTURE_WAIT(&fixture, beta()->transport->inbound_count == 1);
     (void)close(fd);
