@@ -449,6 +449,7 @@ TEST_MAIN()
     Suite *suite = suite_create("keyfile");
     TCase *tcase = tcase_create("keyfile");
 
+    tcase_add_unchecked_fixture(tcase, make_rsa, NULL);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, rsa_is_read_in_every_form);

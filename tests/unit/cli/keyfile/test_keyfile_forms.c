@@ -346,6 +346,7 @@ TEST_MAIN()
     Suite *suite = suite_create("keyfile_forms");
     TCase *tcase = tcase_create("keyfile_forms");
 
+    tcase_add_unchecked_fixture(tcase, make_rsa, NULL);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, text_is_read_as_editors_mails_and_configurations_leave_it);

@@ -350,7 +350,7 @@ TEST_MAIN()
     }
     suite = suite_create("mech_batch");
     tcase = tcase_create("mech_batch");
-    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_unchecked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, pkcs1_signatures_are_the_same_bytes);
     tcase_add_test(tcase, pss_signatures_verify);

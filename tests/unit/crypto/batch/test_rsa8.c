@@ -25,11 +25,30 @@ static const unsigned batches[] = {80, 20, 10};
 static EVP_PKEY *pkeys[KEYS];
 static struct rsa8_key *keys[KEYS];
 
+/* All tests share these keys. */
+static EVP_PKEY *small_pkeys[KEYS];
+
+static void generate_small_keys(void)
+{
+    for (unsigned i = 0; i < KEYS; i++) {
+        small_pkeys[i] = EVP_RSA_gen(2048);
+    }
+}
+
+/* Larger keys take seconds to generate, so two of them alternate. */
+static EVP_PKEY *choose_pkey(unsigned bits, unsigned index)
+{
+    if (bits == 2048) {
+        return EVP_PKEY_dup(small_pkeys[index]);
+    }
+    return index < 2 ? EVP_RSA_gen(bits) : EVP_PKEY_dup(pkeys[index - 2]);
+}
+
 static void make_keys(unsigned bits)
 {
     assert_ok(secret_setup());
     for (unsigned i = 0; i < KEYS; i++) {
-        pkeys[i] = EVP_RSA_gen(bits);
+        pkeys[i] = choose_pkey(bits, i);
         ck_assert_ptr_nonnull(pkeys[i]);
         assert_ok(rsa8_key_new(pkeys[i], &keys[i]));
         ck_assert_uint_eq(rsa8_key_bits(keys[i]), bits);
@@ -241,6 +260,7 @@ TEST_MAIN()
     }
     suite = suite_create("rsa8");
     tcase = tcase_create("rsa8");
+    tcase_add_unchecked_fixture(tcase, generate_small_keys, NULL);
     tcase_set_timeout(tcase, 120);
     tcase_add_loop_test(tcase, results_are_openssls_for_every_number_of_jobs, 0, 3);
     tcase_add_test(tcase, blinding_is_renewed_before_it_is_worn);
