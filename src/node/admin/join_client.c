@@ -63,6 +63,24 @@ static void limit_socket(int fd, int option, unsigned timeout_ms)
     (void)setsockopt(fd, SOL_SOCKET, option, &limit, sizeof limit);
 }
 
+/* A call on a socket with a time limit ends with EINTR when the process was stopped and continues,
+ * also without a signal handler. */
+static int connect_patiently(int fd, const struct socket_address *address)
+{
+    int rv;
+
+    do {
+        rv = connect(fd, (const struct sockaddr *)address->opaque, address->size);
+    } while (rv != 0 && errno == EINTR);
+    return rv;
+}
+
+/* The same for a call of OpenSSL that has returned @rv. Such a call must be repeated. */
+static bool was_interrupted(const SSL *ssl, int rv)
+{
+    return rv <= 0 && errno == EINTR && (SSL_want_read(ssl) || SSL_want_write(ssl));
+}
+
 static int connect_one(const struct attempt *attempt, const struct socket_address *address,
                        unsigned connect_ms)
 {
@@ -73,8 +91,7 @@ static int connect_one(const struct attempt *attempt, const struct socket_addres
         return -1;
     }
     limit_socket(fd, SO_SNDTIMEO, connect_ms); /* also limits connect() */
-    if (bind_source(fd, attempt->source, address) != 0 ||
-        connect(fd, (const struct sockaddr *)address->opaque, address->size) != 0) {
+    if (bind_source(fd, attempt->source, address) != 0 || connect_patiently(fd, address) != 0) {
         int error = errno;
 
         (void)close(fd);
@@ -108,7 +125,8 @@ static QH_RESULT open_socket(struct attempt *attempt, const char *host, uint16_t
         }
     }
     (void)snprintf(attempt->detail, attempt->detail_room, "%s:%u: %s", host, port,
-                   errno == EAGAIN || errno == EINPROGRESS ? "no answer" : strerror(errno));
+                   errno == EAGAIN || errno == EINPROGRESS || errno == EALREADY ? "no answer"
+                                                                                : strerror(errno));
     return QH_ECONN;
 }
 
@@ -199,6 +217,7 @@ static void explain_handshake(const struct attempt *attempt)
 static QH_RESULT open_tls(struct attempt *attempt)
 {
     static const unsigned char protocol[] = "\x0e" WIRE_ALPN_JOIN;
+    int rv;
 
     _Static_assert(sizeof WIRE_ALPN_JOIN - 1 == 14, "its length stands before it");
     ERR_clear_error();
@@ -215,7 +234,11 @@ static QH_RESULT open_tls(struct attempt *attempt)
         SSL_set_alpn_protos(attempt->ssl, protocol, sizeof protocol - 1) != 0) {
         return QH_ENOMEM;
     }
-    if (SSL_connect(attempt->ssl) != 1) {
+    do {
+        errno = 0;
+        rv = SSL_connect(attempt->ssl);
+    } while (was_interrupted(attempt->ssl, rv));
+    if (rv != 1) {
         explain_handshake(attempt);
         return QH_ETLS;
     }
@@ -257,6 +280,17 @@ static void limit_reads(const struct attempt *attempt, unsigned work_ms)
                  work_ms + distance_limit_ms(attempt->timeout_ms / 2, 1, info.tcpi_rtt / 1000));
 }
 
+static QH_RESULT write_all(SSL *ssl, const uint8_t *base, size_t size)
+{
+    int rv;
+
+    do {
+        errno = 0;
+        rv = SSL_write(ssl, base, (int)size);
+    } while (was_interrupted(ssl, rv));
+    return rv == (int)size ? QH_OK : QH_ECONN;
+}
+
 static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, void *data)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
@@ -276,8 +310,8 @@ static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, vo
     request.request_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
     request.timeout_ms = answer_ms(attempt);
     err = wire_pack(&request.base, &frame);
-    if (err == QH_OK && SSL_write(attempt->ssl, frame.base, (int)frame.size) != (int)frame.size) {
-        err = QH_ECONN;
+    if (err == QH_OK) {
+        err = write_all(attempt->ssl, frame.base, frame.size);
     }
     wire_frame_free(&frame);
     return err;
@@ -288,8 +322,12 @@ static QH_RESULT read_all(SSL *ssl, uint8_t *base, size_t size)
     size_t done = 0;
 
     while (done < size) {
-        int rv = SSL_read(ssl, base + done, (int)(size - done));
+        int rv;
 
+        do {
+            errno = 0;
+            rv = SSL_read(ssl, base + done, (int)(size - done));
+        } while (was_interrupted(ssl, rv));
         if (rv <= 0) {
             return QH_ECONN;
         }
