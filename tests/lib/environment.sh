@@ -20,3 +20,17 @@ tests/unit/crypto/core/unit | tests/package/* | tests/drill/* | tests/torture/* 
     esac
     ;;
 esac
+
+# These scenarios keep their files in memory if there is room. They test no disk, and a disk that stalls causes elections,
+# time-outs and followers that lag. The exceptions have one node, boot a container, or need /dev/shm for something else.
+case $f in
+tests/integration/run-damage.sh | tests/integration/run-offline.sh | tests/integration/run-single.sh) ;;
+tests/integration/run-debian.sh | tests/integration/run-reasons.sh | tests/operate/run-backup-files.sh) ;;
+tests/operate/run-reboot.sh | tests/operate/run-restart.sh | tests/operate/run-system.sh) ;;
+tests/integration/*.sh | tests/operate/*.sh | tests/security/*.sh | tests/year/*.sh)
+    if [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] && findmnt --bytes --noheadings --output AVAIL,OPTIONS /dev/shm |
+        awk '{ fits = $1 > 4e9 && $2 !~ /noexec/ } END { exit !fits }'; then
+        export TMPDIR=/dev/shm
+    fi
+    ;;
+esac
