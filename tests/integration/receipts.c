@@ -1,4 +1,4 @@
-/* Signs without pause and keeps each receipt, until a file appears:
+/* Signs continuously and keeps each receipt, until a file appears:
  *
  *   qh-receipts --partition NAME --pin-file FILE --label KEY --until FILE
  *               [--config FILE] [--threads N]
@@ -23,6 +23,7 @@
 #include "proto/audit.pb-c.h"
 
 #define THREADS_MAX 32u
+#define PAUSE_US 4000u /* leaves the processors to other scenarios */
 
 static struct quadhsm_token *token;
 static struct quadhsm_object *key;
@@ -101,6 +102,7 @@ static void *run(void *unused)
         } else if (!print_receipt(data)) {
             atomic_fetch_add(&without, 1);
         }
+        (void)usleep(PAUSE_US);
     }
     return unused;
 }

@@ -28,6 +28,8 @@
 #define SLOTS_MAX 16u
 /* Pause after a failure, so that one outage does not count a thousand times. */
 #define FAILED_PAUSE_NS 20000000L
+/* A pause after a signature leaves the processors to other scenarios, and the lock to reload(). */
+#define PAUSE_NS 3000000L
 
 static const char *module_file, *token_label, *pin_file, *key_label;
 static CK_FUNCTION_LIST *module;
@@ -168,8 +170,6 @@ static CK_RV sign(void)
 
 static void *keep_signing(void *unused)
 {
-    const struct timespec pause = {.tv_nsec = FAILED_PAUSE_NS};
-
     while (!atomic_load(&stop)) {
         uint64_t now_ms;
         CK_RV rv;
@@ -186,9 +186,8 @@ static void *keep_signing(void *unused)
             (void)fprintf(stderr, "qh-server: signing: CKR 0x%lx\n", rv);
         }
         (void)pthread_mutex_unlock(&lock);
-        if (rv != CKR_OK) {
-            (void)nanosleep(&pause, NULL);
-        }
+        (void)nanosleep(&(struct timespec){.tv_nsec = rv == CKR_OK ? PAUSE_NS : FAILED_PAUSE_NS},
+                        NULL);
     }
     return unused;
 }
