@@ -36,17 +36,10 @@ die() {
     node_kill beta
 }
 
-# What a lonely node cannot do takes a client's whole time.
-be_impatient() { # CLIENT
-    printf 'timeout_ms: 4000\n' >>"$work/$1/client.yaml"
-}
-
 run cluster_pair
-run be_impatient admin
 run partition_make apps
 for round in 1 2 3; do
     run client_make "leaver$round" apps
-    run be_impatient "leaver$round"
     run key generate --type ec:P-256 --label "doomed$round"
     check "round $round: a client that is to leave signs" as_leaver "$round" sign "doomed$round"
 done
@@ -60,12 +53,12 @@ for round in 1 2 3; do
     node_kill "$survivor"
     check "round $round: and once more" node_restart "$survivor"
     check "round $round: the last key signs, with the new PIN" sign "last$round"
-    check_not "round $round: the old PIN is refused" sign "last$round" "$pins/old"
+    check_not "round $round: the old PIN is refused" hastily sign "last$round" "$pins/old"
     check_not "round $round: the destroyed key is gone" key show "doomed$round"
-    check_not "round $round: the revoked client is refused" as_leaver "$round" sign "last$round"
+    check_not "round $round: the revoked client is refused" as_leaver "$round" hastily sign "last$round"
     check "round $round: it says that it is alone" wait_for 10 is_alone "$survivor"
     check_refused "round $round: changes are refused with a reason" 5 majority \
-        key generate --type ec:P-256 --label lonely
+        hastily key generate --type ec:P-256 --label lonely
     case $survivor in alpha) survivor=beta ;; *) survivor=alpha ;; esac
     run node_restart "$survivor"
     check "round $round: with the peer back a change is made" wait_for 30 \

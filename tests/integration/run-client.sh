@@ -43,6 +43,7 @@ else
 fi
 
 check "a client for the application" client_make web apps
+run nodes_catch_up alpha beta
 cp -r "$work/web" "$work/web2"
 printf 'region: east\n' >>"$work/web/client.yaml"
 printf 'region: west\n' >>"$work/web2/client.yaml"
@@ -52,7 +53,7 @@ cat "$work/check.out"
 
 # Born with alpha's address alone, it has learnt beta's.
 check "the first configuration names one node" sh -c "[ \$(grep -c ':7600' '$work/admin/client.yaml') -eq 1 ]"
-check "the cluster is asked once" "$quadhsm" cluster nodes
+check "the cluster is asked" soon client_knows beta
 node_kill alpha
 check "with that node gone the others are known" wait_for 20 key show ec
 finish

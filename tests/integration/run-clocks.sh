@@ -7,7 +7,7 @@ set -u
 . "$(dirname "$0")/../lib/cluster.sh"
 need faketime
 # Not the faketime command itself, because a signal for the node would then only reach that command.
-preload=$(find /usr/lib/*/faketime /usr/lib/faketime -name libfaketimeMT.so.1 2>/dev/null | head -1)
+preload=$(faketime_find)
 [ -n "$preload" ] || give_up "libfaketimeMT.so.1 is not where Debian has it"
 cat >"$work/quadhsmd-ahead" <<END
 #!/bin/sh

@@ -138,7 +138,6 @@ members() {
     step node undrain beta "${so[@]}"
     step cluster transfer alpha "${so[@]}"
     step node remove beta --yes "${so[@]}"
-    step zeroize node --confirm beta --control "$(socket beta)"
 }
 
 disasters() {
@@ -147,6 +146,9 @@ disasters() {
     run node_stop alpha
     step node check "${offline[@]}"
     step cluster recover --show "${offline[@]}"
+    run node_restart alpha
+    step zeroize node --confirm alpha "${at_alpha[@]}"
+    node_kill alpha
     rm -r "${work:?}/alpha"
     step cluster restore "$here/backup" --recovery "$here/recovery" --yes "${offline[@]}"
     run node_restart alpha

@@ -25,12 +25,9 @@ damage() { # WHAT PATTERN COMMAND...
 }
 
 closed_segment() { find "$work/alpha/raft" -name '0*-0*' | sort | tail -n 1; }
-flip() { # FILE OFFSET
-    printf '\377\377' | dd of="$1" bs=1 seek="$2" conv=notrunc status=none
-}
-flip_segment() { flip "$(closed_segment)" 40; }
+flip_segment() { byte_invert "$(closed_segment)" 40; }
 cut_segment() { truncate -s -8 "$(closed_segment)"; }
-flip_snapshot() { flip "$(find "$work/alpha/raft" -name 'snapshot-*' ! -name '*.meta' | head -n 1)" 200; }
+flip_snapshot() { byte_invert "$(find "$work/alpha/raft" -name 'snapshot-*' ! -name '*.meta' | head -n 1)" 200; }
 make_snapshot() { find "$work/alpha/raft" -name 'snapshot-*.meta' | grep -q .; }
 
 node_config alpha east hsm
@@ -46,7 +43,7 @@ node_stop alpha
 damage "a changed log segment is refused" "segment|damage" flip_segment
 damage "a cut log segment is refused" "refused: the file ends inside a batch" cut_segment
 damage "a sealed cluster key that is cut is refused" "cluster key|unlock" truncate -s 20 "$work/alpha/cmk"
-damage "a changed one, too" "cluster key|unlock" flip "$work/alpha/cmk" 60
+damage "a changed one, too" "cluster key|unlock" byte_invert "$work/alpha/cmk" 60
 damage "a lost one, too" "cluster key" rm "$work/alpha/cmk"
 damage "a lost list of nodes, too" "addresses" rm "$work/alpha/nodes"
 damage "a lost certificate, too" "node.crt" rm "$work/alpha/tls/node.crt"

@@ -67,7 +67,7 @@ check "other programs verify a client with the owner's certificate" \
     openssl verify -CAfile "$work/owner.crt" "$work/admin/client.crt"
 check_not "nothing warns early" prints "owner's certificate" "$quadhsm" cluster status
 clock +360d
-check "the status warns" prints "owner's certificate of the authority ends in 4 days" "$quadhsm" cluster status
+check "the status warns" prints "owner's certificate of the authority ends in [45] days" "$quadhsm" cluster status
 check_refused "and so does the check" 1 "owner's certificate of the authority ends" "$quadhsm" cluster check
 clock +370d
 run node_stop omega

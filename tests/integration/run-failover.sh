@@ -63,6 +63,8 @@ for name in alpha beta gamma; do
 done
 check "a key is made" key generate --type ec:P-256 --label key
 
+run nodes_catch_up alpha beta gamma
+
 # One address of three.
 sed -e '/^endpoints:/,/^[a-z]/{/^  *-/d}' -e "s|^endpoints:.*|endpoints: ['$net.1:7600']|" \
     "$work/admin/client.yaml" | sed -E "s|^(ca\|certificate\|key): *([^/].*)|\1: $work/admin/\2|" |

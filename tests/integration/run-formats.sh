@@ -49,7 +49,7 @@ check "alpha gets the newer build" move alpha "$next"
 check "beta does, too" move beta "$next"
 check "the witness holds the new format back, and status names it" \
     wait_for 30 status_says "format [1-$format]; format $next_format waits for omega .reads [1-$format].$"
-check "as JSON, too" status_has "\"format\":[1-$format],\"format_waits_for\":\[\"omega\"\]"
+check "as JSON, too" soon status_has "\"format\":[1-$format],\"format_waits_for\":\[\"omega\"\]"
 check "beta goes back to the older build" move beta "$released/quadhsmd"
 check "its record follows" wait_for 30 follows "format $next_format waits for beta .reads [1-$format]., omega .reads [1-$format].$"
 check "and it works there" wait_for 30 key generate --type ec:P-256 --label between
@@ -57,7 +57,7 @@ check "the witness gets the newer build" move omega "$next"
 check "its record follows, without a key of its own" wait_for 30 follows "format $next_format waits for beta .reads [1-$format].$"
 node_stop beta
 cp -a "$work/beta" "$work/beta.before"
-check "a node that is away holds it back as well" status_says "format $next_format waits for beta .not connected.$"
+check "a node that is away holds it back as well" soon status_says "format $next_format waits for beta .not connected.$"
 check "the last one gets the newer build" move beta "$next"
 check "now the cluster writes the new format" wait_for 30 status_says "format $next_format, which all nodes read"
 check "and works" wait_for 30 key generate --type ec:P-256 --label after
@@ -81,6 +81,7 @@ mv "$work/beta.whole" "$work/beta"
 check "the node comes back with the newer build" move beta "$next"
 check_refused "a new node with the older build is refused, and told what to do" 1 \
     'install the build that the other nodes run' node_join gamma
+run nodes_catch_up alpha beta
 check "a key from before is there" key show between
 check "and one from after" key show after
 finish

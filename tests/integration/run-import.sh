@@ -331,6 +331,7 @@ check_refused "once" 4 "." "$quadhsm" partition init mine --yes --pin-file "$in/
 
 # --- nothing secret was printed, or is on the disk of the node
 check "no passphrase and no key was printed" sh -c "! grep -qF -e 'correct horse' -e '$pin' -e PRIVATE '$work/all.out'"
-key_bytes=$(openssl pkey -in "$in/ed25519.pem" -outform DER | tail -c 32 | od -An -tx1 | tr -d ' \n')
-check "no imported key is in clear on the node's disk" sh -c "! cat '$work'/alpha/* '$work'/alpha/*/* 2>/dev/null | od -An -v -tx1 | tr -d ' \n' | grep -q '$key_bytes'"
+openssl pkey -in "$in/ed25519.pem" -outform DER | tail -c 32 >"$in/ed25519.bytes"
+check_refused "no imported key is in clear on the node's disk" 1 none \
+    "$bin/tests/integration/qh-grep-memory" "$in/ed25519.bytes" --dir "$work/alpha"
 finish

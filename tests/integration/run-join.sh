@@ -22,6 +22,26 @@ join_wrongly() { # NAME
     cp "$work/right.yaml" "$work/$1.yaml"
 }
 
+# alpha has bytes at its client port that it has not read.
+alpha_is_asked() {
+    local -a part
+
+    IFS=. read -ra part <<<"$net"
+    grep -qE "^ *[0-9]+: 01$(printf %02X "${part[2]}" "${part[1]}" "${part[0]}"):1DB0 [^ ]+ 01 0+:0*[1-9A-F]" /proc/net/tcp
+}
+is_stopped() { ! grep -h '^State:' "/proc/${node_pid[$1]}"/task/*/status | grep -qv stopped; } # NAME
+
+# The node is stopped for a moment while it waits for alpha.
+join_with_pause() { # NAME
+    node_freeze alpha
+    join_begin "$1"
+    soon alpha_is_asked && node_freeze "$1" && soon is_stopped "$1"
+    node_thaw "$1"
+    node_thaw alpha
+    process_wait joining
+    cat "$work/joining.log"
+}
+
 run cluster_single
 
 # --- clocks
@@ -32,10 +52,13 @@ for offset in -2h +1200d; do
     check_refused "a clock that is wrong by $offset is named" 1 "this machine's clock shows" join beta
     run node_stop beta
 done
+run node_start_at beta -2h
+check "a pause of the node does not end its handshake" prints "this machine's clock shows" join_with_pause beta
+run node_stop beta
 
 # --- a wrong address
 run join_wrongly beta
-check_refused "the check says what to do" 1 "correct its configuration" "$quadhsm" cluster check
+check "the check says what to do" soon fails_with 1 "correct its configuration" "$quadhsm" cluster check
 run node_stop beta
 run node_start beta
 head -c 100 "$work/beta.token" >"$work/cut.token"

@@ -100,6 +100,7 @@ check "with the policy off again" prints 'legacy off' policy --legacy off
 check "the keys stay" shows 'decrypt,unwrap' small
 check_refused "and are not used" 1 "." decrypts 30
 check "the policy is on" prints 'legacy on' policy --legacy on
+run nodes_catch_up alpha beta
 node_kill alpha
 check "the other node decrypts" decrypts 30
 check "it signs on a Brainpool curve" signs brainpoolP256r1

@@ -12,7 +12,7 @@ is_left_out() { prints '"left_out": true' node_status "$1"; }
 run cluster_pair --witness
 run officer partition create old
 run nodes_catch_up alpha beta
-run "$quadhsm" cluster status # the client remembers both nodes
+run soon client_knows beta
 run node_stop alpha
 run recover alpha
 run node_restart alpha
@@ -20,7 +20,7 @@ for node in beta omega; do
     check "$node learns that it is left out" soon is_left_out "$node"
 done
 check "its status says what to do" prints "left out: .*node replace beta" node_control status beta
-check "the cluster's status names it" prints "beta is left out.*recovered without it: stop that node" "$quadhsm" cluster status
+check "the cluster's status names it" soon prints "beta is left out.*recovered without it: stop that node" "$quadhsm" cluster status
 check_not "and not as joining" grep -E "joining|not a voter" "$work/printed"
 check_refused "so does the check" 1 "beta is left out" "$quadhsm" cluster check
 run soon officer partition create new
@@ -43,7 +43,7 @@ run officer node replace beta --yes --out "$work/beta.token"
 run node_start beta
 check "a new node takes its place" node_control join beta --token-file "$work/beta.token"
 run node_stop beta
-check_refused "and is only missing when it stops" 2 "beta does not answer" "$quadhsm" cluster check
+check "and is only missing when it stops" soon fails_with 2 "beta does not answer" "$quadhsm" cluster check
 
 run node_stop alpha
 rm -r "$work/beta"
@@ -59,7 +59,7 @@ done
 rm -r "$work/admin"
 run cluster_pair
 run nodes_catch_up alpha beta
-run "$quadhsm" cluster status # the client remembers both nodes
+run soon client_knows beta
 run node_stop alpha
 run node_stop beta
 run recover alpha

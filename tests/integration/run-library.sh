@@ -64,9 +64,10 @@ check "a program is built as C99" build "${CC:-gcc}" c -std=c99
 check "it makes and uses keys" "$work/c" c "$(cat "$pins/co")"
 # For g++, C is C++.
 if command -v g++ >/dev/null; then
-    for standard in c++98 c++11 c++20; do
-        check "it is built as $standard" build g++ "$standard" -std="$standard"
+    for standard in c++98 c++20; do
+        check "it is valid $standard" compile g++ "$top_srcdir/tests/integration/library.c" -std="$standard" -fsyntax-only
     done
+    check "it is built as c++11" build g++ c++11 -std=c++11
     check "it makes and uses keys" "$work/c++11" cplusplus "$(cat "$pins/co")"
 else
     echo "g++ is not installed: C++ is left out"

@@ -40,6 +40,7 @@ run key generate --type ec:P-256 --label key
 run key generate --type aes:256 --label wrapper
 run client_make shop apps
 run q "user add anna --role so $so --new-password-file $so_password"
+run nodes_catch_up alpha beta
 node_kill beta
 run soon prints 'beta .*(no answer|unreachable|does not answer)' "$quadhsm" cluster status
 

@@ -15,7 +15,7 @@ sign() {
 lonely() {
     local status
 
-    key generate --type ec:P-256 --label lonely >"$work/lonely" 2>&1
+    hastily key generate --type ec:P-256 --label lonely >"$work/lonely" 2>&1
     status=$?
     cat "$work/lonely"
     { [ "$status" -eq 1 ] || [ "$status" -eq 5 ]; } && grep -q majority "$work/lonely"
@@ -31,15 +31,17 @@ check "a member that joins again is told that it is one" prints "member of this 
 check "a partition" partition_make apps
 check "a key" key generate --type ec:P-256 --label ec
 check "the key signs" sign ec
+run nodes_catch_up alpha beta
 node_kill beta
 # Whether it had begun when the node noticed that it is alone is a matter of milliseconds.
 check "a change that is asked for then is refused, or has no known outcome, and why is said" lonely
 check "with one node left the key signs" sign ec
-check_refused "the next is refused with a reason" 5 "majority" key generate --type ec:P-256 --label lonely2
+check_refused "the next is refused with a reason" 5 "majority" hastily key generate --type ec:P-256 --label lonely2
 check "cluster status tells of it" sh -c "'$quadhsm' cluster status | grep -q 'no quorum'"
 node_start beta
 check "with the peer back a change is made" wait_for 30 key generate --type ec:P-256 --label both
 check "and signs" sign both
+run nodes_catch_up alpha beta
 node_kill alpha
 check "at the other node, too" sign both
 finish

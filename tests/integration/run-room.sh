@@ -8,10 +8,12 @@ set -u
 officer() { "$quadhsm" "$@" --password-file "$so_password"; }
 as_po() { "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
 limit() { # NAME used|limit
+    nodes_catch_up alpha beta || return 1
     "$quadhsm" cluster limits --json | python3 -c 'import json, sys; print(json.load(sys.stdin)[sys.argv[1]][sys.argv[2]])' "$@"
 }
 data_make() { # COUNT [SIZE]: one object after the other
-    "$bin/tests/integration/qh-keys" --partition bulk --pin-file "$pins/co" --threads 1 --data "${2:-8192}" --count "$1"
+    "$bin/tests/integration/qh-keys" --partition bulk --pin-file "$pins/co" --threads 1 --data "${2:-8192}" --count "$1" &&
+        nodes_catch_up alpha beta
 }
 store_below() { [ "$(limit store_bytes used)" -lt "$1" ]; } # BYTES
 # With its answer and its audit event, an object of 8 KiB takes less than 18,000 bytes.
@@ -84,6 +86,7 @@ check "a partition is deleted" officer partition delete bulk --force --yes
 check_refused "it takes its space while it is kept" 1 "purge" key generate --type ec:P-256 --label above
 check "it is purged" officer partition purge bulk --yes
 check "then keys are made again" soon key generate --type ec:P-256 --label again
+run nodes_catch_up alpha beta
 run pair_restart
 check "the limits survive a restart" soon prints '^size of the store .* 2\.0 MiB ' "$quadhsm" cluster limits
 
@@ -93,6 +96,7 @@ trail_export() { officer audit export "$work/$1"; } # NAME
 trail_quiet() { not prints 'audit trail' "$quadhsm" cluster status; }
 
 run officer cluster limits --store-mib 100
+run nodes_catch_up alpha beta
 run partition_make bulk
 check "the trail has its limits from the start" \
     test "$(limit audit_events limit) $(limit audit_so_events limit)" = "200000 100000"

@@ -14,13 +14,12 @@ sign() { # PARTITION
         --sign --mechanism ECDSA-SHA256 --label ec --input-file "$work/data" --output-file "$work/sig"
 }
 as_leaver() { QUADHSM_CONFIG=$work/leaver/client.yaml "$@"; }
-be_impatient() { printf 'timeout_ms: 4000\n' >>"$work/$1/client.yaml"; } # CLIENT
 policy() { "$quadhsm" partition policy "$@" --password-file "$so_password"; }
 new_key() { partition=$1 key generate --type ec:P-256 --label "$2"; }              # PARTITION LABEL
 destroy() { partition=$1 key destroy "$2" --yes "${@:3}"; }                        # PARTITION LABEL
 revoke() { "$quadhsm" client revoke leaver --yes --password-file "$so_password"; }
 refuses() { # PARTITION: with the reason
-    ! partition=$1 key list >"$work/refused" 2>&1 && grep -E 'not heard from a majority.* allows 10s' "$work/refused"
+    ! partition=$1 hastily key list >"$work/refused" 2>&1 && grep -E 'not heard from a majority.* allows 10s' "$work/refused"
 }
 
 # --- the limit is set, shown and kept
@@ -28,14 +27,13 @@ node_config alpha east hsm
 node_config beta west hsm
 node_config omega north witness
 run cluster_make alpha beta omega
-run be_impatient admin
 for name in apps free; do
     run partition_make "$name"
     run new_key "$name" ec
     run new_key "$name" doomed
 done
 run client_make leaver apps free
-run be_impatient leaver
+run nodes_catch_up alpha beta
 check "a partition has no limit at first" prints '"max_staleness_s": *null' "$quadhsm" partition show apps --json
 check_refused "9 seconds are too short" 2 "10s to 365d" policy apps --max-staleness 9s
 check_refused "a number needs a unit" 2 "with a unit" policy apps --max-staleness 10
@@ -52,9 +50,13 @@ check "it is shown" prints 'max staleness 1h30m' "$quadhsm" partition show short
 check "both keys sign" eval 'sign apps && sign free'
 
 # --- one node does not hear of changes
-check "nothing is said while all nodes have a change" prints '^client .* revoked$' \
-    sh -c "'$quadhsm' client enroll other --partition apps --out '$work/other' --password-file '$so_password' >&2 &&
-        '$quadhsm' client revoke other --yes --password-file '$so_password' | tee '$work/all' && ! grep heard '$work/all'"
+# The command gives the other nodes only a second, which a busy machine may miss.
+revokes_quietly() {
+    rm -rf "$work/other"
+    client_make other apps && prints '^client .* revoked$' officer client revoke other --yes && ! grep heard "$work/printed"
+}
+check "nothing is said while all nodes have a change" soon revokes_quietly
+run nodes_catch_up alpha beta
 node_kill beta
 check "with beta away the officer reads until when it may serve the client" \
     prints 'beta has not heard of it yet, and may act on the old state for as long as it is cut off' revoke
@@ -66,7 +68,7 @@ check "with a majority both keys sign" eval 'sign apps && sign free'
 # --- a node is alone
 node_kill omega
 check "alone, alpha refuses the limited partition after a while, with the reason" wait_for 20 refuses apps
-check_not "its key does not sign" sign apps
+check_not "its key does not sign" hastily sign apps
 check "a key of the other partition signs" sign free
 node_kill alpha
 run node_restart alpha
@@ -75,12 +77,12 @@ check "and the other partition goes on" sign free
 node_kill alpha
 run node_restart beta
 check "beta comes back alone, and does not know that the client was revoked" as_leaver sign free
-check_not "in the limited partition the client gets nothing" as_leaver sign apps
+check_not "in the limited partition the client gets nothing" as_leaver hastily sign apps
 
 # --- the others return
 run node_restart alpha
 check "with the peer back the key signs" wait_for 30 sign apps
-check "and the client is refused everywhere" wait_for 30 not as_leaver sign free
+check "and the client is refused everywhere" wait_for 30 not as_leaver hastily sign free
 
 # --- a node that clients reach and the others do not: they dial a port where it does not listen any more
 deaf() { prints '"heard_ms_ago": *[0-9]{5}' node_status beta; } # for at least 10 seconds
@@ -95,6 +97,7 @@ sign_near_beta() {
 }
 run node_restart omega
 run client_make second apps
+run nodes_catch_up alpha beta
 node_kill beta
 cp "$work/beta.yaml" "$work/beta.before"
 run sed -i -E 's/^( *)listen: (.*):7601$/\1listen: \2:7699\n\1advertise: \2:7601/' "$work/beta.yaml"
@@ -112,6 +115,7 @@ node_kill omega
 
 # --- a restart within the limit
 run policy free --max-staleness 1h
+run nodes_catch_up alpha beta
 node_kill alpha
 node_kill beta
 run node_restart beta

@@ -38,13 +38,14 @@ check "a partition" partition_make apps
 check "a key" key generate --type ec:P-256 --label ec
 
 # --- a power failure, and nobody there
+run nodes_catch_up alpha beta
 node_kill alpha
 node_kill beta
 node_start alpha
 node_start beta
 check "after a restart of both, one leads" wait_for 20 one_leads
-check "while alpha is locked" node_is alpha locked
-check "and beta, too" node_is beta locked
+check "while alpha is locked" soon node_is alpha locked
+check "and beta, too" soon node_is beta locked
 check "alpha is unlocked" unlock alpha
 check "beta is unlocked" unlock beta
 check "the key is there" key show ec
@@ -114,6 +115,7 @@ check "the witness comes back" node_start omega
 check "and has its own renewed by another node" wait_for 10 grep -q 'certificate of this witness is renewed' "$work/omega.log"
 check "gamma trusts the new certificate" node_restart gamma
 check "and the cluster works" wait_for 20 key generate --type ec:P-256 --label renewed
+run nodes_catch_up alpha beta gamma
 check "also at the next start of alpha" node_stop alpha
 node_start alpha
 check "which opens the same TLS key" unlock alpha

@@ -77,16 +77,23 @@ make_keys() {
         else
             cat "$work/made" >>"$work/refused"
         fi
+        sleep 0.1 # leaves the processors to other scenarios
     done
 }
+load_runs() {
+    echo >&7
+    echo >&8
+    grep -q '^made [1-9]' "$work/old-app.out" && grep -q '^made [1-9]' "$work/new-app.out" && [ -s "$work/acknowledged" ]
+}
 load_start() {
-    rm -f "$work/enough" "$work/old-app" "$work/new-app"
+    rm -f "$work/enough" "$work"/{old,new}-app{,.out}
     sign_on "$released" 7 old-app
     old_app=$!
     sign_on "$current" 8 new-app
     new_app=$!
     make_keys 7>&- 8>&- &
     maker=$!
+    run soon load_runs
 }
 load_end() { # Sets signed_old, signed_new: exit status 0 if no signature failed.
     echo >&7
@@ -101,7 +108,7 @@ load_end() { # Sets signed_old, signed_new: exit status 0 if no signature failed
 }
 signed() { # STATUS NAME
     cat "$work/$2.out"
-    [ "$1" -eq 0 ] && grep -q '^made [1-9]' "$work/$2.out"
+    [ "$1" -eq 0 ]
 }
 none_refused() { [ ! -s "$work/refused" ] || { cat "$work/refused"; return 1; }; }
 acknowledged_are_there() {
@@ -142,6 +149,7 @@ check "all nodes have one" wait_for 30 all_have_snapshots
 check "an AES key comes after them" by_release key generate --type aes:256 --label aes --id 05
 check "an application is enrolled" "$released/quadhsm" client enroll web --partition apps \
     --out "$work/web" --password-file "$so_password"
+run nodes_catch_up alpha beta
 check "the released module uses the keys" use_keys "$released"
 cp "$work/used" "$work/used-first"
 check "this build's module does, too" keys_work "$current"
@@ -176,6 +184,7 @@ check "the released module uses the keys" keys_work "$released"
 check_refused "the release's nodes set no other limit, which is told" 1 "older build" limit 2h
 check "the release writes the partition's record" "$released/quadhsm" partition policy apps --export never \
     --password-file "$so_password"
+run nodes_catch_up alpha beta
 list_keys >"$work/list-first"
 
 # --- all at once, without a peer of the other build. Then the TLS keys need not be in clear any more.

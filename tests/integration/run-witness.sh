@@ -22,8 +22,9 @@ check "a known key is put in" pkcs11-tool --module "$module" --token-label apps 
 check "and used" pkcs11-tool --module "$module" --token-label apps --login --pin "$(cat "$pins/co")" \
     --encrypt --mechanism AES-CBC-PAD --iv 000102030405060708090a0b0c0d0e0f --id 77 \
     --input-file "$so_password" --output-file "$work/encrypted"
-check "the witness has the records" wait_for 20 sh -c "'$quadhsm' node status --control '$(socket omega)' --json | grep -Eq '\"revision\": *[1-9]'"
-if ! "$search" "$work/aes.bin" --pid "${node_pid[omega]}" >/dev/null 2>&1 && [ $? -eq 77 ]; then
+check "the witness has the records" nodes_catch_up alpha beta omega
+"$search" "$work/aes.bin" --pid "${node_pid[omega]}" >/dev/null 2>&1
+if [ $? -eq 77 ]; then
     echo "memory cannot be searched here (needs root or ptrace): that part is left out"
 else
     for node in alpha beta; do

@@ -20,6 +20,11 @@ WITHOUT_JSON = {
 }
 # These fields count objects, although text output counts a key pair once.
 COUNTS = (".keys", ".objects", ".usable")
+# These fields are null until something was measured or seen, which may be sooner in one cluster than in the other.
+MEASURED = {
+    "clock_ms": "int", "entries_behind": "int", "heard_ms_ago": "int", "last_seen_unix_s": "int", "revision": "int",
+    "jitter_ms": "float", "round_trip_ms": "float",
+}
 
 
 def run(program: str, *words: str) -> tuple[int, str]:
@@ -71,7 +76,7 @@ def shapes(value: object, path: str = "") -> Iterator[str]:
     yield path
     if isinstance(value, dict):
         for name, inner in value.items():
-            yield from shapes(inner, f"{path}.{name}")
+            yield from shapes(inner, f"{path}.{re.sub('^rtt_.*', 'rtt_NODE', name)}")
     elif isinstance(value, list):
         for inner in value:
             yield from shapes(inner, f"{path}[]")
@@ -79,6 +84,8 @@ def shapes(value: object, path: str = "") -> Iterator[str]:
         yield f"{path} = {value}"
     elif value is not None:
         yield f"{path} as {type(value).__name__}"
+    elif kind := MEASURED.get(path.rpartition(".")[2]):
+        yield f"{path} as {kind}"
 
 
 def read_shapes(file: Path) -> set[str]:

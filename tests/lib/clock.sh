@@ -1,6 +1,6 @@
 # Wrong clocks for a test scenario, by libfaketime (Debian: libfaketime). Sourced by bash after scenario.sh, not run.
 # shellcheck shell=bash disable=SC2154
-clock_library=$(find /usr/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
+clock_library=$(faketime_find)
 [ -n "$clock_library" ] || skip "libfaketime is not installed"
 clock_library+=${LD_PRELOAD:+:$LD_PRELOAD}
 

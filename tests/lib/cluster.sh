@@ -236,6 +236,13 @@ patiently() { # ARGUMENT...
         QUADHSM_CONFIG=$config "$quadhsm" "$@"
 }
 
+# Runs a command that is to fail after its whole time-out, with a shorter one.
+hastily() { # COMMAND...
+    local config=${QUADHSM_CONFIG%/*}/hasty.yaml
+
+    { sed '/^timeout_ms:/d' "$QUADHSM_CONFIG" && echo "timeout_ms: 4000"; } >"$config" && QUADHSM_CONFIG=$config "$@"
+}
+
 # A partition with all its roles.
 partition_make() { # NAME
     patiently partition create "$1" --password-file "$so_password" &&
@@ -250,6 +257,11 @@ client_make() { # NAME PARTITION...
 
     shift
     officer client enroll "$name" "${@/#/--partition=}" --out "$work/$name"
+}
+
+# Succeeds if the client's cache lists the node. A short command may end before it has fetched the list.
+client_knows() { # NODE
+    "$quadhsm" cluster status && grep -qaF "$1" "${QUADHSM_CONFIG%/*}/endpoints.cache"
 }
 
 # Runs "quadhsm key ACTION" as the crypto officer of $partition.

@@ -85,6 +85,15 @@ need() { # PROGRAM...
     done
 }
 
+# Prints the path of libfaketime, or nothing.
+faketime_find() {
+    local file
+
+    for file in /usr/lib{/*,64,}/faketime/libfaketimeMT.so.1; do
+        [ ! -e "$file" ] || { printf '%s\n' "$file" && return; }
+    done
+}
+
 # ---- checks
 
 # Counts one check and shows what the command printed if the check failed.
@@ -145,6 +154,24 @@ prints() { # PATTERN COMMAND...
     return 1
 }
 
+# What check_refused asks for, as a condition to wait for.
+fails_with() { # STATUS PATTERN COMMAND...
+    local status
+
+    "${@:3}" >"$work/printed" 2>&1
+    status=$?
+    cat "$work/printed"
+    [ "$status" -eq "$1" ] && grep -Eq -- "$2" "$work/printed"
+}
+
+# Inverts a byte of a file. A fixed value would leave one of 256 random files as it is.
+byte_invert() { # FILE OFFSET
+    local byte
+
+    byte=$(od -An -tu1 -j "$2" -N 1 "$1") && [ -n "$byte" ] || return 1
+    printf '%b' "\\0$(printf %o $((byte ^ 255)))" | dd of="$1" bs=1 seek="$2" conv=notrunc status=none
+}
+
 # ---- waiting
 
 # Waits until the command succeeds, and prints its last output if it never does. SECONDS is what a
@@ -165,7 +192,10 @@ wait_while_runs() { # NAME SECONDS COMMAND...
         fi
         # Some commands take longer than the pause. A scenario that waits for long leaves the processors to others.
         tries=$((tries + 1))
-        [ "$tries" -lt 20 ] || pause=0.25
+        case $tries in
+        20) pause=0.25 ;;
+        60) pause=0.5 ;;
+        esac
         sleep "$pause"
     done
 }

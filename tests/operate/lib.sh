@@ -16,7 +16,7 @@ app_prepare() {
 
 app_start() {
     coproc APP { exec "$bin/tests/integration/qh-client" --config "$work/admin/app.yaml" --partition apps \
-        --pin-file "$pins/cu" --label key 2>>"$work/app.log"; }
+        --pin-file "$pins/cu" --label key --threads 2 2>>"$work/app.log"; }
     # shellcheck disable=SC2153 # coproc sets it
     app_pid=$APP_PID
     app_in=${APP[1]}
@@ -39,6 +39,8 @@ app_ask() {
 
 app_signs() { app_ask && [ "$app_made" -gt 0 ]; }
 
+app_signed_enough() { [ "$app_made" -gt 100 ] || { app_ask && [ "$app_made" -gt 100 ]; }; }
+
 app_signs_more() { # than at the last question
     local made=$app_made
 
@@ -59,7 +61,7 @@ app_tell() { # WHAT HAPPENED
 
 # The last line about the application is part of the result.
 app_finish() {
-    check "the application signed to the end" test "$app_made" -gt 100
+    check "the application signed to the end" soon app_signed_enough
     check "no signature failed" test "$app_failed" = 0
     check "no gap was longer than 5 seconds" test "$app_gap" -lt 5000
     printf '    in all: %s signatures, %s failed, longest gap %s ms\n' "$app_made" "$app_failed" "$app_gap"
@@ -68,15 +70,20 @@ app_finish() {
 # ---- the cluster, as `quadhsm cluster status` says
 
 voters() { # COUNT: does the cluster have so many voters, all of which answer?
-    "$quadhsm" cluster status --json |
-        python3 -c 'import json, sys
-state = json.load(sys.stdin)
-sys.exit((state["voters"], state["voters_alive"]) != (int(sys.argv[1]),) * 2)' "$1"
+    [[ $("$quadhsm" cluster status --json) =~ \"voters\":\ $1,[[:space:]]*\"voters_alive\":\ $1, ]]
 }
 
 leader() {
     "$quadhsm" cluster status --json | python3 -c 'import json, sys
 print(next((node["node"] for node in json.load(sys.stdin)["nodes"] if node["leader"]), ""))'
+}
+
+is_leader() { [ "$(leader)" = "$1" ]; } # NAME
+
+# The cluster does not replace a node before the others have noticed that it is gone.
+is_missed() { # NAME
+    "$quadhsm" cluster nodes --json | python3 -c 'import json, sys
+sys.exit(next(node["connected"] for node in json.load(sys.stdin) if node["node"] == sys.argv[1]))' "$1"
 }
 
 # The disk of a node is lost, and its machine starts with an empty one.

@@ -19,6 +19,7 @@ make_keys() { # NAME
         number=$((number + 1))
         ! key generate --type ec:P-256 --label "$1-$number" >/dev/null 2>>"$work/keys.log" ||
             echo "$1-$number" >>"$work/made-$1"
+        sleep 0.1 # leaves the processors to other scenarios
     done
 }
 

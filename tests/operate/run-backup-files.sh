@@ -4,7 +4,7 @@
 set -u
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
-fake=$(find /usr/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
+fake=$(faketime_find)
 [ -n "$fake" ] || skip "libfaketime is not installed"
 need script setsid
 secret=$recovery_secret

@@ -41,7 +41,7 @@ sudo() { # -u USER COMMAND...
 }
 
 change_byte() { # FROM TO OFFSET
-    cp "$1" "$2" && printf '\377' | dd of="$2" bs=1 seek="$3" conv=notrunc status=none
+    cp "$1" "$2" && byte_invert "$2" "$3"
 }
 
 restore() { # FILE OPTION...
@@ -95,13 +95,14 @@ check "the audit key proves its origin without the secret" \
     guide "$quadhsm" --public-key KEY="$(officer audit key | grep -oE '[0-9a-f]{64}')"
 check "also as JSON" prints '"authentic": true' "$quadhsm" backup verify "$file" "${recovery[@]}" --json
 head -c -5000 "$file" >"$work/cut.qhbackup"
-change_byte "$file" "$work/changed.qhbackup" 20000
-change_byte "$file" "$work/head.qhbackup" 60
+run change_byte "$file" "$work/changed.qhbackup" 20000
+run change_byte "$file" "$work/head.qhbackup" 60
 for kind in cut changed head; do
     check_refused "a file that is damaged is refused ($kind)" 1 "the backup is damaged" "$quadhsm" backup verify "$work/$kind.qhbackup"
     check_refused "also with the secret ($kind)" 1 "the backup is damaged" "$quadhsm" backup verify "$work/$kind.qhbackup" "${recovery[@]}"
 done
-sed 's/^3: ./3: ?/' "$work/recovery.txt" >"$work/typo.txt"
+# No secret has a U. A punctuation mark would not do: the reader skips it, and may take the line's number for the character.
+sed 's/^3: ./3: U/' "$work/recovery.txt" >"$work/typo.txt"
 check_refused "a typing error is found in its line" 1 "line 3" "$quadhsm" backup verify "$file" --recovery "$work/typo.txt"
 check_refused "what is no backup is refused" 1 "no backup" "$quadhsm" backup verify "$work/alpha.yaml"
 
@@ -122,6 +123,7 @@ check_refused "an existing one is not overwritten" 1 "still has it" officer back
 partition=apps
 app_finish
 
+run nodes_catch_up alpha beta
 run node_kill alpha
 check "a node that is left alone still makes a backup, and says so" prints "no majority" on_node beta "$work/alone.qhbackup"
 check "it has everything" prints "^web +130" "$quadhsm" backup verify "$work/alone.qhbackup" "${recovery[@]}"

@@ -7,10 +7,10 @@ set -u
 . "$(dirname "$0")/lib.sh"
 
 bench() { # [OPTION...]
-    "$quadhsm" bench --partition apps --pin-file "$pins/co" --seconds 1 --threads 2 "$@"
+    "$quadhsm" bench --partition apps --pin-file "$pins/co" --seconds 1 "$@"
 }
 every_operation() {
-    bench --json --operation rsa-2048 --operation rsa-3072 --operation rsa-4096 --operation p-256 \
+    bench --json --threads 1 --operation rsa-2048 --operation rsa-3072 --operation rsa-4096 --operation p-256 \
         --operation p-384 --operation ed25519 --operation aes-gcm --operation hmac >"$work/rates"
 }
 rates_are_there() { # Each operation was done, by nodes that there are, and OpenSSL did it, too.
@@ -33,9 +33,10 @@ run partition_make apps
 
 check "every operation is measured" every_operation
 check "with its rates, times and nodes" rates_are_there
-check "people get a table" prints 'RSA-2048 signature +[0-9]+ .*(alpha|beta) [0-9]+%' bench --operation rsa-2048
+check "people get a table" prints 'RSA-2048 signature +[0-9]+ .*(alpha|beta) [0-9]+%' bench --threads 2 --operation rsa-2048
 if openssl list -signature-algorithms | grep -q ML-DSA; then
-    check "ML-DSA is measured" soon prints 'ML-DSA-87 signature +[1-9][0-9. ]+ [1-9][0-9]* +(alpha|beta)' bench --operation ml-dsa-87
+    check "ML-DSA is measured" soon prints 'ML-DSA-87 signature +[1-9][0-9. ]+ [1-9][0-9]* +(alpha|beta)' \
+        bench --threads 1 --operation ml-dsa-87
 else
     check_refused "ML-DSA needs a newer OpenSSL" 1 'OpenSSL 3.5' bench --operation ml-dsa-87
 fi

@@ -132,6 +132,7 @@ sed -i 's/^/> /; s/$/\r/' "$work/shop.csr" # as a mail quotes it
 check "is enrolled" officer client enroll shop --partition apps --csr "$work/shop.csr" --out "$work/shop.new"
 check_not "without its key" test -e "$work/shop.new/client.key"
 cp "$work"/shop.new/* "$work/shop"
+run nodes_catch_up alpha beta
 check "and connects with the key that it has made" env QUADHSM_CONFIG="$work/shop/client.yaml" "$quadhsm" cluster status
 
 # --- the authority
@@ -144,6 +145,7 @@ trusts_two() { [ "$(grep -c BEGIN "$work/$1/tls/ca.crt")" = 2 ]; }
 for node in alpha beta omega; do
     check "$node has both certificates" wait_for 45 trusts_two "$node"
 done
+run soon has_leader beta
 run officer client renew admin --dir "$work/admin" --control "$(socket beta)"
 check "all are connected" soon voters 3
 run all_stop

@@ -37,12 +37,13 @@ takes_less_than() { # SECONDS COMMAND...
 
 run cluster_pair --witness
 run officer client enroll screen --monitor --out "$work/screen"
+run nodes_catch_up alpha beta
 
 check "a healthy cluster is OK, with performance data" soon plugin_says 0 \
     '^QUADHSM OK: test: 3 of 3 voters answer, 1 more can be lost \| voters=3;;;0;3 can_lose=1;0:;0:;0; .* rtt_alpha=[0-9.]+ms'
 check "nothing follows the first line" test "$(wc -l <"$work/plugin")" = 1
-check "it is the same as JSON" json_is_whole
-check "the owner may want more reserve" plugin_says 1 '^QUADHSM WARNING: test: 1 more node can be lost' --can-lose 2,1
+check "it is the same as JSON" soon json_is_whole
+check "the owner may want more reserve" soon plugin_says 1 '^QUADHSM WARNING: test: 1 more node can be lost' --can-lose 2,1
 check "certificates are judged by the limits that are given" plugin_says 2 'CRITICAL: .*certificate of' \
     --certificate-days 20000,10000
 check "wrong limits are UNKNOWN" plugin_says 3 '^QUADHSM UNKNOWN: --behind "5" is wrong: write' --behind 5

@@ -238,13 +238,15 @@ check "a token is made" cure third_place 0 -
 check "a witness joins" cure third_place 1 - --control "$(socket omega)"
 check "only the unlock keys remain" soon doctor_finds unlock_key=lacking
 
-memory=$(mktemp -d /dev/shm/qh-test.XXXXXX) || give_up "/dev/shm cannot be written"
-remove_memory() { rm -rf "$memory"; }
-at_end remove_memory
-if [ "$(stat -c %d "$memory")" != "$(stat -c %d "$home")" ]; then
+place=/dev/shm
+[ "$(stat -c %d $place)" != "$(stat -c %d "$home")" ] || place=/tmp
+elsewhere=$(mktemp -d $place/qh-test.XXXXXX) || give_up "$place cannot be written"
+remove_elsewhere() { rm -rf "$elsewhere"; }
+at_end remove_elsewhere
+if [ "$(stat -c %d "$elsewhere")" != "$(stat -c %d "$home")" ]; then
     for name in alpha beta gamma delta; do
-        check "$name gets a key elsewhere" cure unlock_key 0 "$memory/$name.key" --control "$home/$name/control.sock"
-        sed -i "s|^  file: .*|  file: $memory/$name.key|" "$home/$name/node.yaml"
+        check "$name gets a key elsewhere" cure unlock_key 0 "$elsewhere/$name.key" --control "$home/$name/control.sock"
+        sed -i "s|^  file: .*|  file: $elsewhere/$name.key|" "$home/$name/node.yaml"
     done
     run restart_nodes alpha beta
     run restart_nodes gamma delta

@@ -223,7 +223,19 @@ application_signs() {
         --label key --once
 }
 
+# The next row begins with all nodes at the same state.
+all_catch_up() {
+    local name
+    local -a running=()
+
+    for name in "${nodes[@]}"; do
+        ! process_runs "$name" || running+=("$name")
+    done
+    nodes_catch_up "${running[@]}"
+}
+
 owner_is_in_control() {
+    all_catch_up || return 1
     soon application_signs && soon officer_alone user list && not officer_alone cluster token && officer cluster token
 }
 
@@ -241,6 +253,7 @@ try_row() { # LOST
 run cluster_quad --witness
 run app_prepare
 run client_make shop apps
+run all_catch_up
 guide_open doc/guides/disasters.md
 mapfile -t table < <(rows)
 check "the guide has a row for each function" test "${#table[@]}" = "$(declare -F | grep -c ' lost_')"

@@ -15,7 +15,7 @@ at_end small_end
 
 fill() { head -c "$1" /dev/zero >>"$small/filler"; } # BYTES
 status_says() { prints "$1" "$quadhsm" cluster status; }
-led_elsewhere() { [ -n "$(leader)" ] && [ "$(leader)" != alpha ]; }
+led_elsewhere() { [[ $(leader) =~ ^(beta|omega)$ ]]; }
 
 node_config alpha east hsm
 node_config beta east hsm
@@ -24,11 +24,11 @@ run cluster_make alpha beta omega
 run app_prepare
 app_start
 check "the cluster is healthy" soon status_says ' healthy: '
-[ "$(leader)" = alpha ] || run officer cluster transfer alpha
+is_leader alpha || run officer cluster transfer alpha
 
 run fill 150M
 check "the status names the disk in time" soon status_says 'degraded: .*alpha has an almost full disk'
-check "also as JSON" prints '"disk_full": true' "$quadhsm" cluster status --json
+check "also as JSON" soon prints '"disk_full": true' "$quadhsm" cluster status --json
 app_tell "the disk of alpha fills up"
 run fill 185M
 check "another node leads before it is full" soon led_elsewhere

@@ -9,12 +9,13 @@ set -u
 
 run cluster_pair --witness
 run app_prepare
+run nodes_catch_up alpha beta
 run officer cluster transfer alpha
 app_start
 
 check "the leader is drained" officer node drain alpha
 cat "$work/check.out"
-check "beta leads" test "$(leader)" = beta
+check "beta leads" soon is_leader beta
 check "its status says so" soon node_is alpha drained
 check "the application uses beta" soon app_at beta
 check_refused "the last node that serves is not drained" 1 "no other hsm node.* cut link" officer node drain beta
@@ -27,7 +28,7 @@ node_stop alpha
 app_tell "alpha is stopped"
 run node_start alpha
 check "it is still drained after a restart" soon node_is alpha drained
-check "and does not lead" test "$(leader)" = beta
+check "and does not lead" soon is_leader beta
 app_tell "alpha is back, and drained"
 
 node_kill beta
@@ -40,7 +41,7 @@ app_tell "beta is back"
 check "it is undrained" officer node undrain alpha
 check "it is ready" soon node_is_ready alpha
 check "it can lead" officer cluster transfer alpha
-check "it leads" test "$(leader)" = alpha
+check "it leads" soon is_leader alpha
 app_tell "alpha is undrained, and leads"
 app_finish
 app_kill
@@ -48,6 +49,7 @@ app_kill
 # A locked node answers its peers, but can neither serve nor lead.
 run officer cluster unlock-policy --members deny
 run officer node drain alpha
+run nodes_catch_up alpha beta
 node_kill beta
 run node_start beta
 run soon node_is beta locked

@@ -9,12 +9,13 @@ set -u
 
 # How often does the log of a node have this event? With a field, it must have that value.
 events() { # NODE EVENT [FIELD VALUE]
-    python3 - "$work/$1.log" "${@:2}" <<'END'
-import json, sys
-path, event, *field = sys.argv[1:]
-found = [line for line in map(json.loads, open(path)) if line.get("event") == event]
-print(sum(all(str(line.get(name)) == value for name, value in [field] if field) if field else 1 for line in found))
-END
+    grep -E "\"event\": ?\"$2\"" "$work/$1.log" | grep -cE "${3:+\"$3\": ?\"?$4[\",\}]}"
+}
+
+is_json() { python3 -c 'import fileinput, json; [json.loads(line) for line in fileinput.input()]' "$@"; } # FILE...
+
+has_more() { # COUNT NODE EVENT [FIELD VALUE]
+    [ "$(events "${@:2}")" -gt "$1" ]
 }
 
 has() { # COUNT NODE EVENT [FIELD VALUE]
@@ -27,12 +28,13 @@ node_config omega north witness 'log_format: json'
 run cluster_make alpha beta omega
 [ "$(leader)" = alpha ] || run officer cluster transfer alpha
 check "alpha tells who joined" soon has 1 alpha node-joined peer omega
-check "and that it leads" test "$(events alpha leader-changed leader alpha)" -ge 1
+check "and that it leads" soon has_more 0 alpha leader-changed leader alpha
 check "no member was lost until now" has 0 alpha member-lost
 check "a start is no loss" has 0 beta quorum-lost
-check "events name the node" test "$(events beta leader-changed node beta)" -ge 1
+check "events name the node" soon has_more 0 beta leader-changed node beta
 
 run officer node drain beta
+run nodes_catch_up alpha beta
 node_kill beta
 check "a lost member is told" soon has 1 alpha member-lost peer beta
 check "with what can still be lost" has 1 alpha member-lost can_lose 0
@@ -52,12 +54,16 @@ run soon node_is_ready beta
 [ "$(leader)" = alpha ] || run officer cluster transfer alpha
 led=$(events beta leader-changed leader beta)
 node_kill alpha
-check "another leader is told" soon has $((led + 1)) beta leader-changed leader beta
+check "another leader is told" soon has_more "$led" beta leader-changed leader beta
 run node_restart alpha
 disk_lose beta
-run soon prints '2 of 3 voters' "$quadhsm" cluster status
+run soon is_missed beta
 run officer node replace beta --yes --out "$work/beta.token"
 run node_start beta
 run node_control join beta --token-file "$work/beta.token"
 check "a replaced node is told" soon has 1 alpha node-replaced peer beta
+for node in alpha beta omega; do
+    node_stop "$node"
+done
+check "each line of the logs is JSON" is_json "$work"/{alpha,beta,omega}.log
 finish

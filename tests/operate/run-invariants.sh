@@ -35,7 +35,7 @@ check "then they can go" soon officer cluster unlock-policy --members deny --dro
 check_refused "the last data node stays" 1 'no other node has the keys' officer_alone node remove alpha --yes
 node_config gamma west hsm
 check_refused "a node that would need shares cannot join without them" 1 'make shares' node_join gamma
-check "the check finds nothing" "$quadhsm" cluster check
+check "the check finds nothing" soon "$quadhsm" cluster check
 
 # ---- the released build accepts what this one refuses
 
@@ -55,6 +55,7 @@ run soon officer cluster unlock-policy --members deny --drop-shares
 # Only a running node has the key now. A second node takes it over with a key file, and shows the state.
 run node_config delta west hsm unlock: "  method: file" "  file: $(node_key_file delta)"
 run node_join delta
+run soon voters 2
 run officer cluster transfer delta
 check "status speaks of availability" soon prints 'healthy: 2 of 2' "$quadhsm" cluster status
 check_refused "the check names the breach and its remedy" 2 'CRITICAL: nothing unlocks .*unlock-shares' \

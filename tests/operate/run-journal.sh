@@ -46,9 +46,9 @@ node_daemon[alpha]=$work/journaled
 run cluster_make alpha
 check "an event is found by its name" soon journal 'info leading: node=alpha' QUADHSM_EVENT=leader-changed
 check "and by its fields" journal 'info leading: node=alpha' QUADHSM_NODE=alpha QUADHSM_LEADER=alpha
-check "other lines are in the journal, too" journal '^[^ ]+ info started: node=alpha' --identifier=quadhsmd
+check "other lines are in the journal, too" soon journal '^[^ ]+ info started: node=alpha' --identifier=quadhsmd
 chmod 644 "$work/alpha.key"
 node_stop alpha
 check_not "a node that cannot start says why" node_restart alpha
-check "as an error" journal 'error the key file is open to others' --priority=err --identifier=quadhsmd
+check "as an error" soon journal 'error the key file is open to others' --priority=err --identifier=quadhsmd
 finish

@@ -141,7 +141,7 @@ outlives_ticket() {
         { wait_for 70 not q login --status >/dev/null && cat "$pins/cu"; } >"$work/pin.pipe" &
         writer=$!
         q role init --role cu --partition apps --new-pin-file "$work/pin.pipe" --yes && return 0
-        cat "$work/pin.pipe" >/dev/null
+        kill "$writer"
         wait "$writer"
     done
     return 1
@@ -160,8 +160,9 @@ check "and removed" kept 0
 cp "$work/ticket" "$logins/$ticket_name"
 check_refused "the advice repeats the login" 4 "login --role po --partition '?apps'? --config" \
     q key deleted --partition apps --config "$QUADHSM_CONFIG"
-run ticket_prolong
-check_refused "the ticket has also expired at the cluster" 4 "no longer accepts" q key deleted --partition apps
+# The command counts the lifetime from its request, so the cluster's end is a little later.
+cluster_refuses() { ticket_prolong && fails_with 4 "no longer accepts" q key deleted --partition apps; }
+check "the ticket has also expired at the cluster" soon cluster_refuses
 
 # ---- the folder
 

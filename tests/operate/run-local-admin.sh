@@ -58,6 +58,7 @@ run nodes_catch_up alpha beta
 run "$quadhsm" user remove --role so --yes "${anna[@]}"
 run "$quadhsm" approval policy --needed 2 "${anna[@]}"
 run "$quadhsm" node drain beta "${anna[@]}"
+run nodes_catch_up alpha beta
 rm -r "$work/admin" "$work/first"
 
 # --- a new client

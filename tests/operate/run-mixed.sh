@@ -15,7 +15,7 @@ case $? in
 esac
 
 remove_gamma() { officer node remove gamma --yes; }
-gamma_is_gone() { ! "$quadhsm" cluster nodes --json | grep -q '"gamma"'; }
+gamma_is_gone() { prints '"beta"' "$quadhsm" cluster nodes --json && ! grep -q '"gamma"' "$work/printed"; }
 
 node_config alpha east hsm
 node_config beta east hsm
@@ -25,13 +25,14 @@ node_command[alpha]=$released/quadhsm
 run cluster_make alpha beta gamma
 run app_prepare
 app_start
-[ "$(leader)" = alpha ] || run officer cluster transfer alpha # another one may lead after a busy moment
-check "the release leads" test "$(leader)" = alpha
+is_leader alpha || run officer cluster transfer alpha # another one may lead after a busy moment
+check "the release leads" soon is_leader alpha
 
+run nodes_catch_up alpha beta gamma
 node_kill gamma
 app_tell "gamma dies"
 if remove_gamma >"$work/removed.out" 2>&1; then
-    check "gamma has left" gamma_is_gone
+    check "gamma has left" soon gamma_is_gone
 else
     cat "$work/removed.out"
     check "the command says what to do" grep -q "older build" "$work/removed.out"
@@ -43,7 +44,8 @@ node_stop alpha
 unset "node_daemon[alpha]" "node_command[alpha]"
 run node_start alpha
 check "the upgraded cluster leads again" soon key generate --type ec:P-256 --label third
-gamma_is_gone || check "gamma is removed" remove_gamma
+gamma_is_gone || remove_gamma >"$work/remove.log" 2>&1 # the new leader may be faster
+check "gamma is removed" soon gamma_is_gone
 check "both voters are left" soon voters 2
 app_tell "all nodes are upgraded"
 app_finish

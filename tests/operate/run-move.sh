@@ -28,8 +28,8 @@ run node_move beta 102 beta-2.test
 run node_start beta
 check "the pair has both voters again" soon voters 2
 check "clients find beta at its new address" soon node_address beta "$(node_host beta):7600"
-check "beta says that it moved" grep -q "this node has a new address" "$work/beta.log"
-check "alpha says it, too" grep -q "the address of a node changed: node=beta" "$work/alpha.log"
+check "beta says that it moved" soon grep -q "this node has a new address" "$work/beta.log"
+check "alpha says it, too" soon grep -q "the address of a node changed: node=beta" "$work/alpha.log"
 check "the running application learns the address" soon app_knows "$(node_host beta)"
 app_tell "beta moves"
 

@@ -19,6 +19,7 @@ recovery_is_one_event() {
 
 run cluster_pair
 run app_prepare
+run nodes_catch_up alpha beta
 run node_kill beta
 mv "$work/beta" "$work/beta.old"
 check "alpha knows that it is alone" soon prints "alone: no majority" node_control status alpha

@@ -18,6 +18,7 @@ join() { # NAME
 
 run cluster_quad
 run app_prepare
+run nodes_catch_up alpha beta gamma delta
 app_start
 app_tell "all is well"
 disk_lose gamma
@@ -49,6 +50,7 @@ check "all four vote" soon voters 4
 app_tell "the region is built again"
 check "keys are made" soon key generate --type ec:P-256 --label last
 
+run nodes_catch_up alpha beta gamma delta
 node_kill alpha
 node_kill beta
 check "the new region signs alone" soon app_signs_more

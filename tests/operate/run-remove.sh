@@ -9,6 +9,7 @@ set -u
 
 run cluster_quad
 run app_prepare
+run nodes_catch_up alpha beta gamma delta
 app_start
 
 node_kill delta
@@ -34,7 +35,9 @@ node_start delta
 check "the removed node is told what to do" soon grep -q "was removed from the cluster" "$work/delta.log"
 app_tell "the removed node comes back"
 
-check "the leader can be removed" officer node remove "$(leader)" --yes
+find_leader() { leading=$(leader) && [ -n "$leading" ]; }
+run soon find_leader
+check "the leader can be removed" officer node remove "$leading" --yes
 app_tell "the leader is removed"
 app_finish
 finish

@@ -14,10 +14,12 @@ replace() { # NAME
 
 run cluster_pair --witness
 run app_prepare
+run nodes_catch_up alpha beta
 app_start
 
 check_refused "a running node is not replaced" 1 "stop it first" replace beta
 disk_lose beta
+run soon is_missed beta
 app_tell "the disk of beta is lost"
 check "beta is replaced" replace beta
 cat "$work/check.out"
@@ -34,6 +36,7 @@ check "the new beta is ready" soon node_is_ready beta
 app_tell "a new beta joins"
 
 node_kill omega
+run soon is_missed omega
 mv "$work/omega" "$work/omega.old"
 check "the witness is replaced" replace omega
 run node_move omega 103
@@ -48,7 +51,7 @@ process_start returned "$bin/quadhsmd" --config "$work/returned.yaml"
 check "the old witness is told that it was removed" soon grep -q "was removed from the cluster" "$work/returned.log"
 process_wait returned
 check "and ends with a status that systemd does not restart" test $? = 70
-check "all three still vote" voters 3
+check "all three still vote" soon voters 3
 app_tell "the old witness comes back"
 
 node_kill alpha

@@ -148,6 +148,6 @@ check_refused "its officers still need approvals" 1 "approval" as_officer anna p
 check "and can give them" officer partition delete other --yes
 check "the audit trail goes on from the old one" prints partition_create officer audit list --json
 run officer audit export "$work/trail"
-check "and is unbroken" prints "event [0-9]{16}: the cluster was restored .* numbers jump: .* origin=proved .* revision=[1-9]" \
+check "and is unbroken" prints "event [0-9]{16,}: the cluster was restored .* numbers jump: .* origin=proved .* revision=[1-9]" \
     "$quadhsm" audit verify "$work/trail" --public-key "$audit_key"
 finish

@@ -36,22 +36,16 @@ sign() { # MECHANISM NAME
     token --sign --mechanism "$1" --id "${key_id[$2]}" --input-file "$work/data" --output-file "$work/signature"
 }
 
-made_in() { # SECONDS: how many signatures the application makes in that time
-    local before
+has_made() { app_ask && [ "$app_made" -ge "$1" ]; } # COUNT
 
-    app_ask || return 1
-    before=$app_made
-    sleep "$1"
-    app_ask || return 1
-    made=$((app_made - before))
-}
-
-# Two nodes allow 20 a second each. With the two questions, 2.9 seconds still touch at most 4.
+# Two nodes allow 20 in each second, so 130 signatures touch at least four. A busy machine only makes it take longer.
 is_limited() {
-    made_in 2.9 && [ "$made" -gt 0 ] && [ "$made" -le 160 ] || {
-        echo "$made signatures in 2.9 seconds"
-        return 1
-    }
+    local began=${EPOCHREALTIME/./} took_ms
+
+    app_ask && soon has_made $((app_made + 130)) || return 1
+    took_ms=$(((${EPOCHREALTIME/./} - began) / 1000))
+    echo "130 signatures took $took_ms ms"
+    [ "$took_ms" -ge 2000 ]
 }
 
 need pkcs11-tool
@@ -86,6 +80,7 @@ check "only some mechanisms are allowed" rules --fips off --rsa-min none --mecha
 check_refused "others are refused" 1 CKR_MECHANISM_INVALID sign SHA256-RSA-PKCS short
 check_refused "another hash as well" 1 CKR_ sign ECDSA-SHA384 good
 check "the allowed one works" sign ECDSA-SHA256 good
+run nodes_catch_up alpha beta
 node_kill alpha
 check "and at the other node" sign ECDSA-SHA256 good
 check_refused "which refuses the same" 1 CKR_MECHANISM_INVALID sign SHA256-RSA-PKCS short

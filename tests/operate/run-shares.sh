@@ -60,6 +60,7 @@ waiter_has_signed() {
 production_without shares recovery # the scenario makes both in shares
 run cluster_pair --witness
 run app_prepare
+run nodes_catch_up alpha beta
 app_start
 app_tell "all is well"
 
@@ -75,6 +76,7 @@ check "each has a file that only its owner reads" test "$(stat -c %a "$shares"/s
 check_refused "shares are not replaced by mistake" 1 'replace' make_shares "$work/second"
 check_not "shares that the cluster does not know are not left behind" test -e "$work/second"
 check "members may give the key" officer cluster unlock-policy --members allow
+run nodes_catch_up alpha beta
 check "the policy says so" policy_says '"members": *true'
 check_refused "shares stay as long as members give the key" 1 'make shares with' \
     officer cluster unlock-policy --drop-shares
@@ -121,6 +123,7 @@ check_refused "nor more shares than there are" 1 'it has 3 shares' \
 cp -r "$work/fresh" "$work/mixed" && cp -f "$shares/share-3.txt" "$work/mixed/"
 check_refused "nor count a share of another set" 1 'share-3.txt' make_shares "$work/mixed" --replace --again
 check "a repeated call goes on with the same shares" make_shares "$work/fresh" --replace --again
+run nodes_catch_up alpha beta
 run power_cut alpha beta omega
 check_refused "a share of the earlier set is refused" 1 'of set' pass_share beta "$shares/share-1.txt"
 check "two new ones in one call unlock beta" pass_share beta "$work/fresh/share-2.txt" "$work/fresh/share-3.txt"
@@ -132,6 +135,7 @@ check_refused "programs get the advice as one line" 1 '"detail": "[^\\]*again; k
 # ---- who gets nothing
 
 run officer cluster unlock-policy --members deny
+run nodes_catch_up alpha beta
 run node_kill beta
 log_forget beta
 run node_start beta
@@ -140,6 +144,7 @@ check_refused "shares stay while the nodes need them" 1 'nobody could unlock the
     officer cluster unlock-policy --members deny --drop-shares
 check "beta gets it as soon as the owner allows it" officer cluster unlock-policy --members allow
 check "and is ready" soon node_is_ready beta
+run nodes_catch_up alpha beta
 run node_kill beta
 check "new shares name a node that has missed them" prints 'beta does not know the new shares' \
     eval "rm -r '$work/fresh' && make_shares '$work/fresh' --replace"
@@ -179,6 +184,7 @@ check "and the keys that members gave" soon in_audit node_key
 # ---- the recovery secret of backups in shares
 
 check "the recovery secret is made in shares" officer backup key --need 2 --of 3 --out "$recovery"
+run nodes_catch_up alpha gamma
 check "a backup is made" "$quadhsm" cluster backup "$backup"
 check_refused "one share does not open it" 1 '1 more share' "$quadhsm" backup verify "$backup" --recovery "$recovery/share-1.txt"
 check "two shares open it" "$quadhsm" backup verify "$backup" --recovery "$recovery/share-1.txt" \

@@ -59,6 +59,7 @@ run client_make www apps
 run key generate --type ec:P-256 --label very-private-label
 run approved "$quadhsm" user add ann --partition apps --role cu --pin-file "$pins/po" --new-password-file "$pins/cu"
 
+run soon "$quadhsm" cluster check
 check "a bundle is written" prints 'Read it before you send it' support "$work/one.tar.gz" alpha
 check "nobody else can read it" test "$(stat -c %a "$work/one.tar.gz")" = 600
 check "tar unpacks it" unpack "$work/one.tar.gz"

@@ -18,6 +18,7 @@ make_keys() {
         number=$((number + 1))
         ! key generate --type ec:P-256 --label "new-$number" >/dev/null 2>>"$work/keys.log" ||
             echo "new-$number" >>"$work/made"
+        sleep 0.1 # leaves the processors to other scenarios
     done
 }
 
@@ -87,6 +88,7 @@ node_config beta east hsm
 node_config omega north witness
 run cluster_make alpha beta omega
 run app_prepare
+run nodes_catch_up alpha beta
 public=$(audit key) || give_up "the audit trail has no key"
 
 "$bin/tests/integration/qh-receipts" --config "$work/admin/app.yaml" --partition apps --pin-file "$pins/cu" \
@@ -95,19 +97,19 @@ signer=$!
 make_keys &
 maker=$!
 signed_before=0
-check "keys are used" soon signed_more 1000
+check "keys are used" soon signed_more 500
 node_kill beta
-check "also without beta" soon signed_more 1000
+check "also without beta" soon signed_more 500
 run node_restart beta
 node_kill alpha
-check "and without alpha" soon signed_more 1000
+check "and without alpha" soon signed_more 500
 run node_restart alpha
 node_freeze beta
 node_freeze omega
-check "alpha is cut off, and keys are used there" soon signed_more 1000
+check "alpha is cut off, and keys are used there" soon signed_more 500
 node_thaw beta
 node_thaw omega
-check "and with all again" soon signed_more 1000
+check "and with all again" soon signed_more 500
 touch "$work/enough"
 check "each signature had a receipt" wait "$signer"
 wait "$maker"

@@ -138,7 +138,7 @@ cp -r "$work/bob" "$work/bob-app"
 printf 'user: bob\ntimeout_ms: 5000\n' >>"$work/bob-app/client.yaml"
 mkfifo "$work/bob.in" "$work/bob.out"
 "$bin/tests/integration/qh-client" --config "$work/bob-app/client.yaml" --partition apps \
-    --pin-file "$people/bob" --label key <"$work/bob.in" >"$work/bob.out" 2>>"$work/bob.log" &
+    --pin-file "$people/bob" --label key --threads 1 <"$work/bob.in" >"$work/bob.out" 2>>"$work/bob.log" &
 bob_pid=$!
 exec 8>"$work/bob.in" 9<"$work/bob.out"
 bob_kill() { kill -9 "$bob_pid" 2>/dev/null; }
@@ -149,16 +149,13 @@ bob_made() { # Sets made and lost: how often his application has signed, and fai
 bob_signs() { bob_made && [ "$made" -gt 0 ]; }
 check "his application signs" soon bob_signs
 check "his login as crypto user is removed" by_pat user remove bob --role cu --yes
-bob_fails() { bob_made && [ "$lost" -gt 0 ]; }
+bob_has_lost() { bob_made && [ "$lost" -ge "$1" ]; } # COUNT
 bob_is_out() { # Nothing more is signed with the ticket that he has.
     local before
 
-    nodes_catch_up alpha beta && soon bob_fails || return 1
-    sleep 1 # for calls that were under way
-    bob_made || return 1
+    nodes_catch_up alpha beta && bob_made && soon bob_has_lost $((lost + 1)) || return 1 # a call was under way
     before=$made
-    sleep 1
-    bob_made || return 1
+    soon bob_has_lost $((lost + 3)) || return 1
     echo "signatures: $before, $made"
     [ "$made" = "$before" ]
 }

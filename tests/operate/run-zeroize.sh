@@ -82,6 +82,7 @@ node_config beta east hsm "unlock:" "  method: file" "  file: $work/beta.key" # 
 node_config omega north witness
 run cluster_make alpha beta omega
 run app_prepare
+run nodes_catch_up alpha beta
 run officer backup keep 7d
 run client_make www apps
 app_start
@@ -89,7 +90,7 @@ app_start
 run plant first
 run plant second
 check "a key is on the disk of a node, encrypted" on_disk "$work/first.sealed" alpha
-check "and on the witness's" on_disk "$work/first.sealed" omega
+check "and on the witness's" soon on_disk "$work/first.sealed" omega
 check "never in clear" not on_disk "$work/first" alpha beta omega
 
 "$search" "$work/first" --pid "${node_pid[omega]}" >/dev/null
@@ -105,6 +106,7 @@ check_refused "nor one without a confirmation" 2 "yes" zeroize_key first
 check_refused "nor with the PIN of cu" 4 "PIN" zeroize key first --partition apps --pin-file "$pins/cu" --yes
 check "it is still there" key show first
 check "a key is zeroized" zeroize_key first --yes
+run nodes_catch_up alpha beta
 check_refused "it is gone" 1 "not found" key show first
 check_refused "and cannot be restored" 1 "not found" approved "$quadhsm" key undelete first --partition apps --pin-file "$pins/po"
 check "no disk has it any more" soon not on_disk "$work/first.sealed" alpha beta omega
@@ -113,6 +115,7 @@ check "another key is still there" on_disk "$work/second.sealed" alpha
 app_tell "a key zeroized"
 
 run key destroy second --yes
+run nodes_catch_up alpha beta
 check "a destroyed key is kept on the disks" on_disk "$work/second.sealed" alpha
 node_kill beta
 check "it can be zeroized, too, and the node that is down is named" prints "node beta" zeroize_key second --yes
@@ -122,6 +125,7 @@ run node_restart beta
 check "until it is back" soon not on_disk "$work/second.sealed" beta
 app_tell "a destroyed key zeroized, a node down"
 
+run nodes_catch_up alpha beta
 run partition_make web
 check_refused "a partition's name has to be confirmed" 1 "nothing was destroyed" officer zeroize partition web --confirm we
 check "a partition is zeroized" prints "zeroized" officer zeroize partition web --confirm web
@@ -135,7 +139,7 @@ check "its daemon ends" soon ended beta
 check "its disk is empty" only_mark beta
 check "so is the place of its key file" test ! -e "$work/beta.key"
 run node_start beta
-check "it starts as an empty node, which says why" grep -q "was zeroized" "$work/beta.log"
+check "it starts as an empty node, which says why" soon grep -q "was zeroized" "$work/beta.log"
 check "and can join again" node_is beta uninitialized
 check "the others have it in the audit trail" soon prints 'beta .*node_zeroize' officer audit list
 app_tell "a node zeroized"
@@ -146,6 +150,7 @@ check "it does" wait_for 30 node_is_ready beta
 app_tell "the node back"
 check "the application signed all the time" test "$app_failed" = 0
 
+run soon voters 3
 node_kill omega
 check_refused "the cluster's name has to be confirmed" 1 "nothing was destroyed" officer zeroize cluster --confirm no
 check "the cluster is still there" key show key
@@ -178,7 +183,8 @@ run node_control join beta --token-file "$work/beta.token" --passphrase-file "$w
 run wait_for 30 node_is_ready beta
 node_kill beta
 run node_start beta
-check "a node is locked" node_is beta locked
+check "a node is locked" soon node_is beta locked
+run soon voters 3
 check "the new cluster is zeroized" officer zeroize cluster --confirm test
 cp "$work/check.out" "$work/said"
 check "every node was reached" not grep "not reached" "$work/said"

@@ -39,12 +39,13 @@ sys.exit(not found)
 END2
 }
 
-# No secret and no name of a user's is in the folder. Counts a check for each.
-check_hidden() { # WHERE FOLDER
+# No secret and no name of a user's is in the folder. Counts a check for each. Random bytes or Base64 may contain a
+# short word by chance, so each has at least eight letters.
+check_hidden() { # WHERE FOLDER [WORD...]
     local word
 
     check_refused "no key is $1" 1 none "$search" "$treasure" --dir "$2"
-    for word in treasure apps "$(cat "$pins/co")" "$(cat "$pins/po")" "$(cat "$so_password")" "${@:3}"; do
+    for word in treasure "$(cat "$pins/co")" "$(cat "$pins/po")" "$(cat "$so_password")" "${@:3}"; do
         check_not "nor is \"$word\"" has_text "$2" "$word"
     done
 }

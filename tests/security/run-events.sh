@@ -4,11 +4,10 @@
 # (Debian: libfaketime). Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
-fake=$(find /usr/lib -name libfaketimeMT.so.1 2>/dev/null | head -n 1)
-[ -n "$fake" ] || { echo "libfaketime is not installed"; exit 77; }
-fake+=${LD_PRELOAD:+:$LD_PRELOAD}
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/../operate/lib.sh"
+# shellcheck source=tests/lib/clock.sh
+. "$(dirname "$0")/../lib/clock.sh"
 
 # Does the trail have these events of the operation, and no others? Each is a pattern for its details.
 are() { # OPERATION PATTERN...
@@ -22,10 +21,6 @@ END2
 }
 all_stop() { node_stop alpha && node_stop beta; }
 all_start() { node_start alpha && node_restart beta && wait_for 30 node_is_ready alpha; }
-clock() { # DAYS: ahead, for everything that starts from now on
-    echo "+$1" >"$work/clock"
-    export FAKETIME_TIMESTAMP_FILE=$work/clock FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 LD_PRELOAD=$fake
-}
 
 # Voters that come within one tick share an event.
 voters=("voters=alpha")
@@ -53,13 +48,13 @@ check "a new build writes another format" soon are cluster_format "format=$later
 check "the trail says which nodes read it" are node_format "node=(alpha|beta) format=$later_format" "node=(alpha|beta) format=$later_format"
 
 run all_stop
-clock 760d
+clock +760d
 run all_start
 check "each node renews its certificate" soon are node_certificate 'ends=20..-..-..' 'ends=20..-..-..'
 run all_stop
-clock 6500d
+clock +6500d
 run all_start
-run "$quadhsm" client renew admin --dir "$work/admin" --control "$(socket beta)" --password-file "$so_password"
+run soon "$quadhsm" client renew admin --dir "$work/admin" --control "$(socket beta)" --password-file "$so_password"
 check "the leader renews that of the authority" wait_for 45 are authority_certificate 'ends=20..-..-..'
 
 run all_stop

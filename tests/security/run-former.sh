@@ -13,6 +13,7 @@ with_password() { "$quadhsm" "${@:2}" --password-file "$1"; } # FILE COMMAND...
 
 run cluster_pair
 run treasure_make
+run officer partition create bookkeeping
 run officer backup key --out "$work/recovery.txt"
 
 # --- what the officer has in the end
@@ -45,5 +46,5 @@ printf '%064d\n' 1 >"$work/kept/guess"
 check_not "the backup does not open without the recovery secret" "$quadhsm" backup verify "$work/kept/backup" \
     --recovery "$work/kept/guess"
 rm "$work/kept/password"
-check_hidden "in what the officer kept" "$work/kept"
+check_hidden "in what the officer kept" "$work/kept" bookkeeping
 finish

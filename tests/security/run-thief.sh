@@ -9,8 +9,11 @@ set -u
 need pkcs11-tool python3
 
 starts() { # NODE PATTERN: the thief's copy runs, or ends by itself, and its log says this
-    timeout 20 "$bin/quadhsmd" --config "$work/thief/$1.yaml" >"$work/thief/$1.log" 2>&1
-    grep -E -- "$2" "$work/thief/$1.log"
+    : >"$work/copy.log"
+    process_start copy "$bin/quadhsmd" --config "$work/thief/$1.yaml"
+    process_soon copy grep -E -- "$2" "$work/copy.log"
+    process_stop copy KILL
+    grep -E -- "$2" "$work/copy.log"
 }
 steal() { # NODE: its disk, which starts at an address of the thief's
     run cp -a "$work/$1" "$work/thief/"
@@ -19,9 +22,11 @@ steal() { # NODE: its disk, which starts at an address of the thief's
 
 run cluster_pair --witness
 run treasure_make
+run officer partition create bookkeeping
 run client_make shopkeeper apps
 run officer backup key --out "$work/recovery.txt"
 run "$quadhsm" cluster backup "$work/monday.qhbackup"
+run nodes_catch_up alpha beta omega
 for node in alpha beta omega; do
     run node_stop "$node"
 done
@@ -30,7 +35,7 @@ done
 mkdir "$work/thief"
 for node in alpha omega; do
     steal "$node"
-    check_hidden "on the disk of $node" "$work/thief/$node" shopkeeper
+    check_hidden "on the disk of $node" "$work/thief/$node" shopkeeper bookkeeping
     check "the names and addresses of nodes are" has_text "$work/thief/$node" beta
 done
 check "a copy does not start without the key file" starts alpha 'needs the key file'
@@ -41,7 +46,7 @@ check "with the key file it does: keep the two apart" starts alpha 'started: nod
 # --- a backup
 mkdir "$work/loot"
 run cp "$work/monday.qhbackup" "$work/loot/"
-check_hidden "in a backup" "$work/loot" shopkeeper
+check_hidden "in a backup" "$work/loot" shopkeeper bookkeeping
 backup_opens() { "$quadhsm" backup verify "$work/loot/monday.qhbackup" --recovery "$1"; } # FILE
 run node_restart alpha
 run node_restart beta

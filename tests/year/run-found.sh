@@ -15,7 +15,7 @@ must qh backup key --out recovery "${so[@]}"
 # ---- a backup that is killed between two pages does not hold up the next one
 kill_command 2 qh cluster backup first --control alpha/control.sock
 must qh cluster backup first --control alpha/control.sock
-must grep -q "backup given up" alpha.log
+must soon grep -q "backup given up" alpha.log
 must qh backup verify first --recovery recovery
 
 # ---- a key that was destroyed, restored from a backup and destroyed again is kept twice, and is one key

@@ -11,7 +11,7 @@ client=  # the folder of the client that commands connect as
 signers= # the key files of the officers who approve
 cutoff=()
 quickhash=$bin/tests/lib/.libs/quickhash.so
-preload=$(find /usr/lib -name libfaketimeMT.so.1 | head -n 1):${LD_PRELOAD:-$quickhash}
+preload=$(faketime_find):${LD_PRELOAD:-$quickhash}
 unset LD_PRELOAD
 export FAKETIME_TIMESTAMP_FILE=$work/clock FAKETIME_NO_CACHE=1 NO_FAKE_STAT=1
 export FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0
