@@ -375,8 +375,9 @@ static CKR_RESULT open_kept_slots(void)
 static void free_tables(void)
 {
     struct handle_item *item;
+    size_t cursor = 0;
 
-    while ((item = handle_any(&module.sessions)) != NULL) {
+    while ((item = handle_scan(&module.sessions, &cursor)) != NULL) {
         struct session *session = (struct session *)item;
 
         handle_remove(&module.sessions, item);

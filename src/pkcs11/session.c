@@ -115,20 +115,21 @@ CK_RV impl_C_CloseSession(CK_SESSION_HANDLE handle)
     return CKR_OK;
 }
 
-/* Return a reference to any session of @slot, or NULL if there is none. */
-static struct session *hold_any(const struct slot *slot)
+/* Return a reference to a session of @slot from @cursor on, or NULL if there is none. */
+static struct session *hold_next(const struct slot *slot, size_t *cursor)
 {
-    struct handle_table *table = module_sessions();
+    struct handle_item *item;
     struct session *found = NULL;
 
     module_lock();
-    for (size_t i = 0; i < table->bucket_count && found == NULL; i++) {
-        struct handle_item *item = table->buckets[i];
-
+    while (found == NULL && (item = handle_scan(module_sessions(), cursor)) != NULL) {
         while (item != NULL && ((struct session *)item)->slot != slot) {
             item = item->next;
         }
         found = (struct session *)item;
+        if (found == NULL) {
+            ++*cursor;
+        }
     }
     if (found != NULL) {
         found->references++;
@@ -140,8 +141,9 @@ static struct session *hold_any(const struct slot *slot)
 static void close_all(struct slot *slot)
 {
     struct session *session;
+    size_t cursor = 0;
 
-    while ((session = hold_any(slot)) != NULL) {
+    while ((session = hold_next(slot, &cursor)) != NULL) {
         module_lock();
         module_close_session(session);
         module_unlock();

@@ -96,11 +96,11 @@ void handle_remove(struct handle_table *table, struct handle_item *item)
     table->count--;
 }
 
-struct handle_item *handle_any(const struct handle_table *table)
+struct handle_item *handle_scan(const struct handle_table *table, size_t *cursor)
 {
-    for (size_t i = 0; i < table->bucket_count; i++) {
-        if (table->buckets[i] != NULL) {
-            return table->buckets[i];
+    for (; *cursor < table->bucket_count; ++*cursor) {
+        if (table->buckets[*cursor] != NULL) {
+            return table->buckets[*cursor];
         }
     }
     return NULL;

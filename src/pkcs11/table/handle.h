@@ -34,7 +34,9 @@ QH_RESULT handle_add(struct handle_table *table, struct handle_item *item);
 struct handle_item *handle_find(const struct handle_table *table, uint64_t handle);
 void handle_remove(struct handle_table *table, struct handle_item *item);
 
-/* Any item, or NULL. Use this to empty the table. */
-struct handle_item *handle_any(const struct handle_table *table);
+/* Advance @cursor, which starts at 0, to a bucket that is not empty, and return its first item.
+ * NULL if there is none. The table may grow between calls, because no item then moves to a lower
+ * bucket. */
+struct handle_item *handle_scan(const struct handle_table *table, size_t *cursor);
 
 #endif

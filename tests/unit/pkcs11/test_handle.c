@@ -61,9 +61,37 @@ START_TEST(a_number_is_given_once_even_after_the_table_was_closed)
     ck_assert_int_eq(handle_add(&table, &second), QH_OK);
     ck_assert_uint_gt(second.handle, first.handle);
     ck_assert_ptr_null(handle_find(&table, first.handle));
-    ck_assert_ptr_eq(handle_any(&table), &second);
+    ck_assert_ptr_eq(handle_find(&table, second.handle), &second);
     handle_table_close(&table);
-    ck_assert_ptr_null(handle_any(&table));
+    ck_assert_ptr_null(handle_find(&table, second.handle));
+}
+END_TEST
+
+START_TEST(one_scan_reaches_every_item_of_a_table_that_grows_meanwhile)
+{
+    static struct handle_item items[1000];
+    struct handle_table table = {.last = 0};
+    struct handle_item *item;
+    size_t cursor = 0;
+    size_t added = 0;
+
+    handle_table_init(&table, 1000);
+    ck_assert_ptr_null(handle_scan(&table, &cursor));
+    while (added < 100) {
+        ck_assert_int_eq(handle_add(&table, &items[added++]), QH_OK);
+    }
+    for (size_t before = 0; (item = handle_scan(&table, &cursor)) != NULL; before = cursor) {
+        ck_assert_uint_ge(cursor, before);
+        handle_remove(&table, item);
+        while (cursor >= 50 && added < 1000) {
+            ck_assert_int_eq(handle_add(&table, &items[added++]), QH_OK);
+        }
+    }
+    ck_assert_uint_eq(added, 1000);
+    for (size_t i = 0; i < 100; i++) {
+        ck_assert_ptr_null(handle_find(&table, items[i].handle));
+    }
+    handle_table_close(&table);
 }
 END_TEST
 
@@ -234,6 +262,7 @@ TEST_MAIN()
     tcase_add_test(handles, a_handle_is_found_until_it_is_removed);
     tcase_add_test(handles, a_table_takes_as_many_as_it_may_and_not_one_more);
     tcase_add_test(handles, a_number_is_given_once_even_after_the_table_was_closed);
+    tcase_add_test(handles, one_scan_reaches_every_item_of_a_table_that_grows_meanwhile);
     suite_add_tcase(suite, handles);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_token_object_has_the_same_handle_whenever_it_is_seen);
