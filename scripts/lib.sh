@@ -14,10 +14,14 @@ quick_shell=(CONFIG_SHELL=/bin/dash _G_HAVE_XSI_OPS=yes)
 # The folders in which tests spend most of their time.
 busy_folders='raft-glue src/base src/crypto src/history src/hsm src/store src/wire'
 
-# Print a word for CFLAGS on the command line of make, which optimises only the objects of some folders.
-optimised_in() { # FOLDERS
+# Print a word for CFLAGS on the command line of make, which gives the objects of some folders other flags.
+flags_in() { # FOLDERS THEIR-FLAGS OTHER-FLAGS
     # shellcheck disable=SC2016 # make expands it
-    printf '$(if $(filter $(addsuffix /%%,%s),$@),-O1,-O0 -U_FORTIFY_SOURCE)' "$1"
+    printf '$(if $(filter $(addsuffix /%%,%s),$@),%s,%s)' "$1" "$2" "$3"
+}
+
+optimised_in() { # FOLDERS
+    flags_in "$1" -O1 '-O0 -U_FORTIFY_SOURCE'
 }
 
 # The packages for each purpose. Each script installs only those that it needs. etcd-server and

@@ -45,15 +45,18 @@ generate_sources() { # NAME
 }
 
 # Only the folders whose code runs often are optimised. The rest would take longer to optimise than to run.
-make_sanitized() { # NAME WHAT FOLDERS TARGET... [VARIABLE=VALUE]...
-    step "$1" "$2" make -k -j"$jobs" -C "$build/$1" "${@:4}" CFLAGS="-g1 $(optimised_in "$3") -Werror"
+make_sanitized() { # NAME WHAT FOLDERS FLAGS TARGET... [VARIABLE=VALUE]...
+    step "$1" "$2" make -k -j"$jobs" -C "$build/$1" "${@:5}" CFLAGS="-g1 $(optimised_in "$3") $4 -Werror"
 }
 
 # One build for three parts: warnings, sanitized unit tests, fuzzing.
 make_with_clang() { # TARGET...
+    local unfuzzed='tests/unit tests/bench tests/drill tests/search tests/sim tests/torture tools src/crypto/avx512'
+
     # With all checks of UBSan, clang needs minutes for the files of unrolled vector code. ASan
     # finds what the omitted ones would.
-    make_sanitized clang "clang, warnings are errors" "$busy_folders" "$@" \
+    make_sanitized clang "clang, warnings are errors" "$busy_folders" \
+        "$(flags_in "$unfuzzed" -fno-sanitize=fuzzer-no-link '')" "$@" \
         RSA8_CFLAGS="$(make_words clang RSA8_CFLAGS | tr '\n' ' ')\
 -fno-sanitize=alignment,null,object-size,pointer-overflow,array-bounds"
 }
@@ -111,7 +114,7 @@ thread_programs() {
 
 make_with_tsan() { # PROGRAM...
     configure_in tsan --enable-sanitize=thread CFLAGS='-g1 -O1' && generate_sources tsan &&
-        make_sanitized tsan "ThreadSanitizer" 'src raft-glue proto' "$@" tests/lib/quickhash.la
+        make_sanitized tsan "ThreadSanitizer" 'src raft-glue proto' '' "$@" tests/lib/quickhash.la
 }
 
 build_tsan() {
