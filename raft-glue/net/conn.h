@@ -111,6 +111,7 @@ struct conn {
     bool gone;      /* the stream ended because the peer's process did */
     bool timed_out; /* the kernel gave up, because the peer acknowledged nothing */
     char detail[TLS_TEXT_ROOM];
+    bool displaced; /* closed because too many connections are open */
 
     uv_tcp_t tcp;
     uv_timer_t timer; /* for the handshake, for idle time or on_watch(), or for DRAINING */

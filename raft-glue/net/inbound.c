@@ -124,6 +124,7 @@ static void keep_limit(struct transport *transport)
 
     if (count_open(transport) > transport->inbound_max && stranger != NULL) {
         transport->env.counters.refused++;
+        stranger->displaced = true;
         conn_close(stranger, QH_ELIMIT, true);
     }
 }

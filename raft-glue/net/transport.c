@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "base/assert.h"
 #include "base/host.h"
 #include "base/log.h"
@@ -59,7 +60,8 @@ static const char *advice(const struct conn *conn)
         return "check that both certificates are valid now and from the cluster's authority";
     case QH_EMALFORMED:
     case QH_ELIMIT:
-        return "check that the peer is quadhsmd of a compatible version";
+        return conn->displaced ? "let only the cluster's nodes reach the port for peers"
+                               : "check that the peer is quadhsmd of a compatible version";
     case QH_ENOTFOUND:
         return "check the host name; trying again";
     default:
@@ -103,6 +105,16 @@ static const char *what_happened(const struct conn *conn)
     return conn->name[0] != '\0' ? "no greeting from a peer" : "refused a connection";
 }
 
+static const char *cause(const struct transport *transport, const struct conn *conn)
+{
+    if (conn->displaced) {
+        return explain_text("the port for peers has %u connections, which is the limit",
+                            transport->inbound_max);
+    }
+    return conn->status == QH_ELIMIT ? "a message is larger than the protocol allows"
+                                     : err_message(conn->status);
+}
+
 void transport_explain(struct transport *transport, const struct conn *conn, const char *who)
 {
     struct transport_note note = {
@@ -116,7 +128,7 @@ void transport_explain(struct transport *transport, const struct conn *conn, con
     transport->notes[transport->note_next] = note;
     transport->note_next = (transport->note_next + 1) % TRANSPORT_NOTES_MAX;
     (void)snprintf(line, sizeof line, "%s: %s (%s) peer=%s address=%s; %s", what_happened(conn),
-                   err_message(conn->status), conn->detail, who, conn->address, advice(conn));
+                   cause(transport, conn), conn->detail, who, conn->address, advice(conn));
     switch (level_of(conn)) {
     case LOG_LEVEL_ERROR:
         log_error("%s", line);

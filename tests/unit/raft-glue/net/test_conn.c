@@ -234,7 +234,7 @@ static int large_hello(struct fixture *parent, void *data)
 START_TEST(a_hello_larger_than_any_ends_the_connection_at_its_announcement)
 {
     run(large_hello, NULL);
-    ck_assert(fixture_logged(&fixture, "a named limit would be exceeded"));
+    ck_assert(fixture_logged(&fixture, "a message is larger than the protocol allows"));
 }
 END_TEST
 
@@ -337,8 +337,8 @@ START_TEST(a_frame_above_the_rpc_limit_ends_the_connection_at_its_announcement)
     ck_assert_uint_eq(fixture.nodes[1].in_up[TRANSPORT_RPC][1], 1);
     ck_assert_uint_eq(fixture.nodes[1].in_down[TRANSPORT_RPC][1], 1);
     ck_assert_uint_eq(fixture.nodes[1].gone[TRANSPORT_RPC][1], 0);
-    ck_assert(
-        fixture_logged(&fixture, "lost a peer's connection: a named limit would be exceeded"));
+    ck_assert(fixture_logged(
+        &fixture, "lost a peer's connection: a message is larger than the protocol allows"));
 }
 END_TEST
 

@@ -382,7 +382,8 @@ START_TEST(a_stranger_does_not_take_the_place_of_a_peer)
     ck_assert(transport_connected(fixture.nodes[0].transport, TRANSPORT_RAFT, 2));
     ck_assert(transport_connected(fixture.nodes[0].transport, TRANSPORT_RPC, 2));
     ck_assert_uint_eq(beta()->in_down[TRANSPORT_RAFT][1] + beta()->in_down[TRANSPORT_RPC][1], 0);
-    ck_assert(fixture_logged(&fixture, "a named limit would be exceeded"));
+    ck_assert(fixture_logged(&fixture, "the port for peers has 2 connections, which is the limit"));
+    ck_assert(fixture_logged(&fixture, "let only the cluster's nodes reach the port"));
     (void)close(fd);
 }
 END_TEST
