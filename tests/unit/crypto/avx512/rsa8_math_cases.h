@@ -1,5 +1,6 @@
 /* Tests the arithmetic of rsa8_math.h against OpenSSL's, with random numbers and edge cases. One
- * file for each key size includes this. QH_SEED repeats a run. */
+ * file for each key size includes this. QH_SEED repeats a run. Frequent steps use QH_ASSERT,
+ * because each check of Check is a system call. */
 #include "crypto/avx512/rsa8_math.h"
 
 #include <openssl/bn.h>
@@ -7,6 +8,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/assert.h"
 #include "crypto/avx512/rsa8.h"
 #include "tests/lib/test.h"
 
@@ -48,9 +50,9 @@ static void fill(BIGNUM *number, int bits)
     for (unsigned i = 0; i <= RSA8_WORDS_MAX; i++) {
         words[i] = next_random();
     }
-    ck_assert_ptr_nonnull(BN_bin2bn((const uint8_t *)words, (bits + 7) / 8, number));
+    QH_ASSERT(BN_bin2bn((const uint8_t *)words, (bits + 7) / 8, number) != NULL);
     if (BN_num_bits(number) > bits) {
-        ck_assert_int_eq(BN_mask_bits(number, bits), 1);
+        QH_ASSERT(BN_mask_bits(number, bits) == 1);
     }
 }
 
@@ -73,8 +75,8 @@ static void get(BIGNUM *number, const __m512i *vectors, int lane, int count)
     BN_zero(number);
     for (int i = count - 1; i >= 0; i--) {
         _mm512_storeu_si512(lanes, vectors[i]);
-        ck_assert_int_eq(BN_lshift(number, number, RSA8_DIGIT_BITS), 1);
-        ck_assert_int_eq(BN_add_word(number, lanes[lane]), 1);
+        QH_ASSERT(BN_lshift(number, number, RSA8_DIGIT_BITS) == 1);
+        QH_ASSERT(BN_add_word(number, lanes[lane]) == 1);
     }
 }
 
@@ -92,12 +94,12 @@ static void put_modulus(struct field *field, int lane)
 
     BN_set_bit(r, (int)RSA8_DIGIT_BITS * field->count);
     BN_set_bit(digit, RSA8_DIGIT_BITS);
-    ck_assert_ptr_nonnull(BN_mod_inverse(field->r_inverse[lane], r, modulus, ctx));
+    QH_ASSERT(BN_mod_inverse(field->r_inverse[lane], r, modulus, ctx) != NULL);
     put(field->moduli.value, lane, modulus, field->count);
-    ck_assert_int_eq(BN_mod_sqr(value, r, modulus, ctx), 1);
+    QH_ASSERT(BN_mod_sqr(value, r, modulus, ctx) == 1);
     put(field->moduli.square, lane, value, field->count);
-    ck_assert_ptr_nonnull(BN_mod_inverse(value, modulus, digit, ctx));
-    ck_assert_int_eq(BN_sub(value, digit, value), 1);
+    QH_ASSERT(BN_mod_inverse(value, modulus, digit, ctx) != NULL);
+    QH_ASSERT(BN_sub(value, digit, value) == 1);
     put(&field->moduli.inverse, lane, value, 1);
     BN_free(r);
     BN_free(digit);

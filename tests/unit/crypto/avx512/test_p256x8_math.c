@@ -1,5 +1,6 @@
 /* Tests the arithmetic of p256x8_math.h against OpenSSL's, with random numbers and edge cases.
- * QH_SEED repeats a run. */
+ * QH_SEED repeats a run. Frequent steps use QH_ASSERT, because each check of Check is a system
+ * call. */
 #include "crypto/avx512/p256x8_math.h"
 
 #include <openssl/bn.h>
@@ -9,6 +10,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/assert.h"
 #include "tests/lib/test.h"
 
 #define ROUNDS 2000u
@@ -32,8 +34,8 @@ static BIGNUM *number_of(const struct constant *constant)
     BIGNUM *number = BN_new();
 
     for (int i = DIGITS - 1; i >= 0; i--) {
-        ck_assert_int_eq(BN_lshift(number, number, RSA8_DIGIT_BITS), 1);
-        ck_assert_int_eq(BN_add_word(number, constant->digits[i]), 1);
+        QH_ASSERT(BN_lshift(number, number, RSA8_DIGIT_BITS) == 1);
+        QH_ASSERT(BN_add_word(number, constant->digits[i]) == 1);
     }
     return number;
 }
@@ -48,7 +50,7 @@ static void setup(void)
     p = number_of(&p256_p);
     n = number_of(&p256_n);
     r = BN_new();
-    ck_assert_int_eq(BN_set_bit(r, RSA8_DIGIT_BITS * DIGITS), 1);
+    QH_ASSERT(BN_set_bit(r, RSA8_DIGIT_BITS * DIGITS) == 1);
     ck_assert_int_eq(p256x8_begin(), QH_OK);
 }
 
@@ -70,18 +72,18 @@ static void choose(BIGNUM *number, const BIGNUM *modulus, BN_ULONG times)
         BN_zero(number);
         return;
     case 1:
-        ck_assert_int_eq(BN_one(number), 1);
+        QH_ASSERT(BN_one(number) == 1);
         return;
     case 2:
-        ck_assert_ptr_nonnull(BN_copy(number, modulus));
+        QH_ASSERT(BN_copy(number, modulus) != NULL);
         return;
     case 3:
-        ck_assert_int_eq(BN_sub(number, modulus, BN_value_one()), 1);
+        QH_ASSERT(BN_sub(number, modulus, BN_value_one()) == 1);
         return;
     case 4:
-        ck_assert_ptr_nonnull(BN_copy(number, modulus));
-        ck_assert_int_eq(BN_mul_word(number, times), 1);
-        ck_assert_int_eq(BN_sub_word(number, 1), 1);
+        QH_ASSERT(BN_copy(number, modulus) != NULL);
+        QH_ASSERT(BN_mul_word(number, times) == 1);
+        QH_ASSERT(BN_sub_word(number, 1) == 1);
         return;
     default:
         break;
@@ -89,10 +91,10 @@ static void choose(BIGNUM *number, const BIGNUM *modulus, BN_ULONG times)
     for (int i = 0; i < 5; i++) {
         words[i] = next_random();
     }
-    ck_assert_ptr_nonnull(BN_bin2bn((const uint8_t *)words, sizeof words, number));
-    ck_assert_int_eq(BN_nnmod(number, number, modulus, ctx), 1);
+    QH_ASSERT(BN_bin2bn((const uint8_t *)words, sizeof words, number) != NULL);
+    QH_ASSERT(BN_nnmod(number, number, modulus, ctx) == 1);
     for (BN_ULONG i = next_random() % times; i > 0; i--) {
-        ck_assert_int_eq(BN_add(number, number, modulus), 1);
+        QH_ASSERT(BN_add(number, number, modulus) == 1);
     }
 }
 
@@ -118,10 +120,10 @@ static void get(BIGNUM *number, const struct number *vectors, int lane)
 
         _mm512_storeu_si512(lanes, vectors->digits[i]);
         constant.digits[i] = lanes[lane];
-        ck_assert_uint_le(lanes[lane], RSA8_DIGIT_MASK);
+        QH_ASSERT(lanes[lane] <= RSA8_DIGIT_MASK);
     }
     value = number_of(&constant);
-    ck_assert_ptr_nonnull(BN_copy(number, value));
+    QH_ASSERT(BN_copy(number, value) != NULL);
     BN_free(value);
 }
 
@@ -133,14 +135,14 @@ static void check(const struct number *vectors, int lane, const BIGNUM *expected
     BIGNUM *actual = BN_new(), *limit = BN_new(), *rest = BN_new();
 
     get(actual, vectors, lane);
-    ck_assert_int_eq(BN_lshift1(limit, modulus), 1);
+    QH_ASSERT(BN_lshift1(limit, modulus) == 1);
     if (more > 0) {
-        ck_assert_int_eq(BN_set_bit(rest, more), 1);
-        ck_assert_int_eq(BN_add(limit, limit, rest), 1);
+        QH_ASSERT(BN_set_bit(rest, more) == 1);
+        QH_ASSERT(BN_add(limit, limit, rest) == 1);
     }
     ck_assert_int_lt(BN_cmp(actual, limit), 0);
-    ck_assert_int_eq(BN_nnmod(actual, actual, modulus, ctx), 1);
-    ck_assert_int_eq(BN_nnmod(rest, expected, modulus, ctx), 1);
+    QH_ASSERT(BN_nnmod(actual, actual, modulus, ctx) == 1);
+    QH_ASSERT(BN_nnmod(rest, expected, modulus, ctx) == 1);
     ck_assert_int_eq(BN_cmp(actual, rest), 0);
     BN_free(actual);
     BN_free(limit);
@@ -155,7 +157,7 @@ START_TEST(products_are_openssls)
     struct number left = {{zero()}}, right = left, product, square_;
     BIGNUM *lefts[LANES], *rights[LANES], *inverse = BN_new(), *expected = BN_new();
 
-    ck_assert_ptr_nonnull(BN_mod_inverse(inverse, r, modulus, ctx));
+    QH_ASSERT(BN_mod_inverse(inverse, r, modulus, ctx) != NULL);
     for (int lane = 0; lane < LANES; lane++) {
         lefts[lane] = BN_new();
         rights[lane] = BN_new();
@@ -218,10 +220,10 @@ START_TEST(differences_are_openssls)
         }
         settle(&sum);
         for (int lane = 0; lane < LANES; lane++) {
-            ck_assert_int_eq(BN_sub(expected, lefts[lane], rights[lane]), 1);
+            QH_ASSERT(BN_sub(expected, lefts[lane], rights[lane]) == 1);
             check(&difference, lane, expected, p, 256 - 27);
-            ck_assert_int_eq(BN_sub(expected, expected, rights[lane]), 1);
-            ck_assert_int_eq(BN_sub(expected, expected, rights[lane]), 1);
+            QH_ASSERT(BN_sub(expected, expected, rights[lane]) == 1);
+            QH_ASSERT(BN_sub(expected, expected, rights[lane]) == 1);
             check(&sum, lane, expected, p, 256 - 27);
         }
     }
@@ -253,10 +255,10 @@ START_TEST(inverses_are_inverses)
         multiply_n(&scalars, &scalars, &scalar);
         for (int lane = 0; lane < LANES; lane++) {
             get(number, &field, lane);
-            ck_assert_int_eq(BN_nnmod(value, number, p, ctx), 1);
+            QH_ASSERT(BN_nnmod(value, number, p, ctx) == 1);
             check(&fields, lane, BN_is_zero(value) ? value : r, p, 0);
             get(number, &scalar, lane);
-            ck_assert_int_eq(BN_nnmod(value, number, n, ctx), 1);
+            QH_ASSERT(BN_nnmod(value, number, n, ctx) == 1);
             check(&scalars, lane, BN_is_zero(value) ? value : r, n, 0);
         }
     }
@@ -292,10 +294,10 @@ START_TEST(multiples_of_the_generator_are_openssls)
             ck_assert_int_eq(EC_POINT_mul(group, expected, scalars[lane], NULL, NULL, ctx), 1);
             ck_assert_int_eq(EC_POINT_get_affine_coordinates(group, expected, x, NULL, ctx), 1);
             get(left, &point.x, lane);
-            ck_assert_int_eq(BN_mod_mul(left, left, BN_value_one(), p, ctx), 1);
+            QH_ASSERT(BN_mod_mul(left, left, BN_value_one(), p, ctx) == 1);
             get(right, &power, lane);
             ck_assert(!BN_is_zero(right));
-            ck_assert_int_eq(BN_mod_mul(right, right, x, p, ctx), 1);
+            QH_ASSERT(BN_mod_mul(right, right, x, p, ctx) == 1);
             ck_assert_int_eq(BN_cmp(left, right), 0);
             BN_free(left);
             BN_free(right);
