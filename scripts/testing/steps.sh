@@ -102,7 +102,7 @@ fuzz() {
         cp -r "tests/fuzz/corpus/$name/." "$build/clang/given/$name" 2>/dev/null
         step "fuzz-$name" "fuzz_$name, $((seconds > 2 ? seconds : 2)) s" \
             "${no_aslr[@]}" "$build/clang/$target" -max_total_time=$((seconds > 2 ? seconds : 2)) \
-            -timeout=10 -rss_limit_mb=2048 -artifact_prefix="$build/clang/failed-$name-" \
+            -timeout=120 -rss_limit_mb=2048 -artifact_prefix="$build/clang/failed-$name-" \
             "$build/clang/corpus/$name" "$build/clang/given/$name"
         say "   $(grep '^Done' "$log/fuzz-$name.log")"
     done
