@@ -1,6 +1,8 @@
 /* Cheap stand-ins. The linker puts them in place of the real functions. */
+#define OPENSSL_SUPPRESS_DEPRECATED /* RAND_set_rand_method() covers all library contexts */
 #include "tests/search/cheap.h"
 
+#include <openssl/rand.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -53,12 +55,20 @@ static const char *random_name(void)
     return "search";
 }
 
+static int fill_for_openssl(unsigned char *base, int size)
+{
+    fill_random(base, (size_t)size);
+    return 1;
+}
+
 void cheap_open(void)
 {
+    static const RAND_METHOD method = {.bytes = fill_for_openssl};
     static randombytes_implementation source = {
         .implementation_name = random_name, .random = one_random, .buf = fill_random};
 
     QH_ASSERT(randombytes_set_implementation(&source) == 0);
+    QH_ASSERT(RAND_set_rand_method(&method) == 1);
     MUST(secret_setup());
 }
 

@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Make libsodium's random bytes the same in each run. Call this first. */
+/* Make the random bytes of libsodium and OpenSSL the same in each run. Call this first. */
 void cheap_open(void);
 
 /* The next number of the generator with this state (SplitMix64). */
