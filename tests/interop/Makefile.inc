@@ -36,6 +36,9 @@ EXTRA_DIST += conf/openvpn-pin tests/interop/README.md tests/interop/Authority.j
 	tests/interop/always.go tests/interop/conform_faulty.c tests/interop/signer.go tests/interop/calls tests/interop/datakey.sh \
 	tests/interop/engine.sh tests/interop/lib.sh tests/interop/network.sh tests/interop/steady.sh tests/interop/tls.sh
 
+clean-local:
+	rm -rf tests/interop/go-cache
+
 check_PROGRAMS += tests/interop/qh-handshakes
 tests_interop_qh_handshakes_SOURCES = tests/interop/handshakes.c
 tests_interop_qh_handshakes_LDADD = libqh-base.la $(OPENSSL_LIBS)

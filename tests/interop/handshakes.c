@@ -8,6 +8,7 @@
  * with SIGTERM, and says for each target and in all "N handshakes, F failed, longest X ms". Exit
  * status: 0 if none failed, and each target had one. */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <getopt.h>
 #include <netinet/in.h>
 #include <openssl/err.h>
@@ -109,8 +110,12 @@ static bool shake_hands(const struct target *target, int fd, char text[TEXT_ROOM
         SSL_free(ssl);
         return complain(text, "no memory or no socket");
     }
-    ERR_clear_error();
-    result = SSL_connect(ssl);
+    /* With a time limit on the socket, even a pause of the process interrupts a read. */
+    do {
+        ERR_clear_error();
+        errno = 0;
+        result = SSL_connect(ssl);
+    } while (result != 1 && errno == EINTR && SSL_get_error(ssl, result) == SSL_ERROR_WANT_READ);
     good = result == 1 || complain_tls(text, ssl, result);
     if (good && SSL_session_reused(ssl)) {
         good = complain(text, "the session was resumed");

@@ -14,15 +14,22 @@ given_config=${QUADHSM_CONFIG:-}
 . "$(dirname "${BASH_SOURCE[0]}")/../lib/cluster.sh"
 MODULE=${MODULE:-$bin/.libs/libquadhsm-pkcs11.so}
 partition=interop
+gopath=/usr/share/gocode
 
 # The programs that load the module are not sanitized.
 refuse_sanitizers() {
     [ "${QH_SANITIZE:-no}" = no ] || skip "a sanitized build"
 }
 
+# Runs a command that may change records, and waits until both nodes of a pair have the change. The next process may
+# read from either node, and a follower with a slow disk applies a change late.
+replicated() { # COMMAND...
+    "$@" && { [ -z "${node_number[beta]:-}" ] || nodes_catch_up alpha beta; }
+}
+
 make_partition() {
     run partition_make interop
-    run client_make app interop
+    run replicated client_make app interop
     export QUADHSM_CONFIG=$work/app/client.yaml
     PIN_FILE=$pins/co
     PIN=$(cat "$PIN_FILE") SO_PIN=$(cat "$pins/po")
@@ -34,7 +41,18 @@ as_officer() { # COMMAND...
 }
 
 new_key() { # LABEL TYPE
-    key generate --label "$1" --type "$2"
+    replicated key generate --label "$1" --type "$2"
+}
+
+# Puts a certificate into the token.
+write_certificate() { # DER-FILE OPTION...
+    replicated pkcs11-tool --module "$MODULE" --login --pin "$PIN" --write-object "$1" --type cert "${@:2}"
+}
+
+# Builds with Debian's Go packages, and nothing from the network. The scenarios share the compiled packages.
+go_build() { # PROGRAM SOURCE...
+    env -u GOFLAGS GO111MODULE=off GOPATH="$gopath" GOCACHE="$bin/tests/interop/go-cache" CGO_ENABLED=1 CC=gcc \
+        go build -p 2 -ldflags='-s -w' -o "$work/$1" "${@:2}"
 }
 
 start_cluster() {

@@ -9,15 +9,8 @@
 # shellcheck source=tests/interop/steady.sh
 . "$(dirname "$0")/steady.sh"
 need go gcc
-gopath=/usr/share/gocode
 [ -d "$gopath/src/github.com/ThalesIgnite/crypto11" ] || skip "crypto11 is not installed"
 programs=(openbao step-ca cosign kubernetes ejbca)
-
-# Nothing of a user's own, nothing from the network.
-builds() {
-    env -u GOFLAGS GO111MODULE=off GOPATH="$gopath" GOCACHE="$work/go" CGO_ENABLED=1 CC=gcc \
-        go build -p 2 -o "$work/calls" "$top_srcdir"/tests/interop/calls/*.go
-}
 
 start_programs() {
     local name
@@ -29,6 +22,7 @@ start_programs() {
     for name in "${programs[@]}"; do
         process_soon "$name" grep -q '^ready' "$work/$name.log" || return 1
     done
+    nodes_catch_up alpha beta
 }
 
 # Succeeds if each program did all of its work, also after the nodes came back.
@@ -59,7 +53,7 @@ say_programs() { # WHEN
 }
 
 start_pair
-check "the program is built" builds
+check "the program is built" go_build calls "$top_srcdir"/tests/interop/calls/*.go
 for name in "${programs[@]}"; do
     check "$name makes its keys and uses them" "$work/calls" "$name" "$MODULE" "$PIN_FILE"
 done

@@ -87,8 +87,7 @@ refuses_changed_program() {
 # The certificate is the token's, too.
 finds_certificate() {
     openssl x509 -in "$work/rsa.crt" -outform DER -out "$work/rsa.der" &&
-        pkcs11-tool --module "$MODULE" --login --pin "$PIN" --write-object "$work/rsa.der" --type cert \
-            --label rsa &&
+        write_certificate "$work/rsa.der" --label rsa &&
         rm -f "$work/signed.exe" &&
         osslsigncode sign -pkcs11module "$MODULE" -readpass "$PIN_FILE" \
             -pkcs11cert "pkcs11:token=interop;object=rsa;type=cert" \

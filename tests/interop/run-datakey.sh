@@ -26,10 +26,13 @@ unwraps() {
     unwrap "$work/key.32" | cmp - "$work/kept"
 }
 
+# The last byte of the ciphertext, before the 18 bytes of the tag, gets the next value.
 is_refused() {
-    cp "$work/key.32" "$work/changed" && printf '\377' |
-        dd of="$work/changed" bs=1 seek=$(($(stat -c %s "$work/changed") - 20)) conv=notrunc &&
-        not unwrap "$work/changed"
+    {
+        head -c -19 "$work/key.32"
+        tail -c 19 "$work/key.32" | head -c 1 | tr '\000-\377' '\001-\377\000'
+        tail -c 18 "$work/key.32"
+    } >"$work/changed" && not unwrap "$work/changed"
 }
 
 check "a key and its certificate are made" makes_key

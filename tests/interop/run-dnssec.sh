@@ -42,6 +42,9 @@ write_config() {
 server:
     rundir: "$work/run"
     listen: $host@5300
+    tcp-io-timeout: 40000
+control:
+    timeout: 40
 log:
   - target: stderr
     any: info
@@ -85,7 +88,7 @@ imports_keys() {
     for kind in yes:no:11 no:yes:22; do
         id=$(printf "${kind##*:}%.0s" $(seq 20))
         kind=${kind%:*}
-        key generate --type ec:P-256 --label own.test --id "$id" &&
+        replicated key generate --type ec:P-256 --label own.test --id "$id" &&
             keymgr -c "$work/knot.conf" own.test import-pkcs11 "$id" algorithm=ecdsap256sha256 \
                 ksk="${kind%:*}" zsk="${kind#*:}" || return 1
     done
@@ -97,7 +100,7 @@ imports_key_of_bind() {
 
     id=$(printf '33%.0s' $(seq 20))
     moved=$work/$(dnssec-keygen -q -K "$work" -a ECDSAP256SHA256 -f KSK moved.test) &&
-        key import "$moved.private" --label moved.test --id "$id" &&
+        replicated key import "$moved.private" --label moved.test --id "$id" &&
         keymgr -c "$work/knot.conf" moved.test import-pkcs11 "$id" algorithm=ecdsap256sha256 ksk=yes zsk=yes
 }
 
@@ -116,7 +119,7 @@ control() {
 }
 
 ask() { # NAME TYPE [OPTION...]
-    kdig "@$host" -p 5300 +tcp "$@"
+    kdig "@$host" -p 5300 +tcp +timeout=40 "$@"
 }
 
 key_count_is() { # DOMAIN COUNT
@@ -160,6 +163,7 @@ check "a zone is signed by keys that Knot made, ECDSA" is_signed ecdsa.test
 check "a zone is signed by keys that Knot made, RSA" is_signed rsa.test
 check "a zone is signed by keys that were there" is_signed own.test
 check "a zone is signed by the key from BIND" keeps_its_key
+run nodes_catch_up alpha beta
 check "zones change while each node is killed once" steady_outlives changes_both
 steady_say "Knot, a change of an ECDSA and of an RSA zone each"
 check "the changed ECDSA zone is signed well" is_verified ecdsa.test

@@ -26,7 +26,7 @@ stop_authority() {
 
 # The process goes on to the next check.
 outlives_each() {
-    pair_roll && sleep 0.5 && node_restart beta && grep -q '^ready' "$work/authority.log"
+    nodes_catch_up alpha beta && lose_each_node true && process_runs authority
 }
 
 outlives_both() {

@@ -17,7 +17,7 @@ private="$token;type=private;object"
 public="$token;type=public;object"
 
 user() {
-    p11tool --provider "$MODULE" --login "$@"
+    replicated p11tool --provider "$MODULE" --login "$@"
 }
 certify() {
     certtool --provider "$MODULE" --no-text "$@"

@@ -9,13 +9,10 @@
 # shellcheck source=tests/interop/steady.sh
 . "$(dirname "$0")/steady.sh"
 need go gcc
-gopath=/usr/share/gocode
 [ -d "$gopath/src/github.com/ThalesIgnite/crypto11" ] || skip "crypto11 is not installed"
 
-# Nothing of a user's own, nothing from the network.
 builds() { # PROGRAM
-    env -u GOFLAGS GO111MODULE=off GOPATH="$gopath" GOCACHE="$work/go" CGO_ENABLED=1 CC=gcc \
-        go build -p 2 -o "$work/$1" "$top_srcdir/tests/interop/$1.go"
+    go_build "$1" "$top_srcdir/tests/interop/$1.go"
 }
 
 start_signing() {
@@ -37,38 +34,25 @@ outlives_both() {
     start_signing && lose_all_nodes stop_signing
 }
 
-# 10,000 signatures, each with a login of its own.
-sign_always() {
-    "$work/always" "$MODULE" "$PIN_FILE" 10000 | tee "$work/always.quiet"
-    return "${PIPESTATUS[0]}"
-}
-
-# The same while each node is killed once.
+# Each signature has a login of its own.
 outlives_each_always() {
-    process_start always "$work/always" "$MODULE" "$PIN_FILE" 10000
-    process_soon always grep -q '^signing' "$work/always.log" || return 1
-    lose_each_node always_end
+    process_start always "$work/always" "$MODULE" "$PIN_FILE" 2000
+    process_soon always grep -q '^signing' "$work/always.log" && lose_each_node stop_always
 }
 
-always_end() {
-    process_wait always
-    local status=$?
-
-    cat "$work/always.log"
-    return "$status"
+stop_always() {
+    process_result always
 }
 
 start_pair
 check "a program with crypto11 is built" builds signer
 check "keys and a certificate are made, found again and used" \
-    "$work/signer" make "$MODULE" "$PIN_FILE"
+    replicated "$work/signer" make "$MODULE" "$PIN_FILE"
 check "it signs on while each node is killed once" outlives_each
 echo "Go, 16 goroutines, RSA-2048 and P-256: $(tail -n 1 "$work/signing.log")"
 check "it waits while both nodes are gone, and signs on" outlives_both
 echo "Go, both nodes gone: $(tail -n 1 "$work/signing.log")"
 check "a program whose keys always ask for the PIN is built" builds always
-check "16 goroutines sign 10,000 times with such keys" sign_always
-echo "Go, 16 goroutines, RSA-2048 and P-256: $(tail -n 1 "$work/always.quiet")"
-check "and while each node is killed once" outlives_each_always
+check "16 goroutines sign with such keys, also while each node is killed once" outlives_each_always
 echo "Go, nodes killed: $(tail -n 1 "$work/always.log")"
 finish

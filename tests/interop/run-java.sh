@@ -27,7 +27,7 @@ tool() { # COMMAND OPTION...
     local command=$1
 
     shift
-    "$command" "${quick[@]/#/-J}" "$@" "${store[@]}"
+    replicated "$command" "${quick[@]/#/-J}" "$@" "${store[@]}"
 }
 
 # Each key comes with a self-signed certificate. Their subjects differ, as doc/guides/java.md advises.

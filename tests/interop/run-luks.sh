@@ -44,8 +44,7 @@ make_key() {
     new_key disk rsa:2048 &&
         engine req -new -x509 -subj /CN=disk -days 2 -key "$(key_uri disk)" -outform DER \
             -out "$work/disk.der" &&
-        pkcs11-tool --module "$MODULE" --login --pin "$PIN" --write-object "$work/disk.der" --type cert \
-            --label disk
+        write_certificate "$work/disk.der" --label disk
 }
 
 enrols() {
@@ -81,6 +80,8 @@ check "the volume is put under the key" enrols
 check "the token is listed where it is to be called hardware" is_listed
 check "the volume is unlocked" unlocks
 check_not "a wrong PIN does not unlock it" unlock wrong-pin
+run nodes_catch_up alpha beta
+check "the right PIN still does" replicated unlocks
 check "it is unlocked again and again while each node is killed once" steady_outlives unlocks
 steady_say "LUKS, unlocked"
 check "unlocking waits while both nodes are gone, and goes on" steady_outlives_both unlocks

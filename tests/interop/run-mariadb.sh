@@ -14,6 +14,8 @@ need mariadbd mariadb mariadb-install-db
 [ -e /usr/lib/mysql/plugin/file_key_management.so ] || skip "MariaDB has no file_key_management"
 start_pair
 start_engine
+# The defaults write and read a log of 96 MB.
+small=(--innodb-log-file-size=4M --innodb-log-buffer-size=2M --innodb-buffer-pool-size=16M)
 
 make_keys() {
     printf '1;%s\n' "$(openssl rand -hex 32)" | wrap "$work/keys.cms"
@@ -21,7 +23,7 @@ make_keys() {
 
 install_database() {
     mariadb-install-db --no-defaults --datadir="$work/data" --auth-root-authentication-method=normal \
-        --skip-test-db --user="$(id -un)"
+        --skip-test-db --user="$(id -un)" "${small[@]}"
 }
 
 ask() { # SQL
@@ -33,7 +35,7 @@ start_database() {
     local status
 
     unwrap "$work/keys.cms" >"$work/keys" || return 1
-    process_start mariadb mariadbd --no-defaults --user="$(id -un)" --datadir="$work/data" \
+    process_start mariadb mariadbd --no-defaults --user="$(id -un)" --datadir="$work/data" "${small[@]}" \
         --socket="$work/mariadb.sock" --skip-networking --plugin-load-add=file_key_management \
         --file-key-management-filename="$work/keys" --innodb-encrypt-tables=FORCE --innodb-encrypt-log=ON
     process_soon mariadb ask 'SELECT 1'

@@ -56,7 +56,7 @@ server() { # OPTION...
 
 # The master writes its number when the process that was started here may have ended already.
 starts() {
-    server && soon test -s "$work/nginx.pid" && serves_soon "${targets[0]}"
+    server && soon test -s "$work/nginx.pid" && soon has_both_workers && serves_soon "${targets[0]}"
 }
 
 workers() {
@@ -64,6 +64,10 @@ workers() {
 
     master=$(cat "$work/nginx.pid")
     tr ' ' '\n' <"/proc/$master/task/$master/children" | grep . | sort
+}
+
+has_both_workers() {
+    [ "$(workers | wc -l)" -eq 2 ]
 }
 
 # The workers of before have ended when this returns; the master is the same.
@@ -74,7 +78,7 @@ reloads() {
     old=$(workers)
     server -s reload || return 1
     for _ in $(seq 1200); do
-        if [ -z "$(comm -12 <(echo "$old") <(workers))" ] && [ "$(workers | wc -l)" -eq 2 ]; then
+        if [ -z "$(comm -12 <(echo "$old") <(workers))" ] && has_both_workers; then
             [ "$(cat "$work/nginx.pid")" = "$master" ]
             return
         fi

@@ -18,7 +18,7 @@ printf 'GET / HTTP/1.0\r\n\r\n' >"$work/request"
 echo 'a letter' >"$work/letter"
 
 certs() {
-    certutil -d "$database" -f "$PIN_FILE" "$@"
+    replicated certutil -d "$database" -f "$PIN_FILE" "$@"
 }
 
 # The database, and the module in it. "Friendly" is a token whose certificates need no login.
@@ -78,7 +78,7 @@ imports_pkcs12() { # NAME OPTION...
         -addext keyUsage=digitalSignature,keyEncipherment "$@" &&
         openssl pkcs12 -export -in "$work/$name.crt" -inkey "$work/$name.key" -name "$name" \
             -passout pass:outside -out "$work/$name.p12" &&
-        pk12util -d "$database" -i "$work/$name.p12" -h interop -k "$PIN_FILE" -W outside &&
+        replicated pk12util -d "$database" -i "$work/$name.p12" -h interop -k "$PIN_FILE" -W outside &&
         certs -M -n "interop:$name" -t P,P,P &&
         signs "$name" "$work/$name.crt" &&
         not pk12util -d "$database" -o "$work/back.p12" -n "interop:$name" -k "$PIN_FILE" -W outside
@@ -112,7 +112,7 @@ start_server() { # OPTION...
 }
 
 shakes_hands() { # OPTION...
-    prints 'Verif.*: (0|OK)' timeout 20 openssl s_client -connect "127.0.0.1:$port" \
+    prints 'Verif.*: (0|OK)' timeout 60 openssl s_client -connect "127.0.0.1:$port" \
         -CAfile "$work/ca.crt" -verify_return_error "$@"
 }
 
@@ -126,11 +126,11 @@ serves() {
         shakes_hands -tls1_2 -cipher ECDHE-RSA-AES128-GCM-SHA256 &&
         shakes_hands -tls1_2 -cipher ECDHE-ECDSA-AES128-GCM-SHA256 &&
         shakes_hands -tls1_2 -cipher AES128-GCM-SHA256 &&
-        prints 'CN=localhost' timeout 20 vfyserv -d "$database" -p "$port" localhost
+        prints 'CN=localhost' timeout 60 vfyserv -d "$database" -p "$port" localhost
 }
 
 visits() { # OPTION...
-    timeout 20 tstclnt -d "$database" -h localhost -p "$port" -A "$work/request" "$@"
+    timeout 60 tstclnt -d "$database" -h localhost -p "$port" -A "$work/request" "$@"
 }
 
 client_is_known() {

@@ -37,7 +37,7 @@ start_agent() {
     export SSH_AUTH_SOCK=$work/agent.sock
     # It starts no module outside of the places that it is told.
     process_start agent ssh-agent -D -a "$SSH_AUTH_SOCK" -P "$(realpath "$MODULE")"
-    process_soon agent test -S "$SSH_AUTH_SOCK"
+    process_soon agent prints 'no identities' not ssh-add -l
 }
 
 agent_loads() {

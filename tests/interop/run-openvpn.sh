@@ -39,11 +39,10 @@ make_file_key() { # NAME USAGE
 
 # OpenVPN finds a key by the certificate in the token that has its id.
 make_token_key() { # NAME USAGE TYPE ID
-    key generate --label "$1" --type "$3" --id "$4" &&
+    replicated key generate --label "$1" --type "$3" --id "$4" &&
         engine req -new -subj "/CN=$1" -key "$(key_uri "$1")" -out "$work/$1.csr" && issue "$1" "$2" &&
         openssl x509 -in "$work/$1.crt" -outform DER -out "$work/$1.der" &&
-        pkcs11-tool --module "$MODULE" --login --pin "$PIN" --write-object "$work/$1.der" --type cert \
-            --label "$1" --id "$4"
+        write_certificate "$work/$1.der" --label "$1" --id "$4"
 }
 
 # What --pkcs11-id wants for a certificate.
@@ -138,6 +137,7 @@ run make_file_key visitor clientAuth
 run make_file_key host serverAuth
 write_client visitor "$near" file
 far_start web openssl s_server -www -accept 4433 -cert "$work/host.crt" -key "$work/host.key"
+run process_soon web listens "$far" 4433
 check "a P-256 key and its certificate are in the token" make_token_key server serverAuth ec:P-256 6801
 check "an RSA key and its certificate are in the token" make_token_key client clientAuth rsa:2048 6802
 check "a server starts with the P-256 key" start_server

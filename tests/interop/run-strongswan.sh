@@ -147,12 +147,11 @@ END
 
 # The certificate goes into the token beside its key, where strongSwan finds both by their id.
 make_gateway() { # LABEL ID TYPE
-    key generate --label "$1" --type "$3" --id "$2" &&
+    replicated key generate --label "$1" --type "$3" --id "$2" &&
         engine req -new -x509 -subj "/CN=$1" -addext "subjectAltName=DNS:$1" -days 2 \
             -key "$(key_uri "$1")" -out "$work/$1.crt" &&
         openssl x509 -in "$work/$1.crt" -outform DER -out "$work/$1.der" &&
-        pkcs11-tool --module "$MODULE" --login --pin "$PIN" --write-object "$work/$1.der" --type cert \
-            --label "$1" --id "$2"
+        write_certificate "$work/$1.der" --label "$1" --id "$2"
 }
 
 swan() { # NAME COMMAND [OPTION...]
@@ -179,7 +178,7 @@ start_gateways() {
     STRONGSWAN_CONF=$work/far.daemon far_start far-gateway charon-systemd
     far_start server openssl s_server -www -accept 10.98.0.2:4433 -cert "$work/far.crt" \
         -key "$work/far.swanctl/private/far.key"
-    process_soon near loads near && process_soon far-gateway loads far
+    process_soon server grep -q ACCEPT "$work/server.log" && process_soon near loads near && process_soon far-gateway loads far
 }
 
 # A TCP connection through the tunnel. Without one there is no route.
@@ -187,10 +186,14 @@ passes() {
     listens 10.98.0.2 4433
 }
 
-# Each time the token signs for a new IKE_SA.
+has_no_route() {
+    ! ip route get 10.98.0.2
+}
+
+# Each time the token signs for a new IKE_SA. The daemon removes a tunnel's route after swanctl has returned.
 connects() { # NAME
-    swan near initiate --child "$1" --timeout 20 && passes &&
-        swan near terminate --ike "$1" --timeout 20 && not passes
+    swan near initiate --child "$1" --timeout 60 && passes &&
+        swan near terminate --ike "$1" --timeout 60 && soon has_no_route
 }
 
 connects_both() {

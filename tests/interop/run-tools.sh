@@ -27,7 +27,7 @@ make_keys() {
     user --keypairgen --key-type rsa:2048 --label rsa --id 01 &&
         user --keypairgen --key-type EC:prime256v1 --label p256 --id 02 --usage-sign &&
         user --keygen --key-type AES:32 --label aes --id 03 &&
-        user --keygen --key-type GENERIC:32 --label hmac --id 04 &&
+        user --keygen --key-type GENERIC:32 --label hmac --id 04 && nodes_catch_up alpha beta &&
         user --read-object --type pubkey --id 01 -o "$work/rsa.der" &&
         openssl pkey -pubin -inform DER -in "$work/rsa.der" -out "$work/rsa.pem"
 }

@@ -206,7 +206,7 @@ func signAll(module, pinFile string) {
 				select {
 				case <-stop:
 					return
-				case <-time.After(5 * time.Millisecond):
+				case <-time.After(20 * time.Millisecond):
 				}
 				begun := time.Now()
 				err := signs(key, crypto.SHA256)

@@ -2,12 +2,28 @@
 # shellcheck shell=bash disable=SC2154
 steady=
 
+# Lets the application work for a second, or until a loop has done a whole round that began after now. A round that
+# makes a change does not end while a node of the pair is dead.
+let_work() {
+    local first=0 rounds=0 turn
+
+    [ -z "$steady" ] || read -r first _ <"$work/steady.result"
+    for ((turn = 0; turn < 20 && rounds < first + 2; turn++)); do
+        sleep 0.05
+        [ -z "$steady" ] || read -r rounds _ <"$work/steady.result"
+    done
+}
+
 # Kills each node of the pair once and lets both come back. STOP ends the application and says
 # whether all went well.
 lose_each_node() { # STOP
-    local status=0
+    local name status=0
 
-    pair_roll && sleep 0.5 && node_restart beta || status=1
+    for name in alpha beta; do
+        node_kill "$name"
+        let_work
+        node_restart "$name" || status=1
+    done
     "$1" && return "$status"
 }
 
@@ -15,7 +31,7 @@ lose_each_node() { # STOP
 lose_all_nodes() { # STOP
     local status=0
 
-    pair_restart && sleep 0.5 || status=1
+    pair_restart && let_work || status=1
     "$1" && return "$status"
 }
 
@@ -34,6 +50,8 @@ steady_loop() { # COMMAND...
         done=$((done + 1))
         echo "$done times, $failed failed, longest $longest ms" >"$work/steady.new"
         mv "$work/steady.new" "$work/steady.result"
+        # Short commands would otherwise take a whole processor while a node starts.
+        [ "$took" -ge 50 ] || sleep 0.02
     done
     [ "$failed" -eq 0 ]
 }

@@ -63,7 +63,7 @@ serves_soon() { # TARGET
 }
 
 begin_storm() { # TARGET...
-    process_start storm "$bin/tests/interop/qh-handshakes" --ca "$work/both.crt" --threads 8 --pause 10 "$@"
+    process_start storm "$bin/tests/interop/qh-handshakes" --ca "$work/both.crt" --threads 8 --pause 30 "$@"
 }
 
 # Everything went well, and while it lasted each target was used.
