@@ -99,6 +99,33 @@ wan_resent() { # FROM TO
     wan_ask resent "${wan_place[$1]}" "${wan_place[$2]}"
 }
 
+# From now on a connection loses at most one packet in three seconds. The time limits of nodes and clients allow for a few
+# losses in a row, and independent losses exceed any such number now and then.
+wan_spread_losses() {
+    wan_ask spare 3000 >/dev/null
+}
+
+# Begins the time that wan_unless_paused() looks at.
+wan_watch() {
+    wan_ask watch >/dev/null
+}
+
+# Succeeds if the command does, or if the machine has stood still for MS since wan_watch(). Nodes rightly take such a
+# pause for a fault: they report silent members, and they change their leader.
+wan_unless_paused() { # MS COMMAND...
+    local late
+
+    "${@:2}" && return
+    late=$(wan_ask late)
+    echo "the longest pause of the machine took $late ms"
+    [ "$late" -ge "$1" ] && echo "not judged after a pause of $late ms: ${*:2}" >>"$work/excused"
+}
+
+wan_tell_excused() {
+    [ ! -e "$work/excused" ] || cat "$work/excused"
+}
+at_end wan_tell_excused
+
 wan_start() {
     mkfifo "$work/wan"
     process_start router "$bin/tests/wan/qh-router" wan "$work/wan"
@@ -163,6 +190,11 @@ node_start() { # NAME
     process_start "$1" env QH_STALL="$work/$1.stall" LD_PRELOAD="${LD_PRELOAD:-} $bin/tests/wan/.libs/stall.so" \
         "${node_daemon[$1]:-$bin/quadhsmd}" --config "$work/$1.yaml"
     process_soon "$1" node_status "$1"
+}
+
+# Makes a node the leader, unless it is. A pause of the machine can move leadership at any time.
+wan_lead() { # NAME
+    node_leads "$1" || { officer cluster transfer "$1" && node_leads "$1"; }
 }
 
 # Each synchronous write of the node takes this long. The default is a disk that hangs.

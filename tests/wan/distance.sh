@@ -28,11 +28,10 @@ timed() { # SENTENCE COMMAND...
     printf '    %s ms\n' $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
 }
 
-leader() {
-    local name
-
-    for name in alpha gamma omega; do
-        ! node_leads $name || { echo $name && return 0; }
+# Sets leader.
+find_leader() {
+    for leader in alpha gamma omega; do
+        ! node_leads $leader || return 0
     done
     return 1
 }

@@ -12,7 +12,12 @@
  *   FILE forget                              drops all packets of the present TCP connections
  *   FILE bar FROM TO PORT                    drops what FROM sends to this port of TO; 0 ends it
  *   FILE sent FROM TO                        prints the bytes so far; 0.0 is every place
- *   FILE resent FROM TO                      prints those of them that TCP sent again */
+ *   FILE resent FROM TO                      prints those of them that TCP sent again
+ *   FILE spare MS                            a connection loses at most one packet in this time,
+ *                                            unless its link is cut
+ *   FILE late                                prints the most milliseconds by which the router woke
+ *                                            too late, since the last "watch"
+ *   FILE watch                               begins that time */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/if_tun.h>
@@ -34,6 +39,7 @@
 #define PACKET_SIZE_MAX 65536u
 #define QUEUE_US 100000u /* A full link drops the packets that would wait longer. */
 #define HEADERS_SIZE 40u /* IPv4 and TCP without options */
+#define TURN_US 50000u   /* The router wakes this often, to notice pauses of the machine. */
 #define TCP_SYN 2u
 #define TCP_ACK 16u
 
@@ -48,6 +54,7 @@ struct flow {
     uint64_t key;
     unsigned era;
     uint32_t next[2]; /* for each direction, the first sequence number that was never sent */
+    uint64_t spared_until_us;
 };
 
 /* A place is 256 * region + host. */
@@ -71,6 +78,7 @@ static struct {
     /* A hash table of the connections, each with the value of @era when it was opened. */
     struct flow flows[FLOWS_MAX];
     unsigned era;
+    uint64_t spare_us, late_us;
     struct {
         unsigned from, to, port;
     } bar;
@@ -201,6 +209,20 @@ static void enqueue(struct link *link, const uint8_t *bytes, size_t size)
     link->last = packet;
 }
 
+static bool loses(const struct link *link, struct flow *flow)
+{
+    if (drand48() >= link->loss) {
+        return false;
+    }
+    if (link->loss < 1 && flow != NULL) {
+        if (now_us() < flow->spared_until_us) {
+            return false;
+        }
+        flow->spared_until_us = now_us() + router.spare_us;
+    }
+    return true;
+}
+
 static void route(uint8_t *ip, size_t size)
 {
     unsigned from, to;
@@ -223,7 +245,7 @@ static void route(uint8_t *ip, size_t size)
     link = find_link(from, to);
     if (link == NULL) {
         deliver(ip, size);
-    } else if (drand48() >= link->loss) {
+    } else if (!loses(link, flow)) {
         enqueue(link, ip, size);
     }
 }
@@ -231,7 +253,7 @@ static void route(uint8_t *ip, size_t size)
 /* Deliver the packets that are due, and return the microseconds until the next one is. */
 static uint64_t deliver_due(void)
 {
-    uint64_t now = now_us(), wait_us = 999999;
+    uint64_t now = now_us(), wait_us = TURN_US;
 
     for (unsigned i = 0; i < router.link_count; i++) {
         struct link *link = &router.links[i];
@@ -280,9 +302,8 @@ static struct link *make_link(unsigned from, unsigned to)
     return &router.links[router.link_count++];
 }
 
-static uint64_t obey(char *line)
+static uint64_t obey_for_places(const char *verb, char *line)
 {
-    const char *verb = next_word(&line);
     unsigned from = next_place(&line), to = next_place(&line);
     uint64_t size = 0;
 
@@ -314,6 +335,23 @@ static uint64_t obey(char *line)
     return size;
 }
 
+static uint64_t obey(char *line)
+{
+    const char *verb = next_word(&line);
+    uint64_t answer = 0;
+
+    if (strcmp(verb, "spare") == 0) {
+        router.spare_us = strtoull(next_word(&line), NULL, 10) * 1000u;
+    } else if (strcmp(verb, "late") == 0) {
+        answer = router.late_us / 1000u;
+    } else if (strcmp(verb, "watch") == 0) {
+        router.late_us = 0;
+    } else {
+        answer = obey_for_places(verb, line);
+    }
+    return answer;
+}
+
 static void read_command(FILE *commands)
 {
     char text[4096], *line = text;
@@ -343,13 +381,18 @@ int main(int argc, char **argv)
     if (router.tun < 0 || ioctl(router.tun, TUNSETIFF, &device) != 0) {
         die("cannot make the device");
     }
-    for (;;) {
+    for (uint64_t woke_us = now_us();;) {
         struct pollfd ready[] = {{router.tun, POLLIN, 0}, {fileno(commands), POLLIN, 0}};
-        struct timespec wait = {.tv_nsec = (long)deliver_due() * 1000};
+        uint64_t wait_us = deliver_due(), due_us = woke_us + wait_us;
+        struct timespec wait = {.tv_nsec = (long)wait_us * 1000};
         ssize_t size;
 
         if (ppoll(ready, 2, &wait, NULL) < 0 && errno != EINTR) {
             die("cannot wait");
+        }
+        woke_us = now_us();
+        if (woke_us > due_us + router.late_us) {
+            router.late_us = woke_us - due_us;
         }
         if (ready[1].revents != 0) {
             read_command(commands);

@@ -14,6 +14,10 @@ store_size() {
 has_snapshot() { # NAME
     compgen -G "$work/$1/raft/snapshot-*.meta"
 }
+count_from_now() {
+    wan_watch
+    before=$(wan_sent east gamma) resent_before=$(wan_resent east gamma)
+}
 was_sent() { # BYTES
     [ $(($(wan_sent east gamma) - before)) -ge "$1" ]
 }
@@ -22,11 +26,8 @@ was_sent_at_most() { # BYTES
     local resent=$(($(wan_resent east gamma) - resent_before))
     local sent=$(($(wan_sent east gamma) - before))
 
-    echo "sent: $sent, of which TCP repeated $resent"
+    echo "    sent: $sent, of which TCP repeated $resent; allowed without these: $1"
     [ $((sent - resent)) -lt "$1" ]
-}
-beta_leads() {
-    node_leads beta || { officer cluster transfer beta && node_leads beta; }
 }
 has_joined() {
     [ -s "$work/join.status" ]
@@ -49,57 +50,61 @@ run store 170
 run soon has_snapshot alpha
 run node_join beta
 # The leader is not in the configuration of the snapshot that it sends.
-run officer cluster transfer beta
+run soon wan_lead beta
 size=$(store_size)
 
 run wan_link east west 40 0 20000
-run wan_link beta gamma 40 0 2000
+run wan_link east gamma 40 0 2000
 run node_start gamma
 run officer cluster token --out "$work/gamma.token"
-before=$(wan_sent east gamma) resent_before=$(wan_resent east gamma)
+count_from_now
 join_in_background &
 run wait_for 60 was_sent $((size / 50))
 check "a node that joins is not ready" node_is gamma starting
 check "the status shows its progress" soon prints 'degraded: .*gamma catching up \([0-9]+ %, about [0-9ms]+ left\)' \
     "$quadhsm" cluster status
-run wan_link beta gamma 40 0 20000
+check "and so does the command, with the remaining time" \
+    soon grep -Eq 'copying the records: [0-9]+ %, about [0-9]+ (s|min) left' "$work/join.out"
+run wan_link east gamma 40 0 8000
 run wait_for 60 was_sent $((size * 2 / 5))
-run wan_cut beta gamma
+run wan_cut east gamma
 run wait_for 60 grep -q 'lost the connection.*peer=gamma' "$work/beta.log"
-run wan_unlink beta gamma
+run wan_unlink east gamma
 check "it continues after its connections are lost" wait_for 90 has_joined
 wait $!
 check "the command succeeds" prints '^0$' cat "$work/join.status"
-check "it shows the progress and the remaining time" prints 'copying the records: [0-9]+ %, about [0-9]+ (s|min) left' \
-    cat "$work/join.out"
-check "the node is ready then" node_is_ready gamma
+check "the node is ready then" soon node_is_ready gamma
 check "it got a snapshot" has_snapshot gamma
-check "it was sent at most 1.3 times the records" was_sent_at_most $((size * 13 / 10))
+check "it was sent at most 1.3 times the records" wan_unless_paused 500 was_sent_at_most $((size * 13 / 10))
+cat "$work/check.out"
 
 run soon as_client app key show first
+run nodes_catch_up alpha beta gamma
 run node_stop gamma
 size=$(store_size)
 run store 40
+run nodes_catch_up alpha beta
 size=$(($(store_size) - size))
 run wan_link east gamma 40 0 1000
 run wan_cut east app
-before=$(wan_sent east gamma) resent_before=$(wan_resent east gamma)
+count_from_now
 run node_start gamma
 run wait_for 60 grep -q 'catching up: .* applied=[1-9]' "$work/gamma.log"
 check "a node that returns is not ready while it is far behind" soon node_is gamma starting
 check "a client that reaches no other node uses it" as_client app key show first
-check "it is still behind then" node_is gamma starting
+check "it is still behind then" wan_unless_paused 1000 node_is gamma starting
 run wan_cut east gamma
 check "without a leader it is ready" wait_for 30 node_is_ready gamma
 run wan_unlink east gamma
 check "it catches up" wait_for 60 node_has gamma "$(node_revision alpha)"
 check "it is ready then" soon node_is_ready gamma
-check "it was sent at most 1.3 times what it had missed" was_sent_at_most $((size * 13 / 10))
+check "it was sent at most 1.3 times what it had missed" wan_unless_paused 500 was_sent_at_most $((size * 13 / 10))
+cat "$work/check.out"
 
 run wan_link east delta 0 0 100
 run node_start delta
 run officer cluster token --out "$work/delta.token"
-run soon beta_leads
+run soon wan_lead beta
 run wan_cut beta delta
 disk_stall delta
 process_start join "$quadhsm" node join --control "$(socket delta)" --token-file "$work/delta.token"

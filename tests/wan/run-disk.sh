@@ -27,9 +27,6 @@ server.request("GET", "/metrics")
 print(server.getresponse().read().decode())' |
         grep '^quadhsm_finding{finding="disk_stalled",member="alpha"'
 }
-leads_after_transfer() { # NODE
-    node_leads "$1" || { officer cluster transfer "$1" && node_leads "$1"; }
-}
 
 wan_timing=
 node_config alpha east hsm "metrics:" "  local: 127.0.0.1:7603"
@@ -42,8 +39,10 @@ run client_make near apps
 run wan_client near west
 run wan_cut near beta
 echo "timeout_ms: 2000" >>"$work/near/client.yaml"
-run soon leads_after_transfer alpha
+run nodes_catch_up alpha beta
 run app_start
+run wan_watch
+run soon wan_lead alpha
 
 # This pattern also covers the node's log.
 disk_stall alpha
@@ -51,15 +50,15 @@ disk_block alpha "$work/alpha"
 check "a key is made while the leader's disk hangs" make_key first
 check "another node leads" soon node_leads beta
 check "the application signs there" soon app_at beta
-check "the stalled node still answers" prints '"leading": *false' node_status alpha
+check "the stalled node still answers" soon prints '"leading": *false' node_status alpha
 check "the status names its disk" soon prints 'disk of alpha' "$quadhsm" cluster status
 check "it sends changes away" soon refuses_changes
 check_refused "it is not chosen for a transfer" 1 'its disk has stalled' officer cluster transfer alpha
 disk_mend alpha
 check "it has logged the stall" soon logged alpha "error disk stalled: .* dir=$work/alpha;"
 check "and its end" soon logged alpha "info disk recovered: .* dir=$work/alpha$"
-check_not "it did not blame the other nodes" logged alpha 'alone:'
-check "it returns by itself" soon leads_after_transfer alpha
+check "it did not blame the other nodes" wan_unless_paused 1000 not logged alpha 'alone:'
+check "it returns by itself" soon wan_lead alpha
 
 # A blocked node has only the figures of the previous scrape, as it would have with Prometheus.
 check "its metrics no longer name the disk" soon not metrics_name_the_disk

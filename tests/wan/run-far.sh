@@ -17,9 +17,13 @@ data_node_leads() {
     node_leads alpha || node_leads gamma
 }
 
+has_term() { [ "$(term_of alpha)" = "$term" ]; }
+
 losses() {
     cat "$work"/{alpha,gamma,omega}.log | grep -c 'a member does not answer'
 }
+
+has_no_new_loss() { [ "$(losses)" = "$lost" ]; }
 
 shows_all() {
     is_healthy && ! grep unreachable "$work/printed"
@@ -38,6 +42,7 @@ if [ -z "$whole" ]; then
     for name in alpha gamma omega; do
         node_kill $name
     done
+    run wan_spread_losses
     run regions_link 400 2
     for name in alpha gamma omega; do
         run node_start $name
@@ -47,10 +52,12 @@ fi
 run app_begin
 
 timed "a key is made" key_make
+run soon shows_all
+run wan_watch
 term=$(term_of alpha) lost=$(losses)
-timed "a key is zeroized at all nodes" zeroize_reaches_all
-timed "the status shows the far node" shows_all
-timed "the check for Nagios is content" "$quadhsm" cluster check
+timed "a key is zeroized at all nodes" wan_unless_paused 400 zeroize_reaches_all
+timed "the status shows the far node" wan_unless_paused 400 shows_all
+timed "the check for Nagios is content" wan_unless_paused 400 "$quadhsm" cluster check
 
 if [ -n "$whole" ]; then
     node_config delta west hsm
@@ -73,8 +80,8 @@ if [ -n "$whole" ]; then
     timed "the audit trail is exported" officer audit export "$work/trail"
     timed "the staleness is lifted" officer partition policy apps --max-staleness none
 fi
-check "there was no election" test "$(term_of alpha)" = "$term"
-check "no member was taken for lost" test "$(losses)" = "$lost"
+check "there was no election" wan_unless_paused 400 has_term
+check "no member was taken for lost" wan_unless_paused 400 has_no_new_loss
 
 if [ -n "$whole" ]; then
     timed "leadership is transferred" officer cluster transfer gamma
@@ -93,15 +100,15 @@ if [ -n "$whole" ]; then
     timed "a node is removed" officer node remove delta --yes
     timed "leadership returns" officer cluster transfer alpha
 fi
-name=$(leader)
-node_kill "$name"
+run soon find_leader
+node_kill "$leader"
 timed "a key is made after the leader has died" key_make
 check "the application still signs" soon app_signs_more
 app_tell "at 400 ms with 2 % loss"
 check "no signature failed" test "$app_failed" = 0
 
 if [ -n "$whole" ]; then
-    run node_restart "$name"
+    run node_restart "$leader"
     timed "the node is back" wait_for 30 is_healthy
     app_kill
     timed "the cluster is zeroized" not prints 'not reached|quadhsm:' officer zeroize cluster --confirm test

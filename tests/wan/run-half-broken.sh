@@ -5,6 +5,10 @@ set -u
 # shellcheck source=tests/wan/distance.sh
 . "$(dirname "$0")/distance.sh"
 
+alpha_has_stayed() {
+    node_leads alpha && [ "$(term_of alpha)" = "$term" ]
+}
+
 node_config alpha east hsm
 node_config gamma west hsm
 node_config omega north hsm
@@ -15,7 +19,10 @@ run admin_move west
 echo 'region: west' >>"$work/admin/client.yaml"
 run regions_link "${1:-60}" "${2:-0}"
 run app_begin
-node_leads alpha || run officer cluster transfer alpha
+# A change waits for up to six seconds of time-outs, which leaves a busy machine too little of the default.
+echo 'timeout_ms: 20000' >>"$work/admin/client.yaml"
+run wan_watch
+run soon wan_lead alpha
 term=$(term_of alpha)
 
 run wan_bar gamma alpha
@@ -35,8 +42,9 @@ if [ $# -gt 0 ]; then
     run wan_unlink alpha gamma
 fi
 check "the node follows again" soon is_healthy
-check "the leader has stayed" test "$(leader) $(term_of alpha)" = "alpha $term"
+check "the leader has stayed" wan_unless_paused 200 alpha_has_stayed
 
+run soon wan_lead alpha
 run wan_bar all alpha
 timed "a change succeeds although the leader can only send" key_make
 run wan_unbar
@@ -46,12 +54,13 @@ run wan_forget
 timed "a change succeeds after a firewall has forgotten all connections" key_make
 check "the status names that fault" \
     soon prints '^the network forgot the connections from .* to .*: look for a firewall' "$quadhsm" cluster status
-check "and so does a log" grep -q 'warning the network has forgotten the connections to a peer' "$work"/{alpha,gamma,omega}.log
+check "and so does a log" \
+    soon grep -q 'warning the network has forgotten the connections to a peer' "$work"/{alpha,gamma,omega}.log
 run soon is_healthy
 
 # The ends of its connections are lost, as at a power failure.
-run soon leader
-name=$(leader)
+run soon find_leader
+name=$leader
 for region in east west north; do
     run wan_cut "$name" $region
 done

@@ -22,6 +22,10 @@ reports_unresolved() { # NAME JSON
 makes_key() { # LABEL
     key generate --type ec:P-256 --label "$1"
 }
+# A command may end before its lookup of a node that it does not need.
+client_saves() { # PATTERN
+    grep "$1" "$work/admin/endpoints.cache.addresses" || { "$quadhsm" cluster status && false; }
+}
 start_all() {
     node_start alpha && node_start beta && node_start omega && soon node_is_ready alpha && soon node_is_ready beta
 }
@@ -39,7 +43,7 @@ dns_publish "$longest" fd00::dead 10.2.2.2
 
 check_refused "a node is not initialized while it cannot listen on its name" 1 'cannot listen on a host name' \
     node_init alpha
-check "its log has the name" logs alpha 'peer.listen gives no address to listen on: .* host=1st_own.east.test'
+check "its log has the name" soon logs alpha 'peer.listen gives no address to listen on: .* host=1st_own.east.test'
 dns_publish 1st_own.east.test 127.0.1.1 10.1.1.1
 check "the same command works once the name exists" soon node_control init alpha --cluster test --admin admin \
     --out "$work/admin" --password-file "$so_password"
@@ -61,10 +65,11 @@ dns_publish "$longest" fd00::dead 10.2.2.9
 run node_restart beta
 check "a node that has moved is found, and makes the majority" makes_key moved
 run node_start omega
+run soon grep -q '^omega.north.test ' "$work/beta/addresses"
 for name in alpha omega; do
     check "$name saves the new address" soon grep -q "^$longest 10.2.2.9 " "$work/$name/addresses"
 done
-check "so does the client" prints "^$longest .*10.2.2.9" cat "$work/admin/endpoints.cache.addresses"
+check "so does the client" soon client_saves "^$longest .*10.2.2.9"
 
 dns_break fail north.test
 check "a node logs a name that fails" soon logs alpha 'does not resolve, and its last good addresses are used.* node=omega'
@@ -104,5 +109,5 @@ echo '127.0.1.1 solo' >>"$QH_HOSTS"
 solo solo. >"$work/solo.yaml"
 run node_start solo
 check "a listening name with only a loopback address is a warning" \
-    logs solo 'no other machine can connect.* client.listen .*host=solo. address=127.0.1.1'
+    soon logs solo 'no other machine can connect.* client.listen .*host=solo. address=127.0.1.1'
 finish

@@ -48,6 +48,16 @@ check_refused "a node's setting wins over its region's" 1 'timed out' transfer 0
 run wan_unlink alpha west
 check_refused "a forgotten connection carries nothing" 1 'timed out' transfer 0.5 1 forget
 check "a new connection works" transfer 60 1
+run wan_link east west 0 99.9
+run wan_ask spare 600000
+check "losses can be spread, so that the next packet arrives" transfer 60 1
+run wan_unlink east west
+process_signal router STOP
+sleep 0.3
+process_signal router CONT
+check "a pause of the machine is noticed" wan_unless_paused 200 false
+check_not "a shorter pause excuses nothing" wan_unless_paused 600000 false
+rm -f "$work/excused"
 
 check "a name resolves" prints '^10\.2\.1\.1 ' getent ahosts alpha.east.test
 dns_break hang east.test

@@ -12,7 +12,7 @@ watched_config() { # NAME REGION [LINE...]
 }
 
 fetch() { # NODE PATH
-    curl --silent --show-error --fail --max-time 5 "http://127.0.0.1:$((7700 + ${node_number[$1]}))$2"
+    curl --silent --show-error --fail --max-time 20 "http://127.0.0.1:$((7700 + ${node_number[$1]}))$2"
 }
 
 node_finds() { # NODE FINDING MEMBER [PEER]
@@ -43,7 +43,10 @@ is_healthy() {
     soon prints '^test  healthy: 3 of 3 voters, can lose 1 more$' "$quadhsm" cluster status
 }
 
-alpha_leads() { node_leads alpha || { officer cluster transfer alpha && node_leads alpha; }; }
+# The link between alpha and gamma is cut, so leadership returns from gamma by way of beta.
+led_by_alpha() { # COMMAND...
+    { ! node_leads gamma || wan_lead beta; } && wan_lead alpha && "$@"
+}
 
 gamma_join() {
     node_start gamma && officer cluster token >"$work/token" &&
@@ -57,15 +60,16 @@ watched_config gamma north "unlock:" "  method: passphrase"
 run cluster_make alpha beta
 run gamma_join
 check "a cluster without a fault is healthy for all" is_healthy
-run soon alpha_leads
+run soon wan_lead alpha
 
 run wan_cut alpha gamma
 check "a cut link of the leader is named" \
     all_name beta "the link between alpha and gamma is cut in both directions" link_cut alpha gamma
 check "also by one end" soon node_finds alpha link_cut alpha gamma
 check "and by the other" soon node_finds gamma link_cut alpha gamma
-check "no further failure is promised" soon status_says 'degraded: 2 of 3 voters, .* one more failure stops changes'
+check "no further failure is promised" soon led_by_alpha status_says 'degraded: 2 of 3 voters, .* one more failure stops changes'
 check "node status names the peer" soon prints '^gamma hears nothing from alpha: ' node_control status gamma
+run soon wan_lead alpha
 check_refused "a refused transfer names the link" 1 'its link to the leader is cut' officer cluster transfer gamma
 run wan_unlink alpha gamma
 
@@ -79,7 +83,7 @@ check "a stalled disk is named" all_name alpha "the disk of beta has stalled, an
 check "the others do not call its node locked" soon finds_only alpha disk_stalled beta
 check "they log the stall" soon grep -q 'the disk of a member has stalled: peer=beta voters=3 answering=2 can_lose=0' "$work/alpha.log"
 check "its node names it too" soon prints '^the disk of beta has stalled' node_control status beta
-check "whose metrics do not touch the disk" node_finds beta disk_stalled beta
+check "whose metrics do not touch the disk" soon node_finds beta disk_stalled beta
 check_not "not even for its free space" grep quadhsm_data_free_bytes "$work/printed"
 disk_mend beta
 run is_healthy
@@ -102,7 +106,7 @@ check "so do the nodes" all_name alpha "beta cannot resolve the host name of gam
 dns_mend
 check "the cluster is healthy once more" is_healthy
 
-run soon alpha_leads
+run soon wan_lead alpha
 disk_stall beta
 run soon node_finds alpha disk_stalled beta
 run soon officer node remove beta --yes
