@@ -65,8 +65,7 @@ bool scenario_finish(struct scenario *scenario);
 bool scenario_refuses(struct scenario *scenario, struct cluster_node *node, const char *text,
                       const char *text_too);
 
-/* Send a request such as "add ID NAME" to the leader until it answers QH_OK. */
-bool scenario_change(struct scenario *scenario, const char *request, const char *label);
+/* These ask the leader until the change is made. A leader hands over before it is removed. */
 bool scenario_add(struct scenario *scenario, const struct cluster_node *node);
 bool scenario_remove(struct scenario *scenario, uint64_t id);
 bool scenario_transfer(struct scenario *scenario, const struct cluster_node *node);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "tests/torture/faults.h"
 #include "tests/lib/driver.h"
 
@@ -42,8 +43,7 @@ static void case_remove(struct scenario *scenario)
     if (!scenario_begin(scenario, 3, VALUE_SIZE)) {
         return;
     }
-    gone = cluster_leader(&scenario->cluster) == node_of(scenario, 2) ? node_of(scenario, 1)
-                                                                      : node_of(scenario, 2);
+    gone = node_of(scenario, 2);
     if (!scenario_remove(scenario, gone->id)) {
         return;
     }
@@ -53,26 +53,30 @@ static void case_remove(struct scenario *scenario)
     }
 }
 
+/* A node that has lost its leadership meanwhile is asked again. */
+static bool refuses_to_remove_itself(struct scenario *scenario, struct cluster_node *node)
+{
+    char *request = driver_format("remove %" PRIu64, node->id);
+    char answer[CLUSTER_LINE_SIZE_MAX] = "no answer";
+    uint64_t end_ms = clock_monotonic_ms() + FAULTS_WAIT_MS;
+    bool answered;
+
+    do {
+        answered = scenario_transfer(scenario, node) &&
+                   cluster_ask(node, request, request, FAULTS_WAIT_MS, answer);
+    } while (answered && strcmp(answer, "QH_ENOTLEADER") == 0 && clock_monotonic_ms() < end_ms);
+    free(request);
+    return scenario_expect(scenario, strcmp(answer, "QH_EREFUSED") == 0,
+                           "the leader does not refuse to remove itself: %s", answer);
+}
+
 /* A leader refuses to remove itself. It can be removed after it has handed over its leadership. */
 static void case_remove_leader(struct scenario *scenario)
 {
-    struct cluster_node *leader;
-    char *request;
-    char answer[CLUSTER_LINE_SIZE_MAX];
-    bool refused;
+    struct cluster_node *leader = node_of(scenario, 0);
 
-    if (!scenario_begin(scenario, 3, VALUE_SIZE) ||
-        !scenario_transfer(scenario, node_of(scenario, 0))) {
-        return;
-    }
-    leader = node_of(scenario, 0);
-    request = driver_format("remove %" PRIu64, leader->id);
-    refused = cluster_ask(leader, request, request, FAULTS_WAIT_MS, answer) &&
-              strcmp(answer, "QH_EREFUSED") == 0;
-    free(request);
-    if (!scenario_expect(scenario, refused, "the leader does not refuse to remove itself") ||
-        !scenario_goes_on(scenario) || !scenario_transfer(scenario, node_of(scenario, 1)) ||
-        !scenario_remove(scenario, leader->id)) {
+    if (!scenario_begin(scenario, 3, VALUE_SIZE) || !refuses_to_remove_itself(scenario, leader) ||
+        !scenario_goes_on(scenario) || !scenario_remove(scenario, leader->id)) {
         return;
     }
     cluster_kill(leader);

@@ -144,20 +144,26 @@ bool scenario_refuses(struct scenario *scenario, struct cluster_node *node, cons
                            "the log of %s does not say \"%s\"", node->name, text_too);
 }
 
-bool scenario_change(struct scenario *scenario, const char *request, const char *label)
+/* Ask the leader until it agrees. The node with the id @avoid first has to hand over. The answer
+ * @made means that an earlier attempt has succeeded, whose leader was deposed meanwhile. */
+static bool change(struct scenario *scenario, const char *request, const char *label,
+                   const char *made, uint64_t avoid)
 {
+    const struct cluster_node *nodes = scenario->cluster.nodes;
     uint64_t end_ns = clock_monotonic_ns() + (uint64_t)FAULTS_WAIT_MS * NS_PER_MS;
     char answer[CLUSTER_LINE_SIZE_MAX] = "no answer";
 
-    while (clock_monotonic_ns() < end_ns) {
+    for (unsigned attempt = 0; clock_monotonic_ns() < end_ns; attempt++) {
         struct cluster_node *leader;
 
         if (!cluster_wait(&scenario->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS)) {
             break;
         }
         leader = cluster_leader(&scenario->cluster);
-        if (leader != NULL && cluster_ask(leader, request, label, FAULTS_WAIT_MS, answer) &&
-            strcmp(answer, "QH_OK") == 0) {
+        if (leader->id == avoid) {
+            (void)scenario_transfer(scenario, &nodes[leader == &nodes[0] ? 1 : 0]);
+        } else if (cluster_ask(leader, request, label, FAULTS_WAIT_MS, answer) &&
+                   (strcmp(answer, "QH_OK") == 0 || (attempt > 0 && strcmp(answer, made) == 0))) {
             return true;
         }
     }
@@ -168,7 +174,7 @@ bool scenario_add(struct scenario *scenario, const struct cluster_node *node)
 {
     char *request = driver_format("add %" PRIu64 " %s", node->id, node->name);
     char *label = driver_format("add %" PRIu64, node->id);
-    bool done = scenario_change(scenario, request, label);
+    bool done = change(scenario, request, label, "QH_EEXIST", 0);
 
     free(request);
     free(label);
@@ -178,24 +184,30 @@ bool scenario_add(struct scenario *scenario, const struct cluster_node *node)
 bool scenario_remove(struct scenario *scenario, uint64_t id)
 {
     char *request = driver_format("remove %" PRIu64, id);
-    bool done = scenario_change(scenario, request, request);
+    bool done = change(scenario, request, request, "QH_ENOTFOUND", id);
 
     free(request);
     return done;
 }
 
+/* A leader that a busy machine has paused hands over by itself, also just after a transfer. */
 bool scenario_transfer(struct scenario *scenario, const struct cluster_node *node)
 {
+    uint64_t end_ms = clock_monotonic_ms() + FAULTS_WAIT_MS;
     char *request = driver_format("transfer %" PRIu64, node->id);
-    bool done =
-        cluster_leader(&scenario->cluster) == node || scenario_change(scenario, request, request);
+    char answer[CLUSTER_LINE_SIZE_MAX] = "no answer";
+    struct cluster_node *leader = NULL;
 
+    while (cluster_wait(&scenario->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS)) {
+        leader = cluster_leader(&scenario->cluster);
+        if (leader == node || clock_monotonic_ms() >= end_ms) {
+            break;
+        }
+        (void)cluster_ask(leader, request, request, FAULTS_WAIT_MS, answer);
+    }
     free(request);
-    return done && scenario_expect(
-                       scenario,
-                       cluster_wait(&scenario->cluster, cluster_has_leader, NULL, FAULTS_WAIT_MS) &&
-                           cluster_leader(&scenario->cluster) == node,
-                       "%s does not lead after a transfer", node->name);
+    return scenario_expect(scenario, leader == node, "%s does not lead after a transfer: %s",
+                           node->name, answer);
 }
 
 void scenario_copy(const char *from, const char *to)
