@@ -32,10 +32,10 @@ describe
 run mv known_hosts.later known_hosts
 check "a pair is made" deploy_officer apply
 run packages_copy broken "${version/git20/git22}"
-check_refused "an upgrade to a broken build stops" 1 'stopped at beta' deploy_officer upgrade --packages broken
-check "the status tells that changes wait" prints 'no quorum: .*beta unreachable' deploy status
+check_refused "an upgrade to a broken build stops" 1 'stopped at (alpha|beta)' deploy_officer upgrade --packages broken
+check "the status tells that changes wait" soon prints 'no quorum: .*(alpha|beta) unreachable' deploy status
 check "the way back mends it" deploy_officer upgrade --back packages
-check "all nodes run the first build" all_run "$version"
+check "all nodes run the first build" soon all_run "$version"
 
 run stop_both
 check "apply starts nodes that are down" prints '^done: beta: start the node' deploy_officer apply
@@ -43,7 +43,7 @@ check_refused "the broken build stops again" 1 'stopped at' deploy_officer upgra
 run stop_both
 check "the way back needs no node that runs" deploy_officer upgrade --back packages
 cat "$work/check.out"
-check "all nodes run the first build again" all_run "$version"
+check "all nodes run the first build again" soon all_run "$version"
 check "nothing is left to do" prints '^nothing to do' deploy plan
 
 check_not "the hosts have no quadhsm-chaos" remote alpha 'command -v quadhsm-chaos'

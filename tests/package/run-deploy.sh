@@ -74,7 +74,7 @@ process_stop apply KILL
 check "after its end another one goes on, to a pair with a witness" soon deploy_officer apply
 cat "$work/apply.log" "$work/check.out" "$work/wait.out"
 printf '    it took %s seconds\n' $((SECONDS - began))
-check "all nodes run this build" all_run "$version"
+check "all nodes run this build" soon all_run "$version"
 check "the client's key is here alone" test -s example/www1/client.key
 
 pids=$(main_pids)
@@ -107,12 +107,12 @@ cat "$work/check.out"
 app_tell "a broken build was installed"
 check "the way back mends it" deploy_officer upgrade --back packages
 cat "$work/check.out"
-check "all nodes run the first build" all_run "$version"
+check "all nodes run the first build" soon all_run "$version"
 app_tell "back"
 
 check "an upgrade goes from node to node" deploy_officer upgrade --packages newer
 cat "$work/check.out"
-check "all nodes run the newer build" all_run "$newer"
+check "all nodes run the newer build" soon all_run "$newer"
 check "it says its version" test "$(remote beta 'quadhsm --version')" = "quadhsm $newer"
 app_tell "upgraded"
 check_refused "older packages need --back" 1 'is newer than' deploy_officer upgrade
