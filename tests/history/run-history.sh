@@ -40,9 +40,9 @@ fault() { # FAULT COMMAND...
 }
 
 judge() { "$history" check "$work"/*.jsonl "$@" 2>&1; }
-# The history with one line changed: the first that has the first pattern.
+# The history with the pattern replaced in all lines, because a single signature may be one that cannot be checked.
 plant() { # SED-PATTERN SED-REPLACEMENT
-    sed "0,/$1/s/$1/$2/" "$work/library.jsonl" >"$work/planted"
+    sed "s/$1/$2/" "$work/library.jsonl" >"$work/planted"
     ! cmp -s "$work/planted" "$work/library.jsonl" || return 1
     "$history" check "$work/planted" "$work/module.jsonl"
 }
@@ -64,6 +64,7 @@ run key generate --type ec:P-256 --label site
 check_refused "a partition with another key is refused" 1 'objects of somebody else, such as "site"' \
     "$history" run "${own[@]}" --out "$work/none"
 run key destroy site --yes
+run nodes_catch_up alpha beta gamma
 export QUADHSM_CONFIG=$work/load/client.yaml
 
 # --- two recorders, and faults
@@ -109,6 +110,7 @@ cu_has_its_pin() {
 }
 run openssl genpkey -algorithm ed25519 -out "$work/anna.pem"
 run admin user add anna --role so --key "$work/anna.pem" --password-file "$so_password"
+run nodes_catch_up alpha beta gamma
 process_start late "$history" run "${own[@]}" "${pin[@]}" --threads 1 --seconds 0 --out "$work/late"
 run soon grep -qs '"op":"set-pin".*"result":"ok"' "$work/late"
 run admin approval policy --needed 1 --all --password-file "$so_password"
@@ -116,6 +118,7 @@ check "a run leaves PINs alone when approvals are switched on" soon grep -q 'goe
 check "it ends in order" process_stop late
 check "its history is correct" prints '^correct: ' "$history" check "$work/late"
 check "it has set the PIN of cu back" soon cu_has_its_pin
+run nodes_catch_up alpha beta gamma
 check_refused "the next run does not begin" 1 'leave out --po-pin-file' \
     "$history" run "${own[@]}" "${pin[@]}" --out "$work/none"
 check "at most one approval was asked for" test "$(admin approval list --json | grep -c '"text"')" -le 1
@@ -123,6 +126,7 @@ check "at most one approval was asked for" test "$(admin approval list --json | 
 # --- what is left behind
 check "clean destroys the keys" prints '^[1-9][0-9]* keys destroyed' "$history" clean "${own[@]}" "${pin[@]}"
 check "all of them" prints '^0 keys destroyed' "$history" clean "${own[@]}"
+run nodes_catch_up alpha beta gamma
 check "cu has its PIN again" "$quadhsm" role passwd --partition apps --role cu --pin-file "$pins/cu" \
     --new-pin-file "$pins/co"
 run nodes_catch_up alpha beta gamma
@@ -130,6 +134,7 @@ check_refused "officers must approve a PIN that clean has to set" 1 'quadhsm app
     "$history" clean "${own[@]}" "${pin[@]}"
 id=$(sed -n 's/.*approval sign \([0-9a-f]*\) .*/\1/p' "$work/check.out")
 run admin approval sign "$id" --key "$work/anna.pem" --yes
+run nodes_catch_up alpha beta gamma
 check "then clean sets it" "$history" clean "${own[@]}" "${pin[@]}"
 check "and cu has it" soon cu_has_its_pin
 finish

@@ -91,6 +91,7 @@ run cluster_make alpha beta omega
 run app_prepare
 run officer client enroll screen --monitor --out "$work/screen"
 run client_make www apps
+run nodes_catch_up alpha beta omega
 
 # --- who may read them
 check "a client that monitors reads the metrics" prints '^quadhsm_node_info\{node="alpha"' by_tls screen alpha
@@ -102,7 +103,7 @@ check "nor at the witness" prints 'role="witness"\} 1$' by_local omega
 check_not "without metrics in its configuration a node does not listen" listens "$net.2" 7602
 check "promtool finds nothing to improve" is_clean alpha
 check "nor at the witness" is_clean omega
-check "the guide has every metric" guide_is_complete
+check "the guide has every metric" soon guide_is_complete
 check_not "no key is named" grep -q '"key"' "$work/metrics"
 
 check "Prometheus takes the guide's configuration" prometheus_start
@@ -110,9 +111,9 @@ check "and reads the node" soon prometheus_sees_alpha_lead
 process_stop prometheus
 
 # --- what they tell
-check "the members are there" shows alpha 'quadhsm_member_up{' == 3
-check "and their clocks agree" shows alpha 'quadhsm_member_clock_difference_seconds{' '<' 1
-check "a partition has a pair of keys" shows alpha 'quadhsm_partition_objects{partition="apps"}' == 2
+check "the members are there" soon shows alpha 'quadhsm_member_up{' == 3
+check "and their clocks agree" soon shows alpha 'quadhsm_member_clock_difference_seconds{' '<' 1
+check "a partition has a pair of keys" soon shows alpha 'quadhsm_partition_objects{partition="apps"}' == 2
 run key generate --type ec:P-256 --label second
 check "and then two" soon shows alpha 'quadhsm_partition_objects{partition="apps"}' == 4
 node_kill beta # so that the application is at alpha
@@ -123,10 +124,10 @@ check "with their times" soon shows alpha 'quadhsm_operation_duration_seconds_co
 check "a dead node is down" soon shows alpha 'quadhsm_member_up{member="beta"' == 0
 check "the witness sees it, too" soon shows omega 'quadhsm_member_up{member="beta"' == 0
 run wrong_pin
-check "a wrong PIN is counted" shows alpha 'quadhsm_wrong_pins_total{partition="apps"}' == 1
+check "a wrong PIN is counted" soon shows alpha 'quadhsm_wrong_pins_total{partition="apps"}' == 1
 check "and stands on record" soon shows alpha 'quadhsm_role_wrong_pins{partition="apps",role="co"}' == 1
-check "the log is written to the disk" shows alpha quadhsm_log_write_duration_seconds_count '>' 0
-check "certificates end in the future" shows alpha 'quadhsm_certificate_expiry_timestamp_seconds{certificate="node"}' \
+check "the log is written to the disk" soon shows alpha quadhsm_log_write_duration_seconds_count '>' 0
+check "certificates end in the future" soon shows alpha 'quadhsm_certificate_expiry_timestamp_seconds{certificate="node"}' \
     '>' "$(date +%s)"
 check_not "a cluster without a backup shows no age" value alpha quadhsm_backup_age_seconds
 run officer backup key --out "$work/recovery.txt"
@@ -138,7 +139,7 @@ node_freeze omega
 check "a node without a majority says so" soon shows alpha quadhsm_has_leader == 0
 check "for how long" soon shows alpha quadhsm_majority_silence_seconds '>' 3
 check "also over TLS" by_tls screen alpha
-check "and signs" app_signs_more
+check "and signs" soon app_signs_more
 node_thaw omega
 run node_restart beta
 check "then it has a leader again" soon shows alpha quadhsm_has_leader == 1

@@ -17,10 +17,15 @@ browser() { # OPTION...
         --user-data-dir="$work/chromium" "$@" 2>"$work/chromium.errors"
 }
 
-# The text of the page as the browser has it.
-page() { # NODE
-    browser --dump-dom "http://$net.${node_number[$1]}:7603/" |
-        sed 's/<style>.*<\/style>//; s/<[^>]*>/ /g' | tr -s ' '
+text_of() { # COMMAND...
+    "$@" | sed 's/<style>.*<\/style>//; s/<[^>]*>/ /g' | tr -s ' '
+}
+
+# Waits for the text with curl, because each start of the browser takes seconds.
+page_says() { # NODE PATTERN
+    local url=http://$net.${node_number[$1]}:7603/
+
+    soon prints "$2" text_of curl --silent --show-error --fail "$url" && soon prints "$2" text_of browser --dump-dom "$url"
 }
 
 # The browser's own measure of a copy of the page, which may run a script. The copy is in a frame, because Chromium has no
@@ -48,18 +53,18 @@ page_config omega north witness 3
 run cluster_make alpha beta omega
 run app_prepare
 
-check "a healthy cluster is shown" soon prints "Everything works .*What may still fail 1 more node can fail" page alpha
-check "with the regions" soon prints "Without region east , keys can still be used and changed" page alpha
-check "also by the witness" soon prints "Everything works.*omega witness north" page omega
+check "a healthy cluster is shown" page_says alpha "Everything works .*What may still fail 1 more node can fail"
+check "with the regions" page_says alpha "Without region east , keys can still be used and changed"
+check "also by the witness" page_says omega "Everything works.*omega witness north"
 check "it fits a large screen" fits 1600
 check "nothing else is loaded" prints "Content-Security-Policy: default-src 'none'" policy
 node_kill beta
-check "a dead node is named" soon prints "beta does not answer" page alpha
+check "a dead node is named" page_says alpha "beta does not answer"
 check "the page fits a phone, also with this" fits 340
-check "it says what is left in reserve" soon prints "Only one node is left that can use keys. If it fails, no key can" page alpha
+check "it says what is left in reserve" page_says alpha "Only one node is left that can use keys. If it fails, no key can"
 check_not "and promises nothing else" grep "node fails, keys can be used" "$work/printed"
 node_freeze omega
 check "without a majority the page says what still works" \
-    soon prints "Keys can be used, but not changed: there is no majority" page alpha
+    page_says alpha "Keys can be used, but not changed: there is no majority"
 node_thaw omega
 finish
