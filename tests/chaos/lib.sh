@@ -147,11 +147,17 @@ cluster_apart() {
     done
     node_config omega north witness "${node_lines[@]}"
     run cluster_make alpha beta gamma delta omega
+    run soon is_healthy
 }
 
 # Prints the process id of the agent that holds a fault of this node. Other scenarios also have agents on this machine.
 agent_of() { # NAME
     grep -l "\"config\":\"$work/$1.yaml\"" /run/quadhsm-chaos/*.json | sed 's|.*/||; s|\..*||'
+}
+
+# An agent ends a moment after it has undone its fault, and holds the node until then.
+is_free() { # NAME
+    [ -z "$(agent_of "$1" 2>/dev/null)" ] && is_healthy
 }
 
 # Kills the controller NAME and its agent at this node, so that neither can undo the fault.
@@ -171,7 +177,6 @@ node_process() { # NAME
 
 is_frozen() { [ "$(node_process "$1")" = T ]; }
 is_awake() { [[ "$(node_process "$1")" = [RSD] ]]; }
-is_dead() { [[ "$(node_process "$1")" = [ZX] || -z "$(node_process "$1")" ]]; }
 
 status_says() { # PATTERN
     prints "$1" "$quadhsm" cluster status

@@ -6,13 +6,15 @@ set -u
 . "$(dirname "$0")/lib.sh"
 
 cluster_apart
-check "the file and its hosts are checked" prints 'marked as a test cluster: healthy: 5 of 5' "$chaos" check "$plan"
+check "the file and its hosts are checked" soon prints 'marked as a test cluster: healthy: 5 of 5' "$chaos" check "$plan"
 sed "s/^/    /" "$work/printed"
 
 # ---- processes
 
+has_ended() { ! grep -qs '^State:[[:space:]]*[^ZX[:space:]]' "/proc/$1/status"; } # PID
+first=$(cat "$work/alpha.pid")
 process_start kill "$chaos" fault "$plan" kill alpha --for 3s
-check "alpha is killed" soon is_dead alpha
+check "alpha is killed" soon has_ended "$first"
 check "the fault ends well" process_wait kill
 check "alpha runs again" soon is_awake alpha
 check "the fault is written down" logged kill alpha
@@ -23,19 +25,22 @@ check "beta is frozen" soon is_frozen beta
 process_stop freeze TERM
 check "an interrupted fault is undone" is_awake beta
 check "and written down" logged freeze beta
+run soon is_healthy
 
 process_start freeze "$chaos" fault "$plan" freeze gamma --for 1h
 check "gamma is frozen" soon is_frozen gamma
 process_stop freeze KILL
 check "it goes on when the controller is killed" soon is_awake gamma
+run soon is_free gamma
 
 check "a fault continues in the background" "$chaos" fault "$plan" freeze gamma --for 1h --background
-check "gamma is frozen meanwhile" is_frozen gamma
+check "gamma is frozen meanwhile" soon is_frozen gamma
 check "the cluster notices it" soon status_says 'can lose 1 more'
 check_refused "two more nodes may not be lost" 1 'would take 2 voting nodes.*can lose 1' \
     "$chaos" fault "$plan" kill east
 check "undo ends it" prints '1 fault undone' "$chaos" undo "$plan" freeze gamma
 check "gamma goes on" is_awake gamma
+run soon is_free gamma
 
 process_start orphan "$chaos" fault "$plan" freeze west --for 1h --allow-loss
 check "a region is frozen" soon is_frozen delta
@@ -80,6 +85,7 @@ restart_after() { # ANSWER
 }
 check_not "nor after a wrong word" restart_after wrong
 check "alpha still runs" is_awake alpha
+run soon is_healthy
 check "its name allows the fault" restart_after test
 sed 's/^cluster: test/cluster: other/' "$plan" >"$work/other.yaml"
 check_refused "the file of another cluster is refused" 1 'the cluster that answers is test' \

@@ -19,8 +19,8 @@ cluster_apart
 sed -i "s|^test: true|&\npassword_file: $so_password|" "$plan"
 run "$chaos" check "$plan"
 sed 's/^/    /' "$work/run.out"
-run soon is_healthy
 
+# The time limit only ends an attempt that must fail, so an attempt that must succeed is repeated.
 connects() { # FROM NODE: to its peer port
     in_network "$1" timeout 1 bash -c "exec 3<>/dev/tcp/$net.${node_number[$2]}/7601"
 }
@@ -37,11 +37,10 @@ drops() { # NODE in|out|old: has a rule of this chain dropped packets?
         here && $3 == "DROP" && $1 > 0 { found = 1 }
         END { exit !found }'
 }
-leads() { "$quadhsm" cluster status --json | grep -A12 "\"node\": \"$1\"" | grep -q '"leader": true'; }
 
 # ---- the network
 
-check "two nodes reach each other" connects beta alpha
+check "two nodes reach each other" soon connects beta alpha
 check "one node is cut off" "$chaos" fault "$plan" cut omega --for 1h --background
 check "and another one" "$chaos" fault "$plan" cut beta --for 1h --background
 check_refused "a third one is not, even before the cluster notices" 1 'can lose 0' "$chaos" fault "$plan" cut gamma
@@ -50,32 +49,33 @@ check "the cluster is healthy without cuts" soon is_healthy
 check "alpha is cut off" "$chaos" fault "$plan" cut alpha --for 1h --background
 check_not "nobody reaches alpha" connects beta alpha
 check_not "alpha reaches nobody" connects alpha gamma
-check "the others reach each other" connects beta gamma
+check "the others reach each other" soon connects beta gamma
 check "the cluster notices it" soon status_says 'alpha (unreachable|not connected)|4 of 5'
 check_refused "the same fault is not done twice" 1 'such a fault lasts already' \
     "$chaos" fault "$plan" cut alpha --allow-loss
 check "undo heals the cut" "$chaos" undo "$plan"
-check "alpha is reached again" connects beta alpha
+check "alpha is reached again" soon connects beta alpha
 check "no rule is left" has_no_rules alpha
 check "the cluster is healthy again" soon is_healthy
 
 process_start cut "$chaos" fault "$plan" cut beta --to west --direction in --for 1h
 check "packets from the other region are dropped" soon drops beta in
 check_not "and none that beta sends" drops beta out
-check "its own region reaches beta" connects alpha beta
+check "its own region reaches beta" soon connects alpha beta
 check_not "the other region does not" connects gamma beta
 process_stop cut KILL
 check "the cut ends when the controller is killed" soon has_no_rules beta
-check "the cluster is healthy after that" soon is_healthy
+check "the cluster is healthy after that" soon is_free beta
 
 process_start delay "$chaos" fault "$plan" delay gamma --by 60ms --clients --for 1h
 check "gamma is far away" soon grep 'delay gamma' "$work/delay.log"
 check "the status shows the round trip" soon is_far gamma 120
-check "other nodes are near" is_near alpha
+check "other nodes are near" soon is_near alpha
 kill_both delay gamma
 check "without its agent nothing is delayed" soon is_near gamma
 check "undo removes the rules" "$chaos" undo "$plan"
 check "no rule is left at gamma" has_no_rules gamma
+run soon is_healthy
 
 process_start loss "$chaos" fault "$plan" loss delta --by 30% --for 1h
 check "packets are lost" soon drops delta out
@@ -85,8 +85,8 @@ check "the cluster is healthy without losses" soon is_healthy
 
 check "one link is cut" prints '^cut-link beta to gamma' "$chaos" fault "$plan" cut-link beta --to gamma --for 1h --background
 check_not "its nodes do not reach each other" connects gamma beta
-check "beta reaches the rest of that region" connects beta delta
-check "and gamma the rest of beta's region" connects gamma alpha
+check "beta reaches the rest of that region" soon connects beta delta
+check "and gamma the rest of beta's region" soon connects gamma alpha
 check_refused "the link costs the cluster a node" 1 'kill of west would take' "$chaos" fault "$plan" kill west
 check "a limit is added" "$chaos" fault "$plan" bandwidth beta --by 100Mbit --for 1h --background
 check_not "it does not let the link's packets through" connects gamma beta
@@ -128,10 +128,10 @@ check "no rule is left of the old connections" has_no_rules gamma
 check "the cluster is healthy with its connections" soon is_healthy
 process_start forget "$chaos" fault "$plan" forget gamma --for 1h
 check "connections between nodes are forgotten" soon drops gamma old
-check "a node can connect again" connects alpha gamma
+check "a node can connect again" soon connects alpha gamma
 process_stop forget KILL
 check "that ends when the controller is killed" soon has_no_rules gamma
-run soon is_healthy
+run soon is_free gamma
 
 check "a line is narrow" "$chaos" fault "$plan" bandwidth gamma --by 800kbit --clients --for 1h --background
 check "100 kB arrive, and take a second" echo_takes 100000 1000
@@ -151,7 +151,9 @@ check "a query of the node's user gets no answer" looks_up alpha 1 124
 check "another user of that host gets one" looks_up alpha 60 0 65534
 check "so does another node" looks_up gamma 60 0
 check_refused "DNS has one fault at a time" 1 'such a fault lasts already' "$chaos" fault "$plan" dns-fail alpha
+run soon is_healthy
 check "the cluster can still lose two nodes" "$chaos" fault "$plan" cut west --to alpha --clients --for 1s
+run soon is_healthy
 check "a node without DNS can be cut off" "$chaos" fault "$plan" cut alpha --allow-loss --for 1s
 check "undo brings DNS back" prints '2 faults undone' "$chaos" undo "$plan"
 check "the query is answered again" looks_up alpha 60 0
@@ -253,9 +255,9 @@ check "the cluster is healthy with the right clock" soon is_healthy
 check "and tells of no clock" soon not clock_is ahead
 
 check "beta is made to lead" "$chaos" fault "$plan" transfer beta
-check "it leads" leads beta
+check "it leads" soon node_leads beta
 check "another node is made to lead" "$chaos" fault "$plan" transfer leader
-check_not "beta leads no more" leads beta
+check "beta leads no more" soon not node_leads beta
 check "it is written down" logged transfer beta
 
 # ---- a new node

@@ -89,6 +89,8 @@ state() { sed -n 's/^State:[[:space:]]*\(.\).*/\1/p' "/proc/$(cat "$work/$1.pid"
 is_frozen() { [ "$(state "$1")" = T ]; }
 is_awake() { [[ "$(state "$1")" = [RSD] ]]; }
 is_healthy() { prints 'healthy: 3 of 3' "$quadhsm" cluster status; }
+# An agent ends a moment after it has undone its fault, and holds the node until then.
+is_free() { ! grep -qs "\"config\":\"$work/$1.yaml\"" /run/quadhsm-chaos/*.json && is_healthy; } # NAME
 ssh_of() { pgrep -f "^ssh .*$work/ssh.conf"; } # the process id of the command's ssh
 
 for name in alpha beta omega; do
@@ -97,6 +99,7 @@ done
 run make_keys
 run start_server
 run cluster_pair --witness
+run soon is_healthy
 write_plan "$plan" node-omega
 write_plan "$work/gone.yaml" gone
 
@@ -111,6 +114,7 @@ process_start freeze "$chaos" fault "$plan" freeze beta --for 1h
 check "a node is frozen" soon is_frozen beta
 process_stop freeze KILL
 check "it goes on when the command is killed" soon is_awake beta
+run soon is_free beta
 
 process_start freeze "$chaos" fault "$plan" freeze beta --for 1h
 check "a node is frozen again" soon is_frozen beta
@@ -118,6 +122,7 @@ kill -9 "$(ssh_of)"
 check "it goes on when ssh is killed" soon is_awake beta
 process_wait freeze
 check_not "the command says that the contact was lost" test $? = 0
+run soon is_free beta
 
 process_start freeze "$chaos" fault "$plan" freeze beta --for 1h
 check "a node is frozen once more" soon is_frozen beta
@@ -126,6 +131,7 @@ kill -STOP "$ssh"
 check "it goes on when the line is silent" soon is_awake beta
 kill -CONT "$ssh"
 process_stop freeze TERM
+run soon is_free beta
 
 check_refused "nodes that share a network are not cut" 1 'share a network' "$chaos" fault "$plan" cut beta
 check_refused "a host that is not reached is named" 1 'omega: no contact over ssh' \
@@ -161,6 +167,7 @@ END
 run soon is_healthy
 run partition_make apps
 run client_make load apps
+run nodes_catch_up alpha beta
 echo 'timeout_ms: 60000' >>"$work/load/client.yaml" # a busy machine takes long to hash a PIN
 write_day day 'fault: power, target: north, for: 1s'
 write_day long 'fault: freeze, target: omega, for: 1h'
@@ -184,25 +191,26 @@ check "recorders run during a fault" recorders
 process_stop killed KILL
 check "they end when the command is killed" soon not recorders
 run soon is_awake omega
+run soon is_free omega
 
 process_start stopped "$chaos" run "$work/long.yaml" --out "$work/stopped"
 run process_soon stopped is_frozen omega
 check_refused "an interrupted game day has a report" 130 '^report: ' process_result stopped TERM
-run soon is_healthy
+run soon is_free omega
 
 # ---- the scripts
 
 scripts=$top_srcdir/scripts/chaos
 export QH_CHAOS=$chaos
 check "a script freezes a node" "$scripts/freeze-node" "$plan" beta
-check "it is frozen" is_frozen beta
+check "it is frozen" soon is_frozen beta
 check_refused "no more than the cluster may lose" 1 'can lose 0' "$scripts/kill-node" "$plan" alpha
 check "a script thaws it" "$scripts/thaw-node" "$plan" beta
 check "it is awake" is_awake beta
 check "the cluster is healthy with it" soon is_healthy
 check "a script kills a node" "$scripts/kill-node" "$plan" omega
-check_not "it does not run" is_awake omega
+check "it does not run" soon not is_awake omega
 check "a script starts it" "$scripts/start-node" "$plan" omega
-check "it runs" is_awake omega
+check "it runs" soon is_awake omega
 check "the cluster is healthy at the end" soon is_healthy
 finish
