@@ -27,7 +27,8 @@ case $f in
 tests/integration/run-damage.sh | tests/integration/run-offline.sh | tests/integration/run-single.sh) ;;
 tests/integration/run-debian.sh | tests/integration/run-reasons.sh | tests/operate/run-backup-files.sh) ;;
 tests/operate/run-reboot.sh | tests/operate/run-restart.sh | tests/operate/run-system.sh) ;;
-tests/integration/*.sh | tests/operate/*.sh | tests/security/*.sh | tests/year/*.sh)
+tests/integration/*.sh | tests/operate/*.sh | tests/security/*.sh | tests/year/*.sh | tests/wan/*.sh | \
+    tests/history/*.sh | tests/monitoring/*.sh | tests/chaos/run-chaos.sh | tests/chaos/run-hosts.sh)
     if [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] && findmnt --bytes --noheadings --output AVAIL,OPTIONS /dev/shm |
         awk '{ fits = $1 > 4e9 && $2 !~ /noexec/ } END { exit !fits }'; then
         export TMPDIR=/dev/shm
