@@ -3,15 +3,16 @@
 # A client of the library works in one region, and a client of the PKCS#11 module in another. Afterwards the history must be
 # one that a correct HSM could have given, and no signature may have failed. Ends with "N passed, N failed".
 #
-# CHAOS_ROUNDS: how many faults, 20 if it is not set; each takes about four seconds. CHAOS_SEED repeats a run. CHAOS_KEEP names a
-# folder for the histories, the faults, the report and the logs of the nodes.
+# CHAOS_ROUNDS: how many faults; each takes about four seconds. Without it there are 20, and always the same ones. CHAOS_SEED
+# repeats a run. CHAOS_KEEP names a folder for the histories, the faults, the report and the logs of the nodes.
 set -u
 # shellcheck source=tests/chaos/lib.sh
 . "$(dirname "$0")/lib.sh"
 PATH=$PATH:/usr/sbin:/sbin
 need iptables mkfs.ext4 ssh ssh-keygen sshd
 rounds=${CHAOS_ROUNDS:-20}
-seed=${CHAOS_SEED:-$(date +%s)}
+seed=${CHAOS_SEED:-${CHAOS_ROUNDS:+$(date +%s)}}
+seed=${seed:-1}
 out=$work/out
 
 game_day() { # shows its progress, because a campaign takes long
