@@ -22,7 +22,15 @@ ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_hears \
 	-Wl,--wrap=replica_compact_key \
 	-Wl,--wrap=replica_tell_ended
-CLIENT_FIXTURE = tests/unit/fixture/client_fixture.c tests/unit/fixture/client_peer.c
+CLIENT_FIXTURE = tests/unit/fixture/client_fixture.c \
+	tests/unit/fixture/client_peer.c \
+	tests/unit/fixture/steady_clock.c
+STEADY_CLOCK_WRAPS = \
+	-Wl,--wrap=clock_monotonic_ms \
+	-Wl,--wrap=clock_monotonic_ns \
+	-Wl,--wrap=condition_wait_until \
+	-Wl,--wrap=semaphore_wait_until \
+	-Wl,--wrap=thread_sleep_us
 NODE_FIXTURE = tests/unit/fixture/node_fixture.c tests/unit/fixture/node_fixture_client.c
 PKCS11_CALLS = tests/unit/fixture/pkcs11_args.c \
 	tests/unit/fixture/pkcs11_calls.c \
@@ -146,6 +154,7 @@ tests_unit_cli_object_unit_SOURCES = \
 	tests/unit/cli/object/test_keyplan.c \
 	$(CLIENT_FIXTURE)
 tests_unit_cli_object_unit_LDADD = $(CLI_TEST_LIBS)
+tests_unit_cli_object_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)
 
 UNIT_TESTS += tests/unit/cli/partition/unit
 tests_unit_cli_partition_unit_SOURCES = \
@@ -187,6 +196,7 @@ tests_unit_client_api_unit_SOURCES = \
 	tests/unit/client/api/test_wrap_derive.c \
 	$(CLIENT_FIXTURE)
 tests_unit_client_api_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
+tests_unit_client_api_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)
 
 UNIT_TESTS += tests/unit/client/call/unit
 tests_unit_client_call_unit_SOURCES = \
@@ -196,8 +206,10 @@ tests_unit_client_call_unit_SOURCES = \
 	tests/unit/client/call/test_queue.c \
 	tests/unit/client/call/test_reason.c \
 	tests/unit/client/call/test_refused.c \
+	tests/unit/client/call/test_steady_clock.c \
 	$(CLIENT_FIXTURE)
 tests_unit_client_call_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_client_call_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)
 
 UNIT_TESTS += tests/unit/client/cluster/unit
 tests_unit_client_cluster_unit_SOURCES = \
@@ -210,7 +222,7 @@ tests_unit_client_cluster_unit_SOURCES = \
 	tests/unit/fixture/name_server.c \
 	src/client/cluster/renewal.c
 tests_unit_client_cluster_unit_LDADD = $(CLIENT_TEST_LIBS)
-tests_unit_client_cluster_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
+tests_unit_client_cluster_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS) -Wl,--wrap=socket_look_up
 tests_unit_client_cluster_unit_CPPFLAGS = $(AM_CPPFLAGS) -DRENEWAL_LOOK_MS=0u -DRENEWAL_SETTLE_S=0u
 
 UNIT_TESTS += tests/unit/client/core/unit
@@ -344,7 +356,7 @@ tests_unit_host_unit_SOURCES = \
 	tests/unit/fixture/host_fixture.c \
 	$(CLIENT_FIXTURE)
 tests_unit_host_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
-tests_unit_host_unit_LDFLAGS = $(AM_LDFLAGS) \
+tests_unit_host_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS) \
 	-Wl,--wrap=channel_take \
 	-Wl,--wrap=handle_find \
 	-Wl,--wrap=pool_leave \

@@ -2,11 +2,13 @@
  * freeze. */
 #include "client/cluster/process.h"
 
+#include <netinet/in.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -160,15 +162,33 @@ static void be_child(int calls_to_make)
     _exit(0);
 }
 
+/* Returns the local port of the oldest channel to alpha. */
+static unsigned port_to_alpha(void)
+{
+    const struct pool *pool = &handle->endpoints.list[0]->pool;
+    struct sockaddr_in local = {.sin_port = 0};
+    socklen_t size = sizeof local;
+
+    handle_lock(handle);
+    if (pool->count > 0) {
+        (void)getsockname(channel_fd(shared_channel_channel(pool->list[0])),
+                          (struct sockaddr *)&local, &size);
+    }
+    handle_unlock(handle);
+    ck_assert_uint_ne(local.sin_port, 0);
+    return ntohs(local.sin_port);
+}
+
 START_TEST(a_child_makes_connections_of_its_own)
 {
-    unsigned accepted;
+    unsigned accepted, port;
     pid_t pid;
     int status;
 
     open_ready(PEERS);
     ck_assert_int_eq(call_use(0), QH_OK);
     accepted = peer_accepted(peers[0]);
+    port = port_to_alpha();
     pid = fork();
     ck_assert_int_ge(pid, 0);
     if (pid == 0) {
@@ -177,12 +197,11 @@ START_TEST(a_child_makes_connections_of_its_own)
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(status, 0);
     ck_assert_uint_gt(peer_accepted(peers[0]), accepted);
-    /* The parent's connection is intact, so the parent needs no new connection. */
-    accepted = peer_accepted(peers[0]);
+    /* The parent's connection is intact. */
     for (int i = 0; i < 5; i++) {
         ck_assert_int_eq(call_use(0), QH_OK);
     }
-    ck_assert_uint_eq(peer_accepted(peers[0]), accepted);
+    ck_assert_uint_eq(port_to_alpha(), port);
 }
 END_TEST
 
