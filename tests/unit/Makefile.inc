@@ -491,9 +491,11 @@ tests_unit_history_unit_SOURCES = \
 	tests/unit/history/test_tag.c \
 	tests/unit/history/test_trace.c \
 	tests/unit/history/test_work.c \
+	tests/unit/fixture/fake_clock.c \
 	tests/unit/fixture/history_model.c \
 	tests/unit/fixture/history_signer.c
 tests_unit_history_unit_LDADD = libqh-history.a $(CLIENT_TEST_LIBS)
+tests_unit_history_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_monotonic_ms
 
 UNIT_TESTS += tests/unit/node/unit
 tests_unit_node_unit_SOURCES = \

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "tests/unit/fixture/history_fixture.h"
+#include "tests/unit/fixture/fake_clock.h"
 #include "tests/unit/fixture/history_signer.h"
 
 #define KEYS_MAX 2000u
@@ -148,6 +149,7 @@ static void work(enum defect defect, struct trace *ret_trace)
     struct record record;
     char dir[256], path[300];
 
+    fake_clock_stop(); /* so that only the seed decides which calls meet the defect */
     memset(&fake, 0, sizeof fake);
     fake.access.methods = &methods;
     fake.defect = defect;

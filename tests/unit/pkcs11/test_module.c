@@ -295,7 +295,6 @@ START_TEST(while_no_node_answers_the_device_is_away_and_sessions_stay)
     CK_SLOT_ID list[4];
     CK_BYTE random[16];
 
-    fake_clock_stop();
     fixture_log_in();
     pocket_fail(QUADHSM_ECONN, 1000);
     /* Known slots are still there. */
@@ -354,6 +353,7 @@ START_TEST(a_new_partition_is_a_slot_event)
     ck_assert_int_eq(pthread_create(&thread, NULL, wait_for_event, &waiter), 0);
     usleep(50 * 1000);
     pocket_add_partition("new", id);
+    fake_clock_advance(1100); /* the list of slots becomes stale */
     ck_assert_int_eq(pthread_join(thread, NULL), 0);
     ck_assert_uint_eq(waiter.rv, CKR_OK);
     ck_assert_uint_eq(waiter.slot, 7);

@@ -789,6 +789,5 @@ TEST_MAIN()
     tcase_add_test(search, nothing_is_kept_if_nobody_wants_it);
     tcase_add_test(search, long_searches_are_not_kept);
     suite_add_tcase(suite, search);
-    fake_clock_stop(); /* the module caches objects for some time */
     return test_main(suite);
 }

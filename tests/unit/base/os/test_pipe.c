@@ -25,18 +25,18 @@ static void expect_failure(int errnum)
 
 START_TEST(a_fifo_without_a_writer_or_with_a_silent_one_fails)
 {
-    const char *folder = getenv("TMPDIR");
+    char folder[128];
     int writer;
 
-    (void)snprintf(path, sizeof path, "%s/qh-pipe.%ld", folder != NULL ? folder : "/tmp",
-                   (long)getpid());
+    test_make_dir(folder, sizeof folder);
+    (void)snprintf(path, sizeof path, "%s/fifo", folder);
     ck_assert_int_eq(mkfifo(path, 0600), 0);
     expect_failure(EPIPE);
     writer = open(path, O_RDWR);
     ck_assert_int_eq(write(writer, "ab", 2), 2);
     expect_failure(ETIMEDOUT);
     ck_assert_int_eq(close(writer), 0);
-    ck_assert_int_eq(unlink(path), 0);
+    test_remove_dir(folder);
 }
 END_TEST
 

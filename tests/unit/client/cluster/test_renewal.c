@@ -2,6 +2,7 @@
  * new connections present. This program is built without a settling time. */
 #include "client/cluster/renewal.h"
 
+#include <fcntl.h>
 #include <openssl/pem.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,14 +32,19 @@ static struct bytes span(struct buffer der)
     return buffer_bytes(der);
 }
 
+/* Each file gets another time. Two files that are written within one tick of the kernel's clock may
+ * otherwise have the same time and the same inode. */
 static void write_file(const char *path, const void *base, size_t size, mode_t mode)
 {
+    static time_t written;
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = ++written}};
     FILE *file = fopen(path, "w");
 
     ck_assert_ptr_nonnull(file);
     ck_assert_uint_eq(fwrite(base, 1, size, file), size);
     ck_assert_int_eq(fclose(file), 0);
     ck_assert_int_eq(chmod(path, mode), 0);
+    ck_assert_int_eq(utimensat(AT_FDCWD, path, times, 0), 0);
 }
 
 static void write_cert(const char *path, struct bytes cert)
