@@ -48,6 +48,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/guard/send.c \
 	raft-glue/guard/snapshot_recv.c \
 	raft-glue/guard/snapshot_send.c \
+	raft-glue/guard/standby.c \
 	raft-glue/guard/window.c raft-glue/guard/window.h \
 	raft-glue/guard/withdraw.c \
 	raft-glue/io/closed.c \

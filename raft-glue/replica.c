@@ -489,6 +489,8 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
         peer->id = server->id;
         (void)strncpy(peer->name, server->address, sizeof peer->name - 1);
         peer->voter = server->role == RAFT_VOTER;
+        peer->standby = server->role == RAFT_STANDBY;
+        peer->unlinked = server->id != raft->id && !guard_needs_link(&replica->guard, server->id);
         if (replica->transport == NULL) {
             continue; /* it has stopped */
         }

@@ -79,10 +79,9 @@ QH_RESULT replica_create(const char *dir, const uint8_t cluster[16], const char 
 QH_RESULT replica_bootstrap(const char *dir, const struct replica_member *members, unsigned count);
 
 /* Force a new membership on a stopped surviving node, and raise its generation, at least to
- * @generation_min. The directory is first copied to DIR/raft.before-recover-G. Nodes that are left
- * out can rejoin under new ids.
- * Errors: QH_EINVAL (this node is not among @members), QH_EBUSY (the node is running), QH_ECORRUPT,
- *   QH_EIO. */
+ * @generation_min. All @members become voters, whatever they were. The directory is first copied to
+ * DIR/raft.before-recover-G. Nodes that are left out can rejoin under new ids. Errors: QH_EINVAL
+ * (this node is not among @members), QH_EBUSY (the node is running), QH_ECORRUPT, QH_EIO. */
 QH_RESULT replica_recover(const char *dir, const struct replica_member *members, unsigned count,
                           uint64_t generation_min, uint64_t *ret_generation);
 
@@ -120,6 +119,9 @@ struct replica_peer_status {
     uint64_t id;
     char name[NODE_NAME_LENGTH_MAX + 1];
     bool voter;
+    bool standby; /* It gets the log, but has no vote. A member with neither role is being added. */
+    /* It and this node are standbys, which do not connect. Only a voter can tell how it is. */
+    bool unlinked;
     bool connected;         /* it has a connection to this node */
     unsigned format;        /* the newest format version that it supports; 0: not connected */
     uint64_t match_index;   /* leader only */
@@ -160,7 +162,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
 /* How far this node is behind its leader (log/lag.h). */
 struct replica_lag {
     bool behind;
-    bool joining; /* It is behind, and is not a voter yet. */
+    bool joining; /* It is behind, and is neither a voter nor a standby yet. */
     unsigned percent;
     uint32_t left_s;        /* 0: no estimate */
     uint64_t idle_ms;       /* While it is behind, nothing has arrived for this long. */
@@ -225,8 +227,27 @@ QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, re
                       void *data);
 QH_RESULT replica_remove(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);
 QH_RESULT replica_transfer(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);
-/* Make room for another change: end replica_add() with QH_ECANCELED if the server is still catching
- * up. The server keeps what it has got. */
+
+/* The changes of standbys, with the same conditions and errors. Nodes of older releases would make
+ * a standby a voter, so the caller must know that there are none. The caller also keeps the
+ * witnesses a minority of the voters. If @cb gets QH_EUNKNOWN, repeat the call at the next leader.
+ *
+ * replica_add_standby() does not wait for the server, which may be down. It also finishes a server
+ * that is in the membership without a role. replica_add() refuses a standby with QH_EEXIST.
+ * replica_promote() makes a standby a voter. It waits until the standby answers and has the log,
+ * and gives up like replica_add().
+ * replica_demote() makes a voter a standby, as soon as the other voters that answer are a majority
+ * without it. A leader cannot demote itself. It hands over instead, and @cb gets QH_ENOTLEADER when
+ * another node leads, which must then repeat the call.
+ * Errors: also QH_EEXIST (the server has this role, or for replica_add_standby() a vote), QH_EINVAL
+ *   (it has no role yet), QH_EREFUSED (it is the only voter). */
+QH_RESULT replica_add_standby(struct replica *replica, uint64_t id, const char *name,
+                              replica_changed_cb cb, void *data);
+QH_RESULT replica_promote(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);
+QH_RESULT replica_demote(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data);
+
+/* Make room for another change: end replica_add() or replica_promote() with QH_ECANCELED if the
+ * server is still catching up. The server keeps what it has got. */
 void replica_interrupt_add(struct replica *replica);
 
 /* The cluster writes @format from now on. Note it in the identity file, and refuse peers that do

@@ -47,7 +47,7 @@ static struct lag_sample take_sample(const struct replica *replica, uint64_t now
 
     return (struct lag_sample){
         .now_ms = now_ms,
-        .voter = self != NULL && self->role == RAFT_VOTER,
+        .joined = self != NULL && self->role != RAFT_SPARE,
         .leading = guard->role.state == RAFT_LEADER,
         .following = guard->role.state == RAFT_FOLLOWER && guard->role.leader != 0,
         .leader_commit = guard->trusted_commit,
@@ -108,7 +108,7 @@ struct replica_lag replica_lag(const struct replica *replica)
 
     return (struct replica_lag){
         .behind = lag->behind,
-        .joining = lag->behind && !lag->last.voter,
+        .joining = lag->behind && !lag->last.joined,
         .percent = lag->percent,
         .left_s = lag->left_s,
         .idle_ms = lag->behind ? lag->last.now_ms - lag->moved_ms : 0,

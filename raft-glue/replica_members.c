@@ -44,9 +44,12 @@ static int submit_change(struct replica *replica, struct change_request *request
         return raft_add(raft, change, replica->change.id, replica->change.name, change_answered);
     case CHANGE_PROMOTING:
         return raft_assign(raft, change, replica->change.id, RAFT_VOTER, change_answered);
+    case CHANGE_STANDING_BY:
+        return raft_assign(raft, change, replica->change.id, RAFT_STANDBY, change_answered);
     case CHANGE_REMOVING:
         return raft_remove(raft, change, replica->change.id, change_answered);
     case CHANGE_IDLE:
+    case CHANGE_ABDICATING:
     case CHANGE_TRANSFERRING:
         break;
     }
@@ -118,10 +121,14 @@ void replica_forget_address(struct replica *replica, const char *name)
 }
 
 /* libraft accepts no other change during a promotion. Therefore a server that does not answer is
- * not promoted at all. */
+ * not promoted at all. A standby may have the whole log although its disk has stalled. */
 static bool may_promote(const struct replica *replica)
 {
-    return replica->change.state != CHANGE_PROMOTING || replica_hears(replica, replica->change.id);
+    uint64_t id = replica->change.id;
+
+    return replica->change.state != CHANGE_PROMOTING ||
+           (replica_hears(replica, id) &&
+            !(members_is_standby(&replica->raft, id) && replica_disk_is_stalled(replica, id)));
 }
 
 /* Move the limits of a promotion with the progress of the server. */
@@ -152,7 +159,8 @@ static void end_promotion(struct replica *replica)
 
 static void start_step(struct replica *replica)
 {
-    bool removing = replica->change.state == CHANGE_REMOVING;
+    bool removing =
+        replica->change.state == CHANGE_REMOVING || replica->change.state == CHANGE_STANDING_BY;
     struct change_request *request;
     enum qh_err err = members_may_change(&replica->raft, replica->change.id, removing);
     int rv;
@@ -197,7 +205,7 @@ static void end_step(struct replica *replica)
     } else if (status != 0) {
         return; /* The next tick tries again. */
     } else if (replica->change.state == CHANGE_ADDING) {
-        replica->change.state = CHANGE_PROMOTING;
+        replica->change.state = replica->change.after_adding;
         replica->change.deadline_ms = uv_now(replica->loop) + APPEAR_DEADLINE_MS;
     } else {
         finish_change(replica, QH_OK);
@@ -218,6 +226,26 @@ static void tick_transfer(struct replica *replica)
     }
 }
 
+static void tick_abdication(struct replica *replica)
+{
+    raft_id heir = failover_heir(&replica->failover, replica_net_must_not_lead, replica);
+
+    if (replica->raft.state != RAFT_LEADER && replica->guard.role.leader != 0) {
+        finish_change(replica, QH_ENOTLEADER);
+    } else if (heir != 0) {
+        (void)failover_hand_over(&replica->failover, heir);
+    }
+}
+
+/* Returns true if an interrupted promotion of a standby is not with libraft yet. */
+static bool ends_unsubmitted(const struct replica *replica)
+{
+    const struct change *change = &replica->change;
+
+    return change->interrupted && change->request == NULL &&
+           members_is_standby(&replica->raft, change->id);
+}
+
 void replica_members_tick(struct replica *replica, uint64_t now_ms)
 {
     struct change *change = &replica->change;
@@ -231,6 +259,10 @@ void replica_members_tick(struct replica *replica, uint64_t now_ms)
         finish_change(replica, change->request != NULL ? QH_EUNKNOWN : QH_ETIMEOUT);
     } else if (change->state == CHANGE_TRANSFERRING) {
         tick_transfer(replica);
+    } else if (change->state == CHANGE_ABDICATING) {
+        tick_abdication(replica);
+    } else if (ends_unsubmitted(replica)) {
+        finish_change(replica, QH_ECANCELED);
     } else if (change->request == NULL) {
         start_step(replica);
     } else {
@@ -241,9 +273,10 @@ void replica_members_tick(struct replica *replica, uint64_t now_ms)
 static QH_RESULT begin_change(struct replica *replica, enum change_state state, uint64_t id,
                               unsigned deadline_ms, replica_changed_cb cb, void *data)
 {
+    bool hands_over = state == CHANGE_TRANSFERRING || state == CHANGE_ABDICATING;
+
     /* A membership change needs a command that covers it (guard/mac.c). */
-    if (replica->raft.state != RAFT_LEADER ||
-        (state != CHANGE_TRANSFERRING && !guard_may_append(&replica->guard))) {
+    if (replica->raft.state != RAFT_LEADER || (!hands_over && !guard_may_append(&replica->guard))) {
         return QH_ENOTLEADER;
     }
     if (replica->change.state != CHANGE_IDLE) {
@@ -257,9 +290,9 @@ static QH_RESULT begin_change(struct replica *replica, enum change_state state, 
     return QH_OK;
 }
 
-/* If a server was added but never became a voter, adding it again promotes it. */
-QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, replica_changed_cb cb,
-                      void *data)
+/* If a server was added but never got a role, adding it again continues with the step @assign. */
+static QH_RESULT add_server(struct replica *replica, uint64_t id, const char *name,
+                            enum change_state assign, replica_changed_cb cb, void *data)
 {
     const struct raft_server *member = members_find(&replica->raft, id);
     enum qh_err err;
@@ -267,7 +300,7 @@ QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, re
     if (id == 0 || !identity_name_valid(name)) {
         return QH_EINVAL;
     }
-    if (member != NULL && (member->role == RAFT_VOTER || strcmp(member->address, name) != 0)) {
+    if (member != NULL && (member->role != RAFT_SPARE || strcmp(member->address, name) != 0)) {
         return QH_EEXIST;
     }
     if (replica_net_find_node(replica, name) == NULL) {
@@ -276,12 +309,68 @@ QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, re
     if (member == NULL && replica->raft.configuration.n >= NODES_MAX) {
         return QH_ELIMIT;
     }
-    err = begin_change(replica, member == NULL ? CHANGE_ADDING : CHANGE_PROMOTING, id,
-                       CHANGE_DEADLINE_MS, cb, data);
+    err = begin_change(replica, member == NULL ? CHANGE_ADDING : assign, id, CHANGE_DEADLINE_MS, cb,
+                       data);
     if (err == QH_OK) {
+        replica->change.after_adding = assign;
         (void)strncpy(replica->change.name, name, sizeof replica->change.name - 1);
     }
     return err;
+}
+
+QH_RESULT replica_add(struct replica *replica, uint64_t id, const char *name, replica_changed_cb cb,
+                      void *data)
+{
+    return add_server(replica, id, name, CHANGE_PROMOTING, cb, data);
+}
+
+QH_RESULT replica_add_standby(struct replica *replica, uint64_t id, const char *name,
+                              replica_changed_cb cb, void *data)
+{
+    return add_server(replica, id, name, CHANGE_STANDING_BY, cb, data);
+}
+
+/* Check that @member can get @role in place of the other one. */
+static QH_RESULT check_role(const struct raft_server *member, int role)
+{
+    if (member == NULL) {
+        return QH_ENOTFOUND;
+    }
+    if (member->role == RAFT_SPARE) {
+        return QH_EINVAL;
+    }
+    return member->role == role ? QH_EEXIST : QH_OK;
+}
+
+QH_RESULT replica_promote(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
+{
+    const struct raft_server *member = members_find(&replica->raft, id);
+    enum qh_err err = check_role(member, RAFT_VOTER);
+
+    if (err == QH_OK) {
+        err = begin_change(replica, CHANGE_PROMOTING, id, CHANGE_DEADLINE_MS, cb, data);
+    }
+    if (err == QH_OK) {
+        (void)strncpy(replica->change.name, member->address, sizeof replica->change.name - 1);
+    }
+    return err;
+}
+
+QH_RESULT replica_demote(struct replica *replica, uint64_t id, replica_changed_cb cb, void *data)
+{
+    const struct raft *raft = &replica->raft;
+    enum qh_err err = check_role(members_find(raft, id), RAFT_STANDBY);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (id != raft->id) {
+        return begin_change(replica, CHANGE_STANDING_BY, id, CHANGE_DEADLINE_MS, cb, data);
+    }
+    if (guard_is_lone_voter(raft)) {
+        return QH_EREFUSED;
+    }
+    return begin_change(replica, CHANGE_ABDICATING, id, 4 * raft->election_timeout, cb, data);
 }
 
 void replica_interrupt_add(struct replica *replica)

@@ -76,11 +76,20 @@ uint64_t replica_net_heard_ms(void *data, raft_id server)
     return transport_heard_ms(replica->transport, TRANSPORT_RAFT, server);
 }
 
+/* Standbys do not count, because no election and no commit waits for them. */
 unsigned replica_net_round_trip_ms(void *data)
 {
     const struct replica *replica = data;
+    unsigned longest_ms = 0;
 
-    return transport_round_trip_ms(replica->transport);
+    for (unsigned i = 0; i < replica->peers_count; i++) {
+        unsigned ms = transport_peer_distance_ms(replica->transport, replica->peers[i]);
+
+        if (ms > longest_ms && !members_is_standby(&replica->raft, replica->peers[i])) {
+            longest_ms = ms;
+        }
+    }
+    return longest_ms;
 }
 
 static bool remember_peer(struct replica *replica, uint64_t id, const char *name)
@@ -104,12 +113,13 @@ static bool remember_peer(struct replica *replica, uint64_t id, const char *name
     return true;
 }
 
-static void forget_removed(struct replica *replica)
+static void forget_unneeded(struct replica *replica)
 {
     unsigned kept = 0;
 
     for (unsigned i = 0; i < replica->peers_count; i++) {
-        if (members_find(&replica->raft, replica->peers[i]) != NULL) {
+        if (members_find(&replica->raft, replica->peers[i]) != NULL &&
+            guard_needs_link(&replica->guard, replica->peers[i])) {
             replica->peers[kept++] = replica->peers[i];
         } else {
             transport_peer_remove(replica->transport, replica->peers[i]);
@@ -138,8 +148,24 @@ static bool is_newcomer(const struct replica *replica)
     return members_find(&replica->raft, replica->raft.id) == NULL;
 }
 
-/* Keep connections to exactly the members of the current configuration. A newcomer keeps those to
- * the nodes that have dialled it. */
+/* The links of a standby also change while its configuration stays. */
+static void sync_standbys(struct replica *replica)
+{
+    const struct raft_configuration *configuration = &replica->raft.configuration;
+
+    forget_unneeded(replica);
+    for (unsigned i = 0; i < configuration->n; i++) {
+        const struct raft_server *server = &configuration->servers[i];
+
+        if (server->role == RAFT_STANDBY && server->id != replica->raft.id &&
+            guard_needs_link(&replica->guard, server->id)) {
+            (void)remember_peer(replica, server->id, server->address);
+        }
+    }
+}
+
+/* Keep connections to exactly the members of the current configuration, except between standbys. A
+ * newcomer keeps those to the nodes that have dialled it. */
 void replica_net_sync_peers(struct replica *replica)
 {
     const struct raft_configuration *configuration = &replica->raft.configuration;
@@ -147,6 +173,9 @@ void replica_net_sync_peers(struct replica *replica)
                            ? replica->raft.configuration_uncommitted_index
                            : replica->raft.configuration_index;
 
+    if (members_is_standby(&replica->raft, replica->raft.id)) {
+        sync_standbys(replica);
+    }
     if (index == replica->peers_index || configuration->n == 0) {
         return;
     }
@@ -158,13 +187,13 @@ void replica_net_sync_peers(struct replica *replica)
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
 
-        if (server->id != replica->raft.id &&
+        if (server->id != replica->raft.id && guard_needs_link(&replica->guard, server->id) &&
             !remember_peer(replica, server->id, server->address)) {
             log_error("member has no address: node=%s; add it to the nodes of the configuration",
                       server->address);
         }
     }
-    forget_removed(replica);
+    forget_unneeded(replica);
 }
 
 static void fill_hello(void *data, struct transport_hello *ret_hello)

@@ -1,6 +1,6 @@
-/* The state that the replica's files share. Only they include it. replica.c starts and stops the
- * replica, replica_log.c connects proposals, guard and libraft, replica_net.c handles the peers,
- * replica_digest.c makes and checks MACs of the log, and replica_members.c changes the
+/* The state that the replica's files share. Only they and their tests include it. replica.c starts
+ * and stops the replica, replica_log.c connects proposals, guard and libraft, replica_net.c handles
+ * the peers, replica_digest.c makes and checks MACs of the log, and replica_members.c changes the
  * membership. */
 #ifndef QH_GLUE_REPLICA_PRIVATE_H
 #define QH_GLUE_REPLICA_PRIVATE_H
@@ -30,6 +30,10 @@
 /* The current membership change or transfer. There is only one at a time.
  *
  *   IDLE -> ADDING -> PROMOTING -> IDLE      (replica_add)
+ *   IDLE -> ADDING -> STANDING_BY -> IDLE    (replica_add_standby)
+ *   IDLE -> PROMOTING -> IDLE                (replica_promote)
+ *   IDLE -> STANDING_BY -> IDLE              (replica_demote)
+ *   IDLE -> ABDICATING -> IDLE               (replica_demote of the leader)
  *   IDLE -> REMOVING -> IDLE                 (replica_remove)
  *   IDLE -> TRANSFERRING -> IDLE             (replica_transfer)
  *
@@ -40,6 +44,8 @@ enum change_state {
     CHANGE_IDLE,
     CHANGE_ADDING,
     CHANGE_PROMOTING,
+    CHANGE_STANDING_BY,
+    CHANGE_ABDICATING,
     CHANGE_REMOVING,
     CHANGE_TRANSFERRING
 };
@@ -50,6 +56,7 @@ struct change_request;
 
 struct change {
     enum change_state state;
+    enum change_state after_adding;
     uint64_t id;
     char name[NODE_NAME_LENGTH_MAX + 1];
     uint64_t deadline_ms;

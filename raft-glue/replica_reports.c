@@ -133,7 +133,8 @@ static bool leader_may_be_patient(const struct replica *replica)
 
 /* A leader steps down when it has not heard from a majority for one election time-out, and it
  * checks this once in each time-out. Its last message to this node took up to a round trip more.
- * Four of the shortest time-outs cover this, and also the time until a longer one is reported. */
+ * Four of the shortest time-outs cover this, and also the time until a longer one is reported.
+ * The leader's time-out does not show the distance of a standby, but that of the standby does. */
 unsigned replica_leader_doubt_ms(const struct replica *replica)
 {
     const struct raft *raft = &replica->raft;
@@ -141,9 +142,10 @@ unsigned replica_leader_doubt_ms(const struct replica *replica)
     unsigned far_ms = 2 * DISTANCE_FARTHEST_MS(FAILOVER_ELECTION_ROUND_TRIPS) + DISTANCE_MAX_MS;
     uint64_t silent_ms =
         raft->state == RAFT_FOLLOWER ? uv_now(replica->loop) - raft->election_timer_start : 0;
+    bool far = leader_may_be_patient(replica) ||
+               (members_is_standby(raft, raft->id) && is_patient(replica));
 
-    return (unsigned)silent_ms +
-           (leader_may_be_patient(replica) && far_ms > near_ms ? far_ms : near_ms);
+    return (unsigned)silent_ms + (far && far_ms > near_ms ? far_ms : near_ms);
 }
 
 void replica_tell_ended(struct replica *replica)

@@ -53,7 +53,8 @@ struct flow *guard_flow_of(struct guard *guard, raft_id server)
 
         if (flow->term != raft->current_term || members_find(raft, flow->server) == NULL) {
             guard_end_outgoing(flow);
-            *flow = (struct flow){.server = server, .term = raft->current_term};
+            *flow = (struct flow){
+                .server = server, .term = raft->current_term, .heard_ms = guard_now(guard)};
             window_init(&flow->window);
             return flow;
         }
@@ -129,6 +130,7 @@ static int send_probe(struct guard *guard, const struct flow *flow, struct batch
     struct raft_append_entries *args = &message.append_entries;
     uint64_t size;
 
+    args->n_entries = guard_count_sendable(guard, flow->server, args);
     (void)count_entries(args, 0, 0, FLOW_PROBE_SIZE_MAX + 1, &size);
     if (size > FLOW_PROBE_SIZE_MAX || flow->throttled) {
         args->entries = NULL;
@@ -190,14 +192,16 @@ static int send_entries(struct guard *guard, struct flow *flow, struct batch *ba
 {
     struct raft_progress *progress = guard_progress_of(guard->raft, flow->server);
     const struct raft_append_entries *args = &message->append_entries;
+    struct raft_message sendable = *message;
     int status;
 
+    sendable.append_entries.n_entries = guard_count_sendable(guard, flow->server, args);
     if (args->prev_log_index != flow->sent) {
         window_forget(&flow->window);
         flow->sent = args->prev_log_index;
         flow->answered = args->prev_log_index;
     }
-    status = fill_window(guard, flow, batch, message);
+    status = fill_window(guard, flow, batch, &sendable);
     if (status != 0 && batch->count == 0) {
         return status;
     }
@@ -213,9 +217,13 @@ int guard_send_entries(struct guard *guard, struct flow *flow, struct raft_io_se
                        const struct raft_message *message, raft_io_send_cb cb)
 {
     const struct raft_progress *progress = guard_progress_of(guard->raft, flow->server);
-    struct batch *batch = raft_malloc(sizeof *batch);
+    struct batch *batch;
     int status;
 
+    if (flow->parked_index != 0) {
+        return guard_send_parked(guard, flow, message);
+    }
+    batch = raft_malloc(sizeof *batch);
     if (batch == NULL) {
         return RAFT_NOCONNECTION;
     }
@@ -227,6 +235,7 @@ int guard_send_entries(struct guard *guard, struct flow *flow, struct raft_io_se
     }
     if (status != 0) {
         raft_free(batch);
+        guard_park(guard, flow);
     }
     return status;
 }
@@ -272,6 +281,7 @@ void guard_note_result(struct guard *guard, raft_id server,
     if (flow == NULL || result->term != flow->term) {
         return;
     }
+    guard_note_heard(guard, flow);
     if (result->rejected != 0) {
         note_rejection(flow, progress, result);
         return;

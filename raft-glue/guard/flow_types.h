@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/distance.h"
 #include "raft-glue/guard/window.h"
 #include "raft-glue/net/codec.h"
 
@@ -17,6 +18,8 @@
 #define FLOW_KEPT_SIZE_EXTRA (64u << 20)
 /* A follower keeps an incomplete snapshot for this many install time-outs without a part. */
 #define FLOW_INCOMING_PATIENCE 10u
+/* A standby is parked after this time without an answer (standby.c). */
+#define FLOW_SILENCE_MS DISTANCE_FARTHEST_MS(1)
 
 /* A snapshot that is being sent in parts. */
 struct flow_outgoing {
@@ -35,6 +38,10 @@ struct flow {
     /* The entries after @answered up to @sent are in the window. */
     raft_index sent, answered;
     bool throttled; /* The window is full, and only therefore libraft is probing. */
+    /* Parking (standby.c). */
+    raft_time heard_ms;      /* of the last answer, or when the flow began */
+    raft_index parked_index; /* the next index when it was parked; 0: it is not parked */
+    bool heartbeat_pending;  /* the transport is still sending one */
     /* The last snapshot that was sent. */
     raft_index snapshot_index;
     raft_term snapshot_term;

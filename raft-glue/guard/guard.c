@@ -427,6 +427,7 @@ void guard_tick(struct raft_io *inner)
     notice_standstill(guard);
     guard_tick_outgoing(guard);
     guard_tick_incoming(guard);
+    guard_tick_standbys(guard);
     tick(guard);
     guard_leave(guard);
 }

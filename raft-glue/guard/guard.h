@@ -37,9 +37,11 @@ enum guard_rule {
     GUARD_R21_ENTRY_MACS = 1 << 15,
     GUARD_R22_EACH_ROUND_ASKS = 1 << 16,
     GUARD_R23_FLOW_CONTROL = 1 << 17,
-    GUARD_R24_SNAPSHOT_PARTS = 1 << 18, /* needs R23 */
+    GUARD_R24_SNAPSHOT_PARTS = 1 << 18, /* needs R23, like the next two */
+    GUARD_R25_STANDBY_HELD_BACK = 1 << 19,
+    GUARD_R26_SILENT_STANDBY_PARKED = 1 << 20,
 };
-#define GUARD_RULES_ALL 0x7ffffu
+#define GUARD_RULES_ALL 0x1fffffu
 
 struct guard;
 
@@ -110,6 +112,12 @@ struct guard_told {
     raft_index wanted_index; /* to be sent as soon as the server has the entries; 0: none */
 };
 
+/* A server that this node knows as a standby has acted as leader or candidate. */
+struct guard_request {
+    raft_id server;   /* 0: free */
+    raft_time end_ms; /* of the link for the answers */
+};
+
 /* Sees each request and each result of a pre-vote before libraft, and returns false to drop it. It
  * must not call the guard. */
 typedef bool (*guard_pre_vote_filter)(void *data, const struct raft_message *message);
@@ -173,6 +181,7 @@ struct guard {
     struct flow_incoming incoming;
     raft_time heard_ms;        /* of the last answer of guard_hear_leader() */
     raft_index trusted_commit; /* the highest commit index that a trusted leader has sent */
+    struct guard_request requests[NODES_MAX]; /* see guard_needs_link() */
     /* Standstills; see notice_standstill() in guard.c. */
     bool notices_standstill;
     raft_time ticked; /* the last tick; 0: none yet */
@@ -237,6 +246,12 @@ void guard_hear_leader(struct guard *guard);
  * it has confirmed none in this term. */
 raft_time guard_moved_ms(const struct guard *guard, raft_id server);
 
+/* Returns false if this node has nothing to send to @server, because both are standbys. A standby
+ * may have missed the promotion of @server. It therefore needs the link while it follows @server,
+ * and for GUARD_LINK_MS after a request from it. */
+#define GUARD_LINK_MS 10000u
+bool guard_needs_link(const struct guard *guard, raft_id server);
+
 /* Fast fail-over: the process of @server has ended or is silent. If this node follows @server, it
  * forgets this leader, so that it grants votes at once. Returns true if it did. This is always
  * safe, because Raft's safety does not depend on timing, and the rules for votes and pre-votes
@@ -275,6 +290,9 @@ void guard_step_down(struct guard *guard, raft_id heir);
  * this is not possible now. */
 bool guard_withdraw(struct guard *guard, raft_id heir);
 void guard_return(struct guard *guard);
+
+/* Returns true if this node is the only voter of the current configuration. */
+bool guard_is_lone_voter(const struct raft *raft);
 
 /* The index of the last entry, compacted or not; 0 if there is none. */
 raft_index guard_log_last(const struct raft *raft);

@@ -9,6 +9,7 @@
  *   mac.c   checks who wrote the log
  *   withdraw.c takes a node with a stalled disk out of Raft
  *   flow.c    limits the entries that are on their way to a follower
+ *   standby.c rules for servers that get the log but have no vote
  *   snapshot_send.c, snapshot_recv.c  move a snapshot in parts
  *
  * Every call of libraft is enclosed by guard_enter() and guard_leave(). */
@@ -44,8 +45,6 @@ _Noreturn void guard_fail(const struct guard *guard, const char *format, ...)
 _Noreturn void guard_restart(const struct guard *guard, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* R17. Returns true if this node is the only voter of the current configuration. */
-bool guard_is_lone_voter(const struct raft *raft);
 /* R17. Begin the next term with a vote for this node. libraft must be a follower. */
 int guard_begin_term(struct guard *guard);
 
@@ -104,6 +103,18 @@ void guard_recv_receipt(struct guard *guard, raft_id server, const struct part *
 void guard_end_outgoing(struct flow *flow);
 void guard_tick_outgoing(struct guard *guard);
 void guard_tick_incoming(struct guard *guard);
+
+/* R25. The number of entries at the start of @args that @server may get now. */
+unsigned guard_count_sendable(const struct guard *guard, raft_id server,
+                              const struct raft_append_entries *args);
+/* R26. guard_park() does nothing unless the follower of @flow is a standby. guard_note_heard()
+ * ends the parking. guard_send_parked() replaces the inner send() meanwhile. */
+void guard_park(struct guard *guard, struct flow *flow);
+void guard_note_heard(struct guard *guard, struct flow *flow);
+int guard_send_parked(struct guard *guard, struct flow *flow, const struct raft_message *message);
+void guard_tick_standbys(struct guard *guard);
+/* Call this for each received message, for guard_needs_link(). */
+void guard_note_request(struct guard *guard, const struct raft_message *message);
 
 /* The callbacks of the inner raft_io. */
 void guard_tick(struct raft_io *inner);

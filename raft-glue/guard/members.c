@@ -15,6 +15,13 @@ struct raft_server *members_find(const struct raft *raft, raft_id id)
     return NULL;
 }
 
+bool members_is_standby(const struct raft *raft, raft_id id)
+{
+    const struct raft_server *server = members_find(raft, id);
+
+    return server != NULL && server->role == RAFT_STANDBY;
+}
+
 bool members_match_index(const struct raft *raft, raft_id server, raft_index *ret_match)
 {
     const struct raft_server *member = members_find(raft, server);
@@ -86,6 +93,12 @@ QH_RESULT members_may_change(const struct raft *raft, raft_id target, bool remov
      * libraft does not know that the last change in its log may be uncommitted. The change is
      * certainly committed when an entry of this leader's own term is. */
     if (guard_log_term(raft, raft->commit_index) != raft->current_term) {
+        return QH_EBUSY;
+    }
+    /* libraft promotes a server at once if it has ever acknowledged the last entry. In a quiet
+     * cluster this is also true of a dead standby, whose vote the majority may then need. */
+    if (!removing && members_is_standby(raft, target) &&
+        !guard_progress_of(raft, target)->recent_recv) {
         return QH_EBUSY;
     }
     for (unsigned i = 0; i < raft->configuration.n; i++) {

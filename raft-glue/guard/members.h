@@ -11,13 +11,19 @@
 /* The server @id in the current configuration, or NULL. */
 struct raft_server *members_find(const struct raft *raft, raft_id id);
 
-/* Check whether this leader may now start a change of the server @target.
+/* Returns true if the current configuration has @id as a standby. A standby gets the log, but has
+ * no vote. A server that is still being added is a spare, and not a standby. */
+bool members_is_standby(const struct raft *raft, raft_id id);
+
+/* Check whether this leader may now start a change of the server @target. @removing is true for a
+ * removal and for a demotion.
  *
  * The current configuration and an entry of the leader's own term must be committed. Every other
  * voter that answers must have the entry of the current configuration, because a voter that does
  * not know its role refuses to vote. Voters that do not answer are ignored. Otherwise one dead node
  * would block all changes, even the one that removes it. The answering voters must be a majority of
- * the membership after the change, because only they can commit it.
+ * the membership after the change, because only they can commit it. A standby is promoted only if
+ * it has answered in the current election time-out.
  * Errors: QH_ENOTLEADER; QH_EBUSY (a change, promotion or transfer is in progress, a voter is still
  *   behind, or too few answer: try again); QH_EREFUSED (a leader cannot remove or demote itself:
  *   transfer leadership first). */

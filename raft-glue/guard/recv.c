@@ -372,6 +372,7 @@ void guard_recv(struct raft_io *inner, struct raft_message *message)
         guard->leader_messages++;
         guard->leader_commit = message->append_entries.leader_commit;
     }
+    guard_note_request(guard, message);
     guard->pending_term = 0;
     guard->pending_match = 0;
     if (!message_passes(guard, message)) {

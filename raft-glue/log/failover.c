@@ -141,7 +141,9 @@ static void plan_election(struct failover *failover, raft_id leader, uint64_t no
 
 void failover_peer_gone(struct failover *failover, raft_id peer, uint64_t now_ms)
 {
-    if (guard_forget_leader(failover->guard, peer)) {
+    /* A standby also forgets the leader, because a candidate may know of its promotion (R18). */
+    if (guard_forget_leader(failover->guard, peer) &&
+        !members_is_standby(failover->raft, failover->raft->id)) {
         plan_election(failover, peer, now_ms);
     }
 }

@@ -49,12 +49,17 @@ static int fsm_apply(struct raft_fsm *raft_fsm, const struct raft_buffer *buf, v
 }
 
 /* The place of this node among the members. The id would not do, because ids are random, and two of
- * three nodes would often have the same remainder. */
+ * three nodes would often have the same remainder. Standbys do not count, because their disks delay
+ * no commit. */
 static uint64_t place_of_self(const struct raft *raft)
 {
     const struct raft_server *self = members_find(raft, raft->id);
+    uint64_t place = 0;
 
-    return self != NULL ? (uint64_t)(self - raft->configuration.servers) : 0;
+    for (unsigned i = 0; self != NULL && &raft->configuration.servers[i] != self; i++) {
+        place += raft->configuration.servers[i].role != RAFT_STANDBY;
+    }
+    return place;
 }
 
 /* Each node takes its snapshots at a different time. All nodes apply the same entries, so they

@@ -28,10 +28,10 @@ static bool falls_behind(struct lag *lag, const struct lag_sample *sample)
         set_mark(lag, sample);
     }
     if (!sample->following) {
-        return !sample->voter && !sample->leading;
+        return !sample->joined && !sample->leading;
     }
     return is_far(sample) || (sample->last_index < lag->mark &&
-                              (!sample->voter || sample->now_ms - lag->mark_ms >= LAG_MS));
+                              (!sample->joined || sample->now_ms - lag->mark_ms >= LAG_MS));
 }
 
 static bool has_caught_up(struct lag *lag, const struct lag_sample *sample)
@@ -42,7 +42,7 @@ static bool has_caught_up(struct lag *lag, const struct lag_sample *sample)
         return true;
     }
     if (!sample->following) {
-        return sample->voter && sample->now_ms - lag->leader_ms >= LAG_LEADERLESS_MS;
+        return sample->joined && sample->now_ms - lag->leader_ms >= LAG_LEADERLESS_MS;
     }
     if (sample->applied_index < lag->mark) {
         return false;

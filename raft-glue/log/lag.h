@@ -2,9 +2,9 @@
  * the caller passes a sample at each tick.
  *
  * A node begins to catch up when its log is empty, when it gets a snapshot, when it lacks more than
- * LAG_ENTRIES_MAX committed entries, or when it has lacked one for LAG_MS. A node that is not a
- * voter yet may lack none, and is also behind without a leader. A node has caught up when it
- * applies within LAG_MS what the leader had committed. A voter without a leader does not know what
+ * LAG_ENTRIES_MAX committed entries, or when it has lacked one for LAG_MS. A node that has not
+ * joined yet may lack none, and is also behind without a leader. A node has caught up when it
+ * applies within LAG_MS what the leader had committed. A member without a leader does not know what
  * it lacks, and so is not behind. */
 #ifndef QH_GLUE_LOG_LAG_H
 #define QH_GLUE_LOG_LAG_H
@@ -14,14 +14,15 @@
 
 #define LAG_ENTRIES_MAX 256u
 #define LAG_MS 2000u
-#define LAG_LEADERLESS_MS                                                                  \
-    2000u                 /* A voter stays behind for this long, which covers an election. \
+#define LAG_LEADERLESS_MS                                                                   \
+    2000u                 /* A member stays behind for this long, which covers an election. \
                            */
 #define LAG_RATE_MS 1000u /* between two measurements of the speed */
 
 struct lag_sample {
     uint64_t now_ms;
-    bool voter, leading, following;
+    bool joined; /* It is a voter or a standby. */
+    bool leading, following;
     uint64_t leader_commit; /* 0: no leader has told it */
     uint64_t last_index, applied_index;
     uint64_t log_size; /* bytes of entries that were written since the start */

@@ -552,17 +552,30 @@ unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_
     return peer != NULL ? peer_round_trip_us(peer) : 0;
 }
 
+static unsigned peer_distance_ms(const struct peer *peer)
+{
+    unsigned us = peer_round_trip_us(peer);
+
+    return ((us != 0 ? us : peer->round_trip_us) + 999) / 1000;
+}
+
+unsigned transport_peer_distance_ms(const struct transport *transport, uint64_t id)
+{
+    const struct peer *peer = find_peer(transport, id);
+
+    return peer != NULL ? peer_distance_ms(peer) : 0;
+}
+
 unsigned transport_round_trip_ms(const struct transport *transport)
 {
-    unsigned longest_us = 0;
+    unsigned longest_ms = 0;
 
     for (const struct peer *peer = transport->peers; peer != NULL; peer = peer->next) {
-        unsigned us = peer_round_trip_us(peer);
+        unsigned ms = peer_distance_ms(peer);
 
-        us = us != 0 ? us : peer->round_trip_us;
-        longest_us = us > longest_us ? us : longest_us;
+        longest_ms = ms > longest_ms ? ms : longest_ms;
     }
-    return (longest_us + 999) / 1000;
+    return longest_ms;
 }
 
 unsigned transport_peer_format(const struct transport *transport, uint64_t id)

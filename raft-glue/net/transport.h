@@ -119,6 +119,8 @@ unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_
 /* The longest round trip time to the peers, as the kernel measures it, in ms. A peer without a
  * connection counts with its last value, because it is as far away when it returns. */
 unsigned transport_round_trip_ms(const struct transport *transport);
+/* The same for one peer; 0 if it is unknown. */
+unsigned transport_peer_distance_ms(const struct transport *transport, uint64_t id);
 /* The newest format version that @peer supports, from its newest connection; 0 if it is not
  * connected. */
 unsigned transport_peer_format(const struct transport *transport, uint64_t peer);

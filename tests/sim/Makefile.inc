@@ -16,8 +16,10 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/olddisk.c tests/sim/olddisk.h \
 	tests/sim/process.c tests/sim/process.h \
 	tests/sim/entry_mac.c tests/sim/entry_mac.h \
+	tests/sim/roles.c tests/sim/roles.h \
 	tests/sim/run.c tests/sim/run.h \
 	tests/sim/scenario.c tests/sim/scenario.h \
+	tests/sim/scenario_rows.h tests/sim/scenario_standbys.c \
 	tests/sim/stall.c tests/sim/stall.h \
 	tests/sim/world.c tests/sim/world.h
 tests_sim_qh_sim_LDADD = $(GLUE_LIBS)

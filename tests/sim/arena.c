@@ -43,6 +43,7 @@ static void *arena_malloc(void *data, size_t size)
         block->next->previous = block;
     }
     current->first = block;
+    current->size += size;
     return block + 1;
 }
 
@@ -65,6 +66,7 @@ static void arena_free(void *data, void *ptr)
     if (block->next != NULL) {
         block->next->previous = block->previous;
     }
+    block->arena->size -= block->size;
     block->state = BLOCK_FREED;
     memset(ptr, POISON, block->size);
     free(block);

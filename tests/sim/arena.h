@@ -10,6 +10,7 @@ struct arena_block;
 
 struct arena {
     struct arena_block *first;
+    size_t size; /* bytes of all blocks */
 };
 
 /* Make libraft allocate from the arena that is current. */

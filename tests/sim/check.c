@@ -8,6 +8,7 @@
 #include "store/txn.h"
 #include "tests/sim/model.h"
 #include "tests/sim/node.h"
+#include "tests/sim/roles.h"
 #include "tests/sim/world.h"
 
 #define FAILOVERS_JUDGED_MIN 9u /* a median of fewer samples is meaningless */
@@ -257,6 +258,7 @@ void check_send(const struct node *node, const struct raft_message *message)
         world_violation("BAD-SEND: n%llu in state %d sends type %d to id %llu", node->id,
                         node->process->raft.state, message->type, message->server_id);
     }
+    roles_check_send(node, message);
     switch (message->type) {
     case RAFT_IO_APPEND_ENTRIES:
         note_leader(node, message->append_entries.term);
@@ -302,6 +304,7 @@ bool check_node(struct node *node)
         process->led = process->raft.current_term;
         note_leader(node, process->raft.current_term);
     }
+    roles_check_node(node);
     if (node_leader_ready(node) && node != ousted) {
         note_failover();
     }
@@ -315,12 +318,13 @@ bool check_node(struct node *node)
 
 static bool majority_survives(const struct node *node)
 {
+    unsigned voters = world.scenario->nodes - world.scenario->standbys;
     unsigned count = 0;
 
-    for (raft_id id = 1; id <= world.scenario->nodes; id++) {
+    for (raft_id id = 1; id <= voters; id++) {
         count += id != node->id && node_of_id(id)->state == NODE_UP;
     }
-    return count > world.scenario->nodes / 2;
+    return count > voters / 2;
 }
 
 void check_ended(const struct node *node)
@@ -394,12 +398,12 @@ void check_setup(void)
                 NULL);
 }
 
-static const struct node *find_leader(void)
+struct node *check_find_leader(void)
 {
-    const struct node *leader = NULL;
+    struct node *leader = NULL;
 
     for (raft_id id = 1; id <= world.scenario->nodes; id++) {
-        const struct node *node = node_of_id(id);
+        struct node *node = node_of_id(id);
 
         if (node_leader_ready(node) && (leader == NULL || node->process->raft.current_term >
                                                               leader->process->raft.current_term)) {
@@ -411,7 +415,7 @@ static const struct node *find_leader(void)
 
 bool check_is_member(raft_id id)
 {
-    const struct node *node = find_leader();
+    const struct node *node = check_find_leader();
     const struct raft *leader;
 
     if (node == NULL) {
@@ -449,7 +453,7 @@ static void check_member(struct node *node, const struct node *leader)
 
 void check_end(void)
 {
-    const struct node *leader = find_leader();
+    const struct node *leader = check_find_leader();
     unsigned bound = world.scenario->failover_max_ms;
 
     if (leader == NULL) {

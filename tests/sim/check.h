@@ -14,6 +14,8 @@ struct disk_snapshot;
 struct node;
 
 void check_setup(void);
+/* The ready leader with the highest term, or NULL. */
+struct node *check_find_leader(void);
 /* Does the present leader replicate to @id? */
 bool check_is_member(raft_id id);
 /* Check after healing that there is a leader, and that all nodes are equal and have the whole

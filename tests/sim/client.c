@@ -10,6 +10,7 @@
 #include "tests/sim/away.h"
 #include "tests/sim/check.h"
 #include "tests/sim/node.h"
+#include "tests/sim/roles.h"
 #include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
@@ -166,10 +167,14 @@ static void note_acked(struct submission *submission, const struct propose_resul
                         (unsigned long long)result->answer.revision,
                         (unsigned long long)request->applied_revision);
     }
+    if (store_revision(submission->node->process->fsm.store) < result->answer.revision) {
+        world_violation("RESULT: request %llu at n%llu: told applied, and its store lacks it",
+                        (unsigned long long)request->number, submission->node->id);
+    }
     submission->state = SUBMISSION_ACKED;
     world.result->acked++;
     stall_acked();
-    if (submission->submitted_ms > WARM_UP_MS) {
+    if (submission->submitted_ms > WARM_UP_MS && !roles_began_as_standby(submission->node->id)) {
         latencies = world_grow(latencies, (size_t)(latency_count + 1) * sizeof *latencies);
         latencies[latency_count++] = world.now_ms - submission->submitted_ms;
     }

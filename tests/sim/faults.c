@@ -11,6 +11,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/olddisk.h"
 #include "tests/sim/process.h"
+#include "tests/sim/roles.h"
 #include "tests/sim/world.h"
 
 #define STEP_MS 100u
@@ -248,6 +249,10 @@ static void change(struct node *node)
     raft_id target = any_node()->id;
 
     if (node == NULL) {
+        return;
+    }
+    if (world.scenario->standbys != 0) {
+        roles_change_any(node);
         return;
     }
     node_enter(node);

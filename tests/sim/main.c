@@ -22,7 +22,7 @@
 #define FAILURES_SHOWN_MAX 12u /* per scenario */
 
 struct options {
-    const struct scenario *scenario; /* NULL: all */
+    unsigned scenario; /* scenario_count(): all */
     uint64_t first;
     uint64_t seeds; /* total */
     unsigned rules;
@@ -57,8 +57,8 @@ static uint64_t failures;
 
 static void list_scenarios(void)
 {
-    for (unsigned i = 0; i < scenario_count; i++) {
-        (void)printf("%-13s %s\n", scenario_table[i].name, scenario_table[i].about);
+    for (unsigned i = 0; i < scenario_count(); i++) {
+        (void)printf("%-13s %s\n", scenario_at(i)->name, scenario_at(i)->about);
     }
 }
 
@@ -94,7 +94,7 @@ static uint64_t parse_number(const char *text)
 static void parse_scenario(const char *name)
 {
     options.scenario = scenario_find(name);
-    if (options.scenario == NULL && strcmp(name, "all") != 0) {
+    if (options.scenario == scenario_count() && strcmp(name, "all") != 0) {
         (void)fprintf(stderr, "qh-sim: there is no scenario %s; these are:\n", name);
         list_scenarios();
         exit(2);
@@ -189,7 +189,7 @@ static _Noreturn void run_seed(const struct job *job)
     struct rlimit core = {0};
     static struct scenario scenario;
 
-    scenario = scenario_table[job->scenario];
+    scenario = *scenario_at(job->scenario);
     if (options.seconds != 0 && options.seconds < scenario.seconds) {
         scenario.seconds = options.seconds;
     }
@@ -247,7 +247,7 @@ static void add_result(struct world_result *sum, const struct world_result *resu
 
 static void show_failure(const struct job *job, struct tally *tally, const char *what)
 {
-    const char *name = scenario_table[job->scenario].name;
+    const char *name = scenario_at(job->scenario)->name;
 
     failures++;
     if (tally->shown++ < FAILURES_SHOWN_MAX) {
@@ -324,11 +324,11 @@ static bool is_running(void)
 static void run_all(void)
 {
     for (uint64_t i = 0; i < options.seeds && !(options.stop && failures > 0); i++) {
-        if (options.scenario != NULL) {
-            start_job(free_job(), (unsigned)(options.scenario - scenario_table), options.first + i);
+        if (options.scenario < scenario_count()) {
+            start_job(free_job(), options.scenario, options.first + i);
         } else {
-            start_job(free_job(), (unsigned)(i % scenario_count),
-                      options.first + i / scenario_count);
+            start_job(free_job(), (unsigned)(i % scenario_count()),
+                      options.first + i / scenario_count());
         }
     }
     while (is_running()) {
@@ -365,11 +365,11 @@ static void print_summary(void)
     (void)printf("%-13s %7s %7s %7s %7s %7s %9s %8s %8s %8s %7s %7s\n", "scenario", "seeds", "ok",
                  "violate", "crash", "stuck", "acked", "hours", "deaths", "leaders", "snaps",
                  "install");
-    for (unsigned i = 0; i < scenario_count; i++) {
+    for (unsigned i = 0; i < scenario_count(); i++) {
         if (tallies[i].seeds == 0) {
             continue;
         }
-        print_row(scenario_table[i].name, &tallies[i]);
+        print_row(scenario_at(i)->name, &tallies[i]);
         total.seeds += tallies[i].seeds;
         total.ok += tallies[i].ok;
         total.violations += tallies[i].violations;
@@ -401,6 +401,7 @@ int main(int argc, char **argv)
     struct world_result *results;
     long cpus = sysconf(_SC_NPROCESSORS_ONLN);
 
+    options.scenario = scenario_count();
     parse_options(argc, argv);
     options.program = argv[0];
     if (options.jobs == 0) {
@@ -418,7 +419,7 @@ int main(int argc, char **argv)
     for (unsigned i = 0; i < options.jobs; i++) {
         jobs[i].result = &results[i];
     }
-    tallies = world_alloc(scenario_count * sizeof *tallies);
+    tallies = world_alloc(scenario_count() * sizeof *tallies);
     run_all();
     if (options.seeds == 1) {
         print_details(&results[0]);

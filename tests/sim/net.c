@@ -10,6 +10,7 @@
 #include "tests/sim/disk.h"
 #include "tests/sim/liar.h"
 #include "tests/sim/node.h"
+#include "tests/sim/roles.h"
 #include "tests/sim/world.h"
 
 enum message_kind { MESSAGE_RAFT, MESSAGE_PART, MESSAGE_FORWARD, MESSAGE_REJECT };
@@ -46,6 +47,7 @@ struct link {
     uint64_t free_us; /* when the last queued message has left */
     uint64_t sent_size;
     unsigned resets;
+    uint64_t dialled_ms; /* when it is up after the sender had closed it; UINT64_MAX: closed */
 };
 
 static struct link links[SCENARIO_NODES_MAX + 1][SCENARIO_NODES_MAX + 1];
@@ -62,6 +64,32 @@ void net_setup(void)
 bool net_is_connected(raft_id from, raft_id to)
 {
     return !blocked[from][to] && node_of_id(to)->state == NODE_UP;
+}
+
+unsigned net_far_ms(raft_id from, raft_id to)
+{
+    return roles_began_as_standby(from) || roles_began_as_standby(to) ? world.scenario->far_ms : 0;
+}
+
+/* A standby has no connection to another one. When it needs one, it must dial first. */
+static bool may_send(const struct node *from, raft_id to)
+{
+    const struct scenario *scenario = world.scenario;
+    struct link *link = &links[from->id][to];
+
+    if (!guard_needs_link(&from->process->guard, to)) {
+        link->dialled_ms = UINT64_MAX;
+    } else if (link->dialled_ms == UINT64_MAX) {
+        link->dialled_ms = world.now_ms + 6ull * (scenario->net_max_ms + net_far_ms(from->id, to));
+    }
+    return world.now_ms >= link->dialled_ms && net_is_connected(from->id, to);
+}
+
+void net_sync_links(const struct node *node)
+{
+    for (raft_id id = 1; world.scenario->standbys != 0 && id <= world.scenario->nodes; id++) {
+        (void)may_send(node, id);
+    }
 }
 
 static void free_message(struct message *message)
@@ -233,8 +261,8 @@ void net_reset(raft_id from, raft_id to)
 static uint64_t travel_time(raft_id from, raft_id to, unsigned channel)
 {
     const struct scenario *scenario = world.scenario;
-    uint64_t delay =
-        queue_time(from, to) + world_between(scenario->net_min_ms, scenario->net_max_ms);
+    uint64_t delay = queue_time(from, to) + net_far_ms(from, to) +
+                     world_between(scenario->net_min_ms, scenario->net_max_ms);
 
     /* A bound on pauses holds for a single fault, and such a delay would be a second one. */
     if (!world.healed && scenario->pause_max_ms == 0 && world_chance(0.01)) {
@@ -313,6 +341,16 @@ static void send_done(struct node *node, void *data)
     }
 }
 
+/* The socket of a standby that is frozen for long is full. */
+static uint64_t send_time(raft_id from, raft_id to)
+{
+    const struct node *receiver = node_of_id(to);
+
+    return world.scenario->standbys_fail && node_is_frozen(receiver)
+               ? receiver->thaw_ms - world.now_ms
+               : queue_time(from, to);
+}
+
 static int io_send(struct raft_io *io, struct raft_io_send *req, const struct raft_message *raft,
                    raft_io_send_cb cb)
 {
@@ -322,7 +360,7 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
 
     check_send(node, raft);
     node_maybe_die(node);
-    connected = net_is_connected(node->id, raft->server_id);
+    connected = may_send(node, raft->server_id);
     /* Our transport can report a missing connection at once. raft_uv, which the stock library uses,
      * never does. */
     if (!connected && world.rules != 0 && world_chance(0.5)) {
@@ -342,7 +380,7 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
             transmit(copy_raft(raft, node->id));
         }
     }
-    world_after(queue_time(node->id, raft->server_id) + world_between(0, 3), node, send_done,
+    world_after(send_time(node->id, raft->server_id) + world_between(0, 3), node, send_done,
                 waiting);
     return 0;
 }
@@ -366,7 +404,7 @@ static bool send_bytes(struct node *from, raft_id to, enum message_kind kind, st
     if (from->state != NODE_UP) {
         return false;
     }
-    if (!net_is_connected(from->id, to)) {
+    if (!may_send(from, to)) {
         return world_chance(0.3);
     }
     message = world_alloc(sizeof *message);

@@ -42,6 +42,12 @@ struct node *net_receiver(const struct world_event *event);
 /* Return whether a message can get from @from to @to. */
 bool net_is_connected(raft_id from, raft_id to);
 
+/* The delay between two servers beyond that of the scenario's network. */
+unsigned net_far_ms(raft_id from, raft_id to);
+
+/* Open and close the links of a standby to other standbys. Call this regularly. */
+void net_sync_links(const struct node *node);
+
 /* Block or unblock one direction between two servers. */
 void net_block(raft_id from, raft_id to, bool blocked);
 void net_heal(void);

@@ -77,6 +77,14 @@ struct disk {
 
 enum node_state { NODE_DOWN, NODE_UP, NODE_DEAD };
 
+/* What roles.c last saw of a leader. */
+struct node_reign {
+    raft_term term;
+    raft_index commit_index;
+    unsigned voter_count;
+    uint64_t settled_ms; /* since then it runs, and has these voters */
+};
+
 struct node_process {
     struct arena arena;
     struct raft raft;
@@ -96,6 +104,7 @@ struct node_process {
     unsigned tick_ms;
     uint64_t position; /* position in the history, in transactions */
     raft_term led;     /* last term in which the process was seen to lead */
+    struct node_reign reign;
     bool leading;
     bool started;
     bool deliver_due;

@@ -15,6 +15,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/note.h"
 #include "tests/sim/olddisk.h"
+#include "tests/sim/roles.h"
 #include "tests/sim/stall.h"
 #include "tests/sim/world.h"
 
@@ -255,6 +256,7 @@ static void tick_propose(struct node *node, void *data)
     world_after(PROPOSE_TICK_MS, node, tick_propose, NULL);
     propose_tick(node->process->propose, world.now_ms);
     guard_tell_commit(&node->process->guard, 0);
+    net_sync_links(node);
 }
 
 /* The FSM's callbacks. */
@@ -295,10 +297,18 @@ static uint64_t ops_heard_ms(void *data, raft_id server)
     return node->process->heard_ms[server];
 }
 
+/* As in replica_net.c, standbys do not count. */
 static unsigned ops_round_trip_ms(void *data)
 {
-    (void)data;
-    return 2 * world.scenario->net_max_ms;
+    const struct node *node = data;
+    unsigned far_ms = 0;
+
+    for (raft_id id = 1; world.scenario->far_ms != 0 && id <= world.scenario->nodes; id++) {
+        if (!members_is_standby(&node->process->raft, id) && net_far_ms(node->id, id) > far_ms) {
+            far_ms = net_far_ms(node->id, id);
+        }
+    }
+    return 2 * (world.scenario->net_max_ms + far_ms);
 }
 
 /* Start. */
@@ -315,7 +325,8 @@ static void bootstrap(struct node *node)
     }
     raft_configuration_init(&configuration);
     for (raft_id id = 1; id <= members; id++) {
-        rv = raft_configuration_add(&configuration, id, node_name(id), RAFT_VOTER);
+        rv = raft_configuration_add(&configuration, id, node_name(id),
+                                    roles_began_as_standby(id) ? RAFT_STANDBY : RAFT_VOTER);
         QH_ASSERT(rv == 0);
     }
     rv = raft_bootstrap(&node->process->raft, &configuration);

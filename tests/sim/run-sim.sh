@@ -11,7 +11,7 @@ set -u
 sim=${top_builddir:-.}/tests/sim/qh-sim
 seeds=${SIM_SEEDS:-253}
 unguarded=$((seeds < 92 ? seeds : 92))
-all=7ffff # GUARD_RULES_ALL
+all=1fffff # GUARD_RULES_ALL
 passed=0
 failed=0
 out=$(mktemp) || exit 1
@@ -78,6 +78,9 @@ if [ "${SIM_EACH_RULE:-yes}" = yes ]; then
     needs_rule "R21 alone" $((1 << 15)) liar 20
     needs_rule "R23 and R24" $((1 << 17 | 1 << 18)) narrow-log 2
     needs_rule "R24 alone" $((1 << 18)) narrow-snapshot 2
+    needs_rule "R25 alone" $((1 << 19)) demoted 5
+    needs_rule "R25 alone" $((1 << 19)) promoted 5
+    needs_rule "R26 alone" $((1 << 20)) standbys-fail 2
 fi
 
 echo

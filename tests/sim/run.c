@@ -12,6 +12,7 @@
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/process.h"
+#include "tests/sim/roles.h"
 #include "tests/sim/stall.h"
 
 static void run_event(const struct world_event *event)
@@ -74,6 +75,7 @@ _Noreturn void run_start(const struct scenario *scenario, uint64_t seed, unsigne
     faults_setup();
     stall_setup();
     away_setup();
+    roles_setup();
     check_setup();
     world_after(1000ull * (scenario->seconds + scenario->heal_seconds), NULL, finish, NULL);
     run_events();

@@ -1,19 +1,11 @@
 /* Defines the scenarios. The numbers are chosen so that a seed takes well under a second. */
 #include "tests/sim/scenario.h"
 
-#include <stddef.h>
 #include <string.h>
 
-#define SERVERS(count) .nodes = (count)
-#define WITNESS(id) .witness = (id)
-#define TIMES(election, heartbeat) .election_ms = (election), .heartbeat_ms = (heartbeat)
-#define LASTS(faults) .seconds = (faults), .heal_seconds = 40
-#define NETWORK(min, max, loss) .net_min_ms = (min), .net_max_ms = (max), .drop = (loss)
-#define DISK(max, slow_rate, slow_most) \
-    .disk_min_ms = 1, .disk_max_ms = (max), .slow = (slow_rate), .slow_ms = (slow_most)
-#define WORK(rate, pending) .rate_ms = (rate), .pending_max = (pending)
+#include "tests/sim/scenario_rows.h"
 
-const struct scenario scenario_table[] = {
+static const struct scenario table[] = {
     {
         .name = "three",
         .about = "3 servers: crashes and partitions",
@@ -676,14 +668,24 @@ const struct scenario scenario_table[] = {
     },
 };
 
-const unsigned scenario_count = sizeof scenario_table / sizeof scenario_table[0];
+#define TABLE_COUNT ((unsigned)(sizeof table / sizeof table[0]))
 
-const struct scenario *scenario_find(const char *name)
+unsigned scenario_count(void)
 {
-    for (unsigned i = 0; i < scenario_count; i++) {
-        if (strcmp(scenario_table[i].name, name) == 0) {
-            return &scenario_table[i];
-        }
+    return TABLE_COUNT + scenario_standbys_count;
+}
+
+const struct scenario *scenario_at(unsigned index)
+{
+    return index < TABLE_COUNT ? &table[index] : &scenario_standbys[index - TABLE_COUNT];
+}
+
+unsigned scenario_find(const char *name)
+{
+    unsigned index = 0;
+
+    while (index < scenario_count() && strcmp(scenario_at(index)->name, name) != 0) {
+        index++;
     }
-    return NULL;
+    return index;
 }

@@ -23,8 +23,9 @@ struct scenario {
 
     /* The cluster. */
     unsigned nodes;
-    unsigned members; /* of the first configuration, the lowest ids; 0: all */
-    unsigned witness; /* id of the witness, 0: none; it has half the election time-out */
+    unsigned members;  /* of the first configuration, the lowest ids; 0: all */
+    unsigned standbys; /* of the first configuration, the highest ids (roles.h) */
+    unsigned witness;  /* id of the witness, 0: none; it has half the election time-out */
     unsigned election_ms, heartbeat_ms;
     bool follows_distance; /* as in production; otherwise time-outs may be too short on purpose */
     unsigned entries_min;  /* snapshots after so many entries; 0: as in production */
@@ -35,6 +36,7 @@ struct scenario {
 
     /* The network. Delays in ms, one way. */
     unsigned net_min_ms, net_max_ms;
+    unsigned far_ms;        /* more, to and from the servers that begin as standbys */
     bool reorder;           /* otherwise FIFO, and a process's death drops its messages in flight */
     double drop, duplicate; /* probability per message */
     unsigned kbit_per_s;    /* of each direction between two servers; 0: no limit */
@@ -62,6 +64,9 @@ struct scenario {
     unsigned reset_ms;   /* while it catches up, its connections break at this interval */
     unsigned dead;       /* nodes that never come back, chosen when the rest heals */
     unsigned voters_min; /* fewest voters after a membership change; 0: 2 */
+    bool last_demotion;  /* at the end of the faults, a demotion reaches only the demoted voter */
+    bool lost_promotion; /* a promotion and the next leader's barrier reach different servers */
+    bool standbys_fail;  /* three standbys fail in different ways, until the faults end */
 
     bool lies;     /* the witness lies (liar.h) */
     bool upgraded; /* the cluster begins to prove its log in the middle of the faults */
@@ -70,18 +75,19 @@ struct scenario {
     unsigned rate_ms;         /* between requests of the whole cluster, on average */
     unsigned pending_max;     /* requests in flight */
     unsigned ballast_size;    /* each request also stores this many bytes, under a key of its own */
-    unsigned latency_max_ms;  /* bound on p99, 0: none */
+    unsigned latency_max_ms;  /* bound on p99 at the first voters, 0: none */
     unsigned failover_max_ms; /* bound on the median from a leader's end to the next, 0: none */
     unsigned failover_p90_max_ms; /* the same for nine of ten fail-overs */
     unsigned pause_max_ms;     /* bound on the time without a change while disks stall, 0: none */
     unsigned leaders_max;      /* bound on the number of terms with a leader, 0: none */
+    unsigned memory_kib_max;   /* bound on the leader's heap while standbys fail */
     unsigned sent_percent_max; /* with away_s: bound on the bytes sent, to those that were missed */
 };
 
-extern const struct scenario scenario_table[];
-extern const unsigned scenario_count;
+unsigned scenario_count(void);
+const struct scenario *scenario_at(unsigned index);
 
-/* Returns NULL if no scenario has that name. */
-const struct scenario *scenario_find(const char *name);
+/* Returns the index, or scenario_count() if no scenario has that name. */
+unsigned scenario_find(const char *name);
 
 #endif

@@ -689,8 +689,10 @@ tests_unit_node_view_unit_LDADD = $(NODE_TEST_LIBS)
 UNIT_TESTS += tests/unit/raft-glue/unit
 tests_unit_raft_glue_unit_SOURCES = \
 	tests/unit/raft-glue/test_recover.c \
+	tests/unit/raft-glue/test_standby.c \
 	tests/unit/raft-glue/test_version.c \
 	tests/lib/raftdir.c
+tests_unit_raft_glue_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=transport_peer_distance_ms
 tests_unit_raft_glue_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/base/unit
@@ -731,6 +733,7 @@ tests_unit_raft_glue_guard_unit_SOURCES = \
 	tests/unit/raft-glue/guard/test_guard_mac.c \
 	tests/unit/raft-glue/guard/test_guard_recv.c \
 	tests/unit/raft-glue/guard/test_guard_send.c \
+	tests/unit/raft-glue/guard/test_guard_standby.c \
 	tests/unit/raft-glue/guard/test_members.c \
 	tests/unit/raft-glue/guard/test_window.c \
 	tests/unit/fixture/scripted.c

@@ -202,6 +202,17 @@ START_TEST(an_heir_that_does_not_take_over_comes_last)
 }
 END_TEST
 
+START_TEST(a_silent_standby_is_not_promoted_and_blocks_no_other_change)
+{
+    world.servers[3].role = RAFT_STANDBY;
+    ck_assert_int_eq(members_may_change(&world.raft, 4, false), QH_OK);
+    world.progress[3].recent_recv = false;
+    ck_assert_int_eq(members_may_change(&world.raft, 4, false), QH_EBUSY);
+    ck_assert_int_eq(members_may_change(&world.raft, 4, true), QH_OK);
+    ck_assert_int_eq(members_may_change(&world.raft, 3, true), QH_OK);
+}
+END_TEST
+
 START_TEST(a_match_index_is_known_for_members_on_the_leader)
 {
     raft_index match = 99;
@@ -236,6 +247,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_living_voter_stays_while_the_others_are_no_majority_without_it);
     tcase_add_test(tcase, the_heir_is_the_first_data_node_that_has_everything);
     tcase_add_test(tcase, an_heir_that_does_not_take_over_comes_last);
+    tcase_add_test(tcase, a_silent_standby_is_not_promoted_and_blocks_no_other_change);
     tcase_add_test(tcase, a_match_index_is_known_for_members_on_the_leader);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

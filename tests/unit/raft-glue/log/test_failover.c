@@ -140,6 +140,19 @@ START_TEST(the_first_survivor_starts_at_once_and_the_others_one_after_the_other)
 }
 END_TEST
 
+START_TEST(a_standby_forgets_its_leader_and_takes_no_turn)
+{
+    begin(1);
+    world.servers[0].role = RAFT_STANDBY;
+    failover_peer_gone(&world.failover, LEADER, world.now_ms);
+    ck_assert_uint_eq(world.raft.follower_state.current_leader.id, 0);
+    ck_assert_uint_eq(failover_due(&world.failover), 0);
+    begin(2);
+    world.servers[0].role = RAFT_STANDBY;
+    ck_assert_uint_eq(time_of_election(), GRACE_MS / 2);
+}
+END_TEST
+
 START_TEST(candidates_leave_each_other_the_time_that_an_election_takes)
 {
     begin(2);
@@ -496,6 +509,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("failover");
 
     tcase_add_test(tcase, the_first_survivor_starts_at_once_and_the_others_one_after_the_other);
+    tcase_add_test(tcase, a_standby_forgets_its_leader_and_takes_no_turn);
     tcase_add_test(tcase, candidates_leave_each_other_the_time_that_an_election_takes);
     tcase_add_test(tcase, a_survivor_that_is_not_there_is_not_waited_for);
     tcase_add_test(tcase, a_witness_comes_last);

@@ -198,6 +198,24 @@ START_TEST(the_second_member_takes_its_snapshot_later_than_the_first)
 }
 END_TEST
 
+START_TEST(a_standby_does_not_shift_the_snapshots_of_the_voters)
+{
+    struct raft_configuration *configuration = &world.raft.configuration;
+    struct raft_buffer *bufs = NULL;
+    unsigned n_bufs = 0;
+
+    for (int i = 0; i < 4; i++) {
+        apply_put("a", "1");
+    }
+    world.fsm.bytes_min = world.fsm.bytes_since;
+    ck_assert_int_eq(raft_configuration_add(configuration, 8, "other", RAFT_STANDBY), 0);
+    ck_assert_int_eq(raft_configuration_add(configuration, world.raft.id, "self", RAFT_VOTER), 0);
+    ck_assert_int_eq(take_snapshot(&bufs, &n_bufs), 0);
+    finalize(&bufs, &n_bufs);
+    raft_configuration_close(configuration);
+}
+END_TEST
+
 START_TEST(a_restored_snapshot_is_the_store_that_was_taken)
 {
     struct raft_buffer *bufs = NULL;
@@ -409,6 +427,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_snapshot_is_postponed_until_enough_bytes_came);
     tcase_add_test(tcase, a_larger_store_allows_more_log_between_snapshots);
     tcase_add_test(tcase, the_second_member_takes_its_snapshot_later_than_the_first);
+    tcase_add_test(tcase, a_standby_does_not_shift_the_snapshots_of_the_voters);
     tcase_add_test(tcase, a_restored_snapshot_is_the_store_that_was_taken);
     tcase_add_test(tcase, a_leader_keeps_the_entries_that_a_member_lacks_and_no_others);
     tcase_add_test(tcase, a_compaction_takes_two_snapshots_and_no_trailing_entry_from_before);

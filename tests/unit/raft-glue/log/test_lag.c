@@ -18,7 +18,7 @@ static void setup(void)
 {
     lag = (struct lag){0};
     sample = (struct lag_sample){.now_ms = 100000,
-                                 .voter = true,
+                                 .joined = true,
                                  .following = true,
                                  .leader_commit = 100,
                                  .last_index = 100,

@@ -1,0 +1,337 @@
+/* Changes roles, and checks from the disks and the network that only voters make a majority. */
+#include "tests/sim/roles.h"
+
+#include "raft-glue/guard/members.h"
+#include "tests/sim/check.h"
+#include "tests/sim/disk.h"
+#include "tests/sim/net.h"
+#include "tests/sim/node.h"
+#include "tests/sim/process.h"
+#include "tests/sim/world.h"
+
+#define FAIL_MS 5000u         /* when standbys fail, or a promotion is lost */
+#define SUCCESSOR_MS 400u     /* how long the next leader lives */
+#define LAST_DEMOTION_MS 300u /* before the faults end */
+
+bool roles_began_as_standby(raft_id id)
+{
+    return id + world.scenario->standbys > world.scenario->nodes;
+}
+
+/* Changes. */
+
+static void change_done(struct raft_change *change, int status)
+{
+    (void)change;
+    world.result->changes += status == 0;
+}
+
+static unsigned count_voters(const struct raft *raft)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < raft->configuration.n; i++) {
+        count += raft->configuration.servers[i].role == RAFT_VOTER;
+    }
+    return count;
+}
+
+static void check_promotion(const struct node *leader, raft_id target)
+{
+    const struct raft *raft = &leader->process->raft;
+    uint64_t silent_ms = world.now_ms - leader->process->heard_ms[target];
+
+    if (members_is_standby(raft, target) && leader->thaw_ms < raft->election_timer_start &&
+        silent_ms > 2ull * raft->election_timeout) {
+        world_violation("ROLES: n%llu promotes n%llu, which is silent for %llu ms", leader->id,
+                        target, (unsigned long long)silent_ms);
+    }
+}
+
+static int submit(struct node *leader, raft_id target, int role)
+{
+    struct raft *raft = &leader->process->raft;
+    struct raft_change *request = raft_calloc(1, sizeof *request); /* libraft keeps it */
+
+    if (members_find(raft, target) == NULL) {
+        return raft_add(raft, request, target, node_name(target), change_done);
+    }
+    if (role < 0) {
+        return raft_remove(raft, request, target, change_done);
+    }
+    if (role == RAFT_VOTER) {
+        check_promotion(leader, target);
+    }
+    return raft_assign(raft, request, target, role, change_done);
+}
+
+static bool is_witness(void *data, const struct raft_server *server)
+{
+    (void)data;
+    return server->id == world.scenario->witness;
+}
+
+void roles_change(struct node *leader, raft_id target, int role)
+{
+    struct node_process *process = leader->process;
+    enum qh_err err = members_may_change(&process->raft, target, role != RAFT_VOTER);
+
+    node_enter(leader);
+    if (err == QH_EREFUSED) {
+        raft_id heir = failover_heir(&process->failover, is_witness, NULL);
+
+        world.result->transfers += heir != 0 && failover_hand_over(&process->failover, heir);
+    } else if (err == QH_OK && guard_may_append(&process->guard) &&
+               submit(leader, target, role) == 0) {
+        world_trace("n%llu: gives n%llu the role %d", leader->id, target, role);
+    }
+}
+
+void roles_change_any(struct node *leader)
+{
+    const struct raft *raft = &leader->process->raft;
+    raft_id target = world_between(1, world.scenario->nodes);
+    const struct raft_server *server = members_find(raft, target);
+    unsigned voters_min = world.scenario->voters_min == 0 ? 2 : world.scenario->voters_min;
+
+    if (server == NULL || server->role == RAFT_SPARE) {
+        roles_change(leader, target, world_chance(0.8) ? RAFT_STANDBY : RAFT_VOTER);
+    } else if (server->role == RAFT_STANDBY) {
+        roles_change(leader, target, world_chance(0.8) ? RAFT_VOTER : -1);
+    } else if (count_voters(raft) > voters_min) {
+        roles_change(leader, target, world_chance(0.9) ? RAFT_STANDBY : -1);
+    }
+}
+
+/* Faults. */
+
+/* The leader reaches only the voter that it demotes, and then dies for ever. */
+static void demote_last(struct node *nobody, void *data)
+{
+    struct node *leader = check_find_leader();
+    raft_id target;
+
+    (void)nobody;
+    (void)data;
+    if (leader == NULL) {
+        return;
+    }
+    target = leader->id % (world.scenario->nodes - world.scenario->standbys) + 1;
+    for (raft_id id = 1; id <= world.scenario->nodes; id++) {
+        net_block(leader->id, id, id != target);
+    }
+    roles_change(leader, target, RAFT_STANDBY);
+}
+
+/* The three steps of a lost promotion. Each looks for its moment in every millisecond. */
+static raft_id promoter;
+
+static bool has_promotion(raft_id id)
+{
+    return id == promoter || id == promoter % (world.scenario->nodes - 1) + 1;
+}
+
+static void kill_successor(struct node *nobody, void *data)
+{
+    struct node *successor = data;
+    raft_id other = 1;
+
+    (void)nobody;
+    while (has_promotion(other) || other == successor->id) {
+        other++;
+    }
+    process_kill(successor);
+    process_kill(node_of_id(other));
+    net_heal();
+}
+
+/* The next leader reaches only the standby. */
+static void cut_successor(struct node *nobody, void *data)
+{
+    raft_id standby = world.scenario->nodes;
+
+    (void)nobody;
+    for (raft_id id = 1; id < standby && !world.healed; id++) {
+        if (!has_promotion(id) && node_leads(node_of_id(id))) {
+            for (raft_id to = 1; to < standby; to++) {
+                net_block(id, to, true);
+            }
+            world_after(SUCCESSOR_MS, NULL, kill_successor, node_of_id(id));
+            return;
+        }
+    }
+    if (!world.healed) {
+        world_after(1, NULL, cut_successor, data);
+    }
+}
+
+/* The promotion reaches only one other voter. */
+static void lose_promotion(struct node *nobody, void *data)
+{
+    struct node *leader = check_find_leader();
+    raft_id standby = world.scenario->nodes;
+
+    (void)nobody;
+    if (leader == NULL || world.healed) {
+        return;
+    }
+    if (members_is_standby(&leader->process->raft, standby)) {
+        world_after(1, NULL, lose_promotion, data);
+        roles_change(leader, standby, RAFT_VOTER);
+        return;
+    }
+    promoter = leader->id;
+    for (raft_id from = 1; from <= standby; from++) {
+        for (raft_id to = 1; to <= standby; to++) {
+            net_block(from, to, has_promotion(from) != has_promotion(to));
+        }
+    }
+    cut_successor(NULL, NULL);
+}
+
+/* One standby dies, one is frozen, and the disk of one hangs. */
+static void fail_standbys(struct node *nobody, void *data)
+{
+    raft_id last = world.scenario->nodes;
+
+    (void)nobody;
+    (void)data;
+    process_crash(node_of_id(last), "a standby fails", world.heal_ms);
+    node_of_id(last - 1)->thaw_ms = world.heal_ms;
+    node_of_id(last - 2)->disk.stall_end_ms = world.heal_ms;
+    node_of_id(last - 2)->disk.stall_write_ms = UINT64_MAX;
+}
+
+void roles_setup(void)
+{
+    if (world.scenario->last_demotion) {
+        world_after(1000ull * world.scenario->seconds - LAST_DEMOTION_MS, NULL, demote_last, NULL);
+    }
+    if (world.scenario->lost_promotion) {
+        world_after(FAIL_MS, NULL, lose_promotion, NULL);
+    }
+    if (world.scenario->standbys_fail && 1000ull * world.scenario->seconds > FAIL_MS) {
+        world_after(FAIL_MS, NULL, fail_standbys, NULL);
+    }
+}
+
+/* Checks. */
+
+static bool is_voter(const struct raft *raft, raft_id id)
+{
+    const struct raft_server *server = members_find(raft, id);
+
+    return server != NULL && server->role == RAFT_VOTER;
+}
+
+typedef bool (*voter_test)(const struct node *leader, const struct node *voter);
+
+static void expect_majority(const struct node *leader, voter_test test, const char *what)
+{
+    const struct raft *raft = &leader->process->raft;
+    unsigned count = 0;
+
+    for (raft_id id = 1; id <= world.scenario->nodes; id++) {
+        count += is_voter(raft, id) && test(leader, node_of_id(id));
+    }
+    if (count <= count_voters(raft) / 2) {
+        world_violation("ROLES: n%llu leads term %llu, and only %u of %u voters %s", leader->id,
+                        raft->current_term, count, count_voters(raft), what);
+    }
+}
+
+/* A server in a later term no longer shows its vote. */
+static bool may_have_voted(const struct node *leader, const struct node *voter)
+{
+    const struct disk *disk = &voter->disk;
+
+    return disk->term > leader->disk.term ||
+           (disk->term == leader->disk.term && disk->vote == leader->id);
+}
+
+static bool has_committed(const struct node *leader, const struct node *voter)
+{
+    const struct raft *raft = &leader->process->raft;
+    const struct disk *disk = &voter->disk;
+    raft_index index = raft->commit_index;
+
+    if (disk->snapshot != NULL && disk->snapshot->index >= index) {
+        return true;
+    }
+    return index >= disk->first && index <= disk_last_index(disk) &&
+           disk->log[index - disk->first].term == guard_log_term(raft, index);
+}
+
+/* libraft looks once in each time-out, at its next tick. */
+static uint64_t contact_ms(const struct node *leader)
+{
+    const struct raft *raft = &leader->process->raft;
+
+    return 2ull * (raft->election_timeout + raft->heartbeat_timeout);
+}
+
+static bool was_heard(const struct node *leader, const struct node *voter)
+{
+    return voter == leader ||
+           world.now_ms <= leader->process->heard_ms[voter->id] + contact_ms(leader);
+}
+
+static void check_leader(struct node *node)
+{
+    struct node_process *process = node->process;
+    const struct raft *raft = &process->raft;
+    struct node_reign *reign = &process->reign;
+    /* A disk that went back has forgotten its vote and entries, and a liar counts as it likes. */
+    bool judged = world.scenario->old_disk == 0 && node->id != world.scenario->witness;
+
+    if (reign->term != raft->current_term) {
+        *reign =
+            (struct node_reign){.term = raft->current_term, .commit_index = raft->commit_index};
+        if (judged) {
+            expect_majority(node, may_have_voted, "can have voted for it");
+        }
+    }
+    if (reign->commit_index != raft->commit_index && judged) {
+        expect_majority(node, has_committed, "have what it commits");
+    }
+    reign->commit_index = raft->commit_index;
+    if (reign->voter_count != count_voters(raft) || node->thaw_ms >= world.now_ms) {
+        reign->voter_count = count_voters(raft);
+        reign->settled_ms = world.now_ms;
+    }
+    /* The staleness of a standby relies on this. */
+    if (world.now_ms > reign->settled_ms + contact_ms(node)) {
+        expect_majority(node, was_heard, "were heard lately");
+    }
+    if (world.scenario->memory_kib_max != 0 && !world.healed &&
+        process->arena.size / 1024 > world.scenario->memory_kib_max) {
+        world_violation("MEMORY: libraft has %zu KiB at the leader n%llu",
+                        process->arena.size / 1024, node->id);
+    }
+}
+
+void roles_check_node(struct node *node)
+{
+    const struct raft *raft = &node->process->raft;
+
+    if (world.scenario->standbys == 0 ||
+        (raft->state != RAFT_LEADER && raft->state != RAFT_CANDIDATE)) {
+        return;
+    }
+    if (!is_voter(raft, node->id)) {
+        world_violation("ROLES: n%llu is no voter, and is in state %d", node->id, raft->state);
+    }
+    if (raft->state == RAFT_LEADER) {
+        check_leader(node);
+    }
+}
+
+void roles_check_send(const struct node *node, const struct raft_message *message)
+{
+    if (world.scenario->standbys != 0 &&
+        (message->type == RAFT_IO_REQUEST_VOTE || message->type == RAFT_IO_TIMEOUT_NOW) &&
+        !is_voter(&node->process->raft, message->server_id)) {
+        world_violation("ROLES: n%llu sends type %d to n%llu, which is no voter", node->id,
+                        message->type, message->server_id);
+    }
+}

@@ -1,0 +1,383 @@
+/* Tests standbys with real replicas on one loop, real files and TLS on loopback. A replica cannot
+ * be freed, so each run of the cluster is a child process, whose end is a crash of all nodes. */
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "raft-glue/replica_private.h"
+#include "store/txn.h"
+#include "tests/lib/certs.h"
+#include "tests/lib/driver.h"
+#include "tests/lib/test.h"
+
+#define FORMAT 2u /* the first version with MACs */
+#define KEY_SIZE 32u
+#define PATH_ROOM 256u
+#define PATIENCE_MS 60000u
+
+/* Alpha and beta found the cluster. */
+enum { ALPHA, BETA, GAMMA, DELTA, NODES };
+enum role { ROLE_NONE, ROLE_STANDBY, ROLE_VOTER };
+
+static const char *const names[NODES] = {"alpha", "beta", "gamma", "delta"};
+static char base_dir[128];
+static char dirs[NODES][PATH_ROOM];
+static struct replica_member members[NODES];
+static struct replica *replicas[NODES];
+static uv_loop_t loop;
+static uint64_t far_id; /* the server that seems far away; 0: none */
+static bool busy;       /* a change or a proposal waits for its callback */
+
+TEST_WRAPS(transport_peer_distance_ms);
+unsigned __wrap_transport_peer_distance_ms(const struct transport *transport, uint64_t id)
+{
+    (void)transport;
+    return id == far_id ? DISTANCE_MAX_MS : 0;
+}
+
+static void turn(uint64_t begin_ms, const char *condition)
+{
+    ck_assert_msg(uv_now(&loop) < begin_ms + PATIENCE_MS, "never true: %s", condition);
+    (void)uv_run(&loop, UV_RUN_ONCE);
+}
+
+/* Run the loop until @condition is true, and do @step before each turn. */
+#define UNTIL(condition, step)                               \
+    for (uint64_t begin_ms = uv_now(&loop); !(condition);) { \
+        step;                                                \
+        turn(begin_ms, #condition);                          \
+    }
+#define WAIT(condition) UNTIL(condition, (void)0)
+
+static void on_log(void *data, enum log_level level, const char *line)
+{
+    (void)data;
+    (void)level;
+    (void)line;
+}
+
+static void setup(void)
+{
+    static const uint8_t cluster[16] = "0123456789abcde";
+
+    log_set_sink(on_log, NULL);
+    test_make_dir(base_dir, sizeof base_dir);
+    certs_make_ca(base_dir);
+    for (unsigned i = 0; i < NODES; i++) {
+        certs_make_node(base_dir, names[i]);
+        (void)snprintf(dirs[i], PATH_ROOM, "%s/%s", base_dir, names[i]);
+        (void)snprintf(members[i].name, sizeof members[i].name, "%s", names[i]);
+        ck_assert_int_eq(replica_create(dirs[i], cluster, names[i], &members[i].id), QH_OK);
+    }
+}
+
+static void teardown(void)
+{
+    test_remove_dir(base_dir);
+}
+
+static void run(void (*body)(void))
+{
+    pid_t pid = driver_fork();
+    int status = -1;
+
+    if (pid == 0) {
+        (void)signal(SIGPIPE, SIG_IGN);
+        ck_assert_int_eq(uv_loop_init(&loop), 0);
+        body();
+        _exit(0);
+    }
+    ck_assert_int_eq(waitpid(pid, &status, 0), pid);
+    ck_assert_int_eq(status, 0);
+}
+
+static void introduce(unsigned from, unsigned to)
+{
+    struct replica_node node = replicas[to]->self;
+
+    node.port = transport_port(replicas[to]->transport);
+    ck_assert_int_eq(replica_set_address(replicas[from], &node), QH_OK);
+}
+
+static void start(unsigned i)
+{
+    char ca[PATH_ROOM], certificate[PATH_ROOM], private_key[PATH_ROOM];
+    struct replica_config config = {
+        .dir = dirs[i],
+        .self = {.host = "127.0.0.1"},
+        .tls = {.ca_file = ca, .cert_file = certificate, .key_file = private_key, .format = FORMAT},
+        .mac_format = FORMAT};
+    struct secret *key;
+
+    certs_path(ca, PATH_ROOM, base_dir, "ca", "crt");
+    certs_path(certificate, PATH_ROOM, base_dir, names[i], "crt");
+    certs_path(private_key, PATH_ROOM, base_dir, names[i], "key");
+    memcpy(config.self.name, members[i].name, sizeof config.self.name);
+    ck_assert_int_eq(replica_start(&loop, &config, (struct replica_callbacks){0}, &replicas[i]),
+                     QH_OK);
+    ck_assert_int_eq(replica_set_format(replicas[i], FORMAT), QH_OK);
+    ck_assert_int_eq(secret_new(KEY_SIZE, &key), QH_OK);
+    replica_set_key(replicas[i], key);
+    for (unsigned k = 0; k < NODES; k++) {
+        if (replicas[k] != NULL) {
+            introduce(i, k);
+            introduce(k, i);
+        }
+    }
+}
+
+static struct replica *find_leader(void)
+{
+    for (unsigned i = 0; i < NODES; i++) {
+        if (replicas[i] != NULL && guard_leader_ready(&replicas[i]->guard)) {
+            return replicas[i];
+        }
+    }
+    return NULL;
+}
+
+/* What @replica reports about the node @i; all zeros if that node is no member. */
+static struct replica_peer_status view(const struct replica *replica, unsigned i)
+{
+    struct replica_status status;
+
+    replica_status(replica, &status);
+    for (unsigned k = 0; k < status.peer_count; k++) {
+        if (status.peers[k].id == members[i].id) {
+            return status.peers[k];
+        }
+    }
+    return (struct replica_peer_status){0};
+}
+
+static bool has_role(const struct replica *replica, unsigned i, enum role role)
+{
+    struct replica_peer_status peer = view(replica, i);
+
+    return role == ROLE_NONE ? peer.id == 0 : role == ROLE_VOTER ? peer.voter : peer.standby;
+}
+
+static void on_changed(void *data, enum qh_err status)
+{
+    (void)data;
+    ck_assert_msg(status == QH_OK || status == QH_ENOTLEADER || status == QH_EUNKNOWN ||
+                      status == QH_ETIMEOUT,
+                  "%s", err_name(status));
+    busy = false;
+}
+
+/* Like the node, the test repeats a change at whichever node leads. */
+static void submit_change(unsigned i, enum role role)
+{
+    struct replica *leader = find_leader();
+    uint64_t id = members[i].id;
+    enum qh_err err;
+
+    if (busy || leader == NULL || has_role(leader, i, role)) {
+        return;
+    }
+    if (role == ROLE_NONE) {
+        err = replica_remove(leader, id, on_changed, NULL);
+    } else if (role == ROLE_VOTER) {
+        err = replica_promote(leader, id, on_changed, NULL);
+    } else if (has_role(leader, i, ROLE_VOTER)) {
+        err = replica_demote(leader, id, on_changed, NULL);
+    } else {
+        err = replica_add_standby(leader, id, names[i], on_changed, NULL);
+    }
+    ck_assert_int_eq(err, QH_OK);
+    busy = true;
+}
+
+/* Returns the leader. */
+static struct replica *give_role(unsigned i, enum role role)
+{
+    struct replica *leader = NULL;
+
+    UNTIL(!busy && (leader = find_leader()) != NULL && has_role(leader, i, role),
+          submit_change(i, role));
+    return leader;
+}
+
+static bool has_record(unsigned i, uint8_t key)
+{
+    struct store_record record;
+
+    return store_get(replica_store(replicas[i]), (struct bytes){&key, 1}, &record);
+}
+
+static void on_proposed(void *data, const struct propose_result *result)
+{
+    (void)data;
+    ck_assert(result->outcome == PROPOSE_APPLIED || result->outcome == PROPOSE_DUPLICATE);
+    busy = false;
+}
+
+/* Write a record through the node @i, which must have the record when it answers. */
+static void put(unsigned i, uint8_t key)
+{
+    const uint8_t id[ONCE_ID_SIZE] = {key};
+    struct bytes bytes = {&key, 1};
+    struct txn_builder builder;
+    struct buffer encoded;
+
+    txn_build_once(&builder, id, store_revision(replica_store(replicas[i])), bytes);
+    txn_build_put(&builder, bytes, bytes, 0);
+    ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
+    WAIT(replica_propose(replicas[i], buffer_bytes(encoded), PATIENCE_MS, on_proposed, NULL) ==
+         QH_OK);
+    busy = true;
+    WAIT(!busy);
+    buffer_free(&encoded);
+    ck_assert(has_record(i, key));
+}
+
+static bool is_linked(unsigned from, unsigned to)
+{
+    return transport_connected(replicas[from]->transport, TRANSPORT_RAFT, members[to].id);
+}
+
+static void add_two_standbys(void)
+{
+    for (unsigned i = 0; i < NODES; i++) {
+        if (i <= BETA) {
+            ck_assert_int_eq(replica_bootstrap(dirs[i], members, 2), QH_OK);
+        }
+        start(i);
+    }
+    (void)give_role(GAMMA, ROLE_STANDBY);
+    (void)give_role(DELTA, ROLE_STANDBY);
+    put(DELTA, 'a');
+    WAIT(has_record(GAMMA, 'a') && !replica_lag(replicas[DELTA]).behind);
+    WAIT(!is_linked(GAMMA, DELTA) && !is_linked(DELTA, GAMMA));
+    ck_assert(view(replicas[DELTA], GAMMA).unlinked);
+    ck_assert(!view(replicas[DELTA], DELTA).unlinked && !view(replicas[DELTA], ALPHA).unlinked);
+    ck_assert(!view(replicas[ALPHA], GAMMA).unlinked && !view(replicas[ALPHA], GAMMA).voter);
+}
+
+static void refuse_wrong_changes(void)
+{
+    struct replica *leader = give_role(DELTA, ROLE_STANDBY);
+    uint64_t standby = members[DELTA].id;
+
+    ck_assert_int_eq(replica_add(leader, standby, "delta", NULL, NULL), QH_EEXIST);
+    ck_assert_int_eq(replica_add_standby(leader, standby, "delta", NULL, NULL), QH_EEXIST);
+    ck_assert_int_eq(replica_add_standby(leader, members[BETA].id, "beta", NULL, NULL), QH_EEXIST);
+    ck_assert_int_eq(replica_demote(leader, standby, NULL, NULL), QH_EEXIST);
+    ck_assert_int_eq(replica_promote(leader, members[BETA].id, NULL, NULL), QH_EEXIST);
+    ck_assert_int_eq(replica_promote(leader, 0, NULL, NULL), QH_ENOTFOUND);
+    ck_assert_int_eq(replica_transfer(leader, standby, NULL, NULL), QH_EINVAL);
+    ck_assert_int_eq(replica_promote(replicas[GAMMA], standby, NULL, NULL), QH_ENOTLEADER);
+}
+
+static void tick_all(void)
+{
+    for (unsigned i = 0; i < NODES; i++) {
+        replica_net_tick(replicas[i], uv_now(&loop));
+    }
+}
+
+static void keep_far_standbys_out_of_time_outs(void)
+{
+    unsigned near_ms = replica_timing(REPLICA_REGION, NODE_KIND_HSM).election_ms;
+
+    far_id = members[DELTA].id;
+    tick_all();
+    ck_assert_uint_eq(replicas[ALPHA]->raft.election_timeout, near_ms);
+    /* The last report of the leader says that it is near to the other voter. */
+    far_id = members[ALPHA].id;
+    tick_all();
+    ck_assert_uint_gt(replicas[DELTA]->raft.election_timeout, near_ms);
+    ck_assert_uint_gt(replica_leader_doubt_ms(replicas[DELTA]),
+                      2 * near_ms + DISTANCE_FARTHEST_MS(0));
+}
+
+static void first_run(void)
+{
+    add_two_standbys();
+    refuse_wrong_changes();
+    keep_far_standbys_out_of_time_outs();
+}
+
+static void on_interrupted(void *data, enum qh_err status)
+{
+    *(enum qh_err *)data = status;
+}
+
+static enum qh_err promote_and_interrupt(unsigned i)
+{
+    struct replica *leader = give_role(i, ROLE_STANDBY);
+    enum qh_err status = QH_EBUSY;
+
+    ck_assert_int_eq(replica_promote(leader, members[i].id, on_interrupted, &status), QH_OK);
+    replica_interrupt_add(leader);
+    WAIT(status != QH_EBUSY);
+    return status;
+}
+
+/* Delta is down while gamma becomes the only voter, and then knows its leader as a standby. */
+static void second_run(void)
+{
+    struct replica *leader;
+
+    for (unsigned i = 0; i < DELTA; i++) {
+        start(i);
+    }
+    ck_assert_int_eq(promote_and_interrupt(DELTA), QH_ECANCELED);
+    /* With three voters, an election could withdraw a change, and R10 would end the process. */
+    (void)give_role(ALPHA, ROLE_STANDBY);
+    (void)give_role(GAMMA, ROLE_VOTER);
+    leader = give_role(BETA, ROLE_STANDBY);
+    ck_assert_ptr_eq(leader, replicas[GAMMA]);
+    ck_assert_int_eq(replica_demote(leader, members[GAMMA].id, NULL, NULL), QH_EREFUSED);
+    put(ALPHA, 'b');
+    (void)give_role(BETA, ROLE_NONE);
+    start(DELTA);
+    ck_assert(has_role(replicas[DELTA], GAMMA, ROLE_STANDBY));
+    put(DELTA, 'c');
+    ck_assert(has_record(DELTA, 'b') && !replicas[DELTA]->differs);
+    WAIT(!is_linked(DELTA, ALPHA) && !is_linked(ALPHA, DELTA));
+}
+
+static void run_alone(void)
+{
+    start(DELTA);
+    ck_assert(has_record(DELTA, 'c'));
+    ck_assert(!replica_lag(replicas[DELTA]).behind);
+    ck_assert(has_role(replicas[DELTA], DELTA, ROLE_STANDBY));
+}
+
+static void recover(void)
+{
+    uint64_t generation;
+
+    ck_assert_int_eq(replica_recover(dirs[DELTA], &members[DELTA], 1, 0, &generation), QH_OK);
+    start(DELTA);
+    put(DELTA, 'd');
+    ck_assert(has_record(DELTA, 'a') && has_record(DELTA, 'c'));
+    ck_assert(has_role(replicas[DELTA], DELTA, ROLE_VOTER));
+}
+
+START_TEST(standbys_follow_change_roles_and_survive_the_voters)
+{
+    run(first_run);
+    run(second_run);
+    run(run_alone);
+    run(recover);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("standby");
+    TCase *tcase = tcase_create("standby");
+
+    tcase_set_timeout(tcase, 2.0 * PATIENCE_MS / 1000);
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, standbys_follow_change_roles_and_survive_the_voters);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
