@@ -60,6 +60,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/log/failure_detector.c raft-glue/log/failure_detector.h \
 	raft-glue/log/fsm.c raft-glue/log/fsm.h \
 	raft-glue/log/lag.c raft-glue/log/lag.h \
+	raft-glue/log/placement.c raft-glue/log/placement.h \
 	raft-glue/log/propose.c raft-glue/log/propose.h \
 	raft-glue/log/propose_private.h \
 	raft-glue/log/propose_queue.c \

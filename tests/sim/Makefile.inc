@@ -21,6 +21,7 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/scenario.c tests/sim/scenario.h \
 	tests/sim/scenario_rows.h tests/sim/scenario_standbys.c \
 	tests/sim/stall.c tests/sim/stall.h \
+	tests/sim/steer.c tests/sim/steer.h \
 	tests/sim/world.c tests/sim/world.h
 tests_sim_qh_sim_LDADD = $(GLUE_LIBS)
 

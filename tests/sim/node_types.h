@@ -14,6 +14,7 @@
 #include "raft-glue/log/disk_watch.h"
 #include "raft-glue/log/failover.h"
 #include "raft-glue/log/fsm.h"
+#include "raft-glue/log/placement.h"
 #include "raft-glue/log/propose.h"
 #include "tests/sim/arena.h"
 #include "tests/sim/scenario.h"
@@ -105,6 +106,8 @@ struct node_process {
     uint64_t position; /* position in the history, in transactions */
     raft_term led;     /* last term in which the process was seen to lead */
     struct node_reign reign;
+    struct placement_preference preference;
+    uint64_t followed_ms; /* when it was last seen not to lead (steer.c) */
     bool leading;
     bool started;
     bool deliver_due;

@@ -17,6 +17,7 @@
 #include "tests/sim/olddisk.h"
 #include "tests/sim/roles.h"
 #include "tests/sim/stall.h"
+#include "tests/sim/steer.h"
 #include "tests/sim/world.h"
 
 #define PROPOSE_TICK_MS 20u
@@ -452,6 +453,7 @@ static void start(struct node *nobody, void *data)
     world_after(world_between(1, PROPOSE_TICK_MS), node, tick_propose, NULL);
     node_plan_failover(node);
     stall_attach(node);
+    steer_attach(node);
     net_process_started(node);
 }
 

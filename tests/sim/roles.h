@@ -15,7 +15,7 @@ bool roles_began_as_standby(raft_id id);
 
 /* As leader: start the change that gives @target the role @role, like replica_members.c. -1 removes
  * it. A server that is not a member only becomes a spare. Does nothing if the rules forbid the
- * change. Call this from outside of all processes. */
+ * change. Call this from outside of libraft. */
 void roles_change(struct node *leader, raft_id target, int role);
 /* The same for a random server and role. */
 void roles_change_any(struct node *leader);

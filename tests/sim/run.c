@@ -14,6 +14,7 @@
 #include "tests/sim/process.h"
 #include "tests/sim/roles.h"
 #include "tests/sim/stall.h"
+#include "tests/sim/steer.h"
 
 static void run_event(const struct world_event *event)
 {
@@ -57,6 +58,7 @@ static void finish(struct node *node, void *data)
     (void)node;
     (void)data;
     check_end();
+    steer_end();
     client_end();
     process_count_rest();
     world.result->virtual_ms = world.now_ms;
@@ -76,6 +78,7 @@ _Noreturn void run_start(const struct scenario *scenario, uint64_t seed, unsigne
     stall_setup();
     away_setup();
     roles_setup();
+    steer_setup();
     check_setup();
     world_after(1000ull * (scenario->seconds + scenario->heal_seconds), NULL, finish, NULL);
     run_events();

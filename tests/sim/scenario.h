@@ -71,6 +71,12 @@ struct scenario {
     bool lies;     /* the witness lies (liar.h) */
     bool upgraded; /* the cluster begins to prove its log in the middle of the faults */
 
+    /* Placement (steer.h). */
+    unsigned region_size; /* so many consecutive ids are a region; 0: there is no placement */
+    bool repairs;         /* as many voters die as there are standbys, and are replaced */
+    bool prefers;         /* the first region should lead */
+    bool flaps;           /* the links of server 1 go down and up */
+
     /* The workload. */
     unsigned rate_ms;         /* between requests of the whole cluster, on average */
     unsigned pending_max;     /* requests in flight */

@@ -754,6 +754,7 @@ tests_unit_raft_glue_log_unit_SOURCES = \
 	tests/unit/raft-glue/log/test_failover_pause.c \
 	tests/unit/raft-glue/log/test_fsm.c \
 	tests/unit/raft-glue/log/test_lag.c \
+	tests/unit/raft-glue/log/test_placement.c \
 	tests/unit/raft-glue/log/test_propose.c \
 	tests/unit/raft-glue/log/test_propose_leader.c \
 	tests/unit/raft-glue/log/test_snapload.c \

@@ -1,0 +1,247 @@
+/* Chooses the next promotion, demotion or transfer of leadership. */
+#include "raft-glue/log/placement.h"
+
+#include <stddef.h>
+#include <string.h>
+
+/* ---- the voters ---- */
+
+struct tally {
+    unsigned voters, answering, witnesses;
+    uint64_t silent_ms; /* the longest silence of a voter */
+};
+
+static struct tally count_voters(const struct placement_cluster *cluster)
+{
+    struct tally tally = {0};
+
+    for (unsigned i = 0; i < cluster->count; i++) {
+        const struct placement_member *member = &cluster->members[i];
+
+        if (!member->voter) {
+            continue;
+        }
+        tally.voters++;
+        tally.answering += member->silent_ms == 0;
+        tally.witnesses += member->witness;
+        if (member->silent_ms > tally.silent_ms) {
+            tally.silent_ms = member->silent_ms;
+        }
+    }
+    return tally;
+}
+
+/* The number of answering voters in the region of @member. */
+static unsigned crowd(const struct placement_cluster *cluster,
+                      const struct placement_member *member)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < cluster->count; i++) {
+        const struct placement_member *other = &cluster->members[i];
+
+        count += other->voter && other->silent_ms == 0 && other->region == member->region;
+    }
+    return count;
+}
+
+static bool promotes_better(const struct placement_cluster *cluster,
+                            const struct placement_member *a, const struct placement_member *b)
+{
+    if (crowd(cluster, a) != crowd(cluster, b)) {
+        return crowd(cluster, a) < crowd(cluster, b);
+    }
+    return a->witness != b->witness ? b->witness : a->round_trip_ms < b->round_trip_ms;
+}
+
+static const struct placement_member *choose_standby(const struct placement_cluster *cluster,
+                                                     bool witnesses)
+{
+    const struct placement_member *best = NULL;
+
+    for (unsigned i = 0; i < cluster->count; i++) {
+        const struct placement_member *member = &cluster->members[i];
+
+        if (!member->voter && (witnesses || !member->witness) && member->fit &&
+            member->silent_ms == 0 && (best == NULL || promotes_better(cluster, member, best))) {
+            best = member;
+        }
+    }
+    return best;
+}
+
+static bool demotes_better(const struct placement_cluster *cluster,
+                           const struct placement_member *a, const struct placement_member *b)
+{
+    if (a->silent_ms != b->silent_ms) {
+        return a->silent_ms > b->silent_ms;
+    }
+    if (crowd(cluster, a) != crowd(cluster, b)) {
+        return crowd(cluster, a) > crowd(cluster, b);
+    }
+    return a->fit != b->fit ? b->fit : a->round_trip_ms > b->round_trip_ms;
+}
+
+/* A witness serves no clients, so it loses its vote only if it is silent. */
+static const struct placement_member *choose_voter(const struct placement_cluster *cluster)
+{
+    const struct placement_member *best = NULL;
+
+    for (unsigned i = 0; i < cluster->count; i++) {
+        const struct placement_member *member = &cluster->members[i];
+
+        if (member->voter && member->id != cluster->leader &&
+            (!member->witness || member->silent_ms != 0) &&
+            (best == NULL || demotes_better(cluster, member, best))) {
+            best = member;
+        }
+    }
+    return best;
+}
+
+/* After the promotion, the region of @voter still has more voters than that of @standby. The
+ * demotion therefore never takes the promotion back. */
+static bool spreads_better(const struct placement_cluster *cluster, const struct tally *tally,
+                           const struct placement_member *standby,
+                           const struct placement_member *voter)
+{
+    return voter != NULL && tally->silent_ms == 0 && 2 * crowd(cluster, voter) >= tally->voters &&
+           crowd(cluster, voter) >= crowd(cluster, standby) + 2;
+}
+
+struct placement_step placement_repair(const struct placement_cluster *cluster,
+                                       unsigned voter_count, uint64_t dead_ms)
+{
+    const struct placement_step none = {PLACEMENT_NONE, 0};
+    const struct tally tally = count_voters(cluster);
+    /* One more witness must be a minority after the promotion, and at the end of the repair. */
+    unsigned fewest = tally.voters < voter_count ? tally.voters + 1 : voter_count;
+    const struct placement_member *standby =
+        choose_standby(cluster, 2 * (tally.witnesses + 1) < fewest);
+    const struct placement_member *voter = choose_voter(cluster);
+    bool dead = tally.silent_ms != 0 && tally.silent_ms >= dead_ms;
+
+    if (cluster->leader == 0 || tally.answering <= tally.voters / 2) {
+        return none;
+    }
+    if (tally.voters > voter_count) {
+        return voter != NULL && 2 * (tally.witnesses - voter->witness) < tally.voters - 1
+                   ? (struct placement_step){PLACEMENT_DEMOTE, voter->id}
+                   : none;
+    }
+    if (standby != NULL &&
+        (tally.voters < voter_count || dead || spreads_better(cluster, &tally, standby, voter))) {
+        return (struct placement_step){PLACEMENT_PROMOTE, standby->id};
+    }
+    return none;
+}
+
+/* ---- the leader ---- */
+
+/* The regions that are not preferred share the last rank. */
+static unsigned rank_of(const struct placement_member *member, const unsigned *regions,
+                        unsigned region_count)
+{
+    unsigned rank = 0;
+
+    while (rank < region_count && regions[rank] != member->region) {
+        rank++;
+    }
+    return rank;
+}
+
+static uint64_t hold_ms(const struct placement_preference *preference)
+{
+    return (uint64_t)PLACEMENT_HOLD_MS_MIN << preference->doublings;
+}
+
+static void back_off(struct placement_preference *preference)
+{
+    preference->doublings += hold_ms(preference) < PLACEMENT_HOLD_MS_MAX;
+}
+
+/* A new list of regions changes the rank, but is no fall-back. */
+static void note_leader(struct placement_preference *preference, uint64_t leader, unsigned rank,
+                        uint64_t now_ms)
+{
+    if (preference->leader != 0 && preference->leader != leader && rank > preference->rank) {
+        if (now_ms - preference->rank_ms < PLACEMENT_HOLD_MS_MAX) {
+            back_off(preference);
+        } else {
+            preference->doublings = 0;
+        }
+    }
+    if (preference->leader == 0 || rank != preference->rank) {
+        preference->rank_ms = now_ms;
+    }
+    preference->asked = preference->asked && preference->leader == leader;
+    preference->leader = leader;
+    preference->rank = rank;
+}
+
+static uint64_t steady_since_ms(const struct placement_preference *preference, uint64_t id,
+                                uint64_t now_ms)
+{
+    for (unsigned i = 0; i < preference->steady_count; i++) {
+        if (preference->steady[i].id == id) {
+            return preference->steady[i].since_ms;
+        }
+    }
+    return now_ms;
+}
+
+/* Renew the list of steady voters. Returns the best one that may take over, or 0. */
+static uint64_t choose_heir(struct placement_preference *preference,
+                            const struct placement_cluster *cluster, const unsigned *regions,
+                            unsigned region_count, uint64_t now_ms)
+{
+    struct placement_steady steady[NODES_MAX];
+    unsigned best_rank = preference->rank;
+    unsigned count = 0;
+    uint64_t heir = 0;
+
+    for (unsigned i = 0; i < cluster->count; i++) {
+        const struct placement_member *member = &cluster->members[i];
+        uint64_t since_ms = steady_since_ms(preference, member->id, now_ms);
+        unsigned rank = rank_of(member, regions, region_count);
+
+        if (!member->voter || member->witness || !member->fit || member->silent_ms != 0) {
+            continue;
+        }
+        steady[count++] = (struct placement_steady){member->id, since_ms};
+        if (rank < best_rank && now_ms - since_ms >= hold_ms(preference)) {
+            best_rank = rank;
+            heir = member->id;
+        }
+    }
+    memcpy(preference->steady, steady, count * sizeof steady[0]);
+    preference->steady_count = count;
+    return heir;
+}
+
+uint64_t placement_prefer(struct placement_preference *preference,
+                          const struct placement_cluster *cluster, uint64_t self,
+                          const unsigned *regions, unsigned region_count, uint64_t now_ms)
+{
+    uint64_t heir = 0;
+
+    for (unsigned i = 0; i < cluster->count; i++) {
+        if (cluster->members[i].id == cluster->leader) {
+            note_leader(preference, cluster->leader,
+                        rank_of(&cluster->members[i], regions, region_count), now_ms);
+        }
+    }
+    if (cluster->leader == self) {
+        heir = choose_heir(preference, cluster, regions, region_count, now_ms);
+    }
+    if (cluster->leader != self || heir != 0) {
+        preference->steady_count = 0;
+    }
+    if (heir != 0) {
+        if (preference->asked) {
+            back_off(preference);
+        }
+        preference->asked = true;
+    }
+    return heir;
+}

@@ -1,0 +1,235 @@
+/* Tests the choice of voters and of the leader. The simulator's scenarios repair* and prefer carry
+ * out these decisions. */
+#include "raft-glue/log/placement.h"
+
+#include <ctype.h>
+
+#include "tests/lib/test.h"
+
+#define DEAD_MS 60000u
+#define STEP_MS 100u
+
+static struct placement_cluster cluster;
+static struct placement_preference preference;
+static uint64_t now_ms;
+
+/* Each letter is a member in the region of that letter, and a capital is a voter. The ids count
+ * from 1, and server 1 leads. */
+static void begin(const char *layout)
+{
+    cluster = (struct placement_cluster){.leader = 1};
+    preference = (struct placement_preference){0};
+    for (; layout[cluster.count] != '\0'; cluster.count++) {
+        int letter = (unsigned char)layout[cluster.count];
+
+        cluster.members[cluster.count] =
+            (struct placement_member){.id = cluster.count + 1,
+                                      .region = (unsigned)tolower(letter),
+                                      .voter = isupper(letter) != 0,
+                                      .fit = true};
+    }
+}
+
+static struct placement_member *member(uint64_t id)
+{
+    return &cluster.members[id - 1];
+}
+
+/* Carry out the next step. Returns the id that was promoted, minus the id that was demoted, or 0.
+ */
+static int repair(unsigned voter_count)
+{
+    struct placement_step step = placement_repair(&cluster, voter_count, DEAD_MS);
+
+    if (step.action == PLACEMENT_NONE) {
+        return 0;
+    }
+    ck_assert(member(step.id)->voter == (step.action == PLACEMENT_DEMOTE));
+    member(step.id)->voter = step.action == PLACEMENT_PROMOTE;
+    return step.action == PLACEMENT_PROMOTE ? (int)step.id : -(int)step.id;
+}
+
+START_TEST(a_dead_voter_is_replaced_by_a_promotion_and_a_demotion)
+{
+    begin("ABCac");
+    member(3)->silent_ms = DEAD_MS - 1;
+    ck_assert_int_eq(repair(3), 0);
+    member(3)->silent_ms = DEAD_MS;
+    ck_assert_int_eq(repair(3), 5);
+    member(3)->silent_ms = 1; /* as the next leader would see it */
+    ck_assert_int_eq(repair(3), -3);
+    ck_assert_int_eq(repair(3), 0);
+}
+END_TEST
+
+START_TEST(nothing_is_repaired_without_a_majority_or_a_fit_standby)
+{
+    begin("ABCDe");
+    member(3)->silent_ms = member(4)->silent_ms = DEAD_MS;
+    ck_assert_int_eq(repair(4), 0);
+    begin("ABCdef");
+    member(3)->silent_ms = DEAD_MS;
+    member(4)->fit = false;
+    member(2)->witness = member(5)->witness = true;
+    member(6)->silent_ms = 1;
+    ck_assert_int_eq(repair(3), 0);
+}
+END_TEST
+
+START_TEST(the_nearest_of_equal_standbys_is_promoted)
+{
+    begin("ABcdef");
+    member(6)->witness = true;
+    member(3)->round_trip_ms = member(5)->round_trip_ms = 200;
+    member(4)->round_trip_ms = 20;
+    ck_assert_int_eq(repair(3), 4);
+}
+END_TEST
+
+START_TEST(voters_are_spread_only_until_any_region_can_be_lost)
+{
+    begin("AAABBcd");
+    ck_assert_int_eq(repair(5), 6);
+    ck_assert_int_eq(repair(5), -2);
+    ck_assert_int_eq(repair(5), 0);
+    begin("AABb"); /* Two regions cannot do better. */
+    ck_assert_int_eq(repair(3), 0);
+    begin("AAABBc");
+    member(5)->silent_ms = 1;
+    ck_assert_int_eq(repair(5), 0);
+}
+END_TEST
+
+START_TEST(witnesses_stay_a_minority_and_lose_their_vote_only_when_silent)
+{
+    begin("ABC");
+    member(3)->witness = true;
+    ck_assert_int_eq(repair(2), 0);
+    member(3)->silent_ms = DEAD_MS;
+    ck_assert_int_eq(repair(2), -3);
+    member(3)->silent_ms = 0;
+    ck_assert_int_eq(repair(3), 3);
+}
+END_TEST
+
+/* Each of six members is a voter or a standby in one of three regions, and the last may be dead. */
+START_TEST(every_repair_ends_with_as_many_voters_as_before)
+{
+    for (unsigned code = 0; code < 2 * 6 * 6 * 6 * 6 * 6; code++) {
+        char layout[7] = "A";
+        unsigned voter_count = 1;
+        unsigned steps = 0;
+        int surplus = 0;
+        int step;
+
+        for (unsigned i = 1, rest = code / 2; i < 6; i++, rest /= 6) {
+            layout[i] = "ABCabc"[rest % 6];
+            voter_count += rest % 6 < 3;
+        }
+        begin(layout);
+        member(6)->silent_ms = code % 2 == 0 ? 0 : DEAD_MS;
+        while (steps++ < 10 && (step = repair(voter_count)) != 0) {
+            surplus += step > 0 ? 1 : -1;
+        }
+        if (steps > 10 || surplus != 0 || !member(1)->voter) {
+            ck_abort_msg("%s, dead %u: %u steps, surplus %d", layout, code % 2, steps, surplus);
+        }
+    }
+}
+END_TEST
+
+/* Server 1 prefers the region c, and then b. */
+static uint64_t prefer(void)
+{
+    static const unsigned regions[] = {'c', 'b'};
+
+    return placement_prefer(&preference, &cluster, 1, regions, 2, now_ms);
+}
+
+/* Returns the time until server 1 chooses @heir, or 0 if it chooses nobody. */
+static uint64_t time_of_transfer(uint64_t heir)
+{
+    for (uint64_t ms = 0; ms <= 2ull * PLACEMENT_HOLD_MS_MAX; ms += STEP_MS, now_ms += STEP_MS) {
+        uint64_t chosen = prefer();
+
+        if (chosen != 0) {
+            ck_assert_uint_eq(chosen, heir);
+            return ms;
+        }
+    }
+    return 0;
+}
+
+static void lead_for(uint64_t leader, uint64_t ms)
+{
+    cluster.leader = leader;
+    ck_assert_uint_eq(prefer(), 0);
+    now_ms += ms;
+    cluster.leader = 1;
+}
+
+START_TEST(the_first_region_with_a_fit_voter_gets_the_leadership)
+{
+    begin("ABC");
+    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
+    begin("ABCCc");
+    member(3)->fit = false;
+    member(4)->witness = true;
+    ck_assert_uint_eq(time_of_transfer(2), PLACEMENT_HOLD_MS_MIN);
+    begin("BBA");
+    ck_assert_uint_eq(time_of_transfer(0), 0);
+}
+END_TEST
+
+START_TEST(a_break_starts_the_hold_time_again)
+{
+    begin("AAC");
+    ck_assert_uint_eq(prefer(), 0);
+    now_ms += PLACEMENT_HOLD_MS_MIN;
+    member(3)->silent_ms = 1;
+    ck_assert_uint_eq(prefer(), 0);
+    member(3)->silent_ms = 0;
+    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
+}
+END_TEST
+
+START_TEST(each_fall_back_doubles_the_hold_time_until_a_leader_stays)
+{
+    begin("AAC");
+    for (uint64_t ms = PLACEMENT_HOLD_MS_MIN; ms <= PLACEMENT_HOLD_MS_MAX; ms *= 2) {
+        ck_assert_uint_eq(time_of_transfer(3), ms);
+        lead_for(3, PLACEMENT_HOLD_MS_MAX - 1);
+    }
+    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MAX);
+    lead_for(3, PLACEMENT_HOLD_MS_MAX);
+    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
+}
+END_TEST
+
+START_TEST(transfers_that_fail_become_rarer)
+{
+    begin("AAC");
+    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
+    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
+    ck_assert_uint_eq(time_of_transfer(3), 2ull * PLACEMENT_HOLD_MS_MIN);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("placement");
+    TCase *tcase = tcase_create("placement");
+
+    tcase_add_test(tcase, a_dead_voter_is_replaced_by_a_promotion_and_a_demotion);
+    tcase_add_test(tcase, nothing_is_repaired_without_a_majority_or_a_fit_standby);
+    tcase_add_test(tcase, the_nearest_of_equal_standbys_is_promoted);
+    tcase_add_test(tcase, voters_are_spread_only_until_any_region_can_be_lost);
+    tcase_add_test(tcase, witnesses_stay_a_minority_and_lose_their_vote_only_when_silent);
+    tcase_add_test(tcase, every_repair_ends_with_as_many_voters_as_before);
+    tcase_add_test(tcase, the_first_region_with_a_fit_voter_gets_the_leadership);
+    tcase_add_test(tcase, a_break_starts_the_hold_time_again);
+    tcase_add_test(tcase, each_fall_back_doubles_the_hold_time_until_a_leader_stays);
+    tcase_add_test(tcase, transfers_that_fail_become_rarer);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
