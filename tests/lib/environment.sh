@@ -21,15 +21,17 @@ tests/unit/crypto/core/unit | tests/package/* | tests/drill/* | tests/torture/* 
     ;;
 esac
 
-# These scenarios keep their files in memory if there is room. They test no disk, and a disk that stalls causes elections,
-# time-outs and followers that lag. The exceptions have one node, boot a container, or need /dev/shm for something else.
+# A node withdraws when its disk stalls for a second, which is a fault that a scenario does not expect. With QH_BUSY_DISK=yes
+# these scenarios therefore keep their files in memory, if there is room. The exceptions have one node, boot a container, or
+# need /dev/shm for something else.
 case $f in
 tests/integration/run-damage.sh | tests/integration/run-offline.sh | tests/integration/run-single.sh) ;;
 tests/integration/run-debian.sh | tests/integration/run-reasons.sh | tests/operate/run-backup-files.sh) ;;
 tests/operate/run-reboot.sh | tests/operate/run-restart.sh | tests/operate/run-system.sh) ;;
 tests/integration/*.sh | tests/operate/*.sh | tests/security/*.sh | tests/year/*.sh | tests/wan/*.sh | \
     tests/history/*.sh | tests/monitoring/*.sh | tests/chaos/run-chaos.sh | tests/chaos/run-hosts.sh)
-    if [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] && findmnt --bytes --noheadings --output AVAIL,OPTIONS /dev/shm |
+    if [ "${QH_BUSY_DISK:-no}" = yes ] && [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] &&
+        findmnt --bytes --noheadings --output AVAIL,OPTIONS /dev/shm |
         awk '{ fits = $1 > 4e9 && $2 !~ /noexec/ } END { exit !fits }'; then
         export TMPDIR=/dev/shm
     fi
