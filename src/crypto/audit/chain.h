@@ -13,10 +13,9 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/secret.h"
+#include "crypto/audit/statement.h"
 
 #define AUDIT_LINK_SIZE 32u
-#define AUDIT_PUBLIC_SIZE 32u
-#define AUDIT_SIGNATURE_SIZE 64u
 
 /* Compute the link of @event. @before: the link of the previous event, all zero for the first
  * one. */

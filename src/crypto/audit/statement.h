@@ -3,7 +3,14 @@
 #ifndef QH_CRYPTO_AUDIT_STATEMENT_H
 #define QH_CRYPTO_AUDIT_STATEMENT_H
 
-#include "crypto/audit/chain.h"
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+#include "base/secret.h"
+
+#define AUDIT_PUBLIC_SIZE 32u
+#define AUDIT_SIGNATURE_SIZE 64u
 
 /* @seed: 32 bytes. Errors: QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT statement_sign(const struct secret *seed, struct bytes statement,
