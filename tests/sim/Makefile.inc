@@ -16,10 +16,11 @@ tests_sim_qh_sim_SOURCES = \
 	tests/sim/olddisk.c tests/sim/olddisk.h \
 	tests/sim/process.c tests/sim/process.h \
 	tests/sim/entry_mac.c tests/sim/entry_mac.h \
+	tests/sim/majority.c tests/sim/majority.h \
 	tests/sim/roles.c tests/sim/roles.h \
 	tests/sim/run.c tests/sim/run.h \
 	tests/sim/scenario.c tests/sim/scenario.h \
-	tests/sim/scenario_rows.h tests/sim/scenario_standbys.c \
+	tests/sim/scenario_private.h tests/sim/scenario_standbys.c \
 	tests/sim/stall.c tests/sim/stall.h \
 	tests/sim/steer.c tests/sim/steer.h \
 	tests/sim/world.c tests/sim/world.h

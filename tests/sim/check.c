@@ -8,7 +8,6 @@
 #include "store/txn.h"
 #include "tests/sim/model.h"
 #include "tests/sim/node.h"
-#include "tests/sim/roles.h"
 #include "tests/sim/world.h"
 
 #define FAILOVERS_JUDGED_MIN 9u /* a median of fewer samples is meaningless */
@@ -258,7 +257,6 @@ void check_send(const struct node *node, const struct raft_message *message)
         world_violation("BAD-SEND: n%llu in state %d sends type %d to id %llu", node->id,
                         node->process->raft.state, message->type, message->server_id);
     }
-    roles_check_send(node, message);
     switch (message->type) {
     case RAFT_IO_APPEND_ENTRIES:
         note_leader(node, message->append_entries.term);
@@ -304,7 +302,6 @@ bool check_node(struct node *node)
         process->led = process->raft.current_term;
         note_leader(node, process->raft.current_term);
     }
-    roles_check_node(node);
     if (node_leader_ready(node) && node != ousted) {
         note_failover();
     }

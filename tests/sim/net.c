@@ -10,7 +10,7 @@
 #include "tests/sim/disk.h"
 #include "tests/sim/liar.h"
 #include "tests/sim/node.h"
-#include "tests/sim/roles.h"
+#include "tests/sim/majority.h"
 #include "tests/sim/world.h"
 
 enum message_kind { MESSAGE_RAFT, MESSAGE_PART, MESSAGE_FORWARD, MESSAGE_REJECT };
@@ -68,7 +68,7 @@ bool net_is_connected(raft_id from, raft_id to)
 
 unsigned net_far_ms(raft_id from, raft_id to)
 {
-    return roles_began_as_standby(from) || roles_began_as_standby(to) ? world.scenario->far_ms : 0;
+    return node_began_as_standby(from) || node_began_as_standby(to) ? world.scenario->far_ms : 0;
 }
 
 /* A standby has no connection to another one. When it needs one, it must dial first. */
@@ -359,6 +359,7 @@ static int io_send(struct raft_io *io, struct raft_io_send *req, const struct ra
     bool connected;
 
     check_send(node, raft);
+    majority_check_send(node, raft);
     node_maybe_die(node);
     connected = may_send(node, raft->server_id);
     /* Our transport can report a missing connection at once. raft_uv, which the stock library uses,

@@ -111,3 +111,8 @@ void node_peer_up(struct node *node, raft_id peer)
 {
     propose_peer_up(node->process->propose, peer, world.now_ms);
 }
+
+bool node_began_as_standby(raft_id id)
+{
+    return id + world.scenario->standbys > world.scenario->nodes;
+}

@@ -31,4 +31,7 @@ void node_peer_gone(struct node *node, raft_id peer);
 /* Plan the next tick of the fail-over. Call this after each change that may bring it forward. */
 void node_plan_failover(struct node *node);
 
+/* Returns true if the first configuration has @id as a standby. */
+bool node_began_as_standby(raft_id id);
+
 #endif

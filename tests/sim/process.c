@@ -15,9 +15,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/note.h"
 #include "tests/sim/olddisk.h"
-#include "tests/sim/roles.h"
 #include "tests/sim/stall.h"
-#include "tests/sim/steer.h"
 #include "tests/sim/world.h"
 
 #define PROPOSE_TICK_MS 20u
@@ -327,7 +325,7 @@ static void bootstrap(struct node *node)
     raft_configuration_init(&configuration);
     for (raft_id id = 1; id <= members; id++) {
         rv = raft_configuration_add(&configuration, id, node_name(id),
-                                    roles_began_as_standby(id) ? RAFT_STANDBY : RAFT_VOTER);
+                                    node_began_as_standby(id) ? RAFT_STANDBY : RAFT_VOTER);
         QH_ASSERT(rv == 0);
     }
     rv = raft_bootstrap(&node->process->raft, &configuration);
@@ -453,7 +451,9 @@ static void start(struct node *nobody, void *data)
     world_after(world_between(1, PROPOSE_TICK_MS), node, tick_propose, NULL);
     node_plan_failover(node);
     stall_attach(node);
-    steer_attach(node);
+    if (world.started != NULL) {
+        world.started(node);
+    }
     net_process_started(node);
 }
 

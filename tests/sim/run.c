@@ -13,6 +13,7 @@
 #include "tests/sim/node.h"
 #include "tests/sim/process.h"
 #include "tests/sim/roles.h"
+#include "tests/sim/majority.h"
 #include "tests/sim/stall.h"
 #include "tests/sim/steer.h"
 
@@ -29,6 +30,7 @@ static void run_event(const struct world_event *event)
     /* An event without a node may have called node_enter(). */
     node = world.current;
     if (node != NULL && node->state == NODE_UP) {
+        majority_check_node(node);
         if (check_node(node)) {
             faults_new_leader(node);
         }

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "tests/sim/scenario_rows.h"
+#include "tests/sim/scenario_private.h"
 
 static const struct scenario table[] = {
     {

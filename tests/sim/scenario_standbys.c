@@ -1,5 +1,5 @@
 /* Defines the scenarios whose clusters begin with standbys. */
-#include "tests/sim/scenario_rows.h"
+#include "tests/sim/scenario_private.h"
 
 const struct scenario scenario_standbys[] = {
     {

@@ -94,7 +94,7 @@ static void steer(struct node *node, void *data)
     }
 }
 
-void steer_attach(struct node *node)
+static void attach(struct node *node)
 {
     if (world.scenario->region_size != 0) {
         node->process->followed_ms = world.now_ms;
@@ -161,6 +161,7 @@ static void flap(struct node *nobody, void *data)
 
 void steer_setup(void)
 {
+    world.started = attach;
     if (world.scenario->repairs) {
         world_after(world_between(1, DEATHS_APART_MS), NULL, kill_voter, NULL);
     }

@@ -6,8 +6,6 @@
 struct node;
 
 void steer_setup(void);
-/* Call this when the process of @node has started. */
-void steer_attach(struct node *node);
 /* Call this at the end, when there is a leader. */
 void steer_end(void);
 

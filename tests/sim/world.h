@@ -45,6 +45,7 @@ struct world {
     bool healed;
     struct node *current; /* the node whose process is running */
     struct world_result *result;
+    void (*started)(struct node *node); /* called when a process has started; may be NULL */
     /* world_kill_current() stores its arguments here and jumps to @escape. */
     jmp_buf escape;
     char death_why[256];

@@ -1,6 +1,6 @@
 /* What the tables of scenarios share. Only they include it. */
-#ifndef QH_SIM_SCENARIO_ROWS_H
-#define QH_SIM_SCENARIO_ROWS_H
+#ifndef QH_SIM_SCENARIO_PRIVATE_H
+#define QH_SIM_SCENARIO_PRIVATE_H
 
 #include "tests/sim/scenario.h"
 
