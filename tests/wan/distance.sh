@@ -29,6 +29,7 @@ timed() { # SENTENCE COMMAND...
 }
 
 # Sets leader.
+leader= # set by find_leader
 find_leader() {
     for leader in alpha gamma omega; do
         ! node_leads $leader || return 0
