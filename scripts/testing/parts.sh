@@ -10,7 +10,8 @@
 #   idle      beside them: long tests that hardly compute
 #   compute   beside them, at the lowest priority
 #   sanitize  afterwards: tests that need a build of the lane compute
-#   foreign   beside them
+#   foreign   beside them, on another system
+#   threads   beside them; each of these three lanes waits half of its time
 #   alone     at last, with nothing beside them
 # shellcheck shell=bash
 
@@ -86,7 +87,7 @@ row hostile long sanitize hostile_hosts clang \
     '1,000 hosts that fork, cancel and exit around the module, under each sanitizer'
 
 row debian13 all foreign test_debian13 cluster,system ''
-row tsan all foreign thread_tests unit ''
+row tsan all threads thread_tests unit ''
 
 row debian13 all alone drill_debian13 cluster,system ''
 row drill all alone one_by_one cluster \

@@ -28,7 +28,6 @@ timed() { # SENTENCE COMMAND...
     printf '    %s ms\n' $(((${EPOCHREALTIME/[.,]/} - began) / 1000))
 }
 
-# Sets leader.
 leader= # set by find_leader
 find_leader() {
     for leader in alpha gamma omega; do
