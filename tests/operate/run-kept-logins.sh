@@ -98,6 +98,10 @@ check "logout says what it cannot do" prints "cannot withdraw" by shop logout
 asks "then the PIN is needed again" by shop key list
 check "the other client is still logged in" q user list
 check "a second logout does no harm" prints "nobody was" by shop logout
+check "the user of the configuration is kept with its own role" prints "una .cu of apps." \
+    q login --config "$work/shop/una.yaml" --pin-file "$secret"
+check "and commands use that login" prints key q key list --config "$work/shop/una.yaml"
+run q logout --config "$work/shop/una.yaml"
 check "the role of a partition's user is found" prints "una .cu of apps." \
     by shop login --user una --password-file "$secret"
 check_refused "the library does not use the ticket" 1 "logging in.*wrong" "$bin/tests/integration/qh-client" \

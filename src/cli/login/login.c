@@ -352,10 +352,13 @@ int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token
     *ret_role = roles[0];
     if (status == EXIT_DONE && person.name != NULL) {
         status = log_in_person(cli, &person, roles, token, ret_role);
+    } else if (status == EXIT_DONE && cli_role_is_of_partition(roles[0])) {
+        status = log_in_token_shared(cli, token, (enum quadhsm_role)roles[0]);
+        if (status == EXIT_DONE) {
+            *ret_role = (Quadhsm__Role)quadhsm_token_role(token); /* it may be cu in place of co */
+        }
     } else if (status == EXIT_DONE) {
-        status = cli_role_is_of_partition(roles[0])
-                     ? log_in_token_shared(cli, token, (enum quadhsm_role)roles[0])
-                     : log_in_shared(cli);
+        status = log_in_shared(cli);
     }
     person_close(&person);
     return status;
