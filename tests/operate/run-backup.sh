@@ -73,6 +73,8 @@ check_refused "without a recovery secret there is no backup" 1 "quadhsm backup s
 check "nothing is left of it" test ! -e "$file"
 check "the recovery secret is made" guide officer 'backup secret'
 check "only its owner may read it" mode_is 600 "$work/recovery.txt"
+check_refused "its file is not overwritten" 1 "recovery.txt: it exists already, and nothing" \
+    officer backup secret --replace --out "$work/recovery.txt"
 check_refused "a second one only replaces it on demand" 1 "--replace" officer backup key --out "$work/other.txt"
 check "and leaves no file" test ! -e "$work/other.txt"
 check "the cluster says which one it is" prints "recovery secret +[0-9A-Z]{4}-" "$quadhsm" backup show

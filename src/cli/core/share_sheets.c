@@ -266,9 +266,8 @@ int share_sheets_check(const struct cli *cli)
 {
     return options_flag(&cli->options, "again")
                ? EXIT_DONE
-               : outfile_check_name(cli, "it exists already, and nothing is overwritten: give "
-                                         "another name with --out, or add "
-                                         "--again to finish the command that wrote it");
+               : outfile_check_name(cli, "nothing is overwritten: give another name with --out, or "
+                                         "add --again to finish the command that wrote it");
 }
 
 static bool is_refusal(enum qh_err err)
