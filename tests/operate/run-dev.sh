@@ -82,6 +82,9 @@ cp "$quadhsm" alone/bin/
 printf '#!/bin/sh\necho "no room for a node" >&2\nexit 9\n' >alone/sbin/quadhsmd && chmod +x alone/sbin/quadhsmd
 check_refused "a node that cannot start ends the command, which shows its log" 1 'no room for a node' alone/bin/quadhsm dev
 check_refused "too few descriptors are explained" 1 'ulimit -n 2048' prlimit --nofile=256 "$quadhsm" dev -- true
+# shellcheck disable=SC2016
+printf '#!/bin/sh\nkill -TERM $PPID\nexec sleep 600\n' >alone/sbin/quadhsmd
+check "a signal during the start is in the exit status" prints '^143$' sh -c 'alone/bin/quadhsm dev -- true; echo $?'
 check "nothing is left of it" is_empty "$TMPDIR"
 
 # ---- the README
@@ -154,12 +157,17 @@ check "the guide's script starts the cluster and uses it" guide_script "$dir"
 on_terminal() { python3 -ISc 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))' "$@"; }
 # shellcheck disable=SC2016
 check "a terminal is told of the cluster, and the PIN also fits cu" prints 'cluster is ready.*stops when sh ends' \
-    on_terminal "$quadhsm" dev --dir "$dir" -- sh -c 'echo "$QUADHSM_PIN" | quadhsm key list --role cu --pin-file -'
+    on_terminal "$quadhsm" dev --dir "$dir" -- sh -c 'echo "$QUADHSM_PIN" | quadhsm key list --role cu --pin-file - &&
+quadhsm key list --role cu --pin-file "$QUADHSM_DEV_HOME/cu.pin"'
 check "all leave only the cluster and the user's files" [ "$(ls -A "$dir")" = $'notes\nquadhsm-dev' ]
 
 # ---- a quad
 
 run mv "$dir" quad
+# The start ends when alpha is the survivor, and the other nodes have no data yet.
+# shellcheck disable=SC2016
+printf '#!/bin/sh\n[ "$2" != beta/node.yaml ] || exit 9\nexec "%s" "$@"\n' "$bin/quadhsmd" >alone/sbin/quadhsmd
+check_refused "a start can end before the quad is complete" 1 'node beta' alone/bin/quadhsm dev --dir quad --quad -- true
 dev_start dev --dir quad --quad
 run dev_await dev quad
 check "a folder that was moved grows to a quad with the same keys" has_site quad
@@ -170,6 +178,18 @@ check "the others take a change" soon with quad "$quadhsm" key generate --type a
 check "SIGTERM ends the command" process_stop dev TERM
 # shellcheck disable=SC2046
 check "and all nodes" soon have_ended $(node_pids dev)
+
+for name in gamma gamma/data gamma/unlock.key co.pin so.password client client/client.key; do
+    run mv "quad/quadhsm-dev/$name" aside
+    check_refused "a start names the missing $name" 1 "quadhsm-dev/$name" "$quadhsm" dev --dir quad -- true
+    run cp check.out refusal
+    check "and says what to do" grep -E 'restore it|write it' refusal
+    run mv -T aside "quad/quadhsm-dev/$name"
+done
+run mv quad/quadhsm-dev/client/client.crt aside
+echo junk >quad/quadhsm-dev/client/client.crt
+check_refused "a start names a damaged certificate" 1 'client.crt.*restore it' "$quadhsm" dev --dir quad -- true
+run mv aside quad/quadhsm-dev/client/client.crt
 
 run take_ports quad
 dev_start dev --dir quad --json

@@ -196,14 +196,17 @@ bool dev_reap_node(const struct dev *dev, struct dev_node *node)
 
 int dev_fail_node(const struct dev *dev, const struct dev_node *node)
 {
-    char log[DEV_NAME_ROOM], what[DEV_NAME_ROOM], why[DEV_NAME_ROOM];
+    char log[DEV_NAME_ROOM], what[DEV_NAME_ROOM], why[3 * DEV_NAME_ROOM];
 
     (void)snprintf(log, sizeof log, "%s.log", node->name);
     (void)snprintf(what, sizeof what, "running node %s", node->name);
     if (node->process.state == PROCESS_DOWN) {
         (void)snprintf(why, sizeof why, "it has ended with status %d", node->process.status);
     } else {
-        (void)snprintf(why, sizeof why, "it is not ready after %u seconds", DEV_WAIT_MS / 1000);
+        (void)snprintf(
+            why, sizeof why, "it is not ready after %u seconds: start again%s", DEV_WAIT_MS / 1000,
+            dev->temporary ? " when the machine is less busy"
+                           : ", and if that fails too, remove " DEV_HOME "/ to begin without keys");
     }
     return fail_with_log(dev, log, what, why);
 }

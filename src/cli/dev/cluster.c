@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/file.h"
 #include "base/os/folder.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
@@ -224,6 +225,73 @@ static int make_secret(const struct dev *dev, const char *const *names)
     return status;
 }
 
+/* ---- a folder that has a cluster ---- */
+
+#define RESTORE "restore it, or remove " DEV_HOME "/ to begin without keys"
+
+static int require(const struct dev *dev, const char *name, const char *remedy)
+{
+    char path[PATH_MAX], line[2];
+
+    (void)snprintf(path, sizeof path, "%s/%s", dev->home, name);
+    return file_read_line(path, line, sizeof line)
+               ? EXIT_DONE
+               : output_fail(&dev->cli->output, QH_ENOTFOUND, remedy, "reading %s", path);
+}
+
+/* Without one of these files a node runs, but never gets ready. It reports other damage itself. */
+static int check_node(const struct dev *dev, const struct dev_node *node)
+{
+    char remedy[2 * DEV_NAME_ROOM + sizeof RESTORE];
+    int status;
+
+    (void)snprintf(remedy, sizeof remedy, "the data of node %s is missing: " RESTORE, node->name);
+    status = require(dev, name_of(node, "data/identity").text, remedy);
+    (void)snprintf(remedy, sizeof remedy, "the key of node %s is missing: " RESTORE, node->name);
+    return status == EXIT_DONE ? require(dev, name_of(node, "unlock.key").text, remedy) : status;
+}
+
+/* Check the files that DIR/env names, and configure the client. A handle that makes no call starts
+ * no thread. */
+static int prepare_client(const struct dev *dev)
+{
+    static const struct {
+        const char *name, *remedy;
+    } files[] = {
+        {"co.pin", "the PIN of co is missing: write it to this file; at first, cu.pin is the same"},
+        {"so.password", "the security officer's password is missing: " RESTORE},
+        {"client/ca.crt", "the client's authority is missing: " RESTORE},
+    };
+    char path[PATH_MAX], detail[PATH_MAX];
+    struct quadhsm *handle = NULL;
+    int status = EXIT_DONE;
+
+    for (size_t i = 0; i < sizeof files / sizeof files[0] && status == EXIT_DONE; i++) {
+        status = require(dev, files[i].name, files[i].remedy);
+    }
+    status = status == EXIT_DONE ? configure_client(dev) : status;
+    (void)snprintf(path, sizeof path, "%s/client/client.yaml", dev->home);
+    if (status == EXIT_DONE && quadhsm_open(path, &handle) != QUADHSM_OK) {
+        (void)snprintf(detail, sizeof detail, "%s; " RESTORE, quadhsm_error_detail());
+        status = output_fail(&dev->cli->output, QH_EMALFORMED, detail, "opening the client");
+    }
+    quadhsm_close(handle);
+    return status;
+}
+
+/* A rebuild needs only its survivor, and an interrupted one may have emptied the other nodes. */
+static int check_nodes(const struct dev *dev, unsigned count, int survivor)
+{
+    int status = EXIT_DONE;
+
+    for (unsigned i = 0; i < count && status == EXIT_DONE; i++) {
+        if (survivor == LAYOUT_NO_SURVIVOR || survivor == (int)i) {
+            status = check_node(dev, &dev->nodes[i]);
+        }
+    }
+    return status;
+}
+
 /* ---- waiting ---- */
 
 static bool ask_node(const struct dev *dev, const struct dev_node *node, struct cli_request request,
@@ -388,7 +456,7 @@ static int make(struct dev *dev)
 
 static int resume(struct dev *dev)
 {
-    int status = configure_client(dev);
+    int status = EXIT_DONE;
 
     for (unsigned i = 0; i < dev->node_count && status == EXIT_DONE; i++) {
         status = configure_node(dev, &dev->nodes[i]);
@@ -442,7 +510,6 @@ static int rebuild(struct dev *dev, int survivor)
     int status = write_layout(dev, survivor);
 
     status = status == EXIT_DONE ? run_recover(dev, node, false) : status;
-    status = status == EXIT_DONE ? configure_client(dev) : status;
     status = status == EXIT_DONE ? dev_start_node(dev, node) : status;
     status = status == EXIT_DONE ? await(dev, GOAL_SERVES) : status;
     /* A node may never have been a member. Any other failure shows when the node joins. */
@@ -471,7 +538,9 @@ int dev_cluster_start(struct dev *dev, bool quad)
     if (status != EXIT_DONE || !exists) {
         return status == EXIT_DONE ? make(dev) : status;
     }
-    if (changed && survivor == LAYOUT_NO_SURVIVOR) {
+    status = check_nodes(dev, old_count, survivor);
+    status = status == EXIT_DONE ? prepare_client(dev) : status;
+    if (status == EXIT_DONE && changed && survivor == LAYOUT_NO_SURVIVOR) {
         status = choose_survivor(dev, old_count, &survivor);
     }
     if (status != EXIT_DONE) {
