@@ -2,8 +2,7 @@
 // Go moves a goroutine to another thread whenever it likes, so the calls that make up one signature
 // come from several threads.
 //
-//	always MODULE PIN-FILE COUNT   makes two such keys, signs COUNT times at full speed, says "signing",
-//	                               and goes on with pauses until SIGTERM; it verifies each signature
+//	always MODULE PIN-FILE COUNT   makes two such keys, signs COUNT times, and verifies each signature
 package main
 
 import (
@@ -17,21 +16,16 @@ import (
 	"fmt"
 	"math/big"
 	"os"
-	"os/signal"
 	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/miekg/pkcs11"
 )
 
-const (
-	goroutines = 16
-	pause      = 20 * time.Millisecond
-)
+const goroutines = 16
 
 var p256 = []byte{0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07}
 
@@ -159,34 +153,26 @@ func main() {
 		must(errors.New("a key that always asks for the PIN has signed without it"))
 	}
 
-	var done, failed atomic.Int64
-	var stopped atomic.Bool
+	fmt.Println("signing")
+	var left, failed atomic.Int64
 	var running sync.WaitGroup
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGTERM)
+	left.Store(count)
 	begun := time.Now()
 	for i := 0; i < goroutines; i++ {
 		running.Add(1)
 		go func(key key) {
 			defer running.Done()
 			session := open()
-			for !stopped.Load() {
+			for left.Add(-1) >= 0 {
 				if err := sign(module, session, key, pin); err != nil {
 					failed.Add(1)
 					fmt.Fprintln(os.Stderr, err)
 				}
-				if number := done.Add(1); number == count {
-					fmt.Println("signing")
-				} else if number > count {
-					time.Sleep(pause)
-				}
 			}
 		}(keys[i%len(keys)])
 	}
-	<-signals
-	stopped.Store(true)
 	running.Wait()
-	fmt.Printf("%d signatures with the PIN for each, %d failed, %.1f s\n", done.Load(), failed.Load(),
+	fmt.Printf("%d signatures with the PIN for each, %d failed, %.1f s\n", count, failed.Load(),
 		time.Since(begun).Seconds())
 	must(module.Finalize())
 	if failed.Load() > 0 {

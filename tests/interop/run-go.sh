@@ -34,14 +34,25 @@ outlives_both() {
     start_signing && lose_all_nodes stop_signing
 }
 
-# Each signature has a login of its own.
-outlives_each_always() {
-    process_start always "$work/always" "$MODULE" "$PIN_FILE" 2000
-    process_soon always grep -q '^signing' "$work/always.log" && lose_each_node stop_always
+# 10,000 signatures, each with a login of its own.
+sign_always() {
+    "$work/always" "$MODULE" "$PIN_FILE" 10000 | tee "$work/always.quiet"
+    return "${PIPESTATUS[0]}"
 }
 
-stop_always() {
-    process_result always
+# The same while each node is killed once.
+outlives_each_always() {
+    process_start always "$work/always" "$MODULE" "$PIN_FILE" 10000
+    process_soon always grep -q '^signing' "$work/always.log" || return 1
+    lose_each_node always_end
+}
+
+always_end() {
+    process_wait always
+    local status=$?
+
+    cat "$work/always.log"
+    return "$status"
 }
 
 start_pair
@@ -53,6 +64,8 @@ echo "Go, 16 goroutines, RSA-2048 and P-256: $(tail -n 1 "$work/signing.log")"
 check "it waits while both nodes are gone, and signs on" outlives_both
 echo "Go, both nodes gone: $(tail -n 1 "$work/signing.log")"
 check "a program whose keys always ask for the PIN is built" builds always
-check "16 goroutines sign with such keys, also while each node is killed once" outlives_each_always
+check "16 goroutines sign 10,000 times with such keys" sign_always
+echo "Go, 16 goroutines, RSA-2048 and P-256: $(tail -n 1 "$work/always.quiet")"
+check "and while each node is killed once" outlives_each_always
 echo "Go, nodes killed: $(tail -n 1 "$work/always.log")"
 finish

@@ -37,7 +37,7 @@ check "one thread signs and encrypts" long_uses 1 2
 forget_peak alpha
 forget_peak beta
 note peak_kib
-check "$threads threads sign and encrypt 16 MiB each, at the same time" long_uses "$threads" 16
+check "$threads threads sign 64 MiB and encrypt 16 MiB each, at the same time" long_uses "$threads" 64
 grew=0
 for node in alpha beta; do
     peak=$(peak_kib "$node")
@@ -61,7 +61,7 @@ finds_busy() {
     local node
 
     for node in alpha beta; do
-        if [ $(($(ticks "$node") - before[$node])) -ge 10 ]; then
+        if [ $(($(ticks "$node") - before[$node])) -ge 30 ]; then
             busy=$node
             return 0
         fi
@@ -71,13 +71,13 @@ finds_busy() {
 
 note ticks
 busy=
-process_start application "$bin/tests/interop/qh-long" "$MODULE" interop "$PIN_FILE" 1 512
+process_start application "$bin/tests/interop/qh-long" "$MODULE" interop "$PIN_FILE" 1 2048
 until finds_busy; do
     process_runs application || give_up "the application has ended: $(cat "$work/application.log")"
     sleep 0.02
 done
 node_kill "$busy"
-check "$busy is killed while the application signs 512 MiB" process_runs application
+check "$busy is killed while the application signs 2 GiB" process_runs application
 check "the application gets the right signature nevertheless" process_wait application
 cat "$work/application.log"
 finish
