@@ -186,6 +186,10 @@ for name in gamma gamma/data gamma/unlock.key co.pin so.password client client/c
     check "and says what to do" grep -E 'restore it|write it' refusal
     run mv -T aside "quad/quadhsm-dev/$name"
 done
+run mv quad/quadhsm-dev/gamma/unlock.key aside
+ln -s unlock.key quad/quadhsm-dev/gamma/unlock.key
+check_refused "a file that cannot be reached is not called missing" 1 'symbolic links' "$quadhsm" dev --dir quad -- true
+run mv -T aside quad/quadhsm-dev/gamma/unlock.key
 run mv quad/quadhsm-dev/client/client.crt aside
 echo junk >quad/quadhsm-dev/client/client.crt
 check_refused "a start names a damaged certificate" 1 'client.crt.*restore it' "$quadhsm" dev --dir quad -- true

@@ -16,7 +16,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/os/file.h"
 #include "base/os/folder.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
@@ -231,10 +230,15 @@ static int make_secret(const struct dev *dev, const char *const *names)
 
 static int require(const struct dev *dev, const char *name, const char *remedy)
 {
-    char path[PATH_MAX], line[2];
+    char path[PATH_MAX];
+    struct stat status = {.st_size = 0};
 
     (void)snprintf(path, sizeof path, "%s/%s", dev->home, name);
-    return file_read_line(path, line, sizeof line)
+    if (stat(path, &status) != 0 && errno != ENOENT) {
+        return output_fail(&dev->cli->output, err_from_errno(errno), strerror(errno), "reading %s",
+                           path);
+    }
+    return status.st_size > 0
                ? EXIT_DONE
                : output_fail(&dev->cli->output, QH_ENOTFOUND, remedy, "reading %s", path);
 }
