@@ -30,7 +30,7 @@ struct replica_timing replica_timing(enum replica_preset preset, enum node_kind 
         timing = (struct replica_timing){
             .election_ms = 1200, .heartbeat_ms = 120, .install_ms = 120000, .grace_ms = 60};
     }
-    if (!node_kind_may_lead(kind)) {
+    if (!node_kind_has_master_key(kind)) {
         /* A voter refuses its vote until its own timer has fired, so a slow witness would delay
          * every fail-over. */
         timing.election_ms /= 2;

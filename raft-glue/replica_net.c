@@ -42,7 +42,8 @@ bool replica_net_cannot_lead(void *data, const struct raft_server *server)
     const struct replica *replica = data;
     const struct peer_report *report;
 
-    if (!node_kind_may_lead(replica_net_kind(replica, server))) {
+    /* Only the membership says whether a data node votes. Its kind may be older or newer. */
+    if (!node_kind_has_master_key(replica_net_kind(replica, server))) {
         return true;
     }
     if (server->id == replica->raft.id) {

@@ -40,8 +40,15 @@
 
 /* Names and peers. */
 #define NODE_NAME_LENGTH_MAX 63u /* characters: letters, digits, '-' and '.' */
-#define NODES_MAX 16u            /* servers in a cluster, of every role */
+#define NODES_MAX 64u            /* servers in a cluster, of every role */
+#define VOTERS_MAX 16u           /* hsm nodes and witnesses; one more votes during an exchange */
+#define RELEASED_NODES_MAX 16u   /* the longest list of nodes that older clients accept */
 #define VERSION_LENGTH_MAX 47u   /* characters, of a build's version */
+
+/* The placement of the voters and of the leader. */
+#define PREFERRED_REGIONS_MAX VOTERS_MAX
+#define REPAIR_AFTER_MIN_S 5u
+#define REPAIR_AFTER_MAX_S (30u * 86400u)
 
 /* A node's threads (src/config, src/node). */
 #define NODE_THREADS_MAX 256u /* of service threads, and the same number of workers */

@@ -6,6 +6,7 @@
 const char *const node_kind_names[NODE_KIND_COUNT + 1] = {
     [NODE_KIND_HSM] = "hsm",
     [NODE_KIND_WITNESS] = "witness",
+    [NODE_KIND_REPLICA] = "replica",
 };
 
 static const struct {
@@ -13,6 +14,7 @@ static const struct {
 } kinds[NODE_KIND_COUNT] = {
     [NODE_KIND_HSM] = {.serves = true, .has_master_key = true, .votes = true, .may_lead = true},
     [NODE_KIND_WITNESS] = {.votes = true},
+    [NODE_KIND_REPLICA] = {.serves = true, .has_master_key = true},
 };
 
 const char *node_kind_name(enum node_kind kind)

@@ -1,6 +1,9 @@
 /* The kinds of nodes, and what each kind does. Code asks for the property that it depends on, and
  * does not compare kinds. The configuration and the output call a node's kind its role.
  *
+ * Promotions and demotions turn replicas and hsm nodes into each other. A member's record has its
+ * present kind, and its configuration only the kind with which it joined.
+ *
  * A kind is named only in texts for people, and at the borders: wire/kind.h for messages and
  * records, hsm/join_token.c for tokens, and the options and JSON fields called "witness". The
  * values of the enum are never stored or sent.
@@ -11,7 +14,7 @@
 #include <stdbool.h>
 
 /* A zeroed struct has the default kind. */
-enum node_kind { NODE_KIND_HSM, NODE_KIND_WITNESS, NODE_KIND_COUNT };
+enum node_kind { NODE_KIND_HSM, NODE_KIND_WITNESS, NODE_KIND_REPLICA, NODE_KIND_COUNT };
 
 /* The names in the order of the enum, then NULL: the choices for a configuration file. */
 extern const char *const node_kind_names[NODE_KIND_COUNT + 1];

@@ -30,7 +30,7 @@ void facts_stop(struct facts *facts, unsigned index)
     }
 }
 
-void facts_names(const struct facts *facts, uint32_t nodes, char ret_text[FACTS_TEXT_ROOM])
+void facts_names(const struct facts *facts, uint64_t nodes, char ret_text[FACTS_TEXT_ROOM])
 {
     size_t at = 0;
 

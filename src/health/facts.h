@@ -12,9 +12,9 @@
 
 #define FACTS_TEXT_ROOM 400u
 
-/* A set of nodes is a uint32_t with this bit for each index in facts.nodes. */
-#define FACTS_BIT(index) (UINT32_C(1) << (index))
-_Static_assert(NODES_MAX < 32, "a set of nodes has 32 bits");
+/* A set of nodes is a uint64_t with this bit for each index in facts.nodes. */
+#define FACTS_BIT(index) (UINT64_C(1) << (index))
+_Static_assert(NODES_MAX <= 64, "a set of nodes has 64 bits");
 
 /* How a node answers clients. */
 enum facts_state {
@@ -35,8 +35,8 @@ struct facts_condition {
     bool catching_up;
     unsigned catch_up_percent;
     uint32_t catch_up_left_s; /* 0: no estimate */
-    uint32_t unresolved;      /* the nodes whose host names it cannot resolve */
-    uint32_t forgotten; /* the nodes to which the network has lately forgotten its connections */
+    uint64_t unresolved;      /* the nodes whose host names it cannot resolve */
+    uint64_t forgotten; /* the nodes to which the network has lately forgotten its connections */
 };
 
 struct facts_node {
@@ -57,7 +57,7 @@ struct facts_node {
     bool left_out;        /* The cluster was recovered without it. */
     bool history_damaged; /* Its log or its records disagree with the leader's. */
     bool unheard_known;   /* @unheard is current. */
-    uint32_t unheard;     /* the nodes from which it hears nothing */
+    uint64_t unheard;     /* the nodes from which it hears nothing */
     struct facts_condition condition;
     bool behind_known; /* @entries_behind is known, because the leader gave the facts. */
     uint64_t entries_behind;
@@ -129,7 +129,7 @@ int facts_find(const struct facts *facts, const char *name);
 void facts_stop(struct facts *facts, unsigned index);
 
 /* "alpha, beta" for a set of nodes. */
-void facts_names(const struct facts *facts, uint32_t nodes, char ret_text[FACTS_TEXT_ROOM]);
+void facts_names(const struct facts *facts, uint64_t nodes, char ret_text[FACTS_TEXT_ROOM]);
 
 /* "version 0.1.0", or "versions: alpha 0.1.0, beta 0.2.0". The text is empty if no version is
  * known. Returns true if the versions differ. */

@@ -46,16 +46,16 @@ static void add_link(const struct judge *judge, int node, int peer)
 
 /* A node that hears none of several peers has one fault, not one for each link. Returns the set of
  * such nodes. */
-static uint32_t judge_deaf(const struct judge *judge, uint32_t nodes)
+static uint64_t judge_deaf(const struct judge *judge, uint64_t nodes)
 {
-    uint32_t deaf = 0;
+    uint64_t deaf = 0;
 
     for (int i = 0; i < (int)judge->facts->node_count; i++) {
         const char *name = judge->facts->nodes[i].name;
-        uint32_t peers = nodes & ~FACTS_BIT(i);
+        uint64_t peers = nodes & ~FACTS_BIT(i);
         struct finding *finding;
 
-        if (peers == nodes || __builtin_popcount(peers) < 2 ||
+        if (peers == nodes || __builtin_popcountll(peers) < 2 ||
             (peers & ~judge->links.unheard[i]) != 0) {
             continue;
         }
@@ -97,7 +97,7 @@ static void judge_feed(const struct judge *judge, int leader)
 void judge_links(const struct judge *judge)
 {
     int count = (int)judge->facts->node_count;
-    uint32_t nodes = 0;
+    uint64_t nodes = 0;
 
     for (int i = 0; i < count; i++) {
         nodes |= links_are_expected(&judge->facts->nodes[i]) ? FACTS_BIT(i) : 0;

@@ -8,8 +8,8 @@ bool links_are_expected(const struct facts_node *node)
 
 void links_find(const struct facts *facts, struct links *ret_links)
 {
-    uint32_t all = FACTS_BIT(facts->node_count) - 1;
-    uint32_t connected = 0, voters = 0, standbys = 0, leaders = 0, vouched = 0;
+    uint64_t all = FACTS_BIT(facts->node_count) - 1;
+    uint64_t connected = 0, voters = 0, standbys = 0, leaders = 0, vouched = 0;
     struct links links = {0};
     bool has_self = false;
 
@@ -40,9 +40,9 @@ void links_find(const struct facts *facts, struct links *ret_links)
     *ret_links = links;
 }
 
-uint32_t links_of(const struct links *links, unsigned index)
+uint64_t links_of(const struct links *links, unsigned index)
 {
-    uint32_t peers = links->heard & ~links->unheard[index];
+    uint64_t peers = links->heard & ~links->unheard[index];
 
     for (unsigned i = 0; i < NODES_MAX; i++) {
         if ((links->unheard[i] & FACTS_BIT(index)) != 0) {

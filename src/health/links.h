@@ -7,16 +7,16 @@
 
 /* All fields are sets of nodes. */
 struct links {
-    uint32_t heard;              /* The observer hears them, or hears a node that does. */
-    uint32_t known;              /* The observer knows which nodes they hear. */
-    uint32_t unheard[NODES_MAX]; /* the nodes that this node is known not to hear */
+    uint64_t heard;              /* The observer hears them, or hears a node that does. */
+    uint64_t known;              /* The observer knows which nodes they hear. */
+    uint64_t unheard[NODES_MAX]; /* the nodes that this node is known not to hear */
 };
 
 void links_find(const struct facts *facts, struct links *ret_links);
 
 /* Returns the heard nodes that exchange messages with @index in both directions, as far as the
  * observer knows. The set includes @index. */
-uint32_t links_of(const struct links *links, unsigned index);
+uint64_t links_of(const struct links *links, unsigned index);
 
 /* Returns true if the node should have a link to every other such node. A node that joins or
  * catches up may not know all members yet. */

@@ -9,15 +9,15 @@
 /* What each node contributes. All fields except @majority are sets of nodes. */
 struct parts {
     unsigned majority;
-    uint32_t voting;  /* They can store a change. */
-    uint32_t leading; /* They can also lead. */
-    uint32_t serving; /* They can use keys. */
-    uint32_t links[NODES_MAX];
+    uint64_t voting;  /* They can store a change. */
+    uint64_t leading; /* They can also lead. */
+    uint64_t serving; /* They can use keys. */
+    uint64_t links[NODES_MAX];
 };
 
-static unsigned count(uint32_t nodes)
+static unsigned count(uint64_t nodes)
 {
-    return (unsigned)__builtin_popcount(nodes);
+    return (unsigned)__builtin_popcountll(nodes);
 }
 
 bool outlook_can_store(const struct facts_node *node)
@@ -58,7 +58,7 @@ static void find_parts(const struct facts *facts, unsigned voters, struct parts 
 }
 
 /* Changes need a node that can lead, and that has links to a majority. */
-static enum outlook_rest rest_without(const struct parts *parts, uint32_t lost)
+static enum outlook_rest rest_without(const struct parts *parts, uint64_t lost)
 {
     if ((parts->serving & ~lost) == 0) {
         return OUTLOOK_NOTHING;
@@ -74,13 +74,13 @@ static enum outlook_rest rest_without(const struct parts *parts, uint32_t lost)
 
 static unsigned count_spare(const struct parts *parts)
 {
-    uint32_t nodes = parts->voting | parts->serving;
+    uint64_t nodes = parts->voting | parts->serving;
     unsigned fatal = count(nodes); /* the fewest failures that stop something */
 
     if (rest_without(parts, 0) != OUTLOOK_ALL) {
         return 0;
     }
-    for (uint32_t lost = nodes; lost != 0; lost = (lost - 1) & nodes) {
+    for (uint64_t lost = nodes; lost != 0; lost = (lost - 1) & nodes) {
         if (count(lost) < fatal && rest_without(parts, lost) != OUTLOOK_ALL) {
             fatal = count(lost);
         }
@@ -101,12 +101,12 @@ static unsigned count_answering(const struct facts *facts, const struct parts *p
 static void judge_regions(const struct facts *facts, const struct parts *parts,
                           struct outlook *outlook)
 {
-    uint32_t done = 0;
+    uint64_t done = 0;
 
     for (unsigned i = 0; i < facts->node_count; i++) {
         const char *name = facts->nodes[i].region;
         struct outlook_region *region;
-        uint32_t lost = 0;
+        uint64_t lost = 0;
 
         if (name[0] == '\0' || (done & FACTS_BIT(i)) != 0) {
             continue;

@@ -95,6 +95,12 @@ static bool read_settings(const Qhrec__Settings *message, struct directory *dire
     directory->approval_kinds = message->approval_kinds;
     directory->monitor_off = message->monitor_off;
     directory->unlock_by_member = message->unlock_by_member;
+    directory->repair_after_s = message->repair_after_s;
+    for (size_t i = 0; i < message->n_preferred && i < PREFERRED_REGIONS_MAX; i++) {
+        directory->preferred_count +=
+            directory_copy_text(directory->preferred[directory->preferred_count],
+                                sizeof directory->preferred[0], message->preferred[i]);
+    }
     directory->has_backup_key = directory_copy_bytes(
         directory->backup_key, sizeof directory->backup_key, message->backup_key);
     return directory_copy_text(directory->cluster_name, sizeof directory->cluster_name,

@@ -117,6 +117,9 @@ struct directory {
     unsigned approval_kinds;   /* bits 1 << quadhsm.ApprovalKind */
     bool monitor_off;          /* the owner has switched the monitor role off */
     bool unlock_by_member;     /* members give the cluster's key to restarted ones */
+    uint32_t repair_after_s;   /* a voter that is silent for so long is replaced; 0: never */
+    unsigned preferred_count;
+    char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */
     struct directory_role so;
     unsigned user_count;
     struct directory_user *users; /* sorted by id */

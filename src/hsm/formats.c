@@ -61,6 +61,11 @@ static const struct {
 
     /* An older build would restore the signature as a record. */
     [FEATURE_SIGNED_BACKUPS] = {8, NULL},
+
+    /* An older leader would give a replica a vote. */
+    [FEATURE_REPLICAS] = {9, UPGRADE_BEFORE("the cluster can have replicas")},
+    /* An older leader would ignore the settings. */
+    [FEATURE_PLACEMENT] = {9, UPGRADE_BEFORE("the cluster can move its leader or its votes")},
 };
 
 unsigned formats_version(enum feature feature)

@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (8u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (9u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -49,6 +49,8 @@ enum feature {
     FEATURE_SO_RESET,          /* the rule that protects PINs from the security officer */
     FEATURE_AUDIT_RETENTION,   /* the trail's limits, and the older events of officers */
     FEATURE_SIGNED_BACKUPS,    /* backups with a signature (backup_file.h) */
+    FEATURE_REPLICAS,          /* nodes without a vote, and with them more than 16 nodes */
+    FEATURE_PLACEMENT,         /* the preferred regions, and the repair of voters */
     FEATURE_COUNT
 };
 

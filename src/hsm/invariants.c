@@ -91,7 +91,7 @@ const char *invariants_name(enum invariant invariant)
 
 int invariants_surplus(enum node_kind kind)
 {
-    return node_kind_has_master_key(kind) ? -1 : 1;
+    return !node_kind_votes(kind) ? 0 : node_kind_has_master_key(kind) ? -1 : 1;
 }
 
 /* ---- the records after a transaction ---- */

@@ -11,6 +11,7 @@
 
 #define TOKEN_FAMILY "qhjoin" /* all versions begin with this */
 #define TOKEN_FLAG_WITNESS 1u
+#define TOKEN_FLAG_REPLICA 2u
 #define TOKEN_BODY_SIZE_MAX                                                      \
     (16u + FINGERPRINT_SIZE + JOIN_TOKEN_ID_SIZE + JOIN_TOKEN_SECRET_SIZE + 2u + \
      JOIN_TOKEN_ADDRESSES_MAX * (3u + JOIN_TOKEN_HOST_LENGTH_MAX))
@@ -84,7 +85,9 @@ static size_t token_encode(const struct join_token *token, uint8_t ret_bytes[TOK
     bytes_write_span(&writer, token->fingerprint, sizeof token->fingerprint);
     bytes_write_span(&writer, token->id, sizeof token->id);
     bytes_write_span(&writer, secret_view(token->secret), JOIN_TOKEN_SECRET_SIZE);
-    bytes_write_u8(&writer, token->kind == NODE_KIND_WITNESS ? TOKEN_FLAG_WITNESS : 0);
+    bytes_write_u8(&writer, token->kind == NODE_KIND_WITNESS   ? TOKEN_FLAG_WITNESS
+                            : token->kind == NODE_KIND_REPLICA ? TOKEN_FLAG_REPLICA
+                                                               : 0);
     bytes_write_u8(&writer, (uint8_t)token->address_count);
     for (unsigned i = 0; i < token->address_count; i++) {
         const char *host = token->addresses[i].host;
@@ -181,10 +184,12 @@ static QH_RESULT token_decode(struct bytes body, struct join_token *token)
     read_fixed(&reader, token->id, sizeof token->id);
     secret = bytes_read_span(&reader, JOIN_TOKEN_SECRET_SIZE);
     flags = bytes_read_u8(&reader);
-    if (reader.failed || flags > TOKEN_FLAG_WITNESS || !read_addresses(&reader, token)) {
+    if (reader.failed || flags > TOKEN_FLAG_REPLICA || !read_addresses(&reader, token)) {
         return QH_EMALFORMED;
     }
-    token->kind = flags == TOKEN_FLAG_WITNESS ? NODE_KIND_WITNESS : NODE_KIND_HSM;
+    token->kind = flags == TOKEN_FLAG_WITNESS   ? NODE_KIND_WITNESS
+                  : flags == TOKEN_FLAG_REPLICA ? NODE_KIND_REPLICA
+                                                : NODE_KIND_HSM;
     return secret_from(secret.base, secret.size, &token->secret);
 }
 

@@ -17,6 +17,8 @@ libqh_node_a_SOURCES = \
 	src/node/admin/handle_backup.c \
 	src/node/admin/handle_client.c \
 	src/node/admin/handle_cluster.c \
+	src/node/admin/handle_endpoints.c \
+	src/node/admin/handle_members.c \
 	src/node/admin/handle_join.c \
 	src/node/admin/handle_limits.c \
 	src/node/admin/handle_monitor.c \

@@ -13,16 +13,24 @@ static unsigned flag_offset(const ProtobufCMessage *message, const char *name)
     return field->offset;
 }
 
+/* A message with several flags has the kind of the first one. */
 enum node_kind wire_kind(const ProtobufCMessage *message)
 {
-    const void *witness = (const char *)message + flag_offset(message, "witness");
+    for (enum node_kind kind = NODE_KIND_HSM + 1; kind < NODE_KIND_COUNT; kind++) {
+        const void *flag = (const char *)message + flag_offset(message, node_kind_name(kind));
 
-    return *(const protobuf_c_boolean *)witness ? NODE_KIND_WITNESS : NODE_KIND_HSM;
+        if (*(const protobuf_c_boolean *)flag) {
+            return kind;
+        }
+    }
+    return NODE_KIND_HSM;
 }
 
 void wire_kind_set(ProtobufCMessage *message, enum node_kind kind)
 {
-    void *witness = (char *)message + flag_offset(message, "witness");
+    for (enum node_kind other = NODE_KIND_HSM + 1; other < NODE_KIND_COUNT; other++) {
+        void *flag = (char *)message + flag_offset(message, node_kind_name(other));
 
-    *(protobuf_c_boolean *)witness = kind == NODE_KIND_WITNESS;
+        *(protobuf_c_boolean *)flag = other == kind;
+    }
 }

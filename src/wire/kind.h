@@ -1,5 +1,6 @@
 /* Translates between a node's kind and its form in messages and records. All of them have the same
- * form, the field `bool witness`. Passing a message without that field is a programmer's error. */
+ * form, a `bool` with the name of each kind except the default one. Passing a message without
+ * these fields is a programmer's error. */
 #ifndef QH_WIRE_KIND_H
 #define QH_WIRE_KIND_H
 

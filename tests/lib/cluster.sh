@@ -55,7 +55,7 @@ node_unlock_section() { # NAME
 }
 
 # Writes NODE.yaml. Extra lines of YAML may follow.
-node_config() { # NAME REGION hsm|witness [LINE...]
+node_config() { # NAME REGION hsm|replica|witness [LINE...]
     local name=$1 region=$2 role=$3 number
 
     shift 3
@@ -65,7 +65,7 @@ node_config() { # NAME REGION hsm|witness [LINE...]
     {
         printf 'node: %s\nregion: %s\nrole: %s\ndata: %s\n' "$name" "$region" "$role" "$work/$name"
         node_port_section "$name" peer 7601
-        if [ "$role" = hsm ]; then
+        if [ "$role" != witness ]; then
             node_port_section "$name" client 7600
             case "$*" in
             *unlock:*) ;;
@@ -162,7 +162,7 @@ node_init() { # NAME [FOLDER]
 node_join() { # NAME
     local -a option=()
 
-    [ "${node_role[$1]}" = hsm ] || option=(--witness)
+    [ "${node_role[$1]}" = hsm ] || option=("--${node_role[$1]}")
     node_start "$1" &&
         officer cluster token "${option[@]}" >"$work/token" &&
         node_control join "$1" --token-file "$work/token"

@@ -175,7 +175,7 @@ static void judge_places(const struct needs_facts *facts, struct need_result *re
 
 static void judge_unlock(const struct needs_facts *facts, struct need_result *result)
 {
-    uint32_t exposed = 0, unknown = 0;
+    uint64_t exposed = 0, unknown = 0;
     const char *why = NULL;
     char names[FACTS_TEXT_ROOM];
 

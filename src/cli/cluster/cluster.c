@@ -125,8 +125,9 @@ int cluster_run_nodes(struct cli *cli)
 int cluster_run_token(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    enum node_kind kind =
-        options_flag(&cli->options, "witness") ? NODE_KIND_WITNESS : NODE_KIND_HSM;
+    enum node_kind kind = options_flag(&cli->options, "witness")   ? NODE_KIND_WITNESS
+                          : options_flag(&cli->options, "replica") ? NODE_KIND_REPLICA
+                                                                   : NODE_KIND_HSM;
     const char *node = options_text(&cli->options, "node");
     Quadhsm__TokenCreate create = {
         .node = wire_borrow(node != NULL ? node : ""),

@@ -137,6 +137,7 @@ static const struct option_spec status_options[] = {
 };
 static const struct option_spec token_options[] = {
     OPT_FLAG("witness", "make the token for a witness, which gets no keys"),
+    OPT_FLAG("replica", "make the token for a replica, which gets all keys and no vote"),
     OPT_TEXT("node", "NAME", "only a node of this name may use the token (default: any)"),
     JOIN_TOKEN_OPTIONS,
     OPT_END,

@@ -37,7 +37,7 @@ json_t *faults_json(const struct facts *facts, const struct findings *findings)
     return list;
 }
 
-static json_t *names_json(const struct facts *facts, uint32_t nodes)
+static json_t *names_json(const struct facts *facts, uint64_t nodes)
 {
     json_t *list = json_array();
 

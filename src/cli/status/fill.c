@@ -83,9 +83,9 @@ static void add_measured(const struct quadhsm_endpoint *endpoints, size_t count,
     }
 }
 
-static uint32_t find_all(const struct facts *facts, char *const *names, size_t count)
+static uint64_t find_all(const struct facts *facts, char *const *names, size_t count)
 {
-    uint32_t nodes = 0;
+    uint64_t nodes = 0;
 
     for (size_t i = 0; i < count; i++) {
         int index = facts_find(facts, names[i]);
@@ -115,7 +115,7 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
 void fill_own_words(const Quadhsm__ClusterState *state, struct facts *facts, int index)
 {
     struct facts_node *node = &facts->nodes[index];
-    uint32_t unheard = 0;
+    uint64_t unheard = 0;
 
     for (size_t i = 0; i < state->n_nodes; i++) {
         const Quadhsm__ClusterNode *from = state->nodes[i];

@@ -350,8 +350,8 @@ static bool look(struct request *request, uint64_t now_ms)
 
     replica_status(control_replica(node->control), &status);
     for (unsigned i = 0; i < status.peer_count; i++) {
-        if (status.peers[i].id == status.id && status.peers[i].voter && !lag.behind &&
-            has_records(node, status.id)) {
+        if (status.peers[i].id == status.id && (status.peers[i].voter || status.peers[i].standby) &&
+            !lag.behind && has_records(node, status.id)) {
             if (!view_allows(node->view, FEATURE_SEALED_TLS_KEYS)) {
                 tls_key_show(node->config, control_cluster(node->control));
             }

@@ -134,7 +134,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     state->cluster = wire_bytes((struct bytes){control_cluster(node->control), 16});
     for (unsigned i = 0; i < status.peer_count; i++) {
         if (status.peers[i].id == status.id) {
-            state->member = status.peers[i].voter;
+            state->member = status.peers[i].voter || status.peers[i].standby;
             state->condition = node_state_condition(&status, &status.peers[i]);
         }
     }

@@ -52,7 +52,7 @@ OP(MONITOR_ENROLL)   = {sentence_monitor_enroll,   .fields = "name partitions ad
 OP(CLIENT_REVOKE)    = {sentence_client_revoke,    .fields = "name"},
 OP(CLIENT_ACCESS)    = {sentence_client_access,    .fields = "name partition roles change look"},
 
-OP(TOKEN_CREATE)     = {sentence_token_create,     .fields = "witness lifetime_s node"},
+OP(TOKEN_CREATE)     = {sentence_token_create,     .fields = "witness replica lifetime_s node"},
 OP(NODE_REMOVE)      = {sentence_node_remove,      .fields = "node"},
 OP(NODE_REPLACE)     = {sentence_node_replace,     .fields = "node lifetime_s"},
 OP(NODE_DRAIN)       = {sentence_node_drain,       .fields = "node undo"},

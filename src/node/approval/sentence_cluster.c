@@ -40,6 +40,9 @@ static void say_token(struct draft *draft, const char *name, enum node_kind kind
     }
     SAY(draft, " can join within ");
     approval_text_duration(draft->text, lifetime_s > 0 ? lifetime_s : JOIN_TOKEN_LIFETIME_S);
+    if (!node_kind_votes(kind)) {
+        SAY(draft, " as a replica without a vote,");
+    }
     SAY(draft, node_kind_has_master_key(kind) ? " and get the master key, which opens all keys"
                                               : " as a witness, which votes and gets no keys");
 }

@@ -46,10 +46,10 @@ static enum facts_state own_state(const struct node *node, bool drained)
     }
 }
 
-static uint32_t find_all(const struct replica_status *status,
+static uint64_t find_all(const struct replica_status *status,
                          const struct condition_members *members)
 {
-    uint32_t nodes = 0;
+    uint64_t nodes = 0;
 
     for (unsigned i = 0; i < status->peer_count; i++) {
         nodes |= condition_has_member(members, status->peers[i].id) ? FACTS_BIT(i) : 0;

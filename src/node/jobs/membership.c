@@ -221,6 +221,10 @@ static void add_next(const struct job *job, const struct directory *directory,
         const struct directory_node *node = &directory->nodes[i];
         const struct replica_peer_status *peer = membership_find_peer(status, node->raft_id);
 
+        if (!node_kind_votes(node->kind) && (peer == NULL || (!peer->voter && !peer->standby))) {
+            membership->changing = replica_add_standby(replica, node->raft_id, node->name, on_added,
+                                                       job->state) == QH_OK;
+        }
         if (node->raft_id == status->id || !node_kind_votes(node->kind) ||
             !witnesses_allow_vote(directory, status, node->kind) ||
             (peer != NULL && (peer->voter || !replica_hears(replica, peer->id)))) {

@@ -1,0 +1,230 @@
+/* Removes, replaces and drains nodes, and moves the leadership. */
+#include "node/admin/admin.h"
+#include "node/admin/handlers.h"
+#include "node/control/witnesses.h"
+#include "node/jobs/membership.h"
+#include "node/login/role_record.h"
+#include "wire/frame.h"
+
+/* ---- removing a node ---- */
+
+/* Would the voters that answer and can write still be a majority without @raft_id? The removal of
+ * the only voter is refused by the invariants, which give the better reason. */
+static bool majority_stays(const struct control *control, const struct directory *directory,
+                           const struct replica_status *status, uint64_t raft_id)
+{
+    unsigned voters = 0, answering = 0;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        uint64_t id = status->peers[i].id;
+
+        if (status->peers[i].voter && id != raft_id && !directory_is_removed(directory, id)) {
+            voters++;
+            answering += replica_hears(control_replica(control), id) &&
+                         status->peers[i].condition.disk_wait_ms == 0;
+        }
+    }
+    return voters == 0 || answering >= voters / 2 + 1;
+}
+
+static QH_RESULT check_removal(const struct control *control, const struct directory *directory,
+                               const struct directory_node *node, const char **ret_detail)
+{
+    struct replica_status status;
+
+    if (node == NULL) {
+        *ret_detail = "the cluster has no node of this name: see quadhsm node list";
+        return QH_ENOTFOUND;
+    }
+    replica_status(control_replica(control), &status);
+    if (!majority_stays(control, directory, &status, node->raft_id)) {
+        *ret_detail = "the other nodes that answer are not a majority without it, so changes would "
+                      "wait for ever: first start or remove the nodes that do not answer";
+        return QH_EREFUSED;
+    }
+    return witnesses_check_removal(directory, &status, node, ret_detail);
+}
+
+static QH_RESULT remove_node(struct request *request, const struct store *store,
+                             const struct directory_node *node, struct change_list *list,
+                             const char **ret_detail)
+{
+    const struct control *control = request->node->control;
+    const struct keyring *keyring = control_keyring(control);
+    const struct directory *directory = view_directory(request->node->view);
+    enum qh_err err = check_removal(control, directory, node, ret_detail);
+
+    if (err == QH_OK) {
+        err = admin_remove_node(keyring, store, node, list);
+    }
+    /* Of two concurrent removals, one is computed again, so that a majority remains. */
+    return err == QH_OK ? role_record_touch_settings(keyring, store, list) : err;
+}
+
+static enum qh_err build_remove(struct request *request, const struct store *store,
+                                struct change_list *list, const char **ret_detail)
+{
+    const struct directory_node *node = directory_node_by_name(view_directory(request->node->view),
+                                                               request->message->node_remove->node);
+
+    return remove_node(request, store, node, list, ret_detail);
+}
+
+void handle_node_remove(struct request *request)
+{
+    change_run(request, build_remove);
+}
+
+/* ---- replacing a node ---- */
+
+/* The dead node is removed now, before the new node joins, because the smaller membership may need
+ * fewer voters for a majority. */
+static enum qh_err build_replace(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    const struct control *control = request->node->control;
+    const Quadhsm__NodeReplace *replace = request->message->node_replace;
+    const struct directory_node *node =
+        directory_node_by_name(view_directory(request->node->view), replace->node);
+    enum qh_err err;
+
+    if (node != NULL && replica_hears(control_replica(control), node->raft_id)) {
+        *ret_detail = "the node is running: stop it first, or give the new node another name";
+        return QH_EREFUSED;
+    }
+    err = remove_node(request, store, node, list, ret_detail);
+    if (err == QH_OK) {
+        err = witnesses_check_token(view_directory(request->node->view), node->kind, node,
+                                    ret_detail);
+    }
+    return err == QH_OK ? handle_token_add(request, store, node->name, node->kind,
+                                           replace->lifetime_s, list, ret_detail)
+                        : err;
+}
+
+void handle_node_replace(struct request *request)
+{
+    if (!handle_token_lifetime_valid(request->message->node_replace->lifetime_s)) {
+        request_answer(request, QH_EINVAL, "a token lives for at most a day (86,400 seconds)");
+        return;
+    }
+    change_run(request, build_replace);
+}
+
+/* ---- draining a node ---- */
+
+/* Is there another hsm node that answers, and is neither locked nor drained? */
+static bool others_serve(const struct control *control, const struct directory *directory,
+                         const struct directory_node *node)
+{
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        const struct directory_node *other = &directory->nodes[i];
+
+        if (other != node && node_kind_serves(other->kind) && !other->drained &&
+            replica_hears_unlocked(control_replica(control), other->raft_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static QH_RESULT check_drain(const struct request *request, const struct directory_node *node,
+                             const char **ret_detail)
+{
+    if (node == NULL) {
+        *ret_detail = "the cluster has no node of this name: see quadhsm node list";
+        return QH_ENOTFOUND;
+    }
+    if (!node_kind_serves(node->kind)) {
+        *ret_detail = "a witness serves no clients: stop it when you like";
+        return QH_EINVAL;
+    }
+    if (!request->message->node_drain->undo &&
+        !others_serve(request->node->control, view_directory(request->node->view), node)) {
+        *ret_detail = "no other hsm node would serve clients: start, unlock or undrain one, or "
+                      "look for a cut link or a stalled disk with `quadhsm cluster status`";
+        return QH_EREFUSED;
+    }
+    return QH_OK;
+}
+
+static enum qh_err build_drain(struct request *request, const struct store *store,
+                               struct change_list *list, const char **ret_detail)
+{
+    const struct keyring *keyring = control_keyring(request->node->control);
+    const Quadhsm__NodeDrain *drain = request->message->node_drain;
+    const struct directory_node *node =
+        directory_node_by_name(view_directory(request->node->view), drain->node);
+    enum qh_err err = check_drain(request, node, ret_detail);
+    struct store_record record;
+    ProtobufCMessage *message;
+    struct record_key key;
+
+    if (err != QH_OK) {
+        return err;
+    }
+    key = record_key_node(node->raft_id);
+    err = record_load(keyring, store, &key, &qhrec__node__descriptor, &message, &record);
+    if (err != QH_OK) {
+        return err;
+    }
+    ((Qhrec__Node *)message)->drained = !drain->undo;
+    err = change_put_record(list, keyring, &key, &record, message);
+    wire_message_free(message);
+    /* Of two concurrent drains, one is computed again, so that a node is left to serve. */
+    return err == QH_OK ? role_record_touch_settings(keyring, store, list) : err;
+}
+
+void handle_node_drain(struct request *request)
+{
+    change_run(request, build_drain);
+}
+
+/* ---- moving leadership ---- */
+
+static void run_transfer(struct request *request)
+{
+    const char *name = request->message->leader_transfer->node;
+    struct control *control = request->node->control;
+    const struct directory *directory;
+    const struct directory_node *node;
+    struct replica_status status;
+    uint64_t heir;
+    enum qh_err err;
+
+    replica_status(control_replica(control), &status);
+    view_enter();
+    directory = view_directory(request->node->view);
+    node = directory_node_by_name(directory, name);
+    heir = name[0] == '\0' ? membership_heir(control, directory, &status)
+           : node != NULL && node_kind_may_lead(node->kind) ? node->raft_id
+                                                            : 0;
+    view_leave();
+    if (!status.leading) {
+        request_answer(request, QH_ENOTLEADER, "ask the leader: see quadhsm cluster status");
+        return;
+    }
+    if (heir == 0 || heir == status.id) {
+        request_answer(request, QH_EREFUSED,
+                       heir != 0 ? "it leads already"
+                       : name[0] != '\0'
+                           ? "the cluster has no hsm node of this name"
+                           : "no other hsm node is up to date and not drained: look for a cut link "
+                             "or a stalled disk with `quadhsm cluster status`");
+        return;
+    }
+    if (!replica_hears_unlocked(control_replica(control), heir)) {
+        request_answer(request, QH_EREFUSED,
+                       "that node does not answer or is locked, its disk has stalled, or its link "
+                       "to the leader is cut: `quadhsm cluster status` shows what to do");
+        return;
+    }
+    err = replica_transfer(control_replica(control), heir, NULL, NULL);
+    request_answer(request, err,
+                   err != QH_OK ? "the membership is changing: try again in a moment" : NULL);
+}
+
+void handle_leader_transfer(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run_transfer);
+}
