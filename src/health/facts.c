@@ -9,6 +9,11 @@ bool facts_answered(const struct facts_node *node)
     return node->state != FACTS_UNASKED && node->state != FACTS_UNREACHABLE;
 }
 
+uint64_t facts_all(const struct facts *facts)
+{
+    return facts->node_count > 0 ? UINT64_MAX >> (64u - facts->node_count) : 0;
+}
+
 int facts_find(const struct facts *facts, const char *name)
 {
     for (unsigned i = 0; i < facts->node_count; i++) {

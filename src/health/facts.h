@@ -45,16 +45,17 @@ struct facts_node {
     char address[300]; /* of the client port; of the peer port for a witness */
     enum node_kind kind;
     bool voter, leader;
-    bool standby;         /* It is in the membership without a vote, so all members dial it. */
-    bool self;            /* This node gave the facts. */
-    bool connected;       /* The node that gave the facts hears it, or is this node. */
-    bool silent;          /* It is not heard, although its connections are open. */
-    bool hangs;           /* Its control thread does not answer. */
-    bool disk_blocks;     /* Its control thread waits for the disk, so it cannot report. */
-    bool drained;         /* Clients use the other nodes. */
-    bool disk_full;       /* or almost full */
-    bool leaving;         /* It was removed, and counts until it has left the membership. */
-    bool left_out;        /* The cluster was recovered without it. */
+    bool standby;     /* It is in the membership without a vote, so all voters dial it. */
+    bool relayed;     /* It and the node that gave the facts are replicas, which have no link. */
+    bool self;        /* This node gave the facts. */
+    bool connected;   /* The node that gave the facts hears it, or is this node. */
+    bool silent;      /* It is not heard, although its connections are open. */
+    bool hangs;       /* Its control thread does not answer. */
+    bool disk_blocks; /* Its control thread waits for the disk, so it cannot report. */
+    bool drained;     /* Clients use the other nodes. */
+    bool disk_full;   /* or almost full */
+    bool leaving;     /* It was removed, and counts until it has left the membership. */
+    bool left_out;    /* The cluster was recovered without it. */
     bool history_damaged; /* Its log or its records disagree with the leader's. */
     bool unheard_known;   /* @unheard is current. */
     uint64_t unheard;     /* the nodes from which it hears nothing */
@@ -113,6 +114,9 @@ struct facts {
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or it is not known */
     int64_t backup_age_s;   /* by the clock of the node that gave the facts */
     struct facts_trail trail;
+    uint32_t repair_after_s; /* A replica replaces a voter that is silent for so long. 0: never */
+    unsigned preferred_count;
+    char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */
     unsigned node_count;
     struct facts_node nodes[NODES_MAX];
     unsigned partition_count;
@@ -121,6 +125,9 @@ struct facts {
 
 /* Returns true if the node has told the observer its state. */
 bool facts_answered(const struct facts_node *node);
+
+/* Returns the set of all nodes. */
+uint64_t facts_all(const struct facts *facts);
 
 /* Returns the index of the node with this name, or -1. */
 int facts_find(const struct facts *facts, const char *name);

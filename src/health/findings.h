@@ -59,8 +59,10 @@ enum finding_kind {
 /* The values are the exit statuses of a Monitoring Plugin. */
 enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
-/* Thirteen for each node, one for each link and each partition, and 32 for the whole cluster. */
-#define FINDINGS_MAX (13u * NODES_MAX + NODES_MAX * (NODES_MAX - 1u) / 2u + PARTITIONS_MAX + 32u)
+/* One for each link between voters, of which there is one more during an exchange. */
+#define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
+/* Also thirteen for each node, one for each partition, and 32 for the whole cluster. */
+#define FINDINGS_MAX (FINDINGS_LINKS_MAX + 13u * NODES_MAX + PARTITIONS_MAX + 32u)
 #define FINDING_TEXT_ROOM 320u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

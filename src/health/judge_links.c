@@ -94,6 +94,26 @@ static void judge_feed(const struct judge *judge, int leader)
     }
 }
 
+/* The limit matters only if the facts have more voters than a cluster can have. */
+static void judge_pairs(const struct judge *judge, uint64_t nodes)
+{
+    int count = (int)judge->facts->node_count;
+    unsigned limit = judge->findings->count + FINDINGS_LINKS_MAX;
+
+    for (int i = 0; i < count; i++) {
+        for (int k = i + 1; k < count && judge->findings->count < limit; k++) {
+            if ((nodes & FACTS_BIT(i)) == 0 || (nodes & FACTS_BIT(k)) == 0) {
+                continue;
+            }
+            if (misses(judge, i, k)) {
+                add_link(judge, i, k);
+            } else if (misses(judge, k, i)) {
+                add_link(judge, k, i);
+            }
+        }
+    }
+}
+
 void judge_links(const struct judge *judge)
 {
     int count = (int)judge->facts->node_count;
@@ -107,16 +127,8 @@ void judge_links(const struct judge *judge)
     for (int i = 0; i < count; i++) {
         if (judge->facts->nodes[i].leader && (nodes & FACTS_BIT(i)) != 0) {
             judge_feed(judge, i);
-        }
-        for (int k = i + 1; k < count; k++) {
-            if ((nodes & FACTS_BIT(i)) == 0 || (nodes & FACTS_BIT(k)) == 0) {
-                continue;
-            }
-            if (misses(judge, i, k)) {
-                add_link(judge, i, k);
-            } else if (misses(judge, k, i)) {
-                add_link(judge, k, i);
-            }
+            break;
         }
     }
+    judge_pairs(judge, nodes);
 }

@@ -8,7 +8,7 @@ bool links_are_expected(const struct facts_node *node)
 
 void links_find(const struct facts *facts, struct links *ret_links)
 {
-    uint64_t all = FACTS_BIT(facts->node_count) - 1;
+    uint64_t all = facts_all(facts);
     uint64_t connected = 0, voters = 0, standbys = 0, leaders = 0, vouched = 0;
     struct links links = {0};
     bool has_self = false;

@@ -58,30 +58,35 @@ static void find_parts(const struct facts *facts, unsigned voters, struct parts 
 }
 
 /* Changes need a node that can lead, and that has links to a majority. */
+static bool commits_without(const struct parts *parts, uint64_t lost)
+{
+    for (uint64_t left = parts->leading & ~lost; left != 0; left &= left - 1) {
+        if (count(parts->links[__builtin_ctzll(left)] & parts->voting & ~lost) >= parts->majority) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum outlook_rest rest_without(const struct parts *parts, uint64_t lost)
 {
     if ((parts->serving & ~lost) == 0) {
         return OUTLOOK_NOTHING;
     }
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        if ((parts->leading & ~lost & FACTS_BIT(i)) != 0 &&
-            count(parts->links[i] & parts->voting & ~lost) >= parts->majority) {
-            return OUTLOOK_ALL;
-        }
-    }
-    return OUTLOOK_KEYS;
+    return commits_without(parts, lost) ? OUTLOOK_ALL : OUTLOOK_KEYS;
 }
 
+/* The use of keys stops with the last node that serves. Commits depend only on the voters, so only
+ * their combinations are tried. Facts with more voters than a cluster can have get no promise. */
 static unsigned count_spare(const struct parts *parts)
 {
-    uint64_t nodes = parts->voting | parts->serving;
-    unsigned fatal = count(nodes); /* the fewest failures that stop something */
+    unsigned fatal = count(parts->serving); /* the fewest failures that stop something */
 
-    if (rest_without(parts, 0) != OUTLOOK_ALL) {
+    if (rest_without(parts, 0) != OUTLOOK_ALL || count(parts->voting) > VOTERS_MAX + 1u) {
         return 0;
     }
-    for (uint64_t lost = nodes; lost != 0; lost = (lost - 1) & nodes) {
-        if (count(lost) < fatal && rest_without(parts, lost) != OUTLOOK_ALL) {
+    for (uint64_t lost = parts->voting; lost != 0; lost = (lost - 1) & parts->voting) {
+        if (count(lost) < fatal && !commits_without(parts, lost)) {
             fatal = count(lost);
         }
     }

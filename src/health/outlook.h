@@ -1,6 +1,6 @@
 /* Judges what a cluster can still lose: how many more nodes, and which regions. It tries every
- * combination of failures, because cut links, witnesses and locked nodes make some failures worse
- * than others. Pure. Thread: any. */
+ * combination of failed voters, because cut links, witnesses and locked nodes make some failures
+ * worse than others. It does not count on a repair. Pure. Thread: any. */
 #ifndef QH_HEALTH_OUTLOOK_H
 #define QH_HEALTH_OUTLOOK_H
 

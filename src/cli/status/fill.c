@@ -20,6 +20,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
         .kind = wire_kind(&from->base),
         .voter = from->voter,
         .standby = from->standby,
+        .relayed = from->relayed,
         .leader = from->leader || (state->leader != 0 && from->raft_id == state->leader),
         .connected = from->connected || from->self,
         .self = from->self,
@@ -226,7 +227,12 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         .backup_unix_s = state->backup_unix_s,
         .backup_age_s = state->backup_age_s,
         .trail = read_trail(state->audit),
+        .repair_after_s = state->repair_after_s,
     };
+    for (size_t i = 0; i < state->n_preferred && i < PREFERRED_REGIONS_MAX; i++) {
+        copy(facts->preferred[facts->preferred_count++], sizeof(facts->preferred[0]),
+             state->preferred[i]);
+    }
     copy(facts->client_ends, sizeof(facts->client_ends), state->client_ends);
     copy(facts->cluster, sizeof(facts->cluster), state->cluster_name);
     copy(facts->forged_by, sizeof(facts->forged_by), state->forged_by);

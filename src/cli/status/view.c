@@ -361,6 +361,16 @@ json_t *status_view_nodes_json(const struct facts *facts)
     return nodes;
 }
 
+static json_t *preferred_json(const struct facts *facts)
+{
+    json_t *regions = json_array();
+
+    for (unsigned i = 0; i < facts->preferred_count; i++) {
+        (void)json_array_append_new(regions, cli_json_text(facts->preferred[i]));
+    }
+    return regions;
+}
+
 json_t *status_view_json(const struct facts *facts, const struct verdict *verdict)
 {
     const struct outlook *outlook = &verdict->outlook;
@@ -380,7 +390,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
     }
     return json_pack(
         "{s:o, s:s, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, s:o, s:o, "
-        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o}",
+        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I}",
         "cluster", cli_json_text(facts->cluster), "health", verdict_health_name(verdict->health),
         "verdict", cli_json_text(verdict->headline), "voters", (int)outlook->voters, "voters_alive",
         (int)outlook->answering, "revision", (json_int_t)facts->revision, "term",
@@ -396,5 +406,6 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
         cli_json_text(facts->client_ends), "store_bytes", (json_int_t)facts->store_size,
         "store_bytes_max", (json_int_t)facts->store_size_max, "owner_ends_unix_s",
         cli_json_nonzero(facts->owner_ends_unix_s), "findings",
-        faults_json(facts, &verdict->findings));
+        faults_json(facts, &verdict->findings), "preferred", preferred_json(facts),
+        "repair_after_s", (json_int_t)facts->repair_after_s);
 }

@@ -62,7 +62,7 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
     if (state->self) {
         state->connected = true;
         state->match_index = status->last_index;
-        state->voter = peer == NULL || peer->voter;
+        state->voter = peer != NULL ? peer->voter : node_kind_votes(node->kind);
     } else if (peer != NULL) {
         state->voter = peer->voter;
         state->connected = replica_hears(control_replica(control), peer->id);
@@ -71,6 +71,7 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
     }
     if (peer != NULL) {
         state->standby = !peer->voter;
+        state->relayed = peer->unlinked;
         state->clock_known = peer->clock_known;
         state->clock_ms = peer->clock_ms;
         state->disk_full = peer->space_few;
@@ -351,6 +352,23 @@ static QH_RESULT fill_setup(const struct request *request, const struct director
     return QH_OK;
 }
 
+static QH_RESULT fill_placement(const struct directory *directory, Quadhsm__ClusterState *state)
+{
+    state->repair_after_s = directory->repair_after_s;
+    state->preferred = wire_zalloc((directory->preferred_count + 1) * sizeof(char *));
+    if (state->preferred == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; i < directory->preferred_count; i++) {
+        state->preferred[i] = wire_string(directory->preferred[i]);
+        if (state->preferred[i] == NULL) {
+            return QH_ENOMEM;
+        }
+        state->n_preferred++;
+    }
+    return QH_OK;
+}
+
 static QH_RESULT fill_cluster(struct request *request)
 {
     Quadhsm__ClusterState *state =
@@ -383,7 +401,7 @@ static QH_RESULT fill_cluster(struct request *request)
     state->forged_by = node_state_name(directory, status.forged_by);
     fill_ends(request, directory, state);
     fill_backup(request->node, state);
-    return fill_audit(request->node, state) == QH_OK &&
+    return fill_audit(request->node, state) == QH_OK && fill_placement(directory, state) == QH_OK &&
                    fill_setup(request, directory, state) == QH_OK &&
                    fill_breaches(request, directory, &status, state) == QH_OK
                ? fill_lists(request, directory, &status, state)

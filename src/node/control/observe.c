@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "proto/quadhsm.pb-c.h"
@@ -96,6 +97,7 @@ static void add_member(const struct node *node, const struct sample *sample,
     *member = (struct facts_node){
         .voter = peer->voter,
         .standby = !peer->voter,
+        .relayed = peer->unlinked,
         .leader = status->leading ? self : peer->id == status->leader,
         .self = self,
         .connected = sample->hears[index],
@@ -165,6 +167,9 @@ static void add_directory(const struct view *view, const struct directory *direc
     (void)snprintf(facts->cluster, sizeof facts->cluster, "%s", directory->cluster_name);
     facts->store_size_max = directory->store_size_max;
     facts->client_count = directory->client_count;
+    facts->repair_after_s = directory->repair_after_s;
+    facts->preferred_count = directory->preferred_count;
+    memcpy(facts->preferred, directory->preferred, sizeof facts->preferred);
     for (unsigned i = 0; i < directory->partition_count && i < PARTITIONS_MAX; i++) {
         struct facts_partition *partition = &facts->partitions[facts->partition_count++];
 

@@ -21,7 +21,8 @@ static struct world {
 static struct facts facts;
 static struct verdict verdict;
 
-/* @layout has an 'h' for each node with keys and a 'w' for each witness. The first node leads. */
+/* @layout has an 'h' for each hsm node, a 'w' for each witness and an 'r' for each replica. The
+ * first node leads. */
 static void make_world(const char *layout)
 {
     world = (struct world){.count = (unsigned)strlen(layout), .reports = true};
@@ -30,8 +31,11 @@ static void make_world(const char *layout)
 
         node->name[0] = (char)('a' + i);
         node->region[0] = (char)('x' + i % 3);
-        node->kind = layout[i] == 'w' ? NODE_KIND_WITNESS : NODE_KIND_HSM;
-        node->voter = true;
+        node->kind = layout[i] == 'w'   ? NODE_KIND_WITNESS
+                     : layout[i] == 'r' ? NODE_KIND_REPLICA
+                                        : NODE_KIND_HSM;
+        node->voter = node_kind_votes(node->kind);
+        node->standby = !node->voter;
     }
 }
 
@@ -227,10 +231,17 @@ END_TEST
 
 START_TEST(the_largest_cluster_with_the_most_faults_has_room)
 {
-    make_world("hhhhhhhhhhhhhhhh");
+    /* Only a faulty node reports the last two numbers of voters. */
+    static const unsigned voters[] = {VOTERS_MAX, VOTERS_MAX + 1, VOTERS_MAX + 2, NODES_MAX};
+    static const unsigned spare[] = {VOTERS_MAX / 2 - 1, VOTERS_MAX / 2, 0, 0};
+    char layout[NODES_MAX + 1] = "";
+
+    memset(layout, 'r', NODES_MAX);
+    memset(layout, 'h', voters[_i]);
+    make_world(layout);
     ck_assert_uint_eq(world.count, NODES_MAX);
     observe(0);
-    ck_assert_uint_eq(verdict.outlook.spare, NODES_MAX / 2 - 1);
+    ck_assert_uint_eq(verdict.outlook.spare, spare[_i]);
     for (unsigned i = 0; i < NODES_MAX; i++) {
         struct facts_node *node = &world.nodes[i];
 
@@ -240,9 +251,9 @@ START_TEST(the_largest_cluster_with_the_most_faults_has_room)
         node->behind_known = true;
         node->entries_behind = node->certificate_ends_unix_s = 1000;
         node->condition =
-            (struct facts_condition){.disk_wait_ms = 1, .unresolved = UINT32_MAX, .forgotten = 1};
+            (struct facts_condition){.disk_wait_ms = 1, .unresolved = UINT64_MAX, .forgotten = 1};
         for (unsigned k = i + 1; k < NODES_MAX; k++) {
-            world.cut[i][k] = i > 0 || k < NODES_MAX - 1;
+            world.cut[i][k] = i > 0 || k < voters[_i] - 1;
         }
     }
     observe(0);
@@ -416,7 +427,7 @@ TEST_MAIN()
                         (int)(sizeof(rows) / sizeof(rows[0])));
     tcase_add_test(tcase, the_command_says_why_it_does_not_reach_a_node);
     tcase_add_test(tcase, a_stopped_leader_is_previewed);
-    tcase_add_test(tcase, the_largest_cluster_with_the_most_faults_has_room);
+    tcase_add_loop_test(tcase, the_largest_cluster_with_the_most_faults_has_room, 0, 4);
     tcase_add_test(tcase, a_cluster_is_healthy_for_every_node_exactly_if_it_has_no_fault);
     tcase_add_test(tcase, the_reserve_is_exactly_the_number_of_failures_that_the_cluster_survives);
     suite_add_tcase(suite, tcase);
