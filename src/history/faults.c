@@ -1,6 +1,7 @@
 /* Reads the fault log of a history. */
 #include "history/faults.h"
 
+#include <ctype.h>
 #include <jansson.h>
 #include <stdlib.h>
 #include <string.h>
@@ -110,6 +111,25 @@ QH_RESULT faults_read(struct faults *faults, const char *path)
     return trace_read_lines(path, take_line, faults);
 }
 
+static bool is_in_name(char letter)
+{
+    return isalnum((unsigned char)letter) || letter == '-' || letter == '.';
+}
+
+/* A target may list several nodes. The target n10 does not name the node n1. */
+static bool names_node(const char *target, const char *node)
+{
+    size_t length = strlen(node);
+
+    for (const char *at = target; *at != '\0'; at++) {
+        if ((at == target || !is_in_name(at[-1])) && strncmp(at, node, length) == 0 &&
+            !is_in_name(at[length])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool faults_reset(const struct faults *faults, const char *node, uint64_t from_us, uint64_t to_us)
 {
     for (size_t i = 0; i < faults->count; i++) {
@@ -118,7 +138,7 @@ bool faults_reset(const struct faults *faults, const char *node, uint64_t from_u
         if (fault->start_us <= to_us && fault->end_us >= from_us &&
             (strncmp(fault->fault, "power", 5) == 0 || strncmp(fault->fault, "replace", 7) == 0) &&
             (fault->target[0] == '\0' || strcmp(fault->target, "all") == 0 ||
-             strstr(fault->target, node) != NULL)) {
+             names_node(fault->target, node))) {
             return true;
         }
     }

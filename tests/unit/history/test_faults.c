@@ -111,6 +111,18 @@ START_TEST(a_file_gives_all_of_its_faults)
 }
 END_TEST
 
+START_TEST(power_fault_does_not_excuse_a_node_with_a_part_of_the_name)
+{
+    struct fault list[] = {{10, 20, "power", "n10, south-east-1", ""}};
+    const struct faults faults = {list, 1};
+
+    ck_assert(faults_reset(&faults, "n10", 5, 25));
+    ck_assert(faults_reset(&faults, "south-east-1", 5, 25));
+    ck_assert(!faults_reset(&faults, "n1", 5, 25));
+    ck_assert(!faults_reset(&faults, "east-1", 5, 25));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("history_faults");
@@ -121,6 +133,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_long_name_is_cut_between_characters);
     tcase_add_test(tcase, only_some_faults_let_a_node_forget);
     tcase_add_test(tcase, a_file_gives_all_of_its_faults);
+    tcase_add_test(tcase, power_fault_does_not_excuse_a_node_with_a_part_of_the_name);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
