@@ -14,7 +14,7 @@ packages: ../../build/package
 # For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
 # chaos: true
 
-# The default timing is cross-region if there are several regions, else region.
+# The default timing is cross-region if the voters can be in several regions, else region.
 # timing: cross-region
 # client_port: 7600
 # peer_port: 7601
@@ -28,6 +28,11 @@ ssh:
   # config: ssh_config
 
 regions: [east, west]
+
+# The regions of the leader, and the time after which a replica replaces a dead voter (four-regions.yaml). Without these
+# keys the cluster keeps its settings.
+# prefer: [east, west]
+# repair_after: 10m
 
 hosts:
   - name: alpha

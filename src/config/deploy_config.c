@@ -133,27 +133,105 @@ static void check_host(const struct config_value *section)
     }
 }
 
+unsigned deploy_config_count(const struct deploy_config *config, enum node_kind kind,
+                             const char *region)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < config->host_count; i++) {
+        count += config->hosts[i].kind == kind &&
+                 (region == NULL || strcmp(config->hosts[i].region, region) == 0);
+    }
+    return count;
+}
+
 /* Refuse a layout that is never useful. deploy_config_survives() describes which losses the other
  * layouts tolerate. */
 static void check_layout(const struct config_value *root)
 {
     const struct deploy_config *config = root->field;
-    unsigned witnesses = 0;
+    unsigned witnesses = deploy_config_count(config, NODE_KIND_WITNESS, NULL);
+    unsigned voters = witnesses + deploy_config_count(config, NODE_KIND_HSM, NULL);
 
-    for (unsigned i = 0; i < config->host_count; i++) {
-        witnesses += !node_kind_has_master_key(config->hosts[i].kind);
-    }
     if (witnesses == config->host_count) {
         config_complain(root, "hosts",
                         "are witnesses only, which have no keys; write role: hsm for at least one");
-    } else if (config->host_count == 2 && witnesses == 1) {
+    } else if (witnesses == voters) {
+        config_complain(root, "hosts",
+                        "have no node that can lead, because replicas do not vote; write role: hsm "
+                        "for at least one");
+    } else if (voters > VOTERS_MAX) {
+        config_complain(
+            root, "hosts",
+            "have %u voters, and a cluster has at most %u; write role: replica for the others",
+            voters, VOTERS_MAX);
+    } else if (voters < config->host_count && 2 * witnesses >= voters) {
+        config_complain(root, "hosts",
+                        "need more hsm nodes than witnesses, and replicas do not count; write "
+                        "role: hsm for a replica, or remove a witness");
+    } else if (voters == 2 && witnesses == 1) {
         config_complain(root, "hosts",
                         "are one hsm and a witness, and the loss of either stops all changes; add "
                         "a second host of role hsm, or remove the witness");
-    } else if (witnesses > 0 && 2 * witnesses >= config->host_count) {
+    } else if (2 * witnesses >= voters) {
         config_complain(root, "hosts",
                         "are a majority of witnesses, which have no keys; one witness is enough");
     }
+}
+
+/* ---- the places of the voters and of the leader ---- */
+
+static void read_repair_after(const struct config_value *value)
+{
+    uint32_t *seconds = value->field;
+
+    if (strcmp(value->text, "off") != 0 &&
+        (!duration_parse(value->text, seconds) || *seconds < REPAIR_AFTER_MIN_S ||
+         *seconds > REPAIR_AFTER_MAX_S)) {
+        config_refuse(
+            value,
+            "is not a time for repairs; write off, or %u seconds to %u days as in 30s, 10m or 12h",
+            REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S / 86400u);
+    }
+}
+
+/* A repair can give a replica a vote, and the replica can then lead. */
+static bool may_lead_in(const struct deploy_config *config, const char *region)
+{
+    return deploy_config_count(config, NODE_KIND_HSM, region) > 0 ||
+           (config->repair_after_s > 0 &&
+            deploy_config_count(config, NODE_KIND_REPLICA, region) > 0);
+}
+
+static void check_preferred(const struct config_value *value)
+{
+    const struct deploy_config *config = value->file->config;
+    const char *region = value->field;
+
+    for (unsigned i = 0; i < value->index; i++) {
+        if (same_name(config->preferred[i], region)) {
+            config_refuse(value, "is there twice; remove one of them");
+            return;
+        }
+    }
+    if (region[0] != '\0' && !may_lead_in(config, region)) {
+        config_refuse(value, "has no host that can lead; name a region with a host of role hsm");
+    }
+}
+
+/* Replicas take no part in elections, so a region with only replicas needs no longer time-outs. */
+static bool votes_cross_regions(const struct deploy_config *config)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < config->region_count; i++) {
+        const char *region = config->regions[i];
+
+        count += may_lead_in(config, region) ||
+                 deploy_config_count(config, NODE_KIND_WITNESS, region) > 0 ||
+                 deploy_config_count(config, NODE_KIND_REPLICA, region) == 0;
+    }
+    return count > 1;
 }
 
 /* ---- partitions and clients ---- */
@@ -234,8 +312,10 @@ static void check_cluster(const struct config_value *root)
         config->output = value_resolve(root, config->cluster);
     }
     if (!config_has(root, "timing")) {
-        config->cross_region = config->region_count > 1;
+        config->cross_region = votes_cross_regions(config);
     }
+    config->has_prefer = config_has(root, "prefer");
+    config->has_repair = config_has(root, "repair_after");
     if (config->client_port != 0 && config->client_port == config->peer_port) {
         config_complain(root, config_has(root, "peer_port") ? "peer_port" : "client_port",
                         "is the same as the other port; clients and peers need a port each, such "
@@ -307,6 +387,9 @@ static const struct config_key cluster_keys[] = {
      .entries_min = 1, .required = true, .example = "east, west", .check = check_region},
     {"hosts", .keys = host_keys, CONFIG_LIST(struct deploy_config, hosts, host_count),
      .entries_min = 1, .required = true, .check = check_host},
+    {"repair_after", read_repair_after, CLUSTER(repair_after_s), .example = "10m"},
+    {"prefer", value_name, CONFIG_LIST(struct deploy_config, preferred, preferred_count),
+     .example = "east, west", .check = check_preferred},
     {"partitions", .keys = partition_keys,
      CONFIG_LIST(struct deploy_config, partitions, partition_count)},
     {"clients", .keys = client_keys, CONFIG_LIST(struct deploy_config, clients, client_count),

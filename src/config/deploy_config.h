@@ -65,6 +65,10 @@ struct deploy_config {
     unsigned region_count, host_count, partition_count, client_count;
     char regions[NODES_MAX][REGION_NAME_LENGTH_MAX + 1];
     struct deploy_host hosts[NODES_MAX];
+    bool has_prefer, has_repair; /* false: the cluster keeps its own setting */
+    unsigned preferred_count;
+    char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1];
+    uint32_t repair_after_s; /* 0: off */
     struct deploy_partition partitions[PARTITIONS_MAX];
     struct deploy_client clients[DEPLOY_CLIENTS_MAX];
 };
@@ -81,6 +85,10 @@ void deploy_config_free(struct deploy_config *config); /* NULL is allowed */
 /* The same for a text. @path appears in messages, and relative paths begin at its folder. */
 QH_RESULT deploy_config_parse(const char *path, struct bytes text,
                               struct deploy_config **ret_config, char **ret_error);
+
+/* Count the hosts of @kind in @region, or in all regions if @region is NULL. */
+unsigned deploy_config_count(const struct deploy_config *config, enum node_kind kind,
+                             const char *region);
 
 /* What the layout survives: "any one host, also a whole region". */
 #define DEPLOY_SURVIVES_ROOM 400u

@@ -103,25 +103,38 @@ static enum outcome worse(enum outcome a, enum outcome b)
     return a > b ? a : b;
 }
 
+/* Say how changes can outlast the loss of a host or, if there are several, of a region. */
+static const char *advice(const struct deploy_config *config)
+{
+    bool regions = config->region_count > 1;
+
+    if (deploy_config_count(config, NODE_KIND_REPLICA, NULL) > 0) {
+        return regions ? ". Replicas do not vote. Changes go on if each region has fewer than half "
+                         "of the voters"
+                       : ". Replicas do not vote. Three voters let changes go on";
+    }
+    if (deploy_config_count(config, NODE_KIND_WITNESS, NULL) > 0) {
+        return "";
+    }
+    return regions ? ". A witness in a third place lets changes go on"
+                   : ". A witness lets changes go on";
+}
+
 void deploy_config_survives(const struct deploy_config *config, char ret_text[DEPLOY_SURVIVES_ROOM])
 {
     enum outcome host = ALL_WORKS;
     enum outcome region = ALL_WORKS;
-    bool witness = false;
 
     for (unsigned i = 0; i < config->host_count; i++) {
         host = worse(host, without(config, i, NULL));
         region = worse(region, without(config, config->host_count, config->hosts[i].region));
-        witness = witness || config->hosts[i].kind == NODE_KIND_WITNESS;
     }
     if (config->region_count > 1) {
-        (void)snprintf(
-            ret_text, DEPLOY_SURVIVES_ROOM, "with one host lost: %s; with one region lost: %s%s",
-            outcome_text(host), outcome_text(region),
-            region == CHANGES_WAIT && !witness ? ". A witness in a third place lets changes go on"
-                                               : "");
+        (void)snprintf(ret_text, DEPLOY_SURVIVES_ROOM,
+                       "with one host lost: %s; with one region lost: %s%s", outcome_text(host),
+                       outcome_text(region), region == CHANGES_WAIT ? advice(config) : "");
         return;
     }
     (void)snprintf(ret_text, DEPLOY_SURVIVES_ROOM, "with one host lost: %s%s", outcome_text(host),
-                   host == CHANGES_WAIT && !witness ? ". A witness lets changes go on" : "");
+                   host == CHANGES_WAIT ? advice(config) : "");
 }

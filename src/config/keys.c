@@ -215,8 +215,14 @@ static void check_shape(struct config_file *file, const struct document *documen
                         const struct config_key *root)
 {
     const struct document_entry *entries = document->entries;
-    const struct config_key *keys[DOCUMENT_ENTRIES_MAX] = {root}; /* the row of each entry */
+    /* This table has the row of each entry. It is too large for the stack of a host program. */
+    const struct config_key **keys = calloc(document->count, sizeof(const struct config_key *));
 
+    if (keys == NULL) {
+        file->out_of_memory = true;
+        return;
+    }
+    keys[0] = root;
     for (unsigned i = 1; i < document->count; i++) {
         const struct config_key *around = keys[entries[i].parent - entries];
 
@@ -228,6 +234,7 @@ static void check_shape(struct config_file *file, const struct document *documen
                 &(struct config_value){.file = file, .key = keys[i], .entry = &entries[i]});
         }
     }
+    free(keys);
 }
 
 /* ---- the values ---- */
@@ -296,7 +303,7 @@ QH_RESULT config_parse(const struct config_key *root, const char *path, struct b
     if (err == QH_OK) {
         check_shape(&file, document, root);
     }
-    if (err == QH_OK && file.problems.count == 0) {
+    if (err == QH_OK && file.problems.count == 0 && !file.out_of_memory) {
         read_value(&(struct config_value){
             .file = &file, .key = root, .entry = document->entries, .field = config});
     }

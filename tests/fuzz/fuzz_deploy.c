@@ -56,6 +56,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     QH_ASSERT(error == NULL && config->output != NULL);
     QH_ASSERT(config->host_count >= 1 && config->host_count <= NODES_MAX);
+    QH_ASSERT(deploy_config_count(config, NODE_KIND_HSM, NULL) >
+              deploy_config_count(config, NODE_KIND_WITNESS, NULL));
+    QH_ASSERT(config->host_count - deploy_config_count(config, NODE_KIND_REPLICA, NULL) <=
+              VOTERS_MAX);
+    QH_ASSERT(config->repair_after_s == 0 || config->repair_after_s >= REPAIR_AFTER_MIN_S);
+    QH_ASSERT(config->repair_after_s <= REPAIR_AFTER_MAX_S);
     QH_ASSERT(config->client_port != config->peer_port);
     for (unsigned i = 0; i < config->host_count; i++) {
         check_host(config, &config->hosts[i]);

@@ -82,13 +82,23 @@ static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *re
 static void say_cluster(const struct deploy *deploy)
 {
     const struct deploy_config *config = deploy->config;
-    char survives[DEPLOY_SURVIVES_ROOM];
+    unsigned replicas = deploy_config_count(config, NODE_KIND_REPLICA, NULL);
+    char survives[DEPLOY_SURVIVES_ROOM], voters[32] = "";
 
+    if (replicas > 0) {
+        (void)snprintf(voters, sizeof(voters), ", %u with a vote", config->host_count - replicas);
+    }
     deploy_config_survives(config, survives);
-    output_say(&deploy->cli->output, "cluster %s: %u host%s in %u region%s", config->cluster,
+    output_say(&deploy->cli->output, "cluster %s: %u host%s in %u region%s%s", config->cluster,
                config->host_count, config->host_count == 1 ? "" : "s", config->region_count,
-               config->region_count == 1 ? "" : "s");
+               config->region_count == 1 ? "" : "s", voters);
     output_say(&deploy->cli->output, "  %s", survives);
+}
+
+static const char *agreement(const struct deploy_plan *plan)
+{
+    return plan->note_count > 0 ? "everything is as the file says, except for the notes"
+                                : "everything is as the file says";
 }
 
 /* ---- plan ---- */
@@ -109,7 +119,7 @@ static int show_plan(struct deploy *deploy)
         say_cluster(deploy);
         deploy_plan_print(deploy->config, &plan, deploy->packages.version, output);
         if (plan.count == 0) {
-            output_say(output, "nothing to do: everything is as the file says");
+            output_say(output, "nothing to do: %s", agreement(&plan));
         } else {
             output_say(output, "%u step%s; nothing was changed", plan.count,
                        plan.count == 1 ? "" : "s");
@@ -149,7 +159,7 @@ static bool choose(const struct deploy_plan *plan, enum deploy_step_kind kind,
     return any;
 }
 
-/* Installing and starting happen on all hosts at the same time. */
+/* Installing and starting happen on many hosts at the same time. */
 static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
 {
     bool installed[NODES_MAX] = {false};
@@ -185,6 +195,43 @@ static int reconfigure(struct deploy *deploy, unsigned index, void *data)
     (void)data;
     chosen[index] = true;
     return deploy_start(deploy, chosen, chosen);
+}
+
+/* Waiting for all nodes lets the previous change of the voters end, and keeps a demotion from
+ * taking a vote that the cluster needs. */
+static int change_role(struct deploy *deploy, unsigned index, bool promote)
+{
+    const char *name = deploy->config->hosts[index].name;
+    const char *const arguments[] = {
+        "node", promote ? "promote" : "demote", "--json", "--yes", "--", name, NULL};
+    char doing[NODE_NAME_LENGTH_MAX + 16];
+    int status = deploy_await_cluster(deploy, NULL, false, NULL);
+
+    (void)snprintf(doing, sizeof(doing), "%s %s", promote ? "promoting" : "demoting", name);
+    return status == EXIT_DONE ? deploy_command(deploy, true, arguments, doing, NULL) : status;
+}
+
+static int set_preference(struct deploy *deploy)
+{
+    const struct deploy_config *config = deploy->config;
+    struct arguments arguments = {
+        .list = {"cluster", "prefer", "--json", config->preferred_count > 0 ? "--" : "--none"}};
+
+    for (unsigned i = 0; i < config->preferred_count; i++) {
+        arguments_add(&arguments, config->preferred[i]);
+    }
+    return deploy_command(deploy, true, arguments.list, "setting the preferred regions", NULL);
+}
+
+static int set_repair(struct deploy *deploy)
+{
+    char after[32];
+    const char *const on[] = {"cluster", "repair", "--json", "--yes", "--after", after, NULL};
+    const char *const off[] = {"cluster", "repair", "--json", "--off", NULL};
+
+    (void)snprintf(after, sizeof(after), "%us", deploy->config->repair_after_s);
+    return deploy_command(deploy, true, deploy->config->repair_after_s > 0 ? on : off,
+                          "setting the time for repairs", NULL);
 }
 
 static int make_partition(struct deploy *deploy, unsigned index, bool change)
@@ -247,8 +294,16 @@ static int do_step(struct deploy *deploy, const struct deploy_step *step)
         return deploy_init(deploy, step->index);
     case STEP_JOIN:
         return deploy_join(deploy, step->index);
+    case STEP_PROMOTE:
+    case STEP_DEMOTE:
+        return change_role(deploy, step->index, step->kind == STEP_PROMOTE);
     case STEP_RECONFIGURE:
         return deploy_cycle(deploy, step->index, reconfigure, NULL);
+    case STEP_PREFER:
+        return set_preference(deploy);
+    case STEP_REPAIR:
+    case STEP_REPAIR_OFF:
+        return set_repair(deploy);
     case STEP_PARTITION:
     case STEP_POLICY:
         return make_partition(deploy, step->index, step->kind == STEP_POLICY);
@@ -304,11 +359,11 @@ static void say_next(const struct deploy *deploy, const struct deploy_plan *plan
 
     for (unsigned i = 0; i < plan->count && client != NULL; i++) {
         const struct deploy_step *step = &plan->steps[i];
-        const struct deploy_partition *partition = &deploy->config->partitions[step->index];
+        const struct deploy_partition *partitions = deploy->config->partitions;
         char *name = NULL;
 
-        if (step->kind == STEP_PARTITION && !partition->claimable) {
-            name = ssh_quote(partition->name);
+        if (step->kind == STEP_PARTITION && !partitions[step->index].claimable) {
+            name = ssh_quote(partitions[step->index].name);
         }
         if (name != NULL) {
             output_say(&deploy->cli->output,
@@ -337,7 +392,7 @@ static int finish(struct deploy *deploy, const struct deploy_plan *plan, unsigne
     (void)json_object_set(result, "verdict", json_object_get(state, "verdict"));
     output_json_only(output, result);
     if (changed == 0) {
-        output_say(output, "nothing was changed: everything is as the file says");
+        output_say(output, "nothing was changed: %s", agreement(plan));
     }
     output_say(output, "%s  %s", deploy->config->cluster, deploy_json_text(state, "verdict"));
     say_next(deploy, plan);

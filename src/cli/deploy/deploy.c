@@ -44,7 +44,8 @@ const struct command deploy_commands[] = {
      "the file calls output. For a new cluster the command asks for the new password of\n"
      "the security officer. For an existing one it logs in like other commands, and asks\n"
      "once. With chaos: true in the file, this command and `quadhsm deploy upgrade` also\n"
-     "install quadhsm-chaos(1).",
+     "install quadhsm-chaos(1). A node whose role in the file has changed between hsm and\n"
+     "replica is promoted or demoted, unless repair is on.",
      "quadhsm deploy apply quad.yaml --packages build/package", apply_options, officer_options,
      deploy_run_apply},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
@@ -52,7 +53,8 @@ const struct command deploy_commands[] = {
      "one follows. Stops at the first problem. --back returns to older packages, which is "
      "possible\n"
      "until all nodes have run the newer build (quadhsmd(8)).\n"
-     "The node at which the command stops stays drained.",
+     "The node at which the command stops stays drained. A replica whose host is not reached\n"
+     "is passed over, and the exit status is then 3.",
      "quadhsm deploy upgrade quad.yaml --packages build/package", upgrade_options, officer_options,
      deploy_run_upgrade},
     {"deploy", "status", "FILE", 1, 1, "Show each host's packages, service and node.",

@@ -85,9 +85,14 @@ static void round_add(struct round *round, unsigned index, const char *script,
 /* Run the jobs. The failure of a job is not an error here. */
 static int round_run(struct round *round, const char *doing)
 {
-    enum qh_err err =
-        round->err == QH_OK ? process_run_all(round->jobs, round->count, NULL) : round->err;
+    enum qh_err err = round->err;
 
+    for (unsigned at = 0; err == QH_OK && at < round->count; at += DEPLOY_PARALLEL_MAX) {
+        unsigned left = round->count - at;
+
+        err = process_run_all(&round->jobs[at],
+                              left < DEPLOY_PARALLEL_MAX ? left : DEPLOY_PARALLEL_MAX, NULL);
+    }
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&round->deploy->cli->output, err, NULL, "%s", doing);
 }
@@ -178,7 +183,7 @@ int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *
     struct failures failures = {.count = 0};
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        if (!seen[i].reached) {
+        if (!seen[i].reached && !deploy->absent[i]) {
             failures_add(&failures, deploy->config->hosts[i].name, seen[i].error, EXIT_UNREACHABLE);
         }
     }
@@ -227,6 +232,7 @@ static void read_node(const char *text, struct deploy_seen *seen)
     copy_json(node, "cluster_id", seen->cluster_id, sizeof(seen->cluster_id));
     copy_json(node, "cluster", seen->cluster, sizeof(seen->cluster));
     copy_json(node, "version", seen->build, sizeof(seen->build));
+    seen->kind = deploy_json_kind(node);
     seen->leading = json_is_true(json_object_get(node, "leading"));
     json_decref(node);
 }
@@ -257,15 +263,16 @@ static void read_seen(const struct process_run *job, struct deploy_seen *seen)
     read_node(text, seen);
 }
 
-int deploy_look(const struct deploy *deploy, struct deploy_seen ret_seen[NODES_MAX])
+static int look(const struct deploy *deploy, unsigned first, unsigned count,
+                struct deploy_seen *ret_seen)
 {
     const struct deploy_variable variables[] = {
         {"version", deploy->packages.version}, {"mark", DEPLOY_NODE_MARK}, {NULL, NULL}};
     struct round round = {.deploy = deploy};
     int status;
 
-    for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        round_add(&round, i, DEPLOY_SCRIPT_LOOK, variables, true);
+    for (unsigned i = 0; i < count; i++) {
+        round_add(&round, first + i, DEPLOY_SCRIPT_LOOK, variables, true);
     }
     status = round_run(&round, "looking at the hosts");
     for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
@@ -273,6 +280,16 @@ int deploy_look(const struct deploy *deploy, struct deploy_seen ret_seen[NODES_M
     }
     round_close(&round);
     return status;
+}
+
+int deploy_look(const struct deploy *deploy, struct deploy_seen ret_seen[NODES_MAX])
+{
+    return look(deploy, 0, deploy->config->host_count, ret_seen);
+}
+
+int deploy_look_at(const struct deploy *deploy, unsigned index, struct deploy_seen *ret_seen)
+{
+    return look(deploy, index, 1, ret_seen);
 }
 
 /* ---- installing and starting ---- */
@@ -413,6 +430,8 @@ static QH_RESULT run_token(struct deploy *deploy, const struct deploy_host *host
     arguments[count++] = "token";
     if (host->kind == NODE_KIND_WITNESS) {
         arguments[count++] = "--witness";
+    } else if (host->kind == NODE_KIND_REPLICA) {
+        arguments[count++] = "--replica";
     }
     if (bound) {
         arguments[count++] = "--node";

@@ -5,6 +5,8 @@
 
 #include "cli/deploy/session.h"
 
+#define DEPLOY_PARALLEL_MAX 16u /* ssh processes at the same time */
+
 enum deploy_seen_config {
     SEEN_CONFIG_NONE,
     SEEN_CONFIG_SAME,    /* equal to the description */
@@ -26,6 +28,7 @@ struct deploy_seen {
     char cluster_id[64];
     char cluster[64];
     char build[VERSION_LENGTH_MAX + 1]; /* reported by the node */
+    enum node_kind kind;                /* reported by the node, if it answers */
     bool leading;
     bool has_chaos; /* the program quadhsm-chaos is installed */
     bool has_data;  /* the node's data directory has data of a cluster */
@@ -40,13 +43,15 @@ bool deploy_can_ask(const struct deploy *deploy, const struct deploy_seen *seen)
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
  * what is wrong. */
 
-/* Inspect all hosts at the same time. A host that cannot be reached is not an error here. Versions
+/* Inspect all hosts. A host that cannot be reached is not an error here. Versions
  * are compared with those of the packages. */
 int deploy_look(const struct deploy *deploy, struct deploy_seen ret_seen[NODES_MAX]);
-/* Fails if a host was not reached. */
+/* The same for one host. */
+int deploy_look_at(const struct deploy *deploy, unsigned index, struct deploy_seen *ret_seen);
+/* Fails if a host was not reached, unless deploy->absent has it. */
 int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *seen);
 
-/* Install the packages on each host with chosen[index], on all at the same time. */
+/* Install the packages on each host with chosen[index]. */
 int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX]);
 /* Start the nodes of the @chosen hosts. Write the configuration where @configs is true, restart the
  * service, and wait until the node answers. */

@@ -2,7 +2,6 @@
 #include "cli/deploy/plan.h"
 
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -115,11 +114,43 @@ static void plan_start(const struct view *view, unsigned index, struct deploy_pl
     }
 }
 
-/* Does the cluster have a node of this name? */
-static bool is_known(const struct view *view, unsigned index)
+/* Return the cluster's node with the name of this host, or NULL. */
+static const json_t *find_node(const struct view *view, unsigned index)
 {
     return deploy_json_find(json_object_get(view->cluster->status, "nodes"), "node",
-                            view->config->hosts[index].name) != NULL;
+                            view->config->hosts[index].name);
+}
+
+static json_int_t repair_after_s(const struct view *view)
+{
+    return json_integer_value(json_object_get(view->cluster->status, "repair_after_s"));
+}
+
+static void plan_role(const struct view *view, unsigned index, struct deploy_plan *plan)
+{
+    const struct deploy_config *config = view->config;
+    const struct deploy_host *host = &config->hosts[index];
+    const json_t *node = find_node(view, index);
+    enum node_kind kind = deploy_json_kind(node);
+    bool votes = node_kind_votes(host->kind);
+
+    if (node == NULL || kind == host->kind) {
+        return;
+    }
+    if (node_kind_has_master_key(kind) != node_kind_has_master_key(host->kind)) {
+        CONFLICT(plan,
+                 "%s: has the role %s, which cannot change to %s; correct role:, or run `quadhsm "
+                 "node remove %s` and give the host an empty data directory",
+                 host->name, node_kind_name(kind), node_kind_name(host->kind), host->name);
+    } else if (repair_after_s(view) > 0 && (!config->has_repair || config->repair_after_s > 0)) {
+        NOTE(plan,
+             "%s has the role %s instead of %s, and keeps it because repair is on: correct the "
+             "file, or run `quadhsm node %s %s`",
+             host->name, node_kind_name(kind), node_kind_name(host->kind),
+             votes ? "promote" : "demote", host->name);
+    } else {
+        add_step(plan, votes ? STEP_PROMOTE : STEP_DEMOTE, index);
+    }
 }
 
 static void plan_membership(const struct view *view, unsigned index, struct deploy_plan *plan)
@@ -129,9 +160,10 @@ static void plan_membership(const struct view *view, unsigned index, struct depl
 
     if (deploy_seen_member(seen)) {
         check_member(view, index, plan);
+        plan_role(view, index, plan);
     } else if (view->member < view->config->host_count && view->cluster->status == NULL) {
         return; /* a new host is planned when the cluster runs */
-    } else if (!is_known(view, index)) {
+    } else if (find_node(view, index) == NULL) {
         add_step(plan, STEP_JOIN, index);
     } else {
         CONFLICT(plan,
@@ -146,8 +178,7 @@ static void plan_hosts(const struct view *view, struct deploy_plan *plan)
     const struct deploy_config *config = view->config;
     unsigned first = 0;
 
-    while (view->member == config->host_count &&
-           !node_kind_has_master_key(config->hosts[first].kind)) {
+    while (view->member == config->host_count && !node_kind_may_lead(config->hosts[first].kind)) {
         first++;
     }
     for (unsigned i = 0; i < config->host_count; i++) {
@@ -162,6 +193,31 @@ static void plan_hosts(const struct view *view, struct deploy_plan *plan)
 }
 
 /* ---- the cluster ---- */
+
+static bool same_preference(const struct view *view)
+{
+    const json_t *regions = json_object_get(view->cluster->status, "preferred");
+    bool same = json_array_size(regions) == view->config->preferred_count;
+
+    for (unsigned i = 0; same && i < view->config->preferred_count; i++) {
+        const char *region = json_string_value(json_array_get(regions, i));
+
+        same = region != NULL && strcmp(region, view->config->preferred[i]) == 0;
+    }
+    return same;
+}
+
+static void plan_placement(const struct view *view, struct deploy_plan *plan)
+{
+    const struct deploy_config *config = view->config;
+
+    if (config->has_prefer && !same_preference(view)) {
+        add_step(plan, STEP_PREFER, 0);
+    }
+    if (config->has_repair && repair_after_s(view) != (json_int_t)config->repair_after_s) {
+        add_step(plan, config->repair_after_s > 0 ? STEP_REPAIR : STEP_REPAIR_OFF, 0);
+    }
+}
 
 static void plan_partitions(const struct view *view, struct deploy_plan *plan)
 {
@@ -241,30 +297,69 @@ static void note_others(const struct view *view, struct deploy_plan *plan)
     }
 }
 
-static int compare_steps(const void *a, const void *b)
-{
-    const struct deploy_step *left = a;
-    const struct deploy_step *right = b;
+/* ---- the order ---- */
 
-    return left->kind != right->kind ? (int)left->kind - (int)right->kind
-                                     : (int)left->index - (int)right->index;
+/* Witnesses join after the other joins and the promotions, because the cluster refuses more
+ * witnesses than hsm nodes. */
+static unsigned rank(const struct deploy_config *config, const struct deploy_step *step)
+{
+    bool late =
+        step->kind == STEP_JOIN && !node_kind_has_master_key(config->hosts[step->index].kind);
+
+    return late ? 2u * STEP_PROMOTE + 1 : 2u * step->kind;
 }
 
-/* Data nodes join first, because the cluster refuses more witnesses than data nodes. The steps are
- * sorted, so the joins are next to each other. */
-static void join_witnesses_last(const struct deploy_config *config, struct deploy_plan *plan)
+static void move_forward(struct deploy_plan *plan, unsigned from, unsigned to)
 {
-    unsigned index = 0;
+    struct deploy_step step = plan->steps[from];
 
-    while (index < plan->count && plan->steps[index].kind != STEP_JOIN) {
-        index++;
+    memmove(&plan->steps[to + 1], &plan->steps[to], (from - to) * sizeof(step));
+    plan->steps[to] = step;
+}
+
+/* Steps of the same rank keep the order of the file. */
+static void sort_steps(const struct deploy_config *config, struct deploy_plan *plan)
+{
+    for (unsigned i = 1; i < plan->count; i++) {
+        unsigned to = i;
+
+        while (to > 0 && rank(config, &plan->steps[to - 1]) > rank(config, &plan->steps[i])) {
+            to--;
+        }
+        move_forward(plan, i, to);
     }
-    for (unsigned i = index; i < plan->count && plan->steps[i].kind == STEP_JOIN; i++) {
-        struct deploy_step step = plan->steps[i];
+}
 
-        if (node_kind_has_master_key(config->hosts[step.index].kind)) {
-            plan->steps[i] = plan->steps[index];
-            plan->steps[index++] = step;
+static bool adds_voter(const struct deploy_config *config, const struct deploy_step *step)
+{
+    return (step->kind == STEP_JOIN || step->kind == STEP_PROMOTE) &&
+           node_kind_votes(config->hosts[step->index].kind);
+}
+
+/* Demotions come last, so that the cluster can lose as many nodes as before. Only a cluster that
+ * has VOTERS_MAX voters needs a demotion before each new voter. */
+static void make_room_for_voters(const struct view *view, struct deploy_plan *plan)
+{
+    const json_t *nodes = json_object_get(view->cluster->status, "nodes");
+    unsigned voters = 0;
+
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
+        voters += node_kind_votes(deploy_json_kind(json_array_get(nodes, i)));
+    }
+    for (unsigned i = 0; i < plan->count; i++) {
+        unsigned demotion = i;
+
+        if (!adds_voter(view->config, &plan->steps[i])) {
+            continue;
+        }
+        while (demotion < plan->count && plan->steps[demotion].kind != STEP_DEMOTE) {
+            demotion++;
+        }
+        if (voters >= VOTERS_MAX && demotion < plan->count) {
+            move_forward(plan, demotion, i);
+            voters--;
+        } else {
+            voters++;
         }
     }
 }
@@ -293,19 +388,22 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     plan_hosts(&view, ret_plan);
     ret_plan->partial = view.member < config->host_count && cluster->status == NULL;
     if (!ret_plan->partial) {
+        plan_placement(&view, ret_plan);
         plan_partitions(&view, ret_plan);
         plan_clients(&view, ret_plan);
     }
     note_others(&view, ret_plan);
-    qsort(ret_plan->steps, ret_plan->count, sizeof(ret_plan->steps[0]), compare_steps);
-    join_witnesses_last(config, ret_plan);
+    sort_steps(config, ret_plan);
+    make_room_for_voters(&view, ret_plan);
 }
 
 /* ---- showing ---- */
 
 const char *deploy_step_place(const struct deploy_config *config, const struct deploy_step *step)
 {
-    return step->kind < STEP_PARTITION ? config->hosts[step->index].name : "cluster";
+    return step->kind < STEP_PREFER && step->kind != STEP_REPAIR_OFF
+               ? config->hosts[step->index].name
+               : "cluster";
 }
 
 static void partition_text(const struct deploy_partition *partition, const char *verb,
@@ -318,6 +416,29 @@ static void partition_text(const struct deploy_partition *partition, const char 
     }
     (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "%s partition %s: export %s, max staleness %s", verb,
                    partition->name, deploy_export_names[partition->export], staleness);
+}
+
+_Static_assert((REGION_NAME_LENGTH_MAX + 8u) * PREFERRED_REGIONS_MAX + 32u < DEPLOY_NOTE_ROOM,
+               "all preferred regions fit");
+
+static void prefer_text(const struct deploy_config *config, char ret_text[DEPLOY_NOTE_ROOM])
+{
+    size_t at = 0;
+
+    (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "prefer no region for the leader");
+    for (unsigned i = 0; i < config->preferred_count; i++) {
+        at += (size_t)snprintf(ret_text + at, DEPLOY_NOTE_ROOM - at, "%s %s",
+                               i == 0 ? "keep the leader in" : ", else", config->preferred[i]);
+    }
+}
+
+static void repair_text(const struct deploy_config *config, char ret_text[DEPLOY_NOTE_ROOM])
+{
+    char after[DURATION_TEXT_ROOM];
+
+    duration_text(config->repair_after_s, after);
+    (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,
+                   "let a replica take the vote of a node that is dead for %s", after);
 }
 
 void deploy_step_text(const struct deploy_config *config, const struct deploy_step *step,
@@ -345,9 +466,24 @@ void deploy_step_text(const struct deploy_config *config, const struct deploy_st
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "join the cluster as %s",
                        node_kind_name(config->hosts[step->index].kind));
         break;
+    case STEP_PROMOTE:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "promote the replica to an hsm node");
+        break;
+    case STEP_DEMOTE:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "demote the node to a replica");
+        break;
     case STEP_RECONFIGURE:
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,
                        "replace /etc/quadhsm/node.yaml, restart the node while it is drained");
+        break;
+    case STEP_PREFER:
+        prefer_text(config, ret_text);
+        break;
+    case STEP_REPAIR:
+        repair_text(config, ret_text);
+        break;
+    case STEP_REPAIR_OFF:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "switch repair off");
         break;
     case STEP_PARTITION:
         partition_text(&config->partitions[step->index], "make", ret_text);

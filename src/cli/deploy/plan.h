@@ -5,15 +5,21 @@
 
 #include "cli/deploy/host.h"
 
-/* The steps, in the order in which they are done. */
+/* The steps, in the order in which they are done. plan.c has exceptions for changes of the voters.
+ */
 enum deploy_step_kind {
     STEP_INSTALL,
     STEP_CHAOS,     /* install quadhsm-chaos */
     STEP_START,     /* with a new configuration */
     STEP_START_OLD, /* with the existing configuration */
     STEP_INIT,
+    STEP_REPAIR_OFF, /* before roles change, so that no repair changes them back */
     STEP_JOIN,
+    STEP_PROMOTE,
+    STEP_DEMOTE,
     STEP_RECONFIGURE, /* a node of the cluster */
+    STEP_PREFER,
+    STEP_REPAIR, /* after all nodes have their roles and have restarted */
     STEP_PARTITION,
     STEP_POLICY,
     STEP_CLIENT,
@@ -24,8 +30,8 @@ struct deploy_step {
     unsigned index; /* of the host, partition or client */
 };
 
-#define DEPLOY_STEPS_MAX (4u * NODES_MAX + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX)
-#define DEPLOY_NOTES_MAX 64u
+#define DEPLOY_STEPS_MAX (4u * NODES_MAX + 2u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX)
+#define DEPLOY_NOTES_MAX (4u * NODES_MAX + DEPLOY_CLIENTS_MAX)
 #define DEPLOY_NOTE_ROOM 800u
 
 struct deploy_plan {

@@ -50,21 +50,56 @@ int deploy_ask_cluster(const struct deploy *deploy, json_t **ret_status)
                : deploy_fail(deploy, failed, detail, "asking for the cluster's state failed");
 }
 
-/* Return true if every node other than @except takes part. */
-static bool all_answer(const json_t *status, const char *except)
+json_t *deploy_peek_cluster(const struct deploy *deploy)
+{
+    char detail[DEPLOY_DETAIL_ROOM];
+    int failed;
+
+    return try_cluster(deploy, detail, &failed);
+}
+
+bool deploy_is_replica(const json_t *status, const char *name)
+{
+    const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
+
+    return !node_kind_votes(deploy_json_kind(node)) &&
+           !json_is_true(json_object_get(node, "voter"));
+}
+
+static bool may_be_down(const struct deploy *deploy, const json_t *status, const char *name)
+{
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        if (deploy->absent[i] && strcmp(deploy->config->hosts[i].name, name) == 0) {
+            return deploy_is_replica(status, name);
+        }
+    }
+    return false;
+}
+
+/* A node's vote differs from its role until its join, promotion or demotion has ended. */
+static bool takes_part(const json_t *node)
+{
+    const char *state = deploy_json_text(node, "state");
+    enum node_kind kind = deploy_json_kind(node);
+
+    return (!node_kind_serves(kind) || strcmp(state, "ready") == 0 ||
+            strcmp(state, "drained") == 0) &&
+           json_is_true(json_object_get(node, "connected")) &&
+           json_is_true(json_object_get(node, "voter")) == node_kind_votes(kind);
+}
+
+/* Return true if every node other than @except takes part or may be down. */
+static bool all_answer(const struct deploy *deploy, const json_t *status, const char *except)
 {
     const json_t *nodes = json_object_get(status, "nodes");
     bool complete = json_array_size(nodes) > 0;
 
     for (size_t i = 0; i < json_array_size(nodes) && complete; i++) {
         const json_t *node = json_array_get(nodes, i);
-        const char *state = deploy_json_text(node, "state");
-        bool well = !node_kind_serves(node_kind_from_name(deploy_json_text(node, "role"))) ||
-                    strcmp(state, "ready") == 0 || strcmp(state, "drained") == 0;
+        const char *name = deploy_json_text(node, "node");
 
-        complete = (except != NULL && strcmp(deploy_json_text(node, "node"), except) == 0) ||
-                   (well && json_is_true(json_object_get(node, "connected")) &&
-                    json_is_true(json_object_get(node, "voter")));
+        complete = (except != NULL && strcmp(name, except) == 0) || takes_part(node) ||
+                   may_be_down(deploy, status, name);
     }
     return complete;
 }
@@ -101,8 +136,9 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
     json_t *status = try_cluster(deploy, detail, &failed);
     json_int_t progress = progress_of(status);
 
-    while (clock_monotonic_ms() - began_ms < (all_answer(status, except) ? SETTLE_MS : WAIT_MS) &&
-           !(all_answer(status, except) && (!healthy || is_healthy(status)))) {
+    while (clock_monotonic_ms() - began_ms <
+               (all_answer(deploy, status, except) ? SETTLE_MS : WAIT_MS) &&
+           !(all_answer(deploy, status, except) && (!healthy || is_healthy(status)))) {
         json_decref(status);
         thread_sleep_us(AGAIN_US);
         status = try_cluster(deploy, detail, &failed);
@@ -111,7 +147,7 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
             began_ms = clock_monotonic_ms();
         }
     }
-    if (!all_answer(status, except)) {
+    if (!all_answer(deploy, status, except)) {
         (void)snprintf(
             detail, sizeof(detail), "%s\n`quadhsm cluster status --config %s` shows more",
             status != NULL ? deploy_json_text(status, "verdict") : "no node can be asked",
@@ -216,7 +252,7 @@ static int undrain(struct deploy *deploy, const char *name)
     return status;
 }
 
-/* Return true if another hsm node is ready to take over. */
+/* Return true if another node is ready to take over. */
 static bool others_serve(const json_t *status, const char *name)
 {
     const json_t *nodes = json_object_get(status, "nodes");
@@ -235,14 +271,12 @@ static bool others_serve(const json_t *status, const char *name)
 /* Can any node be asked? If all are down, nothing can be drained, and a restart can only help. */
 static bool anybody_answers(struct deploy *deploy)
 {
-    char detail[DEPLOY_DETAIL_ROOM];
-    int failed;
-    json_t *status = try_cluster(deploy, detail, &failed);
+    json_t *status = deploy_peek_cluster(deploy);
     bool answered;
 
     for (unsigned i = 1; status == NULL && i < ASK_TRIES; i++) {
         thread_sleep_us(AGAIN_US);
-        status = try_cluster(deploy, detail, &failed);
+        status = deploy_peek_cluster(deploy);
     }
     answered = status != NULL;
     json_decref(status);

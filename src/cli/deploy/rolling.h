@@ -10,8 +10,13 @@
 
 /* Ask for the cluster's state. *ret_status: json_decref(). */
 int deploy_ask_cluster(const struct deploy *deploy, json_t **ret_status);
-/* Wait until all nodes except @except (may be NULL) answer. With @healthy, also wait until the
- * cluster is healthy. The wait continues while a node catches up. *ret_status may be NULL. */
+/* The same without a report. Returns NULL if no node can be asked. Owns: json_decref(). */
+json_t *deploy_peek_cluster(const struct deploy *deploy);
+/* Does @status have a replica of this name, which has no vote left from a demotion? */
+bool deploy_is_replica(const json_t *status, const char *name);
+/* Wait until all nodes answer, except @except (may be NULL) and absent replicas. With @healthy,
+ * also wait until the cluster is healthy. The wait continues while a node catches up. *ret_status
+ * may be NULL. */
 int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy,
                          json_t **ret_status);
 

@@ -5,7 +5,8 @@
 
 /* $version is that of the packages here, or empty. $mark is the first line of generated files. The
  * wanted node.yaml comes on standard input. It has a key file, which opens nothing after `node
- * rekey`, so a file with another unlock method is never replaced. */
+ * rekey`, so a file with another unlock method is never replaced. The choice between hsm and
+ * replica counts only for joining, so it is no reason to restart a member. */
 #define DEPLOY_SCRIPT_LOOK                                                                       \
     "set -u\n"                                                                                   \
     "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                       \
@@ -14,8 +15,10 @@
     "command -v dpkg-query >/dev/null && command -v systemctl >/dev/null ||\n"                   \
     "    fail 'this is no Debian with systemd'\n"                                                \
     "file=/etc/quadhsm/node.yaml\n"                                                              \
+    "alike=\n"                                                                                   \
+    "[ ! -e /var/lib/quadhsm/identity ] || alike='s/^role: replica$/role: hsm/'\n"               \
     "if [ ! -e $file ]; then config=none\n"                                                      \
-    "elif cmp -s - $file; then config=same\n"                                                    \
+    "elif [ \"$(sed \"$alike\")\" = \"$(sed \"$alike\" $file)\" ]; then config=same\n"           \
     "elif grep -Eq '^[^#]*method: *.?(member|passphrase)' $file; then config=foreign\n"          \
     "elif head -n 1 $file | grep -qxF -- \"$mark\"; then config=old\n"                           \
     "else config=foreign; fi\n"                                                                  \

@@ -158,6 +158,11 @@ const char *deploy_json_text(const json_t *object, const char *key)
     return text != NULL ? text : "";
 }
 
+enum node_kind deploy_json_kind(const json_t *node)
+{
+    return node_kind_from_name(deploy_json_text(node, "role"));
+}
+
 const json_t *deploy_json_find(const json_t *list, const char *key, const char *name)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {

@@ -17,6 +17,7 @@ struct deploy {
     struct deploy_packages packages; /* empty until deploy_open_packages() */
     bool back;                       /* the packages are those of --back */
     bool looks_as_user;              /* `cluster status` also logs in */
+    bool absent[NODES_MAX];          /* hosts for which nobody waits while they are replicas */
     bool asked;                      /* for @password */
     struct secret *password; /* of the officer or the officer's key; NULL: the key has none */
 };
@@ -69,6 +70,8 @@ void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAI
 
 /* Returns "" if there is no such text. */
 const char *deploy_json_text(const json_t *object, const char *key);
+/* The present kind of a node of `cluster status` or `node status`. */
+enum node_kind deploy_json_kind(const json_t *node);
 /* Return the element of @list whose text @key is @name, or NULL. */
 const json_t *deploy_json_find(const json_t *list, const char *key, const char *name);
 

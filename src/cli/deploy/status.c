@@ -19,7 +19,20 @@ static bool is_well(const struct deploy_seen *seen)
     return strcmp(seen->state, "ready") == 0;
 }
 
-static void print_hosts(const struct deploy *deploy, const struct deploy_seen *seen)
+/* A promotion or a repair may have changed the role that the file gives. */
+static enum node_kind kind_of(const struct deploy_host *host, const struct deploy_seen *seen,
+                              const json_t *state)
+{
+    const json_t *node = deploy_json_find(json_object_get(state, "nodes"), "node", host->name);
+
+    if (node != NULL) {
+        return deploy_json_kind(node);
+    }
+    return is_well(seen) ? seen->kind : host->kind;
+}
+
+static void print_hosts(const struct deploy *deploy, const struct deploy_seen *seen,
+                        const json_t *state)
 {
     static const char *const heads[] = {"host",    "region", "role", "package",
                                         "service", "node",   "",     NULL};
@@ -28,10 +41,16 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
     table_init(&table, heads);
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         const struct deploy_host *host = &deploy->config->hosts[i];
+        enum node_kind kind = kind_of(host, &seen[i], state);
 
         table_cell(&table, STYLE_BOLD, "%s", host->name);
         table_cell(&table, STYLE_PLAIN, "%s", host->region);
-        table_cell(&table, STYLE_PLAIN, "%s", node_kind_name(host->kind));
+        if (kind == host->kind) {
+            table_cell(&table, STYLE_PLAIN, "%s", node_kind_name(kind));
+        } else {
+            table_cell(&table, STYLE_WARN, "%s (file: %s)", node_kind_name(kind),
+                       node_kind_name(host->kind));
+        }
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].version[0] != '\0' ? seen[i].version : "-");
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].service[0] != '\0' ? seen[i].service : "-");
         table_cell(&table, is_well(&seen[i]) ? STYLE_GOOD : STYLE_WARN, "%s", health(&seen[i]));
@@ -47,7 +66,8 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
     }
 }
 
-static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen *seen)
+static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen *seen,
+                          const json_t *state)
 {
     json_t *hosts = json_array();
 
@@ -56,8 +76,9 @@ static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen 
 
         (void)json_array_append_new(
             hosts,
-            json_pack("{s:o, s:o, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "host",
+            json_pack("{s:o, s:o, s:s, s:s, s:b, s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "host",
                       cli_json_text(host->name), "region", cli_json_text(host->region), "role",
+                      node_kind_name(kind_of(host, &seen[i], state)), "role_in_file",
                       node_kind_name(host->kind), "reached", (int)seen[i].reached, "package",
                       cli_json_text(seen[i].version), "service", cli_json_text(seen[i].service),
                       "state", cli_json_text(seen[i].state), "version",
@@ -75,10 +96,10 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen)
     if (deploy->cli->output.json) {
         output_json(&deploy->cli->output,
                     json_pack("{s:o, s:o, s:o}", "cluster", cli_json_text(deploy->config->cluster),
-                              "hosts", hosts_json(deploy, seen), "status",
+                              "hosts", hosts_json(deploy, seen, state), "status",
                               state != NULL ? json_incref(state) : json_null()));
     } else {
-        print_hosts(deploy, seen);
+        print_hosts(deploy, seen, state);
         if (state != NULL) {
             output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
                        deploy_json_text(state, "verdict"));

@@ -16,18 +16,44 @@ struct upgrade {
 /* ---- which hosts, in which order ---- */
 
 /* A node that is down, or that an earlier run left drained, goes first, because the other upgrades
- * wait for all nodes. Witnesses follow, because they serve no clients. The leader is last, so that
- * leadership moves only once. */
-static unsigned rank(const struct upgrade *upgrade, unsigned index)
+ * wait for it. Witnesses follow, because they serve no clients. A build that fails at a replica
+ * costs no vote. The leader is last, so that leadership moves as seldom as possible. */
+enum rank { RANK_DOWN, RANK_ABSENT, RANK_WITNESS, RANK_REPLICA, RANK_FOLLOWER, RANK_LEADER };
+
+static enum rank rank(const struct upgrade *upgrade, unsigned index)
 {
     const struct deploy_seen *seen = &upgrade->seen[index];
 
-    if (seen->state[0] == '\0' || deploy_is_interrupted(upgrade->deploy, index)) {
-        return 0;
+    if (upgrade->deploy->absent[index]) {
+        return RANK_ABSENT;
     }
-    return !node_kind_serves(upgrade->deploy->config->hosts[index].kind) ? 1
-           : seen->leading                                               ? 3
-                                                                         : 2;
+    if (seen->state[0] == '\0' || deploy_is_interrupted(upgrade->deploy, index)) {
+        return RANK_DOWN;
+    }
+    if (!node_kind_may_lead(seen->kind)) {
+        return node_kind_votes(seen->kind) ? RANK_WITNESS : RANK_REPLICA;
+    }
+    return seen->leading ? RANK_LEADER : RANK_FOLLOWER;
+}
+
+/* Replicas that are down before the upgrade do not hold it up. The node at which an earlier run
+ * stopped is no such replica, because the new build may be the cause. Only the cluster knows the
+ * role of a node that is down. */
+static void find_absent(struct upgrade *upgrade)
+{
+    struct deploy *deploy = upgrade->deploy;
+    json_t *state = NULL;
+
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        if (upgrade->seen[i].state[0] != '\0' || deploy_is_interrupted(deploy, i)) {
+            continue;
+        }
+        if (state == NULL && deploy_can_ask(deploy, upgrade->seen)) {
+            state = deploy_peek_cluster(deploy);
+        }
+        deploy->absent[i] = deploy_is_replica(state, deploy->config->hosts[i].name);
+    }
+    json_decref(state);
 }
 
 static bool needs_packages(const struct upgrade *upgrade, unsigned index)
@@ -41,10 +67,11 @@ static bool needs_packages(const struct upgrade *upgrade, unsigned index)
 
 static void choose_hosts(struct upgrade *upgrade)
 {
-    for (unsigned wanted = 0; wanted <= 3; wanted++) {
+    for (enum rank wanted = RANK_DOWN; wanted <= RANK_LEADER; wanted++) {
         for (unsigned i = 0; i < upgrade->deploy->config->host_count; i++) {
-            if (rank(upgrade, i) == wanted &&
-                (wanted == 0 || needs_packages(upgrade, i) || upgrade->seen[i].former_build)) {
+            if (upgrade->seen[i].reached && rank(upgrade, i) == wanted &&
+                (wanted <= RANK_ABSENT || needs_packages(upgrade, i) ||
+                 upgrade->seen[i].former_build)) {
                 upgrade->order[upgrade->count++] = i;
             }
         }
@@ -60,6 +87,9 @@ static int check_hosts(const struct upgrade *upgrade)
         const struct deploy_seen *seen = &upgrade->seen[i];
         const char *name = deploy->config->hosts[i].name;
 
+        if (!seen->reached) {
+            continue;
+        }
         if (seen->version[0] == '\0' || !deploy_seen_member(seen)) {
             status = deploy_fail(deploy, EXIT_FAILED, "add it with `quadhsm deploy apply`",
                                  "%s is not a node of the cluster yet", name);
@@ -93,7 +123,7 @@ static int change_host(struct deploy *deploy, unsigned index, void *data)
         status = deploy_start(deploy, chosen, no_configs);
     }
     if (status == EXIT_DONE) {
-        status = deploy_look(deploy, upgrade->seen);
+        status = deploy_look_at(deploy, index, &upgrade->seen[index]);
     }
     if (status != EXIT_DONE) {
         return status;
@@ -132,6 +162,7 @@ static int change_hosts(struct upgrade *upgrade)
         const char *name = deploy->config->hosts[upgrade->order[i]].name;
         struct progress *progress = progress_begin(&deploy->cli->output, true, name);
 
+        deploy->absent[upgrade->order[i]] = false;
         status = deploy_cycle(deploy, upgrade->order[i], change_host, upgrade);
         progress_end(progress);
         if (status == EXIT_DONE) {
@@ -149,6 +180,7 @@ static int change_hosts(struct upgrade *upgrade)
 static void say_plan(const struct upgrade *upgrade)
 {
     const struct deploy *deploy = upgrade->deploy;
+    unsigned replicas = deploy_config_count(deploy->config, NODE_KIND_REPLICA, NULL);
     int width = 0;
 
     output_say(&deploy->cli->output, "cluster %s: %s to %s, one node after the other",
@@ -164,10 +196,28 @@ static void say_plan(const struct upgrade *upgrade)
                    deploy->config->hosts[upgrade->order[i]].name,
                    upgrade->seen[upgrade->order[i]].version);
     }
-    if (upgrade->count > 0 && deploy->config->host_count <= 2) {
-        output_say(&deploy->cli->output, "note: changes wait while a node restarts");
+    if (upgrade->count > 0 && deploy->config->host_count - replicas <= 2) {
+        output_say(&deploy->cli->output, "note: changes wait while a %s restarts",
+                   replicas > 0 ? "voter" : "node");
     }
     (void)fflush(deploy->cli->output.out);
+}
+
+/* The upgrade is incomplete if it has passed over replicas whose hosts were not reached. */
+static int check_complete(struct upgrade *upgrade)
+{
+    struct deploy *deploy = upgrade->deploy;
+    int status;
+
+    memset(deploy->absent, 0, sizeof(deploy->absent));
+    status = deploy_check_reached(deploy, upgrade->seen);
+    if (status != EXIT_DONE) {
+        output_say(
+            &deploy->cli->output,
+            "all other nodes run %s. Run the same command again when ssh reaches all replicas",
+            deploy->packages.version);
+    }
+    return status;
 }
 
 static int finish(struct upgrade *upgrade)
@@ -207,6 +257,7 @@ static int run(struct upgrade *upgrade)
     int status = deploy_look(deploy, upgrade->seen);
 
     if (status == EXIT_DONE) {
+        find_absent(upgrade);
         status = check_hosts(upgrade);
     }
     if (status == EXIT_DONE && !deploy_has_client(deploy)) {
@@ -227,6 +278,9 @@ static int run(struct upgrade *upgrade)
     }
     if (status == EXIT_DONE) {
         status = deploy_end_cycles(deploy, &ended);
+    }
+    if (status == EXIT_DONE) {
+        status = check_complete(upgrade);
     }
     return status == EXIT_DONE ? finish(upgrade) : status;
 }

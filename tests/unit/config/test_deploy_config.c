@@ -57,8 +57,8 @@ static void survives(const char *text, const char *wanted)
 
 START_TEST(examples_load_and_their_hosts_get_valid_configurations)
 {
-    static const char *const names[] = {"pair", "quad", "quad-witness"};
-    static const unsigned counts[] = {3, 4, 5};
+    static const char *const names[] = {"pair", "quad", "quad-witness", "four-regions"};
+    static const unsigned counts[] = {3, 4, 5, 8};
     const char *top = getenv("top_srcdir");
     struct deploy_config *config = NULL;
     char path[4096];
@@ -195,21 +195,86 @@ START_TEST(what_a_layout_survives_is_told)
 }
 END_TEST
 
+/* Each host has all keys, and a region of its own until there are NODES_MAX regions. */
+static const char *large_file(unsigned hosts, unsigned voters, unsigned preferred)
+{
+    static char text[CONFIG_FILE_SIZE_MAX];
+    FILE *file = fmemopen(text, sizeof(text), "w");
+
+    (void)fputs("cluster: t\nrepair_after: 1m\nregions:\n", file);
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        (void)fprintf(file, "- r%u\n", i);
+    }
+    (void)fputs("prefer:\n", file);
+    for (unsigned i = 0; i < preferred; i++) {
+        (void)fprintf(file, "- r%u\n", i);
+    }
+    (void)fputs("hosts:\n", file);
+    for (unsigned i = 0; i < hosts; i++) {
+        (void)fprintf(file,
+                      "- {name: n%u, region: r%u, address: 10.0.0.%u, role: %s, listen: 0.0.0.0, "
+                      "ssh: {host: h, user: u, port: 1, identity: i, config: c, sudo: true}}\n",
+                      i, i % NODES_MAX, i + 1, i < voters ? "hsm" : "replica");
+    }
+    ck_assert_int_eq(fclose(file), 0);
+    return text;
+}
+
 START_TEST(limits_hold_on_both_sides)
 {
-    char text[8192] = "cluster: t\nregions: [e]\nhosts:\n";
-    struct deploy_config *config;
-    size_t at = strlen(text);
+    struct deploy_config *config =
+        takes("d.yaml", large_file(NODES_MAX, VOTERS_MAX, PREFERRED_REGIONS_MAX));
 
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        at += (size_t)snprintf(text + at, sizeof(text) - at,
-                               "- {name: n%u, region: e, address: 10.0.0.%u}\n", i, i + 1);
-    }
-    config = takes("d.yaml", text);
     ck_assert_uint_eq(config->host_count, NODES_MAX);
     deploy_config_free(config);
-    (void)snprintf(text + at, sizeof(text) - at, "- {name: x, region: e, address: 10.0.1.1}\n");
-    REFUSES(text, "hosts: has 17 entries; write 1 to 16");
+    REFUSES(large_file(NODES_MAX + 1, 3, 1), "hosts: has 65 entries; write 1 to 64");
+    REFUSES(large_file(NODES_MAX, VOTERS_MAX + 1, 1), "hosts: have 17 voters");
+    REFUSES(large_file(NODES_MAX, 3, PREFERRED_REGIONS_MAX + 1), "prefer: has 17 entries");
+    deploy_config_free(takes("d.yaml", HEAD ALPHA "repair_after: 5s\n"));
+    deploy_config_free(takes("d.yaml", HEAD ALPHA "repair_after: 30d\n"));
+    REFUSES(HEAD ALPHA "repair_after: 4s\n", "write off, or 5 seconds to 30 days");
+    REFUSES(HEAD ALPHA "repair_after: 30d1s\n", "is not a time for repairs");
+}
+END_TEST
+
+#define RHO "- {name: rho, region: west, address: 10.0.0.7, role: replica}\n"
+
+START_TEST(replicas_do_not_count_as_voters)
+{
+    REFUSES(HEAD RHO, "hosts: have no node that can lead");
+    REFUSES(HEAD RHO OMEGA, "hosts: have no node that can lead");
+    REFUSES(HEAD ALPHA RHO OMEGA, "hosts: need more hsm nodes than witnesses");
+    survives(HEAD ALPHA RHO, "with one host lost: keys can be used, changes wait; with one region "
+                             "lost: keys can be used, changes wait. Replicas do not vote. Changes "
+                             "go on if each region has fewer than half of the voters");
+}
+END_TEST
+
+static bool is_cross_region(const char *text)
+{
+    struct deploy_config *config = takes("d.yaml", text);
+    bool cross_region = config->cross_region;
+
+    deploy_config_free(config);
+    return cross_region;
+}
+
+START_TEST(far_replicas_change_the_timing_only_with_repair)
+{
+    ck_assert(!is_cross_region(HEAD ALPHA RHO));
+    ck_assert(!is_cross_region(HEAD ALPHA RHO "repair_after: off\n"));
+    ck_assert(is_cross_region(HEAD ALPHA RHO "repair_after: 10m\n"));
+    ck_assert(is_cross_region(HEAD ALPHA BETA RHO));
+    ck_assert(is_cross_region(HEAD ALPHA)); /* released builds count an empty region */
+}
+END_TEST
+
+START_TEST(preferred_regions_must_be_able_to_lead)
+{
+    REFUSES(HEAD ALPHA RHO "prefer: [east, est, west, east]\n",
+            "prefer[2]: \"est\" has no host that can lead",
+            "prefer[3]: \"west\" has no host that can lead", "prefer[4]: \"east\" is there twice");
+    deploy_config_free(takes("d.yaml", HEAD ALPHA RHO "prefer: [west]\nrepair_after: 1h\n"));
 }
 END_TEST
 
@@ -218,7 +283,7 @@ TEST_MAIN()
     Suite *suite = suite_create("deploy_config");
     TCase *tcase = tcase_create("deploy_config");
 
-    tcase_add_loop_test(tcase, examples_load_and_their_hosts_get_valid_configurations, 0, 3);
+    tcase_add_loop_test(tcase, examples_load_and_their_hosts_get_valid_configurations, 0, 4);
     tcase_add_test(tcase, small_file_gets_the_defaults);
     tcase_add_test(tcase, host_inherits_ssh_and_may_differ);
     tcase_add_test(tcase, all_problems_are_named_with_their_lines);
@@ -227,6 +292,9 @@ TEST_MAIN()
     tcase_add_test(tcase, useless_layouts_are_refused);
     tcase_add_test(tcase, what_a_layout_survives_is_told);
     tcase_add_test(tcase, limits_hold_on_both_sides);
+    tcase_add_test(tcase, replicas_do_not_count_as_voters);
+    tcase_add_test(tcase, far_replicas_change_the_timing_only_with_repair);
+    tcase_add_test(tcase, preferred_regions_must_be_able_to_lead);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -342,7 +342,7 @@ END_TEST
 START_TEST(choices_name_what_may_be_written)
 {
     refuses(SMALL "role: leader\n",
-            "n.yaml:10: role: \"leader\" is not an allowed value; write hsm or witness");
+            "n.yaml:10: role: \"leader\" is not an allowed value; write hsm or witness or replica");
     refuses(SMALL "timing: fast\n",
             "n.yaml:10: timing: \"fast\" is not an allowed value; write region or cross-region");
     refuses(SMALL "log: verbose\n", "n.yaml:10: log: \"verbose\" is not an allowed value; write "
@@ -441,7 +441,7 @@ END_TEST
 
 START_TEST(many_mistakes_end_with_a_line_that_says_so)
 {
-    char text[8192] = "";
+    char text[16 * DOCUMENT_ENTRIES_MAX] = "";
     size_t at = 0;
     struct node_config *config = NULL;
     char *error = NULL;
@@ -461,7 +461,7 @@ START_TEST(many_mistakes_end_with_a_line_that_says_so)
     ck_assert_ptr_nonnull(strstr(error, "\nn.yaml: there are more problems; fix these first"));
     free(error);
     at += (size_t)snprintf(text + at, sizeof(text) - at, "one: 1\n");
-    refuses(text, "n.yaml:512: has more keys than any configuration needs");
+    refuses(text, "n.yaml:2048: has more keys than any configuration needs");
 }
 END_TEST
 
@@ -540,6 +540,17 @@ START_TEST(a_pasted_key_is_refused_and_not_shown)
 }
 END_TEST
 
+START_TEST(replica_needs_client_and_unlock)
+{
+    struct node_config *config = takes(HEAD PEER CLIENT UNLOCK "role: replica\n");
+
+    ck_assert_int_eq(config->kind, NODE_KIND_REPLICA);
+    node_config_free(config);
+    refuses(HEAD PEER UNLOCK "role: replica\n", "n.yaml:1: client: is missing");
+    refuses(HEAD PEER CLIENT "role: replica\n", "n.yaml:1: unlock: is missing");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("node_config");
@@ -572,6 +583,7 @@ TEST_MAIN()
     tcase_add_test(parse, what_is_not_yaml_is_named_with_its_line);
     tcase_add_test(parse, a_file_cannot_forge_lines_of_the_message);
     tcase_add_test(parse, many_mistakes_end_with_a_line_that_says_so);
+    tcase_add_test(parse, replica_needs_client_and_unlock);
     suite_add_tcase(suite, parse);
     tcase_add_checked_fixture(file, make_dir, remove_dir);
     tcase_add_test(file, file_of_the_largest_size_is_taken_and_one_byte_more_refused);

@@ -40,9 +40,11 @@ static void teardown(void)
     deploy_config_free(config);
 }
 
-/* Makes all three hosts and the cluster match the file. */
+/* Makes all hosts and the cluster match the file. */
 static void be_complete(void)
 {
+    json_t *nodes = json_array();
+
     for (unsigned i = 0; i < config->host_count; i++) {
         seen[i] = (struct deploy_seen){
             .reached = true,
@@ -53,10 +55,10 @@ static void be_complete(void)
             .cluster_id = "ab",
         };
         (void)snprintf(seen[i].node, sizeof(seen[i].node), "%s", config->hosts[i].name);
+        (void)json_array_append_new(nodes, json_pack("{s:s, s:s}", "node", seen[i].node, "role",
+                                                     node_kind_name(config->hosts[i].kind)));
     }
-    cluster.status = json_loads(
-        "{\"nodes\": [{\"node\": \"alpha\"}, {\"node\": \"beta\"}, {\"node\": \"omega\"}]}", 0,
-        NULL);
+    cluster.status = json_pack("{s:o}", "nodes", nodes);
     cluster.partitions = json_loads(
         "[{\"name\": \"web\", \"export\": \"wrapped\", \"max_staleness_s\": 600}]", 0, NULL);
     cluster.clients =
@@ -100,7 +102,7 @@ START_TEST(interrupted_run_goes_on)
 {
     be_complete();
     (void)snprintf(seen[2].state, sizeof(seen[2].state), "uninitialized");
-    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 1);
+    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 2);
     (void)json_array_clear(cluster.clients);
     make(true);
     ck_assert_uint_eq(plan.count, 2);
@@ -215,6 +217,124 @@ START_TEST(chaos_without_packages_is_a_conflict)
 }
 END_TEST
 
+/* Describes the hosts n0, n1, ... with one letter of @roles for each. */
+static void describe(const char *roles, const char *more)
+{
+    char text[8192], *error = NULL;
+    int at = snprintf(text, sizeof(text), "cluster: test\nregions: [e, w]\n%s\nhosts:\n", more);
+
+    for (unsigned i = 0; roles[i] != '\0'; i++) {
+        at += snprintf(text + at, sizeof(text) - (size_t)at,
+                       "- {name: n%u, region: %c, address: 10.0.0.%u, role: %s}\n", i, "ew"[i % 2],
+                       i + 1,
+                       roles[i] == 'h'   ? "hsm"
+                       : roles[i] == 'r' ? "replica"
+                                         : "witness");
+    }
+    deploy_config_free(config);
+    ck_assert_int_eq(deploy_config_parse("d.yaml",
+                                         (struct bytes){(const uint8_t *)text, (size_t)at}, &config,
+                                         &error),
+                     QH_OK);
+}
+
+/* Returns the place and the first word of each step after the start of the nodes. */
+static const char *steps_for(const char *roles, const char *more)
+{
+    static char all[2048];
+    char text[DEPLOY_NOTE_ROOM];
+    size_t at = 0;
+
+    describe(roles, more);
+    make(cluster.status != NULL);
+    all[0] = '\0';
+    for (unsigned i = 0; i < plan.count; i++) {
+        deploy_step_text(config, &plan.steps[i], "2", text);
+        if (plan.steps[i].kind >= STEP_INIT) {
+            at += (size_t)snprintf(all + at, sizeof(all) - at, "%s%s %.*s", at > 0 ? ", " : "",
+                                   deploy_step_place(config, &plan.steps[i]),
+                                   (int)strcspn(text, " "), text);
+        }
+    }
+    return all;
+}
+
+START_TEST(replica_never_makes_the_cluster)
+{
+    ck_assert_str_eq(steps_for("rwhh", "prefer: [e]\nrepair_after: 10m"),
+                     "n2 make, n0 join, n3 join, n1 join, cluster keep, cluster let");
+}
+END_TEST
+
+START_TEST(promotions_precede_witnesses_and_demotions)
+{
+    describe("hrr", "");
+    be_complete();
+    ck_assert_str_eq(steps_for("hrr", ""), "");
+    ck_assert_str_eq(steps_for("rhhw", "repair_after: 10m"),
+                     "n1 promote, n2 promote, n3 join, n0 demote, cluster let");
+}
+END_TEST
+
+START_TEST(demotion_makes_room_for_a_17th_voter)
+{
+    describe("hhhhhhhhhhhhhhhrr", "");
+    be_complete();
+    ck_assert_str_eq(steps_for("rrrhhhhhhhhhhhhhhh", ""),
+                     "n17 join, n0 demote, n15 promote, n1 demote, n16 promote, n2 demote");
+}
+END_TEST
+
+START_TEST(roles_stay_while_repair_is_on)
+{
+    describe("hhr", "");
+    be_complete();
+    (void)json_object_set_new(cluster.status, "repair_after_s", json_integer(600));
+    ck_assert_str_eq(steps_for("hrh", ""), "");
+    ck_assert_uint_eq(plan.note_count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.notes[0], "`quadhsm node demote n1`"));
+    ck_assert_str_eq(steps_for("hrh", "repair_after: 10m"), "");
+    ck_assert_str_eq(steps_for("hrh", "repair_after: 1h"), "cluster let");
+    ck_assert_str_eq(steps_for("hrh", "repair_after: off"),
+                     "cluster switch, n2 promote, n1 demote");
+}
+END_TEST
+
+START_TEST(preference_changes_only_if_the_file_has_another)
+{
+    describe("hh", "");
+    be_complete();
+    ck_assert_str_eq(steps_for("hh", "prefer: []\nrepair_after: off"), "");
+    (void)json_object_set_new(cluster.status, "preferred", json_pack("[s, s]", "e", "w"));
+    ck_assert_str_eq(steps_for("hh", ""), "");
+    ck_assert_str_eq(steps_for("hh", "prefer: [e, w]"), "");
+    ck_assert_str_eq(steps_for("hh", "prefer: [w, e]"), "cluster keep");
+    ck_assert_str_eq(steps_for("hh", "prefer: [e]"), "cluster keep");
+    ck_assert_str_eq(steps_for("hh", "prefer: []"), "cluster prefer");
+}
+END_TEST
+
+START_TEST(witness_never_changes_its_role)
+{
+    describe("hhwr", "");
+    be_complete();
+    ck_assert_str_eq(steps_for("hhrw", ""), "");
+    ck_assert_uint_eq(plan.conflict_count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "witness, which cannot change to replica"));
+}
+END_TEST
+
+START_TEST(largest_cluster_has_room_for_its_steps)
+{
+    char roles[NODES_MAX + 1] = "";
+
+    memset(roles, 'r', NODES_MAX);
+    memset(roles, 'h', VOTERS_MAX);
+    (void)steps_for(roles, "chaos: true\nprefer: [e]\nrepair_after: 10m");
+    ck_assert_uint_eq(plan.count, 4 * NODES_MAX + 2);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("deploy_plan");
@@ -232,6 +352,13 @@ TEST_MAIN()
     tcase_add_test(tcase, chaos_is_installed_on_hosts_of_this_build_that_lack_it);
     tcase_add_test(tcase, new_hosts_get_chaos_before_they_start);
     tcase_add_test(tcase, chaos_without_packages_is_a_conflict);
+    tcase_add_test(tcase, replica_never_makes_the_cluster);
+    tcase_add_test(tcase, promotions_precede_witnesses_and_demotions);
+    tcase_add_test(tcase, demotion_makes_room_for_a_17th_voter);
+    tcase_add_test(tcase, roles_stay_while_repair_is_on);
+    tcase_add_test(tcase, preference_changes_only_if_the_file_has_another);
+    tcase_add_test(tcase, witness_never_changes_its_role);
+    tcase_add_test(tcase, largest_cluster_has_room_for_its_steps);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

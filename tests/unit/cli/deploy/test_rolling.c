@@ -1,7 +1,8 @@
-/* Tests how long a deployment waits for a node that catches up. */
+/* Tests for which nodes a deployment waits and how long, and how many hosts it asks at once. */
 #include "cli/deploy/rolling.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/os/thread.h"
@@ -11,6 +12,8 @@
 
 static uint64_t fake_ms; /* 0 in the other suites, which have the real clock and processes */
 static unsigned percent_max;
+static const char *answer; /* of each program, if it is not NULL */
+static unsigned parallel_max;
 
 TEST_WRAPS(clock_monotonic_ms);
 __typeof__(clock_monotonic_ms) __real_clock_monotonic_ms;
@@ -41,6 +44,13 @@ enum qh_err __wrap_process_run_all(struct process_run *runs, unsigned count,
     if (fake_ms == 0) {
         return __real_process_run_all(runs, count, listener);
     }
+    parallel_max = count > parallel_max ? count : parallel_max;
+    if (answer != NULL) {
+        for (unsigned i = 0; i < count; i++) {
+            runs[i].out = strdup(answer);
+        }
+        return QH_OK;
+    }
     percent = percent < percent_max ? percent : percent_max;
     ck_assert_int_gt(
         asprintf(&runs->out,
@@ -52,11 +62,13 @@ enum qh_err __wrap_process_run_all(struct process_run *runs, unsigned count,
     return QH_OK;
 }
 
-static int await(unsigned percent)
+static struct deploy_config config = {.host_count = NODES_MAX, .hosts = {{.name = "rho"}}};
+
+static int await(unsigned percent, bool absent)
 {
     static char client[] = "client.yaml";
     struct cli cli = {.output.err = fopen("/dev/null", "we")};
-    struct deploy deploy = {.cli = &cli, .client = client};
+    struct deploy deploy = {.cli = &cli, .client = client, .config = &config, .absent = {absent}};
     int status;
 
     fake_ms = 1;
@@ -68,14 +80,59 @@ static int await(unsigned percent)
 
 START_TEST(the_wait_continues_while_a_node_catches_up)
 {
-    ck_assert_int_eq(await(100), EXIT_DONE);
+    ck_assert_int_eq(await(100, false), EXIT_DONE);
 }
 END_TEST
 
 START_TEST(the_wait_ends_a_minute_after_the_last_progress)
 {
-    ck_assert_int_eq(await(40), EXIT_FAILED);
+    ck_assert_int_eq(await(40, false), EXIT_FAILED);
     ck_assert_uint_eq(fake_ms / 1000, 40 * MS_PER_PERCENT / 1000 + 60);
+}
+END_TEST
+
+static bool passes(const char *role, bool voter, bool connected, bool absent)
+{
+    static char text[200];
+
+    (void)snprintf(text, sizeof(text),
+                   "{\"nodes\": [{\"node\": \"rho\", \"role\": \"%s\", \"voter\": %s, "
+                   "\"connected\": %s, \"state\": \"ready\"}]}",
+                   role, voter ? "true" : "false", connected ? "true" : "false");
+    answer = text;
+    return await(100, absent) == EXIT_DONE;
+}
+
+START_TEST(the_wait_ends_when_the_vote_fits_the_role)
+{
+    ck_assert(passes("replica", false, true, false));
+    ck_assert(!passes("replica", true, true, false));
+    ck_assert(!passes("hsm", false, true, false));
+}
+END_TEST
+
+START_TEST(only_an_absent_replica_may_be_down)
+{
+    ck_assert(passes("replica", false, false, true));
+    ck_assert(!passes("replica", false, false, false));
+    ck_assert(!passes("replica", true, false, true));
+    ck_assert(!passes("hsm", true, false, true));
+}
+END_TEST
+
+START_TEST(all_hosts_are_asked_in_groups)
+{
+    static struct deploy_seen seen[NODES_MAX];
+    const struct deploy deploy = {.config = &config};
+
+    fake_ms = 1;
+    answer = "version=2\n";
+    config.host_count = NODES_MAX - 1;
+    ck_assert_int_eq(deploy_look(&deploy, seen), EXIT_DONE);
+    ck_assert_uint_eq(parallel_max, DEPLOY_PARALLEL_MAX);
+    for (unsigned i = 0; i < config.host_count; i++) {
+        ck_assert_str_eq(seen[i].version, "2");
+    }
 }
 END_TEST
 
@@ -86,6 +143,9 @@ TEST_MAIN()
 
     tcase_add_test(tcase, the_wait_continues_while_a_node_catches_up);
     tcase_add_test(tcase, the_wait_ends_a_minute_after_the_last_progress);
+    tcase_add_test(tcase, the_wait_ends_when_the_vote_fits_the_role);
+    tcase_add_test(tcase, only_an_absent_replica_may_be_down);
+    tcase_add_test(tcase, all_hosts_are_asked_in_groups);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
