@@ -98,7 +98,7 @@ static void subtract_lasting(const struct plan *plan, const bool lost[NODES_MAX]
     }
 }
 
-/* On success, @fault has the names of nodes in place of "leader". */
+/* On success, @fault has the names of nodes in place of roles. */
 static bool may_begin(const struct plan *plan, struct fault *fault, bool ret_hit[NODES_MAX],
                       char ret_why[JUDGE_WHY_ROOM])
 {

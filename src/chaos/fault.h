@@ -53,6 +53,7 @@ struct fault {
     bool root_disk; /* permission to fill the root file system */
     int64_t amount; /* in the unit of the kind; 0 if the kind has no amount */
     uint32_t duration_s;
+    uint32_t draw;    /* of a random round, to choose among the nodes of a role; else 0 */
     uint32_t pause_s; /* between this fault and the next fault */
     bool allow_loss;  /* permission to take more nodes than the cluster can lose */
 };

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/node_kind.h"
 #include "chaos/program.h"
 
 #define STATUS_TIMEOUT_MS 60000u
@@ -23,12 +22,15 @@ static bool read_node(const json_t *json, struct judge_node *node)
         return false;
     }
     memcpy(node->name, name, strlen(name) + 1);
+    node->kind = node_kind_from_name(role);
     node->leads = json_is_true(json_object_get(json, "leader"));
     /* A hung node keeps its connections for a while, so a node counts only if it also answered the
      * status command. A witness is exempt, because it answers only its peers. */
-    node->counts = json_is_true(json_object_get(json, "voter")) &&
-                   json_is_true(json_object_get(json, "connected")) &&
-                   (reached || !node_kind_serves(node_kind_from_name(role)));
+    node->answers = json_is_true(json_object_get(json, "connected")) &&
+                    (reached || !node_kind_serves(node->kind));
+    /* The role changes before the vote does. */
+    node->counts = node->answers &&
+                   (json_is_true(json_object_get(json, "voter")) || node_kind_votes(node->kind));
     return true;
 }
 
@@ -40,7 +42,7 @@ static bool read_state(const json_t *json, struct judge_state *state)
     const json_t *nodes = json_object_get(json, "nodes");
 
     if (cluster == NULL || verdict == NULL || !json_is_integer(can_lose) ||
-        json_integer_value(can_lose) < 0 || json_integer_value(can_lose) > (json_int_t)NODES_MAX ||
+        json_integer_value(can_lose) < 0 || json_integer_value(can_lose) > (json_int_t)VOTERS_MAX ||
         !json_is_array(nodes) || json_array_size(nodes) > NODES_MAX) {
         return false;
     }
@@ -191,6 +193,63 @@ static unsigned find_host(const struct plan *plan, const char *node)
     return index;
 }
 
+static bool is_replica(const struct judge_state *state, const char *name)
+{
+    const struct judge_node *node = find_node(state, name);
+
+    return node != NULL && !node_kind_votes(node->kind);
+}
+
+static bool has_role(const struct judge_node *node, const char *role)
+{
+    if (strcmp(role, "leader") == 0) {
+        return node->leads;
+    }
+    return node->answers && !node->leads &&
+           (strcmp(role, "follower") == 0 ? node_kind_may_lead(node->kind)
+                                          : !node_kind_votes(node->kind));
+}
+
+/* Set @name to a host whose node has @role, and is not the follower or replica @except. */
+static bool name_role(const struct plan *plan, const struct judge_state *state, const char *role,
+                      const char *except, uint32_t draw, char name[NODE_NAME_LENGTH_MAX + 1])
+{
+    const struct plan_host *hosts[NODES_MAX];
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < plan->host_count; i++) {
+        const struct judge_node *node = find_node(state, plan->hosts[i].node);
+
+        if (node != NULL && has_role(node, role) &&
+            (node->leads || strcmp(node->name, except) != 0)) {
+            hosts[count++] = &plan->hosts[i];
+        }
+    }
+    if (count > 0) {
+        memcpy(name, hosts[draw % count]->node, NODE_NAME_LENGTH_MAX + 1);
+    }
+    return count > 0;
+}
+
+/* Replicas never lead, and have no links to each other. A random round does not know the roles, so
+ * it gets another node in place of a replica. */
+static bool avoid_replicas(const struct plan *plan, const struct judge_state *state,
+                           struct fault *fault, char ret_why[JUDGE_WHY_ROOM])
+{
+    bool link = fault->kind == FAULT_CUT_LINK && is_replica(state, fault->to);
+
+    if (!is_replica(state, fault->target) || (!link && fault->kind != FAULT_TRANSFER)) {
+        return true;
+    }
+    if (fault->draw != 0 && name_role(plan, state, link ? "leader" : "follower", "", fault->draw,
+                                      link ? fault->to : fault->target)) {
+        return true;
+    }
+    (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%s is a replica, which %s: name a node that votes",
+                   fault->target, link ? "has no link to another replica" : "never leads");
+    return false;
+}
+
 /* Without to:, the link leads to the leader, and from the leader to the next host of the file. */
 static bool name_link(const struct plan *plan, const char *leader, struct fault *fault)
 {
@@ -217,22 +276,25 @@ bool judge_name_nodes(const struct plan *plan, const struct judge_state *state, 
     const char *leader = judge_leader(state);
 
     for (unsigned i = 0; i < 2; i++) {
-        if (strcmp(names[i], "leader") != 0) {
+        if (!plan_is_role(plan, names[i]) ||
+            name_role(plan, state, names[i], names[1 - i], fault->draw, names[i])) {
             continue;
         }
-        if (find_host(plan, leader) == plan->host_count) {
+        if (strcmp(names[i], "leader") == 0) {
             (void)snprintf(ret_why, JUDGE_WHY_ROOM,
                            "no node leads, or its host is not in the file");
-            return false;
+        } else {
+            (void)snprintf(ret_why, JUDGE_WHY_ROOM, "no %s answers, or its host is not in the file",
+                           names[i]);
         }
-        (void)snprintf(names[i], NODE_NAME_LENGTH_MAX + 1, "%s", leader);
+        return false;
     }
     if (fault->kind == FAULT_CUT_LINK && !name_link(plan, leader, fault)) {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM,
                        "cut-link needs two different nodes: name them, or use cut for a region");
         return false;
     }
-    return true;
+    return avoid_replicas(plan, state, fault, ret_why);
 }
 
 static unsigned count_voters(const struct plan *plan, const struct judge_state *state,

@@ -6,13 +6,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/node_kind.h"
 #include "chaos/plan.h"
 
 #define JUDGE_WHY_ROOM 600u
 
 struct judge_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
-    bool counts; /* the node is a voter and answers, so its loss counts against can_lose */
+    bool counts; /* the node votes or is about to, and answers; its loss counts against can_lose */
+    bool answers;
+    enum node_kind kind;
     bool leads;
 };
 
@@ -47,8 +50,9 @@ bool judge_transfer(const struct plan *plan, const char *node, char ret_why[JUDG
 bool judge_replace(const struct plan *plan, const char *node, char **ret_token,
                    char ret_why[JUDGE_WHY_ROOM]);
 
-/* Replace "leader" in @fault with the leader's name, and choose the other end of a link if the
- * fault names none. Returns false, with the reason in @ret_why, if the fault has no such nodes. */
+/* Replace each role in @fault with the name of a node that has it now, and choose the other end of
+ * a link if the fault names none. Returns false, with the reason in @ret_why, if the fault has no
+ * such nodes. */
 bool judge_name_nodes(const struct plan *plan, const struct judge_state *state, struct fault *fault,
                       char ret_why[JUDGE_WHY_ROOM]);
 

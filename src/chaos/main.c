@@ -57,8 +57,8 @@ static void print_help(FILE *file)
         (void)fprintf(file, "  %-10s %s\n", fault_name((enum fault_kind)kind),
                       fault_summary((enum fault_kind)kind));
     }
-    (void)fputs("\nTARGET is a node or a region of the file, leader or all. quadhsm-chaos(1) has "
-                "more.\n",
+    (void)fputs("\nTARGET is a node or a region of the file, leader, follower, replica or all.\n"
+                "quadhsm-chaos(1) has more.\n",
                 file);
 }
 
@@ -271,7 +271,7 @@ static int do_undo(const struct options *options, const struct plan *plan)
         (options->count > 2 && !fault_find(fault_names(), options->words[2], &kind))) {
         return misuse("undo takes FILE [KIND [TARGET]]", "");
     }
-    if (target != NULL && (!plan_has_target(plan, target) || strcmp(target, "leader") == 0)) {
+    if (target != NULL && (!plan_has_target(plan, target) || plan_is_role(plan, target))) {
         return misuse("the file has no node or region ", target);
     }
     return conduct_undo(plan, target, options->count == 2, (enum fault_kind)kind) ? EXIT_SUCCESS

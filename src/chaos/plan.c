@@ -139,17 +139,26 @@ static void check_host(const struct config_value *section)
 
 /* ---- faults ---- */
 
-bool plan_has_target(const struct plan *plan, const char *target)
+static bool hits_any(const struct plan *plan, const char *target)
 {
-    if (strcmp(target, "leader") == 0) {
-        return true;
-    }
     for (unsigned i = 0; i < plan->host_count; i++) {
         if (plan_hits(&plan->hosts[i], target)) {
             return true;
         }
     }
     return false;
+}
+
+bool plan_is_role(const struct plan *plan, const char *target)
+{
+    return (strcmp(target, "leader") == 0 || strcmp(target, "follower") == 0 ||
+            strcmp(target, "replica") == 0) &&
+           !hits_any(plan, target);
+}
+
+bool plan_has_target(const struct plan *plan, const char *target)
+{
+    return plan_is_role(plan, target) || hits_any(plan, target);
 }
 
 bool plan_hits(const struct plan_host *host, const char *target)
@@ -161,7 +170,9 @@ bool plan_hits(const struct plan_host *host, const char *target)
 static void read_target(const struct config_value *value)
 {
     if (!plan_has_target(value->file->config, value->text)) {
-        config_refuse(value, "is not known; write a node or region of hosts:, leader or all");
+        config_refuse(
+            value,
+            "is not known; write a node or region of hosts:, leader, follower, replica or all");
         return;
     }
     value_store(value);
@@ -228,6 +239,10 @@ static void check_random(const struct config_value *section)
     random->seeded = config_has(section, "seed");
     if (random->duration_min_s > random->duration_max_s && random->duration_max_s > 0) {
         config_complain(section, "at_least", "is longer than for:; shorten it, or lengthen for:");
+    }
+    if (config_has(section, "long_every") || config_has(section, "long_for")) {
+        config_require(section, "long_every");
+        config_require(section, "long_for");
     }
     if (random->kind_count == 0) {
         random->kind_count = sizeof(harmless) / sizeof(harmless[0]);
@@ -353,6 +368,9 @@ static const struct config_key random_keys[] = {
      .entries_min = 1, .example = "alpha, beta"},
     {"for", read_duration, RANDOM(duration_max_s), .min = 1, .preset = "10s"},
     {"at_least", read_duration, RANDOM(duration_min_s), .min = 1, .preset = "1s"},
+    {"long_every", value_number, RANDOM(long_every), .min = 1, .max = PLAN_ROUNDS_MAX,
+     .example = "10"},
+    {"long_for", read_duration, RANDOM(long_s), .min = 1, .example = "15m"},
     {"pause", read_duration, RANDOM(pause_s), .preset = "5s"},
     {"clients", value_bool, RANDOM(clients), .preset = "false"},
     {0},

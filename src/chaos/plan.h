@@ -43,6 +43,8 @@ struct plan_random {
     enum fault_kind kinds[FAULT_KINDS];
     char targets[2 * NODES_MAX][NODE_NAME_LENGTH_MAX + 1];
     uint32_t duration_min_s, duration_max_s, pause_s;
+    unsigned long_every; /* each round with a multiple of this number lasts long_s; 0: none */
+    uint32_t long_s;
     bool clients; /* half of the network faults also concern the traffic with clients */
 };
 
@@ -93,9 +95,11 @@ void plan_workload_close(struct plan_workload *workload);
  * from its folder. */
 QH_RESULT plan_parse(const char *path, struct bytes text, struct plan **ret_plan, char **ret_error);
 
-/* Is @target a node or a region of the plan, "leader" or "all"? */
+/* Is @target "leader", "follower" or "replica", and not the name of a node or region? */
+bool plan_is_role(const struct plan *plan, const char *target);
+/* Is @target a node or a region of the plan, a role or "all"? */
 bool plan_has_target(const struct plan *plan, const char *target);
-/* Does the host belong to the target? The caller must first resolve "leader" to a node. */
+/* Does the host belong to the target? The caller must first resolve a role to a node. */
 bool plan_hits(const struct plan_host *host, const char *target);
 
 #endif

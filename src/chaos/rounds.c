@@ -21,7 +21,7 @@ static const struct plan_host *draw_host(const struct plan *plan, const char *ta
     return count > 0 ? hosts[splitmix_next(state) % count] : NULL;
 }
 
-/* Draw a node of the target and any other node. The target "leader" stays as it is. */
+/* Draw a node of the target and any other node. A role as the target stays as it is. */
 static void draw_link(const struct plan *plan, struct fault *fault, uint64_t *state)
 {
     const struct plan_host *near = draw_host(plan, fault->target, "", state);
@@ -44,12 +44,16 @@ struct fault rounds_fault(const struct plan *plan, unsigned seed, unsigned index
            sizeof(fault.target));
     if (fault.duration_s > 0) {
         fault.duration_s = random->duration_min_s + (uint32_t)(splitmix_next(&state) % durations);
+        if (random->long_every > 0 && (index + 1) % random->long_every == 0) {
+            fault.duration_s = random->long_s;
+        }
     }
     if (fault.kind == FAULT_CUT_LINK) {
         draw_link(plan, &fault, &state);
     } else if (random->clients && fault_is_network(fault.kind)) {
         fault.clients = splitmix_next(&state) % 2 == 0;
     }
+    fault.draw = 1 + (uint32_t)(splitmix_next(&state) % UINT32_MAX);
     fault.pause_s = random->pause_s;
     return fault;
 }

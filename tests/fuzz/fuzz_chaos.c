@@ -36,7 +36,8 @@ static void read_plan(struct bytes text)
 
         QH_ASSERT(plan_has_target(plan, fault.target));
         QH_ASSERT(fault.to[0] == '\0' || plan_has_target(plan, fault.to));
-        QH_ASSERT(fault.duration_s <= plan->random.duration_max_s);
+        QH_ASSERT(fault.duration_s <= plan->random.duration_max_s ||
+                  fault.duration_s == plan->random.long_s);
     }
     for (unsigned i = 0; i < plan->workload.client_count; i++) {
         const struct plan_client *client = &plan->workload.clients[i];

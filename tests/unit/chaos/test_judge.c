@@ -155,6 +155,55 @@ START_TEST(other_answers_are_refused)
 }
 END_TEST
 
+#define NO_VOTE(name, role) \
+    "{\"node\":\"" name "\",\"role\":\"" role "\",\"connected\":true,\"round_trip_ms\":1}"
+#define BESIDE_LEADER(beta, omega) \
+    STATE("0", NODE("alpha", "hsm", "true", "0.5", "true") "," beta "," omega)
+#define REPLICAS BESIDE_LEADER(NO_VOTE("beta", "replica"), NO_VOTE("omega", "replica"))
+#define MIXED BESIDE_LEADER(NO_VOTE("beta", "replica"), NODE("omega", "hsm", "true", "1", "false"))
+
+START_TEST(replica_costs_nothing_unless_its_role_is_changing)
+{
+    struct judge_state state = state_of(REPLICAS);
+
+    ck_assert(allows(&state, "beta", false));
+    ck_assert(!allows(&state, "east", false));
+    state = state_of(
+        BESIDE_LEADER(NO_VOTE("beta", "hsm"), NODE("omega", "replica", "true", "1", "false")));
+    ck_assert(!allows(&state, "beta", false));
+    ck_assert(!allows(&state, "omega", false));
+}
+END_TEST
+
+START_TEST(role_names_a_node_that_has_it_now)
+{
+    ck_assert_str_eq(link_of(MIXED, "follower", "replica"), "omega beta");
+    ck_assert_str_eq(link_of(STATE("1", TRIO), "follower", ""), "beta alpha");
+    ck_assert_ptr_nonnull(strstr(link_of(STATE("1", TRIO), "replica", ""), "no replica answers"));
+    ck_assert_ptr_nonnull(strstr(link_of(REPLICAS, "follower", ""), "no follower answers"));
+    ck_assert_ptr_nonnull(strstr(link_of(REPLICAS, "replica", "replica"), "has no link"));
+}
+END_TEST
+
+START_TEST(random_round_takes_a_voter_where_a_replica_does_not_fit)
+{
+    struct fault link = {.kind = FAULT_CUT_LINK, .target = "replica", .to = "beta", .draw = 2};
+    struct fault transfer = {.kind = FAULT_TRANSFER, .target = "beta"};
+    struct judge_state state = state_of(REPLICAS);
+    char why[JUDGE_WHY_ROOM];
+
+    ck_assert(judge_name_nodes(&plan, &state, &link, why));
+    ck_assert_str_eq(link.target, "omega");
+    ck_assert_str_eq(link.to, "alpha");
+    state = state_of(MIXED);
+    ck_assert(!judge_name_nodes(&plan, &state, &transfer, why));
+    ck_assert_ptr_nonnull(strstr(why, "beta is a replica, which never leads"));
+    transfer.draw = 1;
+    ck_assert(judge_name_nodes(&plan, &state, &transfer, why));
+    ck_assert_str_eq(transfer.target, "omega");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_judge");
@@ -167,5 +216,8 @@ TEST_MAIN()
     tcase_add_test(tcase, fault_between_two_sides_takes_the_smaller_side);
     tcase_add_test(tcase, link_has_two_different_nodes);
     tcase_add_test(tcase, other_answers_are_refused);
+    tcase_add_test(tcase, replica_costs_nothing_unless_its_role_is_changing);
+    tcase_add_test(tcase, role_names_a_node_that_has_it_now);
+    tcase_add_test(tcase, random_round_takes_a_voter_where_a_replica_does_not_fit);
     return test_main(suite);
 }

@@ -364,6 +364,48 @@ START_TEST(workload_has_a_limit_of_clients)
 }
 END_TEST
 
+START_TEST(every_third_round_is_long)
+{
+    struct plan *plan = takes(
+        HEAD ALPHA "random: {rounds: 9, faults: [kill], for: 1s, long_every: 3, long_for: 1m}\n");
+
+    for (unsigned i = 0; i < plan->random.rounds; i++) {
+        ck_assert_uint_eq(rounds_fault(plan, 7, i).duration_s, i % 3 == 2 ? 60 : 1);
+    }
+    plan_free(plan);
+    refuses(HEAD ALPHA "random: {rounds: 9, long_every: 3}\n", "long_for: is missing");
+    refuses(HEAD ALPHA "random: {rounds: 9, long_for: 1m}\n", "long_every: is missing");
+}
+END_TEST
+
+START_TEST(node_with_the_name_of_a_role_stays_a_target)
+{
+    struct plan *plan = takes(
+        HEAD
+        "- {node: replica, region: east, ssh: r}\nfaults: [{fault: kill, target: follower}]\n");
+
+    ck_assert(plan_is_role(plan, "follower"));
+    ck_assert(!plan_is_role(plan, "replica"));
+    plan_free(plan);
+}
+END_TEST
+
+START_TEST(plan_has_up_to_64_hosts)
+{
+    char text[8192] = HEAD;
+    size_t at = strlen(text);
+
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        at += (size_t)snprintf(
+            text + at, sizeof(text) - at,
+            "- {node: n%u, region: e, config: n, start: [ip, netns, exec, n, quadhsmd]}\n", i);
+    }
+    plan_free(takes(text));
+    (void)snprintf(text + at, sizeof(text) - at, BETA);
+    refuses(text, "hosts: has 65 entries; write 1 to 64");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("chaos_plan");
@@ -386,5 +428,8 @@ TEST_MAIN()
     tcase_add_test(tcase, workload_has_clients_here_and_on_other_hosts);
     tcase_add_test(tcase, wrong_workloads_are_refused_with_what_to_write);
     tcase_add_test(tcase, workload_has_a_limit_of_clients);
+    tcase_add_test(tcase, every_third_round_is_long);
+    tcase_add_test(tcase, node_with_the_name_of_a_role_stays_a_target);
+    tcase_add_test(tcase, plan_has_up_to_64_hosts);
     return test_main(suite);
 }
