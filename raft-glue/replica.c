@@ -78,6 +78,7 @@ static void on_tick(uv_timer_t *timer)
     replica_log_tick(replica, now_ms);
     replica_catchup_tick(replica, now_ms);
     replica_compact_tick(replica, now_ms);
+    replica_relay_tick(replica, now_ms);
     replica_reports_tick(replica, now_ms);
     if (replica->stopping) {
         tick_stop(replica, now_ms);
@@ -420,26 +421,50 @@ QH_RESULT replica_set_format(struct replica *replica, unsigned format)
     return identity_store(replica->dir, &replica->identity);
 }
 
-/* Copy what a peer has reported about itself. */
-static void fill_report(const struct replica *replica, struct replica_peer_status *peer)
+static void fill_view(struct replica_peer_status *peer, struct peer_view view)
 {
-    const struct peer_report *report = replica_reports_find(replica, peer->id);
+    peer->connected = view.connected;
+    peer->format = view.format;
+    if (view.says != NULL) {
+        peer->clock_known = true;
+        peer->clock_ms = view.clock_ms;
+        peer->space_few = view.says->space_few;
+        peer->ended = view.says->ended;
+        peer->compacted = view.says->compacted;
+        peer->history_damaged = view.says->history_damaged;
+        peer->condition_known = view.says->condition_known;
+        peer->condition = view.says->condition;
+    }
+}
 
-    peer->clock_known = report != NULL || peer->id == replica->raft.id;
-    peer->clock_ms = report != NULL ? report->clock_ms : 0;
-    peer->space_few =
-        report != NULL ? report->space_few : peer->id == replica->raft.id && replica->space_few;
-    peer->ended = report != NULL ? report->ended : peer->id == replica->raft.id && replica->ended;
-    peer->compacted = report != NULL ? report->compacted : 0;
-    peer->history_damaged = report != NULL && report->history_damaged;
-    if (peer->id == replica->raft.id) {
-        peer->compacted = replica->compact.done;
-        peer->history_damaged = replica_reports_history_damaged(replica);
-        peer->condition_known = true;
-        peer->condition = replica->condition;
-    } else if (report != NULL && report->condition_known) {
-        peer->condition_known = true;
-        peer->condition = report->condition;
+static void fill_peer(const struct replica *replica, const struct raft_server *server,
+                      struct replica_peer_status *peer)
+{
+    bool self = server->id == replica->raft.id;
+    raft_index match = 0;
+    struct report own;
+
+    *peer = (struct replica_peer_status){.id = server->id,
+                                         .voter = server->role == RAFT_VOTER,
+                                         .standby = server->role == RAFT_STANDBY};
+    (void)strncpy(peer->name, server->address, sizeof peer->name - 1);
+    peer->unlinked = !self && !guard_needs_link(&replica->guard, server->id);
+    if (replica->transport == NULL) {
+        return; /* it has stopped */
+    }
+    (void)members_match_index(&replica->raft, server->id, &match);
+    peer->match_index = match;
+    if (self) {
+        replica_reports_describe_self(replica, &own);
+        fill_view(peer,
+                  (struct peer_view){.connected = true, .format = replica->format, .says = &own});
+    } else if (peer->unlinked) {
+        fill_view(peer, replica_relay_view(replica, server->id));
+    } else {
+        fill_view(peer, replica_reports_view(replica, server->id));
+        peer->round_trip_us = transport_peer_round_trip_us(replica->transport, server->id);
+        (void)strncpy(peer->group, transport_peer_group(replica->transport, server->id),
+                      sizeof peer->group - 1);
     }
 }
 
@@ -451,62 +476,39 @@ static bool is_leader_cut(const struct replica *replica)
            !transport_connected(replica->transport, TRANSPORT_RPC, leader);
 }
 
+/* An initializer would also clear the unused peers, which are most of the structure. */
 void replica_status(const struct replica *replica, struct replica_status *ret_status)
 {
     const struct raft *raft = &replica->raft;
-    struct replica_status status = {
-        .id = raft->id,
-        .generation = replica->identity.generation,
-        .term = raft->current_term,
-        .leading = raft->state == RAFT_LEADER,
-        .ready = guard_leader_ready(&replica->guard),
-        .leader = replica->guard.role.leader,
-        .leader_cut = is_leader_cut(replica),
-        .last_index = raft_last_index((struct raft *)(uintptr_t)raft),
-        .commit_index = raft->commit_index,
-        .reapplied = replica->noted.index != 0,
-        .contradicted_by = replica->guard.contradicted_by,
-        .forged_by = replica->guard.refused_leader,
-        .differs = replica->differs,
-        .newer_generation = replica->newer_generation,
-        .round_trip_ms =
-            replica->transport != NULL ? transport_round_trip_ms(replica->transport) : 0,
-        .applied_index = raft->last_applied,
-        .revision = store_revision(replica->fsm.store),
-        .record_count = store_record_count(replica->fsm.store),
-        .data_size = store_data_size(replica->fsm.store),
-        .snapshots = replica->fsm.snapshots_taken,
-        .snapshotting = replica->fsm.view != NULL,
-        .disk_wait_ms = replica->disk_watch.stall_ms,
-        .withdrawn = replica->guard.withdrawn,
-    };
 
-    for (unsigned i = 0; i < raft->configuration.n && i < NODES_MAX; i++) {
-        const struct raft_server *server = &raft->configuration.servers[i];
-        struct replica_peer_status *peer = &status.peers[status.peer_count++];
-        raft_index match = 0;
-
-        peer->id = server->id;
-        (void)strncpy(peer->name, server->address, sizeof peer->name - 1);
-        peer->voter = server->role == RAFT_VOTER;
-        peer->standby = server->role == RAFT_STANDBY;
-        peer->unlinked = server->id != raft->id && !guard_needs_link(&replica->guard, server->id);
-        if (replica->transport == NULL) {
-            continue; /* it has stopped */
-        }
-        peer->connected =
-            server->id == raft->id || transport_peer_present(replica->transport, server->id);
-        peer->format = server->id == raft->id
-                           ? replica->format
-                           : transport_peer_format(replica->transport, server->id);
-        peer->round_trip_us = transport_peer_round_trip_us(replica->transport, server->id);
-        (void)snprintf(peer->group, sizeof peer->group, "%s",
-                       transport_peer_group(replica->transport, server->id));
-        (void)members_match_index(raft, server->id, &match);
-        fill_report(replica, peer);
-        peer->match_index = match;
+    ret_status->id = raft->id;
+    ret_status->generation = replica->identity.generation;
+    ret_status->term = raft->current_term;
+    ret_status->leading = raft->state == RAFT_LEADER;
+    ret_status->ready = guard_leader_ready(&replica->guard);
+    ret_status->leader = replica->guard.role.leader;
+    ret_status->leader_cut = is_leader_cut(replica);
+    ret_status->last_index = raft_last_index((struct raft *)(uintptr_t)raft);
+    ret_status->commit_index = raft->commit_index;
+    ret_status->reapplied = replica->noted.index != 0;
+    ret_status->contradicted_by = replica->guard.contradicted_by;
+    ret_status->forged_by = replica->guard.refused_leader;
+    ret_status->differs = replica->differs;
+    ret_status->newer_generation = replica->newer_generation;
+    ret_status->round_trip_ms =
+        replica->transport != NULL ? transport_round_trip_ms(replica->transport) : 0;
+    ret_status->applied_index = raft->last_applied;
+    ret_status->revision = store_revision(replica->fsm.store);
+    ret_status->record_count = store_record_count(replica->fsm.store);
+    ret_status->data_size = store_data_size(replica->fsm.store);
+    ret_status->snapshots = replica->fsm.snapshots_taken;
+    ret_status->snapshotting = replica->fsm.view != NULL;
+    ret_status->disk_wait_ms = replica->disk_watch.stall_ms;
+    ret_status->withdrawn = replica->guard.withdrawn;
+    ret_status->peer_count = raft->configuration.n < NODES_MAX ? raft->configuration.n : NODES_MAX;
+    for (unsigned i = 0; i < ret_status->peer_count; i++) {
+        fill_peer(replica, &raft->configuration.servers[i], &ret_status->peers[i]);
     }
-    *ret_status = status;
 }
 
 void replica_disk(const struct replica *replica, struct replica_disk *ret_disk)

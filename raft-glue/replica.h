@@ -120,7 +120,9 @@ struct replica_peer_status {
     char name[NODE_NAME_LENGTH_MAX + 1];
     bool voter;
     bool standby; /* It gets the log, but has no vote. A member with neither role is being added. */
-    /* It and this node are standbys, which do not connect. Only a voter can tell how it is. */
+    /* It and this node are standbys, which do not connect. The other fields then have what the
+     * voting data nodes relay, without round trip and group. It counts as connected or heard if
+     * this node hears such a voter to which it is. */
     bool unlinked;
     bool connected;         /* it has a connection to this node */
     unsigned format;        /* the newest format version that it supports; 0: not connected */
@@ -155,7 +157,7 @@ struct replica_status {
     bool withdrawn; /* its disk has stalled, and it takes no part in the log (log/disk_watch.h) */
     unsigned round_trip_ms; /* to the farthest member; 0: unknown */
     unsigned peer_count;
-    struct replica_peer_status peers[NODES_MAX];
+    struct replica_peer_status peers[NODES_MAX]; /* Only @peer_count are written. */
 };
 void replica_status(const struct replica *replica, struct replica_status *ret_status);
 
@@ -196,7 +198,8 @@ void replica_tell_ended(struct replica *replica);
 
 /* Returns true if the server @id responds. A frozen process keeps its connections. Therefore a peer
  * that sends reports must also have sent one in the last REPLICA_SILENCE_MS, or in a longer time if
- * it is far away. This works on any node, not only on the leader. */
+ * it is far away. This works on any node, not only on the leader. A standby hears another
+ * standby through the voters. */
 #define REPLICA_SILENCE_MS 2500u
 bool replica_hears(const struct replica *replica, uint64_t id);
 /* The same, but false for a data node that reports that it is locked, and for a peer that reports

@@ -83,7 +83,7 @@ static unsigned count_waiting(const struct replica *replica, uint64_t wanted)
     for (unsigned i = 0; i < replica->peers_count; i++) {
         const struct peer_report *report = replica_reports_find(replica, replica->peers[i]);
 
-        count += report != NULL && report->compacted < wanted &&
+        count += report != NULL && report->says.compacted < wanted &&
                  transport_peer_present(replica->transport, replica->peers[i]);
     }
     return count;

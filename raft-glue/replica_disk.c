@@ -61,7 +61,7 @@ bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer)
 {
     const struct peer_report *report = replica_reports_find(replica, peer);
 
-    return report != NULL && report->condition.disk_wait_ms != 0;
+    return report != NULL && report->says.condition.disk_wait_ms != 0;
 }
 
 static bool is_sound(void *data, const struct raft_server *server)

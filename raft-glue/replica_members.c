@@ -56,50 +56,26 @@ static int submit_change(struct replica *replica, struct change_request *request
     return RAFT_INVALID;
 }
 
-static const struct peer_report *find_report(const struct replica *replica, uint64_t id)
+static struct peer_view view_member(const struct replica *replica, uint64_t id)
 {
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        if (replica->reports[i].id == id) {
-            return &replica->reports[i];
-        }
+    if (id == replica->raft.id) {
+        return (struct peer_view){.heard = true};
     }
-    return NULL;
-}
-
-/* The time at which anything last came from the peer. */
-static uint64_t last_read_ms(const struct replica *replica, uint64_t id)
-{
-    uint64_t raft_ms = transport_heard_ms(replica->transport, TRANSPORT_RAFT, id);
-    uint64_t rpc_ms = transport_heard_ms(replica->transport, TRANSPORT_RPC, id);
-
-    return raft_ms > rpc_ms ? raft_ms : rpc_ms;
+    return guard_needs_link(&replica->guard, id) ? replica_reports_view(replica, id)
+                                                 : replica_relay_view(replica, id);
 }
 
 bool replica_hears(const struct replica *replica, uint64_t id)
 {
-    const struct peer_report *report = find_report(replica, id);
-    uint64_t heard_ms;
-
-    if (id == replica->raft.id) {
-        return true;
-    }
-    if (!transport_peer_present(replica->transport, id)) {
-        return false;
-    }
-    if (!transport_peer_reads_reports(replica->transport, id)) {
-        return true; /* a node of the first release never sends any */
-    }
-    /* A peer that has just connected has not sent a report yet, and may freeze before it does. */
-    heard_ms = report != NULL ? report->received_ms : last_read_ms(replica, id);
-    return uv_now(replica->loop) < heard_ms + replica_reports_silence_ms(replica, id);
+    return view_member(replica, id).heard;
 }
 
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
 {
-    const struct peer_report *report = find_report(replica, id);
+    struct peer_view view = view_member(replica, id);
 
-    return replica_hears(replica, id) && (report == NULL || !report->locked) &&
-           !replica_disk_is_stalled(replica, id);
+    return view.heard &&
+           (view.says == NULL || (!view.says->locked && view.says->condition.disk_wait_ms == 0));
 }
 
 void replica_forget_address(struct replica *replica, const char *name)

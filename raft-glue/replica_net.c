@@ -4,6 +4,7 @@
  *   u8 RPC_FORWARD, transaction    to the leader: propose this
  *   u8 RPC_REJECT, 16 bytes id     answer: this node does not lead
  *   u8 RPC_REPORT, ...             what a node reports about itself: replica_reports.c
+ *   u8 RPC_RELAY, ...              what a voter knows of its peers: replica_relay.c
  */
 #include <string.h>
 
@@ -50,7 +51,7 @@ bool replica_net_cannot_lead(void *data, const struct raft_server *server)
         return !guard_may_append(&replica->guard);
     }
     report = replica_reports_find(replica, server->id);
-    return report != NULL && report->locked && guard_macs_due(&replica->guard);
+    return report != NULL && report->says.locked && guard_macs_due(&replica->guard);
 }
 
 bool replica_net_must_not_lead(void *data, const struct raft_server *server)
@@ -304,6 +305,9 @@ static enum qh_err receive_rpc(struct replica *replica, uint64_t peer, struct by
         propose_rejected(replica->propose, peer, rest.base);
         return QH_OK;
     }
+    if (body.base[0] == RPC_RELAY) {
+        return replica_relay_receive(replica, peer, rest);
+    }
     if (body.base[0] == RPC_REPORT) {
         return replica_reports_receive(replica, peer, rest);
     }
@@ -338,6 +342,7 @@ static void on_outbound(void *data, enum transport_channel channel, uint64_t pee
     struct replica *replica = data;
 
     if (up && channel == TRANSPORT_RPC && replica->propose != NULL) {
+        replica_relay_connected(replica, peer);
         propose_peer_up(replica->propose, peer, uv_now(replica->loop));
     }
     if (up) {

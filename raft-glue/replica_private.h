@@ -8,6 +8,7 @@
 #include <raft.h>
 #include <uv.h>
 
+#include "raft-glue/base/report.h"
 #include "raft-glue/disk/applied_index.h"
 #include "raft-glue/disk/counters.h"
 #include "raft-glue/disk/identity.h"
@@ -24,6 +25,7 @@
 
 #define REPLICA_TICK_MS FAILURE_DETECTOR_LOOK_MS /* for proposals, membership and peers */
 #define REPLICA_SPACE_CHECK_MS 1000u
+#define REPLICA_REPORT_VALID_MS 10000u
 #define REPLICA_PAUSE_BYTES (32u << 20)  /* unwritten log: reading from peers stops */
 #define REPLICA_RESUME_BYTES (16u << 20) /* and continues below this */
 
@@ -67,22 +69,36 @@ struct change {
     void *data;
 };
 
-/* The first byte of a frame on the RPC channel: replica_net.c and replica_reports.c. */
-enum rpc_type { RPC_FORWARD = 1, RPC_REJECT = 2, RPC_REPORT = 3 };
+/* The first byte of a frame on the RPC channel; see replica_net.c. */
+enum rpc_type { RPC_FORWARD = 1, RPC_REJECT = 2, RPC_REPORT = 3, RPC_RELAY = 4 };
 
 /* The last report of a peer about itself. */
 struct peer_report {
-    uint64_t id;
-    uint64_t received_ms; /* loop time */
-    int64_t clock_ms;     /* its clock minus ours */
-    bool locked;          /* a data node without its key */
-    bool space_few;
-    bool patient;       /* its election time-out is longer than that of REPLICA_REGION */
-    bool ended;         /* it has destroyed its keys and ends */
-    uint64_t compacted; /* as replica_peer_status */
-    bool history_damaged;
-    bool condition_known;
-    struct replica_condition condition;
+    uint64_t received_ms;       /* loop time */
+    int64_t clock_ms;           /* its clock minus ours */
+    uint64_t over_monotonic_ms; /* its clock minus our monotonic one, modulo 2^64 */
+    uint64_t changes;           /* of @says */
+    struct report says;
+};
+
+/* What this node knows of another member, by its own connections or through the voters. */
+struct peer_view {
+    bool connected, heard;
+    unsigned format;
+    const struct report *says; /* NULL: no recent report */
+    int64_t clock_ms;
+};
+
+/* replica_relay.c */
+struct relay {
+    uint64_t version; /* counts the changes of all rows */
+    struct relay_peer {
+        struct report_row row;
+        uint64_t changes;       /* of the peer's report */
+        uint64_t version;       /* at the last change of this row */
+        uint64_t sent_version;  /* This peer has got all rows up to this version. */
+    } peers[NODES_MAX];         /* in the order of replica->peers */
+    struct relay_table *tables; /* a list of the tables that voters have sent */
 };
 
 /* replica_compact.c */
@@ -143,7 +159,9 @@ struct replica {
     unsigned peers_count;
     uint64_t peers[NODES_MAX];
     struct change change;
-    struct peer_report reports[NODES_MAX]; /* id 0: free */
+    uint64_t reporters[NODES_MAX]; /* the sender of each report; 0: free */
+    struct peer_report reports[NODES_MAX];
+    struct relay relay;
     uint64_t report_due_ms;
     bool told_patient;                  /* in the last report */
     struct replica_condition condition; /* of this node; each module sets its own fields */
@@ -209,6 +227,17 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms);
 unsigned replica_reports_silence_ms(const struct replica *replica, uint64_t peer);
 /* The last report of a peer, or NULL if there is none or only an old one. */
 const struct peer_report *replica_reports_find(const struct replica *replica, uint64_t peer);
+/* The view by this node's own connections. */
+struct peer_view replica_reports_view(const struct replica *replica, uint64_t peer);
+void replica_reports_describe_self(const struct replica *replica, struct report *ret_report);
+
+/* replica_relay.c */
+/* As voter, send the changed rows. With @always, each standby gets a frame. */
+void replica_relay_send(struct replica *replica, bool always);
+void replica_relay_connected(struct replica *replica, uint64_t peer);
+enum qh_err replica_relay_receive(struct replica *replica, uint64_t peer, struct bytes body);
+void replica_relay_tick(struct replica *replica, uint64_t now_ms);
+struct peer_view replica_relay_view(const struct replica *replica, uint64_t id);
 
 /* replica_catchup.c */
 void replica_catchup_tick(struct replica *replica, uint64_t now_ms);

@@ -1,103 +1,90 @@
 /* The reports that nodes regularly send to each other about themselves:
  *
- *   u8 RPC_REPORT, u64 milliseconds since 1970 by the sender's clock, u8 flags: 1 it is a data
- *   node without its key, 2 its disk is almost full, 4 it has destroyed its keys and ends,
- *   8 its history is damaged, 16 its election time-out is longer than that of REPLICA_REGION,
- *   u64 revision up to which its log is compacted (replica_compact.c), its condition
- *   (base/condition.h), the list condition.forgotten
+ *   u8 RPC_REPORT, u64 milliseconds since 1970 by the sender's clock, the report (base/report.h)
  *
- * Later versions may add more at the end. Reports are only sent to peers that have announced that
- * they understand them (tls.c). */
+ * Reports are only sent to peers that have announced that they understand them (tls.c). */
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/distance.h"
 #include "raft-glue/replica_private.h"
 
 #define REPORT_INTERVAL_MS 1000u
-#define REPORT_VALID_MS 10000u
 #define REPORT_FORGOTTEN_MS 600000u /* the fault is over when it is found, so it is remembered */
-#define REPORT_SIZE_MAX (18u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX)
-#define REPORT_LOCKED 1u
-#define REPORT_SPACE_FEW 2u
-#define REPORT_ENDED 4u
-#define REPORT_DAMAGED 8u
-#define REPORT_PATIENT 16u
+#define REPORT_HEAD_SIZE 9u
 /* After this time a report no longer shows which election time-out its sender has. */
 #define REPORT_FRESH_MS (REPORT_INTERVAL_MS + REPORT_INTERVAL_MS / 2)
 
-static struct peer_report *find_place(struct replica *replica, uint64_t id)
+/* Returns NODES_MAX if @id has sent no report. */
+static unsigned find_place(const struct replica *replica, uint64_t id)
 {
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        if (replica->reports[i].id == id) {
-            return &replica->reports[i];
-        }
+    unsigned i = 0;
+
+    while (i < NODES_MAX && replica->reporters[i] != id) {
+        i++;
     }
-    return NULL;
+    return i;
 }
 
-/* A free place, or that of the peer that has been silent for longest. */
-static struct peer_report *make_place(struct replica *replica)
+/* A new peer gets a free place, or that of the peer that has been silent for longest. */
+static struct peer_report *make_place(struct replica *replica, uint64_t id)
 {
-    struct peer_report *oldest = &replica->reports[0];
+    unsigned place = find_place(replica, id);
 
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        if (replica->reports[i].id == 0) {
-            return &replica->reports[i];
+    if (place == NODES_MAX) {
+        place = 0;
+        for (unsigned i = 1; i < NODES_MAX; i++) {
+            if (replica->reports[i].received_ms < replica->reports[place].received_ms) {
+                place = i;
+            }
         }
-        if (replica->reports[i].received_ms < oldest->received_ms) {
-            oldest = &replica->reports[i];
-        }
+        replica->reporters[place] = id;
     }
-    return oldest;
+    return &replica->reports[place];
 }
 
 enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, struct bytes body)
 {
-    struct peer_report *report = find_place(replica, peer);
-    struct replica_condition condition = {0};
+    struct peer_report *report;
     struct bytes_reader reader;
-    uint64_t unix_ms, compacted;
-    uint8_t flags;
-    bool condition_known;
+    struct report says;
+    uint64_t unix_ms;
 
     bytes_reader_init(&reader, body.base, body.size);
     unix_ms = bytes_read_u64(&reader);
-    flags = reader.left > 0 ? bytes_read_u8(&reader) : 0;
-    compacted = reader.left >= sizeof compacted ? bytes_read_u64(&reader) : 0;
-    condition_known = reader.left > 0;
     if (reader.failed || unix_ms > INT64_MAX - UINT32_MAX ||
-        (condition_known && !condition_decode(&reader, &condition)) ||
-        (reader.left > 0 && !condition_decode_members(&reader, &condition.forgotten))) {
+        !report_decode(bytes_read_span(&reader, reader.left), &says)) {
         return QH_EMALFORMED;
     }
     unix_ms += transport_peer_round_trip_us(replica->transport, peer) / 2000; /* its travel */
-    if (report == NULL) {
-        report = make_place(replica);
+    report = make_place(replica, peer);
+    report->received_ms = uv_now(replica->loop);
+    report->clock_ms = (int64_t)unix_ms - (int64_t)clock_unix_ms();
+    report->over_monotonic_ms = unix_ms - clock_monotonic_ms();
+    report->changes += !report_equal(&report->says, &says);
+    report->says = says;
+    if (says.ended) {
+        replica_relay_send(replica, false); /* This node may also end before its next tick. */
     }
-    *report = (struct peer_report){.id = peer,
-                                   .received_ms = uv_now(replica->loop),
-                                   .clock_ms = (int64_t)unix_ms - (int64_t)clock_unix_ms(),
-                                   .locked = (flags & REPORT_LOCKED) != 0,
-                                   .space_few = (flags & REPORT_SPACE_FEW) != 0,
-                                   .patient = (flags & REPORT_PATIENT) != 0,
-                                   .ended = (flags & REPORT_ENDED) != 0,
-                                   .history_damaged = (flags & REPORT_DAMAGED) != 0,
-                                   .compacted = compacted,
-                                   .condition_known = condition_known,
-                                   .condition = condition};
     return QH_OK;
+}
+
+static const struct peer_report *find_last(const struct replica *replica, uint64_t peer)
+{
+    unsigned place = find_place(replica, peer);
+
+    return peer != 0 && place < NODES_MAX ? &replica->reports[place] : NULL;
+}
+
+static bool is_valid(const struct replica *replica, const struct peer_report *report)
+{
+    return report != NULL && uv_now(replica->loop) < report->received_ms + REPLICA_REPORT_VALID_MS;
 }
 
 const struct peer_report *replica_reports_find(const struct replica *replica, uint64_t peer)
 {
-    for (unsigned i = 0; i < NODES_MAX; i++) {
-        const struct peer_report *report = &replica->reports[i];
+    const struct peer_report *report = find_last(replica, peer);
 
-        if (report->id == peer && peer != 0) {
-            return uv_now(replica->loop) < report->received_ms + REPORT_VALID_MS ? report : NULL;
-        }
-    }
-    return NULL;
+    return is_valid(replica, report) ? report : NULL;
 }
 
 unsigned replica_reports_silence_ms(const struct replica *replica, uint64_t peer)
@@ -107,6 +94,39 @@ unsigned replica_reports_silence_ms(const struct replica *replica, uint64_t peer
     /* No later packet reveals the loss of a report, so its repair takes two more round trips. */
     return REPORT_INTERVAL_MS +
            distance_limit_ms(REPLICA_SILENCE_MS - REPORT_INTERVAL_MS, 2, round_trip_ms);
+}
+
+/* The time at which anything last came from the peer. */
+static uint64_t last_read_ms(const struct replica *replica, uint64_t id)
+{
+    uint64_t raft_ms = transport_heard_ms(replica->transport, TRANSPORT_RAFT, id);
+    uint64_t rpc_ms = transport_heard_ms(replica->transport, TRANSPORT_RPC, id);
+
+    return raft_ms > rpc_ms ? raft_ms : rpc_ms;
+}
+
+static bool is_silent(const struct replica *replica, uint64_t id, const struct peer_report *last)
+{
+    /* A peer that has just connected has not sent a report yet, and may freeze before it does. */
+    uint64_t heard_ms = last != NULL ? last->received_ms : last_read_ms(replica, id);
+
+    /* A node of the first release never sends any. */
+    return uv_now(replica->loop) >= heard_ms + replica_reports_silence_ms(replica, id) &&
+           transport_peer_reads_reports(replica->transport, id);
+}
+
+struct peer_view replica_reports_view(const struct replica *replica, uint64_t peer)
+{
+    const struct peer_report *last = find_last(replica, peer);
+    struct peer_view view = {.connected = transport_peer_present(replica->transport, peer),
+                             .format = transport_peer_format(replica->transport, peer)};
+
+    view.heard = view.connected && !is_silent(replica, peer, last);
+    if (is_valid(replica, last)) {
+        view.says = &last->says;
+        view.clock_ms = last->clock_ms;
+    }
+    return view;
 }
 
 static bool is_patient(const struct replica *replica)
@@ -128,7 +148,7 @@ static bool leader_may_be_patient(const struct replica *replica)
     if (report == NULL) {
         return transport_peer_reads_reports(replica->transport, leader);
     }
-    return report->patient || uv_now(replica->loop) >= report->received_ms + REPORT_FRESH_MS;
+    return report->says.patient || uv_now(replica->loop) >= report->received_ms + REPORT_FRESH_MS;
 }
 
 /* A leader steps down when it has not heard from a majority for one election time-out, and it
@@ -173,7 +193,7 @@ static bool note_unheard(struct replica *replica)
     for (unsigned i = 0; i < replica->peers_count; i++) {
         uint64_t id = replica->peers[i];
 
-        if (!replica_hears(replica, id)) {
+        if (!replica_reports_view(replica, id).heard) {
             unheard.ids[unheard.count++] = id;
             changed = changed || !condition_has_member(&replica->condition.unheard, id);
         }
@@ -197,15 +217,31 @@ static void note_forgotten(struct replica *replica, uint64_t now_ms)
     }
 }
 
+void replica_reports_describe_self(const struct replica *replica, struct report *ret_report)
+{
+    *ret_report = (struct report){
+        .locked = node_kind_has_master_key(replica->self.kind) && replica->guard.key == NULL,
+        .space_few = replica->space_few,
+        .ended = replica->ended,
+        .history_damaged = replica_reports_history_damaged(replica),
+        .patient = is_patient(replica),
+        .compacted = replica->compact.done,
+        .condition_known = true,
+        .condition = replica->condition,
+    };
+}
+
 void replica_reports_tick(struct replica *replica, uint64_t now_ms)
 {
-    bool locked = node_kind_has_master_key(replica->self.kind) && replica->guard.key == NULL;
-    uint8_t frame[REPORT_SIZE_MAX];
-    struct bytes_writer writer;
-
     /* An old list would make a node that has just died or started look like a cut link. */
-    if (!note_unheard(replica) && now_ms < replica->report_due_ms &&
-        (replica->told_patient || !is_patient(replica))) {
+    bool due = note_unheard(replica) || now_ms >= replica->report_due_ms ||
+               (!replica->told_patient && is_patient(replica));
+    uint8_t frame[REPORT_HEAD_SIZE + REPORT_SIZE_MAX];
+    struct bytes_writer writer;
+    struct report report;
+
+    replica_relay_send(replica, due);
+    if (!due) {
         return;
     }
     note_forgotten(replica, now_ms);
@@ -214,15 +250,8 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
     bytes_writer_init(&writer, frame, sizeof frame);
     bytes_write_u8(&writer, RPC_REPORT);
     bytes_write_u64(&writer, clock_unix_ms());
-    bytes_write_u8(&writer,
-                   (uint8_t)((locked ? REPORT_LOCKED : 0) |
-                             (replica->space_few ? REPORT_SPACE_FEW : 0) |
-                             (replica->ended ? REPORT_ENDED : 0) |
-                             (replica->told_patient ? REPORT_PATIENT : 0) |
-                             (replica_reports_history_damaged(replica) ? REPORT_DAMAGED : 0)));
-    bytes_write_u64(&writer, replica->compact.done);
-    condition_encode(&replica->condition, &writer);
-    condition_encode_members(&replica->condition.forgotten, &writer);
+    replica_reports_describe_self(replica, &report);
+    report_encode(&report, &writer);
     for (unsigned i = 0; i < replica->peers_count; i++) {
         enum qh_err err = QH_ECONN;
 

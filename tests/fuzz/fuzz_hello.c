@@ -1,10 +1,10 @@
-/* Fuzzes the hello, a member's condition and the frame reader. A hello or a condition is refused,
- * or encodes again to the same bytes. A stream yields whole frames within the limit, or an error.
- */
+/* Fuzzes the hello, a member's condition, a relayed report and the frame reader. A hello or a
+ * condition is refused, or encodes again to the same bytes, and a report to the same values. A
+ * stream yields whole frames within the limit, or an error. */
 #include <string.h>
 
 #include "base/assert.h"
-#include "raft-glue/base/condition.h"
+#include "raft-glue/base/report.h"
 #include "raft-glue/net/frame.h"
 #include "raft-glue/net/hello.h"
 #include "tests/fuzz/fuzz.h"
@@ -41,6 +41,28 @@ static void try_condition(const uint8_t *data, size_t size)
     QH_ASSERT(memcmp(again, data, writer.size) == 0);
 }
 
+static void try_row(const uint8_t *data, size_t size)
+{
+    struct report report, report_again;
+    struct report_row row, row_again;
+    uint8_t again[REPORT_ROW_SIZE_MAX];
+    struct bytes_reader reader;
+    struct bytes_writer writer;
+
+    bytes_reader_init(&reader, data, size);
+    if (!report_decode_row(&reader, &row, &report)) {
+        return;
+    }
+    QH_ASSERT(row.position < NODES_MAX);
+    bytes_writer_init(&writer, again, sizeof again);
+    report_encode_row(&row, &report, &writer);
+    bytes_reader_init(&reader, again, writer.size);
+    QH_ASSERT(report_decode_row(&reader, &row_again, &report_again));
+    QH_ASSERT(reader.left == 0);
+    QH_ASSERT(row_again.id == row.id && row_again.heard == row.heard);
+    QH_ASSERT(report_equal(&report, &report_again));
+}
+
 /* The first byte sets the size of the pieces in which the rest is fed to the reader. */
 static void try_frames(const uint8_t *data, size_t size)
 {
@@ -74,6 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     try_hello((struct bytes){.base = data, .size = size});
     try_condition(data, size);
+    try_row(data, size);
     try_frames(data, size);
     return 0;
 }

@@ -2,6 +2,7 @@
  * be freed, so each run of the cluster is a child process, whose end is a crash of all nodes. */
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -295,6 +296,98 @@ static void keep_far_standbys_out_of_time_outs(void)
                       2 * near_ms + DISTANCE_FARTHEST_MS(0));
 }
 
+static void relay_faults(void)
+{
+    struct replica *gamma = replicas[GAMMA], *delta = replicas[DELTA];
+    const struct secret *key = gamma->guard.key;
+    uint64_t id = members[GAMMA].id;
+
+    WAIT(replica_hears_unlocked(delta, id) && view(delta, GAMMA).clock_known &&
+         llabs(view(delta, GAMMA).clock_ms) < 1000);
+    ck_assert(view(delta, GAMMA).connected && !view(delta, GAMMA).ended);
+    ck_assert_uint_eq(view(delta, GAMMA).format, FORMAT);
+    gamma->guard.key = NULL;
+    gamma->differs = true;
+    gamma->compact.done = 7;
+    replica_set_unresolved(gamma, &(struct condition_members){.count = NODES_MAX});
+    replica_tell_ended(gamma);
+    WAIT(view(delta, GAMMA).ended && replica_hears(delta, id));
+    ck_assert(!replica_hears_unlocked(delta, id) && view(delta, GAMMA).history_damaged);
+    ck_assert_uint_eq(view(delta, GAMMA).compacted, 7);
+    ck_assert_uint_eq(view(delta, GAMMA).condition.unresolved.count, NODES_MAX);
+    gamma->guard.key = key;
+    gamma->differs = false;
+    gamma->report_due_ms = 0;
+    WAIT(replica_hears_unlocked(delta, id));
+}
+
+/* Returns true if alpha relays nothing when it gets the next report of gamma. */
+static bool repeats_no_row(void)
+{
+    const struct peer_report *report = replica_reports_find(replicas[ALPHA], members[GAMMA].id);
+    uint64_t version = replicas[ALPHA]->relay.version, asked_ms = uv_now(&loop);
+
+    replicas[GAMMA]->report_due_ms = 0;
+    WAIT(report == NULL || report->received_ms > asked_ms);
+    replica_relay_send(replicas[ALPHA], false);
+    return report != NULL && replicas[ALPHA]->relay.version == version;
+}
+
+static void believe_no_witness(void)
+{
+    struct replica *delta = replicas[DELTA];
+
+    for (unsigned i = 0; i < delta->node_count; i++) {
+        delta->nodes[i].kind = NODE_KIND_WITNESS;
+    }
+    replica_relay_tick(delta, uv_now(&loop));
+    ck_assert(!replica_hears(delta, members[GAMMA].id) && !view(delta, GAMMA).ended);
+    for (unsigned i = 0; i < NODES; i++) {
+        introduce(DELTA, i);
+    }
+    WAIT(replica_hears(delta, members[GAMMA].id));
+}
+
+static void on_stopped(void *data)
+{
+    (void)data;
+}
+
+static void relay_silence(void)
+{
+    struct replica *delta = replicas[DELTA];
+    uint64_t id = members[GAMMA].id;
+
+    (void)uv_timer_stop(&replicas[GAMMA]->tick);
+    WAIT(!replica_hears(delta, id) && view(delta, GAMMA).connected);
+    (void)uv_timer_again(&replicas[GAMMA]->tick);
+    WAIT(replica_hears(delta, id));
+    replica_stop(replicas[ALPHA], on_stopped, NULL);
+    replica_stop(replicas[BETA], on_stopped, NULL);
+    WAIT(!replica_hears(delta, id) && !view(delta, GAMMA).connected);
+}
+
+static void relay_run(void)
+{
+    uint8_t head[9] = {[8] = NODES_MAX};
+    struct bytes frame = {head, sizeof head};
+
+    add_two_standbys();
+    relay_faults();
+    WAIT(repeats_no_row());
+    believe_no_witness();
+    relay_silence();
+    ck_assert_int_eq(replica_relay_receive(replicas[DELTA], 1, frame), QH_OK);
+    head[8]++;
+    ck_assert_int_eq(replica_relay_receive(replicas[DELTA], 1, frame), QH_EMALFORMED);
+}
+
+START_TEST(a_standby_learns_of_another_from_the_voters)
+{
+    run(relay_run);
+}
+END_TEST
+
 static void first_run(void)
 {
     add_two_standbys();
@@ -378,6 +471,7 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 2.0 * PATIENCE_MS / 1000);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, standbys_follow_change_roles_and_survive_the_voters);
+    tcase_add_test(tcase, a_standby_learns_of_another_from_the_voters);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

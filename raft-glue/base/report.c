@@ -1,0 +1,107 @@
+/* Encodes and decodes reports and relayed rows. */
+#include "raft-glue/base/report.h"
+
+#include <string.h>
+
+#define FLAG_LOCKED 1u
+#define FLAG_SPACE_FEW 2u
+#define FLAG_ENDED 4u
+#define FLAG_DAMAGED 8u
+#define FLAG_PATIENT 16u
+
+#define ROW_CONNECTED 1u
+#define ROW_HEARD 2u
+
+void report_encode(const struct report *report, struct bytes_writer *writer)
+{
+    bytes_write_u8(
+        writer,
+        (uint8_t)((report->locked ? FLAG_LOCKED : 0) | (report->space_few ? FLAG_SPACE_FEW : 0) |
+                  (report->ended ? FLAG_ENDED : 0) | (report->history_damaged ? FLAG_DAMAGED : 0) |
+                  (report->patient ? FLAG_PATIENT : 0)));
+    bytes_write_u64(writer, report->compacted);
+    if (report->condition_known) {
+        condition_encode(&report->condition, writer);
+        condition_encode_members(&report->condition.forgotten, writer);
+    }
+}
+
+bool report_decode(struct bytes body, struct report *ret_report)
+{
+    struct report report = {0};
+    struct bytes_reader reader;
+    uint8_t flags;
+
+    bytes_reader_init(&reader, body.base, body.size);
+    flags = reader.left > 0 ? bytes_read_u8(&reader) : 0;
+    report.locked = (flags & FLAG_LOCKED) != 0;
+    report.space_few = (flags & FLAG_SPACE_FEW) != 0;
+    report.ended = (flags & FLAG_ENDED) != 0;
+    report.history_damaged = (flags & FLAG_DAMAGED) != 0;
+    report.patient = (flags & FLAG_PATIENT) != 0;
+    report.compacted = reader.left >= sizeof report.compacted ? bytes_read_u64(&reader) : 0;
+    report.condition_known = reader.left > 0;
+    if ((report.condition_known && !condition_decode(&reader, &report.condition)) ||
+        (reader.left > 0 && !condition_decode_members(&reader, &report.condition.forgotten))) {
+        return false;
+    }
+    *ret_report = report;
+    return true;
+}
+
+static size_t encode_into(const struct report *report, uint8_t ret_body[REPORT_SIZE_MAX])
+{
+    struct bytes_writer writer;
+
+    bytes_writer_init(&writer, ret_body, REPORT_SIZE_MAX);
+    report_encode(report, &writer);
+    return writer.size;
+}
+
+bool report_equal(const struct report *a, const struct report *b)
+{
+    uint8_t a_body[REPORT_SIZE_MAX], b_body[REPORT_SIZE_MAX];
+    size_t size = encode_into(a, a_body);
+
+    return encode_into(b, b_body) == size && memcmp(a_body, b_body, size) == 0;
+}
+
+void report_encode_row(const struct report_row *row, const struct report *report,
+                       struct bytes_writer *writer)
+{
+    uint8_t body[REPORT_SIZE_MAX];
+    size_t size = row->reported ? encode_into(report, body) : 0;
+
+    bytes_write_u8(writer, (uint8_t)row->position);
+    bytes_write_u64(writer, row->id);
+    bytes_write_u8(writer,
+                   (uint8_t)((row->connected ? ROW_CONNECTED : 0) | (row->heard ? ROW_HEARD : 0)));
+    bytes_write_u32(writer, row->format);
+    bytes_write_u64(writer, row->clock_ms);
+    bytes_write_u16(writer, (uint16_t)size);
+    if (row->reported) {
+        bytes_write_span(writer, body, size);
+    }
+}
+
+bool report_decode_row(struct bytes_reader *reader, struct report_row *ret_row,
+                       struct report *ret_report)
+{
+    struct report_row row = {.position = bytes_read_u8(reader)};
+    struct bytes body;
+    uint8_t flags;
+
+    row.id = bytes_read_u64(reader);
+    flags = bytes_read_u8(reader);
+    row.connected = (flags & ROW_CONNECTED) != 0;
+    row.heard = (flags & ROW_HEARD) != 0;
+    row.format = bytes_read_u32(reader);
+    row.clock_ms = bytes_read_u64(reader);
+    body = bytes_read_span(reader, bytes_read_u16(reader));
+    row.reported = body.size > 0;
+    if (reader->failed || row.position >= NODES_MAX || !report_decode(body, ret_report)) {
+        return false;
+    }
+    *ret_row = row;
+    return true;
+}

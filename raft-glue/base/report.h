@@ -1,0 +1,55 @@
+/* Encodes what a member reports about itself, and the rows in which a voter relays such reports to
+ * the standbys. This module neither sends nor judges them. Thread: any.
+ *
+ *   a report: u8 flags, u64 compacted, the condition (condition.h), the list condition.forgotten
+ *   flags: 1 locked, 2 space_few, 4 ended, 8 history_damaged, 16 patient
+ *   a row: u8 position, u64 id, u8 flags (1 connected, 2 heard), u32 format, u64 clock_ms,
+ *          u16 size of the report (0: none), the report
+ *
+ * The report of an older build ends after any field, and a later build may add more at the end. */
+#ifndef QH_GLUE_BASE_REPORT_H
+#define QH_GLUE_BASE_REPORT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "raft-glue/base/condition.h"
+
+#define REPORT_SIZE_MAX (9u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX) /* bytes */
+#define REPORT_ROW_SIZE_MAX (24u + REPORT_SIZE_MAX)
+
+struct report {
+    bool locked; /* a data node without its key */
+    bool space_few;
+    bool ended; /* It has destroyed its keys and ends. */
+    bool history_damaged;
+    bool patient;       /* Its election time-out is longer than that of REPLICA_REGION. */
+    uint64_t compacted; /* the revision up to which its log is compacted (replica_compact.c) */
+    bool condition_known;
+    struct replica_condition condition;
+};
+
+void report_encode(const struct report *report, struct bytes_writer *writer);
+/* Returns false if a field is cut or out of range. */
+bool report_decode(struct bytes body, struct report *ret_report);
+bool report_equal(const struct report *a, const struct report *b);
+
+/* How a voter sees one of its peers. */
+struct report_row {
+    uint64_t id;
+    uint64_t clock_ms; /* the peer's time of day minus the voter's monotonic clock, modulo 2^64 */
+    unsigned position; /* in the voter's table; below NODES_MAX */
+    unsigned format;
+    bool connected, heard;
+    bool reported; /* The row has a report, and @clock_ms is valid. */
+};
+
+/* @report is read only if the row has one. */
+void report_encode_row(const struct report_row *row, const struct report *report,
+                       struct bytes_writer *writer);
+/* Returns false like report_decode(). */
+bool report_decode_row(struct bytes_reader *reader, struct report_row *ret_row,
+                       struct report *ret_report);
+
+#endif
