@@ -267,19 +267,45 @@ static QH_RESULT put(const struct restored *restored, struct txn_builder *builde
     return err;
 }
 
-/* Mark a node of the old cluster as removed, so that it can never rejoin. */
-static QH_RESULT remove_node(const struct restored *restored, struct txn_builder *builder,
-                             const struct directory_node *node)
+static void begin_change(struct txn_builder *builder)
+{
+    static const uint8_t id[ONCE_ID_SIZE] = {1};
+
+    txn_build_plain(builder, id, 0);
+}
+
+/* Release @builder, and apply its transaction unless @err says that it is incomplete. */
+static QH_RESULT end_change(struct restored *restored, struct txn_builder *builder, enum qh_err err)
+{
+    struct buffer transaction;
+    enum qh_err built = txn_build_end(builder, &transaction);
+
+    if (built != QH_OK) {
+        return built;
+    }
+    if (err == QH_OK &&
+        store_apply(restored->store, buffer_bytes(transaction)).status != STORE_APPLIED) {
+        err = QH_ECORRUPT;
+    }
+    buffer_free(&transaction);
+    return err;
+}
+
+/* Mark a node of the old cluster as removed, so that it can never rejoin. Each node has its own
+ * transaction, because the writes for NODES_MAX nodes do not fit into one. */
+static QH_RESULT remove_node(struct restored *restored, const struct directory_node *node)
 {
     struct record_key old = record_key_node(node->raft_id);
     struct record_key key = record_key_removed(node->raft_id);
+    struct txn_builder builder;
     Qhrec__RemovedNode removed;
 
     qhrec__removed_node__init(&removed);
     removed.raft_id = node->raft_id;
     removed.name = wire_borrow(node->name);
-    txn_build_delete(builder, record_key_bytes(&old));
-    return put(restored, builder, &key, &removed.base);
+    begin_change(&builder);
+    txn_build_delete(&builder, record_key_bytes(&old));
+    return end_change(restored, &builder, put(restored, &builder, &key, &removed.base));
 }
 
 static QH_RESULT put_self(const struct restored *restored, struct txn_builder *builder,
@@ -383,19 +409,18 @@ static QH_RESULT put_event(const struct restored *restored, struct txn_builder *
 
 static QH_RESULT change_records(struct restored *restored, const struct directory_node *self)
 {
-    static const uint8_t id[ONCE_ID_SIZE] = {1};
     const struct directory *directory = restored->directory;
     struct txn_builder builder;
-    struct buffer transaction;
-    enum qh_err built, err = QH_OK;
+    enum qh_err err;
 
-    txn_build_plain(&builder, id, 0);
-    for (unsigned i = 0; err == QH_OK && i < directory->node_count; i++) {
-        err = remove_node(restored, &builder, &directory->nodes[i]);
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        err = remove_node(restored, &directory->nodes[i]);
+        if (err != QH_OK) {
+            return err;
+        }
     }
-    if (err == QH_OK) {
-        err = put_self(restored, &builder, self);
-    }
+    begin_change(&builder);
+    err = put_self(restored, &builder, self);
     if (err == QH_OK) {
         err = put_last_backup(restored, &builder);
     }
@@ -405,17 +430,7 @@ static QH_RESULT change_records(struct restored *restored, const struct director
     if (err == QH_OK) {
         err = put_event(restored, &builder, self);
     }
-    built = txn_build_end(&builder, &transaction);
-    if (built != QH_OK) {
-        return built;
-    }
-    if (err == QH_OK) {
-        err = store_apply(restored->store, buffer_bytes(transaction)).status == STORE_APPLIED
-                  ? QH_OK
-                  : QH_ECORRUPT;
-    }
-    buffer_free(&transaction);
-    return err;
+    return end_change(restored, &builder, err);
 }
 
 /* The node's log begins with a snapshot of the records. */

@@ -20,7 +20,7 @@
 #include "hsm/directory.h"
 
 /* The generation of a restored cluster is a multiple of this number. `quadhsm cluster recover` adds
- * at most 32, so the old cluster may have been recovered many times and is still outranked. */
+ * at most 128, so the old cluster may have been recovered several times and is still outranked. */
 #define RESTORED_GENERATIONS 1000u
 /* A restore assumes that no cluster makes more changes than this in a millisecond, on average. */
 #define RESTORED_REVISIONS_PER_MS 100u

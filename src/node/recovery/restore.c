@@ -219,6 +219,7 @@ static QH_RESULT write_directory(struct restore *restore)
 
     if (err == QH_OK) {
         boot_describe_self(config, raft_id, &restore->self);
+        restore->self.kind = NODE_KIND_HSM; /* the only node must vote, also with role: replica */
         err = write_node(restore);
         if (err != QH_OK) {
             boot_undo(config);
@@ -254,7 +255,8 @@ static QH_RESULT check_node(const struct node_config *config)
     enum qh_err err;
 
     if (!node_kind_has_master_key(config->kind)) {
-        log_error("a witness holds no keys: restore the cluster on a node with role: hsm");
+        log_error(
+            "a witness holds no keys: restore the cluster on a node with role: hsm or replica");
         return QH_EINVAL;
     }
     boot_tidy(config);

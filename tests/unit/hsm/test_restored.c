@@ -1,6 +1,8 @@
 /* Tests the restore of a backup in memory: what it refuses, what it leaves out, and its rank. */
 #include "hsm/restored.h"
 
+#include <stdio.h>
+
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/last_backup.h"
@@ -16,7 +18,7 @@ static struct keyring *keyring;
 static struct store *store;
 static struct backup_file_head head;
 static struct restored restored;
-static uint8_t file[16384];
+static uint8_t file[65536];
 static const struct secret *signer;
 
 static void put_authority(bool usable)
@@ -138,6 +140,28 @@ START_TEST(a_restore_counts_what_it_leaves_out)
     ck_assert(!store_get(restored.store, record_key_bytes(&keys[0]), &record));
     ck_assert(!store_get(restored.store, record_key_bytes(&keys[1]), &record));
     ck_assert_uint_eq(last_backup_unix_s(restored.keyring, restored.store), MADE_S);
+}
+END_TEST
+
+START_TEST(a_backup_of_the_largest_cluster_is_restored)
+{
+    struct record_key nodes = record_prefix("n"), removed = record_prefix("x");
+
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        struct record_key key = record_key_node(100 + i);
+        Qhrec__Node node;
+        char name[16];
+
+        (void)snprintf(name, sizeof name, "n%u", i);
+        qhrec__node__init(&node);
+        node.raft_id = node.peer_port = node.client_port = 100 + i;
+        node.name = node.region = node.peer_host = node.client_host = name;
+        node.replica = i > 0;
+        hsm_put(store, keyring, &key, &node.base);
+    }
+    ck_assert_int_eq(restore(), QH_OK);
+    ck_assert_uint_eq(store_count_prefix(restored.store, record_key_bytes(&nodes)), 1);
+    ck_assert_uint_eq(store_count_prefix(restored.store, record_key_bytes(&removed)), NODES_MAX);
 }
 END_TEST
 
@@ -325,6 +349,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_restore_counts_what_it_leaves_out);
+    tcase_add_test(tcase, a_backup_of_the_largest_cluster_is_restored);
     tcase_add_test(tcase, an_object_that_does_not_open_is_counted);
     tcase_add_loop_test(tcase, an_authentic_file_that_cannot_be_restored_is_refused, 0, 3);
     tcase_add_test(tcase, a_later_restore_outranks_an_earlier_one_of_any_backup);
