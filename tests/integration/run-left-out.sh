@@ -48,7 +48,7 @@ check "and is only missing when it stops" soon fails_with 2 "beta does not answe
 run node_stop alpha
 rm -r "$work/beta"
 mv "$work/beta.old" "$work/beta"
-check "a node that was left out can still be recovered, and outranks that recovery" prints "generation 19" recover beta
+check "a node that was left out can still be recovered, and outranks that recovery" prints "generation 67" recover beta
 check "and serves again" node_restart beta
 
 # --- both nodes of a pair are recovered, each without knowing of the other

@@ -369,6 +369,7 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_cmk.c \
 	tests/unit/hsm/test_directory.c \
 	tests/unit/hsm/test_formats.c \
+	tests/unit/hsm/test_generation.c \
 	tests/unit/hsm/test_invariants.c \
 	tests/unit/hsm/test_join_token.c \
 	tests/unit/hsm/test_keyring.c \
@@ -523,6 +524,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_zeroize.c \
 	tests/unit/node/admin/test_witnesses.c \
 	tests/unit/node/admin/test_handlers.c \
+	tests/unit/node/admin/test_many_nodes.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \

@@ -22,6 +22,11 @@ static void say_found(const struct cli *cli, const json_t *found)
     for (size_t i = 0; i < count; i++) {
         output_say(&cli->output, "  leaves out %s", json_string_value(json_array_get(others, i)));
     }
+    if (json_is_true(json_object_get(found, "replica"))) {
+        output_say(&cli->output,
+                   "It is a replica. No change waits for a replica, so it may lack acknowledged "
+                   "changes, such as new keys and revocations. A recovery makes it an hsm node.");
+    }
     if (json_is_true(json_object_get(found, "needs_shares"))) {
         output_say(
             &cli->output,

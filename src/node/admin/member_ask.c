@@ -168,6 +168,7 @@ void member_ask_run(struct request *request)
         return;
     }
     member_query_init(&asking->query, node);
+    member_query_shorten(&asking->query);
     quadhsm__node_key__init(&asking->message);
     asking->message.raft_id = asking->query.raft_id;
     asking->message.node = wire_borrow(node->config->node);

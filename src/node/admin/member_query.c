@@ -1,6 +1,7 @@
-/* Finds the client addresses of the other hsm nodes, and signs questions to them. */
+/* Finds the client addresses of the other data nodes, and signs questions to them. */
 #include "node/admin/member_query.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -9,17 +10,31 @@
 #include "node/disk/tls_key.h"
 #include "node/jobs/addresses.h"
 
-static void pick(struct member_query *query, const struct directory_node *nodes, unsigned count)
+/* Add the nodes that are known to be @unlocked, or the others, in a random order. */
+static void add_group(struct member_query *query, const struct directory_node *nodes,
+                      unsigned count, bool unlocked)
 {
+    const struct replica *replica = control_replica(query->node->control);
+    unsigned first = query->count;
+
     for (unsigned i = 0; i < count && query->count < NODES_MAX; i++) {
         if (node_kind_serves(nodes[i].kind) && nodes[i].raft_id != query->raft_id &&
-            nodes[i].client_port != 0) {
-            struct join_client_member *member = &query->members[query->count++];
+            nodes[i].client_port != 0 &&
+            replica_hears_unlocked(replica, nodes[i].raft_id) == unlocked) {
+            struct join_client_member *member =
+                &query->members[first + randombytes_uniform(query->count - first + 1)];
 
+            query->members[query->count++] = *member;
             (void)snprintf(member->host, sizeof member->host, "%s", nodes[i].client_host);
             member->port = nodes[i].client_port;
         }
     }
+}
+
+static void pick(struct member_query *query, const struct directory_node *nodes, unsigned count)
+{
+    add_group(query, nodes, count, true);
+    add_group(query, nodes, count, false);
 }
 
 void member_query_init(struct member_query *query, const struct node *node)
@@ -39,6 +54,11 @@ void member_query_init(struct member_query *query, const struct node *node)
         pick(query, saved, saved_count);
     }
     view_leave();
+}
+
+void member_query_shorten(struct member_query *query)
+{
+    query->count = query->count < MEMBER_QUERY_ROUND_MAX ? query->count : MEMBER_QUERY_ROUND_MAX;
 }
 
 void member_query_close(struct member_query *query)

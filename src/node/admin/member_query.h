@@ -19,10 +19,16 @@ struct member_query {
     ProtobufCBinaryData signature;
 };
 
-/* List all hsm nodes except this one. A node that has no records yet uses the addresses that it got
- * when it joined. Thread: control, once the replica runs. */
+/* List all data nodes except this one. Those that are known to be unlocked come first, because each
+ * dead node costs a time-out. Otherwise the order is random. A node that has no records yet uses
+ * the addresses that it got when it joined. Thread: control, once the replica runs. */
 void member_query_init(struct member_query *query, const struct node *node);
 void member_query_close(struct member_query *query);
+
+/* Keep only the first members, for a question that is repeated often until any member answers. The
+ * traffic then grows linearly with the nodes, and dead nodes cannot make one round last minutes. */
+#define MEMBER_QUERY_ROUND_MAX 15u
+void member_query_shorten(struct member_query *query);
 
 /* Read the authority and this node's key and certificate from the disk.
  * Errors: those of tls_key_load() and tls_cert_read(). Thread: a worker. */

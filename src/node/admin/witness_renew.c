@@ -103,7 +103,7 @@ static void begin(struct request *request)
         return;
     }
     if (node_kind_has_master_key(node->config->kind)) {
-        request_answer(request, QH_EINVAL, "an hsm node renews its certificate by itself");
+        request_answer(request, QH_EINVAL, "a data node renews its certificate by itself");
         return;
     }
     renewal = request_state_new(request, sizeof *renewal, free_renewal);

@@ -7,20 +7,6 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-/* A recovery keeps the records of the nodes that it leaves out, but they never vote again. */
-static bool is_left_out(const struct control *control, uint64_t raft_id)
-{
-    struct replica_status status;
-
-    replica_status(control_replica(control), &status);
-    for (unsigned i = 0; i < status.peer_count; i++) {
-        if (status.peers[i].id == raft_id && status.peers[i].voter) {
-            return false;
-        }
-    }
-    return raft_id != status.id && left_out_joined_earlier(control, raft_id, status.generation);
-}
-
 static QH_RESULT add_names(const struct node *node, Quadhsm__AuditBlock *end)
 {
     const struct directory *directory = view_directory(node->view);
@@ -31,7 +17,8 @@ static QH_RESULT add_names(const struct node *node, Quadhsm__AuditBlock *end)
     }
     for (unsigned i = 0; i < directory->node_count; i++) {
         if (!node_kind_serves(directory->nodes[i].kind) ||
-            is_left_out(node->control, directory->nodes[i].raft_id)) {
+            left_out_joined_earlier(node->control, directory->nodes[i].raft_id,
+                                    atomic_load(&node->generation))) {
             continue;
         }
         end->members[end->n_members] = wire_string(directory->nodes[i].name);

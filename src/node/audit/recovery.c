@@ -6,12 +6,15 @@
 #include <string.h>
 
 #include "hsm/audit_jump.h"
+#include "hsm/generation.h"
 #include "node/audit/details.h"
+#include "node/audit/own.h"
 #include "node/control/change_list_private.h"
 #include "node/control/recovered.h"
 #include "wire/frame.h"
+#include "wire/kind.h"
 
-/* Two survivors may be recovered at the same moment. Their generations differ modulo NODES_MAX, so
+/* Two survivors may be recovered at the same moment. Their generations are of different series, so
  * each jumps to a time slot of its own. */
 #define SLOT_MS 100u
 
@@ -67,7 +70,7 @@ static QH_RESULT put_jump(struct change_list *list, const struct node *node)
     Quadhsm__AuditHead *head;
     enum qh_err err;
 
-    while (slot % NODES_MAX != atomic_load(&node->generation) % NODES_MAX) {
+    while (slot % GENERATION_SERIES != atomic_load(&node->generation) % GENERATION_SERIES) {
         slot++;
     }
     err =
@@ -115,11 +118,38 @@ QH_RESULT audit_recovery_put(struct change_list *list, const struct node *node)
     return err == QH_EEXIST ? QH_OK : err;
 }
 
+/* The event of the promotion brings that of the recovery along. */
+static QH_RESULT put_promotion(struct change_list *list, const struct node *node, uint64_t raft_id)
+{
+    struct record_key own = record_key_node(raft_id);
+    char details[NODE_NAME_LENGTH_MAX + 32u];
+    ProtobufCMessage *message;
+    enum qh_err err = control_load_record(node->control, &own, &qhrec__node__descriptor, &message);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    wire_kind_set(message, NODE_KIND_HSM);
+    (void)snprintf(details, sizeof details, "node=\"%s\" reason=recovery", node->config->node);
+    err = audit_own_update(list, node, &own, message, "node_promote", details);
+    wire_message_free(message);
+    return err;
+}
+
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     const struct recovered_note *note = recovered_note(job->control);
-    enum qh_err err = note != NULL ? check_missing(job->node, note) : QH_ENOTFOUND;
+    const struct directory_node *self;
+    enum qh_err err;
 
+    if (note == NULL) {
+        return QH_ENOTFOUND;
+    }
+    self = directory_node_by_name(view_directory(job->node->view), job->node->config->node);
+    if (self != NULL && !node_kind_votes(self->kind)) {
+        return put_promotion(list, job->node, self->raft_id);
+    }
+    err = check_missing(job->node, note);
     if (err == QH_EEXIST) {
         recovered_clear(job->control);
         return QH_ENOTFOUND;

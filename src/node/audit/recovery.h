@@ -6,6 +6,9 @@
  * A job proposes this transaction. A change that comes earlier carries it along, so no event of the
  * new cluster precedes the recovery. No block is made while the node has the note.
  *
+ * If the survivor was a replica, the job also makes its record that of an hsm node. The note stays
+ * until then.
+ *
  * Thread: control. */
 #ifndef QH_NODE_AUDIT_RECOVERY_H
 #define QH_NODE_AUDIT_RECOVERY_H

@@ -54,6 +54,19 @@ QH_RESULT left_out_clear(const char *dir)
     return folder_remove(dir, MARK_FILE);
 }
 
+static bool has_role(const struct control *control, uint64_t raft_id)
+{
+    struct replica_status status;
+
+    replica_status(control_replica(control), &status);
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        if (status.peers[i].id == raft_id && (status.peers[i].voter || status.peers[i].standby)) {
+            return true;
+        }
+    }
+    return raft_id == status.id;
+}
+
 bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation)
 {
     struct record_key key = record_key_node(raft_id);
@@ -67,5 +80,42 @@ bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, ui
     }
     earlier = ((Qhrec__Node *)message)->generation < generation;
     wire_message_free(message);
-    return earlier;
+    return earlier && !has_role(control, raft_id);
 }
+
+/* ---- telling the rest of the old cluster ---- */
+
+/* The record is a Node that has only the generation which was left out. */
+static const struct record_key notice_key = {.base = "c/left-out", .size = sizeof "c/left-out" - 1};
+
+static bool has_notice(const struct control *control, uint64_t generation)
+{
+    ProtobufCMessage *message;
+    bool same;
+
+    if (control_load_record(control, &notice_key, &qhrec__node__descriptor, &message) != QH_OK) {
+        return false;
+    }
+    same = ((const Qhrec__Node *)message)->generation == generation;
+    wire_message_free(message);
+    return same;
+}
+
+static enum qh_err build(struct job *job, struct change_list *list)
+{
+    Qhrec__Node notice;
+
+    qhrec__node__init(&notice);
+    notice.generation = atomic_load(&job->node->generation);
+    if (has_notice(job->control, notice.generation)) {
+        left_out_note(job->control);
+        return QH_ENOTFOUND;
+    }
+    if (!left_out_is(job->control) || !atomic_load(&job->node->has_leader) ||
+        !view_allows(job->node->view, FEATURE_REPLICAS)) {
+        return QH_ENOTFOUND;
+    }
+    return change_update_record(list, job->control, &notice_key, &notice.base);
+}
+
+const struct job_type left_out_job = {.every_ms = 500, .needs = JOB_UNLOCKED, .build = build};

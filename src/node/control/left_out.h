@@ -10,20 +10,25 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "node/control/job.h"
 
 #define LEFT_OUT_ADVICE                                                                     \
     "stop it, move its data directory away, and let it join with a token of `quadhsm node " \
     "replace`"
 
-struct control;
+/* The old cluster may still have a leader. Its replicas then have no reason to ask anybody, and no
+ * connection to a survivor that was a replica. So a node that learns that it is left out tells the
+ * others in the record c/left-out. This job writes and obeys the record. */
+extern const struct job_type left_out_job;
 
 /* Read the mark at the start. */
 void left_out_load(struct control *control);
 /* A member has answered that it belongs to a newer generation. */
 void left_out_note(struct control *control);
 bool left_out_is(const struct control *control);
-/* Did the node @raft_id join before @generation? A recovery keeps the records of all nodes, but
- * only one of them as a voter. Returns false on a node without the cluster's key. */
+/* Did the node @raft_id join before @generation, and is it neither a voter nor a standby? A
+ * recovery keeps the records of all nodes, but only the survivor as a member. Returns false on a
+ * node without the cluster's key. */
 bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation);
 
 /* Does the data directory @dir have the mark? */

@@ -21,6 +21,20 @@ struct formats_state {
     unsigned noted; /* the version that the replica was told it may write */
 };
 
+/* Write c/format again as it is. This makes a raise fail that was computed before @list. */
+static QH_RESULT fence_raise(const struct job *job, struct change_list *list)
+{
+    struct record_key key = record_key_format();
+    ProtobufCMessage *message;
+    enum qh_err err = control_load_record(job->control, &key, &qhrec__format__descriptor, &message);
+
+    if (err == QH_OK) {
+        err = change_update_record(list, job->control, &key, message);
+        wire_message_free(message);
+    }
+    return err;
+}
+
 /* Fields of the record that this build does not know are preserved. */
 static QH_RESULT build_statement(const struct job *job, uint64_t raft_id, unsigned format,
                                  struct change_list *list)
@@ -38,7 +52,8 @@ static QH_RESULT build_statement(const struct job *job, uint64_t raft_id, unsign
                    format);
     err = audit_own_update(list, job->node, &key, message, "node_format", details);
     wire_message_free(message);
-    return err;
+    return err == QH_OK && view_allows(job->node->view, FEATURE_REPLICAS) ? fence_raise(job, list)
+                                                                          : err;
 }
 
 uint32_t formats_job_abilities(void)
@@ -72,24 +87,39 @@ static QH_RESULT build_abilities(const struct job *job, const struct directory *
     return err;
 }
 
-/* The transaction is refused if a member's record has changed or a node was added meanwhile. */
+/* A transaction has no room to compare the records of NODES_MAX nodes. A cluster that can have so
+ * many relies on fence_raise() and on the count of the removed nodes. Older leaders do not fence.
+ */
+static void compare_members(const struct store *store, const struct directory *directory,
+                            struct change_list *list)
+{
+    struct record_key nodes = record_prefix("n"), removed = record_prefix("x");
+
+    change_compare(list, TXN_FEWER_THAN, record_key_bytes(&nodes), directory->node_count + 1u);
+    if (formats_allow(directory, FEATURE_REPLICAS)) {
+        change_compare(list, TXN_FEWER_THAN, record_key_bytes(&removed),
+                       store_count_prefix(store, record_key_bytes(&removed)) + 1);
+        return;
+    }
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        struct record_key node = record_key_node(directory->nodes[i].raft_id);
+
+        change_compare_unchanged(list, store, &node);
+    }
+}
+
+/* The transaction is refused if a member's version or the set of members has changed meanwhile. */
 static QH_RESULT build_raise(const struct job *job, const struct directory *directory,
                              struct change_list *list)
 {
     struct record_key key = record_key_format();
-    struct record_key nodes = record_prefix("n");
     Qhrec__Format format;
     char details[32];
 
     qhrec__format__init(&format);
     format.writable = formats_common(directory);
     (void)snprintf(details, sizeof details, "format=%u", format.writable);
-    for (unsigned i = 0; i < directory->node_count; i++) {
-        struct record_key node = record_key_node(directory->nodes[i].raft_id);
-
-        change_compare_unchanged(list, control_store(job->control), &node);
-    }
-    change_compare(list, TXN_FEWER_THAN, record_key_bytes(&nodes), directory->node_count + 1u);
+    compare_members(control_store(job->control), directory, list);
     return audit_own_update(list, job->node, &key, &format.base, "cluster_format", details);
 }
 

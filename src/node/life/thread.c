@@ -53,7 +53,7 @@ static const struct job_type *const jobs[] = {
     &member_key_ask_job, &unlock_shares_job,   &names_job,
     &announce_job,       &certificates_job,    &certificates_witness_job,
     &client_seen_job, /* after the certificates, whose check makes it write */
-    &zeroize_job,
+    &left_out_job,       &zeroize_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

@@ -349,6 +349,9 @@ static void answer(const struct control *control, const struct waiting *waiting,
     } else {
         zeroize_report_nodes(report, status, waiting->revision);
     }
+    view_enter();
+    zeroize_report_outsiders(report, view_directory(control->node->view), status);
+    view_leave();
     zeroize_report_backups(report, control->keyring, replica_store(control->replica));
     zeroize_report_add(report,
                        "copies outside: keys that were exported or wrapped, files that they "

@@ -9,7 +9,7 @@
 #include "hsm/record.h"
 #include "wire/frame.h"
 
-#define REMAINS_MAX 64u
+#define REMAINS_MAX (2u * NODES_MAX + 2u) /* members, other nodes, backups and copies */
 #define TEXT_ROOM 640u
 #define BLOCKS_MAX 400u /* newest audit blocks that are searched; this limits the time */
 
@@ -48,6 +48,30 @@ void zeroize_report_nodes(Quadhsm__ZeroizeReport *report, const struct replica_s
                                "node %s: its log and snapshots still have it, encrypted; it is "
                                "removing them, and says so in its log",
                                peer->name);
+        }
+    }
+}
+
+static bool is_member(const struct replica_status *status, uint64_t raft_id)
+{
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].id == raft_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void zeroize_report_outsiders(Quadhsm__ZeroizeReport *report, const struct directory *directory,
+                              const struct replica_status *status)
+{
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        if (!is_member(status, directory->nodes[i].raft_id)) {
+            zeroize_report_add(
+                report,
+                "node %s: it was not reached, because a recovery left it out or it "
+                "has not finished joining; run `quadhsm zeroize node` on its machine",
+                directory->nodes[i].name);
         }
     }
 }

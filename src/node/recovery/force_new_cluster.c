@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "hsm/generation.h"
 #include "node/control/left_out.h"
 #include "node/control/recovered.h"
 #include "node/disk/boot.h"
@@ -17,10 +18,11 @@
 #include "raft-glue/replica.h"
 
 /* Node names contain no character that JSON must escape (identity_name_valid()). */
-static QH_RESULT print_others(const struct node_config *config)
+static QH_RESULT print_members(const struct node_config *config)
 {
     struct directory_node nodes[NODES_MAX];
     const char *separator = "";
+    enum node_kind kind = config->kind;
     unsigned count;
     enum qh_err err = addresses_read(config->data, nodes, &count);
 
@@ -28,12 +30,16 @@ static QH_RESULT print_others(const struct node_config *config)
         log_error("cannot read the nodes' names: %s dir=%s", err_message(err), config->data);
         return err;
     }
+    (void)printf("\"others\": [");
     for (unsigned i = 0; i < count; i++) {
         if (strcmp(nodes[i].name, config->node) != 0) {
             (void)printf("%s\"%s\"", separator, nodes[i].name);
             separator = ", ";
+        } else {
+            kind = nodes[i].kind; /* it may have been promoted or demoted */
         }
     }
+    (void)printf("], \"replica\": %s", kind == NODE_KIND_REPLICA ? "true" : "false");
     return QH_OK;
 }
 
@@ -80,39 +86,34 @@ QH_RESULT force_new_cluster_show(const struct node_config *config)
         return err;
     }
     (void)printf("{\"node\": \"%s\", \"witness\": %s, \"generation\": %llu, \"last_term\": %llu, "
-                 "\"last_index\": %llu, \"needs_shares\": %s, \"others\": [",
+                 "\"last_index\": %llu, \"needs_shares\": %s, ",
                  config->node, config->kind == NODE_KIND_WITNESS ? "true" : "false",
                  (unsigned long long)identity.generation, (unsigned long long)summary.last_term,
                  (unsigned long long)summary.last_index,
                  config->unlock == CONFIG_UNLOCK_MEMBER ? "true" : "false");
-    err = print_others(config);
-    (void)puts("]}");
+    err = print_members(config);
+    (void)puts("}");
     return err;
 }
 
-/* Two nodes may each be forced into a new cluster, unaware of the other. With the same generation
- * they would accept each other as peers, although their logs differ. So each node has its own
- * remainder modulo NODES_MAX, by the order of the names. A node that knows that it was left out
- * outranks that recovery, because the operator has chosen it later. */
-static QH_RESULT choose_generation(const struct node_config *config, uint64_t current,
-                                   uint64_t *ret_generation)
+static QH_RESULT choose_generation(const struct node_config *config,
+                                   const struct identity *identity, uint64_t *ret_generation)
 {
+    struct generation_survivor survivor = {.generation = identity->generation,
+                                           .format = identity->format,
+                                           .left_out = left_out_is_marked(config->data)};
     struct directory_node nodes[NODES_MAX];
-    uint64_t generation = current + 1 + (left_out_is_marked(config->data) ? NODES_MAX : 0);
-    unsigned count, remainder = 2; /* the first node goes from generation 1 to 2 */
+    unsigned count;
     enum qh_err err = addresses_read(config->data, nodes, &count);
 
     if (err != QH_OK) {
         return err;
     }
     for (unsigned i = 0; i < count; i++) {
-        remainder +=
+        survivor.rank +=
             node_kind_has_master_key(nodes[i].kind) && strcmp(nodes[i].name, config->node) < 0;
     }
-    while (generation % NODES_MAX != remainder % NODES_MAX) {
-        generation++;
-    }
-    *ret_generation = generation;
+    *ret_generation = generation_choose(&survivor);
     return QH_OK;
 }
 
@@ -139,7 +140,8 @@ QH_RESULT force_new_cluster(const struct node_config *config)
     int lock;
 
     if (!node_kind_has_master_key(config->kind)) {
-        log_error("a witness has no keys, and cannot be a cluster: recover a node with role: hsm");
+        log_error("a witness has no keys, and cannot be a cluster: recover a node with role: hsm "
+                  "or replica");
         return QH_EINVAL;
     }
     err = open_stopped(config, &identity, &lock);
@@ -152,7 +154,7 @@ QH_RESULT force_new_cluster(const struct node_config *config)
     memcpy(self.name, identity.name, sizeof self.name);
     heap_install();
     if (err == QH_OK) {
-        err = choose_generation(config, identity.generation, &generation);
+        err = choose_generation(config, &identity, &generation);
     }
     if (err == QH_OK) {
         err = replica_recover(config->data, &self, 1, generation, &generation);
