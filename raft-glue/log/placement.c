@@ -45,13 +45,33 @@ static unsigned crowd(const struct placement_cluster *cluster,
     return count;
 }
 
+static bool is_beside_silent_voter(const struct placement_cluster *cluster,
+                                   const struct placement_member *member)
+{
+    for (unsigned i = 0; i < cluster->count; i++) {
+        const struct placement_member *other = &cluster->members[i];
+
+        if (other->voter && other->silent_ms != 0 && other->region == member->region) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The owner has chosen the regions of the voters, and may prefer one of them for the leader. */
 static bool promotes_better(const struct placement_cluster *cluster,
                             const struct placement_member *a, const struct placement_member *b)
 {
     if (crowd(cluster, a) != crowd(cluster, b)) {
         return crowd(cluster, a) < crowd(cluster, b);
     }
-    return a->witness != b->witness ? b->witness : a->round_trip_ms < b->round_trip_ms;
+    if (a->witness != b->witness) {
+        return b->witness;
+    }
+    if (is_beside_silent_voter(cluster, a) != is_beside_silent_voter(cluster, b)) {
+        return is_beside_silent_voter(cluster, a);
+    }
+    return a->round_trip_ms < b->round_trip_ms;
 }
 
 static const struct placement_member *choose_standby(const struct placement_cluster *cluster,
@@ -160,7 +180,8 @@ static void back_off(struct placement_preference *preference)
     preference->doublings += hold_ms(preference) < PLACEMENT_HOLD_MS_MAX;
 }
 
-/* A new list of regions changes the rank, but is no fall-back. */
+/* A new list of regions changes the rank, but is no fall-back. It starts with the shortest hold
+ * time, because the earlier faults were those of another region. */
 static void note_leader(struct placement_preference *preference, uint64_t leader, unsigned rank,
                         uint64_t now_ms)
 {
@@ -170,6 +191,10 @@ static void note_leader(struct placement_preference *preference, uint64_t leader
         } else {
             preference->doublings = 0;
         }
+    }
+    if (preference->leader == leader && rank != preference->rank) {
+        preference->doublings = 0;
+        preference->asked = false;
     }
     if (preference->leader == 0 || rank != preference->rank) {
         preference->rank_ms = now_ms;

@@ -39,10 +39,11 @@ struct placement_step {
  * finishes what this one began.
  *
  * A voter is replaced by a promotion and then a demotion. The new voter is a fit standby of the
- * region with the fewest answering voters; among equals a data node, and then the nearest one. A
- * healthy voter is replaced only if the loss of its region would cost the majority, and the
- * exchange spreads the voters better. There is no step unless a majority of the voters answers. No
- * step demotes the leader, or leaves half of the votes to witnesses. */
+ * region with the fewest answering voters; among equals a data node, then one in the region of a
+ * silent voter, and then the nearest one. A healthy voter is replaced only if the loss of its
+ * region would cost the majority, and the exchange spreads the voters better. There is no step
+ * unless a majority of the voters answers. No step demotes the leader, or leaves half of the votes
+ * to witnesses. */
 struct placement_step placement_repair(const struct placement_cluster *cluster,
                                        unsigned voter_count, uint64_t dead_ms);
 

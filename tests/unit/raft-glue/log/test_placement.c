@@ -86,6 +86,15 @@ START_TEST(the_nearest_of_equal_standbys_is_promoted)
 }
 END_TEST
 
+START_TEST(the_vote_stays_in_the_region_of_the_dead_voter)
+{
+    begin("ABCdc");
+    member(3)->silent_ms = DEAD_MS;
+    member(5)->round_trip_ms = 10;
+    ck_assert_int_eq(repair(3), 5);
+}
+END_TEST
+
 START_TEST(voters_are_spread_only_until_any_region_can_be_lost)
 {
     begin("AAABBcd");
@@ -215,6 +224,17 @@ START_TEST(transfers_that_fail_become_rarer)
 }
 END_TEST
 
+START_TEST(a_new_list_of_regions_starts_with_the_shortest_hold_time)
+{
+    const unsigned before = 'a';
+
+    begin("AAC");
+    preference.doublings = 3;
+    ck_assert_uint_eq(placement_prefer(&preference, &cluster, 1, &before, 1, now_ms), 0);
+    ck_assert_uint_eq(time_of_transfer(3), PLACEMENT_HOLD_MS_MIN);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("placement");
@@ -223,6 +243,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_dead_voter_is_replaced_by_a_promotion_and_a_demotion);
     tcase_add_test(tcase, nothing_is_repaired_without_a_majority_or_a_fit_standby);
     tcase_add_test(tcase, the_nearest_of_equal_standbys_is_promoted);
+    tcase_add_test(tcase, the_vote_stays_in_the_region_of_the_dead_voter);
     tcase_add_test(tcase, voters_are_spread_only_until_any_region_can_be_lost);
     tcase_add_test(tcase, witnesses_stay_a_minority_and_lose_their_vote_only_when_silent);
     tcase_add_test(tcase, every_repair_ends_with_as_many_voters_as_before);
@@ -230,6 +251,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_break_starts_the_hold_time_again);
     tcase_add_test(tcase, each_fall_back_doubles_the_hold_time_until_a_leader_stays);
     tcase_add_test(tcase, transfers_that_fail_become_rarer);
+    tcase_add_test(tcase, a_new_list_of_regions_starts_with_the_shortest_hold_time);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
