@@ -50,6 +50,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/guard/send.c \
 	raft-glue/guard/snapshot_recv.c \
 	raft-glue/guard/snapshot_send.c \
+	raft-glue/guard/snapshot_share.c \
 	raft-glue/guard/standby.c \
 	raft-glue/guard/window.c raft-glue/guard/window.h \
 	raft-glue/guard/withdraw.c \

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "raft-glue/guard/guard_private.h"
+#include "raft-glue/guard/members.h"
 
 static struct guard_told *find_told(struct guard *guard, raft_id server)
 {
@@ -33,8 +34,11 @@ void guard_note_told(struct guard *guard, const struct raft_message *message)
         memset(guard->told, 0, sizeof guard->told);
     }
     told = find_told(guard, message->server_id);
-    if (told == NULL) {
-        told = find_told(guard, 0);
+    for (unsigned i = 0; told == NULL && i < GUARD_TOLD_MAX; i++) {
+        if (members_find(guard->raft, guard->told[i].server) == NULL) { /* free, or removed */
+            told = &guard->told[i];
+            told->wanted_index = 0;
+        }
     }
     if (told != NULL) {
         told->server = message->server_id;

@@ -49,6 +49,14 @@ struct flow {
     struct flow_outgoing outgoing;
 };
 
+/* The snapshots that a leader has in memory for its followers (snapshot_share.c). */
+struct flow_shared {
+    struct flow_copy *copies; /* a list, the newest first */
+    struct flow_waiter *waiters;
+    struct raft_io_snapshot_get load;
+    bool loading;
+};
+
 struct flow_incoming {
     raft_id leader; /* 0: no transfer */
     raft_term term;

@@ -426,6 +426,7 @@ void guard_tick(struct raft_io *inner)
     guard_enter(guard);
     notice_standstill(guard);
     guard_tick_outgoing(guard);
+    guard_tick_shared(guard);
     guard_tick_incoming(guard);
     guard_tick_standbys(guard);
     tick(guard);

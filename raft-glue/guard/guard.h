@@ -105,7 +105,7 @@ struct guard_counters {
 };
 
 /* The commit index that each follower last got, in told_term. */
-#define GUARD_TOLD_MAX 64u
+#define GUARD_TOLD_MAX NODES_MAX
 struct guard_told {
     raft_id server; /* 0: free */
     raft_index commit_index;
@@ -178,6 +178,7 @@ struct guard {
     uint64_t barrier_count; /* only the last barrier counts */
     /* Catching up: */
     struct flow flows[NODES_MAX];
+    struct flow_shared shared;
     struct flow_incoming incoming;
     raft_time heard_ms;        /* of the last answer of guard_hear_leader() */
     raft_index trusted_commit; /* the highest commit index that a trusted leader has sent */

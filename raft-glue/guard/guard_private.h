@@ -11,6 +11,7 @@
  *   flow.c    limits the entries that are on their way to a follower
  *   standby.c rules for servers that get the log but have no vote
  *   snapshot_send.c, snapshot_recv.c  move a snapshot in parts
+ *   snapshot_share.c  keeps one copy of a snapshot for all followers
  *
  * Every call of libraft is enclosed by guard_enter() and guard_leave(). */
 #ifndef QH_GLUE_GUARD_GUARD_PRIVATE_H
@@ -101,8 +102,18 @@ bool guard_reads_parts(const struct guard *guard, raft_id server);
 void guard_recv_receipt(struct guard *guard, raft_id server, const struct part *receipt);
 /* Return the snapshot of @flow to libraft. Does nothing if no snapshot is being sent in parts. */
 void guard_end_outgoing(struct flow *flow);
+/* The same, and libraft begins again with this follower. */
+void guard_restart_outgoing(struct guard *guard, struct flow *flow);
 void guard_tick_outgoing(struct guard *guard);
 void guard_tick_incoming(struct guard *guard);
+/* R24. These two replace the inner snapshot_get() and guard_send_snapshot(). @flow may be NULL. */
+int guard_get_shared(struct guard *guard, struct raft_io_snapshot_get *request,
+                     raft_io_snapshot_get_cb cb);
+int guard_send_shared(struct guard *guard, struct flow *flow, struct raft_io_send *request,
+                      const struct raft_message *message, raft_io_send_cb cb);
+/* End the requests of guard_get_shared() with libraft's code @status. */
+void guard_answer_waiters(struct guard *guard, int status);
+void guard_tick_shared(struct guard *guard);
 
 /* R25. The number of entries at the start of @args that @server may get now. */
 unsigned guard_count_sendable(const struct guard *guard, raft_id server,

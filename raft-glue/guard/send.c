@@ -91,6 +91,7 @@ static void io_close(struct raft_io *io, raft_io_close_cb cb)
     for (unsigned i = 0; i < NODES_MAX; i++) {
         guard_end_outgoing(&guard->flows[i]);
     }
+    guard_answer_waiters(guard, RAFT_CANCELED);
     raft_free(guard->incoming.base);
     guard->incoming = (struct flow_incoming){0};
     guard->inner->close(guard->inner, closed);
@@ -298,6 +299,11 @@ static bool tells_of_unstored_change(const struct guard *guard, const struct raf
     return false;
 }
 
+static bool shares_snapshots(const struct guard *guard)
+{
+    return guard_has(guard, GUARD_R23_FLOW_CONTROL) && guard_has(guard, GUARD_R24_SNAPSHOT_PARTS);
+}
+
 static int send_inner(struct guard *guard, struct raft_io_send *request,
                       const struct raft_message *message, raft_io_send_cb cb)
 {
@@ -305,6 +311,9 @@ static int send_inner(struct guard *guard, struct raft_io_send *request,
 
     if (flow != NULL && message->type == RAFT_IO_APPEND_ENTRIES) {
         return guard_send_entries(guard, flow, request, message, cb);
+    }
+    if (shares_snapshots(guard) && message->type == RAFT_IO_INSTALL_SNAPSHOT) {
+        return guard_send_shared(guard, flow, request, message, cb);
     }
     if (flow != NULL && message->type == RAFT_IO_INSTALL_SNAPSHOT) {
         return guard_send_snapshot(guard, flow, request, message, cb);
@@ -550,7 +559,9 @@ static int io_snapshot_get(struct raft_io *io, struct raft_io_snapshot_get *requ
 {
     struct guard *guard = guard_of(io);
 
-    return status_from_inner(guard, guard->inner->snapshot_get(guard->inner, request, cb));
+    return status_from_inner(guard, shares_snapshots(guard)
+                                        ? guard_get_shared(guard, request, cb)
+                                        : guard->inner->snapshot_get(guard->inner, request, cb));
 }
 
 static raft_time io_time(struct raft_io *io)

@@ -162,6 +162,17 @@ static bool is_awaited(const struct guard *guard, const struct flow *flow)
            progress->state == PROGRESS_SNAPSHOT && progress->snapshot_index == flow->snapshot_index;
 }
 
+void guard_restart_outgoing(struct guard *guard, struct flow *flow)
+{
+    struct raft_progress *progress = guard_progress_of(guard->raft, flow->server);
+
+    guard_end_outgoing(flow);
+    if (is_awaited(guard, flow)) {
+        progress->state = PROGRESS_PROBE;
+        progress->snapshot_index = 0;
+    }
+}
+
 /* The receipts of all parts that follow a lost one ask to go back. Only the first of them has the
  * current round. The follower may also have more than was sent, from an earlier attempt. */
 void guard_recv_receipt(struct guard *guard, raft_id server, const struct part *receipt)
@@ -213,10 +224,7 @@ static void tick_flow(struct guard *guard, struct flow *flow)
         return;
     }
     if (!guard_reads_parts(guard, flow->server)) {
-        /* The peer has gone back to an older release. libraft starts again from this state. */
-        guard_end_outgoing(flow);
-        progress->state = PROGRESS_PROBE;
-        progress->snapshot_index = 0;
+        guard_restart_outgoing(guard, flow); /* The peer has gone back to an older release. */
         return;
     }
     fill_window(guard, flow);

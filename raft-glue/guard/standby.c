@@ -141,7 +141,7 @@ bool guard_needs_link(const struct guard *guard, raft_id server)
         server == guard->role.leader) {
         return true;
     }
-    for (unsigned i = 0; i < NODES_MAX; i++) {
+    for (unsigned i = 0; i < NODES_MAX && guard->requests[i].server != 0; i++) {
         if (guard->requests[i].server == server) {
             return guard_now(guard) < guard->requests[i].end_ms;
         }

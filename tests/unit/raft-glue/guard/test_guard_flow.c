@@ -85,7 +85,7 @@ static void finish_loading(void)
         return;
     }
     snapshot = raft_calloc(1, sizeof *snapshot);
-    *snapshot = (struct raft_snapshot){.index = SNAPSHOT_INDEX,
+    *snapshot = (struct raft_snapshot){.index = leader.raft.log.snapshot.last_index,
                                        .term = 1,
                                        .configuration_index = 1,
                                        .bufs = raft_malloc(sizeof *snapshot->bufs),
@@ -534,6 +534,60 @@ START_TEST(r24_a_follower_that_goes_back_to_an_older_release_gets_one_message)
 }
 END_TEST
 
+/* Server 2 also needs a snapshot. Returns the index of the one that it gets. */
+static raft_index ask_for_second(int role)
+{
+    members_find(&leader.raft, 2)->role = role;
+    *guard_progress_of(&leader.raft, 2) =
+        (struct raft_progress){.next_index = 1, .recent_recv = true};
+    for (unsigned i = 0; i < 2; i++) {
+        leader.now += leader.raft.heartbeat_timeout;
+        scripted_tick(&leader);
+        finish_loading();
+    }
+    ck_assert_ptr_nonnull(guard_flow_of(&leader.guard, 2)->outgoing.request);
+    return guard_flow_of(&leader.guard, 2)->snapshot_index;
+}
+
+START_TEST(r24_followers_share_one_copy_of_a_snapshot)
+{
+    begin_snapshot(GUARD_RULES_ALL, true);
+    ck_assert_uint_eq(ask_for_second(RAFT_VOTER), SNAPSHOT_INDEX);
+    ck_assert_uint_eq(snapshots_loaded, 1);
+    guard_end_outgoing(guard_flow_of(&leader.guard, 3));
+    ck_assert_ptr_nonnull(leader.guard.shared.copies);
+    guard_end_outgoing(guard_flow_of(&leader.guard, 2));
+    ck_assert_ptr_null(leader.guard.shared.copies);
+}
+END_TEST
+
+/* The leader takes a new snapshot while the standby 3 gets an older one. The log begins at
+ * SNAPSHOT_INDEX + 1. */
+static void outdate_transfer(bool continues)
+{
+    elect(GUARD_RULES_ALL, true);
+    members_find(&leader.raft, 3)->role = RAFT_STANDBY;
+    scripted_append_result(&leader, 3, 2, SNAPSHOT_INDEX, 1);
+    leader.raft.log.snapshot.last_index += continues;
+    heartbeat();
+    scripted_apply(&leader, "command");
+    scripted_disk_all(&leader);
+    leader.raft.log.snapshot.last_index = SNAPSHOT_INDEX + 2;
+}
+
+START_TEST(r24_standbys_share_an_older_snapshot_while_the_log_continues_from_it)
+{
+    outdate_transfer(true);
+    ck_assert_uint_eq(ask_for_second(RAFT_STANDBY), SNAPSHOT_INDEX + 1);
+    outdate_transfer(true);
+    ck_assert_uint_eq(ask_for_second(RAFT_VOTER), SNAPSHOT_INDEX + 2);
+    outdate_transfer(false);
+    ck_assert_uint_eq(ask_for_second(RAFT_STANDBY), SNAPSHOT_INDEX + 2);
+    scripted_tick(&leader);
+    ck_assert_uint_eq(guard_flow_of(&leader.guard, 3)->snapshot_index, SNAPSHOT_INDEX + 2);
+}
+END_TEST
+
 START_TEST(r24_entries_are_kept_only_for_a_follower_that_makes_progress)
 {
     fill_window();
@@ -608,6 +662,8 @@ TEST_MAIN()
     tcase_add_test(tcase, r24_parts_are_taken_only_from_the_leader_and_forgotten_when_it_is_silent);
     tcase_add_test(tcase, r24_an_older_release_gets_one_message_however_long_it_takes);
     tcase_add_test(tcase, r24_a_follower_that_goes_back_to_an_older_release_gets_one_message);
+    tcase_add_test(tcase, r24_followers_share_one_copy_of_a_snapshot);
+    tcase_add_test(tcase, r24_standbys_share_an_older_snapshot_while_the_log_continues_from_it);
     tcase_add_test(tcase, r24_entries_are_kept_only_for_a_follower_that_makes_progress);
     tcase_add_test(tcase, r24_the_kept_entries_are_limited_by_the_size_of_the_snapshot);
     tcase_add_test(tcase, a_promotion_lasts_until_the_time_that_was_last_set);

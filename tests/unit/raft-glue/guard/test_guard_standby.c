@@ -152,6 +152,22 @@ START_TEST(a_standby_gets_commands_at_once_and_commits_none)
 }
 END_TEST
 
+START_TEST(removed_servers_do_not_keep_a_new_one_from_learning_of_commits)
+{
+    begin_with_standby(GUARD_RULES_ALL);
+    for (unsigned i = 0; i < GUARD_TOLD_MAX; i++) {
+        node.guard.told[i].server = 100 + i;
+    }
+    scripted_apply(&node, "one");
+    scripted_disk_all(&node);
+    scripted_append_result(&node, DEMOTED, TERM, 0, CHANGE_INDEX + 1);
+    scripted_append_result(&node, 3, TERM, 0, CHANGE_INDEX + 1);
+    finish_sends();
+    guard_tell_commit(&node.guard, DEMOTED);
+    ck_assert_uint_eq(count_sent(false), 1);
+}
+END_TEST
+
 START_TEST(a_leader_that_hears_only_a_standby_steps_down)
 {
     begin_with_standby(GUARD_RULES_ALL);
@@ -287,6 +303,7 @@ TEST_MAIN()
     tcase_add_test(tcase, r25_a_probe_does_not_carry_the_change_either);
     tcase_add_test(tcase, r25_a_standby_gets_the_barrier_when_it_is_committed);
     tcase_add_test(tcase, a_standby_gets_commands_at_once_and_commits_none);
+    tcase_add_test(tcase, removed_servers_do_not_keep_a_new_one_from_learning_of_commits);
     tcase_add_test(tcase, a_leader_that_hears_only_a_standby_steps_down);
     tcase_add_test(tcase, r26_a_dead_standby_is_not_tried_with_each_entry);
     tcase_add_test(tcase, r26_a_standby_that_returns_continues_where_it_was);
