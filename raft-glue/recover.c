@@ -59,7 +59,8 @@ static QH_RESULT build_configuration(const struct replica_member *members, unsig
 {
     struct raft_configuration configuration;
 
-    if (count == 0 || count > NODES_MAX) {
+    /* All become voters. libraft needs this entry to fit into one block of the disk. */
+    if (count == 0 || count > VOTERS_MAX) {
         return QH_EINVAL;
     }
     raft_configuration_init(&configuration);

@@ -462,6 +462,7 @@ static void fill_peer(const struct replica *replica, const struct raft_server *s
         fill_view(peer, replica_relay_view(replica, server->id));
     } else {
         fill_view(peer, replica_reports_view(replica, server->id));
+        peer->estranged = transport_peer_estranged(replica->transport, server->id);
         peer->round_trip_us = transport_peer_round_trip_us(replica->transport, server->id);
         (void)strncpy(peer->group, transport_peer_group(replica->transport, server->id),
                       sizeof peer->group - 1);
@@ -534,7 +535,7 @@ QH_RESULT replica_set_address(struct replica *replica, const struct replica_node
         }
     }
     if (slot == NULL) {
-        if (replica->node_count == NODES_MAX) {
+        if (replica->node_count == REPLICA_ADDRESSES_MAX) {
             return QH_ELIMIT;
         }
         slot = &replica->nodes[replica->node_count++];

@@ -124,6 +124,7 @@ struct replica_peer_status {
      * voting data nodes relay, without round trip and group. It counts as connected or heard if
      * this node hears such a voter to which it is. */
     bool unlinked;
+    bool estranged;         /* It runs, but seems not to know this node or its address. */
     bool connected;         /* it has a connection to this node */
     unsigned format;        /* the newest format version that it supports; 0: not connected */
     uint64_t match_index;   /* leader only */
@@ -260,6 +261,14 @@ QH_RESULT replica_set_format(struct replica *replica, unsigned format);
 
 /* Set the address of a node that is new or has moved. */
 QH_RESULT replica_set_address(struct replica *replica, const struct replica_node *node);
+
+/* Talk to the server @id at the address @node, whatever this node's old membership and addresses
+ * say. The caller must have proof that this server leads and has the master key. The exception ends
+ * when this node has not needed it for REPLICA_GUEST_MS.
+ * Errors: QH_EINVAL, QH_EBUSY (this node has another leader, or stops). */
+#define REPLICA_GUEST_MS 10000u
+QH_RESULT replica_admit_leader(struct replica *replica, uint64_t id,
+                               const struct replica_node *node);
 
 /* Put the members whose host names this node cannot resolve into its condition. */
 void replica_set_unresolved(struct replica *replica, const struct condition_members *members);

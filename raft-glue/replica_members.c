@@ -282,7 +282,8 @@ static QH_RESULT add_server(struct replica *replica, uint64_t id, const char *na
     if (replica_net_find_node(replica, name) == NULL) {
         return QH_ENOTFOUND;
     }
-    if (member == NULL && replica->raft.configuration.n >= NODES_MAX) {
+    if (member == NULL &&
+        replica->raft.configuration.n >= identity_members_max(&replica->identity)) {
         return QH_ELIMIT;
     }
     err = begin_change(replica, member == NULL ? CHANGE_ADDING : assign, id, CHANGE_DEADLINE_MS, cb,

@@ -23,9 +23,15 @@ const struct replica_node *replica_net_find_node(const struct replica *replica, 
     return NULL;
 }
 
+static const struct replica_node *find_address(const struct replica *replica, uint64_t id,
+                                               const char *name)
+{
+    return id == replica->guest.id ? &replica->guest.node : replica_net_find_node(replica, name);
+}
+
 enum node_kind replica_net_kind(const struct replica *replica, const struct raft_server *server)
 {
-    const struct replica_node *node = replica_net_find_node(replica, server->address);
+    const struct replica_node *node = find_address(replica, server->id, server->address);
 
     return node != NULL ? node->kind : NODE_KIND_HSM;
 }
@@ -85,10 +91,10 @@ unsigned replica_net_round_trip_ms(void *data)
     unsigned longest_ms = 0;
 
     for (unsigned i = 0; i < replica->peers_count; i++) {
-        unsigned ms = transport_peer_distance_ms(replica->transport, replica->peers[i]);
+        if (!members_is_standby(&replica->raft, replica->peers[i])) {
+            unsigned ms = transport_peer_distance_ms(replica->transport, replica->peers[i]);
 
-        if (ms > longest_ms && !members_is_standby(&replica->raft, replica->peers[i])) {
-            longest_ms = ms;
+            longest_ms = ms > longest_ms ? ms : longest_ms;
         }
     }
     return longest_ms;
@@ -96,7 +102,7 @@ unsigned replica_net_round_trip_ms(void *data)
 
 static bool remember_peer(struct replica *replica, uint64_t id, const char *name)
 {
-    const struct replica_node *node = replica_net_find_node(replica, name);
+    const struct replica_node *node = find_address(replica, id, name);
 
     if (node == NULL) {
         return false;
@@ -120,8 +126,9 @@ static void forget_unneeded(struct replica *replica)
     unsigned kept = 0;
 
     for (unsigned i = 0; i < replica->peers_count; i++) {
-        if (members_find(&replica->raft, replica->peers[i]) != NULL &&
-            guard_needs_link(&replica->guard, replica->peers[i])) {
+        if (replica->peers[i] == replica->guest.id ||
+            (members_find(&replica->raft, replica->peers[i]) != NULL &&
+             guard_needs_link(&replica->guard, replica->peers[i]))) {
             replica->peers[kept++] = replica->peers[i];
         } else {
             transport_peer_remove(replica->transport, replica->peers[i]);
@@ -166,6 +173,45 @@ static void sync_standbys(struct replica *replica)
     }
 }
 
+QH_RESULT replica_admit_leader(struct replica *replica, uint64_t id,
+                               const struct replica_node *node)
+{
+    uint64_t leader = replica->guard.role.leader;
+    struct replica_guest before = replica->guest;
+
+    if (replica->stopping || (leader != 0 && leader != id)) {
+        return QH_EBUSY;
+    }
+    replica->guest = (struct replica_guest){id, *node, uv_now(replica->loop) + REPLICA_GUEST_MS};
+    if (id == replica->raft.id || !remember_peer(replica, id, node->name)) {
+        replica->guest = before;
+        return QH_EINVAL;
+    }
+    if (id != before.id) {
+        replica->peers_index = 0;
+        log_info("a leader has introduced itself, because this node had no connection to it: "
+                 "leader=%s address=%s:%u",
+                 node->name, node->host, node->port);
+    }
+    return QH_OK;
+}
+
+/* While this node catches up, it passes through memberships and addresses that lack its leader. */
+static void keep_guest(struct replica *replica)
+{
+    struct replica_guest *guest = &replica->guest;
+
+    if (guest->id == 0) {
+        return;
+    }
+    if (replica->guard.role.leader == guest->id && replica->lag.behind) {
+        guest->end_ms = uv_now(replica->loop) + REPLICA_GUEST_MS;
+    } else if (uv_now(replica->loop) >= guest->end_ms) {
+        guest->id = 0;
+        replica->peers_index = 0;
+    }
+}
+
 /* Keep connections to exactly the members of the current configuration, except between standbys. A
  * newcomer keeps those to the nodes that have dialled it. */
 void replica_net_sync_peers(struct replica *replica)
@@ -175,6 +221,7 @@ void replica_net_sync_peers(struct replica *replica)
                            ? replica->raft.configuration_uncommitted_index
                            : replica->raft.configuration_index;
 
+    keep_guest(replica);
     if (members_is_standby(&replica->raft, replica->raft.id)) {
         sync_standbys(replica);
     }
@@ -186,6 +233,7 @@ void replica_net_sync_peers(struct replica *replica)
     if (is_newcomer(replica)) {
         return;
     }
+    forget_unneeded(replica); /* first, because a full cluster needs their places */
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
 
@@ -194,8 +242,9 @@ void replica_net_sync_peers(struct replica *replica)
             log_error("member has no address: node=%s; add it to the nodes of the configuration",
                       server->address);
         }
+        /* No commit waits for a standby, so the voters get each entry first. */
+        transport_peer_defer(replica->transport, server->id, server->role == RAFT_STANDBY);
     }
-    forget_unneeded(replica);
 }
 
 static void fill_hello(void *data, struct transport_hello *ret_hello)
@@ -221,6 +270,9 @@ static bool may_be_member(const struct replica *replica, const struct transport_
 
     if (server != NULL) {
         return strcmp(server->address, hello->name) == 0;
+    }
+    if (hello->id == replica->guest.id) {
+        return strcmp(replica->guest.node.name, hello->name) == 0;
     }
     if (is_newcomer(replica)) {
         return replica_net_find_node(replica, hello->name) != NULL;

@@ -25,6 +25,8 @@
 
 #define REPLICA_TICK_MS FAILURE_DETECTOR_LOOK_MS /* for proposals, membership and peers */
 #define REPLICA_SPACE_CHECK_MS 1000u
+/* Removed nodes keep their addresses while they are members, beside those of all records. */
+#define REPLICA_ADDRESSES_MAX (2u * NODES_MAX)
 #define REPLICA_REPORT_VALID_MS 10000u
 #define REPLICA_PAUSE_BYTES (32u << 20)  /* unwritten log: reading from peers stops */
 #define REPLICA_RESUME_BYTES (16u << 20) /* and continues below this */
@@ -101,6 +103,13 @@ struct relay {
     struct relay_table *tables; /* a list of the tables that voters have sent */
 };
 
+/* The server of replica_admit_leader(). */
+struct replica_guest {
+    uint64_t id; /* 0: none */
+    struct replica_node node;
+    uint64_t end_ms;
+};
+
 /* replica_compact.c */
 struct replica_compact {
     uint64_t wanted; /* the revision of the record s/compact; 0: no such record */
@@ -115,7 +124,7 @@ struct replica {
     uv_loop_t *loop;
     char *dir;
     struct replica_node self;
-    struct replica_node nodes[NODES_MAX];
+    struct replica_node nodes[REPLICA_ADDRESSES_MAX];
     unsigned node_count;
     struct replica_timing timing;
     unsigned format;     /* the newest format version that this node supports */
@@ -158,6 +167,7 @@ struct replica {
     raft_index peers_index; /* of the configuration that the transport knows */
     unsigned peers_count;
     uint64_t peers[NODES_MAX];
+    struct replica_guest guest;
     struct change change;
     uint64_t reporters[NODES_MAX]; /* the sender of each report; 0: free */
     struct peer_report reports[NODES_MAX];

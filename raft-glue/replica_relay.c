@@ -217,7 +217,9 @@ void replica_relay_tick(struct replica *replica, uint64_t now_ms)
             continue;
         }
         table->valid = age_ms < REPLICA_REPORT_VALID_MS && sender != NULL &&
-                       sender->role == RAFT_VOTER && !replica_log_is_keyless(replica, sender->id);
+                       sender->role == RAFT_VOTER &&
+                       replica_net_find_node(replica, sender->address) != NULL &&
+                       !replica_log_is_keyless(replica, sender->id);
         table->current = present && age_ms < replica_reports_silence_ms(replica, table->voter);
         at = &table->next;
     }

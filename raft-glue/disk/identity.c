@@ -340,6 +340,11 @@ QH_RESULT identity_start(const char *dir, struct identity *identity)
 
 /* Peers */
 
+unsigned identity_members_max(const struct identity *identity)
+{
+    return identity->format >= IDENTITY_FORMAT_MANY_NODES ? NODES_MAX : RELEASED_NODES_MAX;
+}
+
 static unsigned find_peer(const struct identity *identity, uint64_t id)
 {
     unsigned i = 0;
@@ -354,7 +359,8 @@ static unsigned find_peer(const struct identity *identity, uint64_t id)
  * starts. */
 static void renew_peer(struct identity *identity, unsigned index, const struct identity_peer *peer)
 {
-    if (index == identity->peer_count && index < PEERS_MAX) {
+    if (index == identity->peer_count &&
+        index < PEERS_MAX / NODES_MAX * identity_members_max(identity)) {
         identity->peer_count++;
     } else {
         index = index == identity->peer_count ? 0 : index;

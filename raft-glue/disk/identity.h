@@ -40,6 +40,12 @@ struct identity {
     struct identity_peer peers[NODES_MAX * 4];
 };
 
+/* The most members that a cluster of this format may have. Builds before IDENTITY_FORMAT_MANY_NODES
+ * refuse a configuration or a report with more than RELEASED_NODES_MAX members, and an identity
+ * file with more than four times as many peers. */
+#define IDENTITY_FORMAT_MANY_NODES 9u
+unsigned identity_members_max(const struct identity *identity);
+
 /* Files: DIR/identity and DIR/raft/. The first one is little-endian:
  *
  *   8 bytes "QHIDENT\0"   u32 version (1)   u32 zero

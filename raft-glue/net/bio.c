@@ -118,6 +118,20 @@ void pipe_close(struct pipe *pipe)
     *pipe = (struct pipe){0};
 }
 
+static void trim(struct pipe_out *out)
+{
+    if (out->size == 0 && out->room > PIPE_ROOM_FIRST) {
+        free(out->base);
+        *out = (struct pipe_out){0};
+    }
+}
+
+void pipe_trim(struct pipe *pipe)
+{
+    trim(&pipe->out);
+    trim(&pipe->flight);
+}
+
 void pipe_out_drop(struct pipe_out *out, size_t size)
 {
     QH_ASSERT(size <= out->size);

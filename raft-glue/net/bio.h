@@ -39,6 +39,9 @@ QH_RESULT pipe_bio_new(const BIO_METHOD *method, struct pipe *pipe, BIO **ret_bi
 
 void pipe_close(struct pipe *pipe);
 
+/* Free the empty buffers that a burst has enlarged. */
+void pipe_trim(struct pipe *pipe);
+
 /* Remove the first @size bytes of @out, which were written. */
 void pipe_out_drop(struct pipe_out *out, size_t size);
 

@@ -231,7 +231,10 @@ static void set_user_timeout(struct conn *conn)
 
 static void on_watch(uv_timer_t *timer)
 {
-    set_user_timeout(timer->data);
+    struct conn *conn = timer->data;
+
+    set_user_timeout(conn);
+    pipe_trim(&conn->pipe);
 }
 
 /* ---- Up. */

@@ -90,8 +90,8 @@ struct conn_env {
 
 struct conn {
     struct conn_env *env;
-    struct conn *next; /* in the handler's list */
-    void *owner;       /* for the handler */
+    struct conn *next, *bucket_next; /* in the handler's lists */
+    void *owner;                     /* for the handler */
     enum conn_state state;
     bool dialled;
     enum transport_channel channel; /* for accepted connections, known from HELLO on */
@@ -145,6 +145,10 @@ QH_RESULT conn_accept(struct conn_env *env, int fd, void *owner, struct conn **r
 /* See transport_send(). */
 QH_RESULT conn_send(struct conn *conn, struct bytes head, const struct bytes *pieces,
                     unsigned piece_count, transport_sent cb, void *data);
+/* The two halves of conn_send(). */
+QH_RESULT conn_queue(struct conn *conn, struct bytes head, const struct bytes *pieces,
+                     unsigned piece_count, transport_sent cb, void *data);
+void conn_flush(struct conn *conn);
 
 /* Stop or continue reading. One read that was already done may still be delivered. While reading is
  * stopped, the idle limit does not count, and the end of the peer is not noticed. */

@@ -191,8 +191,8 @@ void conn_send_fail(struct conn *conn, enum qh_err status)
     }
 }
 
-QH_RESULT conn_send(struct conn *conn, struct bytes head, const struct bytes *pieces,
-                    unsigned piece_count, transport_sent cb, void *data)
+QH_RESULT conn_queue(struct conn *conn, struct bytes head, const struct bytes *pieces,
+                     unsigned piece_count, transport_sent cb, void *data)
 {
     enum qh_err err;
 
@@ -203,9 +203,23 @@ QH_RESULT conn_send(struct conn *conn, struct bytes head, const struct bytes *pi
     if (err == QH_EBUSY) {
         conn->env->counters.frames_dropped++;
     }
-    if (err != QH_OK) {
-        return err;
+    return err;
+}
+
+void conn_flush(struct conn *conn)
+{
+    if (sendq_waiting(&conn->queue)) {
+        conn_send_flush(conn);
     }
-    conn_send_flush(conn);
-    return QH_OK;
+}
+
+QH_RESULT conn_send(struct conn *conn, struct bytes head, const struct bytes *pieces,
+                    unsigned piece_count, transport_sent cb, void *data)
+{
+    enum qh_err err = conn_queue(conn, head, pieces, piece_count, cb, data);
+
+    if (err == QH_OK) {
+        conn_send_flush(conn);
+    }
+    return err;
 }

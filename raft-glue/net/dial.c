@@ -204,6 +204,7 @@ void dial_up(struct conn *conn)
     struct transport *transport = dial->peer->transport;
 
     dial_move(dial, DIAL_UP);
+    dial->peer->refuses = false;
     dial->up_ms = uv_now(transport->loop);
     resolver_prefer(dial->peer->host, &dial->answer.addresses[dial->address_next - 1]);
     transport_forget(transport, dial->peer->name, true);
@@ -272,6 +273,7 @@ void dial_closed(struct conn *conn)
                                           false);
         }
         if (dial->conn == conn) {
+            peer->refuses = conn->told && conn->status == QH_EPEER;
             dial->fell_silent = conn->was_up && conn->timed_out;
             dial_again(dial);
             if (conn->was_up && dial->channel == TRANSPORT_RPC) {

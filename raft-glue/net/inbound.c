@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "raft-glue/net/transport_private.h"
 
-#define INBOUND_BACKLOG 128
+#define INBOUND_BACKLOG (4 * NODES_MAX)
 
 /* Returns true if another connection of the same peer and channel was reported as up, and not yet
  * as down. */
@@ -25,8 +25,11 @@ static bool has_other(const struct transport *transport, const struct conn *conn
 void inbound_up(struct conn *conn)
 {
     struct transport *transport = conn->env->data;
+    struct conn **bucket = &transport->inbound_buckets[conn->hello.id % TRANSPORT_BUCKETS];
     bool present = has_other(transport, conn);
 
+    conn->bucket_next = *bucket;
+    *bucket = conn;
     for (struct conn *at = transport->inbound; at != NULL; at = at->next) {
         if (at != conn && at->state == CONN_UP && at->hello.id == conn->hello.id &&
             at->channel == conn->channel) {
@@ -70,6 +73,13 @@ void inbound_closed(struct conn *conn)
         at = &(*at)->next;
     }
     *at = conn->next;
+    if (conn->was_up) {
+        at = &transport->inbound_buckets[conn->hello.id % TRANSPORT_BUCKETS];
+        while (*at != conn) {
+            at = &(*at)->bucket_next;
+        }
+        *at = conn->bucket_next;
+    }
     transport->inbound_count--;
     if (!transport->closing) {
         if (conn->status != QH_ECANCELED) {
@@ -115,6 +125,14 @@ static unsigned count_open(const struct transport *transport)
     return count;
 }
 
+unsigned inbound_limit(const struct transport *transport)
+{
+    unsigned count = transport->peer_count;
+    unsigned further = count > TRANSPORT_INBOUND_PEERS ? count - TRANSPORT_INBOUND_PEERS : 0;
+
+    return transport->inbound_max + TRANSPORT_CHANNELS * further;
+}
+
 /* When all places are taken, a new connection replaces the oldest one without a proved identity.
  * Silent connections therefore cannot keep peers out. If all others are peers, the new connection
  * itself is closed. */
@@ -122,7 +140,7 @@ static void keep_limit(struct transport *transport)
 {
     struct conn *stranger = oldest_stranger(transport);
 
-    if (count_open(transport) > transport->inbound_max && stranger != NULL) {
+    if (count_open(transport) > inbound_limit(transport) && stranger != NULL) {
         transport->env.counters.refused++;
         stranger->displaced = true;
         conn_close(stranger, QH_ELIMIT, true);

@@ -109,7 +109,7 @@ static const char *cause(const struct transport *transport, const struct conn *c
 {
     if (conn->displaced) {
         return explain_text("the port for peers has %u connections, which is the limit",
-                            transport->inbound_max);
+                            inbound_limit(transport));
     }
     return conn->status == QH_ELIMIT ? "a message is larger than the protocol allows"
                                      : err_message(conn->status);
@@ -207,12 +207,26 @@ static void on_idle(uv_idle_t *idle)
     (void)idle; /* the loop does not sleep while this handle is active */
 }
 
+static void flush_deferred(struct transport *transport)
+{
+    if (!transport->flush_due) {
+        return;
+    }
+    transport->flush_due = false;
+    for (struct peer *peer = transport->peers; peer != NULL; peer = peer->next) {
+        if (dial_is_up(&peer->dials[TRANSPORT_RAFT])) {
+            conn_flush(peer->dials[TRANSPORT_RAFT].conn);
+        }
+    }
+}
+
 static void on_check(uv_check_t *check)
 {
     struct transport *transport = check->data;
 
+    flush_deferred(transport);
     sendq_done_run(&transport->env.done);
-    if (transport->env.done.first == NULL) {
+    if (transport->env.done.first == NULL && !transport->flush_due) {
         (void)uv_idle_stop(&transport->idle);
         (void)uv_check_stop(&transport->check);
     }
@@ -377,6 +391,7 @@ static void on_listener_closed(struct listener *listener)
 void transport_close(struct transport *transport, void (*closed)(void *data), void *data)
 {
     QH_ASSERT(!transport->closing);
+    flush_deferred(transport);
     transport->closing = true;
     transport->closed = closed;
     transport->closed_data = data;
@@ -386,6 +401,7 @@ void transport_close(struct transport *transport, void (*closed)(void *data), vo
         }
     }
     transport->peers = NULL;
+    memset(transport->peer_buckets, 0, sizeof transport->peer_buckets);
     inbound_stop(transport);
     listener_close(&transport->listener, on_listener_closed);
 }
@@ -394,10 +410,10 @@ void transport_close(struct transport *transport, void (*closed)(void *data), vo
 
 static struct peer *find_peer(const struct transport *transport, uint64_t id)
 {
-    struct peer *peer = transport->peers;
+    struct peer *peer = transport->peer_buckets[id % TRANSPORT_BUCKETS];
 
     while (peer != NULL && peer->id != id) {
-        peer = peer->next;
+        peer = peer->bucket_next;
     }
     return peer;
 }
@@ -444,6 +460,8 @@ QH_RESULT transport_peer_set(struct transport *transport, uint64_t id, const cha
     (void)set_address(peer, name, host, port);
     peer->next = transport->peers;
     transport->peers = peer;
+    peer->bucket_next = transport->peer_buckets[id % TRANSPORT_BUCKETS];
+    transport->peer_buckets[id % TRANSPORT_BUCKETS] = peer;
     transport->peer_count++;
     dial_start(&peer->dials[TRANSPORT_RAFT], peer, TRANSPORT_RAFT);
     dial_start(&peer->dials[TRANSPORT_RPC], peer, TRANSPORT_RPC);
@@ -463,9 +481,36 @@ void transport_peer_remove(struct transport *transport, uint64_t id)
         at = &(*at)->next;
     }
     *at = peer->next;
+    at = &transport->peer_buckets[id % TRANSPORT_BUCKETS];
+    while (*at != peer) {
+        at = &(*at)->bucket_next;
+    }
+    *at = peer->bucket_next;
     transport->peer_count--;
     dial_stop(&peer->dials[TRANSPORT_RAFT], false);
     dial_stop(&peer->dials[TRANSPORT_RPC], false);
+}
+
+void transport_peer_defer(struct transport *transport, uint64_t id, bool deferred)
+{
+    struct peer *peer = find_peer(transport, id);
+
+    if (peer != NULL) {
+        peer->deferred = deferred;
+    }
+}
+
+bool transport_peer_estranged(const struct transport *transport, uint64_t id)
+{
+    const struct peer *peer = find_peer(transport, id);
+    const struct dial *dial;
+
+    if (peer == NULL || transport_peer_present(transport, id)) {
+        return false;
+    }
+    dial = &peer->dials[TRANSPORT_RPC];
+    return peer->refuses ||
+           (dial_is_up(dial) && uv_now(transport->loop) >= dial->up_ms + TRANSPORT_HANDSHAKE_MS);
 }
 
 /* ---- Frames. */
@@ -487,6 +532,11 @@ QH_RESULT transport_send(struct transport *transport, enum transport_channel cha
     if (peer == NULL || !dial_is_up(&peer->dials[channel])) {
         return QH_ECONN;
     }
+    if (peer->deferred && channel == TRANSPORT_RAFT) {
+        transport->flush_due = true;
+        done_due(&transport->env);
+        return conn_queue(peer->dials[channel].conn, head, pieces, piece_count, cb, data);
+    }
     return conn_send(peer->dials[channel].conn, head, pieces, piece_count, cb, data);
 }
 
@@ -501,10 +551,10 @@ bool transport_connected(const struct transport *transport, enum transport_chann
 /* The newest connection from this peer on either channel, or NULL. */
 static const struct conn *find_inbound(const struct transport *transport, uint64_t id)
 {
-    const struct conn *conn = transport->inbound;
+    const struct conn *conn = transport->inbound_buckets[id % TRANSPORT_BUCKETS];
 
     while (conn != NULL && (conn->state != CONN_UP || conn->hello.id != id)) {
-        conn = conn->next;
+        conn = conn->bucket_next;
     }
     return conn;
 }
@@ -522,7 +572,8 @@ uint64_t transport_heard_ms(const struct transport *transport, enum transport_ch
     if (transport->paused) {
         return uv_now(transport->loop);
     }
-    for (const struct conn *conn = transport->inbound; conn != NULL; conn = conn->next) {
+    for (const struct conn *conn = find_inbound(transport, id); conn != NULL;
+         conn = conn->bucket_next) {
         if (conn->state == CONN_UP && conn->hello.id == id && conn->channel == channel &&
             conn->read_ms > heard_ms) {
             heard_ms = conn->read_ms;
@@ -538,23 +589,27 @@ uint64_t transport_forgotten_ms(const struct transport *transport, uint64_t id)
     return peer != NULL ? peer->forgotten_ms : 0;
 }
 
-static unsigned peer_round_trip_us(const struct peer *peer)
+static unsigned peer_round_trip_us(const struct peer *peer, bool now)
 {
     const struct dial *dial = &peer->dials[TRANSPORT_RPC];
 
-    return dial_is_up(dial) ? conn_round_trip_us(dial->conn) : 0;
+    if (!dial_is_up(dial)) {
+        return 0;
+    }
+    return now || dial->conn->round_trip_us == 0 ? conn_round_trip_us(dial->conn)
+                                                 : dial->conn->round_trip_us;
 }
 
 unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_t id)
 {
     const struct peer *peer = find_peer(transport, id);
 
-    return peer != NULL ? peer_round_trip_us(peer) : 0;
+    return peer != NULL ? peer_round_trip_us(peer, false) : 0;
 }
 
-static unsigned peer_distance_ms(const struct peer *peer)
+static unsigned peer_distance_ms(const struct peer *peer, bool now)
 {
-    unsigned us = peer_round_trip_us(peer);
+    unsigned us = peer_round_trip_us(peer, now);
 
     return ((us != 0 ? us : peer->round_trip_us) + 999) / 1000;
 }
@@ -563,7 +618,7 @@ unsigned transport_peer_distance_ms(const struct transport *transport, uint64_t 
 {
     const struct peer *peer = find_peer(transport, id);
 
-    return peer != NULL ? peer_distance_ms(peer) : 0;
+    return peer != NULL ? peer_distance_ms(peer, true) : 0;
 }
 
 unsigned transport_round_trip_ms(const struct transport *transport)
@@ -571,7 +626,7 @@ unsigned transport_round_trip_ms(const struct transport *transport)
     unsigned longest_ms = 0;
 
     for (const struct peer *peer = transport->peers; peer != NULL; peer = peer->next) {
-        unsigned ms = peer_distance_ms(peer);
+        unsigned ms = peer_distance_ms(peer, false);
 
         longest_ms = ms > longest_ms ? ms : longest_ms;
     }
@@ -610,7 +665,8 @@ uint64_t transport_arriving_size(const struct transport *transport, uint64_t id)
 {
     uint64_t size = 0;
 
-    for (const struct conn *conn = transport->inbound; conn != NULL; conn = conn->next) {
+    for (const struct conn *conn = find_inbound(transport, id); conn != NULL;
+         conn = conn->bucket_next) {
         if (conn->state == CONN_UP && conn->hello.id == id && conn->channel == TRANSPORT_RAFT &&
             conn->reader.head_size == FRAME_HEAD_SIZE) {
             size += conn->reader.size;

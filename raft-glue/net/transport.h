@@ -30,7 +30,8 @@
 #include "raft-glue/net/transport_types.h"
 
 /* More limits are in transport_types.h. */
-#define TRANSPORT_INBOUND_MAX 64u /* accepted connections */
+#define TRANSPORT_INBOUND_MAX 64u   /* accepted connections */
+#define TRANSPORT_INBOUND_PEERS 16u /* Each peer beyond these adds room for its own two. */
 /* From accept or connect to the peer's hello. It is constant, because nothing is measured yet. TCP,
  * TLS and the hello take a round trip each. */
 #define TRANSPORT_HANDSHAKE_MS 3000u
@@ -91,6 +92,12 @@ QH_RESULT transport_peer_set(struct transport *transport, uint64_t peer, const c
 /* Stop dialling @peer, and close the connections that it made. callbacks.check decides whether it
  * may connect again. */
 void transport_peer_remove(struct transport *transport, uint64_t peer);
+/* With @deferred, Raft frames for @peer leave at the end of the loop's turn, after those for the
+ * other peers. */
+void transport_peer_defer(struct transport *transport, uint64_t peer, bool deferred);
+/* Returns true if @peer runs, but refuses this node as unknown, or accepts its connection and makes
+ * none in return. */
+bool transport_peer_estranged(const struct transport *transport, uint64_t peer);
 
 /* Send a frame. @cb is called exactly once, later, and never from inside this call. Its status is
  * QH_OK when the last byte was passed to the kernel, otherwise the error. @cb may be NULL if
@@ -114,12 +121,13 @@ uint64_t transport_heard_ms(const struct transport *transport, enum transport_ch
  * a restarted firewall does; 0: never. They fell silent, and new ones to the same process worked at
  * the first try. An outage that ends just before the connections are given up looks the same. */
 uint64_t transport_forgotten_ms(const struct transport *transport, uint64_t peer);
-/* The smoothed round trip time to this peer, in microseconds; 0 if unknown. */
+/* The smoothed round trip time to this peer, in microseconds; 0 if unknown. To save system calls,
+ * the value may be a quarter of user_timeout_ms old. */
 unsigned transport_peer_round_trip_us(const struct transport *transport, uint64_t id);
 /* The longest round trip time to the peers, as the kernel measures it, in ms. A peer without a
  * connection counts with its last value, because it is as far away when it returns. */
 unsigned transport_round_trip_ms(const struct transport *transport);
-/* The same for one peer; 0 if it is unknown. */
+/* The same for one peer, but measured now; 0 if it is unknown. */
 unsigned transport_peer_distance_ms(const struct transport *transport, uint64_t id);
 /* The newest format version that @peer supports, from its newest connection; 0 if it is not
  * connected. */

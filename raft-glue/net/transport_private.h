@@ -15,7 +15,8 @@
 #include "raft-glue/net/transport.h"
 
 #define TRANSPORT_HOST_ROOM 256u
-#define TRANSPORT_NOTES_MAX 64u
+#define TRANSPORT_NOTES_MAX (4u * NODES_MAX)
+#define TRANSPORT_BUCKETS NODES_MAX /* of the tables by id; ids are random */
 
 /*    WAITING --> RESOLVING --> DIALLING --> UP
  *     ^  ^           |          |   ^ |      |
@@ -42,11 +43,13 @@ struct dial {
 
 struct peer {
     struct transport *transport;
-    struct peer *next;
+    struct peer *next, *bucket_next;
     uint64_t id;
     char name[NODE_NAME_LENGTH_MAX + 1];
     char host[TRANSPORT_HOST_ROOM];
     uint16_t port;
+    bool deferred;          /* see transport_peer_defer() */
+    bool refuses;           /* It has answered the last attempt with QH_EPEER. */
     unsigned round_trip_us; /* of its last connection that has ended; 0: none */
     uint64_t forgotten_ms;  /* see transport_forgotten_ms() */
     unsigned references;    /* held by timers and connections */
@@ -75,6 +78,9 @@ struct transport {
     unsigned peer_count;
     struct conn *inbound; /* newest first */
     unsigned inbound_count;
+    struct peer *peer_buckets[TRANSPORT_BUCKETS];
+    struct conn *inbound_buckets[TRANSPORT_BUCKETS]; /* those that have been up, newest first */
+    bool flush_due;                                  /* Frames for deferred peers wait. */
     bool paused;
     unsigned references; /* held by everything that must end before the memory is freed */
     bool closing;
@@ -104,6 +110,7 @@ bool dial_is_up(const struct dial *dial);
 /* inbound.c */
 void inbound_init(struct transport *transport);
 QH_RESULT inbound_listen(struct transport *transport);
+unsigned inbound_limit(const struct transport *transport);
 void inbound_up(struct conn *conn);
 void inbound_closed(struct conn *conn);
 void inbound_close_peer(struct transport *transport, uint64_t peer);

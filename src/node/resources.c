@@ -21,7 +21,7 @@
 
 /* Descriptors. */
 #define LOG_DESCRIPTORS 64u     /* segments, snapshots and directories */
-#define PEER_DESCRIPTORS 160u   /* connections in both directions, and the listener */
+#define PEER_DESCRIPTORS 160u   /* RESOURCES_NODES_LEAST nodes, strangers and the listener */
 #define SOCKET_DESCRIPTORS 40u  /* the control socket and its connections */
 #define PROCESS_DESCRIPTORS 32u /* standard streams, two loops, a join, the usage log */
 #define SERVICE_DESCRIPTORS 8u  /* a service thread's loop, listener and newest connection */
@@ -144,7 +144,7 @@ static bool can_lock(const struct node_config *config, enum resources_lock lock,
 void resources_want(const struct node_config *config, struct resources *ret_wanted)
 {
     *ret_wanted = (struct resources){
-        .descriptors = count_descriptors(config),
+        .descriptors = count_descriptors(config) + RESOURCES_FURTHER_DESCRIPTORS,
         .locked_size = locked_size(config, lock_wanted(config), KEYCACHE_ENTRIES),
         .mappings = count_mappings(config, KEYCACHE_ENTRIES),
         .threads = count_threads(config),
@@ -442,6 +442,16 @@ static void log_lock(const struct node_config *config, enum resources_lock lock,
     }
 }
 
+static void log_descriptors(uint64_t wanted, uint64_t allowed)
+{
+    if (allowed < wanted) {
+        log_info("file descriptors are reserved for a cluster of %u nodes; if this node votes in a "
+                 "larger one, set LimitNOFILE=%" PRIu64
+                 " in the systemd unit (elsewhere nofile in limits.conf)",
+                 RESOURCES_NODES_LEAST, wanted);
+    }
+}
+
 /* If the file is hidden, the kernel's default is assumed. */
 static uint64_t read_mappings_max(void)
 {
@@ -477,10 +487,11 @@ QH_RESULT resources_claim(struct node_config *config, struct resources_plan *ret
     log_info("resources: descriptors=%" PRIu64 " locked_kib=%" PRIu64
              " secure_heap_kib=%zu cached_secrets=%u threads=%" PRIu64
              " (%u service, %u workers, %u for other tasks)",
-             count_descriptors(config), ret_plan->locked_size >> 10, ret_plan->heap_size >> 10,
-             ret_plan->cached_secrets, count_threads(config),
+             MIN(wanted.descriptors, allowed.descriptors), ret_plan->locked_size >> 10,
+             ret_plan->heap_size >> 10, ret_plan->cached_secrets, count_threads(config),
              node_kind_serves(config->kind) ? config->service_threads : 0, config->worker_threads,
              SLOW_WORKERS + PROCESS_THREADS);
+    log_descriptors(wanted.descriptors, allowed.descriptors);
     log_lock(config, ret_plan->lock, &allowed);
     return QH_OK;
 }

@@ -12,9 +12,14 @@
 #include <stdint.h>
 
 #include "base/err.h"
+#include "base/limits.h"
 #include "node/request/node.h"
 
 #define RESOURCES_WHY_ROOM 320u
+/* A node starts with descriptors for a cluster of RESOURCES_NODES_LEAST nodes. It also takes those
+ * for NODES_MAX nodes if its limit allows that: a voter has four connections with each peer. */
+#define RESOURCES_NODES_LEAST 32u
+#define RESOURCES_FURTHER_DESCRIPTORS (4ull * (NODES_MAX - RESOURCES_NODES_LEAST))
 #define RESOURCES_ALL_LOCKED UINT64_MAX
 
 /* Amounts that a node needs, or that the machine allows. */

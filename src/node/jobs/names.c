@@ -164,13 +164,21 @@ static void add(struct name_list *list, uint64_t raft_id, const char *node, cons
 }
 
 /* A node uses the client addresses of the others to announce itself, and to ask for its key and its
- * certificate. It never connects to its own advertised names. */
+ * certificate. It never connects to its own advertised names. It rarely needs the client address of
+ * a replica, and looks that name up only then. Replicas do not connect to each other. */
 static void add_others(struct name_list *list, uint64_t self, const struct directory_node *nodes,
                        unsigned count)
 {
+    bool votes = true;
+
     for (unsigned i = 0; i < count; i++) {
-        if (nodes[i].raft_id != self) {
+        votes = votes && (nodes[i].raft_id != self || node_kind_votes(nodes[i].kind));
+    }
+    for (unsigned i = 0; i < count; i++) {
+        if (nodes[i].raft_id != self && (votes || node_kind_votes(nodes[i].kind))) {
             add(list, nodes[i].raft_id, nodes[i].name, nodes[i].peer_host);
+        }
+        if (nodes[i].raft_id != self && node_kind_votes(nodes[i].kind)) {
             add(list, nodes[i].raft_id, nodes[i].name, nodes[i].client_host);
         }
     }

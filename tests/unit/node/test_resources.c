@@ -125,6 +125,8 @@ START_TEST(clients_do_not_take_the_descriptors_of_the_node)
     char *at;
 
     ck_assert_uint_ge(wanted.descriptors, config.connections_max + 256);
+    allowed.descriptors -= RESOURCES_FURTHER_DESCRIPTORS; /* as much as older releases need */
+    ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_OK);
     allowed.descriptors--;
     ck_assert_int_eq(resources_divide(&config, &allowed, &plan, why), QH_ELIMIT);
     ck_assert_ptr_nonnull(strstr(why, "LimitNOFILE="));

@@ -140,7 +140,7 @@ END_TEST
 
 START_TEST(wrong_members_are_refused_and_change_nothing)
 {
-    struct replica_member wrong[NODES_MAX + 1];
+    struct replica_member wrong[VOTERS_MAX + 1];
     uint64_t generation = 99;
 
     memcpy(wrong, members, sizeof(members));
@@ -156,13 +156,13 @@ START_TEST(wrong_members_are_refused_and_change_nothing)
     ck_assert_int_eq(replica_bootstrap(dir, wrong, 3), QH_EINVAL);
     wrong[0] = (struct replica_member){1, "other"};
     ck_assert_int_eq(replica_bootstrap(dir, wrong, 1), QH_EINVAL); /* our id, another's name */
-    for (unsigned i = 0; i <= NODES_MAX; i++) {
+    for (unsigned i = 0; i <= VOTERS_MAX; i++) {
         wrong[i].id = i + 1;
         (void)snprintf(wrong[i].name, sizeof(wrong[i].name), i == 0 ? "alpha" : "n%u", i);
     }
-    ck_assert_int_eq(replica_bootstrap(dir, wrong, NODES_MAX + 1), QH_EINVAL);
+    ck_assert_int_eq(replica_bootstrap(dir, wrong, VOTERS_MAX + 1), QH_EINVAL);
     ck_assert_uint_eq(last_index(), 0);
-    ck_assert_int_eq(replica_bootstrap(dir, wrong, NODES_MAX), QH_OK);
+    ck_assert_int_eq(replica_bootstrap(dir, wrong, VOTERS_MAX), QH_OK);
     ck_assert_int_eq(replica_recover(dir, members + 1, 2, 0, &generation), QH_EINVAL);
     ck_assert_uint_eq(generation, 99);
     ck_assert(!exists("raft.before-recover-1"));

@@ -106,11 +106,13 @@ static void introduce(unsigned from, unsigned to)
 static void start(unsigned i)
 {
     char ca[PATH_ROOM], certificate[PATH_ROOM], private_key[PATH_ROOM];
-    struct replica_config config = {
-        .dir = dirs[i],
-        .self = {.host = "127.0.0.1"},
-        .tls = {.ca_file = ca, .cert_file = certificate, .key_file = private_key, .format = FORMAT},
-        .mac_format = FORMAT};
+    struct replica_config config = {.dir = dirs[i],
+                                    .self = {.host = "127.0.0.1"},
+                                    .tls = {.ca_file = ca,
+                                            .cert_file = certificate,
+                                            .key_file = private_key,
+                                            .format = IDENTITY_FORMAT_MANY_NODES},
+                                    .mac_format = FORMAT};
     struct secret *key;
 
     certs_path(ca, PATH_ROOM, base_dir, "ca", "crt");
@@ -305,7 +307,7 @@ static void relay_faults(void)
     WAIT(replica_hears_unlocked(delta, id) && view(delta, GAMMA).clock_known &&
          llabs(view(delta, GAMMA).clock_ms) < 1000);
     ck_assert(view(delta, GAMMA).connected && !view(delta, GAMMA).ended);
-    ck_assert_uint_eq(view(delta, GAMMA).format, FORMAT);
+    ck_assert_uint_eq(view(delta, GAMMA).format, IDENTITY_FORMAT_MANY_NODES);
     gamma->guard.key = NULL;
     gamma->differs = true;
     gamma->compact.done = 7;
@@ -463,6 +465,82 @@ START_TEST(standbys_follow_change_roles_and_survive_the_voters)
 }
 END_TEST
 
+/* A port that refuses connections for as long as this process runs. */
+static uint16_t reserve_port(void)
+{
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    socklen_t size = sizeof address;
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)&address, size), 0);
+    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&address, &size), 0);
+    return ntohs(address.sin_port);
+}
+
+/* Add standbys that are down until the leader refuses one, which keeps its address. */
+static unsigned add_until_full(struct replica *leader)
+{
+    struct replica_node node = {.host = "127.0.0.1", .port = reserve_port()};
+    enum qh_err err = QH_OK;
+
+    while (err == QH_OK) {
+        unsigned id = leader->raft.configuration.n;
+
+        (void)snprintf(node.name, sizeof node.name, "%0*u", (int)NODE_NAME_LENGTH_MAX, id);
+        ck_assert_int_eq(replica_set_address(leader, &node), QH_OK);
+        err = replica_add_standby(leader, id, node.name, on_changed, NULL);
+        busy = err == QH_OK;
+        UNTIL(!busy, replica_members_tick(leader, uv_now(&loop)));
+    }
+    ck_assert_int_eq(err, QH_ELIMIT);
+    return leader->raft.configuration.n;
+}
+
+/* Gamma and delta get the full membership in a snapshot. */
+static void fill_cluster(void)
+{
+    struct replica *leader;
+
+    ck_assert_int_eq(replica_bootstrap(dirs[ALPHA], members, 1), QH_OK);
+    start(ALPHA);
+    leader = replicas[ALPHA];
+    for (unsigned i = GAMMA; i <= DELTA; i++) {
+        struct replica_node node = {.host = "127.0.0.1", .port = reserve_port()};
+
+        memcpy(node.name, members[i].name, sizeof node.name);
+        ck_assert_int_eq(replica_set_address(leader, &node), QH_OK);
+        (void)give_role(i, ROLE_STANDBY);
+    }
+    ck_assert_uint_eq(add_until_full(leader), RELEASED_NODES_MAX);
+    ck_assert_int_eq(replica_set_format(leader, IDENTITY_FORMAT_MANY_NODES), QH_OK);
+    ck_assert_uint_eq(add_until_full(leader), NODES_MAX);
+    put(ALPHA, 'a');
+    fsm_compact(&leader->fsm);
+    UNTIL(leader->fsm.compaction == FSM_COMPACT_NONE, propose_pad(leader->propose, 0));
+    start(GAMMA);
+    start(DELTA);
+    WAIT(has_record(GAMMA, 'a') && has_record(DELTA, 'a') && leader->guard.shared.copies == NULL);
+    WAIT(replica_hears(replicas[DELTA], members[GAMMA].id) &&
+         view(replicas[DELTA], ALPHA).condition.unheard.count == NODES_MAX - 3);
+    ck_assert(!replica_hears(replicas[DELTA], NODES_MAX - 1));
+}
+
+static void open_full_cluster(void)
+{
+    start(ALPHA);
+    start(DELTA);
+    ck_assert_uint_gt(replicas[DELTA]->raft.log.snapshot.last_index, 0);
+    ck_assert_uint_eq(replicas[DELTA]->raft.configuration.n, NODES_MAX);
+    put(DELTA, 'b');
+}
+
+START_TEST(a_cluster_has_64_members_with_long_names_from_format_9_on)
+{
+    run(fill_cluster);
+    run(open_full_cluster);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("standby");
@@ -471,6 +549,7 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 2.0 * PATIENCE_MS / 1000);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, standbys_follow_change_roles_and_survive_the_voters);
+    tcase_add_test(tcase, a_cluster_has_64_members_with_long_names_from_format_9_on);
     tcase_add_test(tcase, a_standby_learns_of_another_from_the_voters);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/bytes.h"
+#include "hsm/formats.h"
 #include "tests/lib/test.h"
 
 #define FILE_SIZE_MAX 4096u
@@ -465,6 +466,7 @@ START_TEST(a_full_table_forgets_the_peer_whose_start_is_longest_ago)
     bool changed = false;
 
     create(&identity);
+    identity.format = IDENTITY_FORMAT_MANY_NODES;
     for (uint64_t id = 1; id <= NODES_MAX * 4; id++) {
         ck_assert_int_eq(check(&identity, id, 5, 1, 1, &changed), QH_OK);
     }
@@ -475,6 +477,21 @@ START_TEST(a_full_table_forgets_the_peer_whose_start_is_longest_ago)
     ck_assert_int_eq(check(&identity, 1, 5, 1, 1, &changed), QH_EROLLEDBACK);
     ck_assert_int_eq(check(&identity, 3, 4, 1, 1, &changed), QH_EROLLEDBACK);
     ck_assert_int_eq(check(&identity, 2, 4, 1, 1, &changed), QH_OK); /* the forgotten one */
+}
+END_TEST
+
+START_TEST(an_older_format_has_no_more_peers_than_older_builds_read)
+{
+    struct identity identity;
+    bool changed = false;
+
+    create(&identity);
+    ck_assert_uint_eq(IDENTITY_FORMAT_MANY_NODES, formats_version(FEATURE_REPLICAS));
+    identity.format = IDENTITY_FORMAT_MANY_NODES - 1;
+    for (uint64_t id = 1; id <= 65; id++) {
+        ck_assert_int_eq(check(&identity, id, 5, 1, 1, &changed), QH_OK);
+    }
+    ck_assert_uint_eq(identity.peer_count, 64);
 }
 END_TEST
 
@@ -624,6 +641,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_refusal_remembers_nothing);
     tcase_add_test(tcase, what_is_remembered_survives_our_restart_but_for_the_term);
     tcase_add_test(tcase, a_full_table_forgets_the_peer_whose_start_is_longest_ago);
+    tcase_add_test(tcase, an_older_format_has_no_more_peers_than_older_builds_read);
     tcase_add_test(tcase, a_peer_from_the_past_stays_refused_after_restarts_of_both);
     tcase_add_test(tcase, a_count_that_repeats_after_a_restart_of_this_node_is_proof_as_well);
     tcase_add_test(tcase, a_later_start_with_an_earlier_term_stays_refused);

@@ -444,7 +444,8 @@ static enum qh_err encode_configuration(unsigned count, size_t length)
         char name[100];
 
         memset(name, 'n', sizeof(name));
-        name[0] = (char)('a' + i);
+        name[0] = (char)('a' + i % 26);
+        name[1] = (char)('a' + i / 26);
         name[length] = 0;
         add_server(&install->conf, i + 1, name, RAFT_VOTER);
     }

@@ -105,6 +105,20 @@ START_TEST(each_side_hears_the_hello_of_the_other)
 }
 END_TEST
 
+START_TEST(frames_for_a_deferred_peer_leave_later_and_its_buffers_shrink)
+{
+    const struct conn *conn = conn_to(0, 1, TRANSPORT_RAFT);
+    uint64_t written = conn->written;
+
+    transport_peer_defer(fixture.nodes[0].transport, 2, true);
+    fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 1, 20000);
+    fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 2, 600);
+    ck_assert_uint_eq(conn->written, written);
+    FIXTURE_WAIT(&fixture, fixture.nodes[1].frames[TRANSPORT_RAFT] == 2);
+    FIXTURE_WAIT(&fixture, conn->pipe.out.room + conn->pipe.flight.room < 20000);
+}
+END_TEST
+
 START_TEST(three_nodes_are_all_connected_with_each_other)
 {
     fixture_start(&fixture, 2);
@@ -134,6 +148,7 @@ START_TEST(a_peer_that_freezes_before_its_first_report_is_not_heard_for_ever)
 
     replica.transport = fixture.nodes[0].transport;
     replica.loop = replica.transport->loop;
+    replica.guard.raft = &replica.raft;
     FIXTURE_WAIT(&fixture, transport_peer_reads_reports(replica.transport, 2));
     silence_ms = replica_reports_silence_ms(&replica, 2);
     age_reads(silence_ms - 1);
@@ -558,13 +573,16 @@ START_TEST(a_transport_that_is_closing_takes_no_peer)
 }
 END_TEST
 
-START_TEST(sixteen_peers_are_kept_and_no_more)
+START_TEST(sixty_four_peers_are_kept_and_no_more)
 {
     struct transport *transport = fixture.nodes[0].transport;
 
     for (uint64_t id = 100; id < 100 + NODES_MAX; id++) {
         ck_assert_int_eq(transport_peer_set(transport, id, "node", "127.0.0.1", 1), QH_OK);
+        ck_assert((inbound_limit(transport) > TRANSPORT_INBOUND_MAX) ==
+                  (transport->peer_count > TRANSPORT_INBOUND_PEERS));
     }
+    ck_assert_uint_eq(inbound_limit(transport), 2 * NODES_MAX + 32);
     ck_assert_int_eq(transport_peer_set(transport, 99, "node", "127.0.0.1", 1), QH_ELIMIT);
     ck_assert_int_eq(transport_peer_set(transport, 100, "node", "127.0.0.1", 2), QH_OK);
     transport_peer_remove(transport, 107);
@@ -634,6 +652,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, open_pair, close_fixture);
     tcase_add_test(tcase, frames_arrive_on_both_channels_with_the_name_of_their_sender);
     tcase_add_test(tcase, each_side_hears_the_hello_of_the_other);
+    tcase_add_test(tcase, frames_for_a_deferred_peer_leave_later_and_its_buffers_shrink);
     tcase_add_test(tcase, three_nodes_are_all_connected_with_each_other);
     tcase_add_test(tcase, a_peer_that_freezes_before_its_first_report_is_not_heard_for_ever);
     tcase_add_test(tcase, frames_of_all_sizes_keep_their_order);
@@ -659,7 +678,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_callback_may_close_remove_or_move, 0, 2 * 6 * HOOKS);
     tcase_add_test(tcase, a_transport_closes_before_it_ever_connected);
     tcase_add_test(tcase, a_transport_that_is_closing_takes_no_peer);
-    tcase_add_test(tcase, sixteen_peers_are_kept_and_no_more);
+    tcase_add_test(tcase, sixty_four_peers_are_kept_and_no_more);
     tcase_add_test(tcase, a_peer_without_id_name_host_or_port_is_refused);
     tcase_add_test(tcase, the_configuration_is_checked);
     tcase_add_test(tcase, a_port_in_use_is_told);
