@@ -41,6 +41,7 @@ libqh_node_a_SOURCES = \
 	src/node/admin/handle_zeroize.c \
 	src/node/admin/handlers.h \
 	src/node/admin/join_attempt.c src/node/admin/join_attempt.h \
+	src/node/admin/introduce.c src/node/admin/introduce.h \
 	src/node/admin/join_client.c src/node/admin/join_client.h \
 	src/node/admin/member_ask.c src/node/admin/member_ask.h \
 	src/node/admin/member_query.c src/node/admin/member_query.h \

@@ -1,5 +1,6 @@
 # Scenarios with the real daemon and the real command; tests/lib/cluster.sh is what they share.
 INTEGRATION = \
+	tests/integration/run-absent.sh \
 	tests/integration/run-alone.sh \
 	tests/integration/run-client.sh \
 	tests/integration/run-clocks.sh \

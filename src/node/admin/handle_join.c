@@ -17,6 +17,7 @@
 #include "hsm/record.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
+#include "node/admin/introduce.h"
 #include "node/admin/join_attempt.h"
 #include "node/admin/witness_signature.h"
 #include "node/change/change.h"
@@ -463,6 +464,9 @@ static void run_announce(struct request *request)
 
     if (control_keyring(request->node->control) == NULL) {
         request_answer(request, QH_ELOCKED, NULL);
+        return;
+    }
+    if (introduce_receive(request)) {
         return;
     }
     view_enter();

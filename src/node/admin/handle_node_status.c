@@ -9,11 +9,13 @@
 #include "crypto/core/seal.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
+#include "node/admin/introduce.h"
 #include "node/admin/member_query.h"
 #include "node/admin/node_state.h"
 #include "node/control/left_out.h"
 #include "node/control/observe.h"
 #include "node/disk/quorum_contact.h"
+#include "node/jobs/announce.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -337,6 +339,10 @@ static void run_node_announce(struct request *request)
     announce.generation = self != NULL ? status.generation : 0;
     only_asks = self != NULL && status.newer_generation && admin_address_known(self, &announce);
     view_leave();
+    if (announce_estranged(node->control) != 0) {
+        introduce_send(request, announce_estranged(node->control), &announce);
+        return;
+    }
     if (control_keyring(node->control) != NULL && atomic_load(&node->has_leader) && !only_asks) {
         change_run(request, build_own_address);
         return;

@@ -8,15 +8,26 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "hsm/formats.h"
 #include "node/control/left_out.h"
 
 #define MOVED_AGAIN_MS 500u /* while the other nodes have an old address of this node */
 #define ALONE_AGAIN_MS 5000u
+/* After an introduction, the next one waits for this many times its duration. Members whose client
+ * ports are blocked therefore cannot occupy the thread that also generates RSA keys. */
+#define INTRODUCE_PAUSE_FACTOR 4u
+#define INTRODUCE_AGAIN_MS 1000u /* between two rounds over the members */
+#define INTRODUCE_WARN_MS 60000u
 
 struct announce {
     bool moved;         /* the new address of this node was logged */
     enum qh_err logged; /* the last result of an announcement, to log each error once */
     uint64_t again_ms;  /* the earliest time of the next announcement */
+    /* Introductions. */
+    uint64_t estranged;                  /* see announce_estranged() */
+    char name[NODE_NAME_LENGTH_MAX + 1]; /* of that member */
+    unsigned position;                   /* in the membership, at which the round continues */
+    uint64_t introduce_ms, warn_ms;      /* the earliest times of the next attempt and warning */
 };
 
 /* exit() would shut OpenSSL down under the threads that still serve, and then wait for libuv's
@@ -30,11 +41,38 @@ static void end_removed(const struct node *node)
     _exit(REPLICA_EXIT_FATAL);
 }
 
+uint64_t announce_estranged(const struct control *control)
+{
+    const struct announce *announce = job_state(control, &announce_job);
+
+    return announce->estranged;
+}
+
+static void introduced(const struct job *job, enum qh_err err)
+{
+    struct announce *announce = job->state;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    announce->estranged = 0;
+    announce->introduce_ms = now_ms + INTRODUCE_PAUSE_FACTOR * (now_ms - job->now_ms);
+    if (err != QH_OK && now_ms >= announce->warn_ms) {
+        announce->warn_ms = now_ms + INTRODUCE_WARN_MS;
+        log_warning("a node does not connect to this leader, which cannot introduce itself: %s "
+                    "node=%s; unlock that node if it is locked, and check that its client address "
+                    "can be reached from here",
+                    err_message(err), announce->name);
+    }
+}
+
 static void answered(struct job *job, enum qh_err err, const char *detail)
 {
     struct announce *announce = job->state;
 
     (void)detail;
+    if (announce->estranged != 0) {
+        introduced(job, err);
+        return;
+    }
     if (announce->moved && err != announce->logged && err != QH_OK) {
         log_warning("the others do not know this node's new address yet: %s; check that their "
                     "client addresses can be reached from here",
@@ -88,6 +126,33 @@ static void note_moved(struct announce *announce, const struct node_config *conf
     announce->moved = moved;
 }
 
+/* Older builds know no introduction, and a witness has no client port. */
+static void introduce_next(struct job *job, const struct replica_status *status)
+{
+    struct announce *announce = job->state;
+    const struct directory *directory;
+
+    view_enter();
+    directory = view_directory(job->node->view);
+    while (announce->estranged == 0 && announce->position < status->peer_count) {
+        const struct replica_peer_status *peer = &status->peers[announce->position++];
+        const struct directory_node *node = directory_node(directory, peer->id);
+
+        if (peer->estranged && node != NULL && node_kind_serves(node->kind) &&
+            formats_allow(directory, FEATURE_REPLICAS)) {
+            announce->estranged = peer->id;
+            memcpy(announce->name, peer->name, sizeof announce->name);
+        }
+    }
+    view_leave();
+    if (announce->estranged != 0) {
+        ask(job);
+    } else {
+        announce->position = 0;
+        announce->introduce_ms = job->now_ms + INTRODUCE_AGAIN_MS;
+    }
+}
+
 /* A node asks whether it still belongs to the cluster if it has no leader, or if a peer claims a
  * newer generation. The claim is not enough, because a witness could make it. A removed node keeps
  * running until it has left the membership, because that change may need its vote. */
@@ -99,6 +164,7 @@ static void run(struct job *job)
     struct replica_status status;
     bool removed;
 
+    announce->estranged = 0; /* in case the last request was not sent */
     if (control_is_locked(job->control)) {
         return;
     }
@@ -114,6 +180,8 @@ static void run(struct job *job)
     if ((announce->moved || control_is_alone(job->node) || status.newer_generation) &&
         job->now_ms >= announce->again_ms) {
         ask(job);
+    } else if (status.ready && !removed && job->now_ms >= announce->introduce_ms) {
+        introduce_next(job, &status);
     }
 }
 

@@ -403,6 +403,44 @@ START_TEST(a_removed_node_is_told_so)
 }
 END_TEST
 
+/* The generation is wrong, which the receiver checks last. */
+static Quadhsm__Request *introducing(Quadhsm__Request *message)
+{
+    static const uint8_t exporter[32];
+    uint8_t hash[FINGERPRINT_SIZE], mac[SEAL_MAC_SIZE];
+
+    message->announce->generation = 99;
+    ck_assert_int_eq(admin_hash("quadhsm-introduce", &message->announce->base, exporter, hash),
+                     QH_OK);
+    seal_mac(keyring_receipt_key(fixture.keyring), (struct bytes){hash, sizeof hash}, mac);
+    message->announce->proof = wire_bytes((struct bytes){mac, sizeof mac});
+    return message;
+}
+
+static enum qh_err introduce(const char *name)
+{
+    return announce(introducing(announce_message(name, "10.0.0.8", false)));
+}
+
+START_TEST(a_leader_that_was_removed_or_has_another_generation_is_not_admitted)
+{
+    struct record_key key = record_key_removed(RAFT_ID);
+    Qhrec__RemovedNode removed = QHREC__REMOVED_NODE__INIT;
+    Quadhsm__Request *message = introducing(announce_message("eu-1", "10.0.0.8", false));
+
+    message->announce->proof.data[0] ^= 1;
+    ck_assert_int_eq(announce(message), QH_EPERM);
+    ck_assert_int_eq(introduce("eu-1"), QH_EGENERATION);
+    ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
+    ck_assert_int_eq(introduce("eu-1"), QH_EGENERATION);
+    ck_assert_int_eq(introduce("eu-2"), QH_EPERM);
+    removed.raft_id = RAFT_ID;
+    removed.name = (char[]){"eu-1"};
+    fixture_put(&key, &removed.base);
+    ck_assert_int_eq(introduce("eu-1"), QH_EPERM);
+}
+END_TEST
+
 /* Signs the message and attaches the certificate that the witness got when it joined. */
 static Quadhsm__Request *signed_by(Quadhsm__Request *message, struct bytes certificate)
 {
@@ -481,6 +519,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_with_the_clusters_key_is_found_at_its_new_address);
     tcase_add_test(tcase, members_connect_to_the_new_address_before_there_is_a_majority);
     tcase_add_test(tcase, a_removed_node_is_told_so);
+    tcase_add_test(tcase, a_leader_that_was_removed_or_has_another_generation_is_not_admitted);
     tcase_add_test(tcase, a_witness_proves_itself_with_its_certificate);
     tcase_add_test(tcase, a_token_that_was_made_earlier_gives_witnesses_no_majority);
     tcase_add_test(tcase, the_token_of_a_replaced_node_is_for_its_name);
