@@ -30,6 +30,7 @@ libqh_base_la_SOURCES = \
 	src/base/os/pipe.h src/base/os/pipe_linux.c \
 	src/base/os/socket.h src/base/os/socket_linux.c \
 	src/base/os/system.h src/base/os/system_linux.c \
+	src/base/os/tcp.h src/base/os/tcp_linux.c \
 	src/base/os/thread.h src/base/os/thread_linux.c \
 	src/base/os/wakeup.h src/base/os/wakeup_linux.c \
 	src/base/paste.c src/base/paste.h \

@@ -29,11 +29,13 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/lookup.c src/client/cluster/lookup.h \
 	src/client/cluster/probe.c src/client/cluster/probe.h \
 	src/client/cluster/probe_private.h \
+	src/client/cluster/probe_set.c src/client/cluster/probe_set.h \
 	src/client/cluster/probe_wait.c \
 	src/client/cluster/prober.c src/client/cluster/prober.h \
 	src/client/cluster/process.c src/client/cluster/process.h \
 	src/client/cluster/ranking.c src/client/cluster/ranking.h \
 	src/client/cluster/renewal.c src/client/cluster/renewal.h \
+	src/client/cluster/scout.c src/client/cluster/scout.h \
 	src/client/cluster/tickets.c src/client/cluster/tickets.h \
 	src/client/core/allowed.c src/client/core/allowed.h \
 	src/client/core/error.c src/client/core/error.h \
@@ -60,6 +62,7 @@ libqh_client_la_SOURCES = \
 	src/client/policy/choice.c src/client/policy/choice.h \
 	src/client/policy/classify.c src/client/policy/classify.h \
 	src/client/policy/crowd.c src/client/policy/crowd.h \
+	src/client/policy/focus.c src/client/policy/focus.h \
 	src/client/policy/health.c src/client/policy/health.h \
 	src/client/policy/hedge.c src/client/policy/hedge.h \
 	src/client/policy/refusal.c src/client/policy/refusal.h \

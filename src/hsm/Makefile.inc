@@ -36,4 +36,5 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/rules.c src/hsm/rules.h \
 	src/hsm/rules_judge.c src/hsm/rules_judge.h \
 	src/hsm/rules_text.c src/hsm/rules_text.h \
+	src/hsm/shortlist.c src/hsm/shortlist.h \
 	src/hsm/ticket.c src/hsm/ticket.h

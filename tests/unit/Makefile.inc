@@ -218,6 +218,7 @@ tests_unit_client_cluster_unit_SOURCES = \
 	tests/unit/client/cluster/test_lookup.c \
 	tests/unit/client/cluster/test_process.c \
 	tests/unit/client/cluster/test_renewal.c \
+	tests/unit/client/cluster/test_scout.c \
 	$(CLIENT_FIXTURE) \
 	tests/unit/fixture/name_server.c \
 	src/client/cluster/renewal.c
@@ -246,6 +247,7 @@ UNIT_TESTS += tests/unit/client/policy/unit
 tests_unit_client_policy_unit_SOURCES = \
 	tests/unit/client/policy/test_choice.c \
 	tests/unit/client/policy/test_crowd.c \
+	tests/unit/client/policy/test_focus.c \
 	tests/unit/client/policy/test_health.c \
 	tests/unit/client/policy/test_hedge.c \
 	tests/unit/client/policy/test_refusal.c \
@@ -389,6 +391,7 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_restored.c \
 	tests/unit/hsm/test_revision_proof.c \
 	tests/unit/hsm/test_rules.c \
+	tests/unit/hsm/test_shortlist.c \
 	tests/unit/hsm/test_ticket.c
 tests_unit_hsm_unit_LDADD = $(CLIENT_TEST_LIBS)
 

@@ -22,11 +22,12 @@ struct addresses {
     size_t count;
 };
 
-/* Fetch the addresses of all nodes, for the new client's configuration. */
+/* Fetch the addresses for the new client's configuration. If they do not all fit, the first ones
+ * cover most regions (hsm/shortlist.h). */
 static int ask_addresses(struct cli *cli, struct addresses *ret_addresses)
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    Quadhsm__Endpoints ask = {0};
+    Quadhsm__Endpoints ask = {.nodes_max = NODES_MAX};
     int status = cli_ask(cli, CLI_OP(endpoints, &ask), CLI_RESULT(ENDPOINTS),
                          "asking for the nodes' addresses", &response);
 

@@ -49,6 +49,7 @@ static void ask_next(struct survey_visit *visit)
     } else if (visit->asked == SURVEY_ENDPOINTS) {
         request.op_case = QUADHSM__REQUEST__OP_ENDPOINTS;
         request.endpoints = &endpoints;
+        endpoints.nodes_max = NODES_MAX;
     } else {
         request.op_case = QUADHSM__REQUEST__OP_SLOTS;
         request.slots = &slots;

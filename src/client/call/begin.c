@@ -84,6 +84,7 @@ static uint64_t next_by_ms(const struct call *call, const struct choice_candidat
         uint64_t need_ms, at_ms;
 
         if (candidates[i].excluded || candidates[i].class > CHOICE_BEHIND ||
+            other->attention != ENDPOINT_WATCHED ||
             round_trip_ms < FARTHER_RATIO * endpoint->health.round_trip_ms + FARTHER_MS ||
             round_trip_ms >= (double)left_ms) {
             continue;

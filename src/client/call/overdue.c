@@ -47,14 +47,14 @@ static void follow_distance(struct call *call)
 
     for (size_t i = 0; i < endpoints->count; i++) {
         const struct health *health = &endpoints->list[i]->health;
+        double round_trip_ms = health->measured ? health->round_trip_ms : health->connect_ms;
         unsigned ms;
 
-        if (!health->measured || health->round_trip_ms < HEDGE_FAR_MS) {
+        if (round_trip_ms < HEDGE_FAR_MS) {
             continue;
         }
-        ms = CALL_FAR_ROUND_TRIPS * (health->round_trip_ms < DISTANCE_MAX_MS
-                                         ? (unsigned)health->round_trip_ms
-                                         : DISTANCE_MAX_MS);
+        ms = CALL_FAR_ROUND_TRIPS *
+             (round_trip_ms < DISTANCE_MAX_MS ? (unsigned)round_trip_ms : DISTANCE_MAX_MS);
         if (ms > call->distance_ms) {
             call->deadline_ms += ms - call->distance_ms;
             call->distance_ms = ms;

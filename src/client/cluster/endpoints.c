@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/host.h"
 #include "client/net/tls.h"
+#include "client/policy/focus.h"
 #include "wire/frame.h"
 
 static struct endpoint *endpoint_new(const char *host, uint16_t port, uint64_t now_ms)
@@ -92,6 +93,17 @@ void endpoints_close(struct endpoints *endpoints)
     endpoints->count = 0;
 }
 
+bool endpoints_are_many(const struct endpoints *endpoints)
+{
+    unsigned listed = 0, seeds = 0;
+
+    for (size_t i = 0; i < endpoints->count; i++) {
+        listed += endpoints->list[i]->listed;
+        seeds += endpoints->list[i]->seed;
+    }
+    return (listed > 0 ? listed : seeds) > FOCUS_SMALL_MAX;
+}
+
 const char *endpoint_node(const struct endpoint *endpoint)
 {
     return endpoint->node[0] != '\0' ? endpoint->node : endpoint->seen;
@@ -136,16 +148,23 @@ bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint
     return false;
 }
 
-bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint)
+uint64_t endpoints_newest_generation(const struct endpoints *endpoints)
 {
-    for (size_t i = 0; i < endpoints->count && endpoint->health.generation != 0; i++) {
-        const struct health *other = &endpoints->list[i]->health;
+    uint64_t newest = 0;
 
-        if (other->state == HEALTH_UP && other->generation > endpoint->health.generation) {
-            return true;
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct health *health = &endpoints->list[i]->health;
+
+        if (health->state == HEALTH_UP && health->generation > newest) {
+            newest = health->generation;
         }
     }
-    return false;
+    return newest;
+}
+
+bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint)
+{
+    return health_is_superseded(&endpoint->health, endpoints_newest_generation(endpoints));
 }
 
 const char *endpoints_expected(const struct endpoints *endpoints, const struct endpoint *endpoint)

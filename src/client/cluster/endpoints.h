@@ -27,6 +27,9 @@
 #define CLUSTER_ID_SIZE 16u
 #define CLUSTER_NAME_LENGTH_MAX 63u
 
+/* scout.h has the drawing. */
+enum endpoint_attention { ENDPOINT_WATCHED, ENDPOINT_VISITED, ENDPOINT_RESTING };
+
 struct endpoint {
     unsigned references;
     bool seed, listed;
@@ -46,6 +49,9 @@ struct endpoint {
     bool listing;              /* a probe is fetching its list of nodes */
     uint64_t answered_ms;      /* when it last answered a ping */
     struct socket_address address; /* for new connections; size 0: none yet */
+    enum endpoint_attention attention;
+    uint64_t visited_ms;       /* when its last visit or ping began */
+    uint64_t shunned_until_ms; /* until then it is not worth a visit */
 };
 
 struct endpoints {
@@ -62,6 +68,9 @@ struct endpoints {
 QH_RESULT endpoints_init(struct endpoints *endpoints, const struct client_config *config,
                          uint64_t now_ms);
 void endpoints_close(struct endpoints *endpoints);
+
+/* Returns true if there are too many nodes to watch them all. Without a list, the seeds count. */
+bool endpoints_are_many(const struct endpoints *endpoints);
 
 struct endpoint *endpoint_ref(struct endpoint *endpoint);
 /* The last reference closes the channels. */
@@ -80,6 +89,8 @@ bool endpoints_is_alias(const struct endpoints *endpoints, const struct endpoint
 /* Returns true if another node answers with a newer generation. A recovery or a restore has then
  * left out the node at @endpoint, which has the old state. */
 bool endpoints_is_superseded(const struct endpoints *endpoints, const struct endpoint *endpoint);
+/* The newest generation of the nodes that answer, or 0. */
+uint64_t endpoints_newest_generation(const struct endpoints *endpoints);
 /* The name that the node at @endpoint must have, or "" for any node of the cluster. The listed name
  * does not count for a seed, or while no other node answers, because the cluster may have been
  * restored on nodes with other names. */
@@ -114,13 +125,19 @@ void endpoint_leave_address(struct endpoint *endpoint, const struct socket_addre
 
 /* ---- the file ---- */
 
-/* The format: "QHENDP1\n", 16 bytes of BLAKE2b over the rest, a packed EndpointList. */
-#define ENDPOINTS_FILE_SIZE_MAX 16384u
+/* The format: "QHENDP1\n", 16 bytes of BLAKE2b over the rest, a packed EndpointList.
+ *
+ * Released clients may share the file, and they read and write at most RELEASED_NODES_MAX nodes. A
+ * file with so many may therefore have only the beginning of the list. The whole list is then in a
+ * second file of the same format. */
+#define ENDPOINTS_FILE_SIZE_MAX 32768u
+#define ENDPOINTS_FILE_WHOLE_SUFFIX ".all"
 
 /* Errors: QH_EMALFORMED.
  * Owns: release *ret_list with wire_message_free(). */
 QH_RESULT endpoints_file_decode(struct bytes file, Quadhsm__EndpointList **ret_list);
-/* Errors: QH_ENOTFOUND, QH_EIO, QH_EMALFORMED, QH_ENOMEM.
+/* A list that may lack nodes gets the revision 0, so that the cluster is asked for the whole one.
+ * Errors: QH_ENOTFOUND, QH_EIO, QH_EMALFORMED, QH_ENOMEM.
  * Owns: as above. */
 QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list);
 

@@ -1,6 +1,7 @@
 /* Caches the nodes' addresses in a file, for when those in the configuration are outdated. */
 #include <errno.h>
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -51,7 +52,7 @@ QH_RESULT endpoints_file_decode(struct bytes file, Quadhsm__EndpointList **ret_l
     return QH_OK;
 }
 
-QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list)
+static QH_RESULT read_list(const char *path, Quadhsm__EndpointList **ret_list)
 {
     struct buffer file;
     enum qh_err err = file_read(path, ENDPOINTS_FILE_SIZE_MAX, &file);
@@ -61,6 +62,45 @@ QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list
     }
     err = endpoints_file_decode(buffer_bytes(file), ret_list);
     buffer_free(&file);
+    return err;
+}
+
+/* Returns NULL without memory. Owns: free(). */
+static char *whole_path(const char *path)
+{
+    char *whole;
+
+    return asprintf(&whole, "%s" ENDPOINTS_FILE_WHOLE_SUFFIX, path) < 0 ? NULL : whole;
+}
+
+/* Returns the whole list in place of @part, which may have been cut, or else @part. */
+static Quadhsm__EndpointList *complete(const char *path, Quadhsm__EndpointList *part)
+{
+    char *name = whole_path(path);
+    Quadhsm__EndpointList *whole;
+    enum qh_err err = name != NULL ? read_list(name, &whole) : QH_ENOMEM;
+
+    free(name);
+    if (err == QH_OK && whole->endpoints_revision == part->endpoints_revision &&
+        memcmp(whole->cluster.data, part->cluster.data, CLUSTER_ID_SIZE) == 0) {
+        wire_message_free(&part->base);
+        return whole;
+    }
+    if (err == QH_OK) {
+        wire_message_free(&whole->base);
+    }
+    part->endpoints_revision = 0;
+    return part;
+}
+
+QH_RESULT endpoints_file_read(const char *path, Quadhsm__EndpointList **ret_list)
+{
+    Quadhsm__EndpointList *list;
+    enum qh_err err = read_list(path, &list);
+
+    if (err == QH_OK) {
+        *ret_list = list->n_endpoints == RELEASED_NODES_MAX ? complete(path, list) : list;
+    }
     return err;
 }
 
@@ -139,7 +179,7 @@ QH_RESULT endpoints_file_put(const char *path, enum endpoints_file_kind kind, st
     return QH_EIO;
 }
 
-QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list)
+static QH_RESULT write_list(const char *path, const Quadhsm__EndpointList *list)
 {
     size_t size = protobuf_c_message_get_packed_size(&list->base);
     uint8_t *file;
@@ -157,5 +197,25 @@ QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *li
     sum(file + HEAD_SIZE, size, file + MAGIC_SIZE);
     err = endpoints_file_put(path, ENDPOINTS_FILE_LIST, (struct bytes){file, HEAD_SIZE + size});
     free(file);
+    return err;
+}
+
+QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list)
+{
+    Quadhsm__EndpointList part = *list;
+    enum qh_err err;
+    char *name;
+
+    if (list->n_endpoints < RELEASED_NODES_MAX) {
+        return write_list(path, list);
+    }
+    part.n_endpoints = RELEASED_NODES_MAX; /* nodes send the best ones first */
+    err = write_list(path, &part);
+    if (err != QH_OK) {
+        return err;
+    }
+    name = whole_path(path);
+    err = name != NULL ? write_list(name, list) : QH_ENOMEM;
+    free(name);
     return err;
 }

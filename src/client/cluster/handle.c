@@ -185,6 +185,7 @@ void handle_candidates(const struct quadhsm *handle, bool change,
 {
     const char *region = handle->config->region;
     uint64_t now_ms = clock_monotonic_ms();
+    uint64_t generation = endpoints_newest_generation(&handle->endpoints);
 
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         const struct endpoint *endpoint = handle->endpoints.list[i];
@@ -196,10 +197,11 @@ void handle_candidates(const struct quadhsm *handle, bool change,
             .expected_ms = health_expected_ms(&endpoint->health),
             .in_flight = endpoint->in_flight,
             .excluded = endpoints_is_alias(&handle->endpoints, endpoint) ||
-                        endpoints_is_superseded(&handle->endpoints, endpoint),
+                        health_is_superseded(&endpoint->health, generation),
         };
         if (ret_candidates[i].class == CHOICE_READY &&
-            (now_ms < endpoint->behind_until_ms || now_ms < endpoint->refused_until_ms)) {
+            (endpoint->attention != ENDPOINT_WATCHED || now_ms < endpoint->behind_until_ms ||
+             now_ms < endpoint->refused_until_ms)) {
             ret_candidates[i].class = CHOICE_DOUBTFUL;
         }
     }

@@ -134,6 +134,7 @@ static bool others_come_first(struct quadhsm *handle, const struct lookup_wish *
         struct socket_address address;
 
         if (other->health.state == HEALTH_NEW && other->health.served_ms == 0 &&
+            !(other->attention == ENDPOINT_RESTING && other->health.connected) &&
             endpoint_address(other, &address)) {
             return true;
         }
@@ -221,6 +222,13 @@ uint64_t lookup_refund_ms(const struct quadhsm *handle, uint64_t before_ms)
     return 0;
 }
 
+/* The first knock uses a saved address, so that a new process does not look up all names. */
+static bool is_in_doubt(const struct endpoint *endpoint)
+{
+    return endpoint->health.state != HEALTH_UP &&
+           !(endpoint->health.state == HEALTH_NEW && endpoint->attention == ENDPOINT_RESTING);
+}
+
 bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, const struct lookup_wish *wish)
 {
     struct resolver_answer answer;
@@ -232,8 +240,8 @@ bool lookup_ask(struct quadhsm *handle, struct endpoint *endpoint, const struct 
     handle_lock(handle);
     (void)endpoint_follow_host(endpoint, &answer);
     threaded = handle->prober.running;
-    needed = is_unasked(&answer) ||
-             (threaded ? endpoint->health.state != HEALTH_UP : all_fail(&handle->endpoints));
+    needed =
+        is_unasked(&answer) || (threaded ? is_in_doubt(endpoint) : all_fail(&handle->endpoints));
     needed = needed && (threaded || is_worth_blocking(handle, wish, is_unasked(&answer)));
     waiting = needed && !threaded && others_come_first(handle, wish);
     if (waiting && answer.count == 0) {

@@ -12,7 +12,9 @@
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
 #include "client/cluster/probe_private.h"
+#include "client/cluster/probe_set.h"
 #include "client/cluster/prober.h"
+#include "client/cluster/scout.h"
 #include "client/cluster/ranking.h"
 #include "client/cluster/renewal.h"
 #include "client/cluster/tickets.h"
@@ -35,7 +37,7 @@ static void note_failure(struct quadhsm *handle, const struct probe *probe)
 {
     handle_endpoint_failed(handle, probe->endpoint);
     handle_lock(handle);
-    probe->endpoint->probed_ms = clock_monotonic_ms();
+    scout_end(probe->endpoint, clock_monotonic_ms());
     probe->endpoint->listing = false;
     handle_unlock(handle);
 }
@@ -102,6 +104,7 @@ static void send_list_request(struct quadhsm *handle, struct probe *probe, uint6
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Endpoints endpoints = QUADHSM__ENDPOINTS__INIT;
 
+    endpoints.nodes_max = NODES_MAX;
     request.op_case = QUADHSM__REQUEST__OP_ENDPOINTS;
     request.endpoints = &endpoints;
     probe->stage = PROBE_LIST;
@@ -235,7 +238,8 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     ranking_take_pong(&handle->endpoints, endpoint);
     client_revision_proof_take(&handle->revision_proof, pong->receipt);
     greeting_take(handle, endpoint, response);
-    endpoint->probed_ms = endpoint->answered_ms = now_ms;
+    endpoint->answered_ms = now_ms;
+    scout_end(endpoint, now_ms);
     (void)snprintf(endpoint->seen, sizeof endpoint->seen, "%s",
                    channel_node(probe_channel_channel(probe->channel)));
     if (!endpoint->listed) {
@@ -254,7 +258,8 @@ static void take_refusal(struct quadhsm *handle, struct probe *probe)
 
     health_pong(&probe->endpoint->health, now_ms, round_trip_ms(probe), &told,
                 interval_ms(handle, now_ms), some_number());
-    probe->endpoint->probed_ms = probe->endpoint->answered_ms = now_ms;
+    probe->endpoint->answered_ms = now_ms;
+    scout_end(probe->endpoint, now_ms);
 }
 
 static void take_list(struct quadhsm *handle, struct probe *probe, Quadhsm__EndpointList *list)
@@ -434,112 +439,8 @@ static void advance(struct quadhsm *handle, struct probe *probe)
 
 /* ---- all probes ---- */
 
-static void add(struct prober *prober, struct endpoint *endpoint, bool warm)
-{
-    struct probe *probe = &prober->probes[prober->count++];
-
-    memset(probe, 0, sizeof *probe);
-    probe->warm = warm;
-    probe->endpoint = endpoint_ref(endpoint);
-}
-
-static bool has_probe(const struct prober *prober, const struct endpoint *endpoint)
-{
-    for (size_t i = 0; i < prober->count; i++) {
-        if (prober->probes[i].endpoint == endpoint && !prober->probes[i].warm) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Drop finished probes and those of retired nodes, and add probes for new nodes. The caller holds
- * the lock. */
-static void synchronize(struct quadhsm *handle)
-{
-    struct prober *prober = &handle->prober;
-    size_t kept = 0;
-
-    for (size_t i = 0; i < prober->count; i++) {
-        struct probe *probe = &prober->probes[i];
-
-        if (probe->stage == PROBE_REST && (probe->warm || probe->endpoint->retired)) {
-            probe_channel_close(probe->channel);
-            endpoint_unref(probe->endpoint);
-        } else {
-            prober->probes[kept++] = *probe;
-        }
-    }
-    prober->count = kept;
-    for (size_t i = 0; i < handle->endpoints.count; i++) {
-        if (!has_probe(prober, handle->endpoints.list[i]) && prober->count < PROBES_MAX) {
-            add(prober, handle->endpoints.list[i], false);
-        }
-    }
-}
-
-static size_t warming(const struct prober *prober, const struct endpoint *endpoint)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < prober->count; i++) {
-        count += prober->probes[i].endpoint == endpoint && prober->probes[i].warm;
-    }
-    return count;
-}
-
-static size_t warm_wanted(const struct quadhsm *handle)
-{
-    size_t wanted = handle->calls_peak < POOL_UNSHARED
-                        ? handle->calls_peak
-                        : POOL_UNSHARED + (handle->calls_peak - POOL_UNSHARED) / POOL_CALLS_MAX;
-
-    return wanted == 0 ? 1 : wanted < PROBE_WARM_MAX ? wanted : PROBE_WARM_MAX;
-}
-
-/* Keep enough channels to each of the best nodes for the concurrent calls, so that a call that
- * leaves a dead node finds a channel. A deadline leaves no time to connect, so the other nodes then
- * get one channel each. The caller holds the lock. */
-static void keep_warm(struct quadhsm *handle)
-{
-    struct choice_candidate candidates[ENDPOINTS_MAX];
-    struct prober *prober = &handle->prober;
-    size_t nodes = atomic_load(&handle->deadline_ms) != 0 ? ENDPOINTS_MAX : PROBE_WARM_NODES;
-
-    handle_candidates(handle, false, candidates);
-    for (size_t rank = 0; rank < nodes; rank++) {
-        size_t wanted = rank < PROBE_WARM_NODES ? warm_wanted(handle) : 1;
-        size_t best = choice_best(candidates, handle->endpoints.count, CHOICE_NONE);
-        struct endpoint *endpoint;
-
-        if (best == CHOICE_NONE || candidates[best].class != CHOICE_READY) {
-            return;
-        }
-        candidates[best].excluded = true;
-        endpoint = handle->endpoints.list[best];
-        for (size_t have = endpoint->pool.count + warming(prober, endpoint);
-             have < wanted && prober->count < PROBES_MAX; have++) {
-            add(prober, endpoint, true);
-        }
-    }
-}
-
-/* Return one expired channel at a time, so that the caller can close it without the lock. */
-static struct shared_channel *expired(struct quadhsm *handle, uint64_t now_ms)
-{
-    struct shared_channel *shared = NULL;
-    size_t keep;
-
-    handle_lock(handle);
-    keep = warm_wanted(handle);
-    for (size_t i = 0; i < handle->endpoints.count && shared == NULL; i++) {
-        shared = pool_expire(&handle->endpoints.list[i]->pool, now_ms, keep);
-    }
-    handle_unlock(handle);
-    return shared;
-}
-
-static bool due(struct quadhsm *handle, const struct probe *probe, uint64_t now_ms)
+/* Returns true if @probe is due. The caller must then begin it. */
+static bool take_due(struct quadhsm *handle, const struct probe *probe, uint64_t now_ms)
 {
     bool is;
 
@@ -549,21 +450,26 @@ static bool due(struct quadhsm *handle, const struct probe *probe, uint64_t now_
     handle_lock(handle);
     is = probe->warm ||
          (!probe->endpoint->retired && probe->endpoint->health.next_probe_ms <= now_ms);
+    if (is && !probe->warm) {
+        scout_begin(handle, probe->endpoint);
+    }
     handle_unlock(handle);
     return is;
 }
 
-static void begin_due(struct quadhsm *handle, uint64_t until_ms)
+/* Returns when it must be called again, or @until_ms if that is earlier. */
+static uint64_t begin_due(struct quadhsm *handle, uint64_t until_ms)
 {
     struct prober *prober = &handle->prober;
     struct shared_channel *old;
-    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t now_ms = clock_monotonic_ms(), again_ms;
 
     handle_lock(handle);
     renewal_look(handle);
-    synchronize(handle);
+    again_ms = scout_update(handle, until_ms);
+    probe_set_synchronize(handle);
     if (prober->running && !crowd_holds_back(&prober->crowd, now_ms)) {
-        keep_warm(handle);
+        probe_set_keep_warm(handle);
     }
     /* Forget the peak of concurrent calls after an idle period. */
     if (handle->calls_peak > handle->calls && now_ms >= handle->last_call_ms + IDLE_AFTER_MS) {
@@ -571,13 +477,14 @@ static void begin_due(struct quadhsm *handle, uint64_t until_ms)
     }
     handle_unlock(handle);
     for (size_t i = 0; i < prober->count; i++) {
-        if (due(handle, &prober->probes[i], now_ms)) {
+        if (take_due(handle, &prober->probes[i], now_ms)) {
             begin(handle, &prober->probes[i], until_ms);
         }
     }
-    while ((old = expired(handle, now_ms)) != NULL) {
+    while ((old = probe_set_expire(handle, now_ms)) != NULL) {
         shared_channel_close(old);
     }
+    return again_ms;
 }
 
 /* Return the time of the next probe or deadline, or @until_ms if that is earlier. */
@@ -628,6 +535,26 @@ static void count_accepted(struct quadhsm *handle)
     handle_unlock(handle);
 }
 
+/* Of the knocks that were accepted, only those at the best nodes go on. The caller holds the lock.
+ */
+static void end_knocks(struct quadhsm *handle)
+{
+    if (!scout_note_distances(handle)) {
+        return;
+    }
+    (void)scout_update(handle, 0);
+    for (size_t i = 0; i < handle->prober.count; i++) {
+        struct probe *probe = &handle->prober.probes[i];
+
+        if (scout_ends_knock(probe)) {
+            lookup_connected(probe);
+            probe_channel_close(probe->channel);
+            probe->channel = NULL;
+            probe->stage = PROBE_REST;
+        }
+    }
+}
+
 /* Begin the probes that are due, wait for the first event, and handle it. Only the thread that does
  * the probing calls this, without the lock. */
 void probe_turn(struct quadhsm *handle, uint64_t until_ms)
@@ -639,7 +566,7 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
     bool settled = false;
     size_t count = 1;
 
-    begin_due(handle, until_ms);
+    until_ms = begin_due(handle, until_ms);
     for (size_t i = 0; i < prober->count; i++) {
         const struct probe *probe = &prober->probes[i];
 
@@ -660,11 +587,14 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
     if (prober->running) {
         (void)prober_reset_wakeup(prober);
     }
+    end_knocks(handle);
     handle_unlock(handle);
     for (size_t i = 1; i < count; i++) {
-        if (fds[i].ready != 0 || is_settled(&prober->probes[owner[i]]) ||
-            now_ms >= prober->probes[owner[i]].deadline_ms) {
-            advance(handle, &prober->probes[owner[i]]);
+        struct probe *probe = &prober->probes[owner[i]];
+
+        if (probe->stage != PROBE_REST &&
+            (fds[i].ready != 0 || is_settled(probe) || now_ms >= probe->deadline_ms)) {
+            advance(handle, probe);
         }
     }
     count_accepted(handle);

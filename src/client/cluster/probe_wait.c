@@ -187,7 +187,9 @@ void probe_measure(struct quadhsm *handle, uint64_t deadline_ms)
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         health_hurry(&handle->endpoints.list[i]->health, now_ms);
     }
+    handle->prober.measuring++;
     prober_wake(&handle->prober);
     wait_for(handle, &wish, deadline_ms);
+    handle->prober.measuring--;
     handle_unlock(handle);
 }

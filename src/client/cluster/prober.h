@@ -14,6 +14,7 @@
 #include "client/cluster/endpoints.h"
 #include "client/net/probe_channel.h"
 #include "client/policy/crowd.h"
+#include "client/policy/focus.h"
 
 #define PROBE_WARM_NODES 3u /* channels are kept open to this many of the best nodes */
 #define PROBE_WARM_MAX 8u   /* channels kept open to each of them */
@@ -51,6 +52,8 @@ struct prober {
     int wakeup;         /* of the thread, or WAKEUP_NONE */
     bool slots_wanted;  /* a call waits for pings to bring the partitions (greeting.h) */
     struct crowd crowd; /* protected by the handle's lock */
+    struct focus_pace pace;
+    unsigned measuring; /* threads in probe_measure(); protected by the handle's lock */
     struct probe probes[PROBES_MAX];
     size_t count;
 };

@@ -15,7 +15,8 @@ void ranking_take_pong(const struct endpoints *endpoints, struct endpoint *endpo
         }
         newest = other->revision > newest ? other->revision : newest;
         /* Only a later Pong can tell, because the other node may have moved on since its last. */
-        if (!other->lagging && health->readiness == QUADHSM_READY &&
+        if (!other->lagging && endpoints->list[i]->attention == ENDPOINT_WATCHED &&
+            health->readiness == QUADHSM_READY &&
             health->revision > other->revision + HEALTH_LAG_REVISIONS) {
             health_hurry(other, health->pong_ms);
         }
@@ -57,5 +58,8 @@ double ranking_round_trip_ms(const struct endpoints *endpoints, const struct end
             farthest_ms = other->round_trip_ms;
         }
     }
-    return farthest_ms < 0.0 ? RANKING_ASSUMED_MS : farthest_ms;
+    if (farthest_ms < 0.0) {
+        return RANKING_ASSUMED_MS;
+    }
+    return endpoint->health.connect_ms > farthest_ms ? endpoint->health.connect_ms : farthest_ms;
 }

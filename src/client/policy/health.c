@@ -5,6 +5,7 @@
 
 #define GAIN_ROUND_TRIP 0.125
 #define GAIN_JITTER 0.25
+#define HANDSHAKE_MS 5.0 /* assumed for a node that has only accepted a TCP connection */
 
 void health_init(struct health *health, uint64_t now_ms)
 {
@@ -27,7 +28,8 @@ static void measure(struct health *health, double round_trip_ms)
     double error = round_trip_ms - health->round_trip_ms;
 
     /* A node that comes back may be reached by another route. */
-    if (!health->measured || health->state == HEALTH_DOWN) {
+    if (!health->measured || health->outdated || health->state == HEALTH_DOWN) {
+        health->outdated = false;
         health->measured = true;
         health->round_trip_ms = round_trip_ms;
         health->jitter_ms = round_trip_ms / 2.0;
@@ -165,7 +167,10 @@ void health_hurry(struct health *health, uint64_t now_ms)
 
 double health_expected_ms(const struct health *health)
 {
-    return health->measured ? health->round_trip_ms + health->queue_ms : HEALTH_UNMEASURED_MS;
+    if (health->measured) {
+        return health->round_trip_ms + health->queue_ms;
+    }
+    return health->connected ? HANDSHAKE_MS + health->connect_ms : HEALTH_UNMEASURED_MS;
 }
 
 unsigned health_ping_ms(const struct health *health)
@@ -201,6 +206,11 @@ bool health_is_outdone(const struct health *health, const struct health *other)
     /* An old Pong may name the leader that all nodes have lost since. */
     return other->has_leader &&
            other->pong_ms + health->leaderless_ms >= health->pong_ms + HEALTH_ELECTION_MS / 2u;
+}
+
+bool health_is_superseded(const struct health *health, uint64_t newest)
+{
+    return health->generation != 0 && health->generation < newest;
 }
 
 enum quadhsm_readiness health_readiness(const struct health *health)

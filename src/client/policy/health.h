@@ -47,6 +47,9 @@ struct health {
     bool measured;
     double round_trip_ms; /* smoothed as TCP does (RFC 6298) */
     double jitter_ms;     /* mean deviation */
+    bool outdated;        /* the next Pong replaces both, because the last one is old */
+    bool connected;       /* @connect_ms is known; only in a large cluster */
+    double connect_ms;    /* the round trip of the last TCP handshake */
     double queue_ms;      /* expected wait for a worker */
     bool has_leader;      /* false: it cannot commit changes now */
     uint64_t revision;    /* of its store; the highest since it started */
@@ -99,7 +102,7 @@ void health_answered(struct health *health, uint64_t revision, uint64_t now_ms);
 /* Probe as soon as possible. */
 void health_hurry(struct health *health, uint64_t now_ms);
 
-/* Round trip and queue, or HEALTH_UNMEASURED_MS if it was never measured. */
+/* Round trip and queue, or HEALTH_UNMEASURED_MS if nothing is known about the distance. */
 double health_expected_ms(const struct health *health);
 /* How long to wait for the answer to a ping. */
 unsigned health_ping_ms(const struct health *health);
@@ -109,6 +112,8 @@ unsigned health_connect_ms(const struct health *health);
 bool health_is_cut_off(const struct health *health);
 /* Returns true if calls should prefer @other, because the node is cut off and @other is not. */
 bool health_is_outdone(const struct health *health, const struct health *other);
+/* Returns true if the node is known to have a generation before the @newest. */
+bool health_is_superseded(const struct health *health, uint64_t newest);
 /* QUADHSM_UNREACHABLE if the node does not answer. */
 enum quadhsm_readiness health_readiness(const struct health *health);
 

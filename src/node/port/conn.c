@@ -375,6 +375,7 @@ void conn_begin(struct service *service, int fd, const char *address)
         return;
     }
     conn->caller.node = service->node;
+    conn->caller.address = conn->address;
     conn->caller.resume = conn_post;
     conn->caller.deliver = conn_deliver;
     conn->service = service;

@@ -58,6 +58,7 @@ struct caller_cache {
 struct caller {
     struct node *node;
     struct principal principal;
+    const char *address; /* of the other side, as IP:PORT or [IP]:PORT; NULL: it has none */
 
     /* Queue the request for the caller's thread, which calls request->run later. Returns false if
      * the queue is full. Thread: any. */

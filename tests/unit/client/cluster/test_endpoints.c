@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "client/policy/focus.h"
 #include "tests/lib/test.h"
 #include "wire/frame.h"
 
@@ -335,6 +336,19 @@ START_TEST(a_cluster_has_an_id_of_16_bytes)
 }
 END_TEST
 
+START_TEST(seeds_do_not_make_a_small_cluster_large)
+{
+    for (unsigned count = FOCUS_SMALL_MAX; count <= FOCUS_SMALL_MAX + 1; count++) {
+        bool changed;
+
+        ck_assert_int_eq(
+            endpoints_update(&endpoints, &listing_of(count, 2, count)->list, 1, 0, &changed),
+            QH_OK);
+        ck_assert(endpoints_are_many(&endpoints) == (count > FOCUS_SMALL_MAX));
+    }
+}
+END_TEST
+
 /* ---- the file ---- */
 
 static void overwrite(const void *base, size_t size)
@@ -357,6 +371,57 @@ static size_t read_back(uint8_t *buffer, size_t room)
     ck_assert_int_gt(size, 0);
     return (size_t)size;
 }
+
+static void expect_cached(size_t count, uint64_t revision)
+{
+    Quadhsm__EndpointList *list;
+
+    ck_assert_int_eq(endpoints_file_read(path, &list), QH_OK);
+    ck_assert_uint_eq(list->n_endpoints, count);
+    ck_assert_uint_eq(list->endpoints_revision, revision);
+    wire_message_free(&list->base);
+}
+
+START_TEST(the_longest_list_is_cached_and_a_release_can_read_its_beginning)
+{
+    static char host[CONFIG_HOST_LENGTH_MAX + 1], name[NODE_NAME_LENGTH_MAX + 1];
+    static uint8_t file[16384]; /* the limit of the releases */
+    struct listing *listing = listing_of(9, 1, NODES_MAX);
+    Quadhsm__EndpointList *list;
+
+    memset(host, 'h', sizeof host - 1);
+    memset(name, 'n', sizeof name - 1);
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        listing->entries[i].host = host;
+        listing->entries[i].node = name;
+        listing->entries[i].region = name + NODE_NAME_LENGTH_MAX - REGION_NAME_LENGTH_MAX;
+    }
+    ck_assert_int_eq(endpoints_file_write(path, &listing->list), QH_OK);
+    expect_cached(NODES_MAX, 9);
+    ck_assert_int_eq(
+        endpoints_file_decode((struct bytes){file, read_back(file, sizeof file)}, &list), QH_OK);
+    ck_assert_uint_eq(list->n_endpoints, RELEASED_NODES_MAX);
+    wire_message_free(&list->base);
+}
+END_TEST
+
+START_TEST(a_list_that_a_release_may_have_cut_is_asked_for_again)
+{
+    uint8_t file[2048];
+    size_t size;
+
+    ck_assert_int_eq(endpoints_file_write(path, &listing_of(10, 1, RELEASED_NODES_MAX)->list),
+                     QH_OK);
+    expect_cached(RELEASED_NODES_MAX, 10);
+    size = read_back(file, sizeof file);
+    ck_assert_int_eq(endpoints_file_write(path, &listing_of(9, 1, NODES_MAX)->list), QH_OK);
+    overwrite(file, size);
+    expect_cached(RELEASED_NODES_MAX, 0);
+    ck_assert_int_eq(endpoints_file_write(path, &listing_of(11, 1, RELEASED_NODES_MAX - 1)->list),
+                     QH_OK);
+    expect_cached(RELEASED_NODES_MAX - 1, 11);
+}
+END_TEST
 
 START_TEST(what_is_written_is_read)
 {
@@ -506,6 +571,9 @@ TEST_MAIN()
     tcase_add_test(tcase, a_list_has_one_to_sixteen_nodes);
     tcase_add_test(tcase, names_hosts_and_ports_are_checked);
     tcase_add_test(tcase, a_cluster_has_an_id_of_16_bytes);
+    tcase_add_test(tcase, seeds_do_not_make_a_small_cluster_large);
+    tcase_add_test(tcase, the_longest_list_is_cached_and_a_release_can_read_its_beginning);
+    tcase_add_test(tcase, a_list_that_a_release_may_have_cut_is_asked_for_again);
     tcase_add_test(tcase, what_is_written_is_read);
     tcase_add_test(tcase, writing_replaces_and_leaves_nothing_else);
     tcase_add_test(tcase, a_missing_folder_is_made);
