@@ -38,6 +38,8 @@ row integration all wait scenarios cluster,released \
     'clusters of real daemons, also of the releases' 'tests/integration/*'
 row operate all wait scenarios cluster,released,host,tpm \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'
+row many all,long wait scenarios cluster,released \
+    'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
 row wan all wait scenarios cluster,released \
     'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
 row security all wait scenarios cluster,released \

@@ -145,3 +145,17 @@ bench-join: all tests/integration/qh-keys tests/wan/qh-router tests/wan/stall.la
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-join.sh
 .PHONY: bench-join
+
+# What far replicas cost a change, and what a cluster in 23 regions costs. The scenarios of tests/wan/ also use the program.
+check_PROGRAMS += tests/bench/qh-bench-replicas
+tests_bench_qh_bench_replicas_SOURCES = tests/bench/replicas_bench.c tests/bench/timing.c tests/bench/timing.h
+tests_bench_qh_bench_replicas_LDADD = $(CLIENT_LIBS) -lm
+dist_check_SCRIPTS += tests/bench/run-replicas.sh tests/bench/run-regions.sh
+bench-replicas: all tests/bench/qh-bench-replicas tests/wan/qh-router tests/wan/stall.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-replicas.sh
+bench-regions: all tests/bench/qh-bench-replicas tests/integration/qh-client \
+		tests/wan/qh-router tests/wan/stall.la tests/lib/quickhash.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-regions.sh
+.PHONY: bench-replicas bench-regions

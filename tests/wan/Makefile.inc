@@ -1,6 +1,8 @@
 # Scenarios on the wide-area network of tests/lib/wan.sh, and the parts of that network.
 WAN = \
 	tests/wan/run-far.sh \
+	tests/wan/run-many.sh \
+	tests/wan/run-replicas.sh \
 	tests/wan/run-half-broken.sh \
 	tests/wan/run-names.sh \
 	tests/wan/run-disk.sh \
@@ -10,7 +12,7 @@ WAN = \
 	tests/wan/run-network.sh
 dist_check_SCRIPTS += $(WAN)
 TESTS += $(WAN)
-EXTRA_DIST += tests/lib/wan.sh tests/wan/distance.sh tests/wan/nameserver.py
+EXTRA_DIST += tests/lib/wan.sh tests/wan/distance.sh tests/wan/world.sh tests/wan/nameserver.py
 
 check_PROGRAMS += tests/wan/qh-router
 tests_wan_qh_router_SOURCES = tests/wan/router.c

@@ -33,8 +33,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LINKS_MAX 256u
-#define PAIRS_MAX 4096u
+#define LINKS_MAX 2048u
+#define PAIRS_MAX 16384u
 #define FLOWS_MAX 262144u
 #define PACKET_SIZE_MAX 65536u
 #define QUEUE_US 100000u /* A full link drops the packets that would wait longer. */
