@@ -32,6 +32,9 @@ groups:
           max by (cluster, finding, member, peer) (
             (quadhsm_finding and on (cluster, instance) quadhsm:judge)
               or quadhsm_finding{finding=~"locked|stale|starting|stopping|hangs|catching_up|unresolved|disk_.*|history_.*"})
+      # The findings of a cluster that has no fault.
+      - record: quadhsm:upkeep
+        expr: quadhsm:finding and on (cluster) (quadhsm_health{health="healthy"} == 1 and on (cluster, instance) quadhsm:judge)
       # A member that the leader does not hear is up if the verdict blames only a link.
       - record: quadhsm:member_up
         expr: |
@@ -85,8 +88,8 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: Keys can be used but not changed, because no majority of the nodes answers
-          action: Start the nodes that are down. If they are lost for good, use "quadhsm cluster recover".
+          summary: Keys can be used but not changed, because no majority of the voters answers
+          action: Start the voters that are down. If they are lost for good, use "quadhsm cluster recover".
 
       - alert: QuadhsmRegionDown
         expr: |
@@ -159,7 +162,7 @@ groups:
 
       - alert: QuadhsmMemberNotReady
         expr: |
-          quadhsm:finding{finding=~"stale|starting|stopping|joining|leaving|left_out"}
+          quadhsm:finding{finding=~"stale|starting|stopping|joining|demoting|leaving|left_out"}
             unless on (cluster, member) quadhsm:member_up == 0
         for: 5m
         labels: {severity: warning}
@@ -195,6 +198,23 @@ groups:
         annotations:
           summary: Node {{ $labels.member }} has been drained for 12 hours
           action: When its maintenance is over, run "quadhsm node undrain {{ $labels.member }}".
+
+      # A fault that explains the finding has its own alert. The leader may wait 11 minutes before it moves.
+      - alert: QuadhsmLeaderNotPreferred
+        expr: group by (cluster) (quadhsm:upkeep{finding="preferred"})
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The leader is not in the preferred region, or a preferred region has no voter
+          action: Run "quadhsm cluster status" and do what it says.
+
+      - alert: QuadhsmRepairImpossible
+        expr: group by (cluster) (quadhsm:upkeep{finding="repair"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Repair is on, but no replica can replace a voter
+          action: Add a replica, or run "quadhsm cluster repair --off".
 
   - name: quadhsm-node
     rules:

@@ -1,13 +1,16 @@
 noinst_LIBRARIES += libqh-health.a
 libqh_health_a_SOURCES = \
+	src/health/digest.c src/health/digest.h \
 	src/health/facts.c src/health/facts.h \
 	src/health/findings.c src/health/findings.h \
 	src/health/judge.h \
 	src/health/judge_links.c \
 	src/health/judge_nodes.c \
+	src/health/judge_placement.c \
 	src/health/judge_trail.c \
 	src/health/judge_upkeep.c \
 	src/health/links.c src/health/links.h \
 	src/health/outlook.c src/health/outlook.h \
+	src/health/roster.c src/health/roster.h \
 	src/health/verdict.c src/health/verdict.h \
 	src/health/verdict_limits.h

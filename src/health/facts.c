@@ -4,14 +4,71 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/duration.h"
+#include "health/roster.h"
+
 bool facts_answered(const struct facts_node *node)
 {
     return node->state != FACTS_UNASKED && node->state != FACTS_UNREACHABLE;
 }
 
+bool facts_is_replica(const struct facts_node *node)
+{
+    return !node_kind_votes(node->kind) && !node->voter;
+}
+
+bool facts_is_joining(const struct facts_node *node)
+{
+    return !node->voter && !node->left_out && !node->leaving &&
+           (node_kind_votes(node->kind) || !node->standby);
+}
+
+bool facts_is_demoting(const struct facts_node *node)
+{
+    return !node_kind_votes(node->kind) && node->voter;
+}
+
 uint64_t facts_all(const struct facts *facts)
 {
     return facts->node_count > 0 ? UINT64_MAX >> (64u - facts->node_count) : 0;
+}
+
+uint64_t facts_region(const struct facts *facts, const char *region)
+{
+    uint64_t nodes = 0;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        nodes |= strcmp(facts->nodes[i].region, region) == 0 ? FACTS_BIT(i) : 0;
+    }
+    return nodes;
+}
+
+unsigned facts_count(uint64_t nodes)
+{
+    return (unsigned)__builtin_popcountll(nodes);
+}
+
+const char *facts_first_region(const struct facts *facts, uint64_t nodes)
+{
+    const char *first = NULL;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if ((nodes & FACTS_BIT(i)) != 0 &&
+            (first == NULL || strcmp(facts->nodes[i].region, first) < 0)) {
+            first = facts->nodes[i].region;
+        }
+    }
+    return first != NULL ? first : "";
+}
+
+int facts_leader(const struct facts *facts)
+{
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].leader) {
+            return (int)i;
+        }
+    }
+    return -1;
 }
 
 int facts_find(const struct facts *facts, const char *name)
@@ -37,15 +94,14 @@ void facts_stop(struct facts *facts, unsigned index)
 
 void facts_names(const struct facts *facts, uint64_t nodes, char ret_text[FACTS_TEXT_ROOM])
 {
-    size_t at = 0;
+    struct roster names = {0};
 
-    ret_text[0] = '\0';
-    for (unsigned i = 0; i < facts->node_count && at < FACTS_TEXT_ROOM; i++) {
+    for (unsigned i = 0; i < facts->node_count; i++) {
         if ((nodes & FACTS_BIT(i)) != 0) {
-            at += (size_t)snprintf(ret_text + at, FACTS_TEXT_ROOM - at, "%s%s", at > 0 ? ", " : "",
-                                   facts->nodes[i].name);
+            roster_add(&names, "%s", facts->nodes[i].name);
         }
     }
+    (void)snprintf(ret_text, FACTS_TEXT_ROOM, "%s", names.text);
 }
 
 /* Returns the version of all nodes, "" if none is known, or NULL if they differ. */
@@ -67,10 +123,36 @@ static const char *common_version(const struct facts *facts)
     return common;
 }
 
+static struct roster count_versions(const struct facts *facts)
+{
+    struct roster versions = {0};
+    uint64_t done = 0;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const char *version = facts->nodes[i].version;
+        char names[FACTS_TEXT_ROOM];
+        uint64_t nodes = 0;
+
+        if (version[0] == '\0' || (done & FACTS_BIT(i)) != 0) {
+            continue;
+        }
+        for (unsigned k = i; k < facts->node_count; k++) {
+            nodes |= strcmp(facts->nodes[k].version, version) == 0 ? FACTS_BIT(k) : 0;
+        }
+        done |= nodes;
+        facts_names(facts, nodes, names);
+        if (facts_count(nodes) > 1 && strlen(names) > ROSTER_LENGTH_MAX / 4) {
+            (void)snprintf(names, sizeof(names), "%u nodes", facts_count(nodes));
+        }
+        roster_add(&versions, "%s on %s", version, names);
+    }
+    return versions;
+}
+
 bool facts_versions(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
 {
     const char *common = common_version(facts);
-    size_t at = 0;
+    struct roster versions = {0};
 
     ret_text[0] = '\0';
     if (common != NULL) {
@@ -79,13 +161,39 @@ bool facts_versions(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
         }
         return false;
     }
-    for (unsigned i = 0; i < facts->node_count && at < FACTS_TEXT_ROOM; i++) {
-        const struct facts_node *node = &facts->nodes[i];
-
-        if (node->version[0] != '\0') {
-            at += (size_t)snprintf(ret_text + at, FACTS_TEXT_ROOM - at, "%s%s %s",
-                                   at == 0 ? "versions: " : ", ", node->name, node->version);
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].version[0] != '\0') {
+            roster_add(&versions, "%s %s", facts->nodes[i].name, facts->nodes[i].version);
         }
     }
+    if (versions.omitted > 0) {
+        versions = count_versions(facts);
+    }
+    (void)snprintf(ret_text, FACTS_TEXT_ROOM, "versions: %s", versions.text);
     return true;
+}
+
+void facts_placement(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
+{
+    bool repairs = facts->repair_after_s > 0;
+    bool matters = repairs || facts->preferred_count > 0;
+    char after[DURATION_TEXT_ROOM] = "";
+    struct roster regions = {0};
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        matters = matters || facts_is_replica(&facts->nodes[i]);
+    }
+    for (unsigned i = 0; i < facts->preferred_count; i++) {
+        roster_add(&regions, "%s", facts->preferred[i]);
+    }
+    if (repairs) {
+        duration_text(facts->repair_after_s, after);
+    }
+    ret_text[0] = '\0';
+    /* A witness and a locked node cannot open the settings, which also have the name. */
+    if (matters && facts->cluster[0] != '\0') {
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "the leader prefers %s; repair %s%s",
+                       regions.length > 0 ? regions.text : "no region",
+                       repairs ? "replaces a voter after " : "is off", after);
+    }
 }

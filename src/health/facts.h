@@ -126,8 +126,26 @@ struct facts {
 /* Returns true if the node has told the observer its state. */
 bool facts_answered(const struct facts_node *node);
 
+/* Returns true if the node is a replica. A demoted node is none until it has lost its vote. */
+bool facts_is_replica(const struct facts_node *node);
+
+/* Returns true if the node lacks the place in the membership that its kind asks for, as after a
+ * join or a promotion. */
+bool facts_is_joining(const struct facts_node *node);
+
+/* Returns true if the node was demoted, and still votes. */
+bool facts_is_demoting(const struct facts_node *node);
+
 /* Returns the set of all nodes. */
 uint64_t facts_all(const struct facts *facts);
+uint64_t facts_region(const struct facts *facts, const char *region);
+unsigned facts_count(uint64_t nodes);
+
+/* Returns the alphabetically first region of these nodes, or "" if the set is empty. */
+const char *facts_first_region(const struct facts *facts, uint64_t nodes);
+
+/* Returns the index of the leader, or -1. */
+int facts_leader(const struct facts *facts);
 
 /* Returns the index of the node with this name, or -1. */
 int facts_find(const struct facts *facts, const char *name);
@@ -135,11 +153,16 @@ int facts_find(const struct facts *facts, const char *name);
 /* Change @facts to those after the node @index has stopped, for a preview. */
 void facts_stop(struct facts *facts, unsigned index);
 
-/* "alpha, beta" for a set of nodes. */
+/* "alpha, beta" for a set of nodes, or "alpha, beta and 12 more". */
 void facts_names(const struct facts *facts, uint64_t nodes, char ret_text[FACTS_TEXT_ROOM]);
 
-/* "version 0.1.0", or "versions: alpha 0.1.0, beta 0.2.0". The text is empty if no version is
- * known. Returns true if the versions differ. */
+/* "version 0.1.0", or "versions: alpha 0.1.0, beta 0.2.0". If these nodes do not fit, "versions:
+ * 0.1.0 on 46 nodes, 0.2.0 on beta". The text is empty if no version is known. Returns true if the
+ * versions differ. */
 bool facts_versions(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM]);
+
+/* "the leader prefers east, west; repair replaces a voter after 10m". The text is empty for a
+ * cluster without replicas and without these settings. */
+void facts_placement(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM]);
 
 #endif

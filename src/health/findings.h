@@ -33,6 +33,7 @@
     X(STALE, "stale", true)                       \
     X(STARTING, "starting", true)                 \
     X(JOINING, "joining", true)                   \
+    X(DEMOTING, "demoting", true)                 \
     X(LEAVING, "leaving", true)                   \
     X(LEFT_OUT, "left_out", true)                 \
     X(CATCHING_UP, "catching_up", true)           \
@@ -42,6 +43,8 @@
     X(STORE_FULL, "store_full", true)             \
     X(FORGOTTEN, "forgotten", false)              \
     X(RESERVE, "reserve", false)                  \
+    X(PREFERRED, "preferred", false)              \
+    X(REPAIR, "repair", false)                    \
     X(INVARIANT, "invariant", false)              \
     X(CERTIFICATE, "certificate", false)          \
     X(CLOCKS, "clocks", false)                    \
@@ -63,7 +66,7 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
 /* Also thirteen for each node, one for each partition, and 32 for the whole cluster. */
 #define FINDINGS_MAX (FINDINGS_LINKS_MAX + 13u * NODES_MAX + PARTITIONS_MAX + 32u)
-#define FINDING_TEXT_ROOM 320u
+#define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)
 

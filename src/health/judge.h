@@ -20,6 +20,10 @@ void judge_nodes(const struct judge *judge);
 void judge_links(const struct judge *judge);
 void judge_upkeep(const struct judge *judge); /* certificates, clocks, room, backups */
 void judge_trail(const struct judge *judge);
+void judge_placement(const struct judge *judge); /* only while changes work */
+
+/* Returns a replica among @nodes that could become a voter now, or NULL. */
+const struct facts_node *judge_placement_successor(const struct judge *judge, uint64_t nodes);
 
 /* Judge what the node @index reports about its disk, its log, host names and connections. */
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,

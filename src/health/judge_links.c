@@ -48,6 +48,7 @@ static void add_link(const struct judge *judge, int node, int peer)
  * such nodes. */
 static uint64_t judge_deaf(const struct judge *judge, uint64_t nodes)
 {
+    const char *other = judge->outlook->replicas != 0 ? "voter" : "node";
     uint64_t deaf = 0;
 
     for (int i = 0; i < (int)judge->facts->node_count; i++) {
@@ -55,42 +56,64 @@ static uint64_t judge_deaf(const struct judge *judge, uint64_t nodes)
         uint64_t peers = nodes & ~FACTS_BIT(i);
         struct finding *finding;
 
-        if (peers == nodes || __builtin_popcountll(peers) < 2 ||
-            (peers & ~judge->links.unheard[i]) != 0) {
+        if (peers == nodes || facts_count(peers) < 2 || (peers & ~judge->links.unheard[i]) != 0) {
             continue;
         }
         deaf |= FACTS_BIT(i);
         finding = findings_add(judge->findings, FINDING_DEAF, FINDING_WARNING, i,
-                               "%s is heard, but hears no other node", name);
+                               "%s is heard, but hears no other %s", name, other);
         findings_advise(finding, "check its peer address, and the firewall in front of its peer "
                                  "port");
-        findings_brief(finding, "%s hears no other node", name);
+        findings_brief(finding, "%s hears no other %s", name, other);
     }
     return deaf;
 }
 
-/* A node that joins or catches up needs only its link to the leader. It dials only the members that
- * it knows, so its silence does not tell which direction is cut. */
-static void judge_feed(const struct judge *judge, int leader)
+static void add_feed(const struct judge *judge, int index, int peer, uint64_t peers)
 {
     const struct facts *facts = judge->facts;
+    const char *name = facts->nodes[index].name;
+    char names[FACTS_TEXT_ROOM];
+    struct finding *finding;
 
-    for (int i = 0; i < (int)facts->node_count; i++) {
-        const struct facts_node *node = &facts->nodes[i];
-        struct finding *finding;
-
-        if (links_are_expected(node) || node->leaving || node->left_out ||
-            (judge->links.heard & FACTS_BIT(i)) == 0 || !misses(judge, leader, i)) {
-            continue;
-        }
+    if (facts->nodes[peer].leader) {
         finding =
-            findings_add(judge->findings, FINDING_LINK_CUT, FINDING_WARNING, i,
+            findings_add(judge->findings, FINDING_LINK_CUT, FINDING_WARNING, index,
                          "the link between %s and the leader %s is cut, so it gets no records",
-                         node->name, facts->nodes[leader].name);
-        finding->peer = leader;
+                         name, facts->nodes[peer].name);
         findings_advise(finding, CHECK_ROUTES);
-        findings_brief(finding, "link between %s and %s cut", node->name,
-                       facts->nodes[leader].name);
+    } else {
+        facts_names(facts, peers, names);
+        finding = findings_add(judge->findings, FINDING_LINK_CUT, FINDING_WARNING, index,
+                               "replica %s has a cut link to %s", name, names);
+        findings_advise(finding, "check the routes and the firewalls between their peer ports, "
+                                 "because a replica needs a link to each voter");
+    }
+    finding->peer = peer;
+    findings_brief(finding, "link between %s and %s cut", name, facts->nodes[peer].name);
+}
+
+/* A replica needs links to the @voters, and has one finding for all of them. A node that joins or
+ * catches up needs only its link to the leader. It dials only the members that it knows, so its
+ * silence does not tell which direction is cut. */
+static void judge_feed(const struct judge *judge, int index, uint64_t voters)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    int leader = facts_leader(judge->facts);
+    uint64_t leaders = leader >= 0 ? voters & FACTS_BIT(leader) : 0;
+    uint64_t cut = 0;
+
+    if (links_are_expected(node) || node->leaving || node->left_out ||
+        (judge->links.heard & FACTS_BIT(index)) == 0) {
+        return;
+    }
+    if (facts_is_replica(node) && node->standby && !node->condition.catching_up) {
+        cut = voters & ~links_of(&judge->links, (unsigned)index);
+    } else if (leaders != 0 && misses(judge, leader, index)) {
+        cut = leaders;
+    }
+    if (cut != 0) {
+        add_feed(judge, index, (cut & leaders) != 0 ? leader : __builtin_ctzll(cut), cut);
     }
 }
 
@@ -124,11 +147,8 @@ void judge_links(const struct judge *judge)
     }
     nodes &= judge->links.heard;
     nodes &= ~judge_deaf(judge, nodes);
-    for (int i = 0; i < count; i++) {
-        if (judge->facts->nodes[i].leader && (nodes & FACTS_BIT(i)) != 0) {
-            judge_feed(judge, i);
-            break;
-        }
-    }
     judge_pairs(judge, nodes);
+    for (int i = 0; i < count; i++) {
+        judge_feed(judge, i, nodes);
+    }
 }

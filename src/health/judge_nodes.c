@@ -12,9 +12,11 @@ static struct finding *warn(const struct judge *judge, int index, enum finding_k
                             const char *what, const char *brief)
 {
     const struct facts_node *node = &judge->facts->nodes[index];
-    struct finding *finding =
-        findings_add(judge->findings, kind, FINDING_WARNING, index, "%s%s %s",
-                     node->kind == NODE_KIND_WITNESS ? "witness " : "", node->name, what);
+    struct finding *finding = findings_add(judge->findings, kind, FINDING_WARNING, index, "%s%s %s",
+                                           node->kind == NODE_KIND_WITNESS ? "witness "
+                                           : facts_is_replica(node)        ? "replica "
+                                                                           : "",
+                                           node->name, what);
 
     findings_brief(finding, "%s %s", node->name, brief);
     return finding;
@@ -27,32 +29,68 @@ static bool has_stalled_disk(const struct facts_node *node)
 
 /* ---- contact ---- */
 
+/* Say how a replica can take the vote of a node that is not heard. The text continues other advice,
+ * and is empty if no replica can. A witness cannot become a replica. */
+static void advise_succession(const struct judge *judge, const struct facts_node *node,
+                              char ret_text[FINDING_TEXT_ROOM])
+{
+    const struct facts_node *near =
+        judge_placement_successor(judge, facts_region(judge->facts, node->region));
+    const struct facts_node *successor =
+        near != NULL ? near : judge_placement_successor(judge, UINT64_MAX);
+    char after[DURATION_TEXT_ROOM];
+
+    ret_text[0] = '\0';
+    if (successor == NULL || judge->no_quorum || !node->voter || !node_kind_may_lead(node->kind)) {
+        return;
+    }
+    if (judge->facts->repair_after_s > 0) {
+        duration_text(judge->facts->repair_after_s, after);
+        (void)snprintf(ret_text, FINDING_TEXT_ROOM,
+                       "; repair gives its vote to a replica after %s of silence", after);
+    } else {
+        (void)snprintf(
+            ret_text, FINDING_TEXT_ROOM,
+            "; to move its vote, run `quadhsm node promote %s` and `quadhsm node demote %s`",
+            successor->name, node->name);
+    }
+}
+
 static void judge_unheard(const struct judge *judge, int index)
 {
     const struct facts_node *node = &judge->facts->nodes[index];
     const char *brief = node_kind_serves(node->kind) ? "unreachable" : "not connected";
+    char succession[FINDING_TEXT_ROOM];
 
-    if (facts_answered(node) && node->silent) {
+    advise_succession(judge, node, succession);
+    if (facts_answered(node) && facts_is_replica(node)) {
+        findings_advise(
+            warn(judge, index, FINDING_CUT_OFF,
+                 "answers here, but the voters do not hear it, so it gets no records", "cut off"),
+            "check its network to the peer ports of the voters, and whether its disk hangs");
+    } else if (facts_answered(node) && node->silent) {
         findings_advise(warn(judge, index, FINDING_CUT_OFF,
                              "answers here, but is silent to the other nodes", "silent"),
-                        "check the network between the nodes, and whether its disk hangs");
+                        "check the network between the nodes, and whether its disk hangs%s",
+                        succession);
     } else if (facts_answered(node)) {
         findings_advise(warn(judge, index, FINDING_CUT_OFF,
                              "answers here, but the other nodes do not reach it", "cut off"),
-                        "check the network between the nodes, and their peer ports");
+                        "check the network between the nodes, and their peer ports%s", succession);
     } else if (node->silent) {
         findings_advise(warn(judge, index, FINDING_SILENT,
                              "does not answer, although its connections are open", brief),
                         "check whether its process or its machine is frozen, and whether the "
-                        "network drops packets");
+                        "network drops packets%s",
+                        succession);
     } else if (judge->no_quorum) {
         findings_advise(warn(judge, index, FINDING_DOWN, "does not answer", brief),
                         "start quadhsmd there and see its log");
     } else {
         findings_advise(warn(judge, index, FINDING_DOWN, "does not answer", brief),
                         "start quadhsmd there and see its log; if the machine is lost, run "
-                        "`quadhsm node replace %s`",
-                        node->name);
+                        "`quadhsm node replace %s`%s",
+                        node->name, succession);
     }
 }
 
@@ -60,20 +98,22 @@ static void judge_contact(const struct judge *judge, int index)
 {
     const struct facts_node *node = &judge->facts->nodes[index];
     bool heard = (judge->links.heard & FACTS_BIT(index)) != 0;
+    bool hidden = (judge->links.hidden & FACTS_BIT(index)) != 0;
 
     if (node->disk_blocks) {
         return; /* This explains its silence. */
     }
-    if (!heard) {
+    if (!heard && !hidden) {
         judge_unheard(judge, index);
     }
     if (node->unresolved_here) {
         findings_advise(warn(judge, index, FINDING_UNRESOLVED_HERE,
                              "has a host name that does not resolve here", "not resolved here"),
                         "check the name service of this machine for %s", node->address);
-    } else if (heard && node->state == FACTS_UNREACHABLE) {
+    } else if ((heard || hidden) && node->state == FACTS_UNREACHABLE) {
         findings_advise(warn(judge, index, FINDING_UNREACHABLE_HERE,
-                             "does not answer here, but the other nodes reach it",
+                             hidden ? "does not answer here, and no voter tells whether it runs"
+                                    : "does not answer here, but the other nodes reach it",
                              "unreachable from here"),
                         "check the network between this machine and %s, and whether the node hangs",
                         node->address);
@@ -114,6 +154,33 @@ static void judge_state(const struct judge *judge, int index)
     }
 }
 
+/* The leader changes the membership after a node's record has got another kind. */
+static void judge_role(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+
+    if (facts_is_demoting(node)) {
+        findings_advise(
+            warn(judge, index, FINDING_DEMOTING, "was demoted and still votes", "still a voter"),
+            "wait; if this takes longer than a minute, bring back the other voters, because a "
+            "majority of them has to answer");
+    } else if (!facts_is_joining(node) || node->condition.catching_up) {
+        return;
+    } else if (facts_is_replica(node)) {
+        findings_advise(
+            warn(judge, index, FINDING_JOINING, "is not a member yet", "not a member yet"),
+            "wait until the leader has added it; see the leader's log if this takes longer than "
+            "some minutes");
+    } else {
+        findings_advise(
+            warn(judge, index, FINDING_JOINING, "is not a voter yet", "not a voter yet"),
+            node->connected ? "wait until it has all records; see its log if this "
+                              "takes longer than some minutes"
+                            : "check its link to the leader, and its peer address; if the address "
+                              "is wrong, correct its configuration and restart it");
+    }
+}
+
 static void judge_membership(const struct judge *judge, int index)
 {
     const struct facts_node *node = &judge->facts->nodes[index];
@@ -135,14 +202,7 @@ static void judge_membership(const struct judge *judge, int index)
     }
     judge_contact(judge, index);
     judge_state(judge, index);
-    if (node_kind_votes(node->kind) && !node->voter && !node->condition.catching_up) {
-        findings_advise(
-            warn(judge, index, FINDING_JOINING, "is not a voter yet", "not a voter yet"),
-            node->connected ? "wait until it has all records; see its log if this "
-                              "takes longer than some minutes"
-                            : "check its link to the leader, and its peer address; if the address "
-                              "is wrong, correct its configuration and restart it");
-    }
+    judge_role(judge, index);
 }
 
 /* ---- the condition that the node reports ---- */
@@ -273,9 +333,11 @@ static void judge_space(const struct judge *judge)
     critical = full > 0 && outlook->answering <= full + outlook->voters / 2;
     for (int i = 0; i < (int)facts->node_count; i++) {
         if (facts->nodes[i].disk_full) {
-            struct finding *finding = findings_add(
-                judge->findings, FINDING_DISK_FULL, critical ? FINDING_CRITICAL : FINDING_WARNING,
-                i, "the disk of %s is almost full", facts->nodes[i].name);
+            struct finding *finding =
+                findings_add(judge->findings, FINDING_DISK_FULL,
+                             critical && !facts_is_replica(&facts->nodes[i]) ? FINDING_CRITICAL
+                                                                             : FINDING_WARNING,
+                             i, "the disk of %s is almost full", facts->nodes[i].name);
 
             findings_advise(finding, "make space on the file system of its data directory");
             findings_brief(finding, "%s has an almost full disk", facts->nodes[i].name);
@@ -283,12 +345,21 @@ static void judge_space(const struct judge *judge)
     }
 }
 
-void judge_nodes(const struct judge *judge)
+static void judge_each(const struct judge *judge, uint64_t nodes)
 {
     for (int i = 0; i < (int)judge->facts->node_count; i++) {
-        judge_nodes_condition(judge->facts, i, judge->no_quorum, judge->findings);
-        judge_membership(judge, i);
-        judge_log(judge, i);
+        if ((nodes & FACTS_BIT(i)) != 0) {
+            judge_nodes_condition(judge->facts, i, judge->no_quorum, judge->findings);
+            judge_membership(judge, i);
+            judge_log(judge, i);
+        }
     }
+}
+
+/* The voters come first, because the headline names only the first findings. */
+void judge_nodes(const struct judge *judge)
+{
+    judge_each(judge, ~judge->outlook->replicas);
+    judge_each(judge, judge->outlook->replicas);
     judge_space(judge);
 }

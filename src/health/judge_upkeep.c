@@ -6,6 +6,7 @@
 
 #include "base/clocks.h"
 #include "health/judge.h"
+#include "health/roster.h"
 
 #define DAY_S 86400u
 
@@ -27,8 +28,8 @@ struct first {
     uint64_t ends_unix_s;
 };
 
-static void judge_certificate(const struct judge *judge, uint64_t ends_unix_s, const char *whose,
-                              const char *advice, struct first *first)
+static void judge_certificate(const struct judge *judge, int node, uint64_t ends_unix_s,
+                              const char *whose, const char *advice, struct first *first)
 {
     uint64_t now_unix_s = judge->facts->now_unix_s;
     bool ended = ends_unix_s <= now_unix_s;
@@ -48,6 +49,7 @@ static void judge_certificate(const struct judge *judge, uint64_t ends_unix_s, c
                        days, days == 1 ? "" : "s");
     }
     finding = add(judge, FINDING_CERTIFICATE, level, what, advice);
+    finding->node = node;
     if (first->finding == NULL || ends_unix_s < first->ends_unix_s) {
         *first = (struct first){finding, ends_unix_s};
     }
@@ -77,15 +79,16 @@ static void judge_certificates(const struct judge *judge)
     struct first first = {0};
 
     judge_owner(judge);
-    judge_certificate(judge, facts->authority_ends_unix_s, "the cluster's authority",
+    judge_certificate(judge, FINDING_NO_NODE, facts->authority_ends_unix_s,
+                      "the cluster's authority",
                       "see the leader's log, because the leader renews it", &first);
     (void)snprintf(whose, sizeof(whose), "client %s", facts->client_ends);
-    judge_certificate(judge, facts->client_ends_unix_s, whose,
+    judge_certificate(judge, FINDING_NO_NODE, facts->client_ends_unix_s, whose,
                       "run `quadhsm client renew`, or `quadhsm client revoke` if nobody uses it",
                       &first);
     for (unsigned i = 0; i < facts->node_count; i++) {
         (void)snprintf(whose, sizeof(whose), "node %.63s", facts->nodes[i].name);
-        judge_certificate(judge, facts->nodes[i].certificate_ends_unix_s, whose,
+        judge_certificate(judge, (int)i, facts->nodes[i].certificate_ends_unix_s, whose,
                           "see the log of that node, because the node renews it", &first);
     }
     if (first.finding != NULL) {
@@ -112,24 +115,22 @@ static int64_t right_ms(const struct facts *facts)
 static void judge_clocks(const struct judge *judge)
 {
     int64_t right = right_ms(judge->facts);
-    char what[FINDING_TEXT_ROOM];
-    size_t at = 0;
+    struct roster wrong = {0};
 
-    for (unsigned i = 0; i < judge->facts->node_count && at < sizeof(what); i++) {
+    for (unsigned i = 0; i < judge->facts->node_count; i++) {
         const struct facts_node *node = &judge->facts->nodes[i];
         int64_t ahead_ms = node->clock_ms - right;
 
         if (node->clock_known && !clocks_agree(ahead_ms)) {
-            at += (size_t)snprintf(what + at, sizeof(what) - at, "%s%s is %" PRId64 " s %s",
-                                   at == 0 ? "the clocks differ: " : ", ", node->name,
-                                   (int64_t)llabs(ahead_ms) / 1000,
-                                   ahead_ms > 0 ? "ahead" : "behind");
+            roster_add(&wrong, "%s is %" PRId64 " s %s", node->name,
+                       (int64_t)llabs(ahead_ms) / 1000, ahead_ms > 0 ? "ahead" : "behind");
         }
     }
-    if (at > 0) {
-        (void)add(judge, FINDING_CLOCKS, FINDING_WARNING, what,
-                  "see that time synchronisation (chrony or systemd-timesyncd) works on these "
-                  "machines");
+    if (wrong.length > 0) {
+        findings_advise(
+            findings_add(judge->findings, FINDING_CLOCKS, FINDING_WARNING, FINDING_NO_NODE,
+                         "the clocks differ: %s", wrong.text),
+            "see that time synchronisation (chrony or systemd-timesyncd) works on these machines");
     }
 }
 

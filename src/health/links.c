@@ -9,7 +9,7 @@ bool links_are_expected(const struct facts_node *node)
 void links_find(const struct facts *facts, struct links *ret_links)
 {
     uint64_t all = facts_all(facts);
-    uint64_t connected = 0, voters = 0, standbys = 0, leaders = 0, vouched = 0;
+    uint64_t connected = 0, voters = 0, standbys = 0, leaders = 0, vouched = 0, missed = 0;
     struct links links = {0};
     bool has_self = false;
 
@@ -18,6 +18,7 @@ void links_find(const struct facts *facts, struct links *ret_links)
         voters |= facts->nodes[i].voter ? FACTS_BIT(i) : 0;
         standbys |= facts->nodes[i].standby ? FACTS_BIT(i) : 0;
         leaders |= facts->nodes[i].leader ? FACTS_BIT(i) : 0;
+        links.hidden |= facts->nodes[i].relayed ? FACTS_BIT(i) : 0;
         has_self = has_self || facts->nodes[i].self;
     }
     for (unsigned i = 0; i < facts->node_count; i++) {
@@ -33,10 +34,12 @@ void links_find(const struct facts *facts, struct links *ret_links)
             bool current = (leaders & ~links.unheard[i]) != 0 && node->condition.disk_wait_ms == 0;
 
             vouched |= (voters | (current ? standbys : 0)) & ~links.unheard[i];
+            missed |= links.unheard[i];
         }
     }
     /* An observer that is no member has no link that could explain why it misses a node. */
     links.heard = connected | (has_self ? vouched : 0);
+    links.hidden &= ~(links.heard | missed);
     *ret_links = links;
 }
 

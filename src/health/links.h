@@ -7,8 +7,9 @@
 
 /* All fields are sets of nodes. */
 struct links {
-    uint64_t heard;              /* The observer hears them, or hears a node that does. */
-    uint64_t known;              /* The observer knows which nodes they hear. */
+    uint64_t heard;  /* The observer hears them, or hears a node that does. */
+    uint64_t hidden; /* The observer has no link to them, and no voter tells it how they are. */
+    uint64_t known;  /* The observer knows which nodes they hear. */
     uint64_t unheard[NODES_MAX]; /* the nodes that this node is known not to hear */
 };
 
@@ -18,8 +19,8 @@ void links_find(const struct facts *facts, struct links *ret_links);
  * observer knows. The set includes @index. */
 uint64_t links_of(const struct links *links, unsigned index);
 
-/* Returns true if the node should have a link to every other such node. A node that joins or
- * catches up may not know all members yet. */
+/* Returns true if the node should have a link to every other such node, and to each replica. A node
+ * that joins or catches up may not know all members yet. */
 bool links_are_expected(const struct facts_node *node);
 
 #endif

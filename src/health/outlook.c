@@ -15,11 +15,6 @@ struct parts {
     uint64_t links[NODES_MAX];
 };
 
-static unsigned count(uint64_t nodes)
-{
-    return (unsigned)__builtin_popcountll(nodes);
-}
-
 bool outlook_can_store(const struct facts_node *node)
 {
     return !node->hangs && !node->disk_blocks && !node->left_out &&
@@ -61,7 +56,8 @@ static void find_parts(const struct facts *facts, unsigned voters, struct parts 
 static bool commits_without(const struct parts *parts, uint64_t lost)
 {
     for (uint64_t left = parts->leading & ~lost; left != 0; left &= left - 1) {
-        if (count(parts->links[__builtin_ctzll(left)] & parts->voting & ~lost) >= parts->majority) {
+        if (facts_count(parts->links[__builtin_ctzll(left)] & parts->voting & ~lost) >=
+            parts->majority) {
             return true;
         }
     }
@@ -80,14 +76,14 @@ static enum outlook_rest rest_without(const struct parts *parts, uint64_t lost)
  * their combinations are tried. Facts with more voters than a cluster can have get no promise. */
 static unsigned count_spare(const struct parts *parts)
 {
-    unsigned fatal = count(parts->serving); /* the fewest failures that stop something */
+    unsigned fatal = facts_count(parts->serving); /* the fewest failures that stop something */
 
-    if (rest_without(parts, 0) != OUTLOOK_ALL || count(parts->voting) > VOTERS_MAX + 1u) {
+    if (rest_without(parts, 0) != OUTLOOK_ALL || facts_count(parts->voting) > VOTERS_MAX + 1u) {
         return 0;
     }
     for (uint64_t lost = parts->voting; lost != 0; lost = (lost - 1) & parts->voting) {
-        if (count(lost) < fatal && !commits_without(parts, lost)) {
-            fatal = count(lost);
+        if (facts_count(lost) < fatal && !commits_without(parts, lost)) {
+            fatal = facts_count(lost);
         }
     }
     return fatal - 1;
@@ -97,10 +93,28 @@ static unsigned count_answering(const struct facts *facts, const struct parts *p
 {
     for (unsigned i = 0; i < facts->node_count; i++) {
         if (facts->nodes[i].leader && facts->nodes[i].connected) {
-            return count(parts->voting & parts->links[i]);
+            return facts_count(parts->voting & parts->links[i]);
         }
     }
-    return count(parts->voting);
+    return facts_count(parts->voting);
+}
+
+static void find_ready(const struct facts *facts, const struct parts *parts,
+                       struct outlook *outlook)
+{
+    int leader = facts_leader(facts);
+    uint64_t ready = parts->serving & (leader >= 0 ? parts->links[leader] : UINT64_MAX);
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+
+        if (facts_is_replica(node)) {
+            outlook->replicas |= FACTS_BIT(i);
+            outlook->replicas_ready |=
+                node->standby && outlook_can_store(node) ? ready & FACTS_BIT(i) : 0;
+        }
+    }
+    outlook->heirs = ready & parts->leading;
 }
 
 static void judge_regions(const struct facts *facts, const struct parts *parts,
@@ -111,13 +125,10 @@ static void judge_regions(const struct facts *facts, const struct parts *parts,
     for (unsigned i = 0; i < facts->node_count; i++) {
         const char *name = facts->nodes[i].region;
         struct outlook_region *region;
-        uint64_t lost = 0;
+        uint64_t lost = facts_region(facts, name);
 
         if (name[0] == '\0' || (done & FACTS_BIT(i)) != 0) {
             continue;
-        }
-        for (unsigned k = i; k < facts->node_count; k++) {
-            lost |= strcmp(facts->nodes[k].region, name) == 0 ? FACTS_BIT(k) : 0;
         }
         done |= lost;
         region = &outlook->regions[outlook->region_count++];
@@ -142,10 +153,11 @@ void outlook_judge(const struct facts *facts, struct outlook *ret_outlook)
     outlook.majority = outlook.answering >= parts.majority;
     outlook.now = rest_without(&parts, 0);
     outlook.spare = count_spare(&parts);
-    outlook.spare_keys = parts.serving != 0 ? count(parts.serving) - 1 : 0;
+    outlook.spare_keys = parts.serving != 0 ? facts_count(parts.serving) - 1 : 0;
     outlook.next = outlook.spare > 0        ? OUTLOOK_ALL
                    : outlook.spare_keys > 0 ? OUTLOOK_KEYS
                                             : OUTLOOK_NOTHING;
+    find_ready(facts, &parts, &outlook);
     judge_regions(facts, &parts, &outlook);
     *ret_outlook = outlook;
 }

@@ -27,9 +27,12 @@ struct outlook {
     unsigned answering;
     bool majority; /* @answering is a majority of @voters. */
     enum outlook_rest now;
-    enum outlook_rest next; /* after the worst failure of one more node */
-    unsigned spare;         /* nodes that can be lost, in the worst case, while everything works */
-    unsigned spare_keys;    /* nodes that can be lost, in the worst case, while keys can be used */
+    enum outlook_rest next;  /* after the worst failure of one more node */
+    unsigned spare;          /* nodes that can be lost, in the worst case, while everything works */
+    unsigned spare_keys;     /* nodes that can be lost, in the worst case, while keys can be used */
+    uint64_t replicas;       /* This and the next two fields are sets of nodes. */
+    uint64_t replicas_ready; /* They serve clients, and can store what the leader sends. */
+    uint64_t heirs;          /* the voters that do the same, and may lead */
     unsigned region_count;
     struct outlook_region regions[NODES_MAX]; /* only if there are several */
 };

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "health/digest.h"
 #include "health/judge.h"
 
 #define NAMED_MAX 4u /* findings that the headline names */
@@ -65,6 +66,39 @@ static bool has_leader(const struct facts *facts)
     return false;
 }
 
+/* Returns the node that gave the facts if it is a replica, or NULL. */
+static const struct facts_node *observing_replica(const struct facts *facts)
+{
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].self && facts_is_replica(&facts->nodes[i])) {
+            return &facts->nodes[i];
+        }
+    }
+    return NULL;
+}
+
+/* A replica that hears no voter is more likely cut off than the last survivor, and a recovery would
+ * then split the cluster. */
+static void add_no_quorum(const struct judge *judge, unsigned alive)
+{
+    const struct facts_node *replica = observing_replica(judge->facts);
+    struct finding *finding = findings_add(
+        judge->findings, FINDING_NO_QUORUM, FINDING_CRITICAL, FINDING_NO_NODE,
+        "no quorum, %u of %u voters answer and changes wait", alive, judge->outlook->voters);
+
+    if (replica != NULL && alive == 0) {
+        findings_advise(finding,
+                        "check the network of replica %s first, because the voters may work "
+                        "without it; run `quadhsm cluster recover` only if their disks are lost",
+                        replica->name);
+    } else {
+        findings_advise(finding,
+                        "start or mend the %s that do not answer; if their disks are "
+                        "lost, run `quadhsm cluster recover` at a node that is left",
+                        judge->outlook->replicas != 0 ? "voters" : "nodes");
+    }
+}
+
 static void judge_service(const struct judge *judge, enum verdict_health health, unsigned alive)
 {
     const struct outlook *outlook = judge->outlook;
@@ -72,11 +106,7 @@ static void judge_service(const struct judge *judge, enum verdict_health health,
     struct finding *finding;
 
     if (health == VERDICT_NO_QUORUM) {
-        finding = findings_add(
-            judge->findings, FINDING_NO_QUORUM, FINDING_CRITICAL, FINDING_NO_NODE,
-            "no quorum, %u of %u voters answer and changes wait", alive, outlook->voters);
-        findings_advise(finding, "start or mend the nodes that do not answer; if their disks are "
-                                 "lost, run `quadhsm cluster recover` at a node that is left");
+        add_no_quorum(judge, alive);
     } else if (health == VERDICT_NO_LEADER) {
         finding = findings_add(judge->findings, FINDING_NO_LEADER, FINDING_CRITICAL,
                                FINDING_NO_NODE, "no leader, changes wait");
@@ -86,7 +116,9 @@ static void judge_service(const struct judge *judge, enum verdict_health health,
         finding = findings_add(judge->findings, FINDING_RESERVE, level, FINDING_NO_NODE,
                                "%u more node%s can be lost before changes wait", outlook->spare,
                                outlook->spare == 1 ? "" : "s");
-        findings_advise(finding, "bring back the nodes that are missing, or add one");
+        findings_advise(finding, "bring back the nodes that are missing, or %s",
+                        outlook->replicas != 0 ? "run `quadhsm node promote` for a replica"
+                                               : "add one");
     }
     if (outlook->now == OUTLOOK_NOTHING) {
         finding = findings_add(judge->findings, FINDING_NO_KEYS, FINDING_CRITICAL, FINDING_NO_NODE,
@@ -137,25 +169,26 @@ __attribute__((format(printf, 2, 3))) static void append(struct verdict *verdict
 }
 
 /* Append text such as ", beta unreachable, gamma locked". */
-static void append_briefs(struct verdict *verdict, bool degrading)
+static void append_briefs(const struct facts *facts, struct verdict *verdict, bool degrading)
 {
     unsigned named = 0;
 
     for (unsigned i = 0; i < verdict->findings.count; i++) {
-        const struct finding *finding = &verdict->findings.all[i];
+        struct finding entry;
 
-        if (finding->brief[0] == '\0' || findings_kind_degrades(finding->kind) != degrading) {
+        if (!digest_entry(facts, &verdict->findings, i, &entry) || entry.brief[0] == '\0' ||
+            findings_kind_degrades(entry.kind) != degrading) {
             continue;
         }
         if (named++ == NAMED_MAX) {
             append(verdict, " and more");
             return;
         }
-        append(verdict, ", %s", finding->brief);
+        append(verdict, ", %s", entry.brief);
     }
 }
 
-static void write_headline(struct verdict *verdict, unsigned alive)
+static void write_headline(const struct facts *facts, struct verdict *verdict, unsigned alive)
 {
     const struct outlook *outlook = &verdict->outlook;
 
@@ -166,17 +199,21 @@ static void write_headline(struct verdict *verdict, unsigned alive)
                outlook->now != OUTLOOK_NOTHING ? "keys usable" : "no node is ready to use keys",
                verdict->health == VERDICT_NO_LEADER ? " until one is elected" : "", alive,
                outlook->voters);
-        append_briefs(verdict, true);
+        append_briefs(facts, verdict, true);
         return;
     }
     append(verdict, "%u of %u voters", outlook->answering, outlook->voters);
-    append_briefs(verdict, true);
+    append_briefs(facts, verdict, true);
     if (outlook->spare == 0) {
         append(verdict, ", one more failure stops changes");
     } else {
         append(verdict, ", can lose %u more", outlook->spare);
     }
-    append_briefs(verdict, false);
+    append_briefs(facts, verdict, false);
+    if (outlook->replicas != 0) {
+        append(verdict, "; %u of %u replicas ready", facts_count(outlook->replicas_ready),
+               facts_count(outlook->replicas));
+    }
 }
 
 /* ---- the verdict ---- */
@@ -215,13 +252,16 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     judge_history(&judge);
     judge_nodes(&judge);
     judge_links(&judge);
+    if (!verdict_changes_wait(verdict)) {
+        judge_placement(&judge);
+    }
     judge_upkeep(&judge);
     findings_sort(findings);
     if (verdict->health == VERDICT_HEALTHY && is_degraded(findings)) {
         verdict->health = VERDICT_DEGRADED;
     }
     verdict->level = findings->count > 0 ? findings->all[0].level : FINDING_OK;
-    write_headline(verdict, alive);
+    write_headline(facts, verdict, alive);
 }
 
 void verdict_judge_node(const struct facts *facts, unsigned index, bool no_quorum,

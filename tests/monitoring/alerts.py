@@ -16,19 +16,21 @@ import sys
 
 NODES = {"a": ("alpha", "east"), "b": ("beta", "east"), "g": ("gamma", "west"), "d": ("delta", "west"),
          "o": ("omega", "north")}
+REPLICAS = {"r": ("rho", "south"), "s": ("sigma", "south")}
+MEMBERS = {**NODES, **REPLICAS}
 
 
 def role(instance):
-    return "witness" if instance == "o" else "hsm"
+    return "witness" if instance == "o" else "replica" if instance in REPLICAS else "hsm"
 
 
 def info(instance):
-    return 'quadhsm_node_info{instance="%s",node="%s",region="%s",role="%s"}' % (instance, *NODES[instance], role(instance))
+    return 'quadhsm_node_info{instance="%s",node="%s",region="%s",role="%s"}' % (instance, *MEMBERS[instance], role(instance))
 
 
 def up(seen_by, instance):
     return 'quadhsm_member_up{instance="%s",member="%s",region="%s",role="%s"}' % (
-        seen_by, *NODES[instance], role(instance))
+        seen_by, *MEMBERS[instance], role(instance))
 
 
 def finding(seen_by, kind, member="", peer=""):
@@ -201,7 +203,7 @@ JUDGED = [
       **finding("o", "no_keys")}, "No node is ready to use keys"),
     ("a leader that cannot store changes", "NoMajority",
      {**health("a", "no leader"), **health("b", "no leader"), **finding("a", "no_leader")},
-     "Keys can be used but not changed, because no majority of the nodes answers"),
+     "Keys can be used but not changed, because no majority of the voters answers"),
     ("two clusters with one label", "ClustersMixed", {'quadhsm_cluster_info{instance="x",id="2"}': "1"},
      "Prometheus takes 2 clusters for one, so a healthy one hides the faults of another"),
     ("a control thread that hangs", "NodeHangs", finding("b", "hangs", "beta"), "Node beta hangs"),
@@ -209,7 +211,33 @@ JUDGED = [
     *[(kind, "HistoryDamaged", finding("a", kind), "The history of the cluster is damaged (%s)" % kind.split("_")[-1])
       for kind in ("history_lost", "history_damaged", "forged")],
     *[(kind, "MemberNotReady", finding("a", kind, "beta"), "Node beta is no working member of the cluster (%s)" % kind)
-      for kind in ("stale", "starting", "stopping", "joining", "leaving", "left_out")],
+      for kind in ("stale", "starting", "stopping", "joining", "demoting", "leaving", "left_out")],
+]
+
+
+def replicas(*running):
+    """A replica has series only for the voters and for itself."""
+    series = {up("a", instance): str(int(instance in running)) for instance in REPLICAS}
+    for instance in running:
+        series.update({info(instance): "1", 'quadhsm_has_leader{instance="%s"}' % instance: "1", **health(instance, "healthy"),
+                       **{up(instance, other): "1" for other in (*NODES, instance)}})
+    return series
+
+
+# Released builds have no replicas, and no settings for them.
+PLACED = [
+    ("healthy replicas", None, replicas("r", "s")),
+    ("a dead replica", "MemberDown", {**replicas("r"), **finding("a", "down", "sigma"), **finding("r", "down", "sigma")}),
+    ("a replica that is cut off, and sees no majority", "MemberDown",
+     {**replicas("r", "s"), up("a", "s"): "0", **finding("a", "silent", "sigma"), **{up("s", other): "0" for other in NODES},
+      'quadhsm_has_leader{instance="s"}': "0", **health("s", "no quorum"), **finding("s", "no_quorum"),
+      **finding("s", "silent", "alpha")}),
+    ("a dead region with all replicas, while repair is on", "RegionDown",
+     {**replicas(), **health("a", "degraded"), **finding("a", "down", "rho"), **finding("a", "down", "sigma"),
+      **finding("a", "repair")}),
+    ("repair without a replica", "RepairImpossible", finding("a", "repair")),
+    ("a leader that waits before it moves", None, finding("a", "preferred", "alpha"), "12m"),
+    ("a leader that does not move", "LeaderNotPreferred", finding("a", "preferred", "alpha"), "17m"),
 ]
 
 # Only the command finds these, because it asks each node from its own machine.
@@ -259,7 +287,7 @@ LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "me
 
 
 def check_complete(rules, guide, header):
-    tested = {fault[1] for fault in FAULTS + JUDGED}
+    tested = {fault[1] for fault in FAULTS + JUDGED + PLACED}
     for name in rules:
         if name not in tested or "`Quadhsm%s`" % name not in guide:
             sys.exit("Quadhsm%s needs a test and a row in the guide" % name)
@@ -274,7 +302,7 @@ def main(unit, rules_file, *others):
     rules = {name: {"name": name, "severity": severity, "action": action} for name, severity, action in
              re.findall(r"alert: Quadhsm(\w+).*?severity: (\w+).*?action: ([^\n]*)", text, re.S)}
     check_complete(rules, guide, header)
-    tests = [beside_another(*fault) for fault in FAULTS]
+    tests = [beside_another(*fault) for fault in FAULTS + PLACED]
     tests += [beside_another(fault[0] + ", released", *fault[1:], released=True)
               for fault in FAULTS if VERDICT.search(str(fault[2])) and len(fault) == 3]
     tests += [with_summary(beside_another(what, alert, changes), rules[alert], summary)

@@ -344,6 +344,7 @@ tests_unit_crypto_stream_unit_LDADD = $(CLIENT_TEST_LIBS)
 UNIT_TESTS += tests/unit/health/unit
 tests_unit_health_unit_SOURCES = \
 	tests/unit/health/test_outlook.c \
+	tests/unit/health/test_roster.c \
 	tests/unit/health/test_verdict.c
 tests_unit_health_unit_LDADD = libqh-health.a $(CLIENT_TEST_LIBS)
 

@@ -5,9 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "health/digest.h"
 #include "tests/lib/test.h"
 
-#define SEEDS 3000u
+#define SEEDS 6000u /* The second half has replicas. */
 #define DRAWN_NODES_MAX 7u
 
 /* The truth about a cluster. The nodes are called a, b, c and so on. */
@@ -17,6 +18,8 @@ static struct world {
     struct facts_node nodes[NODES_MAX];
     bool dead[NODES_MAX];
     bool cut[NODES_MAX][NODES_MAX]; /* from, to */
+    uint32_t repair_after_s;
+    char preferred[4]; /* a letter for each region */
 } world;
 static struct facts facts;
 static struct verdict verdict;
@@ -44,23 +47,43 @@ static bool hears(unsigned node, unsigned peer)
     return node == peer || (!world.dead[peer] && !world.cut[peer][node]);
 }
 
+static bool is_unlinked(unsigned node, unsigned peer)
+{
+    return node != peer && facts_is_replica(&world.nodes[node]) &&
+           facts_is_replica(&world.nodes[peer]);
+}
+
+static bool hears_of(unsigned node, unsigned peer)
+{
+    for (unsigned i = 0; i < world.count; i++) {
+        if (world.nodes[i].voter && hears(node, i) && hears(i, peer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Judge the facts that the node @observer has. */
 static void observe(unsigned observer)
 {
-    facts = (struct facts){.node_count = world.count};
+    facts = (struct facts){.node_count = world.count, .repair_after_s = world.repair_after_s};
+    for (const char *region = world.preferred; *region != '\0'; region++) {
+        facts.preferred[facts.preferred_count++][0] = *region;
+    }
     for (unsigned i = 0; i < world.count; i++) {
         struct facts_node *node = &facts.nodes[i];
 
         *node = world.nodes[i];
         node->self = i == observer;
         node->leader = i == world.leader && !world.dead[i];
-        node->connected = hears(observer, i);
+        node->relayed = is_unlinked(observer, i);
+        node->connected = node->relayed ? hears_of(observer, i) : hears(observer, i);
         node->unheard_known = world.reports && node->connected;
         if (!node->unheard_known) {
             node->condition = (struct facts_condition){0};
         }
         for (unsigned k = 0; k < world.count && node->unheard_known; k++) {
-            node->unheard |= hears(i, k) ? 0 : FACTS_BIT(k);
+            node->unheard |= hears(i, k) || is_unlinked(i, k) ? 0 : FACTS_BIT(k);
         }
     }
     verdict_judge(&facts, &verdict_default_limits, &verdict);
@@ -111,13 +134,34 @@ static void add_fault(const char *fault)
         node->voter = false;
         node->standby = true;
         break;
+    case 'O':
+        node->standby = false;
+        break;
+    case 'M':
+        node->kind = NODE_KIND_REPLICA;
+        break;
+    case 'P': /* The node's region is the next preferred one. */
+        world.preferred[strlen(world.preferred)] = node->region[0];
+        break;
+    case 'A':
+        world.repair_after_s = 600;
+        break;
     default:
         ck_assert_int_eq(fault[0], 'H');
         node->hangs = true;
     }
 }
 
+static void add_faults(const char *faults)
+{
+    for (const char *at = faults; *at != '\0'; at += strspn(at, " ")) {
+        add_fault(at);
+        at += strcspn(at, " ");
+    }
+}
+
 #define NONE "one more failure stops changes"
+#define READY(count, all) "; " #count " of " #all " replicas ready"
 
 static const struct row {
     const char *layout, *faults;
@@ -179,6 +223,52 @@ static const struct row {
      "no quorum: no node is ready to use keys, changes wait; 1 of 3 voters, a unreachable, b "
      "unreachable",
      "b does not answer"},
+    {"hhhrr", "", "abcde", "healthy: 3 of 3 voters, can lose 1 more" READY(2, 2), NULL},
+    {"hrr", "", "abc", "healthy: 1 of 1 voters, " NONE READY(2, 2), NULL},
+    {"hhhrr", "Ke", "abcd", "degraded: 3 of 3 voters, e unreachable, can lose 1 more" READY(1, 2),
+     "replica e does not answer"},
+    {"hhhrr", "Le", "abcde", "degraded: 3 of 3 voters, e locked, can lose 1 more" READY(1, 2),
+     "replica e is locked"},
+    {"hhhrr", "De", "abcde",
+     "degraded: 3 of 3 voters, e has a stalled disk, can lose 1 more" READY(1, 2),
+     "the disk of e has stalled, and a write has waited for 3.1 s"},
+    {"hhhrr", ">ae", "abcd",
+     "degraded: 3 of 3 voters, link between e and a cut, can lose 1 more" READY(1, 2),
+     "the link between e and the leader a is cut, so it gets no records"},
+    {"hhhrr", ">be >ec", "ad",
+     "degraded: 3 of 3 voters, link between e and b cut, can lose 1 more" READY(2, 2),
+     "replica e has a cut link to b, c"},
+    {"hhrr", ">ad >bd", "d",
+     "no quorum: keys usable, changes wait; 0 of 2 voters, a unreachable, b unreachable",
+     "b does not answer"},
+    {"hhrr", "Kb", "acd", "no quorum: keys usable, changes wait; 1 of 2 voters, b unreachable",
+     "b does not answer"},
+    {"hhhr", "Od", "a", "degraded: 3 of 3 voters, d not a member yet, can lose 1 more" READY(0, 1),
+     "replica d is not a member yet"},
+    {"hhh", "Mc", "abc", "degraded: 3 of 3 voters, c still a voter, can lose 1 more",
+     "c was demoted and still votes"},
+    {"hrrrhh", "Kb Kc Kf", "a",
+     "degraded: 2 of 3 voters, f unreachable, b unreachable, c unreachable, " NONE READY(1, 3),
+     "replica c does not answer"},
+    {"hrrrhh", "Kb Kc Kd Kf", "a",
+     "degraded: 2 of 3 voters, f unreachable, 3 replicas do not answer, " NONE READY(0, 3),
+     "replica d does not answer"},
+    {"hhhrrr", ">bd >be >bf", "a",
+     "degraded: 3 of 3 voters, 3 replicas have a cut link to b, can lose 1 more" READY(3, 3),
+     "replica f has a cut link to b"},
+    {"hhh", "Pa Pb", "abc", "healthy: 3 of 3 voters, can lose 1 more", NULL},
+    {"hhh", "Pb Pa", "abc", "healthy: 3 of 3 voters, can lose 1 more",
+     "the leader a is not in the preferred region y"},
+    {"hhh", "Pb Pa Kb", "ac", "degraded: 2 of 3 voters, b unreachable, " NONE, "b does not answer"},
+    {"hhh", "Pb Rb", "abc", "degraded: 3 of 3 voters, b drained, can lose 1 more",
+     "the leader a is in no preferred region, because no voter there is ready"},
+    {"hhw", "Pc", "ab", "healthy: 3 of 3 voters, can lose 1 more",
+     "no voter that can lead is in the preferred region z"},
+    {"hhhr", "Aa", "ad", "healthy: 3 of 3 voters, can lose 1 more" READY(1, 1), NULL},
+    {"hhh", "Aa", "a", "healthy: 3 of 3 voters, can lose 1 more",
+     "repair is on, but no replica is ready to replace a voter"},
+    {"hhhr", "Aa Ld", "a", "degraded: 3 of 3 voters, d locked, can lose 1 more" READY(0, 1),
+     "repair is on, but no replica is ready to replace a voter"},
 };
 
 START_TEST(each_fault_is_named_whichever_node_answers)
@@ -186,10 +276,7 @@ START_TEST(each_fault_is_named_whichever_node_answers)
     const struct row *row = &rows[_i];
 
     make_world(row->layout);
-    for (const char *at = row->faults; *at != '\0'; at += strspn(at, " ")) {
-        add_fault(at);
-        at += strcspn(at, " ");
-    }
+    add_faults(row->faults);
     for (const char *observer = row->observers; *observer != '\0'; observer++) {
         observe((unsigned)(*observer - 'a'));
         ck_assert_str_eq(verdict.headline, row->headline);
@@ -198,6 +285,41 @@ START_TEST(each_fault_is_named_whichever_node_answers)
                               : NULL,
                           row->what);
     }
+}
+END_TEST
+
+static const struct {
+    const char *layout, *faults;
+    const char *end; /* of the advice in the first entry */
+} advices[] = {
+    {"hhhrr", "Kb", "run `quadhsm node promote e` and `quadhsm node demote b`"},
+    {"hhhrr", "Fb Le", "run `quadhsm node promote d` and `quadhsm node demote b`"},
+    {"hhhrr", "Kb Aa", "repair gives its vote to a replica after 10m of silence"},
+    {"hhhr", "Kb Kd Aa", "run `quadhsm node replace b`"},
+    {"hhwr", "Kc Aa", "run `quadhsm node replace c`"},
+    {"hhhrr", "Kd Aa", "run `quadhsm node replace d`"},
+    {"hrrr", "Rb Rc Rd", "for each, run `quadhsm node undrain NAME` after the maintenance"},
+    {"hhr", "Pc", "promote c`, or change the regions with `quadhsm cluster prefer`"},
+};
+
+START_TEST(advice_names_a_replica_only_if_one_can_help)
+{
+    struct finding entry;
+
+    make_world(advices[_i].layout);
+    add_faults(advices[_i].faults);
+    observe(0);
+    ck_assert(digest_entry(&facts, &verdict.findings, 0, &entry));
+    ck_assert_pstr_eq(strstr(entry.advice, advices[_i].end), advices[_i].end);
+}
+END_TEST
+
+START_TEST(a_replica_keeps_the_keys_but_not_the_changes_of_a_lost_region)
+{
+    make_world("hr");
+    observe(0);
+    ck_assert_int_eq(verdict.outlook.regions[0].rest, OUTLOOK_KEYS);
+    ck_assert_int_eq(verdict.outlook.regions[1].rest, OUTLOOK_ALL);
 }
 END_TEST
 
@@ -281,17 +403,20 @@ static unsigned draw_world(unsigned seed)
     random_state = seed;
     count = 2 + draw(DRAWN_NODES_MAX - 1);
     for (unsigned i = 1; i < count; i++) {
-        layout[i] = draw(4) == 0 ? 'w' : 'h';
+        layout[i] = draw(4) == 0 ? 'w' : seed > SEEDS / 2 && draw(2) == 0 ? 'r' : 'h';
     }
     make_world(layout);
     faults = draw(5);
     for (unsigned i = 0; i < faults; i++) {
         unsigned node = draw(count);
-        const char *kinds = layout[node] == 'w' ? ">>>>FKDCNJH" : ">>>>FKDCNJHLR";
+        const char *kinds = layout[node] == 'w'   ? ">>>>FKDCNJH"
+                            : layout[node] == 'r' ? ">>>>FKDCNOHLR"
+                                                  : ">>>>FKDCNJHLR";
         char kind = kinds[draw((unsigned)strlen(kinds))];
+        unsigned peer = (node + 1 + draw(count - 1)) % count;
 
         add_fault((const char[]){kind, (char)('a' + node),
-                                 (char)('a' + (node + 1 + draw(count - 1)) % count)});
+                                 (char)('a' + (is_unlinked(node, peer) ? 0 : peer))});
     }
     return faults;
 }
@@ -358,7 +483,7 @@ static bool works(void)
     for (unsigned i = 0; i < world.count; i++) {
         const struct facts_node *node = &world.nodes[i];
         bool has_keys =
-            !world.dead[i] && node->kind == NODE_KIND_HSM && node->state != FACTS_LOCKED;
+            !world.dead[i] && node_kind_serves(node->kind) && node->state != FACTS_LOCKED;
         unsigned votes = 0, voters = 0;
 
         for (unsigned k = 0; k < world.count; k++) {
@@ -388,7 +513,8 @@ static bool survives(unsigned failures)
 static bool hears_all_that_live(unsigned observer)
 {
     for (unsigned i = 0; i < world.count; i++) {
-        if (!world.dead[i] && !hears(observer, i)) {
+        if (!world.dead[i] &&
+            !(is_unlinked(observer, i) ? hears_of(observer, i) : hears(observer, i))) {
             return false;
         }
     }
@@ -425,6 +551,9 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, each_fault_is_named_whichever_node_answers, 0,
                         (int)(sizeof(rows) / sizeof(rows[0])));
+    tcase_add_loop_test(tcase, advice_names_a_replica_only_if_one_can_help, 0,
+                        (int)(sizeof(advices) / sizeof(advices[0])));
+    tcase_add_test(tcase, a_replica_keeps_the_keys_but_not_the_changes_of_a_lost_region);
     tcase_add_test(tcase, the_command_says_why_it_does_not_reach_a_node);
     tcase_add_test(tcase, a_stopped_leader_is_previewed);
     tcase_add_loop_test(tcase, the_largest_cluster_with_the_most_faults_has_room, 0, 4);

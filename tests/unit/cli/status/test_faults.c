@@ -126,7 +126,7 @@ START_TEST(more_names_than_a_cluster_has_are_left_out)
     condition.n_unheard = NODES_MAX;
     condition.unheard = names;
     print();
-    says("n14, n15: run");
+    says("n29, n30 and 33 more: run");
 }
 END_TEST
 

@@ -1,0 +1,24 @@
+/* Joins items to a text of limited length. */
+#include "health/roster.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+void roster_add(struct roster *roster, const char *format, ...)
+{
+    const char *comma = roster->length > 0 ? ", " : "";
+    char *end = roster->text + roster->length;
+    size_t room = sizeof(roster->text) - roster->length;
+    char item[ROSTER_LENGTH_MAX + 1];
+    va_list arguments;
+
+    va_start(arguments, format);
+    (void)vsnprintf(item, sizeof(item), format, arguments);
+    va_end(arguments);
+    if (roster->omitted > 0 || roster->length + strlen(comma) + strlen(item) > ROSTER_LENGTH_MAX) {
+        (void)snprintf(end, room, " and %u more", ++roster->omitted);
+    } else {
+        roster->length += (size_t)snprintf(end, room, "%s%s", comma, item);
+    }
+}
