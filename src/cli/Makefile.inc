@@ -67,6 +67,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/node_socket.c src/cli/core/node_socket.h \
 	src/cli/core/offline.c src/cli/core/offline.h \
 	src/cli/core/outfile.c src/cli/core/outfile.h \
+	src/cli/core/parallel.c src/cli/core/parallel.h \
 	src/cli/core/pemfile.c src/cli/core/pemfile.h \
 	src/cli/core/share_input.c src/cli/core/share_input.h \
 	src/cli/core/share_mend.c src/cli/core/share_mend.h \

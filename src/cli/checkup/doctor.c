@@ -5,6 +5,7 @@
 #include "cli/checkup/checkup.h"
 #include "cli/checkup/needs.h"
 #include "cli/core/ask.h"
+#include "cli/core/parallel.h"
 #include "cli/login/kept.h"
 #include "cli/login/login.h"
 #include "cli/status/gather.h"
@@ -36,18 +37,32 @@ static void take_setup(struct needs_facts *facts, unsigned index, const Quadhsm_
     }
 }
 
-/* An older node may not know of backups, so the newest backup that any node reports counts. */
-static void ask_setup(struct cli *cli, struct needs_facts *facts, unsigned index)
+struct asking {
+    struct cli *cli;
+    const struct facts *cluster;
+    Quadhsm__Response *answers[NODES_MAX]; /* NULL: none came */
+};
+
+static void ask_setup(void *data, unsigned index)
 {
-    const struct facts_node *node = &facts->cluster.nodes[index];
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    struct asking *asking = data;
+    const struct facts_node *node = &asking->cluster->nodes[index];
     Quadhsm__ClusterStatus status = {.with_setup = true};
     struct cli_request request = CLI_OP(cluster_status, &status);
+    Quadhsm__Response *answer;
 
     request.node = node->name;
-    facts->unlock[index].place_unknown = silent;
-    if (!facts_answered(node) || node->state == FACTS_LOCKED || node->left_out ||
-        cli_try(cli, request, CLI_RESULT(CLUSTER), &answer) != QH_OK) {
+    if (facts_answered(node) && node->state != FACTS_LOCKED && !node->left_out &&
+        cli_try(asking->cli, request, CLI_RESULT(CLUSTER), &answer) == QH_OK) {
+        asking->answers[index] = answer;
+    }
+}
+
+/* An older node may not know of backups, so the newest backup that any node reports counts. */
+static void take_answer(struct needs_facts *facts, unsigned index, const Quadhsm__Response *answer)
+{
+    if (answer == NULL) {
+        facts->unlock[index].place_unknown = silent;
         return;
     }
     if (answer->cluster->setup != NULL) {
@@ -107,6 +122,7 @@ static int count_officers(struct cli *cli, struct needs_facts *facts)
 
 static int gather(struct cli *cli, struct needs_facts *facts)
 {
+    struct asking asking = {.cli = cli, .cluster = &facts->cluster};
     enum qh_err err = status_gather(cli->handle, (ProtobufCBinaryData){0, NULL}, &facts->cluster);
 
     if (err != QH_OK) {
@@ -114,15 +130,18 @@ static int gather(struct cli *cli, struct needs_facts *facts)
     }
     verdict_judge(&facts->cluster, &verdict_default_limits, &facts->verdict);
     facts->recovery_unknown = facts->backup_unknown = facts->officers_unknown = silent;
+    parallel_run(facts_all(&facts->cluster), ask_setup, &asking);
     for (unsigned i = 0; i < facts->cluster.node_count; i++) {
-        ask_setup(cli, facts, i);
+        take_answer(facts, i, asking.answers[i]);
+        cli_answer_cleanup(&asking.answers[i]);
         if (facts->unlock[i].place_unknown == older) {
             facts->backup_unknown = facts->backup_unknown != NULL ? older : NULL;
             facts->officers_unknown =
                 facts->officers_unknown == silent ? officers_older : facts->officers_unknown;
         }
         if (facts->unlock[i].place_unknown != silent &&
-            (facts->recovery_unknown != NULL || facts->cluster.nodes[i].self)) {
+            ((facts->recovery_unknown != NULL && facts->recovery_unknown != withheld) ||
+             facts->cluster.nodes[i].self)) {
             ask_recovery(cli, facts, i);
         }
     }

@@ -99,6 +99,33 @@ static bool votes(const struct facts_node *node)
     return node->voter && !node->leaving && !node->left_out;
 }
 
+static bool is_replica(const struct facts_node *node)
+{
+    return facts_is_replica(node) && node->standby && !node->leaving && !node->left_out;
+}
+
+static unsigned count_voters(const struct facts *facts, const char *region)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        count += votes(&facts->nodes[i]) && strcmp(facts->nodes[i].region, region) == 0;
+    }
+    return count;
+}
+
+/* Returns true if a replica's region has fewer voters than the largest one. */
+static bool promotion_spreads(const struct facts *facts, const struct layout *layout)
+{
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (is_replica(&facts->nodes[i]) &&
+            count_voters(facts, facts->nodes[i].region) < layout->largest_voters) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct layout find_layout(const struct facts *facts)
 {
     struct layout layout = {.largest = ""};
@@ -106,23 +133,19 @@ static struct layout find_layout(const struct facts *facts)
 
     for (unsigned i = 0; i < facts->node_count; i++) {
         const struct facts_node *node = &facts->nodes[i];
-        unsigned here = 0;
+        unsigned here = count_voters(facts, node->region);
 
+        if (node_kind_has_master_key(node->kind) && (votes(node) || is_replica(node))) {
+            keys_spread |=
+                layout.key_region != NULL && strcmp(layout.key_region, node->region) != 0;
+            layout.key_region = node->region;
+        }
         if (!votes(node)) {
             continue;
         }
         layout.voters++;
         layout.unknown |= node->region[0] == '\0';
-        if (node_kind_has_master_key(node->kind)) {
-            keys_spread |=
-                layout.key_region != NULL && strcmp(layout.key_region, node->region) != 0;
-            layout.key_region = node->region;
-        } else {
-            layout.witnesses++;
-        }
-        for (unsigned j = 0; j < facts->node_count; j++) {
-            here += votes(&facts->nodes[j]) && strcmp(facts->nodes[j].region, node->region) == 0;
-        }
+        layout.witnesses += !node_kind_has_master_key(node->kind);
         if (here > layout.largest_voters) {
             layout.largest = node->region;
             layout.largest_voters = here;
@@ -156,6 +179,12 @@ static void judge_places(const struct needs_facts *facts, struct need_result *re
             layout.largest, layout.largest_voters, layout.voters);
     } else {
         say(result, NEED_MET, "the cluster keeps its keys and a majority if any region is lost");
+        return;
+    }
+    if (layout.key_region == NULL && promotion_spreads(&facts->cluster, &layout)) {
+        cure(result,
+             "promote a replica in a region with fewer voters, and then ask the doctor again",
+             "quadhsm node promote NAME", NULL);
         return;
     }
     /* Witnesses must not become a majority. */

@@ -8,7 +8,7 @@
 #include "client/net/probe_channel.h"
 
 /* Further addresses are not asked. */
-#define SURVEY_VISITS_MAX 128u
+#define SURVEY_VISITS_MAX (4u * NODES_MAX)
 
 /* The questions, in their order. */
 enum survey_question { SURVEY_PING, SURVEY_ENDPOINTS, SURVEY_SLOTS, SURVEY_QUESTIONS };

@@ -6,12 +6,14 @@
 #include <unistd.h>
 
 #include "base/duration.h"
+#include "base/explain.h"
 #include "cli/access/credentials.h"
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
 #include "cli/core/ask.h"
 #include "cli/core/pemfile.h"
 #include "cli/status/faults.h"
+#include "health/digest.h"
 #include "wire/kind.h"
 
 #define CLUSTER_ID_SIZE 16u
@@ -181,6 +183,33 @@ static void cluster_text(const Quadhsm__NodeState *state, char *ret_text, size_t
     }
 }
 
+/* Count the first @count links that use the key exchange @group. */
+static size_t count_group(const Quadhsm__NodeState *state, size_t count, const char *group)
+{
+    size_t found = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        found += strcmp(state->peer_links[i]->group, group) == 0;
+    }
+    return found;
+}
+
+/* Many peers with the same key exchange share a row. */
+static void add_links(struct table *table, const Quadhsm__NodeState *state)
+{
+    for (size_t i = 0; i < state->n_peer_links; i++) {
+        const Quadhsm__PeerLink *link = state->peer_links[i];
+        const char *head = i == 0 ? "TLS with peers" : "";
+        size_t count = count_group(state, state->n_peer_links, link->group);
+
+        if (count < DIGEST_ROWS_MAX) {
+            table_pair(table, head, STYLE_PLAIN, "%s: %s", link->node, link->group);
+        } else if (count_group(state, i, link->group) == 0) {
+            table_pair(table, head, STYLE_PLAIN, "%zu nodes: %s", count, link->group);
+        }
+    }
+}
+
 static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
 {
     char cluster[TABLE_CELL_ROOM];
@@ -196,7 +225,9 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
                state_name(state), state->leading ? ", leads the cluster" : "");
     if (state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
         table_pair(&table, "cluster", STYLE_PLAIN, "%s%s", cluster,
-                   state->member ? "" : " (not a voter yet)");
+                   state->member                              ? ""
+                   : node_kind_votes(wire_kind(&state->base)) ? " (not a voter yet)"
+                                                              : " (not a member yet)");
         table_pair(&table, "leader", STYLE_PLAIN, "%s",
                    state->leader[0] != '\0' ? state->leader : "none known");
         table_pair(&table, "log", STYLE_PLAIN,
@@ -207,10 +238,7 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
         table_pair(&table, "clients", STYLE_PLAIN, "%s", state->client_address);
     }
     table_pair(&table, "peers", STYLE_PLAIN, "%s", state->peer_address);
-    for (size_t i = 0; i < state->n_peer_links; i++) {
-        table_pair(&table, i == 0 ? "TLS with peers" : "", STYLE_PLAIN, "%s: %s",
-                   state->peer_links[i]->node, state->peer_links[i]->group);
-    }
+    add_links(&table, state);
     table_pair(&table, "unlock", STYLE_PLAIN, "%s", state->unlock);
     if (rsa_batches_name(state->rsa_batches) != NULL) {
         table_pair(&table, "RSA, P-256", STYLE_PLAIN, "%s", rsa_batches_text(state->rsa_batches));
@@ -418,11 +446,13 @@ int node_run_init(struct cli *cli)
             &cli->output, QH_EEXIST,
             "the node belongs to a cluster already; a new one needs an empty data directory",
             "making a cluster of %s", response->node->node);
-    } else if (!node_kind_has_master_key(wire_kind(&response->node->base))) {
-        status = output_fail(&cli->output, QH_EREFUSED,
-                             "a witness cannot begin a cluster: init a node of role hsm, and join "
-                             "this one to it",
-                             "making a cluster of %s", response->node->node);
+    } else if (!node_kind_may_lead(wire_kind(&response->node->base))) {
+        status = output_fail(
+            &cli->output, QH_EREFUSED,
+            explain_text(
+                "a %s cannot begin a cluster: init a node of role hsm, and join this one to it",
+                node_kind_name(wire_kind(&response->node->base))),
+            "making a cluster of %s", response->node->node);
     } else {
         status = init_node(cli, response->node, &credentials, &sent);
     }

@@ -6,12 +6,14 @@
 
 #include "base/clock.h"
 #include "base/distance.h"
+#include "cli/core/parallel.h"
 #include "client/cluster/probe.h"
 #include "wire/kind.h"
 
 /* The time that a near node gets to answer. A hung node must not delay the command. */
 #define MEASURE_MS 800u
 #define MEASURE_ROUND_TRIPS 3u /* TCP, TLS and a ping */
+#define HANDSHAKE_MS 50u       /* of processor time for each node, on a slow or busy machine */
 
 static const Quadhsm__ClusterNode *find_leader(const Quadhsm__ClusterState *state)
 {
@@ -43,32 +45,6 @@ static void replace(Quadhsm__Response **response, Quadhsm__Response *better)
     *response = better;
 }
 
-/* The node that answered knows no leader, so look for a node that knows one. */
-static void ask_others(struct quadhsm *handle, ProtobufCBinaryData ticket,
-                       Quadhsm__Response **response)
-{
-    struct quadhsm_endpoint *endpoints = NULL;
-    size_t count = 0;
-
-    if (quadhsm_endpoints(handle, false, &endpoints, &count) != QUADHSM_OK) {
-        return;
-    }
-    for (size_t i = 0; i < count && find_leader((*response)->cluster) == NULL; i++) {
-        Quadhsm__Response *other = NULL;
-
-        if (endpoints[i].readiness == QUADHSM_UNREACHABLE ||
-            cluster_state_ask_node(handle, ticket, endpoints[i].node, &other) != QH_OK) {
-            continue;
-        }
-        if (find_leader(other->cluster) != NULL) {
-            replace(response, other);
-        } else {
-            wire_message_free(&other->base);
-        }
-    }
-    free(endpoints);
-}
-
 /* Did the node answer when all were measured? */
 static bool is_reached(struct quadhsm *handle, const char *node)
 {
@@ -85,6 +61,104 @@ static bool is_reached(struct quadhsm *handle, const char *node)
     }
     free(endpoints);
     return reached;
+}
+
+static bool is_replica(const Quadhsm__ClusterState *state, const char *name)
+{
+    for (size_t i = 0; i < state->n_nodes; i++) {
+        if (strcmp(state->nodes[i]->node, name) == 0) {
+            return !state->nodes[i]->voter && !node_kind_votes(wire_kind(&state->nodes[i]->base));
+        }
+    }
+    return false;
+}
+
+/* How much the node that answered knows. Only a voter has links to all nodes. */
+enum insight { INSIGHT_REPLICA, INSIGHT_VOTER, INSIGHT_LEADER_KNOWN };
+
+static enum insight insight_of(const Quadhsm__ClusterState *state)
+{
+    if (find_leader(state) != NULL) {
+        return INSIGHT_LEADER_KNOWN;
+    }
+    for (size_t i = 0; i < state->n_nodes; i++) {
+        if (state->nodes[i]->self && state->nodes[i]->voter) {
+            return INSIGHT_VOTER;
+        }
+    }
+    return INSIGHT_REPLICA;
+}
+
+static void keep_better(Quadhsm__Response **response, Quadhsm__Response *other)
+{
+    if (insight_of(other->cluster) > insight_of((*response)->cluster)) {
+        replace(response, other);
+    } else {
+        wire_message_free(&other->base);
+    }
+}
+
+struct asking {
+    struct quadhsm *handle;
+    ProtobufCBinaryData ticket;
+    const Quadhsm__ClusterState *state;
+    Quadhsm__Response *answers[NODES_MAX]; /* in the order of its nodes; NULL: none came */
+};
+
+static void ask_replica(void *data, unsigned index)
+{
+    struct asking *asking = data;
+    Quadhsm__Response *answer;
+
+    if (cluster_state_ask_node(asking->handle, asking->ticket, asking->state->nodes[index]->node,
+                               &answer) == QH_OK) {
+        asking->answers[index] = answer;
+    }
+}
+
+static void ask_replicas(struct quadhsm *handle, ProtobufCBinaryData ticket,
+                         Quadhsm__Response **response)
+{
+    struct asking asking = {.handle = handle, .ticket = ticket, .state = (*response)->cluster};
+    uint64_t nodes = 0;
+
+    for (size_t i = 0; i < asking.state->n_nodes && i < NODES_MAX; i++) {
+        const char *name = asking.state->nodes[i]->node;
+
+        nodes |= is_replica(asking.state, name) && is_reached(handle, name) ? UINT64_C(1) << i : 0;
+    }
+    parallel_run(nodes, ask_replica, &asking);
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        if (asking.answers[i] != NULL) {
+            keep_better(response, asking.answers[i]);
+        }
+    }
+}
+
+/* The node that answered knows no leader, so look for a node that knows one. The replicas can be
+ * many, and are asked last and together. */
+static void ask_others(struct quadhsm *handle, ProtobufCBinaryData ticket,
+                       Quadhsm__Response **response)
+{
+    struct quadhsm_endpoint *endpoints = NULL;
+    size_t count = 0;
+
+    if (quadhsm_endpoints(handle, false, &endpoints, &count) != QUADHSM_OK) {
+        return;
+    }
+    for (size_t i = 0; i < count && find_leader((*response)->cluster) == NULL; i++) {
+        Quadhsm__Response *other = NULL;
+
+        if (endpoints[i].readiness != QUADHSM_UNREACHABLE &&
+            !is_replica((*response)->cluster, endpoints[i].node) &&
+            cluster_state_ask_node(handle, ticket, endpoints[i].node, &other) == QH_OK) {
+            keep_better(response, other);
+        }
+    }
+    free(endpoints);
+    if (find_leader((*response)->cluster) == NULL) {
+        ask_replicas(handle, ticket, response);
+    }
 }
 
 static void ask_leader(struct quadhsm *handle, ProtobufCBinaryData ticket,
@@ -145,6 +219,16 @@ static void measure_far(struct quadhsm *handle, const Quadhsm__ClusterState *sta
     }
 }
 
+/* One thread makes the handshakes with all nodes, so a large cluster can need more time. */
+static void measure_many(struct quadhsm *handle, const Quadhsm__ClusterState *state)
+{
+    size_t needed_ms = (state->n_nodes < NODES_MAX ? state->n_nodes : NODES_MAX) * HANDSHAKE_MS;
+
+    if (needed_ms > MEASURE_MS && !all_reached(handle, state, true)) {
+        probe_measure(handle, clock_monotonic_ms() + needed_ms - MEASURE_MS);
+    }
+}
+
 QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticket,
                                Quadhsm__Response **ret_response)
 {
@@ -160,6 +244,7 @@ QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticke
     if (find_leader(response->cluster) == NULL) {
         ask_others(handle, ticket, &response);
     }
+    measure_many(handle, response->cluster);
     ask_leader(handle, ticket, &response);
     *ret_response = response;
     return QH_OK;

@@ -11,6 +11,7 @@
 #include "cli/status/check_values.h"
 #include "cli/status/faults.h"
 #include "cli/status/gather.h"
+#include "health/digest.h"
 
 #define TIMEOUT_S 10u
 #define TIMEOUT_MAX_S 600u
@@ -80,10 +81,13 @@ static void print_plugin(const struct output *output, const struct result *resul
     }
     (void)fputc('\n', output->out);
     for (unsigned i = 0; i < result->findings->count; i++) {
-        const struct finding *finding = &result->findings->all[i];
+        struct finding entry;
 
-        (void)snprintf(text, sizeof(text), "%s: %s: %s", faults_level_name(finding->level),
-                       finding->what, finding->advice);
+        if (!digest_entry(result->facts, result->findings, i, &entry)) {
+            continue;
+        }
+        (void)snprintf(text, sizeof(text), "%s: %s: %s", faults_level_name(entry.level), entry.what,
+                       entry.advice);
         print_text(output, text);
         (void)fputc('\n', output->out);
     }

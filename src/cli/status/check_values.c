@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "health/digest.h"
 
 #define DAY_S 86400u
 #define SUMMARY_FINDINGS 3u /* findings that the first line names */
@@ -97,6 +98,10 @@ unsigned check_values(const struct facts *facts, const struct outlook *outlook,
 
         add_alert(add(&list, "certificate_days", (double)days, ""), limits->certificate_days, true);
     }
+    if (outlook->replicas != 0) {
+        add(&list, "replicas", facts_count(outlook->replicas_ready), "")->max =
+            facts_count(outlook->replicas);
+    }
     add_room(facts, &list);
     if (facts->backup_unix_s != 0) {
         (void)add(&list, "backup_age", facts->backup_age_s > 0 ? (double)facts->backup_age_s : 0,
@@ -147,19 +152,23 @@ void check_summary(const struct facts *facts, const struct verdict *verdict, cha
     const struct findings *findings = &verdict->findings;
     char reserve[FACTS_TEXT_ROOM];
     size_t at = (size_t)snprintf(ret_text, room, "%s: ", facts->cluster);
+    unsigned count = 0;
 
     if (findings->count == 0) {
         outlook_text(&verdict->outlook, reserve);
         (void)snprintf(ret_text + at, room - at, "%s",
-                       verdict->outlook.voters == 1 ? "one node" : reserve);
+                       verdict->outlook.voters == 1 && verdict->outlook.replicas == 0 ? "one node"
+                                                                                      : reserve);
         return;
     }
     for (unsigned i = 0; i < findings->count && at < room; i++) {
-        if (i == SUMMARY_FINDINGS) {
-            (void)snprintf(ret_text + at, room - at, "; %u more", findings->count - i);
-            return;
+        struct finding entry;
+
+        if (digest_entry(facts, findings, i, &entry) && count++ < SUMMARY_FINDINGS) {
+            at += (size_t)snprintf(ret_text + at, room - at, "%s%s", i > 0 ? "; " : "", entry.what);
         }
-        at += (size_t)snprintf(ret_text + at, room - at, "%s%s", i > 0 ? "; " : "",
-                               findings->all[i].what);
+    }
+    if (count > SUMMARY_FINDINGS && at < room) {
+        (void)snprintf(ret_text + at, room - at, "; %u more", count - SUMMARY_FINDINGS);
     }
 }

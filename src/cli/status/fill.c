@@ -126,7 +126,7 @@ void fill_own_words(const Quadhsm__ClusterState *state, struct facts *facts, int
         }
         if (from->self) {
             node->history_damaged = from->history_damaged;
-        } else if (!from->connected) {
+        } else if (!from->connected && !from->relayed) {
             unheard |= find_all(facts, &from->node, 1);
         }
     }
@@ -138,18 +138,40 @@ static int compare_nodes(const void *left, const void *right)
 {
     const struct facts_node *a = left;
     const struct facts_node *b = right;
-    int order;
+    int order = strcmp(a->region, b->region);
 
-    /* A region that has only a witness comes last. */
-    if (node_kind_serves(a->kind) != node_kind_serves(b->kind) &&
-        strcmp(a->region, b->region) != 0) {
-        return node_kind_serves(a->kind) ? -1 : 1;
-    }
-    order = strcmp(a->region, b->region);
     if (order == 0) {
         order = (int)a->kind - (int)b->kind;
     }
     return order != 0 ? order : strcmp(a->name, b->name);
+}
+
+static bool region_serves(const struct facts *facts, const char *region)
+{
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (node_kind_serves(facts->nodes[i].kind) && strcmp(facts->nodes[i].region, region) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The regions that have only witnesses come last. */
+static void sort_nodes(struct facts *facts)
+{
+    struct facts_node *nodes = facts->nodes;
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        struct facts_node node = nodes[i];
+
+        if (region_serves(facts, node.region)) {
+            nodes[i] = nodes[count];
+            nodes[count++] = node;
+        }
+    }
+    qsort(nodes, count, sizeof(nodes[0]), compare_nodes);
+    qsort(nodes + count, facts->node_count - count, sizeof(nodes[0]), compare_nodes);
 }
 
 static int compare_partitions(const void *left, const void *right)
@@ -175,7 +197,7 @@ static void fill_nodes(const Quadhsm__ClusterState *state, const struct quadhsm_
             facts->revision = node->revision;
         }
     }
-    qsort(facts->nodes, facts->node_count, sizeof(facts->nodes[0]), compare_nodes);
+    sort_nodes(facts);
     for (size_t i = 0; i < state->n_nodes; i++) {
         int index = facts_find(facts, state->nodes[i]->node);
 

@@ -7,18 +7,16 @@
 
 #include "base/clock.h"
 #include "base/distance.h"
-#include "base/os/thread.h"
 #include "base/resolver.h"
 #include "cli/core/cluster_state.h"
+#include "cli/core/parallel.h"
 #include "cli/status/fill.h"
 #include "client/api/client.h"
-#include "config/client_config.h"
 #include "wire/detail.h"
 
 #define OWN_WORDS_MS 500u /* for a near node's own answer */
 #define PINGS 5u
 #define PINGS_MS 300.0 /* no further ping begins after this time */
-#define PING_STACK_SIZE (512u << 10)
 
 /* Returns false if the node does not answer. */
 static bool ping_once(struct quadhsm *handle, const char *node, double *ret_ms,
@@ -39,68 +37,46 @@ static bool ping_once(struct quadhsm *handle, const char *node, double *ret_ms,
     return true;
 }
 
-struct pinged {
+/* Each thread writes only the facts of its own node. */
+struct gathering {
     struct quadhsm *handle;
-    struct quadhsm_endpoint *endpoint;
-    char version[VERSION_LENGTH_MAX + 1];
-    struct thread thread;
-    bool threaded;
+    ProtobufCBinaryData ticket;
+    struct facts *facts;
 };
 
 /* Measure here, because the library's smoothed figures have too few samples in a short command. The
  * first ping only sets up the connection. */
-static void *ping_node(void *data)
+static void ping_node(void *data, unsigned index)
 {
-    struct pinged *pinged = data;
-    struct quadhsm_endpoint *endpoint = pinged->endpoint;
+    const struct gathering *gathering = data;
+    struct facts_node *node = &gathering->facts->nodes[index];
     double ms = 0;
     double least_ms = 0;
     double sum_ms = 0;
     unsigned count = 0;
 
-    if (!ping_once(pinged->handle, endpoint->node, &ms, pinged->version)) {
-        return NULL;
+    if (!ping_once(gathering->handle, node->name, &ms, node->version)) {
+        return;
     }
     for (; count < PINGS && sum_ms < PINGS_MS; count++) {
-        if (!ping_once(pinged->handle, endpoint->node, &ms, pinged->version)) {
-            return NULL;
+        if (!ping_once(gathering->handle, node->name, &ms, node->version)) {
+            return;
         }
         least_ms = count == 0 || ms < least_ms ? ms : least_ms;
         sum_ms += ms;
     }
-    endpoint->round_trip_ms = least_ms;
-    endpoint->jitter_ms = sum_ms / count - least_ms;
-    return NULL;
+    node->round_trip_ms = least_ms;
+    node->jitter_ms = sum_ms / count - least_ms;
 }
 
-/* All nodes are pinged at the same time, so that their round trips do not add up. */
-static void ping_nodes(struct pinged *list, size_t count)
+static void ping_nodes(struct gathering *gathering)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (list[i].endpoint->readiness == QUADHSM_UNREACHABLE) {
-            continue;
-        }
-        list[i].threaded =
-            thread_start(ping_node, &list[i], PING_STACK_SIZE, &list[i].thread) == QH_OK;
-        if (!list[i].threaded) {
-            (void)ping_node(&list[i]);
-        }
-    }
-    for (size_t i = 0; i < count; i++) {
-        if (list[i].threaded) {
-            thread_join(&list[i].thread);
-        }
-    }
-}
+    uint64_t nodes = 0;
 
-static void set_version(struct facts *view, const char *node,
-                        const char version[VERSION_LENGTH_MAX + 1])
-{
-    for (unsigned i = 0; i < view->node_count; i++) {
-        if (strcmp(view->nodes[i].name, node) == 0) {
-            memcpy(view->nodes[i].version, version, VERSION_LENGTH_MAX + 1);
-        }
+    for (unsigned i = 0; i < gathering->facts->node_count; i++) {
+        nodes |= facts_answered(&gathering->facts->nodes[i]) ? FACTS_BIT(i) : 0;
     }
+    parallel_run(nodes, ping_node, gathering);
 }
 
 static void note_unresolved(const struct quadhsm_endpoint *endpoints, size_t count,
@@ -117,31 +93,43 @@ static void note_unresolved(const struct quadhsm_endpoint *endpoints, size_t cou
     }
 }
 
-/* Ask the nodes whose reports did not come with the state: those behind a cut link, and those of
- * older builds. A node whose control thread hangs answers pings, but not this request. If its disk
- * is the cause, it says so. */
-static void ask_unreported(struct quadhsm *handle, ProtobufCBinaryData ticket, struct facts *facts)
+/* A node whose control thread hangs answers pings, but not this request. If its disk is the cause,
+ * it says so. */
+static void ask_node(void *data, unsigned index)
 {
-    struct client_timeout timeout = client_timeout(handle);
+    const struct gathering *gathering = data;
+    struct facts_node *node = &gathering->facts->nodes[index];
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
 
-    for (int i = 0; i < (int)facts->node_count; i++) {
-        struct facts_node *node = &facts->nodes[i];
-        ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-        unsigned limit_ms;
+    if (cluster_state_ask_node(gathering->handle, gathering->ticket, node->name, &answer) ==
+        QH_OK) {
+        fill_own_words(answer->cluster, gathering->facts, (int)index);
+    } else {
+        node->disk_blocks = strstr(quadhsm_error_detail(), DETAIL_DISK_STALLED) != NULL;
+    }
+}
 
-        if (node->self || node->unheard_known || node->left_out || !facts_answered(node)) {
-            continue;
-        }
-        limit_ms = distance_limit_ms(OWN_WORDS_MS, 1,
-                                     node->round_trip_ms > 0 ? (unsigned)node->round_trip_ms : 0);
-        (void)quadhsm_set_timeout(handle, limit_ms < timeout.ms ? limit_ms : timeout.ms);
-        if (cluster_state_ask_node(handle, ticket, node->name, &answer) == QH_OK) {
-            fill_own_words(answer->cluster, facts, i);
-        } else {
-            node->disk_blocks = strstr(quadhsm_error_detail(), DETAIL_DISK_STALLED) != NULL;
+/* Ask the nodes whose reports did not come with the state: those behind a cut link, and those of
+ * older builds. */
+static void ask_unreported(struct gathering *gathering)
+{
+    struct client_timeout timeout = client_timeout(gathering->handle);
+    double longest_ms = 0;
+    uint64_t nodes = 0;
+    unsigned limit_ms;
+
+    for (unsigned i = 0; i < gathering->facts->node_count; i++) {
+        const struct facts_node *node = &gathering->facts->nodes[i];
+
+        if (!node->self && !node->unheard_known && !node->left_out && facts_answered(node)) {
+            nodes |= FACTS_BIT(i);
+            longest_ms = node->round_trip_ms > longest_ms ? node->round_trip_ms : longest_ms;
         }
     }
-    client_restore_timeout(handle, timeout);
+    limit_ms = distance_limit_ms(OWN_WORDS_MS, 1, (unsigned)longest_ms);
+    (void)quadhsm_set_timeout(gathering->handle, limit_ms < timeout.ms ? limit_ms : timeout.ms);
+    parallel_run(nodes, ask_node, gathering);
+    client_restore_timeout(gathering->handle, timeout);
 }
 
 /* cluster_state_ask_as() has already measured which nodes are reachable. */
@@ -149,22 +137,13 @@ static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *
                            struct facts *ret_view)
 {
     struct quadhsm_endpoint *endpoints = NULL;
-    struct pinged pinged[CLIENT_CONFIG_ENDPOINTS_MAX];
     size_t count = 0;
-    size_t pinged_count = 0;
     int err = quadhsm_endpoints(handle, false, &endpoints, &count);
 
     if (err != QUADHSM_OK) {
         return (enum qh_err)err;
     }
-    for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX; i++) {
-        pinged[pinged_count++] = (struct pinged){.handle = handle, .endpoint = &endpoints[i]};
-    }
-    ping_nodes(pinged, pinged_count);
     fill_facts(state, endpoints, count, ret_view);
-    for (size_t i = 0; i < pinged_count; i++) {
-        set_version(ret_view, endpoints[i].node, pinged[i].version);
-    }
     note_unresolved(endpoints, count, ret_view);
     free(endpoints);
     return QH_OK;
@@ -179,7 +158,10 @@ QH_RESULT status_gather(struct quadhsm *handle, ProtobufCBinaryData ticket, stru
         err = fill_view(handle, answer->cluster, ret_view);
     }
     if (err == QH_OK) {
-        ask_unreported(handle, ticket, ret_view);
+        struct gathering gathering = {handle, ticket, ret_view};
+
+        ping_nodes(&gathering);
+        ask_unreported(&gathering);
     }
     return err;
 }

@@ -7,6 +7,8 @@
 
 #include "cli/core/cli.h"
 #include "cli/status/faults.h"
+#include "health/digest.h"
+#include "health/roster.h"
 
 /* ---- the state of a node ---- */
 
@@ -70,50 +72,43 @@ static bool holds_format_back(const struct facts *facts, const struct facts_node
 
 void status_view_format(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
 {
-    const char *before = " waits for ";
-    size_t at;
+    struct roster waits = {0};
 
-    ret_text[0] = '\0';
-    if (facts->format == 0) {
-        return;
-    }
-    at = (size_t)snprintf(ret_text, FACTS_TEXT_ROOM, "format %u", facts->format);
-    if (newest_format(facts) == facts->format) {
-        (void)snprintf(ret_text + at, FACTS_TEXT_ROOM - at, ", which all nodes read");
-        return;
-    }
-    at +=
-        (size_t)snprintf(ret_text + at, FACTS_TEXT_ROOM - at, "; format %u", newest_format(facts));
-    for (unsigned i = 0; i < facts->node_count && at < FACTS_TEXT_ROOM; i++) {
+    for (unsigned i = 0; i < facts->node_count; i++) {
         const struct facts_node *node = &facts->nodes[i];
 
-        if (!holds_format_back(facts, node)) {
-            continue;
+        if (holds_format_back(facts, node)) {
+            roster_add(&waits, node->connected ? "%s (reads %u)" : "%s (not connected)", node->name,
+                       node->format);
         }
-        at += (size_t)snprintf(ret_text + at, FACTS_TEXT_ROOM - at,
-                               node->connected ? "%s%s (reads %u)" : "%s%s (not connected)", before,
-                               node->name, node->format);
-        before = ", ";
+    }
+    if (facts->format == 0) {
+        ret_text[0] = '\0';
+    } else if (newest_format(facts) == facts->format) {
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "format %u, which all nodes read", facts->format);
+    } else {
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "format %u; format %u%s%s", facts->format,
+                       newest_format(facts), waits.length > 0 ? " waits for " : "", waits.text);
     }
 }
 
 void status_view_post_quantum(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
 {
-    const char *before = "post-quantum keys wait for OpenSSL 3.5 on ";
+    struct roster waits = {0};
     bool one_can = false;
-    size_t at = 0;
 
-    ret_text[0] = '\0';
     for (unsigned i = 0; i < facts->node_count; i++) {
-        one_can = one_can || facts->nodes[i].post_quantum;
-    }
-    for (unsigned i = 0; i < facts->node_count && one_can && at < FACTS_TEXT_ROOM; i++) {
         const struct facts_node *node = &facts->nodes[i];
 
+        one_can = one_can || node->post_quantum;
         if (node_kind_serves(node->kind) && !node->post_quantum) {
-            at += (size_t)snprintf(ret_text + at, FACTS_TEXT_ROOM - at, "%s%s", before, node->name);
-            before = ", ";
+            roster_add(&waits, "%s", node->name);
         }
+    }
+    ret_text[0] = '\0';
+    if (one_can && waits.length > 0) {
+        (void)snprintf(ret_text, FACTS_TEXT_ROOM, "post-quantum keys wait for OpenSSL 3.5 on %s",
+                       waits.text);
     }
 }
 
@@ -178,9 +173,13 @@ static void cell_lag(struct table *table, const struct facts *facts, const struc
     }
 }
 
-static bool is_joining(const struct facts_node *node)
+/* Returns what the node's role does not say, or "". */
+static const char *standing_text(const struct facts_node *node)
 {
-    return node_kind_votes(node->kind) && !node->voter && !node->left_out;
+    return node->leader              ? "leader"
+           : facts_is_joining(node)  ? "joining"
+           : facts_is_demoting(node) ? "still votes"
+                                     : "";
 }
 
 static void add_node_row(struct table *table, const struct facts *facts,
@@ -192,10 +191,9 @@ static void add_node_row(struct table *table, const struct facts *facts,
     table_cell(table, readiness_style(node), "%s", node->leader ? leader : other);
     table_cell(table, STYLE_BOLD, "%s", node->name);
     table_cell(table, node->leader ? STYLE_BOLD : STYLE_DIM, "%s",
-               node->leader                  ? "leader"
-               : node->kind != NODE_KIND_HSM ? node_kind_name(node->kind)
-               : is_joining(node)            ? "joining"
-                                             : "");
+               standing_text(node)[0] != '\0' || node->kind == NODE_KIND_HSM
+                   ? standing_text(node)
+                   : node_kind_name(node->kind));
     table_cell(table, readiness_style(node), "%s", readiness_text(node));
     cell_round_trip(table, node);
     if (facts_answered(node)) {
@@ -207,7 +205,7 @@ static void add_node_row(struct table *table, const struct facts *facts,
     table_cell(table, STYLE_DIM, "%s", node->address);
 }
 
-static void print_nodes(const struct facts *facts, const struct output *output)
+static void print_nodes(const struct facts *facts, uint64_t nodes, const struct output *output)
 {
     static const char *const heads[] = {"", "", "", "", ">", ">", "", "", "", NULL};
     struct table table;
@@ -217,6 +215,9 @@ static void print_nodes(const struct facts *facts, const struct output *output)
     for (unsigned i = 0; i < facts->node_count; i++) {
         const struct facts_node *node = &facts->nodes[i];
 
+        if ((nodes & FACTS_BIT(i)) == 0) {
+            continue;
+        }
         if (region == NULL || strcmp(region, node->region) != 0) {
             region = node->region;
             table_line(&table, STYLE_BOLD, region);
@@ -224,6 +225,74 @@ static void print_nodes(const struct facts *facts, const struct output *output)
         add_node_row(&table, facts, node, output);
     }
     table_print(&table, output, 2, false);
+}
+
+/* Say why a replica is not ready. */
+static const char *trouble_text(const struct facts_node *node)
+{
+    if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
+        return "disk stalled";
+    }
+    if (node->condition.catching_up) {
+        return "catching up";
+    }
+    if (node->state != FACTS_READY || node->left_out) {
+        return readiness_text(node);
+    }
+    return facts_is_joining(node) ? "joining" : "cut off";
+}
+
+/* The replicas that are not ready come first, because a long list loses its end. */
+static void add_replicas_row(struct table *table, const struct facts *facts, uint64_t nodes,
+                             uint64_t ready)
+{
+    const struct facts_node *nearest = &facts->nodes[__builtin_ctzll(ready != 0 ? ready : nodes)];
+    const struct facts_node *oldest = nearest;
+    struct roster names = {0};
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if ((nodes & ~ready & FACTS_BIT(i)) != 0) {
+            roster_add(&names, "%s (%s)", facts->nodes[i].name, trouble_text(&facts->nodes[i]));
+        }
+    }
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+
+        if ((ready & FACTS_BIT(i)) != 0) {
+            roster_add(&names, "%s", node->name);
+            nearest = node->round_trip_ms < nearest->round_trip_ms ? node : nearest;
+        }
+        if ((nodes & FACTS_BIT(i)) != 0 && facts_answered(node) &&
+            node->revision < oldest->revision) {
+            oldest = node;
+        }
+    }
+    table_cell(table, STYLE_BOLD, "%s", nearest->region);
+    table_cell(table,
+               ready == nodes ? STYLE_GOOD
+               : ready != 0   ? STYLE_WARN
+                              : STYLE_BAD,
+               "%u of %u", facts_count(ready), facts_count(nodes));
+    cell_round_trip(table, nearest);
+    cell_lag(table, facts, oldest);
+    table_cell(table, STYLE_PLAIN, "%s", names.text);
+}
+
+static void print_replicas(const struct facts *facts, const struct outlook *outlook,
+                           const struct output *output)
+{
+    static const char *const heads[] = {"replicas in", ">ready", ">nearest", ">",
+                                        "most lag",    "nodes",  NULL};
+    struct table table;
+
+    table_init(&table, heads);
+    for (uint64_t left = outlook->replicas; left != 0;) {
+        uint64_t nodes = left & facts_region(facts, facts_first_region(facts, left));
+
+        add_replicas_row(&table, facts, nodes, nodes & outlook->replicas_ready);
+        left &= ~nodes;
+    }
+    table_print(&table, output, 0, true);
 }
 
 static void print_partitions(const struct facts *facts, const struct output *output)
@@ -263,14 +332,16 @@ print_line(const struct output *output, enum output_style style, const char *for
     }
 }
 
-static void print_findings(const struct findings *findings, const struct output *output)
+static void print_findings(const struct facts *facts, const struct findings *findings,
+                           const struct output *output)
 {
     for (unsigned i = 0; i < findings->count; i++) {
-        const struct finding *finding = &findings->all[i];
+        struct finding entry;
 
-        if (finding->kind != FINDING_VERSIONS) { /* The versions have a line already. */
-            print_line(output, finding->level == FINDING_CRITICAL ? STYLE_BAD : STYLE_WARN,
-                       "%s: %s", finding->what, finding->advice);
+        /* The versions have a line already. */
+        if (digest_entry(facts, findings, i, &entry) && entry.kind != FINDING_VERSIONS) {
+            print_line(output, entry.level == FINDING_CRITICAL ? STYLE_BAD : STYLE_WARN, "%s: %s",
+                       entry.what, entry.advice);
         }
     }
 }
@@ -297,9 +368,17 @@ void status_view_print(const struct facts *facts, const struct verdict *verdict,
     print_line(output, STYLE_DIM, "%s", text);
     status_view_post_quantum(facts, text);
     print_line(output, STYLE_DIM, "%s", text);
-    print_findings(&verdict->findings, output);
+    facts_placement(facts, text);
+    print_line(output, STYLE_DIM, "%s", text);
+    print_findings(facts, &verdict->findings, output);
     (void)fputc('\n', output->out);
-    print_nodes(facts, output);
+    if (facts->node_count > DIGEST_ROWS_MAX && verdict->outlook.replicas != 0) {
+        print_nodes(facts, ~verdict->outlook.replicas, output);
+        (void)fputc('\n', output->out);
+        print_replicas(facts, &verdict->outlook, output);
+    } else {
+        print_nodes(facts, facts_all(facts), output);
+    }
     (void)fputc('\n', output->out);
     print_partitions(facts, output);
 }
@@ -316,10 +395,8 @@ void status_view_print_nodes(const struct facts *facts, const struct output *out
 
         table_cell(&table, STYLE_BOLD, "%s", node->name);
         table_cell(&table, STYLE_PLAIN, "%s", node->region);
-        table_cell(&table, STYLE_PLAIN, "%s%s", node_kind_name(node->kind),
-                   node->leader       ? ", leader"
-                   : is_joining(node) ? ", joining"
-                                      : "");
+        table_cell(&table, STYLE_PLAIN, "%s%s%s", node_kind_name(node->kind),
+                   standing_text(node)[0] != '\0' ? ", " : "", standing_text(node));
         table_cell(&table, readiness_style(node), "%s", readiness_text(node));
         cell_round_trip(&table, node);
         table_cell(&table, STYLE_DIM, "%s", node->address);
@@ -390,7 +467,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
     }
     return json_pack(
         "{s:o, s:s, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, s:o, s:o, "
-        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I}",
+        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I, s:i, s:i}",
         "cluster", cli_json_text(facts->cluster), "health", verdict_health_name(verdict->health),
         "verdict", cli_json_text(verdict->headline), "voters", (int)outlook->voters, "voters_alive",
         (int)outlook->answering, "revision", (json_int_t)facts->revision, "term",
@@ -407,5 +484,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
         "store_bytes_max", (json_int_t)facts->store_size_max, "owner_ends_unix_s",
         cli_json_nonzero(facts->owner_ends_unix_s), "findings",
         faults_json(facts, &verdict->findings), "preferred", preferred_json(facts),
-        "repair_after_s", (json_int_t)facts->repair_after_s);
+        "repair_after_s", (json_int_t)facts->repair_after_s, "replicas",
+        (int)facts_count(outlook->replicas), "replicas_ready",
+        (int)facts_count(outlook->replicas_ready));
 }

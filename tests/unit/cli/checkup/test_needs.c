@@ -66,6 +66,23 @@ START_TEST(the_advised_nodes_give_a_layout_that_survives_each_region)
 }
 END_TEST
 
+START_TEST(a_replica_is_a_place_for_the_keys_and_can_be_promoted)
+{
+    struct facts_node *replica = &facts.cluster.nodes[2];
+
+    lay_out("aab");
+    replica->kind = NODE_KIND_REPLICA;
+    replica->voter = false;
+    replica->standby = true;
+    ck_assert_int_eq(judge("third_place"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.what, "region a takes 2 of 2 voters"));
+    ck_assert_str_eq(result.commands[0], "quadhsm node promote NAME");
+    facts.cluster.nodes[1].region[0] = 'b';
+    ck_assert_int_eq(judge("third_place"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.commands[0], "--witness"));
+}
+END_TEST
+
 START_TEST(a_third_place_counts_only_while_it_votes)
 {
     lay_out("abC");
@@ -140,6 +157,7 @@ TEST_MAIN()
     tcase_add_loop_test(tests, the_advised_nodes_give_a_layout_that_survives_each_region, 0,
                         (int)(sizeof layouts / sizeof layouts[0]));
     tcase_add_test(tests, a_third_place_counts_only_while_it_votes);
+    tcase_add_test(tests, a_replica_is_a_place_for_the_keys_and_can_be_promoted);
     tcase_add_test(tests, a_backup_is_recent_as_long_as_the_status_accepts_it);
     tcase_add_test(tests, an_unknown_fact_gives_its_reason_and_no_command);
     tcase_add_test(tests, one_exposed_unlock_key_is_a_lack_and_a_witness_has_none);

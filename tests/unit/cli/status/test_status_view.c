@@ -561,6 +561,70 @@ START_TEST(sizes_are_readable)
 }
 END_TEST
 
+/* Add replicas in 20 further regions to the facts. Every second one is dead. */
+static void grow(unsigned count)
+{
+    for (unsigned i = view.node_count; i < count; i++) {
+        struct facts_node *node = &view.nodes[view.node_count++];
+        bool runs = i % 2 == 0;
+
+        *node = (struct facts_node){.kind = NODE_KIND_REPLICA,
+                                    .standby = true,
+                                    .connected = runs,
+                                    .state = runs ? FACTS_READY : FACTS_UNREACHABLE,
+                                    .round_trip_ms = runs ? 100.0 - i : -1,
+                                    .revision = 4711};
+        (void)snprintf(node->name, sizeof(node->name), "hsm-%02u", i);
+        (void)snprintf(node->region, sizeof(node->region), "region-%02u", (i - NODES) / 3);
+        (void)snprintf(node->version, sizeof(node->version), "%s", i == 8 ? "0.1.0" : "0.2.0");
+    }
+}
+
+START_TEST(the_largest_cluster_fits_a_screen_while_half_of_it_is_down)
+{
+    static const char *const parts[] = {
+        "degraded: 4 of 5 voters, delta unreachable, 30 replicas do not answer, hsm-10 cut off, "
+        "can lose 1 more; 28 of 59 replicas ready\n",
+        "\nversions: 0.2.0 on 58 nodes, 0.1.0 on hsm-08\n",
+        "\nthe leader prefers east, west; repair replaces a voter after 10m\n",
+        "hsm-37 and 13 more): for each, start quadhsmd there",
+        "1 of 3  92.0 ms  +-0.00  11 behind  hsm-09 (unreachable), hsm-10 (cut off), hsm-08\n",
+    };
+    char *preferred[] = {text_of("east"), text_of("west")};
+    char *text = NULL;
+    size_t size = 0, lines = 0;
+    struct output output = {.out = open_memstream(&text, &size)};
+
+    state.preferred = preferred;
+    state.n_preferred = 2;
+    state.repair_after_s = 600;
+    lose("delta");
+    (void)judge();
+    grow(NODES_MAX);
+    view.nodes[10].connected = false;
+    view.nodes[10].revision = 4700;
+    verdict_judge(&view, &verdict_default_limits, &judged);
+    status_view_print(&view, &judged, &output);
+    ck_assert_int_eq(fclose(output.out), 0);
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        ck_assert_msg(strstr(text, parts[i]) != NULL, "missing: %s", parts[i]);
+    }
+    for (size_t i = 0; i < size; i++) {
+        lines += text[i] == '\n';
+    }
+    ck_assert_uint_le(lines, 45);
+    free(text);
+}
+END_TEST
+
+START_TEST(a_witness_stays_with_the_other_nodes_of_its_region)
+{
+    nodes[2].region = text_of("east");
+    (void)judge();
+    ck_assert_str_eq(view.nodes[2].name, "omega");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("status_view");
@@ -594,6 +658,8 @@ TEST_MAIN()
     tcase_add_test(tcase, json_has_what_the_text_has);
     tcase_add_test(tcase, more_nodes_and_partitions_than_there_can_be_are_left_out);
     tcase_add_test(tcase, sizes_are_readable);
+    tcase_add_test(tcase, the_largest_cluster_fits_a_screen_while_half_of_it_is_down);
+    tcase_add_test(tcase, a_witness_stays_with_the_other_nodes_of_its_region);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
