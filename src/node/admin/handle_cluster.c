@@ -91,7 +91,9 @@ static QH_RESULT add_leaving(const struct control *control, const struct directo
                              const struct replica_status *status, Quadhsm__ClusterState *state)
 {
     for (unsigned i = 0; i < status->peer_count; i++) {
-        struct directory_node node = {.raft_id = status->peers[i].id};
+        struct directory_node node = {.raft_id = status->peers[i].id,
+                                      .kind = status->peers[i].standby ? NODE_KIND_REPLICA
+                                                                       : NODE_KIND_HSM};
         Quadhsm__ClusterNode *leaving;
 
         if (!directory_is_removed(directory, node.raft_id)) {
@@ -106,6 +108,22 @@ static QH_RESULT add_leaving(const struct control *control, const struct directo
         state->nodes[state->n_nodes++] = leaving;
     }
     return QH_OK;
+}
+
+static int rank_of(const Quadhsm__ClusterNode *node)
+{
+    return node->leader ? 0 : node->voter ? 1 : node->self ? 2 : !node->connected ? 3 : 4;
+}
+
+/* Released commands judge only the first RELEASED_NODES_MAX nodes. They need the leader and the
+ * voters for their verdict, and should then see the replicas that have a fault. */
+static int compare_nodes(const void *left, const void *right)
+{
+    const Quadhsm__ClusterNode *a = *(Quadhsm__ClusterNode *const *)left;
+    const Quadhsm__ClusterNode *b = *(Quadhsm__ClusterNode *const *)right;
+
+    return rank_of(a) != rank_of(b) ? rank_of(a) - rank_of(b)
+                                    : (a->raft_id > b->raft_id) - (a->raft_id < b->raft_id);
 }
 
 static Quadhsm__PartitionInfo *make_partition(const struct view *view,
@@ -163,6 +181,9 @@ static QH_RESULT fill_lists(const struct request *request, const struct director
     }
     if (add_leaving(request->node->control, directory, status, state) != QH_OK) {
         return QH_ENOMEM;
+    }
+    if (state->n_nodes > RELEASED_NODES_MAX) {
+        qsort(state->nodes, state->n_nodes, sizeof(Quadhsm__ClusterNode *), compare_nodes);
     }
     for (unsigned i = 0; i < directory->partition_count; i++) {
         Quadhsm__PartitionInfo *info;

@@ -122,6 +122,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
 
     replica_status(control_replica(node->control), &status);
     state->raft_id = status.id;
+    wire_kind_set(&state->base, observe_own_kind(node, status.id));
     state->leading = status.leading;
     state->term = status.term;
     state->revision = status.revision;

@@ -26,6 +26,20 @@ bool observe_disk_stalled(const struct node *node, const struct sample *sample)
     return node_is_stalled(node);
 }
 
+enum node_kind observe_own_kind(const struct node *node, uint64_t raft_id)
+{
+    const struct directory *directory;
+    const struct directory_node *record;
+    enum node_kind kind;
+
+    view_enter();
+    directory = view_directory(node->view);
+    record = directory != NULL ? directory_node(directory, raft_id) : NULL;
+    kind = record != NULL ? record->kind : node->config->kind;
+    view_leave();
+    return kind;
+}
+
 /* ---- The members. */
 
 static enum facts_state own_state(const struct node *node, bool drained)
@@ -95,6 +109,7 @@ static void add_member(const struct node *node, const struct sample *sample,
     bool self = peer->id == status->id;
 
     *member = (struct facts_node){
+        .kind = peer->standby ? NODE_KIND_REPLICA : NODE_KIND_HSM, /* unless it has a record */
         .voter = peer->voter,
         .standby = !peer->voter,
         .relayed = peer->unlinked,
@@ -206,11 +221,13 @@ static void gather(const struct node *node, const struct sample *sample, struct 
 QH_RESULT observe_cluster(const struct node *node, const struct sample *sample,
                           struct observation **ret_observation)
 {
-    struct observation *observation = calloc(1, sizeof *observation);
+    struct observation *observation = malloc(sizeof *observation);
 
     if (observation == NULL) {
         return QH_ENOMEM;
     }
+    /* Most of the room for findings stays unused, so it is not cleared. */
+    memset(&observation->facts, 0, sizeof observation->facts);
     gather(node, sample, &observation->facts);
     verdict_judge(&observation->facts, &verdict_default_limits, &observation->verdict);
     *ret_observation = observation;

@@ -20,6 +20,9 @@ bool observe_hangs(const struct sample *sample);
 /* Returns true if this node's disk has stalled. A scrape must not touch the disk then. */
 bool observe_disk_stalled(const struct node *node, const struct sample *sample);
 
+/* Returns the kind in the record of this node, or the configured kind while it has no record. */
+enum node_kind observe_own_kind(const struct node *node, uint64_t raft_id);
+
 /* Errors: QH_ENOMEM. Owns: free() of *ret_observation. */
 QH_RESULT observe_cluster(const struct node *node, const struct sample *sample,
                           struct observation **ret_observation);

@@ -17,7 +17,7 @@
 struct member {
     uint64_t id;
     char name[NODE_NAME_LENGTH_MAX + 1];
-    bool voter;
+    bool joined, voter;
     bool reachable;      /* the state that was last logged */
     bool stalled;        /* its disk, as last logged */
     uint64_t differs_ms; /* since when the real state differs from @reachable, or 0 */
@@ -173,6 +173,24 @@ static void forget_removed(struct events *events, const struct replica_status *s
     }
 }
 
+static bool has_joined(const struct replica_peer_status *peer)
+{
+    return peer->voter || peer->standby;
+}
+
+static void look_at_role(struct events *events, struct member *member,
+                         const struct replica_peer_status *peer)
+{
+    if (events->known && !member->joined) {
+        tell_joined(events, member->name);
+    } else if (events->known && peer->voter != member->voter) {
+        log_info("a node has %s: peer=%s", peer->voter ? "got a vote" : "lost its vote",
+                 member->name);
+    }
+    member->joined = true;
+    member->voter = peer->voter;
+}
+
 static void add_members(struct events *events, const struct replica_status *status)
 {
     for (unsigned i = 0; i < status->peer_count; i++) {
@@ -186,11 +204,9 @@ static void add_members(struct events *events, const struct replica_status *stat
             member = &events->members[events->count++];
             *member = (struct member){.id = peer->id, .reachable = true};
             memcpy(member->name, peer->name, sizeof member->name);
-            member->voter = peer->voter && !events->known;
         }
-        if (member != NULL && peer->voter && !member->voter) {
-            member->voter = true;
-            tell_joined(events, member->name);
+        if (member != NULL && has_joined(peer)) {
+            look_at_role(events, member, peer);
         }
     }
 }
@@ -204,12 +220,12 @@ static void tell_generation(const struct replica_status *status)
 {
     unsigned long long generation = status->generation;
     bool restored = generation % RESTORED_GENERATIONS == 0;
-    unsigned voters = 0;
+    unsigned members = 0;
 
     for (unsigned i = 0; i < status->peer_count; i++) {
-        voters += status->peers[i].voter ? 1u : 0u;
+        members += has_joined(&status->peers[i]) ? 1u : 0u;
     }
-    if (generation > 1 && voters == 1) {
+    if (generation > 1 && members == 1) {
         log_event(LOG_LEVEL_WARNING,
                   restored ? LOG_EVENT_CLUSTER_RESTORED : LOG_EVENT_CLUSTER_RECOVERED,
                   LOG_FIELDS(LOG_NUMBER("generation", generation)),
@@ -230,7 +246,7 @@ static void run(struct job *job)
 
     replica_status(replica, &status);
     self = membership_find_peer(&status, status.id);
-    if (self == NULL || !self->voter) { /* a joining node is still learning the membership */
+    if (self == NULL || !has_joined(self)) { /* a joining node is still learning the membership */
         events->known = false;
         events->count = 0;
         return;
@@ -243,8 +259,14 @@ static void run(struct job *job)
     add_members(events, &status);
     events->known = true;
     for (unsigned i = 0; i < events->count; i++) {
-        look_at_member(job, &status, &events->members[i]);
-        look_at_disk(job, &status, &events->members[i]);
+        const struct replica_peer_status *peer =
+            membership_find_peer(&status, events->members[i].id);
+
+        /* A replica that loses the voters would report all other replicas as lost. */
+        if (peer != NULL && !peer->unlinked) {
+            look_at_member(job, &status, &events->members[i]);
+            look_at_disk(job, &status, &events->members[i]);
+        }
     }
 }
 

@@ -7,12 +7,17 @@
 
 #include "base/html.h"
 #include "base/version.h"
+#include "health/digest.h"
+#include "health/links.h"
 #include "node/control/observe.h"
 #include "node/metrics/page_chart.h"
 #include "node/metrics/page_style.h"
 #include "node/metrics/recent.h"
 
 #define REFRESH_S 10u
+#define REGIONS_NAMED_MAX                                                   \
+    5u /* With more regions, those whose loss changes nothing share a line. \
+        */
 
 struct page {
     FILE *out;
@@ -20,6 +25,7 @@ struct page {
     const struct sample *sample;
     const struct facts *facts;
     const struct verdict *verdict;
+    struct links links;
 };
 
 static void put(const struct page *page, const char *markup)
@@ -50,10 +56,15 @@ static void put_findings(const struct page *page)
     const struct findings *findings = &page->verdict->findings;
 
     for (unsigned i = 0; i < findings->count; i++) {
+        struct finding entry;
+
+        if (!digest_entry(page->facts, findings, i, &entry)) {
+            continue;
+        }
         put(page, "<li><b>");
-        html_text(page->out, findings->all[i].what);
+        html_text(page->out, entry.what);
         put(page, "</b>: ");
-        put_advice(page, findings->all[i].advice);
+        put_advice(page, entry.advice);
         put(page, "</li>");
     }
 }
@@ -77,7 +88,10 @@ static void put_banner(const struct page *page)
         text = "The cluster needs an operator";
     } else if (verdict->health == VERDICT_DEGRADED) {
         style = "warn";
-        text = "Everything works, with less in reserve";
+        text = verdict->outlook.replicas_ready != verdict->outlook.replicas &&
+                       verdict->outlook.answering == verdict->outlook.voters
+                   ? "Keys can be used and changed, but not every replica is ready"
+                   : "Everything works, with less in reserve";
     } else if (verdict->level == FINDING_WARNING) {
         style = "warn";
         text = "Everything works, but something needs attention";
@@ -125,11 +139,21 @@ static void put_regions(const struct page *page)
         [OUTLOOK_KEYS] = "keys can be used but not changed",
         [OUTLOOK_NOTHING] = "no key can be used",
     };
+    const struct outlook *outlook = &page->verdict->outlook;
+    unsigned harmless = 0;
 
-    for (unsigned i = 0; i < page->verdict->outlook.region_count; i++) {
+    for (unsigned i = 0; i < outlook->region_count; i++) {
+        if (outlook->region_count > REGIONS_NAMED_MAX && outlook->regions[i].rest == outlook->now) {
+            harmless++;
+            continue;
+        }
         put(page, "<li>Without region <b>");
-        html_text(page->out, page->verdict->outlook.regions[i].name);
-        (void)fprintf(page->out, "</b>, %s.</li>", rests[page->verdict->outlook.regions[i].rest]);
+        html_text(page->out, outlook->regions[i].name);
+        (void)fprintf(page->out, "</b>, %s.</li>", rests[outlook->regions[i].rest]);
+    }
+    if (harmless > 0) {
+        (void)fprintf(page->out, "<li>Without <b>any %s</b> region, %s.</li>",
+                      harmless < outlook->region_count ? "other" : "one", rests[outlook->now]);
     }
 }
 
@@ -142,14 +166,22 @@ static void put_tag(const struct page *page, bool applies, const char *style, co
     }
 }
 
-static void put_state(const struct page *page, const struct facts_node *node)
+/* @well is the markup for a node that is heard. */
+static void put_state(const struct page *page, const struct facts_node *node, const char *well)
 {
-    if (!node->connected) {
+    uint64_t bit = FACTS_BIT(node - page->facts->nodes);
+
+    if ((page->links.hidden & bit) != 0) {
+        put(page, " <small>not known here</small>");
+        return;
+    }
+    if (node->relayed ? (page->links.heard & bit) == 0 : !node->connected) {
         put_tag(page, true, "bad", "not heard");
         return;
     }
-    put(page, node->leader ? "<span class=\"tag good\">leader</span>" : "answers");
-    put_tag(page, !node->voter, "warn", "joins");
+    put(page, well);
+    put_tag(page, facts_is_joining(node), "warn", "joins");
+    put_tag(page, facts_is_demoting(node), "warn", "still votes");
     put_tag(page, node->state == FACTS_LOCKED, "warn", "locked");
     put_tag(page, node->condition.catching_up, "warn", "catching up");
     put_tag(page, node->disk_blocks || node->condition.disk_wait_ms > 0, "bad", "disk stalled");
@@ -169,7 +201,10 @@ static void put_node(const struct page *page, const struct facts_node *node)
     put(page, "</th><td>");
     html_text(page->out, node->region);
     put(page, "</td><td>");
-    put_state(page, node);
+    put_state(page, node,
+              node->leader    ? "<span class=\"tag good\">leader</span>"
+              : node->relayed ? "answers the voters"
+                              : "answers");
     put(page, "</td><td class=\"number\">");
     if (node->self) {
         put(page, "this node");
@@ -179,14 +214,75 @@ static void put_node(const struct page *page, const struct facts_node *node)
     put(page, "</td></tr>");
 }
 
-static void put_nodes(const struct page *page)
+/* Take the nodes of the first region out of the set @left. */
+static uint64_t take_region(const struct page *page, uint64_t *left)
 {
-    put(page, "<section><h2>Nodes</h2><table><thead><tr><th>Node</th><th>Region</th><th>State</th>"
-              "<th class=\"number\">Round trip</th></tr></thead><tbody>");
-    for (unsigned i = 0; i < page->facts->node_count; i++) {
-        put_node(page, &page->facts->nodes[i]);
+    uint64_t nodes = *left & facts_region(page->facts, facts_first_region(page->facts, *left));
+
+    *left &= ~nodes;
+    return nodes;
+}
+
+static void put_replicas_row(const struct page *page, uint64_t nodes)
+{
+    uint64_t ready = nodes & page->verdict->outlook.replicas_ready;
+
+    put(page, "<tr><th scope=\"row\">");
+    html_text(page->out, facts_first_region(page->facts, nodes));
+    put(page, "</th><td>");
+    for (uint64_t left = nodes; left != 0; left &= left - 1) {
+        const struct facts_node *node = &page->facts->nodes[__builtin_ctzll(left)];
+
+        put(page, "<span class=\"replica\">");
+        html_text(page->out, node->name);
+        put_state(page, node, node->self ? " <small>this node</small>" : "");
+        put(page, "</span> ");
+    }
+    if ((nodes & page->links.hidden) != 0) {
+        put(page, "</td><td></td></tr>");
+        return;
+    }
+    (void)fprintf(page->out, "</td><td class=\"number %s\">%u of %u</td></tr>",
+                  ready == nodes ? "good"
+                  : ready != 0   ? "warn"
+                                 : "bad",
+                  facts_count(ready), facts_count(nodes));
+}
+
+static void put_replicas(const struct page *page, uint64_t replicas)
+{
+    put(page, "<section><h2>Replicas</h2><table><thead><tr><th>Region</th><th>Nodes</th>"
+              "<th class=\"number\">Ready</th></tr></thead><tbody>");
+    while (replicas != 0) {
+        put_replicas_row(page, take_region(page, &replicas));
     }
     put(page, "</tbody></table></section>");
+}
+
+static void put_nodes(const struct page *page)
+{
+    uint64_t replicas =
+        page->facts->node_count > DIGEST_ROWS_MAX ? page->verdict->outlook.replicas : 0;
+    char placement[FACTS_TEXT_ROOM];
+
+    put(page, replicas != 0 ? "<section><h2>Voters" : "<section><h2>Nodes");
+    facts_placement(page->facts, placement);
+    if (placement[0] != '\0') {
+        put(page, " <small>");
+        html_text(page->out, placement);
+        put(page, "</small>");
+    }
+    put(page, "</h2><table><thead><tr><th>Node</th><th>Region</th><th>State</th>"
+              "<th class=\"number\">Round trip</th></tr></thead><tbody>");
+    for (uint64_t left = facts_all(page->facts) & ~replicas; left != 0;) {
+        for (uint64_t nodes = take_region(page, &left); nodes != 0; nodes &= nodes - 1) {
+            put_node(page, &page->facts->nodes[__builtin_ctzll(nodes)]);
+        }
+    }
+    put(page, "</tbody></table></section>");
+    if (replicas != 0) {
+        put_replicas(page, replicas);
+    }
 }
 
 /* ---- Recent events. */
@@ -287,6 +383,7 @@ QH_RESULT page_make(const struct node *node, const struct sample *sample, const 
     }
     page.facts = &observation->facts;
     page.verdict = &observation->verdict;
+    links_find(page.facts, &page.links);
     page.out = open_memstream(&base, &size);
     if (page.out != NULL) {
         put_all(&page, trend);

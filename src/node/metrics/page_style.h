@@ -25,6 +25,7 @@
     ".number{padding-right:0;text-align:right;font-variant-numeric:tabular-nums}"                 \
     ".tag{padding:0 .45rem;border:1px solid;border-radius:1rem;font-size:.85rem;"                 \
     "white-space:nowrap}small{color:var(--faint);font-weight:400}"                                \
+    ".replica{display:inline-block;margin-right:1rem}"                                            \
     ".charts{display:grid;grid-template-columns:repeat(auto-fit,minmax(17rem,1fr));gap:1.5rem}"   \
     "figure{margin:0}figcaption{font-weight:600}"                                                 \
     "svg{display:block;width:100%;height:7rem}"                                                   \

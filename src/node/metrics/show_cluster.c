@@ -100,6 +100,25 @@ static void show_faults(const struct show *show)
     promtext_value(show->text, status->differs, "fault", "differs", NULL);
 }
 
+/* A replica has no series for other replicas, so the series of a cluster grow linearly with its
+ * nodes. The voters have them all. */
+static bool is_unlinked(const struct replica_status *status, uint64_t id)
+{
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].id == id) {
+            return status->peers[i].unlinked;
+        }
+    }
+    return false;
+}
+
+static void show_peer(const struct show *show, const struct replica_peer_status *peer, double value)
+{
+    if (!peer->unlinked) {
+        promtext_value(show->text, value, "member", peer->name, NULL);
+    }
+}
+
 static void show_reached(const struct show *show, const struct directory *directory)
 {
     const struct replica_status *status = &show->sample->status;
@@ -110,6 +129,9 @@ static void show_reached(const struct show *show, const struct directory *direct
         const struct directory_node *node =
             directory != NULL ? directory_node(directory, status->peers[i].id) : NULL;
 
+        if (status->peers[i].unlinked) {
+            continue;
+        }
         promtext_value(show->text, show->sample->hears[i], "member", status->peers[i].name,
                        "region", node != NULL ? node->region : "", "role",
                        node_kind_name(node != NULL ? node->kind : NODE_KIND_HSM), NULL);
@@ -124,8 +146,7 @@ static void show_clocks(const struct show *show)
                     "How far the member's clock is ahead of this node's.");
     for (unsigned i = 0; i < status->peer_count; i++) {
         if (status->peers[i].clock_known) {
-            promtext_value(show->text, (double)status->peers[i].clock_ms / 1000, "member",
-                           status->peers[i].name, NULL);
+            show_peer(show, &status->peers[i], (double)status->peers[i].clock_ms / 1000);
         }
     }
     promtext_single(show->text, "quadhsm_clock_error_seconds", PROMTEXT_GAUGE,
@@ -141,8 +162,7 @@ static void show_round_trips(const struct show *show)
                     "Time of a round trip between this node and the member, as TCP measures it.");
     for (unsigned i = 0; i < status->peer_count; i++) {
         if (status->peers[i].round_trip_us != 0) {
-            promtext_value(show->text, (double)status->peers[i].round_trip_us / 1e6, "member",
-                           status->peers[i].name, NULL);
+            show_peer(show, &status->peers[i], (double)status->peers[i].round_trip_us / 1e6);
         }
     }
 }
@@ -152,21 +172,22 @@ static void show_member_states(const struct show *show, const struct directory *
     const struct replica_status *status = &show->sample->status;
 
     promtext_family(show->text, "quadhsm_member_voter", PROMTEXT_GAUGE,
-                    "1 if the member votes; 0 while it joins.");
+                    "1 if the member votes; 0 for a replica, and while it joins.");
     for (unsigned i = 0; i < status->peer_count; i++) {
-        promtext_value(show->text, status->peers[i].voter, "member", status->peers[i].name, NULL);
+        show_peer(show, &status->peers[i], status->peers[i].voter);
     }
     promtext_family(show->text, "quadhsm_member_disk_low", PROMTEXT_GAUGE,
                     "1 if the member's disk is almost full.");
     for (unsigned i = 0; i < status->peer_count; i++) {
-        promtext_value(show->text, status->peers[i].space_few, "member", status->peers[i].name,
-                       NULL);
+        show_peer(show, &status->peers[i], status->peers[i].space_few);
     }
     promtext_family(show->text, "quadhsm_member_drained", PROMTEXT_GAUGE,
                     "1 if an operator told clients to use the other nodes.");
     for (unsigned i = 0; directory != NULL && i < directory->node_count; i++) {
-        promtext_value(show->text, directory->nodes[i].drained, "member", directory->nodes[i].name,
-                       NULL);
+        if (!is_unlinked(status, directory->nodes[i].raft_id)) {
+            promtext_value(show->text, directory->nodes[i].drained, "member",
+                           directory->nodes[i].name, NULL);
+        }
     }
 }
 
@@ -184,9 +205,8 @@ static void show_followers(const struct show *show)
         if (match == 0) {
             continue; /* It has not answered this leader yet. */
         }
-        promtext_value(show->text,
-                       status->last_index > match ? (double)(status->last_index - match) : 0,
-                       "member", status->peers[i].name, NULL);
+        show_peer(show, &status->peers[i],
+                  status->last_index > match ? (double)(status->last_index - match) : 0);
     }
 }
 

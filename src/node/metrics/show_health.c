@@ -70,14 +70,14 @@ static void show_conditions(struct promtext *text, const struct facts *facts)
     promtext_family(text, "quadhsm_member_disk_wait_seconds", PROMTEXT_GAUGE,
                     "Age of the member's oldest unfinished write if its disk has stalled, or 0.");
     for (const struct facts_node *node = facts->nodes; node < end; node++) {
-        if (node->condition.known) {
+        if (node->condition.known && !node->relayed) {
             promtext_value(text, node->condition.disk_wait_ms / 1000.0, "member", node->name, NULL);
         }
     }
     promtext_family(text, "quadhsm_member_catch_up_ratio", PROMTEXT_GAUGE,
                     "Progress of a member that is catching up, from 0 to 1.");
     for (const struct facts_node *node = facts->nodes; node < end; node++) {
-        if (node->condition.catching_up) {
+        if (node->condition.catching_up && !node->relayed) {
             promtext_value(text, node->condition.catch_up_percent / 100.0, "member", node->name,
                            NULL);
         }
@@ -85,7 +85,7 @@ static void show_conditions(struct promtext *text, const struct facts *facts)
     promtext_family(text, "quadhsm_member_catch_up_left_seconds", PROMTEXT_GAUGE,
                     "Estimate of the time until the member has caught up.");
     for (const struct facts_node *node = facts->nodes; node < end; node++) {
-        if (node->condition.catching_up && node->condition.catch_up_left_s > 0) {
+        if (node->condition.catching_up && node->condition.catch_up_left_s > 0 && !node->relayed) {
             promtext_value(text, node->condition.catch_up_left_s, "member", node->name, NULL);
         }
     }

@@ -111,7 +111,7 @@ void show_node(const struct show *show)
     promtext_family(show->text, "quadhsm_node_info", PROMTEXT_GAUGE,
                     "The node's name, region and role; always 1.");
     promtext_value(show->text, 1, "node", config->node, "region", config->region, "role",
-                   node_kind_name(config->kind), NULL);
+                   node_kind_name(observe_own_kind(show->node, show->sample->status.id)), NULL);
     show_state(show);
     show_age(show);
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "tests/unit/fixture/node_fixture.h"
+#include "wire/kind.h"
 
 #define STEPS 300u
 
@@ -15,7 +16,7 @@ static struct sample sample;
 static struct trend trend;
 static char *page;
 
-static void put_node(uint64_t raft_id, const char *name, const char *region, bool witness)
+static void put_node(uint64_t raft_id, const char *name, const char *region, enum node_kind kind)
 {
     struct replica_peer_status *peer = &sample.status.peers[sample.status.peer_count];
     struct record_key key = record_key_node(raft_id);
@@ -26,13 +27,14 @@ static void put_node(uint64_t raft_id, const char *name, const char *region, boo
     node.raft_id = raft_id;
     node.name = (char *)(uintptr_t)name;
     node.region = (char *)(uintptr_t)region;
-    node.witness = witness;
+    wire_kind_set(&node.base, kind);
     ck_assert_int_eq(
         record_seal(fixture.keyring, &key, (struct bytes){NULL, 0}, &node.base, &value), QH_OK);
     (void)fixture_put_plain(&key, buffer_bytes(value));
     buffer_free(&value);
     peer->id = raft_id;
-    peer->voter = true;
+    peer->voter = node_kind_votes(kind);
+    peer->standby = !peer->voter;
     peer->round_trip_us = (unsigned)raft_id * 430;
     (void)snprintf(peer->name, sizeof peer->name, "%s", name);
     sample.hears[sample.status.peer_count++] = true;
@@ -80,11 +82,11 @@ static void begin(void)
     sample = (struct sample){.taken_ms = clock_monotonic_ms(), .member = true};
     sample.status.id = 1;
     sample.status.leader = 3;
-    put_node(1, "alpha", "east", false);
-    put_node(2, "beta", "east", false);
-    put_node(3, "gamma", "west", false);
-    put_node(4, "delta", "west", false);
-    put_node(5, "omega", "north", true);
+    put_node(1, "alpha", "east", NODE_KIND_HSM);
+    put_node(2, "beta", "east", NODE_KIND_HSM);
+    put_node(3, "gamma", "west", NODE_KIND_HSM);
+    put_node(4, "delta", "west", NODE_KIND_HSM);
+    put_node(5, "omega", "north", NODE_KIND_WITNESS);
     name_cluster("payments");
     live_through_hours();
     recent_start();
@@ -224,6 +226,8 @@ static void make_metrics(void)
 
     free(page);
     promtext_init(&text);
+    show_node(&show);
+    show_cluster(&show);
     show_health(&show);
     promtext_add(&text, "", 1);
     ck_assert_int_eq(promtext_take(&text, &page, &size), QH_OK);
@@ -251,6 +255,56 @@ START_TEST(the_metrics_have_the_verdict_of_the_page)
     says("quadhsm_member_disk_wait_seconds{member=\"delta\"} 1.5\n");
     says("quadhsm_member_catch_up_ratio{member=\"delta\"} 0.25\n");
     says("quadhsm_member_catch_up_left_seconds{member=\"delta\"} 45\n");
+}
+END_TEST
+
+/* Fill the cluster with replicas in 20 further regions. */
+static void grow(unsigned count)
+{
+    for (unsigned i = sample.status.peer_count; i < count; i++) {
+        char name[32], region[32];
+
+        (void)snprintf(region, sizeof region, "region-%02u", i % 20);
+        (void)snprintf(name, sizeof name, "hsm-%02u", i);
+        put_node(i + 1, name, region, NODE_KIND_REPLICA);
+    }
+}
+
+START_TEST(a_large_cluster_has_a_row_for_the_replicas_of_each_region)
+{
+    grow(16);
+    make("sixteen");
+    says("hsm-15 <small>replica</small>");
+    grow(17);
+    make("seventeen");
+    does_not_say("<small>replica</small>");
+    grow(NODES_MAX);
+    make("large");
+    says("Everything works</p>");
+    says("Without <b>any one</b> region, keys can still be used and changed");
+    says("the leader prefers no region; repair is off");
+    for (unsigned i = 3; i < NODES_MAX; i++) {
+        sample.hears[i] = i % 6 > 3 || i % 7 < 2;
+    }
+    make("half");
+    says("<b>delta does not answer</b>");
+    says("replicas do not answer (hsm-06, hsm-09, ");
+    says("Without region <b>east</b>, keys can be used but not changed");
+    says("Without <b>any other</b> region");
+    does_not_say("replica hsm-09");
+}
+END_TEST
+
+START_TEST(a_replica_has_no_series_for_other_replicas)
+{
+    grow(7);
+    sample.status.id = 6;
+    sample.status.peers[6].unlinked = sample.status.peers[6].clock_known = true;
+    sample.status.peers[6].condition_known = true;
+    make_metrics();
+    says("quadhsm_health{health=\"healthy\"} 1\n");
+    says("role=\"replica\"} 1\n# HELP quadhsm_node_state"); /* It is configured as hsm. */
+    does_not_say("hsm-06");
 }
 END_TEST
 
@@ -307,6 +361,8 @@ TEST_MAIN()
     tcase_add_test(tcase, the_last_node_with_keys_is_not_promised_to_be_spare);
     tcase_add_test(tcase, the_conditions_of_members_are_named);
     tcase_add_test(tcase, the_metrics_have_the_verdict_of_the_page);
+    tcase_add_test(tcase, a_large_cluster_has_a_row_for_the_replicas_of_each_region);
+    tcase_add_test(tcase, a_replica_has_no_series_for_other_replicas);
     tcase_add_test(tcase, a_damaged_history_comes_first);
     tcase_add_test(tcase, names_are_no_markup);
     tcase_add_test(tcase, a_locked_node_has_a_page_too);
