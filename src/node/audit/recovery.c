@@ -8,7 +8,6 @@
 #include "hsm/audit_jump.h"
 #include "hsm/generation.h"
 #include "node/audit/details.h"
-#include "node/audit/own.h"
 #include "node/control/change_list_private.h"
 #include "node/control/recovered.h"
 #include "wire/frame.h"
@@ -118,11 +117,10 @@ QH_RESULT audit_recovery_put(struct change_list *list, const struct node *node)
     return err == QH_EEXIST ? QH_OK : err;
 }
 
-/* The event of the promotion brings that of the recovery along. */
+/* The event of the recovery also explains this change. */
 static QH_RESULT put_promotion(struct change_list *list, const struct node *node, uint64_t raft_id)
 {
     struct record_key own = record_key_node(raft_id);
-    char details[NODE_NAME_LENGTH_MAX + 32u];
     ProtobufCMessage *message;
     enum qh_err err = control_load_record(node->control, &own, &qhrec__node__descriptor, &message);
 
@@ -130,10 +128,9 @@ static QH_RESULT put_promotion(struct change_list *list, const struct node *node
         return err;
     }
     wire_kind_set(message, NODE_KIND_HSM);
-    (void)snprintf(details, sizeof details, "node=\"%s\" reason=recovery", node->config->node);
-    err = audit_own_update(list, node, &own, message, "node_promote", details);
+    err = change_update_record(list, node->control, &own, message);
     wire_message_free(message);
-    return err;
+    return err == QH_OK ? audit_recovery_put(list, node) : err;
 }
 
 static enum qh_err build(struct job *job, struct change_list *list)
