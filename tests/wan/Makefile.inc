@@ -7,6 +7,7 @@ WAN = \
 	tests/wan/run-names.sh \
 	tests/wan/run-disk.sh \
 	tests/wan/run-catch-up.sh \
+	tests/wan/run-status-replicas.sh \
 	tests/wan/run-status.sh \
 	tests/wan/run-client.sh \
 	tests/wan/run-network.sh
