@@ -97,6 +97,7 @@ check "the advice moves the voter's vote" has '^gamma does not answer: .*node pr
 if released=$("$top_srcdir/tests/lib/released-build.sh" 4bab16c); then
     check "a released command counts all voters" soon prints '^test  degraded: 2 of 3 voters' "$released/quadhsm" cluster status
     check "and knows the leader" has ' leader '
+    check "the nodes that it leaves out are dead replicas" soon counts 1 ' r[345] +joining ' "$released/quadhsm" cluster status
 fi
 node_kill beta
 check "replicas make no majority" soon fails_with 5 '^test  no quorum: keys usable, changes wait; 1 of 3' "$quadhsm" cluster status

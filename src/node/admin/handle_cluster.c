@@ -112,11 +112,11 @@ static QH_RESULT add_leaving(const struct control *control, const struct directo
 
 static int rank_of(const Quadhsm__ClusterNode *node)
 {
-    return node->leader ? 0 : node->voter ? 1 : node->self ? 2 : !node->connected ? 3 : 4;
+    return node->leader ? 0 : node->voter ? 1 : node->self ? 2 : node->connected ? 3 : 4;
 }
 
 /* Released commands judge only the first RELEASED_NODES_MAX nodes. They need the leader and the
- * voters for their verdict, and should then see the replicas that have a fault. */
+ * voters for their verdict on changes, and replicas that run for their verdict on keys. */
 static int compare_nodes(const void *left, const void *right)
 {
     const Quadhsm__ClusterNode *a = *(Quadhsm__ClusterNode *const *)left;
