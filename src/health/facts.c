@@ -14,7 +14,12 @@ bool facts_answered(const struct facts_node *node)
 
 bool facts_is_replica(const struct facts_node *node)
 {
-    return !node_kind_votes(node->kind) && !node->voter;
+    return !node_kind_votes(node->kind) && !node->voter && node_kind_serves(node->kind);
+}
+
+bool facts_is_spare(const struct facts_node *node)
+{
+    return !node_kind_votes(node->kind) && !node->voter && !node_kind_serves(node->kind);
 }
 
 bool facts_is_joining(const struct facts_node *node)

@@ -129,6 +129,9 @@ bool facts_answered(const struct facts_node *node);
 /* Returns true if the node is a replica. A demoted node is none until it has lost its vote. */
 bool facts_is_replica(const struct facts_node *node);
 
+/* Returns true if the node is a witness that has lost its vote. */
+bool facts_is_spare(const struct facts_node *node);
+
 /* Returns true if the node lacks the place in the membership that its kind asks for, as after a
  * join or a promotion. */
 bool facts_is_joining(const struct facts_node *node);

@@ -13,9 +13,9 @@ static struct finding *warn(const struct judge *judge, int index, enum finding_k
 {
     const struct facts_node *node = &judge->facts->nodes[index];
     struct finding *finding = findings_add(judge->findings, kind, FINDING_WARNING, index, "%s%s %s",
-                                           node->kind == NODE_KIND_WITNESS ? "witness "
-                                           : facts_is_replica(node)        ? "replica "
-                                                                           : "",
+                                           !node_kind_serves(node->kind) ? "witness "
+                                           : facts_is_replica(node)      ? "replica "
+                                                                         : "",
                                            node->name, what);
 
     findings_brief(finding, "%s %s", node->name, brief);
@@ -30,7 +30,7 @@ static bool has_stalled_disk(const struct facts_node *node)
 /* ---- contact ---- */
 
 /* Say how a replica can take the vote of a node that is not heard. The text continues other advice,
- * and is empty if no replica can. A witness cannot become a replica. */
+ * and is empty if no replica can. */
 static void advise_succession(const struct judge *judge, const struct facts_node *node,
                               char ret_text[FINDING_TEXT_ROOM])
 {
@@ -41,7 +41,7 @@ static void advise_succession(const struct judge *judge, const struct facts_node
     char after[DURATION_TEXT_ROOM];
 
     ret_text[0] = '\0';
-    if (successor == NULL || judge->no_quorum || !node->voter || !node_kind_may_lead(node->kind)) {
+    if (successor == NULL || judge->no_quorum || !node->voter || facts_is_demoting(node)) {
         return;
     }
     if (judge->facts->repair_after_s > 0) {
@@ -166,7 +166,7 @@ static void judge_role(const struct judge *judge, int index)
             "majority of them has to answer");
     } else if (!facts_is_joining(node) || node->condition.catching_up) {
         return;
-    } else if (facts_is_replica(node)) {
+    } else if (!node_kind_votes(node->kind)) {
         findings_advise(
             warn(judge, index, FINDING_JOINING, "is not a member yet", "not a member yet"),
             "wait until the leader has added it; see the leader's log if this takes longer than "

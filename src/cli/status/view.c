@@ -179,6 +179,7 @@ static const char *standing_text(const struct facts_node *node)
     return node->leader              ? "leader"
            : facts_is_joining(node)  ? "joining"
            : facts_is_demoting(node) ? "still votes"
+           : facts_is_spare(node)    ? "spare"
                                      : "";
 }
 

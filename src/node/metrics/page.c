@@ -182,6 +182,7 @@ static void put_state(const struct page *page, const struct facts_node *node, co
     put(page, well);
     put_tag(page, facts_is_joining(node), "warn", "joins");
     put_tag(page, facts_is_demoting(node), "warn", "still votes");
+    put_tag(page, facts_is_spare(node), "", "spare");
     put_tag(page, node->state == FACTS_LOCKED, "warn", "locked");
     put_tag(page, node->condition.catching_up, "warn", "catching up");
     put_tag(page, node->disk_blocks || node->condition.disk_wait_ms > 0, "bad", "disk stalled");

@@ -296,7 +296,7 @@ static const struct {
     {"hhhrr", "Fb Le", "run `quadhsm node promote d` and `quadhsm node demote b`"},
     {"hhhrr", "Kb Aa", "repair gives its vote to a replica after 10m of silence"},
     {"hhhr", "Kb Kd Aa", "run `quadhsm node replace b`"},
-    {"hhwr", "Kc Aa", "run `quadhsm node replace c`"},
+    {"hhwr", "Kc Aa", "repair gives its vote to a replica after 10m of silence"},
     {"hhhrr", "Kd Aa", "run `quadhsm node replace d`"},
     {"hrrr", "Rb Rc Rd", "for each, run `quadhsm node undrain NAME` after the maintenance"},
     {"hhr", "Pc", "promote c`, or change the regions with `quadhsm cluster prefer`"},
