@@ -43,6 +43,16 @@ export_verifies() {
         prints "$4" by "$2" run_command audit verify "$work/$3.qhaudit" --public-key "$audit_key"
 }
 
+# Runs a command with a client that is in the region of this node, and knows no other node at first.
+near() { # NODE COMMAND...
+    {
+        sed -E '/^(endpoints:|cache:|region:| *- )/d' "$QUADHSM_CONFIG"
+        grep '^region:' "$work/$1.yaml"
+        echo "endpoints: [$net.${node_number[$1]}:7600]"
+    } >"$work/admin/near.yaml"
+    QUADHSM_CONFIG=$work/admin/near.yaml "${@:2}"
+}
+
 healthy() { prints '"health": *"healthy"' "$quadhsm" cluster status --json; }
 
 # What the cluster has. The release's command prints it, so that the form is always the same. An RSA signature of
@@ -140,6 +150,12 @@ check "the older node starts with these records" node_restart alpha
 run soon healthy
 check "the mixed cluster has everything" is_whole
 check "and its export verifies" export_verifies now now mixed 'does not prove that its parts belong together'
+for node in alpha beta; do
+    for words in "cluster token --replica" "node demote beta --yes" "cluster prefer east" "cluster repair --after 1h --yes"; do
+        # shellcheck disable=SC2086 # words are wanted
+        check_refused "$node of the mixed cluster refuses $words" 1 "must run the new version" near $node as_so $words
+    done
+done
 run node_stop beta
 check "alpha goes on with this build" move alpha now
 check "it keeps the older answers while beta is away" substitutes_are released
@@ -171,7 +187,17 @@ for name in released old-nodes alpha mixed client old-command; do
         "$quadhsm" backup verify "$work/$name.qhbackup" "${recovery[@]}"
 done
 
+node_config rho south replica
+check "a replica joins the upgraded cluster" node_join rho
+run nodes_catch_up alpha beta rho
+run soon healthy
+run soon client_knows rho
+QUADHSM_CONFIG=$work/web/client.yaml run soon client_knows rho
 run node_kill beta
+run node_kill alpha
+check "alone, it gives the release's command everything" is_whole
+run node_kill rho
+run node_restart alpha
 check "alpha has the new answers" substitutes_are upgraded
 for name in released mixed; do
     check "the cluster is restored from the backup \"$name\"" restore $name

@@ -27,6 +27,8 @@ OPERATE = \
 	tests/operate/run-recover.sh \
 	tests/operate/run-region.sh \
 	tests/operate/run-remove.sh \
+	tests/operate/run-replica-promises.sh \
+	tests/operate/run-replica-recover.sh \
 	tests/operate/run-replace.sh \
 	tests/operate/run-restore.sh \
 	tests/operate/run-restart.sh \
@@ -42,4 +44,4 @@ OPERATE = \
 dist_check_SCRIPTS += $(OPERATE)
 TESTS += $(OPERATE)
 EXTRA_DIST += tests/operate/find-secrets.py tests/operate/lib.sh
-EXTRA_DIST += tests/operate/forking-host.py
+EXTRA_DIST += tests/operate/forking-host.py tests/operate/replicas.sh

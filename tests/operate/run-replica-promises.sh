@@ -1,0 +1,106 @@
+#!/bin/bash
+# A replica keeps the promises of a node: revocation, lockouts, audit, zeroize, rolled-back disks, serving alone, the maximum
+# staleness, unlocking and certificates. Needs libfaketime. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
+# shellcheck source=tests/operate/replicas.sh
+. "$(dirname "$0")/replicas.sh"
+# shellcheck source=tests/lib/clock.sh
+. "$(dirname "$0")/../lib/clock.sh"
+all=(alpha beta rho sigma)
+
+as_web() { QUADHSM_CONFIG=$work/web/client.yaml "$@"; }
+in_short() { partition=short "$@"; }
+as_po() { approved "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
+zeroize_key() { approved "$quadhsm" zeroize key "$1" --partition apps --pin-file "$pins/co" --yes; }
+on_disk() { "$bin/tests/integration/qh-grep-memory" "$work/sealed" --dir "$work/$1"; } # NODE
+guess() { as_web "$quadhsm" key list --partition apps --pin-file "$pins/po"; }
+
+# Each attempt costs a login, so the node's status is asked first.
+is_too_stale() { # NODE
+    prints '"heard_ms_ago": *[0-9]{5}' node_status "$1" && prints 'not heard from a majority' not at "$1" in_short hastily sign
+}
+
+run cluster_with_replicas
+run client_make web apps
+run officer backup keep 7d
+run partition_make short
+run in_short key generate --type ec:P-256 --label key
+run officer partition rules short --max-staleness 10s
+
+# ---- what ends at one replica also ends at the other one
+check "a key is made at a replica" at rho key generate --type ec:P-256 --label doomed
+run nodes_catch_up "${all[@]}"
+check "the other replica signs with it" at sigma as_web sign doomed
+run at rho approved key destroy doomed --yes
+run nodes_catch_up "${all[@]}"
+check_refused "until it is destroyed" 1 "not found" at sigma sign doomed
+check "it is purged at a replica" at rho as_po key purge doomed --yes
+run nodes_catch_up "${all[@]}"
+check_refused "and cannot be brought back at the other one" 1 "not found" at sigma as_po key undelete doomed
+for node in rho sigma rho sigma rho sigma rho sigma rho sigma; do
+    run fails_with 4 PIN at $node guess
+done
+run nodes_catch_up "${all[@]}"
+check_refused "wrong PINs at two replicas add up" 4 "locked" at rho as_web sign
+run officer client revoke web --yes
+run nodes_catch_up "${all[@]}"
+check_refused "a replica refuses a revoked client" 1 "not enrolled" at sigma as_web sign
+
+# ---- audit and zeroize, with a replica that is down
+check "a replica serves a partition with a maximum staleness" soon at rho in_short sign
+run at rho sign
+run key generate --type aes:256 --label first
+run key generate --type aes:256 --label second
+run nodes_catch_up "${all[@]}"
+check "a voter reports that all nodes have zeroized a key" names_only "" at alpha zeroize_key first
+run node_stop sigma
+cp -a "$work/sigma" "$work/sigma.old"
+run "$bin/tests/torture/qh-record" "$work/sigma" o/ "$work/sealed"
+check "a replica anchors its uses" prints '"node": *"sigma"' officer audit list --operation uses_anchor --json
+check_refused "an export without a replica is not whole" 1 "sigma.* all are missing" hastily export_verify
+check "a replica has another key on its disk" on_disk rho
+check "it zeroizes the key, and names the replica that is down" names_only sigma at rho zeroize_key second
+check "its own disk no longer has the key" soon not on_disk rho
+check "the other replica gets the cluster's key from a member" node_restart sigma
+check "and removes the zeroized key" soon not on_disk sigma
+check "an export has the uses at a replica, and verifies" prints 'uses of keys at node rho: events 1 to' export_verify
+
+# ---- a disk from yesterday
+run node_stop sigma
+rm -r "$work/sigma"
+mv "$work/sigma.old" "$work/sigma"
+process_start sigma "$bin/quadhsmd" --config "$work/sigma.yaml"
+check "a replica refuses an older copy of its directory" soon grep -q 'older than the node' "$work/sigma.log"
+node_kill sigma
+rm "$work/sigma.counters"
+process_start sigma "$bin/quadhsmd" --config "$work/sigma.yaml"
+check "if its whole machine went back, the voters refuse it" soon grep -q 'rolled back.* peer=sigma' "$work/alpha.log"
+disk_lose sigma
+run officer node remove sigma --yes
+check "it joins again with an empty disk" node_join sigma
+run nodes_catch_up "${all[@]}"
+
+# ---- the power fails everywhere, and returns when the certificates are about to end
+for node in "${all[@]}"; do
+    node_kill "$node"
+done
+clock +760d
+run node_start rho
+check "shares unlock a replica that is alone" node_unlock rho
+check "it signs" at rho sign
+check "it renews its certificate" soon grep -q "certificate is renewed" "$work/rho.log"
+check "the other replica gets the cluster's key from it" node_restart sigma
+check "two replicas are no majority, so the maximum staleness ends" \
+    soon is_too_stale rho
+check "a voter gets the cluster's key from a replica" node_restart alpha
+run node_restart beta
+check "with the voters back, the replica serves that partition again" soon at rho in_short sign
+
+run nodes_catch_up "${all[@]}"
+check "a replica reports that all nodes have zeroized a partition" \
+    names_only "" at rho officer zeroize partition short --confirm short
+check "and the cluster" names_only "" at rho officer zeroize cluster --confirm test
+check "all disks are empty" soon has_ended "${all[@]}"
+finish
