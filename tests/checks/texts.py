@@ -150,7 +150,7 @@ PLANTED: list[tuple[Check, str, str, str]] = [
     (check_refusals, "src/node/x.c", 'return explain_limit(NULL, "it is full");', "no value"),
     (check_refusals, "src/node/x.c", 'fail("the name is "\n"too long");', "no value"),
     (check_limits, "src/node/x.c", '#define X_MAX 1u\nreturn explain_limit(NULL, "%u", X_MAX);', "lacks X_MAX"),
-    (check_limits, LIMITS, "| nodes | 17 | `NODES_MAX` |\n", "NODES_MAX is 16, not 17"),
+    (check_limits, LIMITS, "| nodes | 17 | `NODES_MAX` |\n", "NODES_MAX is 64, not 17"),
     (check_limits, LIMITS, "| nodes | 16 | `NO_SUCH_MAX` |\n", "does not give NO_SUCH_MAX"),
     (check_limits, LIMITS, "| nodes | 16 or 17 | `NODES_MAX` |\n", "2 values and 1 sources"),
     (check_messages, TROUBLE, "\n| message | x |\n| --- | --- |\n| `the moon ... is full` | x |\n", 'no message "the moon"'),
