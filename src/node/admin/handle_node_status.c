@@ -326,7 +326,7 @@ static void run_node_announce(struct request *request)
     struct announcer *announcer;
     struct replica_status status;
     Quadhsm__Announce announce;
-    bool only_asks;
+    bool known, only_asks;
 
     if (control_replica(node->control) == NULL) {
         request_answer(request, QH_EUNINITIALIZED, NULL);
@@ -338,7 +338,8 @@ static void run_node_announce(struct request *request)
     self = directory_node(view_directory(node->view), status.id);
     /* A node without its own record is joining, and may not have the cluster's generation yet. */
     announce.generation = self != NULL ? status.generation : 0;
-    only_asks = self != NULL && status.newer_generation && admin_address_known(self, &announce);
+    known = self != NULL && admin_address_known(self, &announce);
+    only_asks = known && status.newer_generation;
     view_leave();
     if (announce_estranged(node->control) != 0) {
         introduce_send(request, announce_estranged(node->control), &announce);
@@ -354,6 +355,10 @@ static void run_node_announce(struct request *request)
         return;
     }
     member_query_init(&announcer->query, node);
+    if (known) {
+        /* Without a leader, every node would otherwise call every other one. */
+        member_query_shorten(&announcer->query);
+    }
     announcer->announce = announce;
     /* The RSA thread is normally idle here, because token keys need a leader and the keyring. */
     request_run_on(request, REQUEST_PRIMES, run_tell);
