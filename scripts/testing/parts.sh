@@ -38,8 +38,6 @@ row integration all wait scenarios cluster,released \
     'clusters of real daemons, also of the releases' 'tests/integration/*'
 row operate all wait scenarios cluster,released,host,tpm \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'
-row many all,long wait scenarios cluster,released \
-    'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
 row wan all wait scenarios cluster,released \
     'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
 row security all wait scenarios cluster,released \
@@ -92,6 +90,8 @@ row debian13 all foreign test_debian13 cluster,system ''
 row tsan all threads thread_tests unit ''
 
 row debian13 all alone drill_debian13 cluster,system ''
+row many long alone one_by_one cluster,released \
+    'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
 row drill all alone one_by_one cluster \
     'an application signs while nodes and a region die' 'tests/drill/*'
 

@@ -72,7 +72,10 @@ for number in $(seq "$count"); do
     node_config "${nodes[-1]}" "$region" "$([ "$number" -le 3 ] && echo hsm || echo replica)"
 done
 home=$(nodes_of "$regions" "$regions")
-run cluster_make "${nodes[@]}"
+run cluster_make "${nodes[0]}"
+for name in "${nodes[@]:1}"; do
+    run world_join "$name"
+done
 run partition_make apps
 run key generate --type ec:P-256 --label key
 run client_make everywhere apps

@@ -1,6 +1,9 @@
 # What the scenarios and benchmarks with replicas share. Sourced by bash after wan.sh, not run.
 # shellcheck shell=bash disable=SC2034,SC2154
 
+# One process carries the packets of all nodes. With only a node's share of busy processors, it would stall every link.
+renice -n -10 -p "${process_pid[router]}" >/dev/null 2>&1 || echo "the router keeps its normal priority"
+
 # Adds the regions r1 to rCOUNT.
 world_regions() { # COUNT
     local number
