@@ -1,4 +1,4 @@
-# What the scenarios of this folder share: five nodes, each in a network of its own, and the file that describes them
+# What the scenarios of this folder share: five or more nodes, each in a network of its own, and the file that describes them
 # to quadhsm-chaos. Sourced by bash, not run. Needs root, because an ordinary user may not make several networks.
 # shellcheck shell=bash disable=SC2034,SC2154
 [ "$(id -u)" -eq 0 ] || {
@@ -124,29 +124,26 @@ plan_host() { # NAME REGION
         "$work/run-$1" "$work/$1.yaml"
 }
 
-# A quad with a witness, and the head of its plan.
-cluster_apart() {
-    local name number=0
+# A quad with a witness, and the head of its plan. Each replica needs an entry in region_of.
+cluster_apart() { # [REPLICA...]
+    local name role number=0
+    local -a names=(alpha beta gamma delta omega "$@")
 
     echo 1 >/proc/sys/net/ipv4/ip_forward
     at_end nodes_end
-    for name in alpha beta gamma delta omega; do
+    printf 'cluster: test\ntest: true\nclient: admin/client.yaml\nlog: faults.jsonl\nhosts:\n' >"$plan"
+    for name in "${names[@]}"; do
+        case " $* " in
+        *" $name "*) role=replica ;;
+        *) role=hsm ;;
+        esac
+        [ "$name" != omega ] || role=witness
         number=$((number + 1))
         network_make "$name" "$net.$number"
+        plan_host "$name" "${region_of[$name]}" >>"$plan"
+        node_config "$name" "${region_of[$name]}" "$role" "${node_lines[@]}"
     done
-    {
-        printf 'cluster: test\ntest: true\nclient: admin/client.yaml\nlog: faults.jsonl\nhosts:\n'
-        plan_host alpha east
-        plan_host beta east
-        plan_host gamma west
-        plan_host delta west
-        plan_host omega north
-    } >"$plan"
-    for name in alpha beta gamma delta; do
-        node_config "$name" "${region_of[$name]}" hsm "${node_lines[@]}"
-    done
-    node_config omega north witness "${node_lines[@]}"
-    run cluster_make alpha beta gamma delta omega
+    run cluster_make "${names[@]}"
     run soon is_healthy
 }
 
