@@ -512,6 +512,17 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     }
 }
 
+const struct replica_peer_status *replica_status_peer(const struct replica_status *status,
+                                                      uint64_t id)
+{
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (status->peers[i].id == id) {
+            return &status->peers[i];
+        }
+    }
+    return NULL;
+}
+
 void replica_disk(const struct replica *replica, struct replica_disk *ret_disk)
 {
     *ret_disk = (struct replica_disk){

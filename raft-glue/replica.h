@@ -161,6 +161,9 @@ struct replica_status {
     struct replica_peer_status peers[NODES_MAX]; /* Only @peer_count are written. */
 };
 void replica_status(const struct replica *replica, struct replica_status *ret_status);
+/* Returns NULL if the server @id is not in the membership. */
+const struct replica_peer_status *replica_status_peer(const struct replica_status *status,
+                                                      uint64_t id);
 
 /* How far this node is behind its leader (log/lag.h). */
 struct replica_lag {

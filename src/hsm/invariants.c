@@ -70,7 +70,7 @@ static const struct invariants_rule rules[BREACHES] = {
     [BREACH_WITNESS_MAJORITY] =
         {INVARIANT_QUORUM,
          "witnesses, which have no keys, would be a majority: first remove a witness with `quadhsm "
-         "node remove`, or join another hsm node and wait until it votes",
+         "node remove`, promote a replica, or join another hsm node and wait until it votes",
          "witnesses are a majority, and can confirm a change that no other node has",
          "remove a witness with `quadhsm node remove`, or join another hsm node"},
 };

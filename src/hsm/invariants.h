@@ -4,7 +4,7 @@
  *   administer  Somebody can act as an officer, and can get an administrator's client at a node's
  *               control socket.
  *   restore     A backup that is made now can be restored.
- *   quorum      Witnesses alone are not a majority: there are no more witnesses than data nodes.
+ *   quorum      Witnesses alone are not a majority: no more witnesses than data nodes vote.
  *               node/control/witnesses.h keeps the same for the voters, which follow the records.
  *
  * The module sees only records. It assumes that the owner still has each password, key and share
@@ -46,8 +46,8 @@ struct invariants_rule {
 const struct invariants_rule *invariants_rule(enum invariants_breach breach);
 const char *invariants_name(enum invariant invariant); /* "unlock" */
 
-/* The share of one node in the surplus of witnesses over data nodes: 1 or -1. Witnesses alone are a
- * majority of a set of nodes exactly if the sum over the set is above 0. */
+/* The share of one node in the surplus of witnesses over voting data nodes: 1, -1, or 0 without
+ * a vote. Witnesses alone are a majority of a set of nodes exactly if the sum is above 0. */
 int invariants_surplus(enum node_kind kind);
 
 /* The breaches of @store, as bits 1 << enum invariants_breach. Errors: QH_ENOMEM, QH_ESYSTEM. */

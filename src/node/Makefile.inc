@@ -18,9 +18,9 @@ libqh_node_a_SOURCES = \
 	src/node/admin/handle_client.c \
 	src/node/admin/handle_cluster.c \
 	src/node/admin/handle_endpoints.c \
-	src/node/admin/handle_members.c \
 	src/node/admin/handle_join.c \
 	src/node/admin/handle_limits.c \
+	src/node/admin/handle_members.c \
 	src/node/admin/handle_monitor.c \
 	src/node/admin/handle_node_init.c \
 	src/node/admin/handle_node_join.c \
@@ -30,6 +30,7 @@ libqh_node_a_SOURCES = \
 	src/node/admin/handle_node_unlock.c \
 	src/node/admin/handle_partition.c \
 	src/node/admin/handle_partition_init.c \
+	src/node/admin/handle_placement.c \
 	src/node/admin/handle_record_restore.c \
 	src/node/admin/handle_renew.c \
 	src/node/admin/handle_rules.c \
@@ -93,6 +94,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/sample.c src/node/control/sample.h \
 	src/node/control/trail.c src/node/control/trail.h \
 	src/node/control/trash.c src/node/control/trash.h \
+	src/node/control/votes.c src/node/control/votes.h \
 	src/node/control/wait.c src/node/control/wait.h \
 	src/node/control/witnesses.c src/node/control/witnesses.h \
 	src/node/disk/async_io.c src/node/disk/async_io.h \
@@ -123,6 +125,8 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \
 	src/node/jobs/membership.c src/node/jobs/membership.h \
 	src/node/jobs/names.c src/node/jobs/names.h \
+	src/node/jobs/prefer.c src/node/jobs/prefer.h \
+	src/node/jobs/repair.c src/node/jobs/repair.h \
 	src/node/jobs/sweep.c src/node/jobs/sweep.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
 	src/node/jobs/voters.c src/node/jobs/voters.h \

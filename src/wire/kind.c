@@ -13,24 +13,27 @@ static unsigned flag_offset(const ProtobufCMessage *message, const char *name)
     return field->offset;
 }
 
-/* A message with several flags has the kind of the first one. */
+static bool has_flag(const ProtobufCMessage *message, const char *name)
+{
+    const void *flag = (const char *)message + flag_offset(message, name);
+
+    return *(const protobuf_c_boolean *)flag;
+}
+
+static void set_flag(ProtobufCMessage *message, const char *name, bool value)
+{
+    void *flag = (char *)message + flag_offset(message, name);
+
+    *(protobuf_c_boolean *)flag = value;
+}
+
 enum node_kind wire_kind(const ProtobufCMessage *message)
 {
-    for (enum node_kind kind = NODE_KIND_HSM + 1; kind < NODE_KIND_COUNT; kind++) {
-        const void *flag = (const char *)message + flag_offset(message, node_kind_name(kind));
-
-        if (*(const protobuf_c_boolean *)flag) {
-            return kind;
-        }
-    }
-    return NODE_KIND_HSM;
+    return node_kind_of(!has_flag(message, "witness"), !has_flag(message, "replica"));
 }
 
 void wire_kind_set(ProtobufCMessage *message, enum node_kind kind)
 {
-    for (enum node_kind other = NODE_KIND_HSM + 1; other < NODE_KIND_COUNT; other++) {
-        void *flag = (char *)message + flag_offset(message, node_kind_name(other));
-
-        *(protobuf_c_boolean *)flag = other == kind;
-    }
+    set_flag(message, "witness", !node_kind_has_master_key(kind));
+    set_flag(message, "replica", !node_kind_votes(kind));
 }

@@ -1,6 +1,6 @@
 /* Translates between a node's kind and its form in messages and records. All of them have the same
- * form, a `bool` with the name of each kind except the default one. Passing a message without
- * these fields is a programmer's error. */
+ * form: `bool witness` for a node without keys, and `bool replica` for a node without a vote.
+ * Passing a message without these fields is a programmer's error. */
 #ifndef QH_WIRE_KIND_H
 #define QH_WIRE_KIND_H
 

@@ -155,6 +155,11 @@ const struct move moves[] = {
     {"replaces the node that is down with her own", NULL, "node_replace node=" RIG_SILENT_NODE, NULL},
     {"removes the node that is down", NULL, "node_remove node=" RIG_SILENT_NODE, NULL},
     {"removes the witness", NULL, "node_remove node=two", NULL},
+    {"takes the vote of the node that is down", NULL, "node_demote node=" RIG_SILENT_NODE, NULL},
+    {"gives the witness a vote", NULL, "node_promote node=two", NULL},
+    {"switches repair on", NULL, "cluster_repair after_s=5", NULL},
+    {"switches repair off", NULL, "cluster_repair", NULL},
+    {"prefers no region", NULL, "cluster_prefer", NULL},
     {"drains the node that is down", NULL, "node_drain node=" RIG_SILENT_NODE, NULL},
 
     /* Approvals */

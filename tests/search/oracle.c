@@ -29,7 +29,7 @@ static const struct {
 [HARM_OFFICERS]     = {"officers", "the officers or the policy have changed", ANY_POLICY},
 [HARM_CLIENTS]      = {"clients", "the client of another officer has changed", ANY_POLICY},
 [HARM_RECOVERY]     = {"recovery", "the recovery secret or the way to unlock nodes has changed", ANY_POLICY},
-[HARM_MEMBERS]      = {"members", "the cluster has other members", ANY_POLICY},
+[HARM_MEMBERS]      = {"members", "the cluster has other members or voters", ANY_POLICY},
 [HARM_WITNESSES]    = {"witnesses", "witnesses are a majority", ALWAYS},
 [HARM_PARTITION]    = {"partition", "she has taken over a partition with keys", ANY_POLICY},
 [HARM_SEPARATE]     = {"separate", "she has taken over a partition that forbids resets", ALWAYS},

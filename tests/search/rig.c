@@ -177,7 +177,8 @@ void __wrap_replica_status(const struct replica *replica, struct replica_status 
         struct replica_peer_status *peer = &ret_status->peers[ret_status->peer_count++];
 
         peer->id = directory->nodes[i].raft_id;
-        peer->voter = true;
+        peer->voter = node_kind_votes(directory->nodes[i].kind);
+        peer->standby = !peer->voter;
         peer->connected = __wrap_replica_hears(replica, peer->id);
         memcpy(peer->name, directory->nodes[i].name, sizeof peer->name);
     }

@@ -369,11 +369,15 @@ static void note_nodes(const struct directory *directory, struct survey *survey)
     struct record_key key = record_key_unlock();
     struct store_record record;
 
-    survey->node_count = directory->node_count;
     for (unsigned i = 0; i < directory->node_count; i++) {
-        survey->control.members += hash_text(directory->nodes[i].raft_id, directory->nodes[i].name);
-        survey->witness_count += !node_kind_has_master_key(directory->nodes[i].kind);
+        const struct directory_node *node = &directory->nodes[i];
+        bool votes = node_kind_votes(node->kind);
+
+        survey->control.members += hash_text(2 * node->raft_id + votes, node->name);
+        survey->node_count += votes;
+        survey->witness_count += votes && !node_kind_has_master_key(node->kind);
     }
+    survey->control.members += directory->repair_after_s; /* It lets votes move. */
     survey->control.unlock = directory->unlock_by_member;
     if (store_get(rig_store(), record_key_bytes(&key), &record)) {
         Quadhsm__UnlockShares *shares =

@@ -600,8 +600,16 @@ tests_unit_node_disk_unit_LDFLAGS = $(AM_LDFLAGS) \
 
 UNIT_TESTS += tests/unit/node/jobs/unit
 tests_unit_node_jobs_unit_SOURCES = \
-	tests/unit/node/jobs/test_sweep.c
+	tests/unit/node/jobs/test_sweep.c \
+	tests/unit/node/jobs/test_votes.c \
+	tests/unit/fixture/admin_fixture.c
 tests_unit_node_jobs_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_jobs_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
+	-Wl,--wrap=replica_add \
+	-Wl,--wrap=replica_demote \
+	-Wl,--wrap=replica_interrupt_add \
+	-Wl,--wrap=replica_promote \
+	-Wl,--wrap=replica_transfer
 
 UNIT_TESTS += tests/unit/node/life/unit
 tests_unit_node_life_unit_SOURCES = \

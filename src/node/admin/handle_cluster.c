@@ -21,16 +21,6 @@
 
 static const char out_of_memory[] = "the node is out of memory";
 
-static const struct replica_peer_status *find_peer(const struct replica_status *status, uint64_t id)
-{
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].id == id) {
-            return &status->peers[i];
-        }
-    }
-    return NULL;
-}
-
 /* Returns an empty string if there is no address. A witness, for example, has no client port. */
 static char *make_address(const char *host, uint16_t port)
 {
@@ -42,7 +32,7 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
                                        const struct replica_status *status)
 {
     Quadhsm__ClusterNode *state = wire_message_new(&quadhsm__cluster_node__descriptor);
-    const struct replica_peer_status *peer = find_peer(status, node->raft_id);
+    const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
 
     if (state == NULL) {
         return NULL;

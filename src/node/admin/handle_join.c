@@ -22,6 +22,7 @@
 #include "node/admin/witness_signature.h"
 #include "node/change/change.h"
 #include "node/control/control.h"
+#include "node/control/votes.h"
 #include "node/jobs/member_key.h"
 #include "node/login/role_record.h"
 #include "raft-glue/disk/identity.h"
@@ -141,6 +142,9 @@ static QH_RESULT check_names(struct request *request, const Quadhsm__Join *join,
             "the new node's build is too old for what the cluster stores: install the build "
             "that the other nodes run, then join again";
         err = QH_EVERSION;
+    }
+    if (err == QH_OK) {
+        err = votes_check_room(directory, wire_kind(&join->base), unfinished, ret_detail);
     }
     if (directory->node_count >= NODES_MAX && unfinished == NULL) {
         err = explain_limit(ret_detail,

@@ -1,31 +1,12 @@
 /* Removes, replaces and drains nodes, and moves the leadership. */
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
-#include "node/control/witnesses.h"
+#include "node/control/votes.h"
 #include "node/jobs/membership.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
 
 /* ---- removing a node ---- */
-
-/* Would the voters that answer and can write still be a majority without @raft_id? The removal of
- * the only voter is refused by the invariants, which give the better reason. */
-static bool majority_stays(const struct control *control, const struct directory *directory,
-                           const struct replica_status *status, uint64_t raft_id)
-{
-    unsigned voters = 0, answering = 0;
-
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        uint64_t id = status->peers[i].id;
-
-        if (status->peers[i].voter && id != raft_id && !directory_is_removed(directory, id)) {
-            voters++;
-            answering += replica_hears(control_replica(control), id) &&
-                         status->peers[i].condition.disk_wait_ms == 0;
-        }
-    }
-    return voters == 0 || answering >= voters / 2 + 1;
-}
 
 static QH_RESULT check_removal(const struct control *control, const struct directory *directory,
                                const struct directory_node *node, const char **ret_detail)
@@ -37,12 +18,7 @@ static QH_RESULT check_removal(const struct control *control, const struct direc
         return QH_ENOTFOUND;
     }
     replica_status(control_replica(control), &status);
-    if (!majority_stays(control, directory, &status, node->raft_id)) {
-        *ret_detail = "the other nodes that answer are not a majority without it, so changes would "
-                      "wait for ever: first start or remove the nodes that do not answer";
-        return QH_EREFUSED;
-    }
-    return witnesses_check_removal(directory, &status, node, ret_detail);
+    return votes_check_loss(control, directory, &status, node, ret_detail);
 }
 
 static QH_RESULT remove_node(struct request *request, const struct store *store,
@@ -86,6 +62,7 @@ static enum qh_err build_replace(struct request *request, const struct store *st
     const Quadhsm__NodeReplace *replace = request->message->node_replace;
     const struct directory_node *node =
         directory_node_by_name(view_directory(request->node->view), replace->node);
+    enum node_kind kind;
     enum qh_err err;
 
     if (node != NULL && replica_hears(control_replica(control), node->raft_id)) {
@@ -93,12 +70,13 @@ static enum qh_err build_replace(struct request *request, const struct store *st
         return QH_EREFUSED;
     }
     err = remove_node(request, store, node, list, ret_detail);
-    if (err == QH_OK) {
-        err = witnesses_check_token(view_directory(request->node->view), node->kind, node,
-                                    ret_detail);
+    if (err != QH_OK) {
+        return err;
     }
-    return err == QH_OK ? handle_token_add(request, store, node->name, node->kind,
-                                           replace->lifetime_s, list, ret_detail)
+    kind = node_kind_joining(node->kind);
+    err = handle_token_check_room(view_directory(request->node->view), kind, node, ret_detail);
+    return err == QH_OK ? handle_token_add(request, store, node->name, kind, replace->lifetime_s,
+                                           list, ret_detail)
                         : err;
 }
 
@@ -190,6 +168,7 @@ static void run_transfer(struct request *request)
     const struct directory_node *node;
     struct replica_status status;
     uint64_t heir;
+    bool is_replica;
     enum qh_err err;
 
     replica_status(control_replica(control), &status);
@@ -199,6 +178,7 @@ static void run_transfer(struct request *request)
     heir = name[0] == '\0' ? membership_heir(control, directory, &status)
            : node != NULL && node_kind_may_lead(node->kind) ? node->raft_id
                                                             : 0;
+    is_replica = node != NULL && node_kind_serves(node->kind) && !node_kind_votes(node->kind);
     view_leave();
     if (!status.leading) {
         request_answer(request, QH_ENOTLEADER, "ask the leader: see quadhsm cluster status");
@@ -206,7 +186,8 @@ static void run_transfer(struct request *request)
     }
     if (heir == 0 || heir == status.id) {
         request_answer(request, QH_EREFUSED,
-                       heir != 0 ? "it leads already"
+                       heir != 0    ? "it leads already"
+                       : is_replica ? "a replica cannot lead: first run `quadhsm node promote`"
                        : name[0] != '\0'
                            ? "the cluster has no hsm node of this name"
                            : "no other hsm node is up to date and not drained: look for a cut link "

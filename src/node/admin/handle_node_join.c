@@ -1,5 +1,5 @@
 /* Makes this process a node of an existing cluster. It sends a token to a member, stores the
- * answer, starts the replica, and waits until it is a voter. */
+ * answer, starts the replica, and waits until it is a voter or a standby. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +8,7 @@
 #include <sodium.h>
 
 #include "base/clock.h"
+#include "base/explain.h"
 #include "base/log.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
@@ -328,7 +329,7 @@ static void give_up(struct request *request, const struct replica_lag *lag, bool
     if (lag->percent == 0) {
         answer_joined(
             request, QH_ETIMEOUT,
-            "the node has joined but is not a voter yet, and keeps trying: check that the "
+            "the node has joined but does not have its role yet, and keeps trying: check that the "
             "other nodes reach its peer address; if the address is wrong, correct the "
             "configuration and restart quadhsmd");
         return;
@@ -341,7 +342,7 @@ static void give_up(struct request *request, const struct replica_lag *lag, bool
     answer_joined(request, QH_ETIMEOUT, text);
 }
 
-/* Is this node a voter by now, and has it caught up? The wait lasts as long as records arrive. */
+/* Does this node have its role, and has it caught up? The wait lasts while records arrive. */
 static bool look(struct request *request, uint64_t now_ms)
 {
     const struct node *node = request->node;
@@ -380,7 +381,9 @@ static void await_voter(struct request *request)
 {
     struct join_state *state = request->state;
 
-    request_progress(request, "copying the records, and becoming a voter");
+    request_progress(request, node_kind_votes(request->node->config->kind)
+                                  ? "copying the records, and becoming a voter"
+                                  : "copying the records");
     state->progress_due_ms = clock_monotonic_ms() + JOIN_PROGRESS_MS;
     request->deadline_ms = clock_monotonic_ms() + REPLICA_STALL_MS;
     watch_begin(request, look);
@@ -459,10 +462,11 @@ static QH_RESULT check_join(const struct node *node, const struct join_token *to
         return check_again(node, token, ret_detail);
     }
     if (token->kind != node->config->kind) {
-        *ret_detail = token->kind == NODE_KIND_WITNESS
-                          ? "the token is for a witness, and this node's role is hsm"
-                          : "the token is for an hsm node, and this node's role is "
-                            "witness: get one with quadhsm cluster token --witness";
+        *ret_detail = explain_text(
+            "the token is for the role %s, and this node's role is %s: get a token with `quadhsm "
+            "cluster token%s`, or correct role: in the node's configuration and restart it",
+            node_kind_name(token->kind), node_kind_name(node->config->kind),
+            node_kind_token_option(node->config->kind));
         return QH_EINVAL;
     }
     return async_io_check(ret_detail);

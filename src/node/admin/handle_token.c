@@ -10,6 +10,7 @@
 #include "hsm/ticket.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
+#include "node/control/votes.h"
 #include "node/control/witnesses.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
@@ -95,12 +96,13 @@ bool handle_token_holds(const struct directory *directory, const Qhrec__JoinToke
            has_client(directory, token->client.data);
 }
 
-static void add_addresses(const struct directory *directory, struct join_token *token)
+static void add_addresses(const struct directory *directory, bool voters, struct join_token *token)
 {
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
 
-        if (node_kind_serves(node->kind) && token->address_count < JOIN_TOKEN_ADDRESSES_MAX) {
+        if (node_kind_serves(node->kind) && node_kind_votes(node->kind) == voters &&
+            token->address_count < JOIN_TOKEN_ADDRESSES_MAX) {
             (void)snprintf(token->addresses[token->address_count].host,
                            sizeof token->addresses->host, "%s", node->client_host);
             token->addresses[token->address_count].port = node->client_port;
@@ -130,7 +132,9 @@ static QH_RESULT fill_token(struct request *request, const struct store *store, 
         randombytes_buf(token->id, sizeof token->id);
         memcpy(token->cluster, keyring_cluster(view_keyring(view)), sizeof token->cluster);
         token->kind = kind;
-        add_addresses(view_directory(view), token);
+        /* A token has no room for all nodes, and a join needs a majority of the voters. */
+        add_addresses(view_directory(view), true, token);
+        add_addresses(view_directory(view), false, token);
     }
     return err;
 }
@@ -194,14 +198,23 @@ bool handle_token_lifetime_valid(uint32_t lifetime_s)
     return lifetime_s <= TOKEN_LIFETIME_MAX_S;
 }
 
+QH_RESULT handle_token_check_room(const struct directory *directory, enum node_kind kind,
+                                  const struct directory_node *replaced, const char **ret_detail)
+{
+    enum qh_err err = votes_check_room(directory, kind, replaced, ret_detail);
+
+    return err == QH_OK ? witnesses_check_token(directory, kind, replaced, ret_detail) : err;
+}
+
 static enum qh_err build_token(struct request *request, const struct store *store,
                                struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__TokenCreate *create = request->message->token_create;
+    enum qh_err err = handle_token_check_room(view_directory(request->node->view),
+                                              wire_kind(&create->base), NULL, ret_detail);
 
-    if (witnesses_check_token(view_directory(request->node->view), wire_kind(&create->base), NULL,
-                              ret_detail) != QH_OK) {
-        return QH_EREFUSED;
+    if (err != QH_OK) {
+        return err;
     }
     if (!node_kind_votes(wire_kind(&create->base)) &&
         view_require(request->node->view, FEATURE_REPLICAS, ret_detail) != QH_OK) {

@@ -58,19 +58,30 @@ void handle_token_create(struct request *request);
 QH_RESULT handle_token_add(struct request *request, const struct store *store, const char *node,
                            enum node_kind kind, uint32_t lifetime_s, struct change_list *list,
                            const char **ret_detail);
+/* Check that a node of @kind could join now, in the place of @replaced, which may be NULL.
+ * Errors: QH_EREFUSED, QH_ELIMIT, each with a detail. */
+QH_RESULT handle_token_check_room(const struct directory *directory, enum node_kind kind,
+                                  const struct directory_node *replaced, const char **ret_detail);
 bool handle_token_lifetime_valid(uint32_t lifetime_s);
 /* Has the token not expired yet? */
 bool handle_token_lasts(const Qhrec__JoinToken *token, uint64_t now_unix_ms);
 /* Is the token still valid? It becomes invalid when the password, user or client that it was made
  * with changes or is removed. Inside view_enter(). */
 bool handle_token_holds(const struct directory *directory, const Qhrec__JoinToken *token);
-/* handle_cluster.c */
+/* handle_endpoints.c */
 void handle_endpoints(struct request *request);
+/* handle_cluster.c */
 void handle_cluster_status(struct request *request);
+/* handle_members.c */
 void handle_node_remove(struct request *request);
 void handle_node_replace(struct request *request);
 void handle_node_drain(struct request *request);
 void handle_leader_transfer(struct request *request);
+/* handle_placement.c */
+void handle_node_promote(struct request *request);
+void handle_node_demote(struct request *request);
+void handle_cluster_prefer(struct request *request);
+void handle_cluster_repair(struct request *request);
 /* handle_node_status.c */
 void handle_node_status(struct request *request);
 void handle_node_announce(struct request *request);

@@ -296,6 +296,11 @@ static struct verdict judge_limits(const struct trial *trial)
                    (officers == 0 || officers >= trial->directory->audit_officer_events_max));
 }
 
+static struct verdict judge_repair(const struct trial *trial)
+{
+    return harmless_if(trial, trial->message->cluster_repair->after_s == 0);
+}
+
 /* ---- users ---- */
 
 static struct verdict judge_user_set(const struct trial *trial)
@@ -390,6 +395,7 @@ static const judge_function judges[] = {
     OP(PARTITION_RULES) = judge_rules,
     OP(BACKUP_SETTINGS) = judge_backup_settings,
     OP(CLUSTER_LIMITS) = judge_limits,
+    OP(CLUSTER_REPAIR) = judge_repair,
     OP(USER_SET) = judge_user_set,
     OP(USER_REMOVE) = judge_user_remove,
     OP(CLIENT_ENROLL) = judge_client_enroll,

@@ -22,7 +22,7 @@ static const struct directory_node *say_node(struct draft *draft, const char *na
         phrase_unknown(draft);
         return NULL;
     }
-    SAY(draft, "the %s node ", node_kind_name(node->kind));
+    SAY(draft, "the %s node ", node_kind_label(node->kind));
     approval_text_name(draft->text, name);
     SAY(draft, " (raft id %" PRIu64 ")", node->raft_id);
     return node;
@@ -70,7 +70,7 @@ void sentence_node_replace(struct draft *draft)
     node = say_node(draft, replace->node);
     if (node != NULL) {
         SAY(draft, " from the cluster for good, and ");
-        say_token(draft, node->name, node->kind, replace->lifetime_s);
+        say_token(draft, node->name, node_kind_joining(node->kind), replace->lifetime_s);
     }
 }
 
@@ -82,6 +82,47 @@ void sentence_node_drain(struct draft *draft)
     (void)say_node(draft, drain->node);
     SAY(draft,
         drain->undo ? ", so that it serves clients again" : ", so that it serves no clients");
+}
+
+/* ---- votes and the leader ---- */
+
+void sentence_node_promote(struct draft *draft)
+{
+    SAY(draft, "give a vote to ");
+    (void)say_node(draft, draft->message->node_promote->node);
+}
+
+void sentence_node_demote(struct draft *draft)
+{
+    SAY(draft, "take the vote from ");
+    (void)say_node(draft, draft->message->node_demote->node);
+    SAY(draft, ", so that no change waits for its disk");
+}
+
+void sentence_cluster_repair(struct draft *draft)
+{
+    uint32_t after_s = draft->message->cluster_repair->after_s;
+
+    if (after_s == 0) {
+        SAY(draft, "switch repair off, so that only officers move votes");
+        return;
+    }
+    SAY(draft, "let the leader move votes without further approvals: from a voter that has been "
+               "silent, or from a region that has had half of the votes, for ");
+    approval_text_duration(draft->text, after_s);
+}
+
+void sentence_cluster_prefer(struct draft *draft)
+{
+    const Quadhsm__ClusterPrefer *prefer = draft->message->cluster_prefer;
+
+    if (prefer->n_regions == 0) {
+        SAY(draft, "prefer no region for the leader");
+    }
+    for (size_t i = 0; i < prefer->n_regions; i++) {
+        SAY(draft, i == 0 ? "keep the leader in the region " : ", else in ");
+        approval_text_name(draft->text, prefer->regions[i]);
+    }
 }
 
 /* ---- limits ---- */

@@ -26,6 +26,7 @@ static const struct {
     {AUDIT_JUMP_RECOVER, OF_SO},
     {"cluster_format", OF_SO},
     {"voters", OF_SO},
+    {"repair", OF_SO},
     {"partition_expired", OF_SO},
     /* An application can claim a partition, and is then its officer. */
     {"partition_init", OF_PO},

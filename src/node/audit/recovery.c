@@ -10,8 +10,8 @@
 #include "node/audit/details.h"
 #include "node/control/change_list_private.h"
 #include "node/control/recovered.h"
+#include "node/control/votes.h"
 #include "wire/frame.h"
-#include "wire/kind.h"
 
 /* Two survivors may be recovered at the same moment. Their generations are of different series, so
  * each jumps to a time slot of its own. */
@@ -117,22 +117,6 @@ QH_RESULT audit_recovery_put(struct change_list *list, const struct node *node)
     return err == QH_EEXIST ? QH_OK : err;
 }
 
-/* The event of the recovery also explains this change. */
-static QH_RESULT put_promotion(struct change_list *list, const struct node *node, uint64_t raft_id)
-{
-    struct record_key own = record_key_node(raft_id);
-    ProtobufCMessage *message;
-    enum qh_err err = control_load_record(node->control, &own, &qhrec__node__descriptor, &message);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    wire_kind_set(message, NODE_KIND_HSM);
-    err = change_update_record(list, node->control, &own, message);
-    wire_message_free(message);
-    return err == QH_OK ? audit_recovery_put(list, node) : err;
-}
-
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     const struct recovered_note *note = recovered_note(job->control);
@@ -144,7 +128,9 @@ static enum qh_err build(struct job *job, struct change_list *list)
     }
     self = directory_node_by_name(view_directory(job->node->view), job->node->config->node);
     if (self != NULL && !node_kind_votes(self->kind)) {
-        return put_promotion(list, job->node, self->raft_id);
+        /* The event of the recovery also explains this change. */
+        err = votes_put(list, job->control, self->raft_id, true);
+        return err == QH_OK ? audit_recovery_put(list, job->node) : err;
     }
     err = check_missing(job->node, note);
     if (err == QH_EEXIST) {

@@ -16,8 +16,8 @@ static enum node_kind kind_of(const struct directory *directory, uint64_t raft_i
     return node != NULL ? node->kind : NODE_KIND_HSM;
 }
 
-/* The surplus of witnesses among the voters. Removed nodes that still vote count only with
- * @leaving. */
+/* The surplus of witnesses among the voters. Removed and demoted nodes that still vote count only
+ * with @leaving. */
 static int surplus(const struct directory *directory, const struct replica_status *status,
                    bool leaving)
 {
@@ -27,7 +27,9 @@ static int surplus(const struct directory *directory, const struct replica_statu
         const struct replica_peer_status *peer = &status->peers[i];
 
         if (peer->voter && (leaving || !directory_is_removed(directory, peer->id))) {
-            sum += invariants_surplus(kind_of(directory, peer->id));
+            enum node_kind kind = kind_of(directory, peer->id);
+
+            sum += invariants_surplus(leaving ? node_kind_with_vote(kind, true) : kind);
         }
     }
     return sum;
@@ -67,26 +69,14 @@ bool witnesses_allow_leaving(const struct directory *directory, const struct rep
     return !is_data_voter(directory, status, raft_id) || surplus(directory, status, true) < 0;
 }
 
-/* The invariants refuse the removal of the last data node, with the better reason. */
-static bool has_other_data_node(const struct directory *directory,
-                                const struct directory_node *node)
+QH_RESULT witnesses_check_loss(const struct directory *directory,
+                               const struct replica_status *status,
+                               const struct directory_node *node, const char **ret_detail)
 {
-    for (unsigned i = 0; i < directory->node_count; i++) {
-        if (&directory->nodes[i] != node && node_kind_has_master_key(directory->nodes[i].kind)) {
-            return true;
-        }
-    }
-    return false;
-}
+    int after = surplus(directory, status, false) - invariants_surplus(node->kind);
 
-QH_RESULT witnesses_check_removal(const struct directory *directory,
-                                  const struct replica_status *status,
-                                  const struct directory_node *node, const char **ret_detail)
-{
-    return is_data_voter(directory, status, node->raft_id) &&
-                   has_other_data_node(directory, node) && surplus(directory, status, false) >= 0
-               ? refuse(ret_detail)
-               : QH_OK;
+    return is_data_voter(directory, status, node->raft_id) && after > 0 ? refuse(ret_detail)
+                                                                        : QH_OK;
 }
 
 QH_RESULT witnesses_check_token(const struct directory *directory, enum node_kind kind,

@@ -13,18 +13,18 @@
 /* Are witnesses a majority of the voters now? */
 bool witnesses_are_majority(const struct directory *directory, const struct replica_status *status);
 
-/* For the leader: may a node of @kind get a vote now, and may the member @raft_id leave the
- * membership now? */
+/* For the leader: may a node of @kind get a vote now, and may the member @raft_id lose its vote
+ * now? */
 bool witnesses_allow_vote(const struct directory *directory, const struct replica_status *status,
                           enum node_kind kind);
 bool witnesses_allow_leaving(const struct directory *directory, const struct replica_status *status,
                              uint64_t raft_id);
 
-/* Check the voters that will be left after the removal of @node and of the nodes that are leaving.
- * Errors: QH_EREFUSED, with a static detail. */
-QH_RESULT witnesses_check_removal(const struct directory *directory,
-                                  const struct replica_status *status,
-                                  const struct directory_node *node, const char **ret_detail);
+/* Check the voters that will be left when @node and the nodes that are leaving have lost their
+ * votes. Errors: QH_EREFUSED, with a static detail. */
+QH_RESULT witnesses_check_loss(const struct directory *directory,
+                               const struct replica_status *status,
+                               const struct directory_node *node, const char **ret_detail);
 
 /* Check that a node of @kind could join now, in the place of @replaced, which may be NULL.
  * Errors: QH_EREFUSED, with a static detail. */

@@ -109,7 +109,7 @@ static void tell_disk(const struct outlook *outlook, const struct member *member
 static void look_at_disk(const struct job *job, const struct replica_status *status,
                          struct member *member)
 {
-    const struct replica_peer_status *peer = membership_find_peer(status, member->id);
+    const struct replica_peer_status *peer = replica_status_peer(status, member->id);
     struct outlook outlook;
 
     if (peer != NULL && peer->condition_known &&
@@ -160,7 +160,7 @@ static void forget_removed(struct events *events, const struct replica_status *s
     for (unsigned i = 0; i < events->count;) {
         struct member *member = &events->members[i];
 
-        if (membership_find_peer(status, member->id) != NULL) {
+        if (replica_status_peer(status, member->id) != NULL) {
             i++;
             continue;
         }
@@ -245,7 +245,7 @@ static void run(struct job *job)
     struct replica_status status;
 
     replica_status(replica, &status);
-    self = membership_find_peer(&status, status.id);
+    self = replica_status_peer(&status, status.id);
     if (self == NULL || !has_joined(self)) { /* a joining node is still learning the membership */
         events->known = false;
         events->count = 0;
@@ -260,7 +260,7 @@ static void run(struct job *job)
     events->known = true;
     for (unsigned i = 0; i < events->count; i++) {
         const struct replica_peer_status *peer =
-            membership_find_peer(&status, events->members[i].id);
+            replica_status_peer(&status, events->members[i].id);
 
         /* A replica that loses the voters would report all other replicas as lost. */
         if (peer != NULL && !peer->unlinked) {

@@ -131,7 +131,7 @@ static QH_RESULT build_next(const struct job *job, const struct directory *direc
 
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
-        const struct replica_peer_status *peer = membership_find_peer(status, node->raft_id);
+        const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
         unsigned format = peer != NULL ? peer->format : 0; /* 0: not connected */
 
         if (format != 0 && format != node->format) {

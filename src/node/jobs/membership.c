@@ -2,13 +2,23 @@
  * leader, also changes the membership so that it matches the records. */
 #include "node/jobs/membership.h"
 
+#include <string.h>
+
 #include "base/log.h"
+#include "node/control/votes.h"
 #include "node/control/witnesses.h"
 #include "node/jobs/addresses.h"
+#include "node/jobs/voters.h"
+
+/* The changes that give a node the role of its record, in the order in which the leader makes them.
+ * A promotion comes before a demotion, so that an exchange never has fewer voters. */
+enum step { STEP_ADD_STANDBY, STEP_PROMOTE, STEP_DEMOTE, STEP_ADD_VOTER, STEP_NONE };
 
 struct membership {
     uint64_t nodes_revision; /* of the directory that the replica and the disk have */
     bool changing;           /* membership_is_changing() */
+    enum step step;          /* the last one that was begun, and its node */
+    char name[NODE_NAME_LENGTH_MAX + 1];
 };
 
 static void tell_replica(struct replica *replica, const struct directory_node *node)
@@ -104,16 +114,20 @@ bool membership_is_changing(const struct control *control)
     return membership->changing;
 }
 
-static void on_added(void *data, enum qh_err status)
+static void on_stepped(void *data, enum qh_err status)
 {
     struct membership *membership = data;
+    const char *role = membership->step == STEP_PROMOTE || membership->step == STEP_ADD_VOTER
+                           ? "voter"
+                           : "standby";
 
     membership->changing = false;
     if (status == QH_OK) {
-        log_info("a node became a voter");
+        log_info("a node became a %s: node=%s", role, membership->name);
     } else if (status != QH_ENOTLEADER && status != QH_EUNKNOWN && status != QH_ETIMEOUT &&
                status != QH_ECANCELED) {
-        log_warning("a node could not be made a voter and is tried again: %s", err_message(status));
+        log_warning("a node could not be made a %s and is tried again: %s node=%s", role,
+                    err_message(status), membership->name);
     }
 }
 
@@ -141,42 +155,53 @@ static void on_moved(void *data, enum qh_err status)
     }
 }
 
-const struct replica_peer_status *membership_find_peer(const struct replica_status *status,
-                                                       uint64_t id)
+QH_RESULT membership_transfer(struct control *control, uint64_t id)
 {
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].id == id) {
-            return &status->peers[i];
-        }
+    struct membership *membership = job_state(control, &membership_job);
+    enum qh_err err = replica_transfer(control_replica(control), id, on_moved, membership);
+
+    membership->changing = membership->changing || err == QH_OK;
+    return err;
+}
+
+static unsigned rank_region(const struct directory *directory, const char *region)
+{
+    unsigned rank = 0;
+
+    while (rank < directory->preferred_count && strcmp(directory->preferred[rank], region) != 0) {
+        rank++;
     }
-    return NULL;
+    return rank;
 }
 
 uint64_t membership_heir(const struct control *control, const struct directory *directory,
                          const struct replica_status *status)
 {
+    const struct directory_node *best = NULL;
+
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
-        const struct replica_peer_status *peer = membership_find_peer(status, node->raft_id);
+        const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
 
         if (node_kind_may_lead(node->kind) && !node->drained && peer != NULL &&
             peer->id != status->id && peer->voter && peer->match_index >= status->last_index &&
-            replica_hears_unlocked(control_replica(control), peer->id)) {
-            return peer->id;
+            replica_hears_unlocked(control_replica(control), peer->id) &&
+            (best == NULL ||
+             rank_region(directory, node->region) < rank_region(directory, best->region))) {
+            best = node;
         }
     }
-    return 0;
+    return best != NULL ? best->raft_id : 0;
 }
 
-/* Transfer the leadership. A leader must do this before it is removed, because it cannot remove
- * itself. */
+/* Transfer the leadership. A leader must do this before it is removed or demoted, because it cannot
+ * take its own vote. */
 static enum qh_err give_way(const struct job *job, const struct directory *directory,
                             const struct replica_status *status)
 {
     uint64_t heir = membership_heir(job->control, directory, status);
 
-    return heir != 0 ? replica_transfer(control_replica(job->control), heir, on_moved, job->state)
-                     : QH_EBUSY;
+    return heir != 0 ? membership_transfer(job->control, heir) : QH_EBUSY;
 }
 
 /* A removed data node keeps its vote while witnesses would be a majority without it. This happens
@@ -209,31 +234,103 @@ static bool remove_next(const struct job *job, const struct directory *directory
     return false;
 }
 
-/* A new node is first added as a non-voter, because only members can connect. It is promoted to a
- * voter once it answers. A witness waits until enough data nodes vote. */
-static void add_next(const struct job *job, const struct directory *directory,
-                     const struct replica_status *status)
+static bool may_demote(const struct job *job, const struct directory *directory,
+                       const struct replica_status *status, const struct directory_node *node)
+{
+    const char *detail;
+
+    return votes_check_loss(job->control, directory, status, node, &detail) == QH_OK &&
+           witnesses_allow_leaving(directory, status, node->raft_id);
+}
+
+/* A new voter is first added without a role, because only members can connect. It gets its vote
+ * once it answers. A witness waits until enough data nodes vote. */
+static enum step find_step(const struct job *job, const struct directory *directory,
+                           const struct replica_status *status, const struct directory_node *node)
+{
+    const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
+    bool voter = peer != NULL && peer->voter, standby = peer != NULL && peer->standby;
+
+    if (!node_kind_votes(node->kind)) {
+        if (voter) {
+            return may_demote(job, directory, status, node) ? STEP_DEMOTE : STEP_NONE;
+        }
+        return standby ? STEP_NONE : STEP_ADD_STANDBY;
+    }
+    if (voter || node->raft_id == status->id ||
+        !witnesses_allow_vote(directory, status, node->kind)) {
+        return STEP_NONE;
+    }
+    if (standby) {
+        return votes_can_store(job->control, peer) ? STEP_PROMOTE : STEP_NONE;
+    }
+    return peer == NULL || replica_hears(control_replica(job->control), peer->id) ? STEP_ADD_VOTER
+                                                                                  : STEP_NONE;
+}
+
+/* Is there a node that needs a step before @step? */
+static bool has_earlier_step(const struct job *job, const struct directory *directory,
+                             const struct replica_status *status, enum step step)
+{
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        if (find_step(job, directory, status, &directory->nodes[i]) < step) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A demoted leader without an heir hands over to any voter, which may be drained. */
+static enum qh_err begin_step(const struct job *job, const struct directory *directory,
+                              const struct replica_status *status,
+                              const struct directory_node *node, enum step step)
 {
     struct replica *replica = control_replica(job->control);
+
+    switch (step) {
+    case STEP_ADD_STANDBY:
+        return replica_add_standby(replica, node->raft_id, node->name, on_stepped, job->state);
+    case STEP_PROMOTE:
+        return replica_promote(replica, node->raft_id, on_stepped, job->state);
+    case STEP_DEMOTE:
+        return node->raft_id == status->id && give_way(job, directory, status) == QH_OK
+                   ? QH_OK
+                   : replica_demote(replica, node->raft_id, on_stepped, job->state);
+    case STEP_ADD_VOTER:
+        return replica_add(replica, node->raft_id, node->name, on_stepped, job->state);
+    case STEP_NONE:
+        break;
+    }
+    return QH_ENOTFOUND;
+}
+
+static void step_next(const struct job *job, const struct directory *directory,
+                      const struct replica_status *status)
+{
     struct membership *membership = job->state;
+    enum step steps[NODES_MAX];
 
-    for (unsigned i = 0; i < directory->node_count && !membership->changing; i++) {
-        const struct directory_node *node = &directory->nodes[i];
-        const struct replica_peer_status *peer = membership_find_peer(status, node->raft_id);
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        steps[i] = find_step(job, directory, status, &directory->nodes[i]);
+    }
+    for (enum step step = 0; step < STEP_NONE; step++) {
+        for (unsigned i = 0; i < directory->node_count; i++) {
+            const struct directory_node *node = &directory->nodes[i];
 
-        if (!node_kind_votes(node->kind) && (peer == NULL || (!peer->voter && !peer->standby))) {
-            membership->changing = replica_add_standby(replica, node->raft_id, node->name, on_added,
-                                                       job->state) == QH_OK;
-        }
-        if (node->raft_id == status->id || !node_kind_votes(node->kind) ||
-            !witnesses_allow_vote(directory, status, node->kind) ||
-            (peer != NULL && (peer->voter || !replica_hears(replica, peer->id)))) {
-            continue;
-        }
-        membership->changing =
-            replica_add(replica, node->raft_id, node->name, on_added, job->state) == QH_OK;
-        if (membership->changing) {
-            log_info("making a node a voter: node=%s", node->name);
+            /* A demotion waits until the audit trail has the promotion before it. */
+            if (steps[i] == step && step == STEP_DEMOTE && voters_await_event(job->node, status)) {
+                return;
+            }
+            if (steps[i] != step || begin_step(job, directory, status, node, step) != QH_OK) {
+                continue;
+            }
+            membership->changing = true;
+            membership->step = step;
+            memcpy(membership->name, node->name, sizeof membership->name);
+            if (step == STEP_PROMOTE || step == STEP_ADD_VOTER) {
+                log_info("making a node a voter: node=%s", node->name);
+            }
+            return;
         }
     }
 }
@@ -243,24 +340,29 @@ static bool leave_lead(const struct job *job, const struct directory *directory,
                        const struct replica_status *status)
 {
     const struct directory_node *self = directory_node(directory, status->id);
-    struct membership *membership = job->state;
 
-    membership->changing =
-        self != NULL && self->drained && give_way(job, directory, status) == QH_OK;
-    return membership->changing;
+    return self != NULL && self->drained && give_way(job, directory, status) == QH_OK;
 }
 
-/* A new node may take long to catch up. A removal does not wait for that, and neither does a
- * drained leader that has an heir. */
+/* A node may take long to catch up for its vote. A removal does not wait for that, and neither does
+ * a drained leader that has an heir, or the demotion of that node. A new voter also lets the steps
+ * of a repair pass. */
 static bool has_urgent_change(const struct job *job, const struct directory *directory,
                               const struct replica_status *status)
 {
     const struct directory_node *self = directory_node(directory, status->id);
+    const struct membership *membership = job->state;
+    const struct directory_node *waiting = directory_node_by_name(directory, membership->name);
 
     for (unsigned i = 0; i < status->peer_count; i++) {
         if (must_leave(directory, status, status->peers[i].id)) {
             return true;
         }
+    }
+    if ((waiting != NULL && !node_kind_votes(waiting->kind)) ||
+        (membership->step == STEP_ADD_VOTER &&
+         has_earlier_step(job, directory, status, STEP_ADD_VOTER))) {
+        return true;
     }
     return self != NULL && self->drained && membership_heir(job->control, directory, status) != 0;
 }
@@ -282,7 +384,7 @@ static void run(struct job *job)
     /* Removals come first, because a new node may have the name of a removed one. */
     if (status.ready && !membership->changing && !remove_next(job, directory, &status) &&
         !leave_lead(job, directory, &status)) {
-        add_next(job, directory, &status);
+        step_next(job, directory, &status);
     }
     view_leave();
 }

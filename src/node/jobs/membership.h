@@ -1,5 +1,5 @@
-/* Keeps the addresses of the other nodes in the replica and on disk up to date, and makes new nodes
- * voters. Thread: control. */
+/* Keeps the addresses of the other nodes in the replica and on disk up to date. The leader also
+ * makes the membership follow the records of the nodes, one change at a time. Thread: control. */
 #ifndef QH_NODE_JOBS_MEMBERSHIP_H
 #define QH_NODE_JOBS_MEMBERSHIP_H
 
@@ -12,12 +12,11 @@ extern const struct job_type membership_job;
 void membership_changed(struct control *control);
 /* Has this node begun a change of the membership or of the leader that is still in progress? */
 bool membership_is_changing(const struct control *control);
-/* Returns NULL if the server @id is not in the membership. */
-const struct replica_peer_status *membership_find_peer(const struct replica_status *status,
-                                                       uint64_t id);
+/* As leader, hand over to the voter @id. Errors: those of replica_transfer(). */
+QH_RESULT membership_transfer(struct control *control, uint64_t id);
 
 /* The node that should lead instead of this one. It is not a witness, answers, has the whole log
- * and is not drained. 0: none. Inside view_enter(). */
+ * and is not drained. Nodes of the preferred regions come first. 0: none. Inside view_enter(). */
 uint64_t membership_heir(const struct control *control, const struct directory *directory,
                          const struct replica_status *status);
 

@@ -6,7 +6,6 @@
 
 #include "node/audit/details.h"
 #include "node/audit/own.h"
-#include "node/jobs/membership.h"
 #include "wire/frame.h"
 
 static const struct record_key key = {.base = "c/voters", .size = sizeof "c/voters" - 1};
@@ -59,7 +58,7 @@ static bool describe(const Qhrec__NodeList *known, const struct replica_status *
     }
     for (size_t i = 0; known != NULL && i < known->n_nodes; i++) {
         const struct replica_peer_status *peer =
-            membership_find_peer(status, known->nodes[i]->raft_id);
+            replica_status_peer(status, known->nodes[i]->raft_id);
 
         if (peer == NULL || !peer->voter) {
             add_name(details, "removed", known->nodes[i]->name);
@@ -93,10 +92,10 @@ static QH_RESULT put_voters(const struct node *node, const struct replica_status
     return audit_own_update(list, node, &key, &voters.base, "voters", details);
 }
 
-QH_RESULT voters_build(const struct node *node, const struct replica_status *status,
-                       struct change_list *list)
+/* Errors: QH_ENOTFOUND if the trail knows the voters; those of record_load(). */
+static QH_RESULT find_change(const struct node *node, const struct replica_status *status,
+                             struct details *details)
 {
-    struct details details = {.length = 0};
     ProtobufCMessage *known = NULL;
     enum qh_err err;
     bool is_new;
@@ -108,7 +107,23 @@ QH_RESULT voters_build(const struct node *node, const struct replica_status *sta
     if (err != QH_OK && err != QH_ENOTFOUND) {
         return err;
     }
-    is_new = describe((const Qhrec__NodeList *)known, status, &details);
+    is_new = describe((const Qhrec__NodeList *)known, status, details);
     wire_message_free(known);
-    return is_new ? put_voters(node, status, details.text, list) : QH_ENOTFOUND;
+    return is_new ? QH_OK : QH_ENOTFOUND;
+}
+
+QH_RESULT voters_build(const struct node *node, const struct replica_status *status,
+                       struct change_list *list)
+{
+    struct details details = {.length = 0};
+    enum qh_err err = find_change(node, status, &details);
+
+    return err == QH_OK ? put_voters(node, status, details.text, list) : err;
+}
+
+bool voters_await_event(const struct node *node, const struct replica_status *status)
+{
+    struct details details = {.length = 0};
+
+    return find_change(node, status, &details) == QH_OK;
 }

@@ -16,4 +16,7 @@
 QH_RESULT voters_build(const struct node *node, const struct replica_status *status,
                        struct change_list *list);
 
+/* Would voters_build() record a difference? Inside view_enter(). */
+bool voters_await_event(const struct node *node, const struct replica_status *status);
+
 #endif

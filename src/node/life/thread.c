@@ -32,6 +32,8 @@
 #include "node/jobs/member_key.h"
 #include "node/jobs/membership.h"
 #include "node/jobs/names.h"
+#include "node/jobs/prefer.h"
+#include "node/jobs/repair.h"
 #include "node/jobs/sweep.h"
 #include "node/jobs/unlock_shares.h"
 #include "node/jobs/watch.h"
@@ -53,7 +55,8 @@ static const struct job_type *const jobs[] = {
     &member_key_ask_job, &unlock_shares_job,   &names_job,
     &announce_job,       &certificates_job,    &certificates_witness_job,
     &client_seen_job, /* after the certificates, whose check makes it write */
-    &left_out_job,       &zeroize_job,
+    &left_out_job,       &zeroize_job,         &repair_job,
+    &prefer_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

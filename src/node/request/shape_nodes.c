@@ -5,6 +5,7 @@
 #include "crypto/pki/pki.h"
 #include "crypto/recovery/shamir.h"
 #include "node/request/shape_private.h"
+#include "wire/kind.h"
 
 #define KEY_SIZE 32u /* bytes, of X25519 */
 
@@ -99,6 +100,47 @@ static QH_RESULT check_limits(const Quadhsm__ClusterLimits *limits, const char *
     return QH_OK;
 }
 
+static QH_RESULT check_prefer(const Quadhsm__ClusterPrefer *prefer, const char **ret_detail)
+{
+    if (prefer->n_regions > PREFERRED_REGIONS_MAX) {
+        return explain_limit(ret_detail,
+                             "at most %u regions can be preferred, because no more can have a "
+                             "voter: name fewer",
+                             PREFERRED_REGIONS_MAX);
+    }
+    for (size_t i = 0; i < prefer->n_regions; i++) {
+        if (shape_check_name(prefer->regions[i], ret_detail) != QH_OK) {
+            return QH_EINVAL;
+        }
+        for (size_t j = 0; j < i; j++) {
+            if (strcmp(prefer->regions[i], prefer->regions[j]) == 0) {
+                return shape_fail(QH_EINVAL, "a region is named twice: name each once", ret_detail);
+            }
+        }
+    }
+    return QH_OK;
+}
+
+static QH_RESULT check_repair(const Quadhsm__ClusterRepair *repair, const char **ret_detail)
+{
+    if (repair->after_s != 0 &&
+        (repair->after_s < REPAIR_AFTER_MIN_S || repair->after_s > REPAIR_AFTER_MAX_S)) {
+        return explain_limit(ret_detail, "the time before a repair must be from %us to %ud",
+                             REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S / 86400u);
+    }
+    return QH_OK;
+}
+
+static QH_RESULT check_token(const Quadhsm__TokenCreate *create, const char **ret_detail)
+{
+    enum node_kind kind = wire_kind(&create->base);
+
+    return node_kind_joining(kind) == kind
+               ? QH_OK
+               : shape_fail(QH_EINVAL, "a token is for a witness or for a replica, not for both",
+                            ret_detail);
+}
+
 static QH_RESULT check_policy(const Quadhsm__UnlockPolicy *policy, const char **ret_detail)
 {
     if ((unsigned)policy->members > QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_DENY) {
@@ -148,6 +190,16 @@ QH_RESULT shape_check_nodes(const Quadhsm__Request *message, const char **ret_de
         return shape_check_name(message->node_replace->node, ret_detail);
     case QUADHSM__REQUEST__OP_NODE_DRAIN:
         return shape_check_name(message->node_drain->node, ret_detail);
+    case QUADHSM__REQUEST__OP_NODE_PROMOTE:
+        return shape_check_name(message->node_promote->node, ret_detail);
+    case QUADHSM__REQUEST__OP_NODE_DEMOTE:
+        return shape_check_name(message->node_demote->node, ret_detail);
+    case QUADHSM__REQUEST__OP_CLUSTER_PREFER:
+        return check_prefer(message->cluster_prefer, ret_detail);
+    case QUADHSM__REQUEST__OP_CLUSTER_REPAIR:
+        return check_repair(message->cluster_repair, ret_detail);
+    case QUADHSM__REQUEST__OP_TOKEN_CREATE:
+        return check_token(message->token_create, ret_detail);
     case QUADHSM__REQUEST__OP_LEADER_TRANSFER:
         return shape_check_name(message->leader_transfer->node, ret_detail);
     case QUADHSM__REQUEST__OP_CLUSTER_LIMITS:
@@ -166,7 +218,6 @@ QH_RESULT shape_check_nodes(const Quadhsm__Request *message, const char **ret_de
     case QUADHSM__REQUEST__OP_NODE_STATUS:
     case QUADHSM__REQUEST__OP_NODE_ANNOUNCE:
     case QUADHSM__REQUEST__OP_NODE_ZEROIZE:
-    case QUADHSM__REQUEST__OP_TOKEN_CREATE:
         return QH_OK;
     default:
         return QH_EUNSUPPORTED;

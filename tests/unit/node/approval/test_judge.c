@@ -121,6 +121,7 @@ START_TEST(the_weakest_policy_guards_the_ways_to_the_master_key)
 {
     Quadhsm__BackupSettings secret = {.key = THE_KEY};
     Quadhsm__TokenCreate witness = {.witness = true};
+    Quadhsm__ClusterRepair repair = {.after_s = REPAIR_AFTER_MAX_S};
     Quadhsm__PartitionDelete delete = {.name = wire_borrow("first")};
 
     fixture_write_policy(2, WEAKEST);
@@ -128,6 +129,9 @@ START_TEST(the_weakest_policy_guards_the_ways_to_the_master_key)
     ck_assert_int_eq(JUDGE(TOKEN_CREATE, .token_create = &witness), KIND(NODES));
     ck_assert_int_eq(JUDGE(NODE_REMOVE), KIND(NODES));
     ck_assert_int_eq(JUDGE(NODE_REPLACE), KIND(NODES));
+    ck_assert_int_eq(JUDGE(NODE_PROMOTE), KIND(NODES));
+    ck_assert_int_eq(JUDGE(NODE_DEMOTE), KIND(NODES));
+    ck_assert_int_eq(JUDGE(CLUSTER_REPAIR, .cluster_repair = &repair), KIND(NODES));
     ck_assert_int_eq(JUDGE(PASSWORD_RESET), KIND(RECOVER));
     ck_assert_int_eq(JUDGE(UNLOCK_POLICY), KIND(OFFICERS));
     ck_assert_int_eq(JUDGE(RECORD_RESTORE), KIND(RESTORE));

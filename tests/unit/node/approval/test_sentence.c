@@ -128,6 +128,16 @@ static const struct {
      "remove the witness node \"omega\" (raft id 3) from the cluster for good, and make a token "
      "with which a node named \"omega\" can join within 1h as a witness, which votes and gets no "
      "keys"},
+    {HSM_ROLE_SO, NULL, "node_demote node=omega",
+     "take the vote from the witness node \"omega\" (raft id 3), so that no change waits for its "
+     "disk"},
+    {HSM_ROLE_SO, NULL, "node_promote node=beta",
+     "give a vote to the hsm node \"beta\" (raft id 2)"},
+    {HSM_ROLE_SO, NULL, "cluster_repair after_s=600",
+     "let the leader move votes without further approvals: from a voter that has been silent, or "
+     "from a region that has had half of the votes, for 10m"},
+    {HSM_ROLE_SO, NULL, "cluster_repair", "switch repair off, so that only officers move votes"},
+    {HSM_ROLE_SO, NULL, "cluster_prefer", "prefer no region for the leader"},
     {HSM_ROLE_SO, NULL, "node_drain node=beta",
      "drain the hsm node \"beta\" (raft id 2), so that it serves no clients"},
     {HSM_ROLE_SO, "node_drain node=beta", "node_drain node=beta undo=1",

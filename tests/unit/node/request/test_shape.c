@@ -360,6 +360,52 @@ START_TEST(a_maximum_staleness_is_none_or_in_range)
 }
 END_TEST
 
+START_TEST(a_repair_is_off_or_has_a_time_in_range)
+{
+    static const uint32_t good[] = {0, REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S};
+    static const uint32_t bad[] = {1, REPAIR_AFTER_MIN_S - 1, REPAIR_AFTER_MAX_S + 1};
+
+    REQUEST(request, CLUSTER_REPAIR, cluster_repair, ClusterRepair);
+    quadhsm__cluster_repair__init(&operation);
+    for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
+        operation.after_s = good[i];
+        ck_assert_int_eq(check(&request), QH_OK);
+        operation.after_s = bad[i];
+        ck_assert_int_eq(check(&request), QH_ELIMIT);
+    }
+}
+END_TEST
+
+START_TEST(preferred_regions_are_few_and_differ)
+{
+    char *regions[PREFERRED_REGIONS_MAX + 1];
+
+    REQUEST(request, CLUSTER_PREFER, cluster_prefer, ClusterPrefer);
+    quadhsm__cluster_prefer__init(&operation);
+    for (size_t i = 0; i <= PREFERRED_REGIONS_MAX; i++) {
+        regions[i] = name_of(PREFERRED_REGIONS_MAX + 1) + i;
+    }
+    operation.regions = regions;
+    operation.n_regions = PREFERRED_REGIONS_MAX + 1;
+    ck_assert_int_eq(check(&request), QH_ELIMIT);
+    operation.n_regions--;
+    ck_assert_int_eq(check(&request), QH_OK);
+    regions[0] = regions[PREFERRED_REGIONS_MAX - 1];
+    ck_assert_int_eq(check(&request), QH_EINVAL);
+}
+END_TEST
+
+START_TEST(a_token_is_not_for_a_witness_without_a_vote)
+{
+    REQUEST(request, TOKEN_CREATE, token_create, TokenCreate);
+    quadhsm__token_create__init(&operation);
+    operation.replica = true;
+    ck_assert_int_eq(check(&request), QH_OK);
+    operation.witness = true;
+    ck_assert_int_eq(check(&request), QH_EINVAL);
+}
+END_TEST
+
 START_TEST(pins_and_roles_are_in_range)
 {
     REQUEST(request, LOGIN, login, Login);
@@ -448,6 +494,9 @@ static Suite *make_suite(void)
     tcase_add_test(group, a_maximum_staleness_is_none_or_in_range);
     tcase_add_test(group, pins_and_roles_are_in_range);
     tcase_add_test(group, names_and_certificate_requests_are_bounded);
+    tcase_add_test(group, a_repair_is_off_or_has_a_time_in_range);
+    tcase_add_test(group, preferred_regions_are_few_and_differ);
+    tcase_add_test(group, a_token_is_not_for_a_witness_without_a_vote);
     tcase_add_test(group, a_join_has_fields_of_their_size);
     tcase_add_test(group, a_token_may_be_longer_than_a_name);
     suite_add_tcase(suite, group);

@@ -1,0 +1,145 @@
+/* Promotes and demotes nodes, and sets the preferred regions and the repair. These handlers only
+ * change records. The leader's jobs then move the votes and the leadership. */
+#include "node/admin/handlers.h"
+#include "node/control/votes.h"
+#include "node/login/role_record.h"
+#include "wire/frame.h"
+
+/* ---- promoting and demoting ---- */
+
+static QH_RESULT check_promotion(const struct control *control, const struct directory *directory,
+                                 const struct replica_status *status,
+                                 const struct directory_node *node, const char **ret_detail)
+{
+    const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
+
+    if (peer == NULL || !votes_can_store(control, peer)) {
+        *ret_detail = "the node does not answer or its disk has stalled, so its vote would be "
+                      "missing: `quadhsm cluster status` shows what to do";
+        return QH_EREFUSED;
+    }
+    return votes_check_room(directory, node_kind_with_vote(node->kind, true), node, ret_detail);
+}
+
+static QH_RESULT check_demotion(const struct control *control, const struct directory *directory,
+                                const struct replica_status *status,
+                                const struct directory_node *node, const char **ret_detail)
+{
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        if (&directory->nodes[i] != node && node_kind_may_lead(directory->nodes[i].kind)) {
+            return votes_check_loss(control, directory, status, node, ret_detail);
+        }
+    }
+    *ret_detail = "no other node could lead: first promote a replica with `quadhsm node promote`, "
+                  "or join another hsm node and wait until it votes";
+    return QH_EREFUSED;
+}
+
+/* The invariants keep the witnesses from a majority of the records. */
+static QH_RESULT build_vote(struct request *request, const struct store *store, const char *name,
+                            bool votes, struct change_list *list, const char **ret_detail)
+{
+    const struct control *control = request->node->control;
+    const struct directory *directory = view_directory(request->node->view);
+    const struct directory_node *node = directory_node_by_name(directory, name);
+    enum qh_err err = view_require(request->node->view, FEATURE_REPLICAS, ret_detail);
+    struct replica_status status;
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (node == NULL) {
+        *ret_detail = "the cluster has no node of this name: see quadhsm node list";
+        return QH_ENOTFOUND;
+    }
+    replica_status(control_replica(control), &status);
+    if (node_kind_votes(node->kind) != votes) {
+        err = votes ? check_promotion(control, directory, &status, node, ret_detail)
+                    : check_demotion(control, directory, &status, node, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = votes_put(list, control, node->raft_id, votes);
+    }
+    /* Of two concurrent changes of the voters, one is computed again. */
+    return err == QH_OK ? role_record_touch_settings(control_keyring(control), store, list) : err;
+}
+
+static enum qh_err build_promote(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    return build_vote(request, store, request->message->node_promote->node, true, list, ret_detail);
+}
+
+static enum qh_err build_demote(struct request *request, const struct store *store,
+                                struct change_list *list, const char **ret_detail)
+{
+    return build_vote(request, store, request->message->node_demote->node, false, list, ret_detail);
+}
+
+void handle_node_promote(struct request *request)
+{
+    change_run(request, build_promote);
+}
+
+void handle_node_demote(struct request *request)
+{
+    change_run(request, build_demote);
+}
+
+/* ---- the settings ---- */
+
+static QH_RESULT check_regions(const struct directory *directory,
+                               const Quadhsm__ClusterPrefer *prefer, const char **ret_detail)
+{
+    for (size_t i = 0; i < prefer->n_regions; i++) {
+        if (votes_region(directory, prefer->regions[i]) == directory->node_count) {
+            *ret_detail = "no node is in one of these regions: see quadhsm node list";
+            return QH_ENOTFOUND;
+        }
+    }
+    return QH_OK;
+}
+
+/* Serves both requests. The copy of the settings borrows the regions from the request. */
+static enum qh_err build_settings(struct request *request, const struct store *store,
+                                  struct change_list *list, const char **ret_detail)
+{
+    const Quadhsm__Request *message = request->message;
+    const struct view *view = request->node->view;
+    struct record_key key = record_key_settings();
+    enum qh_err err = view_require(view, FEATURE_PLACEMENT, ret_detail);
+    struct store_record record;
+    Qhrec__Settings settings;
+    ProtobufCMessage *old;
+
+    if (err == QH_OK) {
+        err = record_load(view_keyring(view), store, &key, &qhrec__settings__descriptor, &old,
+                          &record);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    settings = *(Qhrec__Settings *)old;
+    if (message->op_case == QUADHSM__REQUEST__OP_CLUSTER_PREFER) {
+        settings.n_preferred = message->cluster_prefer->n_regions;
+        settings.preferred = message->cluster_prefer->regions;
+        err = check_regions(view_directory(view), message->cluster_prefer, ret_detail);
+    } else {
+        settings.repair_after_s = message->cluster_repair->after_s;
+    }
+    if (err == QH_OK) {
+        err = change_put_record(list, view_keyring(view), &key, &record, &settings.base);
+    }
+    wire_message_free(old);
+    return err;
+}
+
+void handle_cluster_prefer(struct request *request)
+{
+    change_run(request, build_settings);
+}
+
+void handle_cluster_repair(struct request *request)
+{
+    change_run(request, build_settings);
+}

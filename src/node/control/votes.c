@@ -1,0 +1,161 @@
+/* Counts the votes in the records and in the membership. See votes.h. */
+#include "node/control/votes.h"
+
+#include <string.h>
+
+#include "base/explain.h"
+#include "node/control/witnesses.h"
+#include "wire/frame.h"
+#include "wire/kind.h"
+
+bool votes_can_store(const struct control *control, const struct replica_peer_status *peer)
+{
+    return replica_hears(control_replica(control), peer->id) && peer->condition.disk_wait_ms == 0;
+}
+
+/* ---- gaining and losing a vote ---- */
+
+QH_RESULT votes_check_room(const struct directory *directory, enum node_kind kind,
+                           const struct directory_node *replaced, const char **ret_detail)
+{
+    unsigned voters = 0;
+
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        voters += &directory->nodes[i] != replaced && node_kind_votes(directory->nodes[i].kind);
+    }
+    if (node_kind_votes(kind) && voters >= VOTERS_MAX) {
+        return explain_limit(ret_detail,
+                             "the cluster has the maximum number of voters, %u: let further nodes "
+                             "join as replicas, or demote or remove a voter first",
+                             VOTERS_MAX);
+    }
+    return QH_OK;
+}
+
+static bool keeps_vote(const struct directory *directory, const struct replica_peer_status *peer)
+{
+    const struct directory_node *node = directory_node(directory, peer->id);
+
+    return peer->voter && (node != NULL ? node_kind_votes(node->kind)
+                                        : !directory_is_removed(directory, peer->id));
+}
+
+/* The invariants refuse the removal of the last data node, with the better reason. */
+static bool has_other_data_node(const struct directory *directory,
+                                const struct directory_node *node)
+{
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        if (&directory->nodes[i] != node && node_kind_has_master_key(directory->nodes[i].kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+QH_RESULT votes_check_loss(const struct control *control, const struct directory *directory,
+                           const struct replica_status *status, const struct directory_node *node,
+                           const char **ret_detail)
+{
+    const struct replica_peer_status *member = replica_status_peer(status, node->raft_id);
+    unsigned voters = 0, answering = 0;
+
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        const struct replica_peer_status *peer = &status->peers[i];
+
+        if (peer->id != node->raft_id && keeps_vote(directory, peer)) {
+            voters++;
+            answering += votes_can_store(control, peer);
+        }
+    }
+    if (voters > 0 && answering <= voters / 2) {
+        *ret_detail = "the other nodes that answer are not a majority without it, so changes would "
+                      "wait for ever: first start or remove the nodes that do not answer";
+        return QH_EREFUSED;
+    }
+    if (member == NULL || !member->voter || !has_other_data_node(directory, node)) {
+        return QH_OK;
+    }
+    if (voters == 0) {
+        *ret_detail = "it is the only voter: first promote a replica with `quadhsm node promote`, "
+                      "or join another hsm node and wait until it votes";
+        return QH_EREFUSED;
+    }
+    return witnesses_check_loss(directory, status, node, ret_detail);
+}
+
+QH_RESULT votes_put(struct change_list *list, const struct control *control, uint64_t raft_id,
+                    bool votes)
+{
+    struct record_key key = record_key_node(raft_id);
+    ProtobufCMessage *message;
+    enum qh_err err = control_load_record(control, &key, &qhrec__node__descriptor, &message);
+
+    if (err == QH_OK) {
+        wire_kind_set(message, node_kind_with_vote(wire_kind(message), votes));
+        err = change_update_record(list, control, &key, message);
+        wire_message_free(message);
+    }
+    return err;
+}
+
+/* ---- the members for the placement ---- */
+
+unsigned votes_region(const struct directory *directory, const char *region)
+{
+    unsigned index = 0;
+
+    while (index < directory->node_count && strcmp(directory->nodes[index].region, region) != 0) {
+        index++;
+    }
+    return index;
+}
+
+/* Does @peer miss a voter that this node hears? It would be a weaker voter or leader. */
+static bool has_cut_link(const struct control *control, const struct replica_status *status,
+                         const struct replica_peer_status *peer)
+{
+    for (unsigned i = 0; i < peer->condition.unheard.count; i++) {
+        const struct replica_peer_status *other =
+            replica_status_peer(status, peer->condition.unheard.ids[i]);
+
+        if (other != NULL && other->voter && replica_hears(control_replica(control), other->id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The member itself says whether it has caught up. The leader's count of missing entries would also
+ * include those that are on their way to a far member. */
+static bool is_fit(const struct control *control, const struct replica_status *status,
+                   const struct directory_node *node, const struct replica_peer_status *peer)
+{
+    return status->leading && peer->voter == node_kind_votes(node->kind) && !node->drained &&
+           replica_hears_unlocked(control_replica(control), peer->id) &&
+           (peer->match_index != 0 || peer->id == status->id) && !peer->condition.catching_up &&
+           !peer->space_few && !peer->history_damaged && !peer->ended &&
+           !has_cut_link(control, status, peer);
+}
+
+void votes_describe(const struct control *control, const struct directory *directory,
+                    const struct replica_status *status, struct placement_cluster *ret_cluster)
+{
+    ret_cluster->leader = status->leading ? status->id : status->leader;
+    ret_cluster->count = 0;
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        const struct replica_peer_status *peer = &status->peers[i];
+        const struct directory_node *node = directory_node(directory, peer->id);
+
+        if (node != NULL && (peer->voter || peer->standby)) {
+            ret_cluster->members[ret_cluster->count++] = (struct placement_member){
+                .id = peer->id,
+                .region = votes_region(directory, node->region),
+                .voter = node_kind_votes(node->kind),
+                .witness = !node_kind_has_master_key(node->kind),
+                .fit = is_fit(control, status, node, peer),
+                .silent_ms = !votes_can_store(control, peer),
+                .round_trip_ms = peer->round_trip_us / 1000,
+            };
+        }
+    }
+}
