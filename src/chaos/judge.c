@@ -22,7 +22,8 @@ static bool read_node(const json_t *json, struct judge_node *node)
         return false;
     }
     memcpy(node->name, name, strlen(name) + 1);
-    node->kind = node_kind_from_name(role);
+    node->kind =
+        json_is_true(json_object_get(json, "spare")) ? NODE_KIND_SPARE : node_kind_from_name(role);
     node->leads = json_is_true(json_object_get(json, "leader"));
     /* A hung node keeps its connections for a while, so a node counts only if it also answered the
      * status command. A witness is exempt, because it answers only its peers. */
@@ -207,7 +208,7 @@ static bool has_role(const struct judge_node *node, const char *role)
     }
     return node->answers && !node->leads &&
            (strcmp(role, "follower") == 0 ? node_kind_may_lead(node->kind)
-                                          : !node_kind_votes(node->kind));
+                                          : node->kind == NODE_KIND_REPLICA);
 }
 
 /* Set @name to a host whose node has @role, and is not the follower or replica @except. */

@@ -52,6 +52,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/cluster/limits.c \
 	src/cli/cluster/members.c \
 	src/cli/cluster/node.c \
+	src/cli/cluster/placement.c \
+	src/cli/cluster/preview.c src/cli/cluster/preview.h \
 	src/cli/cluster/recover.c \
 	src/cli/cluster/rekey.c \
 	src/cli/cluster/unlock_shares.c \

@@ -27,6 +27,7 @@ OPERATE = \
 	tests/operate/run-recover.sh \
 	tests/operate/run-region.sh \
 	tests/operate/run-remove.sh \
+	tests/operate/run-repair.sh \
 	tests/operate/run-replica-promises.sh \
 	tests/operate/run-replica-recover.sh \
 	tests/operate/run-replace.sh \
@@ -40,6 +41,7 @@ OPERATE = \
 	tests/operate/run-undelete.sh \
 	tests/operate/run-users.sh \
 	tests/operate/run-usage.sh \
+	tests/operate/run-votes.sh \
 	tests/operate/run-zeroize.sh
 dist_check_SCRIPTS += $(OPERATE)
 TESTS += $(OPERATE)

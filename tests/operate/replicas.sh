@@ -35,6 +35,7 @@ at() { # NODE FUNCTION [ARGUMENT...]
 }
 
 run_command() { "$quadhsm" "$@"; }
+has_role() { prints "^$1 .* $2[ ,]" "$quadhsm" node list; } # NODE ROLE
 sign() { key sign "${1:-key}" --in "$so_password" --out "$work/signature"; } # [LABEL]
 
 # Exports the audit trail with the uses of all nodes, and verifies the file.

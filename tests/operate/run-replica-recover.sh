@@ -9,7 +9,6 @@ set -u
 
 offline() { "$quadhsm" "${@:2}" --config "$work/$1.yaml" --daemon "$bin/quadhsmd"; } # NODE ARGUMENT...
 is_left_out() { grep -q 'this node is left out' "$work/$1.log" && node_is "$1" stale; }
-has_role() { prints "^$1 .* $2[ ,]" "$quadhsm" node list; } # NODE ROLE
 format_is() { prints "format $1\b" "$quadhsm" cluster status; }
 
 upgrade() { # NODE

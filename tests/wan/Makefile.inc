@@ -2,6 +2,7 @@
 WAN = \
 	tests/wan/run-far.sh \
 	tests/wan/run-many.sh \
+	tests/wan/run-prefer.sh \
 	tests/wan/run-replicas.sh \
 	tests/wan/run-half-broken.sh \
 	tests/wan/run-names.sh \

@@ -125,17 +125,22 @@ int cluster_run_nodes(struct cli *cli)
 int cluster_run_token(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    enum node_kind kind = options_flag(&cli->options, "witness")   ? NODE_KIND_WITNESS
-                          : options_flag(&cli->options, "replica") ? NODE_KIND_REPLICA
-                                                                   : NODE_KIND_HSM;
+    enum node_kind kind = node_kind_of(!options_flag(&cli->options, "witness"),
+                                       !options_flag(&cli->options, "replica"));
     const char *node = options_text(&cli->options, "node");
     Quadhsm__TokenCreate create = {
         .node = wire_borrow(node != NULL ? node : ""),
         .lifetime_s = options_number(&cli->options, "lifetime", JOIN_TOKEN_LIFETIME_S),
     };
     struct cli_request request = CLI_OP(token_create, &create);
-    int status = join_token_check(cli);
+    int status = node_kind_joining(kind) == kind
+                     ? join_token_check(cli)
+                     : output_misuse(&cli->output, "give --witness or --replica, not both");
 
+    /* An older node would ignore the field, and make a token for a voter. */
+    if (status == EXIT_DONE && !node_kind_votes(kind)) {
+        status = cluster_state_require(cli, FEATURE_REPLICAS, "making a token for a replica");
+    }
     wire_kind_set(&create.base, kind);
     if (status == EXIT_DONE && node != NULL) {
         status = node[0] != '\0' ? cluster_state_require(cli, FEATURE_BOUND_APPROVALS,

@@ -27,7 +27,7 @@ static const struct option_spec join_options[] = {
     OPT_NODE_PASSPHRASE,
     OPT_END,
 };
-static const struct option_spec remove_options[] = {OPT_YES, OPT_END};
+static const struct option_spec yes_options[] = {OPT_YES, OPT_END};
 static const struct option_spec replace_options[] = {JOIN_TOKEN_OPTIONS, OPT_YES, OPT_END};
 static const struct option_spec node_check_options[] = {OFFLINE_CONFIG_OPTION,
                                                         OFFLINE_DAEMON_OPTION, OPT_END};
@@ -58,7 +58,7 @@ const struct command node_commands[] = {
      "quadhsm node init --cluster prod --admin alice --out ~/.config/quadhsm", init_options,
      node_socket_options, node_run_init},
     {"node", "join", "", 0, 0, "Join this new node to a cluster.",
-     "Waits until the node is a voter and has the cluster's records.\n\n"
+     "Waits until the node has its role and the cluster's records.\n\n"
      "The command shows the progress, and gives up when nothing has arrived for 60\n"
      "seconds. If it fails or is interrupted, run it again with the same token. If the\n"
      "node has joined with a wrong address, correct its configuration and restart it.",
@@ -82,7 +82,7 @@ const struct command node_commands[] = {
      "The command returns when the node has left. It also refuses a removal after which\n"
      "witnesses would be a majority. If the removed node is started, it ends with status\n"
      "70, and its log says what to do.",
-     "quadhsm node remove gamma", remove_options, cli_so_options, members_run_remove},
+     "quadhsm node remove gamma", yes_options, cli_so_options, members_run_remove},
     {"node", "replace", "NAME", 1, 1, "Let a new machine take the place of a dead node.",
      "Removes the dead node at once, and makes a token with which one new node of the same name "
      "can\n"
@@ -90,6 +90,19 @@ const struct command node_commands[] = {
      "The dead node must not answer, and the new node must have the same role.",
      "quadhsm node replace gamma --out gamma.token", replace_options, cli_so_options,
      members_run_replace},
+    {"node", "promote", "NAME", 1, 1, "Give a replica a vote.",
+     "The replica becomes an hsm node, without a restart. Shows which losses the cluster\n"
+     "tolerates before and after, and returns when the node votes. The node must answer.\n\n"
+     "Each change waits for a majority of the voters, so a far voter can slow it down. A\n"
+     "cluster has at most 16 voters. To move a vote, first promote and then demote. The\n"
+     "command also returns the vote of a witness that has lost it.",
+     "quadhsm node promote rho", yes_options, cli_so_options, placement_run_promote},
+    {"node", "demote", "NAME", 1, 1, "Take a node's vote, dead or alive, and keep it as a replica.",
+     "The node keeps its keys and serves clients, but no change waits for it. A leader first\n"
+     "hands over. A witness stays a member without a vote, and the status calls it a spare.\n\n"
+     "Shows which losses the cluster tolerates before and after, and returns when the vote is\n"
+     "gone. Refuses if the other voters that answer are no majority, or if witnesses would be one.",
+     "quadhsm node demote gamma", yes_options, cli_so_options, placement_run_demote},
     {"node", "drain", "NAME", 1, 1, "Send clients and leadership elsewhere, for maintenance.",
      "Stays in force when the node is stopped and started, until `quadhsm node undrain`. If no "
      "other\n"
@@ -142,6 +155,16 @@ static const struct option_spec token_options[] = {
     JOIN_TOKEN_OPTIONS,
     OPT_END,
 };
+static const struct option_spec prefer_options[] = {
+    OPT_FLAG("none", "prefer no region"),
+    OPT_END,
+};
+static const struct option_spec repair_options[] = {
+    OPT_TEXT("after", "DURATION", "switch it on, for voters that are dead for so long (5s to 30d)"),
+    OPT_FLAG("off", "switch it off"),
+    OPT_YES,
+    OPT_END,
+};
 static const struct option_spec recover_options[] = {
     OFFLINE_CONFIG_OPTION,
     OFFLINE_DAEMON_OPTION,
@@ -190,7 +213,7 @@ const struct command cluster_commands[] = {
     {"cluster", "status", "", 0, 0, STATUS_SUMMARY,
      STATUS_TEXT
      "\n\n"
-     "The first line says \"healthy\" if every node works, is a voter and hears all others,\n"
+     "The first line says \"healthy\" if every node works, has its role and hears its peers,\n"
      "and \"degraded\" if there is a fault but the cluster has a leader and a majority. With\n"
      "\"no quorum\" or \"no leader\", keys can be used but changes wait. The line of a node\n"
      "shows whether it leads (a star) and can use keys, the round-trip time with its\n"
@@ -209,12 +232,28 @@ const struct command cluster_commands[] = {
      "security officer who made it changes, or when the client that it was made with is\n"
      "revoked. A node that joins with the token gets the cluster's keys, so do not\n"
      "redirect the token to a file that others can read. A cluster accepts at most as many\n"
-     "witnesses as data nodes.",
+     "witnesses as hsm nodes, and at most 16 voters. Further nodes join as replicas.",
      "quadhsm cluster token --witness --out token", token_options, cli_so_options,
      cluster_run_token},
     {"cluster", "transfer", "NAME", 0, 1, "Make another node lead.",
      "Without NAME, chooses an hsm node that is up to date and not drained.",
      "quadhsm cluster transfer beta", NULL, cli_so_options, members_run_transfer},
+    {"cluster", "prefer", "REGION...", 0, OPTIONS_ARGUMENTS_MAX,
+     "Show or set the regions in which the leader stays.",
+     "The leader moves to the first of these regions that has a current voter. Name the regions\n"
+     "from which most changes come. Only a change needs the security officer's login.\n\n"
+     "A voter must be ready for 10 seconds without a break before it takes over. This time\n"
+     "doubles whenever its region loses the leadership again, up to 11 minutes, so that a\n"
+     "flapping link does not move the leader back and forth.",
+     "quadhsm cluster prefer east west", prefer_options, cli_so_options, placement_run_prefer},
+    {"cluster", "repair", "", 0, 0, "Show or set whether replicas replace dead voters.",
+     "With repair on, the leader gives the vote of a dead node to a current replica. The dead "
+     "node\n"
+     "stays a member, and returns as a replica. If one region has had half of the votes or more\n"
+     "for the same time, the leader moves one to a region with fewer.\n\n"
+     "A repair needs a majority, moves one vote at a time, and is in the audit trail. Choose a\n"
+     "time that is longer than a reboot. Only a change needs the security officer's login.",
+     "quadhsm cluster repair --after 10m", repair_options, cli_so_options, placement_run_repair},
     {"cluster", "recover", "", 0, 0,
      "Continue from one stopped node after a permanent loss of quorum.",
      "Runs on the node's own machine, as root or as the user that runs quadhsmd.\n\n"

@@ -22,6 +22,12 @@ int members_run_drain(struct cli *cli);
 int members_run_undrain(struct cli *cli);
 int members_run_transfer(struct cli *cli);
 
+/* These commands decide which nodes vote, and where the leader is. */
+int placement_run_promote(struct cli *cli);
+int placement_run_demote(struct cli *cli);
+int placement_run_repair(struct cli *cli);
+int placement_run_prefer(struct cli *cli);
+
 int cluster_run_status(struct cli *cli);
 int cluster_run_nodes(struct cli *cli);
 int cluster_run_token(struct cli *cli);

@@ -30,9 +30,10 @@ static void show_token(const struct cli *cli, const char *text, enum node_kind k
                        unsigned lifetime_s)
 {
     const char *path = file_of(cli);
-    json_t *result = json_pack("{s:o, s:b, s:i}", path != NULL ? "file" : "token",
-                               cli_json_text(path != NULL ? path : text), "witness",
-                               kind == NODE_KIND_WITNESS, "lifetime_s", (int)lifetime_s);
+    json_t *result =
+        json_pack("{s:o, s:b, s:b, s:i}", path != NULL ? "file" : "token",
+                  cli_json_text(path != NULL ? path : text), "witness", kind == NODE_KIND_WITNESS,
+                  "replica", kind == NODE_KIND_REPLICA, "lifetime_s", (int)lifetime_s);
 
     if (path != NULL) {
         (void)output_result(&cli->output, result,
@@ -69,7 +70,7 @@ int join_token_hand_out(const struct cli *cli, const char *text, enum node_kind 
     }
     if (status != EXIT_DONE) {
         cli_notice(cli, "the token is lost; `quadhsm cluster token%s` makes another one",
-                   kind == NODE_KIND_WITNESS ? " --witness" : "");
+                   node_kind_token_option(kind));
     }
     return status;
 }

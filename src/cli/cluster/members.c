@@ -1,91 +1,20 @@
-/* Changes of the cluster's nodes. Each command says what the cluster can lose before and after,
- * asks, and returns when the change is complete. */
+/* Removes, replaces and drains nodes, and moves the leadership. Each command returns when the
+ * change is complete. */
 #include <string.h>
-#include <time.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
-#include "cli/core/cluster_state.h"
-#include "cli/status/fill.h"
+#include "cli/cluster/preview.h"
+#include "cli/core/ask.h"
 #include "cli/term/progress.h"
-#include "health/outlook.h"
 
-#define CHANGE_WAIT_MS 60000u
 #define LEADER_WAIT_MS 20000u
-#define AGAIN_MS 100u
-#define DISK_HANGS_MS 5000u                  /* A disk with a write of this age is not just slow. */
-#define DISK_WAIT_MS (DISK_HANGS_MS + 2000u) /* The nodes report once a second. */
 
-#define LISTS_NODES "the cluster has no node of this name: `quadhsm node list` lists them"
 #define TOKEN_AGAIN                                                                             \
     "if an interrupted `node replace` has removed the node, get the token for the new machine " \
-    "with `quadhsm cluster token`, or `quadhsm cluster token --witness`"
-
-/* ---- the cluster before and after ---- */
-
-static int ask_again(struct cli *cli, struct facts *ret_view)
-{
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    int status = cluster_state_get(cli, &answer);
-
-    if (status == EXIT_DONE) {
-        fill_facts(answer->cluster, NULL, 0, ret_view);
-    }
-    return status;
-}
-
-static int ask_cluster(struct cli *cli, struct facts *ret_view)
-{
-    struct progress *progress;
-    int status = cli_open(cli);
-
-    if (status == EXIT_DONE) {
-        progress = progress_begin(&cli->output, true, "asking for the cluster's state");
-        status = ask_again(cli, ret_view);
-        progress_end(progress);
-    }
-    return status;
-}
-
-static const struct facts_node *find_node(const struct facts *view, const char *name)
-{
-    int index = facts_find(view, name);
-
-    return index >= 0 ? &view->nodes[index] : NULL;
-}
-
-static struct outlook outlook_of(const struct facts *view)
-{
-    struct outlook outlook;
-
-    outlook_judge(view, &outlook);
-    return outlook;
-}
-
-static void reserve_text(const struct facts *view, char ret_text[FACTS_TEXT_ROOM])
-{
-    struct outlook outlook = outlook_of(view);
-
-    outlook_text(&outlook, ret_text);
-}
-
-static void tell_reserve(const struct cli *cli, const char *when, const struct facts *view)
-{
-    char text[FACTS_TEXT_ROOM];
-
-    reserve_text(view, text);
-    output_aside(&cli->output, "", "  %-7s %s", when, text);
-}
-
-static json_t *reserve_json(const struct facts *view)
-{
-    struct outlook reserve = outlook_of(view);
-
-    return json_pack("{s:i, s:i, s:i}", "voters", (int)reserve.voters, "answering",
-                     (int)reserve.answering, "can_lose", (int)reserve.spare);
-}
+    "with `quadhsm cluster token`, and --witness or --replica if it has that role"
 
 /* Log in as the security officer if that is still necessary, and send @request. The arguments are
  * those of cli_ask(). */
@@ -100,37 +29,6 @@ static int change(struct cli *cli, struct cli_request request, Quadhsm__Response
 }
 
 /* ---- remove ---- */
-
-/* Return the longest wait of a voter for its disk, or 0 if a majority can store changes. */
-static uint32_t majority_wait_ms(const struct facts *view)
-{
-    uint32_t wait_ms = 0;
-
-    for (unsigned i = 0; i < view->node_count; i++) {
-        const struct facts_node *node = &view->nodes[i];
-
-        if (node->voter && node->connected && node->condition.disk_wait_ms > wait_ms) {
-            wait_ms = node->condition.disk_wait_ms;
-        }
-    }
-    return outlook_of(view).majority ? 0 : wait_ms;
-}
-
-/* If the majority needs a disk that has stalled, wait until it is clear whether that disk hangs. A
- * disk that is only slow can still store the removal. */
-static int await_disks(struct cli *cli, struct facts *view)
-{
-    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
-    uint64_t until_ms = clock_monotonic_ms() + DISK_WAIT_MS;
-    int status = EXIT_DONE;
-
-    while (status == EXIT_DONE && majority_wait_ms(view) > 0 &&
-           majority_wait_ms(view) < DISK_HANGS_MS && clock_monotonic_ms() < until_ms) {
-        (void)nanosleep(&pause, NULL);
-        status = ask_again(cli, view);
-    }
-    return status;
-}
 
 /* A node records the uses of keys only on its own disk. */
 static void tell_uses(const struct cli *cli, const struct facts_node *node)
@@ -149,65 +47,46 @@ static int plan_removal(struct cli *cli, const char *doing, const char *name,
                         const char *if_missing, struct facts *before, struct facts *after)
 {
     const struct facts_node *node;
-    int status = ask_cluster(cli, before);
+    int status = preview_ask(cli, before);
 
     if (status == EXIT_DONE) {
-        status = await_disks(cli, before);
+        status = preview_await_disks(cli, before);
     }
     if (status != EXIT_DONE) {
         return status;
     }
-    node = find_node(before, name);
+    node = preview_find(before, name);
     if (node == NULL) {
         return output_fail(&cli->output, QH_ENOTFOUND, if_missing, "%s %s", doing, name);
     }
-    output_aside(&cli->output, "", "%s %s: %s in region %s, which %s", doing, name,
-                 node_kind_name(node->kind), node->region,
-                 node->connected ? "is running" : "does not answer");
+    preview_tell_node(cli, doing, node);
     *after = *before;
     facts_stop(after, (unsigned)(node - before->nodes));
     after->nodes[node - before->nodes].voter = false;
-    tell_reserve(cli, "now", before);
-    tell_reserve(cli, "after", after);
+    preview_tell(cli, "now", before);
+    preview_tell(cli, "after", after);
     tell_uses(cli, node);
-    /* The leader would accept the change, and it would take effect whenever the disk returns. */
-    if (majority_wait_ms(before) >= DISK_HANGS_MS) {
-        return output_fail(&cli->output, QH_ENOQUORUM,
-                           "nothing was changed, because the majority needs a node whose disk has "
-                           "stalled: mend that disk; if it is lost, stop its node and run `quadhsm "
-                           "cluster recover` at a node that is left",
-                           "%s %s", doing, name);
-    }
-    /* For the only voter, the cluster's own refusal has the better advice. */
-    if (before->node_count > 1 && !outlook_of(after).majority) {
-        return output_fail(&cli->output, QH_EREFUSED,
-                           "the other nodes that answer are not a majority without it: first start "
-                           "or remove the nodes that do not answer",
-                           "%s %s", doing, name);
-    }
-    return EXIT_DONE;
+    return preview_check(cli, doing, name, before, after);
 }
 
 /* Return true if the node is still a member. A leader of the first release does not list removed
  * nodes, but leaves them in the membership. */
 static bool still_counts(struct facts *view, const char *name)
 {
-    return view->format == 0 || find_node(view, name) != NULL;
+    return view->format == 0 || preview_find(view, name) != NULL;
 }
 
 /* Wait until the leader has taken the node out of the membership. */
 static int await_removal(struct cli *cli, const char *name, struct facts *ret_view)
 {
-    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
-    uint64_t until_ms = clock_monotonic_ms() + CHANGE_WAIT_MS;
+    uint64_t until_ms = clock_monotonic_ms() + PREVIEW_CHANGE_MS;
     struct progress *progress =
         progress_begin(&cli->output, true, "waiting until the node has left the membership");
-    int status = ask_again(cli, ret_view);
+    int status = preview_ask_again(cli, ret_view);
 
     while (status == EXIT_DONE && ret_view->format != 0 && still_counts(ret_view, name) &&
            clock_monotonic_ms() < until_ms) {
-        (void)nanosleep(&pause, NULL);
-        status = ask_again(cli, ret_view);
+        status = preview_ask_later(cli, ret_view);
     }
     progress_end(progress);
     if (status == EXIT_DONE && still_counts(ret_view, name)) {
@@ -227,10 +106,10 @@ static int show_removed(const struct cli *cli, const char *name, const struct fa
 {
     char text[FACTS_TEXT_ROOM];
 
-    reserve_text(now, text);
+    preview_text(now, text);
     return output_result(&cli->output,
                          json_pack("{s:o, s:o, s:o}", "removed", cli_json_text(name), "before",
-                                   reserve_json(before), "after", reserve_json(now)),
+                                   preview_json(before), "after", preview_json(now)),
                          "%s is removed, and its name is free: %s", name, text);
 }
 
@@ -239,7 +118,7 @@ int members_run_remove(struct cli *cli)
     static struct facts before, after; /* too large for the stack */
     const char *name = options_argument(&cli->options, 0);
     Quadhsm__NodeRemove remove = {.node = wire_borrow(name)};
-    int status = plan_removal(cli, "removing", name, LISTS_NODES, &before, &after);
+    int status = plan_removal(cli, "removing", name, PREVIEW_NO_NODE, &before, &after);
 
     if (status == EXIT_DONE) {
         status = cli_confirm(cli, "remove node %s from the cluster, for ever", name);
@@ -280,11 +159,11 @@ static int replace_node(struct cli *cli, const char *name, enum node_kind kind)
         status = await_removal(cli, name, &now);
     }
     if (status == EXIT_DONE) {
-        tell_reserve(cli, "now", &now);
+        preview_tell(cli, "now", &now);
         output_aside(&cli->output, "",
                      "next: `quadhsm node join --token-file FILE` on the new machine, whose "
-                     "configuration says node: %s",
-                     name);
+                     "configuration says node: %s and role: %s",
+                     name, node_kind_name(kind));
     }
     return status;
 }
@@ -298,12 +177,12 @@ int members_run_replace(struct cli *cli)
 
     if (status == EXIT_DONE) {
         status =
-            plan_removal(cli, "replacing", name, LISTS_NODES "\n" TOKEN_AGAIN, &before, &after);
+            plan_removal(cli, "replacing", name, PREVIEW_NO_NODE "\n" TOKEN_AGAIN, &before, &after);
     }
     if (status != EXIT_DONE) {
         return status;
     }
-    node = find_node(&before, name);
+    node = preview_find(&before, name);
     QH_ASSERT(node != NULL); /* plan_removal() has found it */
     if (node->connected) {
         return output_fail(&cli->output, QH_EREFUSED,
@@ -314,7 +193,7 @@ int members_run_replace(struct cli *cli)
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
-    return status == EXIT_DONE ? replace_node(cli, name, node->kind) : status;
+    return status == EXIT_DONE ? replace_node(cli, name, node_kind_joining(node->kind)) : status;
 }
 
 /* ---- drain ---- */
@@ -332,17 +211,15 @@ static const char *find_leader(const struct facts *view)
 /* Wait until a node other than @name leads. */
 static int await_leader(struct cli *cli, const char *name, struct facts *ret_view)
 {
-    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
     uint64_t until_ms = clock_monotonic_ms() + LEADER_WAIT_MS;
     struct progress *progress =
         progress_begin(&cli->output, true, "waiting until another node leads");
-    int status = ask_again(cli, ret_view);
+    int status = preview_ask_again(cli, ret_view);
 
     while (status == EXIT_DONE &&
            (find_leader(ret_view)[0] == '\0' || strcmp(find_leader(ret_view), name) == 0) &&
            clock_monotonic_ms() < until_ms) {
-        (void)nanosleep(&pause, NULL);
-        status = ask_again(cli, ret_view);
+        status = preview_ask_later(cli, ret_view);
     }
     progress_end(progress);
     if (status == EXIT_DONE && strcmp(find_leader(ret_view), name) == 0) {
@@ -363,8 +240,8 @@ static void tell_stopped(const struct cli *cli, const char *name, const struct f
     if (index >= 0) {
         stopped = *view;
         facts_stop(&stopped, (unsigned)index);
-        tell_reserve(cli, "now", view);
-        tell_reserve(cli, "stopped", &stopped);
+        preview_tell(cli, "now", view);
+        preview_tell(cli, "stopped", &stopped);
     }
 }
 
@@ -390,7 +267,7 @@ static int run_drain(struct cli *cli, bool undo)
     static struct facts view;
     const char *name = options_argument(&cli->options, 0);
     Quadhsm__NodeDrain drain = {.node = wire_borrow(name), .undo = undo};
-    int status = ask_cluster(cli, &view);
+    int status = preview_ask(cli, &view);
 
     if (status == EXIT_DONE && !undo) {
         tell_stopped(cli, name, &view);
@@ -417,6 +294,19 @@ int members_run_undrain(struct cli *cli)
 
 /* ---- transfer ---- */
 
+static void warn_of_preference(const struct cli *cli, const struct facts *view)
+{
+    int leader = facts_leader(view);
+
+    if (view->preferred_count > 0 && leader >= 0 &&
+        strcmp(view->nodes[leader].region, view->preferred[0]) != 0) {
+        cli_notice(cli,
+                   "the leadership returns to %s when a voter there is ready; `quadhsm cluster "
+                   "prefer` changes this",
+                   view->preferred[0]);
+    }
+}
+
 int members_run_transfer(struct cli *cli)
 {
     static struct facts view;
@@ -424,7 +314,7 @@ int members_run_transfer(struct cli *cli)
     Quadhsm__LeaderTransfer transfer = {.node = wire_borrow(name)};
     struct cli_request request = CLI_OP(leader_transfer, &transfer);
     char leader[NODE_NAME_LENGTH_MAX + 1];
-    int status = ask_cluster(cli, &view);
+    int status = preview_ask(cli, &view);
 
     if (status != EXIT_DONE) {
         return status;
@@ -445,6 +335,7 @@ int members_run_transfer(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
+    warn_of_preference(cli, &view);
     return output_result(&cli->output,
                          json_pack("{s:o}", "leader", cli_json_text(find_leader(&view))),
                          "%s leads", find_leader(&view));

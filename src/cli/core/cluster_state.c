@@ -280,7 +280,13 @@ int cluster_state_require(struct cli *cli, enum feature feature, const char *doi
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for the nodes' versions");
     }
-    return response->cluster->format >= formats_version(feature)
+    return cluster_state_check_format(cli, response->cluster->format, feature, doing);
+}
+
+int cluster_state_check_format(const struct cli *cli, unsigned format, enum feature feature,
+                               const char *doing)
+{
+    return format >= formats_version(feature)
                ? EXIT_DONE
                : output_fail(&cli->output, QH_EUNSUPPORTED,
                              "all nodes must run the new version first: `quadhsm cluster status` "

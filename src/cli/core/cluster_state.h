@@ -29,5 +29,8 @@ unsigned cluster_state_round_trip_ms(struct quadhsm *handle, const Quadhsm__Clus
 /* Fail unless all nodes have @feature. A command calls this before it sends a field that an older
  * node would ignore. Returns an exit status. */
 int cluster_state_require(struct cli *cli, enum feature feature, const char *doing);
+/* The same for a command that knows the cluster's @format. */
+int cluster_state_check_format(const struct cli *cli, unsigned format, enum feature feature,
+                               const char *doing);
 
 #endif

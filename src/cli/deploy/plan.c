@@ -146,7 +146,7 @@ static void plan_role(const struct view *view, unsigned index, struct deploy_pla
         NOTE(plan,
              "%s has the role %s instead of %s, and keeps it because repair is on: correct the "
              "file, or run `quadhsm node %s %s`",
-             host->name, node_kind_name(kind), node_kind_name(host->kind),
+             host->name, node_kind_label(kind), node_kind_name(host->kind),
              votes ? "promote" : "demote", host->name);
     } else {
         add_step(plan, votes ? STEP_PROMOTE : STEP_DEMOTE, index);
@@ -299,12 +299,12 @@ static void note_others(const struct view *view, struct deploy_plan *plan)
 
 /* ---- the order ---- */
 
-/* Witnesses join after the other joins and the promotions, because the cluster refuses more
- * witnesses than hsm nodes. */
+/* Witnesses get their votes after the other nodes, because the cluster refuses more witnesses than
+ * hsm nodes. */
 static unsigned rank(const struct deploy_config *config, const struct deploy_step *step)
 {
-    bool late =
-        step->kind == STEP_JOIN && !node_kind_has_master_key(config->hosts[step->index].kind);
+    bool late = (step->kind == STEP_JOIN || step->kind == STEP_PROMOTE) &&
+                !node_kind_has_master_key(config->hosts[step->index].kind);
 
     return late ? 2u * STEP_PROMOTE + 1 : 2u * step->kind;
 }
@@ -467,7 +467,10 @@ void deploy_step_text(const struct deploy_config *config, const struct deploy_st
                        node_kind_name(config->hosts[step->index].kind));
         break;
     case STEP_PROMOTE:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "promote the replica to an hsm node");
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "promote the %s",
+                       node_kind_serves(config->hosts[step->index].kind)
+                           ? "replica to an hsm node"
+                           : "spare witness, so that it votes again");
         break;
     case STEP_DEMOTE:
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "demote the node to a replica");

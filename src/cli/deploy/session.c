@@ -160,7 +160,9 @@ const char *deploy_json_text(const json_t *object, const char *key)
 
 enum node_kind deploy_json_kind(const json_t *node)
 {
-    return node_kind_from_name(deploy_json_text(node, "role"));
+    return json_is_true(json_object_get(node, "spare"))
+               ? NODE_KIND_SPARE
+               : node_kind_from_name(deploy_json_text(node, "role"));
 }
 
 const json_t *deploy_json_find(const json_t *list, const char *key, const char *name)

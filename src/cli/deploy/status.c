@@ -48,7 +48,7 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
         if (kind == host->kind) {
             table_cell(&table, STYLE_PLAIN, "%s", node_kind_name(kind));
         } else {
-            table_cell(&table, STYLE_WARN, "%s (file: %s)", node_kind_name(kind),
+            table_cell(&table, STYLE_WARN, "%s (file: %s)", node_kind_label(kind),
                        node_kind_name(host->kind));
         }
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].version[0] != '\0' ? seen[i].version : "-");

@@ -324,6 +324,19 @@ START_TEST(witness_never_changes_its_role)
 }
 END_TEST
 
+START_TEST(spare_witness_votes_again_after_the_other_promotions)
+{
+    describe("hwr", "");
+    be_complete();
+    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 1), "spare",
+                              json_true());
+    ck_assert_str_eq(steps_for("hwh", ""), "n2 promote, n1 promote");
+    (void)json_object_set_new(cluster.status, "repair_after_s", json_integer(600));
+    ck_assert_str_eq(steps_for("hwr", ""), "");
+    ck_assert_ptr_nonnull(strstr(plan.notes[0], "role spare witness instead of witness"));
+}
+END_TEST
+
 START_TEST(largest_cluster_has_room_for_its_steps)
 {
     char roles[NODES_MAX + 1] = "";
@@ -358,6 +371,7 @@ TEST_MAIN()
     tcase_add_test(tcase, roles_stay_while_repair_is_on);
     tcase_add_test(tcase, preference_changes_only_if_the_file_has_another);
     tcase_add_test(tcase, witness_never_changes_its_role);
+    tcase_add_test(tcase, spare_witness_votes_again_after_the_other_promotions);
     tcase_add_test(tcase, largest_cluster_has_room_for_its_steps);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -1,0 +1,144 @@
+/* The cluster before and after a change of its nodes. */
+#include "cli/cluster/preview.h"
+
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/core/cluster_state.h"
+#include "cli/status/fill.h"
+#include "cli/term/progress.h"
+
+#define AGAIN_MS 100u
+#define DISK_HANGS_MS 5000u                  /* A disk with a write of this age is not just slow. */
+#define DISK_WAIT_MS (DISK_HANGS_MS + 2000u) /* The nodes report once a second. */
+
+/* ---- asking ---- */
+
+int preview_ask_again(struct cli *cli, struct facts *ret_view)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    int status = cluster_state_get(cli, &answer);
+
+    if (status == EXIT_DONE) {
+        fill_facts(answer->cluster, NULL, 0, ret_view);
+    }
+    return status;
+}
+
+int preview_ask_later(struct cli *cli, struct facts *ret_view)
+{
+    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
+
+    (void)nanosleep(&pause, NULL);
+    return preview_ask_again(cli, ret_view);
+}
+
+int preview_ask(struct cli *cli, struct facts *ret_view)
+{
+    struct progress *progress;
+    int status = cli_open(cli);
+
+    if (status == EXIT_DONE) {
+        progress = progress_begin(&cli->output, true, "asking for the cluster's state");
+        status = preview_ask_again(cli, ret_view);
+        progress_end(progress);
+    }
+    return status;
+}
+
+/* Return the longest wait of a voter for its disk, or 0 if a majority can store changes. */
+static uint32_t majority_wait_ms(const struct facts *view)
+{
+    uint32_t wait_ms = 0;
+
+    for (unsigned i = 0; i < view->node_count; i++) {
+        const struct facts_node *node = &view->nodes[i];
+
+        if (node->voter && node->connected && node->condition.disk_wait_ms > wait_ms) {
+            wait_ms = node->condition.disk_wait_ms;
+        }
+    }
+    return preview_outlook(view).majority ? 0 : wait_ms;
+}
+
+int preview_await_disks(struct cli *cli, struct facts *view)
+{
+    uint64_t until_ms = clock_monotonic_ms() + DISK_WAIT_MS;
+    int status = EXIT_DONE;
+
+    while (status == EXIT_DONE && majority_wait_ms(view) > 0 &&
+           majority_wait_ms(view) < DISK_HANGS_MS && clock_monotonic_ms() < until_ms) {
+        status = preview_ask_later(cli, view);
+    }
+    return status;
+}
+
+/* ---- judging and showing ---- */
+
+const struct facts_node *preview_find(const struct facts *view, const char *name)
+{
+    int index = facts_find(view, name);
+
+    return index >= 0 ? &view->nodes[index] : NULL;
+}
+
+struct outlook preview_outlook(const struct facts *view)
+{
+    struct outlook outlook;
+
+    outlook_judge(view, &outlook);
+    return outlook;
+}
+
+void preview_text(const struct facts *view, char ret_text[FACTS_TEXT_ROOM])
+{
+    struct outlook outlook = preview_outlook(view);
+
+    outlook_text(&outlook, ret_text);
+}
+
+json_t *preview_json(const struct facts *view)
+{
+    struct outlook reserve = preview_outlook(view);
+
+    return json_pack("{s:i, s:i, s:i}", "voters", (int)reserve.voters, "answering",
+                     (int)reserve.answering, "can_lose", (int)reserve.spare);
+}
+
+void preview_tell_node(const struct cli *cli, const char *doing, const struct facts_node *node)
+{
+    output_aside(&cli->output, "", "%s %s: %s in region %s, which %s", doing, node->name,
+                 node_kind_label(node->kind), node->region,
+                 node->connected ? "is running" : "does not answer");
+}
+
+void preview_tell(const struct cli *cli, const char *when, const struct facts *view)
+{
+    char text[FACTS_TEXT_ROOM];
+
+    preview_text(view, text);
+    output_aside(&cli->output, "", "  %-7s %s", when, text);
+}
+
+int preview_check(const struct cli *cli, const char *doing, const char *name,
+                  const struct facts *before, const struct facts *after)
+{
+    struct outlook outlook = preview_outlook(after);
+
+    /* The leader would accept the change, and it would take effect whenever the disk returns. */
+    if (majority_wait_ms(before) >= DISK_HANGS_MS) {
+        return output_fail(&cli->output, QH_ENOQUORUM,
+                           "nothing was changed, because the majority needs a node whose disk has "
+                           "stalled: mend that disk; if it is lost, stop its node and run `quadhsm "
+                           "cluster recover` at a node that is left",
+                           "%s %s", doing, name);
+    }
+    /* For the only voter, the cluster's own refusal has the better advice. */
+    if (outlook.voters > 0 && !outlook.majority) {
+        return output_fail(&cli->output, QH_EREFUSED,
+                           "the other nodes that answer are not a majority without it: first start "
+                           "or remove the nodes that do not answer",
+                           "%s %s", doing, name);
+    }
+    return EXIT_DONE;
+}
