@@ -88,19 +88,25 @@ def lose_passphrase(owner: Owner) -> None:
 def lose_disk(owner: Owner, zeroize: bool = False) -> None:
     """One node is lost, and the others are a majority."""
     model = owner.model
-    name = owner.pick(name for name in model.nodes if len(model.nodes) > 2 and model.data_nodes() != [name])
-    witness = name not in model.data_nodes()
+    name = owner.pick(name for name in model.nodes if model.can_lose(name))
+    role = model.role(name)
     if zeroize:
         owner.must(f"zeroize node {owner.control(name)} --confirm {name}", settle=False)
     machines.gone(owner, [name])
     owner.settle()
-    machines.dismiss(owner, name, witness)
+    machines.dismiss(owner, name, role)
 
 
 def lose_majority(owner: Owner) -> None:
     model = owner.model
     machines.recover(owner, owner.pick(
-        name for name in model.data_nodes() if len(model.nodes) > 1 and model.unlocks_alone(name)))
+        name for name in model.data_nodes() if model.voters() != [name] and model.unlocks_alone(name)))
+
+
+def lose_voters(owner: Owner) -> None:
+    model = owner.model
+    machines.recover(owner, owner.pick(
+        name for name in model.nodes if model.role(name) == "replica" and model.unlocks_alone(name)))
 
 
 def lose_everything(owner: Owner, zeroize: bool = False) -> None:

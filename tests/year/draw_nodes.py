@@ -1,4 +1,4 @@
-"""Draws that change the nodes, and how they are unlocked."""
+"""Draws that change the nodes, their votes, and how they are unlocked."""
 
 import machines
 from owner import NotNow, Owner
@@ -11,8 +11,10 @@ def join(owner: Owner) -> None:
     nodes = owner.model.nodes
     if len(nodes) >= NODES_MAX:
         raise NotNow
-    witness = len(owner.model.data_nodes()) == len(nodes) > 1 and owner.chance(0.5)
-    machines.add_node(owner, "witness" if witness else owner.pick(["file", "passphrase", "member"]))
+    if len(owner.model.data_nodes()) == len(nodes) and len(owner.model.voters()) > 1 and owner.chance(0.5):
+        machines.add_node(owner, "witness")
+    else:
+        machines.add_node(owner, owner.pick(["file", "passphrase", "member"]), replica=owner.chance(0.4))
 
 
 def remove(owner: Owner) -> None:
@@ -44,6 +46,58 @@ def undrain(owner: Owner) -> None:
 
 def transfer(owner: Owner) -> None:
     owner.may(f"cluster transfer {owner.pick(owner.model.nodes)} {owner.officer()}")
+
+
+def promote(owner: Owner) -> None:
+    name = owner.pick(name for name, node in owner.model.nodes.items() if not node.votes)
+    owner.change(f"node promote {name} --yes {owner.officer()}")
+    owner.model.nodes[name].votes = True
+    machines.all_vote(owner)
+
+
+def demote(owner: Owner) -> None:
+    """Any voter, also the leader, a witness, and the last one with keys."""
+    model = owner.model
+    name = owner.pick(model.voters())
+    command = f"node demote {name} --yes {owner.officer()}"
+    if model.data_voters() != [name]:
+        owner.change(command)
+        model.nodes[name].votes = False
+    elif owner.may(command):
+        model.nodes[name].votes = False
+    machines.all_vote(owner)
+
+
+def prefer(owner: Owner) -> None:
+    """The leadership then moves during a later draw. A region may have no voter, or lose its nodes later."""
+    regions = sorted({node.region for node in owner.model.nodes.values()})
+    chosen = owner.random.sample(regions, owner.random.randint(1, len(regions)))
+    owner.change(f"cluster prefer {'--none' if owner.chance(0.2) else ' '.join(chosen)} {owner.officer()}")
+
+
+def repair_setting(owner: Owner) -> None:
+    """A year takes less than an hour, and a jump of the clocks must not count as silence, so no vote moves."""
+    option = owner.pick(["--after 1h --yes", "--after 30d --yes", "--off"])
+    owner.change(f"cluster repair {option} {owner.officer()}")
+
+
+def repair(owner: Owner) -> None:
+    """One of three voters is off until the only replica has its vote."""
+    model = owner.model
+    if len(model.voters()) != 3:
+        raise NotNow
+    if len(model.nodes) == 3:
+        machines.add_node(owner, "file", replica=True)
+    heir = owner.pick(name for name, node in model.nodes.items() if model.role(name) == "replica" and not node.drained)
+    name, login = owner.pick(model.voters()), owner.officer()
+    owner.shell.must(f"power_off {name}")
+    owner.settle()
+    owner.must(f"cluster repair --after 5s --yes {login}")
+    model.nodes[name].votes, model.nodes[heir].votes = False, True
+    owner.shell.must(f"voters {' '.join(model.voters())}")
+    owner.must(f"cluster repair --after 1h --yes {login}")
+    machines.start(owner, [name])
+    machines.all_vote(owner)
 
 
 def rekey(owner: Owner) -> None:

@@ -16,11 +16,11 @@ def new_unlock(owner: Owner, name: str, method: str) -> Unlock:
 
 def configure(owner: Owner, name: str, node: Node) -> None:
     file = f" {node.unlock.secret}" if node.unlock.method == "file" else ""
-    owner.shell.must(f"machine {name} {node.region} {node.unlock.method}{file}")
+    owner.shell.must(f"machine {'--replica ' * node.joined_as_replica}{name} {node.region} {node.unlock.method}{file}")
 
 
-def new_machine(owner: Owner, name: str, method: str) -> Node:
-    node = Node(owner.pick(["east", "west"]), new_unlock(owner, name, method))
+def new_machine(owner: Owner, name: str, method: str, replica: bool = False) -> Node:
+    node = Node(owner.pick(["east", "west"]), new_unlock(owner, name, method), joined_as_replica=replica)
     configure(owner, name, node)
     return node
 
@@ -42,7 +42,7 @@ def gone(owner: Owner, names: list[str]) -> None:
 def all_vote(owner: Owner) -> None:
     owner.settle()
     owner.administrator()
-    owner.shell.must(f"voters {len(owner.model.nodes)}")
+    owner.shell.must(f"voters {' '.join(owner.model.voters())}")
 
 
 # ---- shares
@@ -162,8 +162,9 @@ def with_daemon(owner: Owner, command: str) -> None:
     on_machine(owner, f'{command} --daemon "$bin/quadhsmd" --yes', owner.random.randint(4, 30))
 
 
-def join(owner: Owner, name: str, method: str, token: str) -> None:
-    node = new_machine(owner, name, method)
+def join(owner: Owner, name: str, method: str, token: str, replica: bool) -> None:
+    node = new_machine(owner, name, method, replica)
+    node.votes = not replica
     owner.shell.must(f"power_on {name}")
     command = f"node join {owner.control(name)} --token-file {token}{passphrase_option(node)}"
     if method == "member" and owner.records.shares is None:
@@ -182,17 +183,18 @@ def join(owner: Owner, name: str, method: str, token: str) -> None:
     all_vote(owner)
 
 
-def add_node(owner: Owner, method: str) -> None:
+def add_node(owner: Owner, method: str, replica: bool = False) -> None:
     name, token = free_name(owner), owner.name("token")
-    owner.must(f"cluster token --out {token}{' --witness' * (method == 'witness')} {owner.officer()}")
-    join(owner, name, method, token)
+    option = " --witness" if method == "witness" else " --replica" * replica
+    owner.must(f"cluster token --out {token}{option} {owner.officer()}")
+    join(owner, name, method, token, replica)
 
 
 def data_method(owner: Owner) -> str:
     return owner.pick(["file", "passphrase"] + ["member"] * 3 * owner.records.members)
 
 
-def dismiss(owner: Owner, name: str, witness: bool) -> None:
+def dismiss(owner: Owner, name: str, role: str) -> None:
     """Remove or replace a dead node. The product may ask for shares first, if the other nodes have no secrets."""
     token = owner.name("token") if owner.chance(0.6) else ""
     command = f"node replace {name} --out {token}" if token else f"node remove {name}"
@@ -201,29 +203,31 @@ def dismiss(owner: Owner, name: str, witness: bool) -> None:
         ensure_shares(owner)
         owner.must(command)
     if token:
-        join(owner, name, "witness" if witness else data_method(owner), token)
+        join(owner, name, "witness" if role == "witness" else data_method(owner), token, role == "replica")
 
 
 def recover(owner: Owner, survivor: str) -> None:
     nodes = owner.model.nodes
-    others = {name: node.unlock.method == "witness" for name, node in nodes.items() if name != survivor}
+    others = {name: owner.model.role(name) for name in nodes if name != survivor}
     gone(owner, list(others))
+    nodes[survivor].votes = True
     owner.shell.must(f"shut_down {survivor}")
     with_daemon(owner, f"cluster recover --config {survivor}.yaml")
     start(owner, [survivor])
-    for name, witness in sorted(others.items(), key=lambda other: other[1]):
-        dismiss(owner, name, witness)
+    for name, role in sorted(others.items(), key=lambda other: other[1] == "witness"):
+        dismiss(owner, name, role)
+    all_vote(owner)
 
 
 def restore(owner: Owner) -> None:
-    """All machines are lost, and a new one starts from the last backup."""
+    """All machines are lost, and a new one starts from the last backup. It votes, whatever its configuration says."""
     model = owner.model
     assert model.backup is not None
     gone(owner, list(model.nodes))
     model.records = copy.deepcopy(model.backup.records)
     model.forget_expired()
     name = free_name(owner)
-    node = new_machine(owner, name, owner.pick(["file", "passphrase"]))
+    node = new_machine(owner, name, owner.pick(["file", "passphrase"]), replica=owner.chance(0.2))
     with_daemon(owner, f"backup restore {model.backup.file} {owner.recovery(owner.records.recovery)} "
                 f"--config {name}.yaml{passphrase_option(node)}")
     model.nodes[name] = node

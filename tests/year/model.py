@@ -87,6 +87,8 @@ class Node:
     unlock: Unlock
     former: Optional[Unlock] = None  # valid until the node has been unlocked with its new configuration
     drained: bool = False
+    joined_as_replica: bool = False  # its configuration keeps this role
+    votes: bool = True
 
 
 @dataclass
@@ -118,6 +120,21 @@ class Model:
 
     def data_nodes(self) -> list[str]:
         return [name for name, node in self.nodes.items() if node.unlock.method != "witness"]
+
+    def voters(self) -> list[str]:
+        return [name for name, node in self.nodes.items() if node.votes]
+
+    def data_voters(self) -> list[str]:
+        return [name for name in self.data_nodes() if self.nodes[name].votes]
+
+    def role(self, name: str) -> str:
+        """Also the role of a machine that replaces this node."""
+        node = self.nodes[name]
+        return "witness" if node.unlock.method == "witness" else "hsm" if node.votes else "replica"
+
+    def can_lose(self, name: str) -> bool:
+        """Whether the other nodes still elect a leader."""
+        return not self.nodes[name].votes or (len(self.voters()) > 2 and self.data_voters() != [name])
 
     def signers(self, records: Records) -> list[str]:
         return [user.key for user in records.officers.values() if user.key and self.holds(user.key)]

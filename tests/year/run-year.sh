@@ -14,9 +14,10 @@ need python3 openssl pkcs11-tool faketime
 export top_builddir PYTHONDONTWRITEBYTECODE=1
 year=$top_srcdir/tests/year
 
-# Seed 11 begins with a simple cluster. In seed 32 officers have only keys, get a client at a control socket and restore
-# a backup without a shared password. It also tries to drop the shares while all nodes depend on them.
-seeds=(11 32)
+# Seed 11 begins with a simple cluster. In seed 686 officers have only keys, get a client at a control socket and restore
+# a backup without a shared password. It also tries to drop the shares while all nodes depend on them. A repair and commands
+# move its votes, and a replica is the survivor of a recovery.
+seeds=(11 686)
 [ -z "${YEAR_SEEDS:-}" ] || mapfile -t seeds < <(seq "$YEAR_SEEDS")
 [ $# -eq 0 ] || seeds=("$@")
 

@@ -181,10 +181,13 @@ command_ends() {
 
 # ---- machines
 
-machine() { # NAME REGION witness|file|passphrase|member [KEY-FILE]
+machine() { # [--replica] NAME REGION witness|file|passphrase|member [KEY-FILE]
+    local role=hsm
+
+    [ "$1" != --replica ] || { role=replica && shift; }
     case $3 in
     witness) node_config "$1" "$2" witness ;;
-    *) node_config "$1" "$2" hsm "unlock:" "  method: $3" ${4:+"  file: $work/$4"} \
+    *) node_config "$1" "$2" "$role" "unlock:" "  method: $3" ${4:+"  file: $work/$4"} \
         "threads:" "  service: 1" "  workers: 1" ;;
     esac
     client_configure
@@ -262,8 +265,19 @@ settle() {
     soon nodes_agree
 }
 
-voters() { # COUNT: do so many nodes vote and answer?
-    soon prints "\"voters\": *$1, *\"voters_alive\": *$1," in_one_line qh cluster status --json
+voters() { # NAME...
+    soon are_voters "$@"
+}
+
+# Do exactly these nodes vote, and do they all answer?
+are_voters() { # NAME...
+    local name
+
+    prints "\"voters\": *$#, *\"voters_alive\": *$#," in_one_line qh cluster status --json || return 1
+    cat printed
+    for name in "$@"; do
+        grep -Eq "\"node\": *\"$name\",[^{}]*\"voter\": *true" printed || return 1
+    done
 }
 
 in_one_line() { # COMMAND...

@@ -31,7 +31,7 @@ def begin_simply(owner: Owner) -> None:
     owner.shell.run("production_without names")
     found(owner, own_authority=False)
     for _ in range(owner.random.randint(0, 2)):
-        machines.add_node(owner, "file")
+        machines.add_node(owner, "file", replica=owner.chance(0.3))
 
 
 def begin_as_advised(owner: Owner) -> None:
@@ -43,7 +43,8 @@ def begin_as_advised(owner: Owner) -> None:
     records.members = True
     machines.add_node(owner, "member")
     if owner.chance(0.6):
-        machines.add_node(owner, owner.pick(["member", "witness"]))
+        role = owner.pick(["hsm", "replica", "witness"])
+        machines.add_node(owner, "witness" if role == "witness" else "member", replica=role == "replica")
     machines.rekey(owner, "alpha", "member")
     machines.restart(owner, ["alpha"], "shut_down")
     for partition in records.partitions:

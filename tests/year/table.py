@@ -30,7 +30,12 @@ DRAWS = [
     command("node replace", 1, nodes.replace_running),
     command("node drain", 1, nodes.drain),
     command("node undrain", 8, nodes.undrain),
+    command("node promote", 4, nodes.promote),
+    command("node demote", 3, nodes.demote),
     command("cluster transfer", 1, nodes.transfer),
+    command("cluster prefer", 2, nodes.prefer),
+    command("cluster repair", 1, nodes.repair_setting),
+    Draw("a replica replaces a voter that is off", 3, nodes.repair, "cluster repair"),
     command("backup create", 4, backups.cluster_backup),
     command("cluster unlock-shares", 3, machines.make_shares),
     command("cluster unlock-policy", 6, nodes.unlock_policy),
@@ -87,6 +92,7 @@ DRAWS = [
     Draw("a passphrase is lost", 2, mishaps.lose_passphrase),
     Draw("a disk is lost", 5, mishaps.lose_disk),
     Draw("the majority is lost", 2, mishaps.lose_majority, "cluster recover"),
+    Draw("only a replica is left", 2, mishaps.lose_voters, "cluster recover"),
     Draw("all nodes are lost", 1, mishaps.lose_everything, "backup restore"),
 ]
 
