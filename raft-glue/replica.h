@@ -266,7 +266,7 @@ QH_RESULT replica_set_format(struct replica *replica, unsigned format);
 QH_RESULT replica_set_address(struct replica *replica, const struct replica_node *node);
 
 /* Talk to the server @id at the address @node, whatever this node's old membership and addresses
- * say. The caller must have proof that this server leads and has the master key. The exception ends
+ * say. The caller must know from a data node that this server leads or may lead. The exception ends
  * when this node has not needed it for REPLICA_GUEST_MS.
  * Errors: QH_EINVAL, QH_EBUSY (this node has another leader, or stops). */
 #define REPLICA_GUEST_MS 10000u

@@ -189,7 +189,7 @@ QH_RESULT replica_admit_leader(struct replica *replica, uint64_t id,
     }
     if (id != before.id) {
         replica->peers_index = 0;
-        log_info("a leader has introduced itself, because this node had no connection to it: "
+        log_info("a server that this node did not know at its address may lead: "
                  "leader=%s address=%s:%u",
                  node->name, node->host, node->port);
     }

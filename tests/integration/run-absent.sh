@@ -1,6 +1,6 @@
 #!/bin/bash
-# Replicas that were off while the voters were replaced or moved catch up by themselves, and removed
-# replicas learn of their removal.
+# Replicas and witnesses that were off while the voters were replaced or moved catch up by themselves, and
+# removed replicas learn of their removal.
 # shellcheck source=tests/lib/cluster.sh
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/lib/cluster.sh"
 
@@ -40,7 +40,7 @@ run officer node remove r2 --yes
 run at beta officer node remove alpha --yes
 run ends_as_removed alpha
 check "a replica catches up although it knows none of the present voters" returns r1
-check "it names the leader that it did not know" grep -q 'has introduced itself.*leader=beta' "$work/r1.log"
+check "it names the leader that it did not know" grep -q 'did not know.*leader=beta' "$work/r1.log"
 
 process_start r2 "$bin/quadhsmd" --config "$work/r2.yaml"
 check "a replica that was removed while it was off learns that from another replica" ends_as_removed r2
@@ -53,6 +53,26 @@ run node_restart beta
 run soon grep -q "knows this node's new address" "$work/beta.log"
 run at beta partition_make apps
 check "a replica catches up although all voters have moved" returns r1
+
+# Gives the lead to a new node while the witness is off.
+leads_unknown() { # NAME
+    node_config "$1" north hsm
+    node_kill omega
+    at beta node_join "$1" && soon at beta officer cluster transfer "$1"
+}
+
+node_config omega north witness
+run at beta officer node promote r1 --yes
+run at beta node_join omega
+run leads_unknown gamma
+check "a witness catches up under a leader that it does not know" returns omega
+
+run leads_unknown delta
+run at beta officer node demote r1 --yes
+run at beta officer node demote beta --yes
+node_kill gamma
+run node_start omega
+check "its vote elects a candidate that it does not know" soon at beta officer partition create elected
 
 run at beta officer node remove r1 --yes
 check "a running replica learns that it was removed" ends_as_removed r1

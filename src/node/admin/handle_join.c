@@ -16,6 +16,7 @@
 #include "hsm/join_token.h"
 #include "hsm/record.h"
 #include "node/admin/admin.h"
+#include "node/admin/candidates.h"
 #include "node/admin/handlers.h"
 #include "node/admin/introduce.h"
 #include "node/admin/join_attempt.h"
@@ -475,6 +476,9 @@ static void run_announce(struct request *request)
     }
     view_enter();
     err = judge_announce(request, &detail, &known);
+    if (err == QH_OK && known) {
+        candidates_name(request);
+    }
     view_leave();
     if (err != QH_OK || known) {
         request_answer(request, err, detail);

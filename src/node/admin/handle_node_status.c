@@ -8,6 +8,7 @@
 #include "crypto/avx512/rsa8.h"
 #include "crypto/core/seal.h"
 #include "node/admin/admin.h"
+#include "node/admin/candidates.h"
 #include "node/admin/handlers.h"
 #include "node/admin/introduce.h"
 #include "node/admin/member_query.h"
@@ -215,6 +216,8 @@ struct announcer {
     struct member_query query;
     Quadhsm__Announce announce; /* borrows from the configuration */
     uint8_t mac[SEAL_MAC_SIZE];
+    struct candidates candidates;
+    enum qh_err err;
 };
 
 static void free_announcer(void *data)
@@ -274,6 +277,7 @@ static enum qh_err tell_members(struct announcer *announcer)
             join_client_ask(query->authority, &query->members[i], query->node->config->peer_source,
                             fill_announce, announcer, &response);
 
+        candidates_collect(&announcer->candidates, response);
         wire_message_free((ProtobufCMessage *)response);
         if (err == QH_EREFUSED || err == QH_EGENERATION) {
             return err;
@@ -283,12 +287,26 @@ static enum qh_err tell_members(struct announcer *announcer)
     return result;
 }
 
+/* A node that joins accepts all nodes whose addresses it got. */
+static void run_told(struct request *request)
+{
+    const struct announcer *announcer = request->state;
+
+    if (announcer->err == QH_OK && announcer->announce.generation != 0) {
+        candidates_admit(&announcer->candidates, request->node);
+    }
+    request_answer(request, announcer->err, NULL);
+}
+
 static void run_tell(struct request *request)
 {
     struct announcer *announcer = request->state;
-    enum qh_err err = member_query_load(&announcer->query);
 
-    request_answer(request, err == QH_OK ? tell_members(announcer) : err, NULL);
+    announcer->err = member_query_load(&announcer->query);
+    if (announcer->err == QH_OK) {
+        announcer->err = tell_members(announcer);
+    }
+    request_run_on(request, REQUEST_CONTROL, run_told);
 }
 
 static void describe_self(const struct node *node, uint64_t raft_id, Quadhsm__Announce *announce)
