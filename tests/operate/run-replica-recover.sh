@@ -36,6 +36,7 @@ check "the voters learn that they are left out" soon eval 'is_left_out alpha && 
 check "so does the other replica, although it has a leader" soon is_left_out sigma
 check "the survivor is the only voter" soon voters 1
 check "and an hsm node" soon has_role rho hsm
+check "the status calls the other replica left out" soon prints "sigma is left out" "$quadhsm" cluster status
 check "the audit trail says why" soon prints 'cluster_recover .*survivor=rho' officer audit list
 check "it signs" sign
 check_refused "it lacks the change that it has missed" 1 "not found" key show missed
@@ -57,6 +58,8 @@ check "and the survivor is demoted" officer node demote rho --yes
 run soon voters 1
 run nodes_catch_up rho sigma
 check "an export still has the survivor's uses" prints 'uses of keys at node rho: events [0-9]' export_verify
+run node_stop rho
+check "the status does not call the stopped survivor left out" soon prints "rho does not answer: start" "$quadhsm" cluster status
 run node_stop sigma
 check "the command knows that a promoted node is no replica" prints '"replica": false' offline sigma cluster recover --show --json
 

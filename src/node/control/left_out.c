@@ -54,17 +54,14 @@ QH_RESULT left_out_clear(const char *dir)
     return folder_remove(dir, MARK_FILE);
 }
 
-static bool has_role(const struct control *control, uint64_t raft_id)
+static bool is_voter(const struct control *control, uint64_t raft_id)
 {
+    const struct replica_peer_status *peer;
     struct replica_status status;
 
     replica_status(control_replica(control), &status);
-    for (unsigned i = 0; i < status.peer_count; i++) {
-        if (status.peers[i].id == raft_id && (status.peers[i].voter || status.peers[i].standby)) {
-            return true;
-        }
-    }
-    return raft_id == status.id;
+    peer = replica_status_peer(&status, raft_id);
+    return raft_id == status.id || (peer != NULL && peer->voter);
 }
 
 bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation)
@@ -80,7 +77,7 @@ bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, ui
     }
     earlier = ((Qhrec__Node *)message)->generation < generation;
     wire_message_free(message);
-    return earlier && !has_role(control, raft_id);
+    return earlier && !is_voter(control, raft_id);
 }
 
 /* ---- telling the rest of the old cluster ---- */

@@ -26,9 +26,9 @@ void left_out_load(struct control *control);
 /* A member has answered that it belongs to a newer generation. */
 void left_out_note(struct control *control);
 bool left_out_is(const struct control *control);
-/* Did the node @raft_id join before @generation, and is it neither a voter nor a standby? A
- * recovery keeps the records of all nodes, but only the survivor as a member. Returns false on a
- * node without the cluster's key. */
+/* Did the node @raft_id join before @generation, and is it no voter? A recovery keeps the records
+ * of all nodes, but only the survivor as a voter. Its record gets the generation when it is demoted
+ * (votes.h). Returns false on a node without the cluster's key. */
 bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation);
 
 /* Does the data directory @dir have the mark? */

@@ -21,7 +21,7 @@ static void find_left_out(const struct node *node, const struct replica *replica
 
         if (id == sample->status.id
                 ? left_out_is(node->control)
-                : !replica_has_member(replica, id) &&
+                : !replica_hears(replica, id) &&
                       left_out_joined_earlier(node->control, id, sample->status.generation)) {
             sample->left_out.ids[sample->left_out.count++] = id;
         }

@@ -87,14 +87,23 @@ QH_RESULT votes_put(struct change_list *list, const struct control *control, uin
                     bool votes)
 {
     struct record_key key = record_key_node(raft_id);
+    const struct replica_peer_status *peer;
+    struct replica_status status;
     ProtobufCMessage *message;
     enum qh_err err = control_load_record(control, &key, &qhrec__node__descriptor, &message);
 
-    if (err == QH_OK) {
-        wire_kind_set(message, node_kind_with_vote(wire_kind(message), votes));
-        err = change_update_record(list, control, &key, message);
-        wire_message_free(message);
+    if (err != QH_OK) {
+        return err;
     }
+    replica_status(control_replica(control), &status);
+    peer = replica_status_peer(&status, raft_id);
+    /* Without its vote, the survivor of a recovery would look like a node that was left out. */
+    if (peer != NULL && peer->voter) {
+        ((Qhrec__Node *)message)->generation = status.generation;
+    }
+    wire_kind_set(message, node_kind_with_vote(wire_kind(message), votes));
+    err = change_update_record(list, control, &key, message);
+    wire_message_free(message);
     return err;
 }
 
