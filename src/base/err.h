@@ -37,7 +37,7 @@
     X(QH_ENOPIN, 29, "the role has no PIN yet")                                    \
     X(QH_ETICKET, 30, "the login has ended: log in again")                         \
     X(QH_ENOLOGIN, 31, "a login is needed")                                        \
-    X(QH_ENOQUORUM, 32, "no majority of the nodes can be reached: changes wait")   \
+    X(QH_ENOQUORUM, 32, "no majority of the voters can be reached: changes wait")  \
     X(QH_ESTALE, 33, "the node is too far behind")                                 \
     X(QH_ECONFLICT, 34, "changed by somebody else at the same time")               \
     X(QH_EUNSUPPORTED, 35, "not supported")                                        \

@@ -48,6 +48,11 @@ static void advise_succession(const struct judge *judge, const struct facts_node
         duration_text(judge->facts->repair_after_s, after);
         (void)snprintf(ret_text, FINDING_TEXT_ROOM,
                        "; repair gives its vote to a replica after %s of silence", after);
+    } else if (judge->outlook->voters >= VOTERS_MAX) {
+        (void)snprintf(
+            ret_text, FINDING_TEXT_ROOM,
+            "; to move its vote, run `quadhsm node demote %s` and `quadhsm node promote %s`",
+            node->name, successor->name);
     } else {
         (void)snprintf(
             ret_text, FINDING_TEXT_ROOM,

@@ -30,9 +30,26 @@ static bool serves(const struct facts_node *node, bool heard)
                                         : node->state == FACTS_READY;
 }
 
+/* A command may be allowed to reach only the replicas of its region. */
+static bool reaches_only_replicas(const struct facts *facts)
+{
+    bool replica = false;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        const struct facts_node *node = &facts->nodes[i];
+
+        if (node->voter && facts_answered(node)) {
+            return false;
+        }
+        replica = replica || (node->self && facts_is_replica(node));
+    }
+    return replica;
+}
+
 static void find_parts(const struct facts *facts, unsigned voters, struct parts *ret_parts)
 {
     struct parts parts = {.majority = voters / 2 + 1};
+    bool by_hearsay = reaches_only_replicas(facts);
     struct links links;
 
     links_find(facts, &links);
@@ -43,7 +60,8 @@ static void find_parts(const struct facts *facts, unsigned voters, struct parts 
         parts.links[i] = links_of(&links, i);
         parts.serving |= serves(node, heard) ? FACTS_BIT(i) : 0;
         /* A node that has just frozen is still heard, so it must also answer the observer. */
-        if (node->voter && heard && outlook_can_store(node) && node->state != FACTS_UNREACHABLE) {
+        if (node->voter && heard && outlook_can_store(node) &&
+            (node->state != FACTS_UNREACHABLE || by_hearsay)) {
             parts.voting |= FACTS_BIT(i);
             parts.leading |=
                 node_kind_may_lead(node->kind) && node->state != FACTS_LOCKED ? FACTS_BIT(i) : 0;

@@ -23,7 +23,7 @@ struct outlook_region {
 struct outlook {
     unsigned voters;
     /* The voters that can store a change now, have a link to the leader, and answer the observer
-     * if it asked them. */
+     * if it asked them and reaches any voter. */
     unsigned answering;
     bool majority; /* @answering is a majority of @voters. */
     enum outlook_rest now;

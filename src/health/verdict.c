@@ -77,6 +77,19 @@ static const struct facts_node *observing_replica(const struct facts *facts)
     return NULL;
 }
 
+/* The command has asked each of them for a leader. */
+static unsigned count_asked_replicas(const struct judge *judge)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < judge->facts->node_count; i++) {
+        count += facts_is_replica(&judge->facts->nodes[i]) &&
+                 facts_answered(&judge->facts->nodes[i]) &&
+                 judge->facts->nodes[i].state != FACTS_LOCKED;
+    }
+    return count;
+}
+
 /* A replica that hears no voter is more likely cut off than the last survivor, and a recovery would
  * then split the cluster. */
 static void add_no_quorum(const struct judge *judge, unsigned alive)
@@ -86,7 +99,11 @@ static void add_no_quorum(const struct judge *judge, unsigned alive)
         judge->findings, FINDING_NO_QUORUM, FINDING_CRITICAL, FINDING_NO_NODE,
         "no quorum, %u of %u voters answer and changes wait", alive, judge->outlook->voters);
 
-    if (replica != NULL && alive == 0) {
+    if (replica != NULL && alive == 0 && count_asked_replicas(judge) > 1) {
+        findings_advise(finding, "start the voters, or check the network between them and the "
+                                 "replicas; run `quadhsm cluster recover` only if their disks "
+                                 "are lost");
+    } else if (replica != NULL && alive == 0) {
         findings_advise(finding,
                         "check the network of replica %s first, because the voters may work "
                         "without it; run `quadhsm cluster recover` only if their disks are lost",

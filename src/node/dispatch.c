@@ -197,7 +197,7 @@ static void tell_stale(struct request *request, const struct directory_partition
     duration_text(partition->rules.max_staleness_s, limit);
     duration_text(age_ms / 1000u, age);
     (void)snprintf(text, sizeof text,
-                   "this node has not heard from a majority of the nodes %s%s, and partition %s "
+                   "this node has not heard from a majority of the voters %s%s, and partition %s "
                    "allows %s (max-staleness): connect it to the others, or ask another node",
                    age_ms == QUORUM_CONTACT_NEVER ? "since its machine started" : "for ",
                    age_ms == QUORUM_CONTACT_NEVER ? "" : age, partition->name, limit);

@@ -43,5 +43,5 @@ node_kill beta
 check "with the witness a pair goes on without one node" wait_for 20 key generate --type ec:P-256 --label more
 node_kill alpha
 check "a witness that is alone does not claim that it uses keys" \
-    wait_for 30 grep -q 'alone: no majority of the nodes answers; start' "$work/omega.log"
+    wait_for 30 grep -q 'alone: no majority of the voters answers; start' "$work/omega.log"
 finish

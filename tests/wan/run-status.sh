@@ -134,5 +134,5 @@ check "and logs the stall as an error" \
     soon prints "error disk stalled: opening the data directory .* dir=$work/gamma;" tail -n "+$((lines + 1))" "$work/gamma.log"
 disk_mend gamma
 check "a locked node that is alone does not claim to use keys" \
-    soon prints '^alone: no majority of the nodes answers$' node_control status gamma
+    soon prints '^alone: no majority of the voters answers$' node_control status gamma
 finish

@@ -56,7 +56,7 @@ void audit_kept_exported(struct cli *cli, const struct audit_checker *trail)
     /* A cluster with older nodes keeps no record of exports, and does not warn either. */
     if (err != QH_OK && err != QH_EUNSUPPORTED) {
         (void)fprintf(cli->output.err,
-                      "quadhsm: the file is complete, but the cluster has not recorded the export: "
+                      "quadhsm: the file is written, but the cluster has not recorded the export: "
                       "%s; see `quadhsm cluster status`, then export again\n",
                       err_message(err));
     }

@@ -305,8 +305,9 @@ static void say_done(struct making *making, const char *key_id, bool recorded)
                making->is_signed ? "signed with the cluster's audit key"
                                  : "unsigned, because the cluster does not store format 8 yet");
     if (making->local) {
-        (void)fprintf(output->err, "quadhsm: warning: no majority of the nodes answers, so changes "
-                                   "that this node does not have are missing\n");
+        (void)fprintf(output->err,
+                      "quadhsm: warning: no majority of the voters answers, so changes "
+                      "that this node does not have are missing\n");
     }
     removed = keep > 0
                   ? backup_keep_newest(output, making->folder, making->cluster, making->name, keep)

@@ -153,7 +153,7 @@ static void judge_visit(struct checkup_report *report, const struct survey_visit
                            detailed ? refusal->detail : err_message(err));
     } else if (!pong->has_leader) {
         checkup_report_add(report, "node", FINDING_WARNING, "see `quadhsm cluster status`",
-                           "%s: keys can be used, but changes wait for a majority of the nodes",
+                           "%s: keys can be used, but changes wait for a majority of the voters",
                            place);
     } else {
         checkup_report_add(report, "node", FINDING_OK, NULL, "%s: ready, %.1f ms away", place,
@@ -180,8 +180,7 @@ static void judge_clock(struct checkup_report *report, const struct survey *surv
         }
         here_ms = (long long)visit->pong_unix_ms - (long long)pong->unix_ms;
         ahead_ms = !known || llabs(here_ms) < llabs(ahead_ms) ? here_ms : ahead_ms;
-        agrees = agrees ||
-                 llabs(here_ms) <= CHECKUP_CLOCK_TOLERANCE_MS + (long long)visit->round_trip_ms;
+        agrees = agrees || llabs(here_ms) <= CHECKUP_CLOCK_TOLERANCE_MS + (long long)visit->ping_ms;
         known = true;
     }
     if (agrees) {

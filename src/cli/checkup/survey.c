@@ -63,11 +63,16 @@ static void ask_next(struct survey_visit *visit)
     probe_channel_submit(visit->channel, frame, request.id);
 }
 
+/* The first answer may wait while this thread makes the handshakes with the other nodes. */
 static void take_answer(struct survey_visit *visit)
 {
+    double took_ms = (double)(clock_monotonic_ns() - visit->sent_ns) / 1e6;
+
     if (visit->asked - 1 == SURVEY_PING) {
-        visit->round_trip_ms = (double)(clock_monotonic_ns() - visit->sent_ns) / 1e6;
+        visit->round_trip_ms = visit->ping_ms = took_ms;
         visit->pong_unix_ms = clock_unix_ms();
+    } else if (took_ms < visit->round_trip_ms) {
+        visit->round_trip_ms = took_ms;
     }
     visit->answers[visit->asked - 1] = probe_channel_take(visit->channel);
     if (visit->asked == SURVEY_QUESTIONS) {

@@ -21,7 +21,8 @@ struct survey_visit {
     unsigned asked;                /* the number of questions that were sent */
     uint64_t sent_ns;
     Quadhsm__Response *answers[SURVEY_QUESTIONS]; /* NULL: none came */
-    double round_trip_ms;                         /* of the ping */
+    double round_trip_ms;                         /* of the quickest answer */
+    double ping_ms;                               /* until the ping was answered */
     uint64_t pong_unix_ms;                        /* when the Pong came, by this machine's clock */
     enum qh_err err;                              /* of the connection; QH_OK if all answers came */
     char text[CLIENT_TLS_TEXT_ROOM];

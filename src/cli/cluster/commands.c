@@ -65,7 +65,7 @@ const struct command node_commands[] = {
      "quadhsm cluster token | ssh hsm-b quadhsm node join --token-file -", join_options,
      node_socket_options, node_run_join},
     {"node", "status", "", 0, 0, "Show the state of this node.",
-     "\"Alone\" means that the node does not reach a majority of the nodes. It then still\n"
+     "\"Alone\" means that the node does not reach a majority of the voters. It then still\n"
      "uses keys, but refuses changes. The output also says how long ago the node last\n"
      "heard from a majority. If that is longer than the maximum staleness of a partition,\n"
      "the node refuses to serve the partition.\n\n"
@@ -94,8 +94,8 @@ const struct command node_commands[] = {
      "The replica becomes an hsm node, without a restart. Shows which losses the cluster\n"
      "tolerates before and after, and returns when the node votes. The node must answer.\n\n"
      "Each change waits for a majority of the voters, so a far voter can slow it down. A\n"
-     "cluster has at most 16 voters. To move a vote, first promote and then demote. The\n"
-     "command also returns the vote of a witness that has lost it.",
+     "cluster has at most 16 voters. With fewer, move a vote by promoting first, and then\n"
+     "demoting. The command also returns the vote of a witness that has lost it.",
      "quadhsm node promote rho", yes_options, cli_so_options, placement_run_promote},
     {"node", "demote", "NAME", 1, 1, "Take a node's vote, dead or alive, and keep it as a replica.",
      "The node keeps its keys and serves clients, but no change waits for it. A leader first\n"

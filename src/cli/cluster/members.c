@@ -253,7 +253,10 @@ static int show_drained(const struct cli *cli, const char *name, bool undo,
                                (int)!undo, "leader", cli_json_text(leader));
 
     if (undo) {
-        return output_result(&cli->output, result, "%s serves clients again, and may lead", name);
+        const struct facts_node *node = preview_find(view, name);
+
+        return output_result(&cli->output, result, "%s serves clients again%s", name,
+                             node != NULL && facts_is_replica(node) ? "" : ", and may lead");
     }
     return output_result(
         &cli->output, result,

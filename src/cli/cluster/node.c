@@ -138,11 +138,11 @@ static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
                    "the others have lost changes that this node has: keep its directory, and "
                    "see the node's log");
     } else if (state->alone && state->readiness == QUADHSM__READINESS__READINESS_LOCKED) {
-        output_say(&cli->output, "alone: no majority of the nodes answers");
+        output_say(&cli->output, "alone: no majority of the voters answers");
     } else if (state->alone) {
         output_say(
             &cli->output,
-            "alone: no majority of the nodes answers, so changes are refused; keys are used as "
+            "alone: no majority of the voters answers, so changes are refused; keys are used as "
             "of revision %" PRIu64,
             state->revision);
         print_quorum_contact(cli, state);

@@ -67,6 +67,14 @@ static int plan_vote(struct cli *cli, const char *doing, const struct facts *bef
     changed->voter = votes;
     changed->standby = !votes;
     changed->leader = node->leader && votes;
+    /* Without a majority, the node that answered may not know whether this one runs. */
+    if (votes && !preview_outlook(before).majority) {
+        return output_fail(
+            &cli->output, QH_ENOQUORUM,
+            "no majority of the voters answers, and only they can give a vote: bring them back; "
+            "if they are lost for good, run `quadhsm cluster recover`",
+            "%s %s", doing, node->name);
+    }
     preview_tell_node(cli, doing, node);
     if (votes && !node->connected) {
         return output_fail(&cli->output, QH_EREFUSED,
@@ -79,12 +87,6 @@ static int plan_vote(struct cli *cli, const char *doing, const struct facts *bef
         preview_tell(cli, "after", &after);
     }
     tell_regions(cli, &after, before->repair_after_s > 0);
-    if (!preview_outlook(before).majority && !node_kind_votes(node->kind)) {
-        return output_fail(&cli->output, QH_ENOQUORUM,
-                           "a vote can only be given by a majority of the voters: bring them back; "
-                           "if they are lost for good, run `quadhsm cluster recover`",
-                           "%s %s", doing, node->name);
-    }
     return preview_check(cli, doing, node->name, before, &after);
 }
 

@@ -109,7 +109,9 @@ void preview_tell_node(const struct cli *cli, const char *doing, const struct fa
 {
     output_aside(&cli->output, "", "%s %s: %s in region %s, which %s", doing, node->name,
                  node_kind_label(node->kind), node->region,
-                 node->connected ? "is running" : "does not answer");
+                 !node->connected ? "does not answer"
+                 : node->drained  ? "is running and drained"
+                                  : "is running");
 }
 
 void preview_tell(const struct cli *cli, const char *when, const struct facts *view)

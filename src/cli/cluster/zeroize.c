@@ -318,7 +318,7 @@ const struct command zeroize_commands[] = {
      "Lists the nodes that it did not reach. Run `quadhsm zeroize node` on their machines, or on\n"
      "all machines if the cluster has no quorum. Type the cluster's name, or give it\n"
      "with --confirm.\n"
-     "The command needs a majority of the nodes.",
+     "The command needs a majority of the voters.",
      "quadhsm zeroize cluster", confirm_options, cli_so_options, run_cluster},
     {.run = NULL},
 };

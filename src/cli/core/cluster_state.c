@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/distance.h"
+#include "base/explain.h"
 #include "cli/core/parallel.h"
 #include "client/cluster/probe.h"
 #include "wire/kind.h"
@@ -288,8 +289,11 @@ int cluster_state_check_format(const struct cli *cli, unsigned format, enum feat
 {
     return format >= formats_version(feature)
                ? EXIT_DONE
-               : output_fail(&cli->output, QH_EUNSUPPORTED,
-                             "all nodes must run the new version first: `quadhsm cluster status` "
-                             "names those that do not",
-                             "%s", doing);
+               : output_fail(
+                     &cli->output, QH_EUNSUPPORTED,
+                     explain_text(
+                         "all nodes must run the new version first, because this needs format "
+                         "version %u: upgrade them; `quadhsm cluster status` shows their versions",
+                         formats_version(feature)),
+                     "%s", doing);
 }

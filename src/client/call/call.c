@@ -327,8 +327,8 @@ static void explain(const struct call *call)
         error_set_detail("%s (%s)",
                          is_login(call)
                              ? "the PIN is wrong, or this client has given a wrong one before, so "
-                               "the login needs a majority of the nodes"
-                             : "keys can be used, changes wait for a majority of the nodes",
+                               "the login needs a majority of the voters"
+                             : "keys can be used, changes wait for a majority of the voters",
                          call->report.text);
         return;
     case QH_EUNKNOWN:

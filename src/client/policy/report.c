@@ -28,14 +28,35 @@ void report_begin_round(struct report *report)
 {
     report->round++;
     report->notes[0] = '\0';
+    report->cut_at = 0;
+    report->omitted = 0;
+}
+
+/* Notes that do not fit end after a word, and say how many nodes are missing. */
+static void add_note(struct report *report, const char *node, const char *text)
+{
+    const size_t room = sizeof report->notes;
+    size_t length = strlen(report->notes);
+
+    if (report->cut_at != 0) {
+        (void)snprintf(report->notes + report->cut_at, room - report->cut_at, " ...; %u more",
+                       ++report->omitted);
+        return;
+    }
+    length += (size_t)snprintf(report->notes + length, room - length, "%s%s: %s",
+                               length > 0 ? "; " : "", node, text);
+    if (length >= room) {
+        report->cut_at = room - sizeof " ...; 4294967295 more";
+        while (report->cut_at > room / 2 && report->notes[report->cut_at] != ' ') {
+            report->cut_at--;
+        }
+        memcpy(report->notes + report->cut_at, " ...", sizeof " ...");
+    }
 }
 
 void report_add(struct report *report, const char *node, enum qh_err err, const char *text)
 {
-    size_t length = strlen(report->notes);
-
-    (void)snprintf(report->notes + length, sizeof report->notes - length, "%s%s: %s",
-                   length > 0 ? "; " : "", node, text[0] != '\0' ? text : err_message(err));
+    add_note(report, node, text[0] != '\0' ? text : err_message(err));
     if (rank_of(err) >= rank_of(report->worst)) {
         report->worst = err;
         report->worst_round = report->round;

@@ -3,6 +3,8 @@
 #ifndef QH_CLIENT_POLICY_REPORT_H
 #define QH_CLIENT_POLICY_REPORT_H
 
+#include <stddef.h>
+
 #include "base/err.h"
 
 #define REPORT_TEXT_ROOM 384u
@@ -13,6 +15,8 @@ struct report {
     char text[REPORT_TEXT_ROOM];  /* of the round of @worst */
     unsigned round;               /* from 0 */
     char notes[REPORT_TEXT_ROOM]; /* of this round: "alpha: refused; beta: ..." */
+    size_t cut_at;                /* where @notes were cut; 0: they are whole */
+    unsigned omitted;             /* the nodes that failed after the cut */
 };
 
 /* Begin another round of all nodes. A report that is all zeros is in its first round. */

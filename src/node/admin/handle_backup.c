@@ -30,7 +30,7 @@ void handle_backup_read(struct request *request)
     } else if (read->page > 0 || read->local || readiness != QUADHSM__READINESS__READINESS_READY) {
         read_page(request);
     } else if (control_is_alone(request->node)) {
-        request_answer(request, QH_ENOQUORUM, "no majority of the nodes answers");
+        request_answer(request, QH_ENOQUORUM, "no majority of the voters answers");
     } else {
         control_wait(request, 0, true, read_page);
     }

@@ -354,7 +354,7 @@ static void on_noted(void *data, const struct propose_result *result)
 {
     (void)data;
     if (result->outcome != PROPOSE_APPLIED) {
-        log_warning("an event is missing in the audit trail: no majority of the nodes answered; "
+        log_warning("an event is missing in the audit trail: no majority of the voters answered; "
                     "this log has it");
     }
 }

@@ -184,10 +184,10 @@ static QH_RESULT seal_answer(struct change *change, struct buffer *ret_sealed)
 }
 
 static const char not_made[] =
-    "the change was not made; keys stay usable; bring a majority of the nodes back";
+    "the change was not made; keys stay usable; bring a majority of the voters back";
 static const char not_confirmed[] =
-    "no majority of the nodes confirmed the change in time, so it may still happen; keys stay "
-    "usable; bring a majority of the nodes back";
+    "no majority of the voters confirmed the change in time, so it may still happen; keys stay "
+    "usable; bring a majority of the voters back";
 
 static const char not_waited_for[] =
     "the node stopped before the change was confirmed, so it may still happen: ask another one";

@@ -49,7 +49,7 @@ static void finish(struct control_wait *wait, enum qh_err err)
         request_answer(
             request, err,
             err == QH_ENOQUORUM
-                ? "this needs a majority of the nodes: bring nodes back. A program can also "
+                ? "this needs a majority of the voters: bring nodes back. A program can also "
                   "read at the level session or local"
                 : "this node has not yet seen what the client saw at another one: ask "
                   "another node");

@@ -75,13 +75,13 @@ static void tell_alone(struct control *control, const struct replica_status *sta
     if (alone && control->keyring == NULL) {
         log_event(LOG_LEVEL_WARNING, LOG_EVENT_QUORUM_LOST,
                   LOG_FIELDS(LOG_NUMBER("revision", status->revision)),
-                  "alone: no majority of the nodes answers; start the other nodes, or see why "
+                  "alone: no majority of the voters answers; start the other nodes, or see why "
                   "they cannot be reached");
     } else if (alone) {
         log_event(
             LOG_LEVEL_WARNING, LOG_EVENT_QUORUM_LOST,
             LOG_FIELDS(LOG_NUMBER("revision", status->revision)),
-            "alone: no majority of the nodes answers, so changes are refused and keys are used "
+            "alone: no majority of the voters answers, so changes are refused and keys are used "
             "as of revision %llu uncertain_entries=%llu; start the other nodes, or see why they "
             "cannot be reached; a partition with a maximum staleness is served until that is "
             "reached",

@@ -92,8 +92,9 @@ static QH_RESULT take_try(struct request *request, uint32_t tries, const char **
         return QH_OK;
     }
     if (!atomic_load(&request->node->has_leader)) {
-        *ret_detail = "wrong PINs of this client wait to be counted: bring a majority of the nodes "
-                      "back, then try again";
+        *ret_detail =
+            "wrong PINs of this client wait to be counted: bring a majority of the voters "
+            "back, then try again";
         return QH_ENOQUORUM;
     }
     *ret_detail = "PINs of this client are still being checked and counted: try again";

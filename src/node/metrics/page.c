@@ -355,8 +355,13 @@ static void put_all(const struct page *page, const struct trend *trend)
         put(page, "<ul class=\"alarms\">");
         put_findings(page);
         put(page, "</ul><section><h2>What may still fail</h2><ul>");
-        put_spare(page);
-        put_regions(page);
+        if (page->links.hidden != 0) {
+            put(page, "<li>This is not known here, because no voter tells how the other replicas "
+                      "are. Run <code>quadhsm cluster status</code>.</li>");
+        } else {
+            put_spare(page);
+            put_regions(page);
+        }
         put(page, "</ul></section>");
         put_nodes(page);
     }

@@ -295,6 +295,7 @@ static const struct {
     {"hhhrr", "Kb", "run `quadhsm node promote e` and `quadhsm node demote b`"},
     {"hhhrr", "Fb Le", "run `quadhsm node promote d` and `quadhsm node demote b`"},
     {"hhhrr", "Kb Aa", "repair gives its vote to a replica after 10m of silence"},
+    {"hhhhhhhhhhhhhhhhr", "Kb", "run `quadhsm node demote b` and `quadhsm node promote q`"},
     {"hhhr", "Kb Kd Aa", "run `quadhsm node replace b`"},
     {"hhwr", "Kc Aa", "repair gives its vote to a replica after 10m of silence"},
     {"hhhrr", "Kd Aa", "run `quadhsm node replace d`"},
@@ -320,6 +321,23 @@ START_TEST(a_replica_keeps_the_keys_but_not_the_changes_of_a_lost_region)
     observe(0);
     ck_assert_int_eq(verdict.outlook.regions[0].rest, OUTLOOK_KEYS);
     ck_assert_int_eq(verdict.outlook.regions[1].rest, OUTLOOK_ALL);
+}
+END_TEST
+
+START_TEST(a_command_that_reaches_only_replicas_counts_the_voters_that_they_hear)
+{
+    make_world("hhhrr");
+    for (unsigned i = 0; i < world.count; i++) {
+        world.nodes[i].state = world.nodes[i].voter ? FACTS_UNREACHABLE : FACTS_READY;
+    }
+    observe(3);
+    ck_assert_int_eq(verdict.health, VERDICT_DEGRADED);
+    ck_assert_uint_eq(verdict.outlook.answering, 3);
+    ck_assert_uint_eq(verdict.outlook.spare, 1);
+    add_faults("Ka Kb Kc");
+    observe(3);
+    ck_assert_int_eq(verdict.health, VERDICT_NO_QUORUM);
+    ck_assert_ptr_nonnull(strstr(verdict.findings.all[0].advice, "start the voters"));
 }
 END_TEST
 
@@ -554,6 +572,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, advice_names_a_replica_only_if_one_can_help, 0,
                         (int)(sizeof(advices) / sizeof(advices[0])));
     tcase_add_test(tcase, a_replica_keeps_the_keys_but_not_the_changes_of_a_lost_region);
+    tcase_add_test(tcase, a_command_that_reaches_only_replicas_counts_the_voters_that_they_hear);
     tcase_add_test(tcase, the_command_says_why_it_does_not_reach_a_node);
     tcase_add_test(tcase, a_stopped_leader_is_previewed);
     tcase_add_loop_test(tcase, the_largest_cluster_with_the_most_faults_has_room, 0, 4);

@@ -326,13 +326,13 @@ END_TEST
 
 START_TEST(spare_witness_votes_again_after_the_other_promotions)
 {
-    describe("hwr", "");
+    describe("hwrh", "");
     be_complete();
     (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 1), "spare",
                               json_true());
-    ck_assert_str_eq(steps_for("hwh", ""), "n2 promote, n1 promote");
+    ck_assert_str_eq(steps_for("hwhh", ""), "n2 promote, n1 promote");
     (void)json_object_set_new(cluster.status, "repair_after_s", json_integer(600));
-    ck_assert_str_eq(steps_for("hwr", ""), "");
+    ck_assert_str_eq(steps_for("hwrh", ""), "");
     ck_assert_ptr_nonnull(strstr(plan.notes[0], "role spare witness instead of witness"));
 }
 END_TEST

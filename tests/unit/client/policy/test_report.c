@@ -49,7 +49,11 @@ START_TEST(many_nodes_do_not_overrun_the_text)
     for (unsigned i = 0; i < 100; i++) {
         report_add(&report, "a-node-with-a-long-name", QH_ETIMEOUT, "no answer");
     }
-    ck_assert_uint_eq(strlen(report.text), REPORT_TEXT_ROOM - 1);
+    ck_assert_uint_lt(strlen(report.text), REPORT_TEXT_ROOM);
+    ck_assert_str_eq(strstr(report.text, " ..."), " ...; 89 more");
+    report_begin_round(&report);
+    report_add(&report, "alpha", QH_ETIMEOUT, "no answer");
+    ck_assert_str_eq(report.text, "alpha: no answer");
 }
 END_TEST
 

@@ -308,6 +308,22 @@ START_TEST(a_replica_has_no_series_for_other_replicas)
 }
 END_TEST
 
+START_TEST(a_replica_without_voters_does_not_claim_to_be_the_last_node)
+{
+    grow(7);
+    sample.status.id = 6;
+    sample.status.leading = false;
+    sample.status.leader = 0;
+    sample.status.peers[6].unlinked = true;
+    for (unsigned i = 0; i < 7; i++) {
+        sample.hears[i] = i == 5;
+    }
+    make("alone");
+    says("no voter tells how the other replicas are");
+    does_not_say("one node</b> is left");
+}
+END_TEST
+
 START_TEST(a_damaged_history_comes_first)
 {
     sample.status.peers[0].history_damaged = true;
@@ -363,6 +379,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_metrics_have_the_verdict_of_the_page);
     tcase_add_test(tcase, a_large_cluster_has_a_row_for_the_replicas_of_each_region);
     tcase_add_test(tcase, a_replica_has_no_series_for_other_replicas);
+    tcase_add_test(tcase, a_replica_without_voters_does_not_claim_to_be_the_last_node);
     tcase_add_test(tcase, a_damaged_history_comes_first);
     tcase_add_test(tcase, names_are_no_markup);
     tcase_add_test(tcase, a_locked_node_has_a_page_too);
