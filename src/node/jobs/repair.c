@@ -118,17 +118,40 @@ struct exchange {
     bool silent;                /* The demoted node is dead. Otherwise its region is crowded. */
 };
 
-static struct exchange choose_exchange(struct placement_cluster *cluster, uint64_t dead_ms)
+/* A promoted node that has died has no vote yet, and must not count against the majority. Returns
+ * one that has been silent for @dead_ms, or 0. */
+static uint64_t set_aside_promoted(struct placement_cluster *cluster,
+                                   const struct replica_status *status, uint64_t dead_ms)
 {
+    uint64_t dead = 0;
+
+    for (unsigned i = 0; i < cluster->count; i++) {
+        struct placement_member *member = &cluster->members[i];
+
+        if (member->voter && replica_status_peer(status, member->id)->standby) {
+            member->voter = false;
+            dead = member->silent_ms >= dead_ms ? member->id : dead;
+        }
+    }
+    return dead;
+}
+
+static struct exchange choose_exchange(struct placement_cluster *cluster,
+                                       const struct replica_status *status, uint64_t dead_ms)
+{
+    uint64_t stuck = set_aside_promoted(cluster, status, dead_ms);
     struct placement_step promotion, demotion;
     unsigned voters = 0;
 
     for (unsigned i = 0; i < cluster->count; i++) {
         voters += cluster->members[i].voter;
     }
-    promotion = placement_repair(cluster, voters, dead_ms);
+    promotion = placement_repair(cluster, voters + (stuck != 0), dead_ms);
     if (promotion.action != PLACEMENT_PROMOTE) {
         return (struct exchange){0};
+    }
+    if (stuck != 0) {
+        return (struct exchange){promotion.id, stuck, true};
     }
     find_member(cluster, promotion.id)->voter = true;
     demotion = placement_repair(cluster, voters, dead_ms);
@@ -190,7 +213,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
     votes_describe(job->control, directory, &status, &cluster);
     count_silence(job, directory, &status, step_ms, &cluster);
     if (status.ready && status.disk_wait_ms == 0 && is_settled(job->control, directory, &status)) {
-        exchange = choose_exchange(&cluster, dead_ms);
+        exchange = choose_exchange(&cluster, &status, dead_ms);
     }
     /* Spreading also waits, so that it does not interfere with an operator who moves votes. */
     repair->crowded_ms =

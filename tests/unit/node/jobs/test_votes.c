@@ -359,6 +359,17 @@ START_TEST(a_replica_that_dies_before_its_promotion_is_replaced_too)
 }
 END_TEST
 
+START_TEST(a_promotion_that_never_ends_does_not_count_against_the_majority)
+{
+    make_repairing("ah bh cw dr br dr");
+    ck_assert_int_eq(ask_vote("4", true), QH_OK);
+    die(4);
+    die(2);
+    ck_assert_str_eq(steps_after(AFTER_S + 4), "+5+6-2");
+    ck_assert(!node_kind_votes(directory_node(view_directory(fixture.node.view), 4)->kind));
+}
+END_TEST
+
 START_TEST(a_slow_join_does_not_hold_up_a_repair)
 {
     make_repairing("ah bh ch br dj");
@@ -420,6 +431,7 @@ TEST_MAIN()
     tcase_add_test(tcase, nothing_moves_without_a_majority);
     tcase_add_test(tcase, a_lost_region_is_replaced_one_vote_at_a_time);
     tcase_add_test(tcase, a_replica_that_dies_before_its_promotion_is_replaced_too);
+    tcase_add_test(tcase, a_promotion_that_never_ends_does_not_count_against_the_majority);
     tcase_add_test(tcase, a_slow_join_does_not_hold_up_a_repair);
     tcase_add_test(tcase, votes_spread_after_the_set_time);
     tcase_add_test(tcase, the_leader_moves_to_a_voter_of_the_preferred_region_that_hears_all);
