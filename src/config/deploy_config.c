@@ -215,7 +215,8 @@ static void check_preferred(const struct config_value *value)
         }
     }
     if (region[0] != '\0' && !may_lead_in(config, region)) {
-        config_refuse(value, "has no host that can lead; name a region with a host of role hsm");
+        config_refuse(value, "has no host that can lead; check the spelling, or name a region with "
+                             "a host of role hsm");
     }
 }
 

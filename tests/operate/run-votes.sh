@@ -61,6 +61,7 @@ check "it loses its vote" prints "omega is a spare witness: 1 of 1 voters" offic
 check "the cluster is healthy with it" soon prints '"health": "healthy"' "$quadhsm" cluster status --json
 run node_stop omega
 run node_restart omega
+check "it knows that it is a spare" soon prints "omega, spare witness in" node_control status omega
 check "it gets its vote back" soon officer node promote omega --yes
 run officer node promote alpha --yes
 node_kill alpha

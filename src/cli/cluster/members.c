@@ -33,7 +33,12 @@ static int change(struct cli *cli, struct cli_request request, Quadhsm__Response
 /* A node records the uses of keys only on its own disk. */
 static void tell_uses(const struct cli *cli, const struct facts_node *node)
 {
-    if (node_kind_serves(node->kind)) {
+    if (node_kind_serves(node->kind) && node->left_out) {
+        output_aside(&cli->output, "",
+                     "  %-7s exports no longer read its record of the uses of keys: keep its data "
+                     "directory if you need that record",
+                     "audit");
+    } else if (node_kind_serves(node->kind)) {
         output_aside(&cli->output, "",
                      "  %-7s its record of the uses of keys goes with it, unless it was exported: "
                      "%srun `quadhsm audit export FILE` first",

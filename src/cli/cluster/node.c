@@ -137,7 +137,8 @@ static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
         output_say(&cli->output,
                    "the others have lost changes that this node has: keep its directory, and "
                    "see the node's log");
-    } else if (state->alone && state->readiness == QUADHSM__READINESS__READINESS_LOCKED) {
+    } else if (state->alone && (state->readiness == QUADHSM__READINESS__READINESS_LOCKED ||
+                                !node_kind_serves(wire_kind(&state->base)))) {
         output_say(&cli->output, "alone: no majority of the voters answers");
     } else if (state->alone) {
         output_say(
@@ -219,7 +220,7 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     cluster_text(state, cluster, sizeof(cluster));
     table_init(&table, TABLE_PAIRS);
     table_pair(&table, "node", STYLE_BOLD, "%s, %s in region %s", state->node,
-               node_kind_name(wire_kind(&state->base)), state->region);
+               node_kind_label(wire_kind(&state->base)), state->region);
     table_pair(&table, "state",
                good || !node_kind_serves(wire_kind(&state->base)) ? STYLE_GOOD : STYLE_WARN, "%s%s",
                state_name(state), state->leading ? ", leads the cluster" : "");

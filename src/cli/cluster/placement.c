@@ -99,9 +99,11 @@ static int await_vote(struct cli *cli, const char *doing, const char *name, bool
         progress_begin(&cli->output, true, "waiting until the vote has moved");
     int status = preview_ask_again(cli, ret_view);
     const struct facts_node *node = preview_find(ret_view, name);
+    bool recorded = false; /* The first answers may come from a node that is behind. */
 
     while (status == EXIT_DONE && node != NULL && !has_role(node, votes) &&
-           clock_monotonic_ms() < until_ms) {
+           (!recorded || node_kind_votes(node->kind) == votes) && clock_monotonic_ms() < until_ms) {
+        recorded = node_kind_votes(node->kind) == votes;
         status = preview_ask_later(cli, ret_view);
         node = preview_find(ret_view, name);
     }
@@ -122,7 +124,7 @@ static int show_vote(const struct cli *cli, const char *name, const struct facts
                      const struct facts *now)
 {
     const struct facts_node *node = preview_find(now, name);
-    bool changed = preview_find(before, name)->voter != node->voter;
+    bool changed = !has_role(preview_find(before, name), node->voter);
     char text[FACTS_TEXT_ROOM];
 
     preview_text(now, text);

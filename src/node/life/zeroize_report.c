@@ -41,7 +41,8 @@ void zeroize_report_nodes(Quadhsm__ZeroizeReport *report, const struct replica_s
             zeroize_report_add(
                 report,
                 "node %s: it does not answer, so its disk and memory may still have it; it removes "
-                "it when it is back among the others, or run `quadhsm zeroize node` there",
+                "it when it is back among the others; if it is lost or left out, run `quadhsm "
+                "zeroize node` there",
                 peer->name);
         } else if (peer->compacted < revision) {
             zeroize_report_add(report,
