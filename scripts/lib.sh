@@ -45,6 +45,9 @@ released_packages=(libcyaml-dev) # tests/lib/released-build.sh
 host_packages=(openssh-client openssh-server systemd-container iptables e2fsprogs curl)
 tpm_packages=(swtpm tpm2-tools) # with the libraries that systemd-creds loads
 system_packages=(debootstrap xz-utils)
+portable_packages=(rpm) # scripts/package --portable
+arm64_packages=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross debian-archive-keyring)
+emulator_packages=(qemu-user)
 monitoring_packages=(prometheus chromium)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The check that no test is forgotten: each test in the tree is in a Makefile, and each test of the Makefile
-# belongs to a part that `scripts/test --all` runs.
+# belongs to a part that `scripts/test --all` runs. Only tests of the ports may be left to `--long`.
 #
 # Reads top_srcdir and top_builddir. Prints each breach, then "N passed, N failed".
 set -u
@@ -19,7 +19,9 @@ in_no_part() {
 
     for test in "${tests[@]}"; do
         for row in "${!part_names[@]}"; do
-            part_in_size "$row" all && part_matches "$row" "$test" && continue 2
+            part_matches "$row" "$test" || continue
+            part_in_size "$row" all && continue 2
+            [[ $test == tests/ports/* ]] && part_in_size "$row" long && continue 2
         done
         echo "$test belongs to no part of scripts/test --all: add it to a row of scripts/testing/parts.sh"
     done

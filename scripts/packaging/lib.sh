@@ -1,0 +1,38 @@
+# What the scripts that build packages share. Sourced by bash, not run. It changes to the top of the tree.
+#
+#   $output    where finished packages go: build/package, or QH_PACKAGE_OUTPUT. A script removes only its own files there.
+#   $ports     build/ports, for downloads and cross builds. Each port has folders of its own in it.
+# shellcheck shell=bash disable=SC2034
+# shellcheck source=scripts/packaging/conda.sh
+. "$(dirname "${BASH_SOURCE[0]}")/conda.sh"
+output=$(realpath -m "${QH_PACKAGE_OUTPUT:-$top/build/package}")
+cd "$top" || exit 1
+unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CONFIG_SITE
+export LC_ALL=C
+[ ! -x /bin/dash ] || export "${quick_shell[@]}"
+
+# Set $version, and $epoch, the time that the files of a package get.
+find_version() {
+    version=$(scripts/version) || die "the version of this tree is not known"
+    epoch=$(stat -c %Y configure.ac)
+    if tree_is_clone; then
+        epoch=$(tree_git log -1 --format=%ct)
+        if [ -n "$(tree_git status --porcelain)" ]; then
+            epoch=$(date +%s)
+            version=${version%%+*}+git$(date -u -d "@$epoch" +%Y%m%d%H%M%S).${version##*.}
+        fi
+    fi
+}
+
+# Add the output of a command to a log. If the command fails, show the end of the log and exit.
+logged() { # LOG WHAT COMMAND...
+    "${@:3}" >>"$1" 2>&1 </dev/null && return
+    tail -n 40 "$1" >&2
+    die "$2 failed: see $1"
+}
+
+# For builds that use the tree itself as their source folder.
+need_configure() {
+    mkdir -p "$ports" || exit 1
+    [ -x configure ] || logged "$ports/autoreconf.log" autoreconf autoreconf -fi
+}
