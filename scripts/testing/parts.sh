@@ -77,7 +77,8 @@ row search all,long compute one_by_one build \
 row debian13 all compute build_debian13 cluster,system \
     'build, unit tests, conformance and drill on Debian 13; needs root'
 row ports all compute one_by_one cluster,portable,arm64 \
-    'the ports compile, warnings are errors; a short run of the portable module' tests/ports/run-conda.sh
+    'the ports compile, warnings are errors; a short run of the portable module' \
+    tests/ports/run-conda.sh tests/ports/run-signers.sh
 row systems long compute one_by_one cluster,portable,arm64,emulator \
     'the packages for other systems: conformance and failover on each; needs root' 'tests/ports/*'
 row lint all compute one_by_one lint \

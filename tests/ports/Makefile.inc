@@ -1,6 +1,13 @@
 # The client on other systems and processors (doc/platforms.md). scripts/testing/parts.sh says which of these tests
 # belong to --all, and which only to --long.
-PORT_SCENARIOS = tests/ports/run-conda.sh
+PORT_SCENARIOS = \
+	tests/ports/run-conda.sh \
+	tests/ports/run-signers.sh
 
 dist_check_SCRIPTS += $(PORT_SCENARIOS)
 TESTS += $(PORT_SCENARIOS)
+EXTRA_DIST += tests/ports/lib.sh
+
+# Four threads that sign. The scenarios also compile it for their systems.
+check_PROGRAMS += tests/ports/qh-signers
+tests_ports_qh_signers_SOURCES = tests/ports/signers.c tests/ports/loader.h tests/ports/loader_linux.c
