@@ -271,7 +271,7 @@ static CKR_RESULT chain_end(struct session *session, struct operation *operation
 static CKR_RESULT chain_whole(struct session *session, struct operation *operation,
                               struct bytes data, const struct output *output)
 {
-    CK_ULONG room = output_room(output);
+    CK_ULONG room = (CK_ULONG)output_room(output);
     CK_ULONG part_size = room;
     CK_ULONG end_size;
     struct output part = {output->to, &part_size};

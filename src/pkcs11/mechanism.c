@@ -46,7 +46,7 @@ CK_FLAGS mechanism_flags(const struct mech_info *info)
 
 /* ---- opening ---- */
 
-static CKR_RESULT check_span(const void *base, CK_ULONG size, size_t size_max)
+static CKR_RESULT check_span(const void *base, size_t size, size_t size_max)
 {
     return size > size_max || (size > 0 && base == NULL) ? CKR_MECHANISM_PARAM_INVALID : CKR_OK;
 }
@@ -168,9 +168,9 @@ void mechanism_close(struct mechanism *mechanism)
 struct mech_params mechanism_local(const struct quadhsm_mechanism *params)
 {
     struct mech_params local = {
-        .type = params->type,
-        .hash = params->hash,
-        .mgf = params->mgf,
+        .type = (CK_MECHANISM_TYPE)params->type,
+        .hash = (CK_MECHANISM_TYPE)params->hash,
+        .mgf = (CK_RSA_PKCS_MGF_TYPE)params->mgf,
         .salt_size = params->salt_size,
         .iv = {params->iv, params->iv_size},
         .aad = {params->aad, params->aad_size},
@@ -248,7 +248,7 @@ static bool salt_fits(const struct quadhsm_mechanism *params, const struct quadh
         return true;
     }
     size = modulus->size - (((const uint8_t *)modulus->value)[0] == 1);
-    return size >= mech_digest_size(params->hash) + 2 + params->salt_size;
+    return size >= mech_digest_size((CK_MECHANISM_TYPE)params->hash) + 2 + params->salt_size;
 }
 
 CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
@@ -267,7 +267,7 @@ CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
     if (rv != CKR_OK) {
         return rv;
     }
-    if (!mechanism_allowed(key, mechanism->params.type)) {
+    if (!mechanism_allowed(key, (CK_MECHANISM_TYPE)mechanism->params.type)) {
         reason_give("the key's CKA_ALLOWED_MECHANISMS lacks the mechanism 0x%lx",
                     (unsigned long)mechanism->params.type);
         return CKR_MECHANISM_INVALID;
@@ -365,7 +365,7 @@ size_t mechanism_signature_size(const struct mechanism *mechanism, const struct 
     case CKK_SLH_DSA:
         return set_signature_size(key);
     default:
-        return mech_fixed_signature_size(mechanism->params.type);
+        return mech_fixed_signature_size((CK_MECHANISM_TYPE)mechanism->params.type);
     }
 }
 
@@ -404,7 +404,7 @@ size_t mechanism_decrypted_size(const struct mechanism *mechanism, const struct 
     case CKM_RSA_PKCS:
         return modulus_size > 11 ? modulus_size - 11 : 0;
     case CKM_RSA_PKCS_OAEP: {
-        size_t taken = 2 * mech_digest_size(mechanism->params.hash) + 2;
+        size_t taken = 2 * mech_digest_size((CK_MECHANISM_TYPE)mechanism->params.hash) + 2;
 
         return modulus_size > taken ? modulus_size - taken : 0;
     }
@@ -443,7 +443,7 @@ bool mechanism_chain(const struct mechanism *mechanism, CK_MECHANISM_TYPE *ret_b
         return true;
     case CKM_AES_ECB:
     case CKM_AES_CTR:
-        *ret_blocks = mechanism->params.type;
+        *ret_blocks = (CK_MECHANISM_TYPE)mechanism->params.type;
         return true;
     default:
         return false;

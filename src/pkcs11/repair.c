@@ -73,14 +73,14 @@ static void drop_partial_crt(struct template *template)
 static CKR_RESULT check_set(CK_KEY_TYPE key_type, const struct template *template)
 {
     return pq_set_is_type(key_type) && template_get(template, CKA_PARAMETER_SET) != NULL &&
-                   pq_set_find(key_type, number_of(template, CKA_PARAMETER_SET)) == NULL
+                   pq_set_find(key_type, (CK_ULONG)number_of(template, CKA_PARAMETER_SET)) == NULL
                ? CKR_PARAMETER_SET_NOT_SUPPORTED
                : CKR_OK;
 }
 
 CK_RV repair_imported(struct template *template)
 {
-    CK_KEY_TYPE key_type = number_of(template, CKA_KEY_TYPE);
+    CK_KEY_TYPE key_type = (CK_KEY_TYPE)number_of(template, CKA_KEY_TYPE);
 
     if (key_type == CKK_RSA && is_given(template, CKA_PRIVATE_EXPONENT)) {
         drop_partial_crt(template);
@@ -154,7 +154,7 @@ static void add_aes_size(const struct quadhsm_object *base, struct template *tem
     uint64_t key_type = NONE;
     const struct curve *curve =
         quadhsm_object_number(base, CKA_KEY_TYPE, &key_type)
-            ? curve_of(key_type, quadhsm_object_attribute(base, CKA_EC_PARAMS))
+            ? curve_of((CK_KEY_TYPE)key_type, quadhsm_object_attribute(base, CKA_EC_PARAMS))
             : NULL;
 
     if (curve != NULL) {

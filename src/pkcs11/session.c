@@ -73,7 +73,7 @@ static CKR_RESULT open_session(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE 
     module_lock();
     rv = add_session(session);
     if (rv == CKR_OK) {
-        template_set_ulong(ret_handle, session->item.handle);
+        template_set_ulong(ret_handle, (CK_SESSION_HANDLE)session->item.handle);
     }
     module_unlock();
     if (rv != CKR_OK) {

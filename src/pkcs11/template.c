@@ -142,7 +142,8 @@ static void write_plain(const CK_ATTRIBUTE *from, struct bytes_writer *writer)
             CK_ULONG number;
 
             memcpy(&number, value + at, sizeof number);
-            bytes_write_u64(writer, number);
+            /* The constant has as many ones as a CK_ULONG, which has 32 bits on Windows. */
+            bytes_write_u64(writer, number == CK_UNAVAILABLE_INFORMATION ? UINT64_MAX : number);
         }
         break;
     case BYTES:
@@ -455,7 +456,7 @@ static bool is_sensitive(const struct quadhsm_object *object, CK_ATTRIBUTE_TYPE 
 
 static bool is_number(const struct quadhsm_attribute *attribute)
 {
-    enum kind kind = kind_of(attribute->type);
+    enum kind kind = kind_of((CK_ATTRIBUTE_TYPE)attribute->type);
 
     return (kind == NUMBER || kind == NUMBERS) && attribute->size % NUMBER_SIZE == 0;
 }
@@ -494,7 +495,7 @@ static CKR_RESULT give_plain(const struct quadhsm_attribute *has, CK_ATTRIBUTE *
     if (attribute->pValue != NULL && room < size_outside(has)) {
         return CKR_BUFFER_TOO_SMALL;
     }
-    attribute->ulValueLen = size_outside(has);
+    attribute->ulValueLen = (CK_ULONG)size_outside(has);
     if (attribute->pValue != NULL) {
         copy_outside(has, attribute->pValue);
     }
@@ -527,7 +528,7 @@ static CKR_RESULT give_nested(const struct quadhsm_attribute *has, CK_ATTRIBUTE 
         CK_ATTRIBUTE element = aligned(attribute->pValue, i);
         CK_RV rv;
 
-        element.type = inner.type;
+        element.type = (CK_ATTRIBUTE_TYPE)inner.type;
         rv = give_plain(&inner, &element);
         memcpy((uint8_t *)attribute->pValue + i * sizeof element, &element, sizeof element);
         result = result == CKR_OK ? rv : result;

@@ -18,6 +18,9 @@
 typedef CK_ULONG CK_SESSION_VALIDATION_FLAGS_TYPE;
 typedef CK_ULONG CK_HEDGE_TYPE;
 
+/* On Windows the structures of PKCS#11 are packed. */
+#include <pkcs11p.h>
+
 /* Parameter of ML-DSA and SLH-DSA. */
 typedef struct CK_SIGN_ADDITIONAL_CONTEXT {
     CK_HEDGE_TYPE hedgeVariant; /* CKH_* */
@@ -114,6 +117,8 @@ typedef struct CK_FUNCTION_LIST_3_2 {
     __typeof__(C_WrapKeyAuthenticated) *C_WrapKeyAuthenticated;
     __typeof__(C_UnwrapKeyAuthenticated) *C_UnwrapKeyAuthenticated;
 } CK_FUNCTION_LIST_3_2;
+
+#include <pkcs11u.h>
 
 #endif
 

@@ -103,7 +103,7 @@ static CKR_RESULT check_key(const struct objects_value *wrapping, const struct o
 static CKR_RESULT make_iv(struct mechanism *mechanism)
 {
     CK_GCM_MESSAGE_PARAMS params = {.pIv = mechanism->block,
-                                    .ulIvLen = mechanism->params.iv_size,
+                                    .ulIvLen = (CK_ULONG)mechanism->params.iv_size,
                                     .ulIvFixedBits = mechanism->aead.fixed_bits,
                                     .ivGenerator = mechanism->aead.generator};
     struct message message = {.fixed = false};

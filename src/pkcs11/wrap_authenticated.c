@@ -41,7 +41,7 @@ static CKR_RESULT wrap(struct session *session, struct mechanism *mechanism,
                        CK_ULONG *out_size)
 {
     CK_ULONG room = out != NULL ? template_get_ulong(out_size) : 0;
-    CK_ULONG made = room < MECH_WRAP_SIZE_MAX ? room + tag_size(mechanism) : ROOM;
+    CK_ULONG made = room < MECH_WRAP_SIZE_MAX ? room + (CK_ULONG)tag_size(mechanism) : ROOM;
     CK_BYTE *both = malloc(ROOM);
     struct wrapping what = {wrapping_key, key, NULL, NULL, both, &made};
     CK_RV rv = CKR_HOST_MEMORY;

@@ -5,6 +5,9 @@
 
 #include "base/cryptoki.h"
 
+/* On Windows the structures of PKCS#11 are packed. */
+#include <pkcs11p.h>
+
 typedef struct {
     CK_ULONG hedge;
     CK_BYTE_PTR context;
@@ -49,6 +52,8 @@ typedef struct {
     (CK_SESSION_HANDLE, CK_MECHANISM_PTR, CK_OBJECT_HANDLE, CK_BYTE_PTR, CK_ULONG, CK_ATTRIBUTE_PTR,
      CK_ULONG, CK_BYTE_PTR, CK_ULONG, CK_OBJECT_HANDLE_PTR);
 } CK_FUNCTION_LIST_3_2;
+
+#include <pkcs11u.h>
 
 /* If the module lacks the interface, this function skips the current subject and returns NULL. */
 const CK_FUNCTION_LIST_3_2 *need_version_32(void);

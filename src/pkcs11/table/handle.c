@@ -62,7 +62,10 @@ QH_RESULT handle_add(struct handle_table *table, struct handle_item *item)
     if (table->count >= table->bucket_count && grow(table) != QH_OK) {
         return QH_ENOMEM;
     }
-    item->handle = ++table->last;
+    do {
+        table->last = table->last < HANDLE_LAST ? table->last + 1 : 1;
+    } while (handle_find(table, table->last) != NULL);
+    item->handle = table->last;
     bucket = bucket_of(table, item->handle);
     item->next = *bucket;
     *bucket = item;

@@ -1,12 +1,16 @@
-/* Gives items 64-bit handles, and finds items by handle. A process never uses a handle twice.
+/* Gives items handles, and finds items by handle. A process uses a handle a second time only after
+ * it has used all of them, which can happen where a CK_ULONG has 32 bits.
  * Thread: the caller's lock. */
 #ifndef QH_PKCS11_TABLE_HANDLE_H
 #define QH_PKCS11_TABLE_HANDLE_H
 
+#include <limits.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "base/err.h"
+
+#define HANDLE_LAST (ULONG_MAX - 256u) /* those above it belong to pkcs11/profile.h */
 
 /* Part of each item.
  * Owns: the caller owns the item. */

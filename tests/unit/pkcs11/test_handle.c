@@ -34,6 +34,23 @@ START_TEST(a_handle_is_found_until_it_is_removed)
 }
 END_TEST
 
+START_TEST(numbering_begins_again_after_the_last_handle_and_skips_those_in_use)
+{
+    struct handle_table table = {0};
+    struct handle_item items[3];
+
+    handle_table_init(&table, 3);
+    ck_assert_int_eq(handle_add(&table, &items[0]), QH_OK);
+    table.last = HANDLE_LAST - 1;
+    ck_assert_int_eq(handle_add(&table, &items[1]), QH_OK);
+    ck_assert_int_eq(handle_add(&table, &items[2]), QH_OK);
+    ck_assert_uint_eq(items[0].handle, 1);
+    ck_assert_uint_eq(items[1].handle, HANDLE_LAST);
+    ck_assert_uint_eq(items[2].handle, 2);
+    handle_table_close(&table);
+}
+END_TEST
+
 START_TEST(a_table_takes_as_many_as_it_may_and_not_one_more)
 {
     struct handle_table table = {.last = 0};
@@ -260,6 +277,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("objects");
 
     tcase_add_test(handles, a_handle_is_found_until_it_is_removed);
+    tcase_add_test(handles, numbering_begins_again_after_the_last_handle_and_skips_those_in_use);
     tcase_add_test(handles, a_table_takes_as_many_as_it_may_and_not_one_more);
     tcase_add_test(handles, a_number_is_given_once_even_after_the_table_was_closed);
     tcase_add_test(handles, one_scan_reaches_every_item_of_a_table_that_grows_meanwhile);
