@@ -168,9 +168,13 @@ struct quadhsm_endpoint {
 };
 /* List the nodes with what the handle knows about them. With @measure, measure each node first.
  * Errors: ENOMEM.
- * Owns: release *ret_list with free(). */
+ * Owns: release *ret_list with quadhsm_free(). */
 QUADHSM_API int quadhsm_endpoints(struct quadhsm *handle, bool measure,
                                   struct quadhsm_endpoint **ret_list, size_t *ret_count);
+
+/* Release a list of nodes or partitions, or a receipt. NULL is allowed. On Linux free() does the
+ * same. On Windows it must not be used, because each C library there has a heap of its own. */
+QUADHSM_API void quadhsm_free(void *block);
 
 /* The highest revision of the cluster's data that any node has reported to this handle. It includes
  * all changes that were made through the handle. Does not use the network. */
@@ -193,7 +197,7 @@ struct quadhsm_partition {
     bool claimable; /* the first quadhsm_init_token() sets the PIN of the role PO */
 };
 /* List the partitions that this client may use. The order never changes.
- * Owns: release *ret_list with free(). */
+ * Owns: release *ret_list with quadhsm_free(). */
 QUADHSM_API int quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **ret_list,
                                    size_t *ret_count);
 
@@ -509,7 +513,7 @@ QUADHSM_API int quadhsm_decrypt(struct quadhsm_token *token, const struct quadhs
  * audit receipt`). Call quadhsm_want_receipt() before a signature or decryption of at most 1 MiB,
  * and quadhsm_take_receipt() after it, in the same thread. Each receipt can be taken once.
  * Errors: ENOTFOUND (the call failed, or the node's version is too old), ENOMEM.
- * Owns: release *ret_receipt with free(). */
+ * Owns: release *ret_receipt with quadhsm_free(). */
 QUADHSM_API void quadhsm_want_receipt(void);
 QUADHSM_API int quadhsm_take_receipt(void **ret_receipt, size_t *ret_size);
 

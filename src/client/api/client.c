@@ -296,6 +296,11 @@ uint64_t quadhsm_revision(struct quadhsm *handle)
     return atomic_load(&handle->revision);
 }
 
+void quadhsm_free(void *block)
+{
+    free(block);
+}
+
 /* ---- the nodes ---- */
 
 static void describe(const struct endpoint *endpoint, struct quadhsm_endpoint *ret)
