@@ -28,7 +28,7 @@ libqh_base_la_SOURCES = \
 	src/base/os/log_journal.h src/base/os/log_journal_linux.c \
 	src/base/os/memory.h src/base/os/memory_linux.c \
 	src/base/os/pipe.h src/base/os/pipe_linux.c \
-	src/base/os/socket.h src/base/os/socket_linux.c \
+	src/base/os/socket.c src/base/os/socket.h src/base/os/socket_linux.c \
 	src/base/os/system.h src/base/os/system_linux.c \
 	src/base/os/tcp.h src/base/os/tcp_linux.c \
 	src/base/os/thread.h src/base/os/thread_linux.c \
@@ -43,6 +43,26 @@ libqh_base_la_SOURCES = \
 	src/base/utf8.c src/base/utf8.h \
 	src/base/version.c src/base/version.h
 libqh_base_la_LIBADD = $(SODIUM_LIBS)
+
+# packaging/windows/Makefile builds these.
+EXTRA_DIST += \
+	src/base/os/clock_windows.c \
+	src/base/os/descriptor_windows.c \
+	src/base/os/file_windows.c \
+	src/base/os/fork_windows.c \
+	src/base/os/guest_log_windows.c \
+	src/base/os/libc_windows.c \
+	src/base/os/libc_windows.h \
+	src/base/os/memory_windows.c \
+	src/base/os/pipe_windows.c \
+	src/base/os/socket_windows.c \
+	src/base/os/system_windows.c \
+	src/base/os/tcp_windows.c \
+	src/base/os/thread_windows.c \
+	src/base/os/wakeup_windows.c \
+	src/base/os/win32.c \
+	src/base/os/win32.h \
+	src/base/os/win32_access.c
 
 # Only programs link this. The client library and the PKCS#11 module never start a process.
 noinst_LTLIBRARIES += libqh-process.la

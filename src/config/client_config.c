@@ -115,6 +115,20 @@ static QH_RESULT say_nowhere(const char *user_path, char **ret_error)
     return QH_ENOTFOUND;
 }
 
+static QH_RESULT load_machine(struct client_config **ret_config, char **ret_error)
+{
+    const char *fault = system_client_config_fault();
+
+    if (fault == NULL) {
+        return load_file(system_client_config(), ret_config, ret_error);
+    }
+    if (asprintf(ret_error, "%s is not used: %s", system_client_config(), fault) < 0) {
+        *ret_error = NULL;
+        return QH_ENOMEM;
+    }
+    return QH_EPERM;
+}
+
 static QH_RESULT load_place(struct client_config **ret_config, char **ret_error)
 {
     bool has_home;
@@ -128,7 +142,7 @@ static QH_RESULT load_place(struct client_config **ret_config, char **ret_error)
     if (has_home && file_exists(user_path)) {
         err = load_file(user_path, ret_config, ret_error);
     } else if (file_exists(system_client_config())) {
-        err = load_file(system_client_config(), ret_config, ret_error);
+        err = load_machine(ret_config, ret_error);
     } else {
         err = say_nowhere(user_path, ret_error);
     }

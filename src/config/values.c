@@ -196,9 +196,7 @@ void value_absolute_path(const struct config_value *value)
 /* Return the length of the file's folder with its last slash, or 0 if its path has no folder. */
 static int folder_length(const struct config_file *file)
 {
-    const char *slash = strrchr(file->problems.path, '/');
-
-    return slash != NULL ? (int)(slash - file->problems.path) + 1 : 0;
+    return (int)file_name_offset(file->problems.path);
 }
 
 char *value_resolve(const struct config_value *value, const char *path)

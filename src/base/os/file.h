@@ -15,6 +15,8 @@
 /* ---- names ---- */
 
 bool file_is_absolute(const char *path);
+/* The length of what stands before the last name of @path, with its separator. */
+size_t file_name_offset(const char *path);
 bool file_exists(const char *path);
 bool file_is_readable(const char *path); /* for the effective user */
 
@@ -73,8 +75,9 @@ bool file_read_line(const char *path, char *ret_line, size_t room);
  *         failure to write the content. */
 QH_RESULT file_create(const char *path, unsigned mode, struct bytes content);
 
-/* Replace or create a file atomically, so that only its owner can read it. Several processes may do
- * this at once. A crash may bring the old content back, or leave a file "@path.PID". */
+/* Replace or create a file atomically, so that only its owner can read it. On Windows it gets the
+ * access control list of its folder instead. Several processes may do this at once. A crash may
+ * bring the old content back, or leave a file "@path.PID". */
 QH_RESULT file_replace(const char *path, struct bytes content);
 
 /* The same for a file that exists. It keeps its mode and, if that is permitted, its owner. A

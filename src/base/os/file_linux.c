@@ -38,6 +38,13 @@ bool file_is_absolute(const char *path)
     return path[0] == '/';
 }
 
+size_t file_name_offset(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    return slash != NULL ? (size_t)(slash - path) + 1 : 0;
+}
+
 bool file_exists(const char *path)
 {
     return access(path, F_OK) == 0;

@@ -14,6 +14,9 @@ size_t memory_page_size(void);
  * cannot be locked. The address is a number, because no pointer leads to the unused stack. */
 bool memory_lock(uintptr_t begin, size_t size);
 
+/* Let this process lock @size more bytes. Returns false if only its owner can raise the limit. */
+bool memory_raise_lock_limit(size_t size);
+
 /* Map a page that is zero again in each child, which reveals a fork without a system call. Returns
  * NULL if the kernel cannot do that. Owns: the process. */
 void *memory_new_fork_page(void);

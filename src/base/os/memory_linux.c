@@ -17,6 +17,12 @@ bool memory_lock(uintptr_t begin, size_t size)
            madvise((void *)begin, size, MADV_DONTDUMP) == 0;
 }
 
+bool memory_raise_lock_limit(size_t size)
+{
+    (void)size;
+    return false;
+}
+
 void *memory_new_fork_page(void)
 {
     size_t size = memory_page_size();

@@ -133,22 +133,6 @@ struct socket_address socket_address_with_port(const struct socket_address *addr
     return result;
 }
 
-bool socket_address_equal(const struct socket_address *left, const struct socket_address *right)
-{
-    return left->size == right->size && memcmp(left->opaque, right->opaque, left->size) == 0;
-}
-
-unsigned socket_address_find(const struct socket_address *list, unsigned count,
-                             const struct socket_address *address)
-{
-    unsigned index = 0;
-
-    while (index < count && !socket_address_equal(&list[index], address)) {
-        index++;
-    }
-    return index;
-}
-
 bool socket_address_is_ipv6(const struct socket_address *address)
 {
     return family_of(address) == AF_INET6;

@@ -14,6 +14,8 @@ const char *system_variable(const char *name);
 
 /* The client's configuration for the whole machine. */
 const char *system_client_config(void);
+/* Returns NULL if that file, which exists, can be trusted. Otherwise the text says what to do. */
+const char *system_client_config_fault(void);
 
 /* The client's configuration for this user, or NULL if there is no memory. If the user has no home
  * folder, *ret_known is false and the path only serves for a message. Owns: free(). */

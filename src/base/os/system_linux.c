@@ -19,6 +19,12 @@ const char *system_client_config(void)
     return "/etc/quadhsm/client.yaml";
 }
 
+/* Only root can make a folder in /etc. */
+const char *system_client_config_fault(void)
+{
+    return NULL;
+}
+
 char *system_user_client_config(bool *ret_known)
 {
     const char *home = system_variable("HOME");

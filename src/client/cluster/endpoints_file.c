@@ -130,9 +130,7 @@ static bool begins_like_addresses(struct bytes file)
 
 static bool has_usual_name(const char *path)
 {
-    const char *slash = strrchr(path, '/');
-
-    return strncmp(slash != NULL ? slash + 1 : path, USUAL_NAME, strlen(USUAL_NAME)) == 0;
+    return strncmp(path + file_name_offset(path), USUAL_NAME, strlen(USUAL_NAME)) == 0;
 }
 
 QH_RESULT endpoints_file_may_replace(const char *path, enum endpoints_file_kind kind)
