@@ -79,6 +79,8 @@ row debian13 all compute build_debian13 cluster,system \
 row ports all compute one_by_one cluster,portable,arm64 \
     'the ports compile, warnings are errors; a short run of the portable module' \
     tests/ports/run-conda.sh tests/ports/run-signers.sh
+row windows long compute one_by_one cluster,windows,wine \
+    'the client for Windows under Wine: conformance, failover, the command, Java' 'tests/ports/run-windows-*'
 row systems long compute one_by_one cluster,portable,arm64,emulator \
     'the packages for other systems: conformance and failover on each; needs root' 'tests/ports/*'
 row lint all compute one_by_one lint \

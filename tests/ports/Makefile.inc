@@ -11,3 +11,10 @@ EXTRA_DIST += tests/ports/lib.sh
 # Four threads that sign. The scenarios also compile it for their systems.
 check_PROGRAMS += tests/ports/qh-signers
 tests_ports_qh_signers_SOURCES = tests/ports/signers.c tests/ports/loader.h tests/ports/loader_linux.c
+
+# The client for Windows. packaging/windows/tests.mk builds the programs.
+WINDOWS_SCENARIOS = \
+	tests/ports/run-windows-module.sh
+dist_check_SCRIPTS += $(WINDOWS_SCENARIOS)
+TESTS += $(WINDOWS_SCENARIOS)
+EXTRA_DIST += tests/ports/wine.sh tests/ports/loader_windows.c
