@@ -239,7 +239,7 @@ tests_unit_client_net_unit_SOURCES = \
 	tests/unit/fixture/client_peer.c
 tests_unit_client_net_unit_LDADD = $(CLIENT_TEST_LIBS)
 tests_unit_client_net_unit_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=sem_clockwait \
+	-Wl,--wrap=semaphore_wait_until \
 	-Wl,--wrap=clock_monotonic_ns \
 	-Wl,--wrap=channel_may_wait
 

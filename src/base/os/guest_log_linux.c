@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <syslog.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "base/escape.h"
@@ -211,5 +212,5 @@ bool guest_log_stderr_is_terminal(void)
 
 long guest_log_thread_id(void)
 {
-    return gettid();
+    return syscall(SYS_gettid); /* glibc before 2.30 has no function for it */
 }

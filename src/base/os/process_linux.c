@@ -17,6 +17,11 @@
 #define END_POLL_MS 2
 #define READY_POLL_MS 20
 
+/* Headers before Linux 5.3 lack the number, and such kernels refuse the call. */
+#ifndef SYS_pidfd_open
+#define SYS_pidfd_open 434
+#endif
+
 /* ---- starting ---- */
 
 struct process process_attach(pid_t pid)

@@ -2,12 +2,14 @@
 #include "base/os/thread.h"
 
 #include <errno.h>
+#include <limits.h>
+#include <linux/futex.h>
 #include <locale.h>
 #include <pthread.h>
-#include <semaphore.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -16,7 +18,6 @@
 
 _Static_assert(sizeof(pthread_mutex_t) <= sizeof(struct mutex), "a mutex has room");
 _Static_assert(sizeof(pthread_cond_t) <= sizeof(struct condition), "a condition has room");
-_Static_assert(sizeof(sem_t) <= sizeof(struct semaphore), "a semaphore has room");
 _Static_assert(sizeof(pthread_once_t) <= sizeof(struct thread_once), "a once has room");
 _Static_assert(sizeof(pthread_t) <= sizeof(struct thread), "a thread has room");
 
@@ -95,31 +96,81 @@ bool condition_wait_until(struct condition *condition, struct mutex *mutex, uint
 
 /* ---- semaphores ---- */
 
-void semaphore_init(struct semaphore *semaphore)
+/* A semaphore is a futex, because glibc before 2.30 waits for its own semaphores only by the wall
+ * clock. The futex is the count times POST, or SLEEPERS if the count is 0 and a thread may sleep.
+ */
+#define SLEEPERS 1u
+#define POST 2u
+#define NEVER UINT64_MAX
+
+static atomic_uint *futex_of(struct semaphore *semaphore)
 {
-    QH_ASSERT(sem_init((sem_t *)semaphore, 0, 0) == 0);
+    return (atomic_uint *)semaphore->opaque;
 }
 
+void semaphore_init(struct semaphore *semaphore)
+{
+    atomic_init(futex_of(semaphore), 0);
+}
+
+/* The semaphore may be gone as soon as its count has risen. Waking does not touch its memory, and
+ * each user of futexes expects spurious wakeups (futex(2)). */
 void semaphore_post(struct semaphore *semaphore)
 {
-    (void)sem_post((sem_t *)semaphore);
+    atomic_uint *futex = futex_of(semaphore);
+    unsigned value = atomic_load(futex);
+
+    while (!atomic_compare_exchange_weak(futex, &value, (value & ~SLEEPERS) + POST)) {
+    }
+    if (value == SLEEPERS) {
+        (void)syscall(SYS_futex, futex, FUTEX_WAKE_PRIVATE, INT_MAX, NULL, NULL, 0);
+    }
+}
+
+/* Returns false if the deadline has passed. */
+static bool sleep_on(atomic_uint *futex, uint64_t until_ms)
+{
+    struct timespec now, left;
+    uint64_t now_ms;
+
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    now_ms = (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+    if (now_ms >= until_ms) {
+        return false;
+    }
+    left = to_timespec(until_ms - now_ms - 1);
+    left.tv_nsec += 999999L - now.tv_nsec % 1000000L;
+    (void)syscall(SYS_futex, futex, FUTEX_WAIT_PRIVATE, SLEEPERS, until_ms == NEVER ? NULL : &left,
+                  NULL, 0);
+    return true;
+}
+
+static bool take(atomic_uint *futex, uint64_t until_ms)
+{
+    for (;;) {
+        unsigned value = atomic_load(futex);
+        unsigned next = value >= POST ? value - POST : SLEEPERS;
+
+        if (!atomic_compare_exchange_weak(futex, &value, next)) {
+            continue;
+        }
+        if (value >= POST) {
+            return true;
+        }
+        if (!sleep_on(futex, until_ms)) {
+            return false;
+        }
+    }
 }
 
 void semaphore_wait(struct semaphore *semaphore)
 {
-    while (sem_wait((sem_t *)semaphore) != 0) {
-    }
+    (void)take(futex_of(semaphore), NEVER);
 }
 
 bool semaphore_wait_until(struct semaphore *semaphore, uint64_t until_ms)
 {
-    struct timespec until = to_timespec(until_ms);
-    int result;
-
-    do {
-        result = sem_clockwait((sem_t *)semaphore, CLOCK_MONOTONIC, &until);
-    } while (result != 0 && errno == EINTR);
-    return result == 0;
+    return take(futex_of(semaphore), until_ms);
 }
 
 /* ---- threads ---- */
@@ -217,7 +268,7 @@ void thread_at_end(void (*handler)(void *unused))
 
 bool thread_is_main(void)
 {
-    return gettid() == getpid();
+    return syscall(SYS_gettid) == getpid();
 }
 
 static pthread_once_t host_once = PTHREAD_ONCE_INIT;

@@ -85,7 +85,6 @@ static void unlock(struct shared_channel *shared)
         struct exchange *exchange = woken;
 
         woken = exchange->woken_next;
-        atomic_store(&exchange->posted, true);
         semaphore_post(&exchange->wake);
     }
 }
@@ -392,8 +391,6 @@ static bool sleep_until(struct exchange *exchange, uint64_t until_ms)
     exchange->sleep = EXCHANGE_ASLEEP;
     unlock(shared);
     posted = semaphore_wait_until(&exchange->wake, until_ms);
-    /* ThreadSanitizer does not know that wait. This shows it the order of the two threads. */
-    (void)atomic_load(&exchange->posted);
     if (posted && !is_waiting(exchange)) {
         come_back(shared);
         return true;

@@ -60,7 +60,6 @@ struct exchange {
     uint64_t receives; /* how often data had come from the node when the exchange began */
     enum exchange_sleep sleep;
     bool woken; /* @wake was posted, or is about to be */
-    atomic_bool posted;
     struct semaphore wake;
     int wakeup;
 };

@@ -9,6 +9,7 @@
 
 #define STACK_SIZE (512u << 10)
 #define TURNS 20000u
+#define TAKERS 4u
 #define FAR_MS 3600000u
 
 static struct mutex lock;
@@ -86,6 +87,43 @@ START_TEST(another_thread_ends_a_wait)
 }
 END_TEST
 
+static struct semaphore taken;
+
+/* Half of the waits give up at once, and try again. */
+static void *take_posts(void *data)
+{
+    for (unsigned i = 0; i < TURNS / TAKERS; i++) {
+        if (i % 2 == 0 || !semaphore_wait_until(&posted, 0)) {
+            semaphore_wait(&posted);
+        }
+        semaphore_post(&taken);
+    }
+    return data;
+}
+
+START_TEST(each_post_ends_exactly_one_wait)
+{
+    struct thread takers[TAKERS];
+
+    semaphore_init(&posted);
+    semaphore_init(&taken);
+    for (unsigned i = 0; i < TAKERS; i++) {
+        takers[i] = start(take_posts, NULL);
+    }
+    for (unsigned i = 0; i < TURNS / 2; i++) {
+        semaphore_post(&posted);
+        semaphore_post(&posted);
+        semaphore_wait(&taken);
+        ck_assert(semaphore_wait_until(&taken, clock_monotonic_ms() + FAR_MS));
+    }
+    for (unsigned i = 0; i < TAKERS; i++) {
+        thread_join(&takers[i]);
+    }
+    ck_assert(!semaphore_wait_until(&posted, 0));
+    ck_assert(!semaphore_wait_until(&taken, 0));
+}
+END_TEST
+
 START_TEST(deadlines_are_times_of_the_monotonic_clock)
 {
     uint64_t until_ms = clock_monotonic_ms() + 20;
@@ -152,6 +190,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, a_static_mutex_and_an_initialized_one_exclude, 0, 2);
     tcase_add_test(tcase, another_thread_ends_a_wait);
+    tcase_add_test(tcase, each_post_ends_exactly_one_wait);
     tcase_add_test(tcase, deadlines_are_times_of_the_monotonic_clock);
     tcase_add_test(tcase, only_the_new_thread_blocks_signals);
     tcase_add_test(tcase, each_thread_has_its_own_block_in_a_slot);

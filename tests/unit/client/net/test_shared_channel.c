@@ -4,7 +4,6 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <pthread.h>
-#include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -212,20 +211,20 @@ static atomic_bool reads, sleeps, stalls;
 static _Thread_local bool may_stall;
 static _Atomic uint64_t frozen_ns; /* 0: time passes */
 
-int __real_sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *until);
-int __wrap_sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *until);
+bool __real_semaphore_wait_until(struct semaphore *semaphore, uint64_t until_ms);
+bool __wrap_semaphore_wait_until(struct semaphore *semaphore, uint64_t until_ms);
 bool __real_channel_may_wait(const struct channel *channel);
 bool __wrap_channel_may_wait(const struct channel *channel);
 uint64_t __real_clock_monotonic_ns(void);
 uint64_t __wrap_clock_monotonic_ns(void);
 
-int __wrap_sem_clockwait(sem_t *semaphore, clockid_t clock, const struct timespec *until)
+bool __wrap_semaphore_wait_until(struct semaphore *semaphore, uint64_t until_ms)
 {
-    int result;
+    bool result;
 
     atomic_store(&sleeps, true);
-    result = __real_sem_clockwait(semaphore, clock, until);
-    while (result == 0 && may_stall && atomic_load(&stalls)) {
+    result = __real_semaphore_wait_until(semaphore, until_ms);
+    while (result && may_stall && atomic_load(&stalls)) {
         (void)usleep(1000);
     }
     return result;
