@@ -14,7 +14,7 @@
 
 /* Every field that the guard and the code around it use. A different layout means a different
  * libraft, whose behaviour is not known (doc/raft-guard.md says how to support another one). */
-#if defined(__x86_64__) && defined(__LP64__)
+#if (defined(__x86_64__) || defined(__aarch64__)) && defined(__LP64__)
 #define FIELD_AT(type, field, offset)                        \
     _Static_assert(offsetof(struct type, field) == (offset), \
                    "struct " #type ": " #field " is not where libraft 0.15.0 has it")

@@ -87,6 +87,7 @@ libqh_batch_a_SOURCES = \
 	src/crypto/batch/rsa.c src/crypto/batch/rsa.h \
 	src/crypto/batch/rsa_cache.c src/crypto/batch/rsa_cache.h \
 	src/crypto/mech/rsa_encode.c src/crypto/mech/rsa_encode.h
+libqh_batch_a_CPPFLAGS = $(AM_CPPFLAGS)
 
 # Code for AVX-512 IFMA is apart, because it has the compiler's flags for it. rsa8.c asks the processor
 # before it calls it.
@@ -102,7 +103,7 @@ libqh_rsa8_a_SOURCES = \
 	src/crypto/avx512/rsa8_math.h \
 	src/crypto/avx512/rsa8_size.h
 libqh_rsa8_a_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS)
-libqh_batch_a_CPPFLAGS = $(AM_CPPFLAGS) -DQH_RSA8=1
+libqh_batch_a_CPPFLAGS += -DQH_RSA8=1
 libqh_batch_a_LIBADD = $(libqh_rsa8_a_OBJECTS)
 libqh_batch_a_DEPENDENCIES = $(libqh_rsa8_a_OBJECTS)
 endif
