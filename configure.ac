@@ -18,6 +18,12 @@ AC_ARG_ENABLE([node],
   [], [enable_node=yes])
 AM_CONDITIONAL([NODE], [test "x$enable_node" != xno])
 
+AC_ARG_ENABLE([private-openssl],
+  [AS_HELP_STRING([--enable-private-openssl], [OpenSSL is linked statically, and must not read the system's openssl.cnf])],
+  [], [enable_private_openssl=no])
+AC_DEFINE_UNQUOTED([PRIVATE_OPENSSL], [`test "x$enable_private_openssl" = xno; echo $?`],
+  [1 if OpenSSL is linked statically, otherwise 0.])
+
 PKG_CHECK_MODULES([SODIUM], [libsodium >= 1.0.18])
 PKG_CHECK_MODULES([GFSHARE], [libgfshare >= 2.0])
 PKG_CHECK_MODULES([OPENSSL], [openssl >= 3.0])
@@ -105,9 +111,7 @@ AC_CONFIG_FILES([Makefile])
 # fresh directory has the headers.
 AC_CONFIG_COMMANDS([protocol],
   [AS_MKDIR_P([proto])
-   for name in quadhsm records; do
-     "$PROTOC_C" -I"$srcdir/proto" --c_out=proto "$name.proto" || AC_MSG_ERROR([protoc-c failed])
-   done],
+   "$PROTOC_C" -I"$srcdir/proto" --c_out=proto "$srcdir"/proto/*.proto || AC_MSG_ERROR([protoc-c failed])],
   [PROTOC_C='$PROTOC_C'])
 AC_OUTPUT
 

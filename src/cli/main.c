@@ -17,6 +17,7 @@
 #include "cli/status/check.h"
 #include "cli/table/guess.h"
 #include "cli/table/overview.h"
+#include "client/core/guest.h"
 #include "client/core/notice.h"
 
 static bool is_help(const char *text)
@@ -73,7 +74,8 @@ static bool harden(void)
     const struct rlimit none = {0, 0};
 
     return CRYPTO_set_mem_functions(wiping_malloc, wiping_realloc, wiping_free) == 1 &&
-           setrlimit(RLIMIT_CORE, &none) == 0 && secret_setup() == QH_OK;
+           guest_keep_openssl_private() && setrlimit(RLIMIT_CORE, &none) == 0 &&
+           secret_setup() == QH_OK;
 }
 
 /* The command fails if its output could not be written. */

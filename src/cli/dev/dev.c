@@ -142,9 +142,9 @@ static int run_dev(struct cli *cli)
     }
     if (!installed_daemon(named, dev.daemon)) {
         return output_fail(&cli->output, QH_ENOTFOUND,
-                           "it was not found: install the package quadhsm-node, build without "
-                           "--disable-node, or give the "
-                           "path of quadhsmd with --daemon",
+                           "it was not found: install the package quadhsm-node, which exists only "
+                           "for Debian, build without --disable-node, or give the path of "
+                           "quadhsmd with --daemon",
                            "looking for the program %s", named != NULL ? named : "quadhsmd");
     }
     dev_catch_signals(&dev);

@@ -16,6 +16,7 @@
 #include "base/paste.h"
 #include "cli/keyfile/keyfile_private.h"
 #include "cli/keyfile/pem.h"
+#include "config.h"
 
 static enum qh_err say(char *ret_detail, enum qh_err err, const char *text)
 {
@@ -423,12 +424,13 @@ static QH_RESULT say_empty(const struct keyfile_reading *reading)
 
 /* Load the legacy provider, for files from Windows, Java 8 and OpenSSL 1. It stays loaded, because
  * OpenSSL 3.0 does not unload a provider cleanly. The default provider comes first, because the
- * legacy provider finds MD5 only in a provider that was loaded before it. */
+ * legacy provider finds MD5 only in a provider that was loaded before it. A private OpenSSL
+ * loads no provider of the system. */
 static bool load_old_ciphers(void)
 {
     static OSSL_PROVIDER *usual, *old;
 
-    if (usual == NULL) {
+    if (usual == NULL && !PRIVATE_OPENSSL) {
         usual = OSSL_PROVIDER_try_load(NULL, "default", 1);
         old = OSSL_PROVIDER_try_load(NULL, "legacy", 1);
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/keyfile/keyfile_private.h"
+#include "config.h"
 #include "crypto/core/der.h"
 
 #define CIPHER_HEADER "DEK-Info: "
@@ -74,13 +75,14 @@ QH_RESULT keyfile_take_pkcs8(struct keyfile_reading *reading, const PKCS8_PRIV_K
 
 static enum qh_err refuse_cipher(const struct keyfile_reading *reading, const char *name)
 {
+    const char *advice = PRIVATE_OPENSSL
+                             ? "for RC2 or DES run this command on Debian, or "
+                             : "for RC2 or DES install the package openssl-provider-legacy, or ";
+
     return keyfile_say(reading, QH_EUNSUPPORTED,
                        "it is encrypted with %s, which this OpenSSL cannot decrypt; %sexport it "
                        "again with AES-256-CBC and PBKDF2",
-                       name,
-                       reading->old_ciphers
-                           ? ""
-                           : "for RC2 or DES install the package openssl-provider-legacy, or ");
+                       name, reading->old_ciphers ? "" : advice);
 }
 
 /* Setting up the cipher succeeds with any passphrase, unless an algorithm or a parameter is not

@@ -13,6 +13,7 @@
 #include "base/os/thread.h"
 #include "base/shield.h"
 #include "client/core/error.h"
+#include "config.h"
 
 #define LINGER_MS 1000u  /* for which other threads are held after the cleanup has begun */
 #define SETTLE_US 50000u /* for other threads to leave the gate, if nobody can wait for it */
@@ -103,6 +104,11 @@ static void setup(void)
     atomic_store(&ready, library != NULL && OPENSSL_atexit(guest_close) == 1);
 }
 
+bool guest_keep_openssl_private(void)
+{
+    return !PRIVATE_OPENSSL || OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1;
+}
+
 /* If the application has not used OpenSSL yet, OpenSSL gets no exit handler. It would run before
  * the application's earlier handlers, which may still need their keys.
  *
@@ -112,7 +118,7 @@ static bool start_openssl(void)
 {
     bool started;
 
-    if (OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL) != 1) {
+    if (OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL) != 1 || !guest_keep_openssl_private()) {
         return false;
     }
     (void)ERR_set_mark();

@@ -25,6 +25,11 @@
  * if OpenSSL does not start. */
 bool guest_setup(void);
 
+/* In a build with --enable-private-openssl, keep OpenSSL from loading any openssl.cnf. That file is
+ * written for the system's OpenSSL, and its engines and providers must not run in ours.
+ * guest_setup() does this too. Returns false if OpenSSL does not start. */
+bool guest_keep_openssl_private(void);
+
 /* The client's own library context, which is the thread's default during a call.
  * Owns: the process. */
 OSSL_LIB_CTX *guest_library(void);
