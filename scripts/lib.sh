@@ -45,7 +45,7 @@ released_packages=(libcyaml-dev) # tests/lib/released-build.sh
 host_packages=(openssh-client openssh-server systemd-container iptables e2fsprogs curl)
 tpm_packages=(swtpm tpm2-tools) # with the libraries that systemd-creds loads
 system_packages=(debootstrap xz-utils)
-portable_packages=(rpm) # scripts/package --portable
+portable_packages=(rpm debian-archive-keyring) # scripts/package --portable
 arm64_packages=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross debian-archive-keyring)
 windows_packages=(gcc-mingw-w64-x86-64-win32 debian-archive-keyring perl xz-utils zip) # scripts/package --windows
 wine_packages=(wine64 unzip)
@@ -154,7 +154,8 @@ debian_mirrors() {
     say "http://deb.debian.org/debian/"
 }
 
-# This has an APT configuration of its own, so the system's sources stay as they are.
+# This has an APT configuration of its own, so the system's sources stay as they are. A caller may set
+# $suite_architecture, and $suite_security to a mirror of the suite's security updates.
 suite_download() { # FOLDER MIRROR SUITE PACKAGE...
     local keys=/usr/share/keyrings/debian-archive-keyring.gpg
     local -a options=(
@@ -163,9 +164,10 @@ suite_download() { # FOLDER MIRROR SUITE PACKAGE...
         -o Dir::State::Lists="$1/lists" -o Dir::State::Status=/dev/null -o Dir::Cache="$1/cache"
     )
 
+    [ -z "${suite_architecture-}" ] || options+=(-oAPT::Architecture{,s}="$suite_architecture")
     mkdir -p "$1/lists/partial" "$1/cache/archives/partial" &&
-        say "deb [signed-by=$keys] $2 $3 main" >"$1/sources.list" &&
-        apt-get "${options[@]}" update &&
+        printf "deb [signed-by=$keys] %s main\n" "$2 $3" ${suite_security:+"$suite_security $3-security"} >"$1/sources.list" &&
+        apt-get "${options[@]}" --error-on=any update &&
         (cd "$1" && apt-get "${options[@]}" download "${@:4}")
 }
 

@@ -78,7 +78,7 @@ row debian13 all compute build_debian13 cluster,system \
     'build, unit tests, conformance and drill on Debian 13; needs root'
 row ports all compute one_by_one cluster,portable,arm64 \
     'the ports compile, warnings are errors; a short run of the portable module' \
-    tests/ports/run-conda.sh tests/ports/run-signers.sh
+    'tests/ports/run-compile-*' tests/ports/run-{conda,portable,signers}.sh
 row windows long compute one_by_one cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java' 'tests/ports/run-windows-*'
 row systems long compute one_by_one cluster,portable,arm64,emulator \

@@ -1,12 +1,16 @@
 # The client on other systems and processors (doc/platforms.md). scripts/testing/parts.sh says which of these tests
 # belong to --all, and which only to --long.
 PORT_SCENARIOS = \
+	tests/ports/run-arm64.sh \
+	tests/ports/run-compile-arm64.sh \
 	tests/ports/run-conda.sh \
+	tests/ports/run-portable.sh \
+	tests/ports/run-rpm.sh \
 	tests/ports/run-signers.sh
 
 dist_check_SCRIPTS += $(PORT_SCENARIOS)
 TESTS += $(PORT_SCENARIOS)
-EXTRA_DIST += tests/ports/lib.sh
+EXTRA_DIST += tests/ports/lib.sh tests/ports/portable.sh
 
 # Four threads that sign. The scenarios also compile it for their systems.
 check_PROGRAMS += tests/ports/qh-signers

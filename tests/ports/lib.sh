@@ -105,17 +105,20 @@ check_failover() { # COMMAND... MODULE: the command runs qh-signers
 
 # ---- conformance
 
-# All steps of the conformance program, whose totals become a part of the scenario's totals. Its processes expect to see
-# each other's changes at once, so its client prefers one node.
-check_conformance() { # COMMAND... MODULE: the command runs qh-conform
-    local status good bad
-
+# The processes of the conformance program expect to see each other's changes at once, so its client prefers one node.
+make_conformance_client() {
     run as_officer patiently partition create spare --password-file "$so_password"
     run replicated as_officer "$quadhsm" role init --partition spare --role po --password-file "$so_password" \
         --new-pin-file "$pins/po"
     run replicated as_officer client_make conform interop spare
     printf 'timeout_ms: 60000\nregion: east\n' >>"$work/conform/client.yaml"
+}
 
+# All steps of the conformance program, whose totals become a part of the scenario's totals.
+check_conformance() { # COMMAND... MODULE: the command runs qh-conform
+    local status good bad
+
+    [ -d "$work/conform" ] || make_conformance_client
     QUADHSM_CONFIG=$work/conform/client.yaml "${@:1:$#-1}" --quadhsm --verbose --token interop \
         --pin-file "$pins/co" --so-pin-file "$pins/po" --wrong-pins --destroy-profile \
         --erase-token spare "${!#}" >"$work/report" 2>&1 </dev/null

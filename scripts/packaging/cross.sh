@@ -1,0 +1,102 @@
+# Builds of this tree for other Linux systems and processors. Sourced by bash, not run.
+#
+#   portable_configure aarch64 -O2     sets $built, the build folder
+#   cross_make -O2 all
+#
+# A PROCESSOR is x86_64 or aarch64. The libraries are always those of Debian 12, with its security updates, because the
+# archives of later releases need functions that glibc 2.28 lacks.
+# shellcheck shell=bash disable=SC2034
+# shellcheck source=scripts/packaging/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+glibc_version=2.28
+declare -A debian_architecture=([x86_64]=amd64 [aarch64]=arm64)
+declare -A sysroot_package=([x86_64]=sysroot_linux-64 [aarch64]=sysroot_linux-aarch64)
+# The packages whose archives are linked into the client, and those that only have headers or a licence for it.
+bundled_packages=(libssl-dev libsodium-dev libyaml-dev libprotobuf-c-dev libjansson-dev libgfshare-dev)
+other_packages=(libnss3-dev libnspr4-dev libgfshare2)
+
+# ---- libraries of Debian
+
+debian_download() { # FOLDER ARCHITECTURE PACKAGE...
+    local suite_architecture=$2 suite_security mirror deb
+
+    # shellcheck disable=SC2016 # apt-get expands it
+    suite_security=$(apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | grep -m 1 '/debian-security/$')
+    : "${suite_security:=http://deb.debian.org/debian-security/}"
+    for mirror in $(debian_mirrors); do
+        rm -rf "$1" && mkdir -p "$1/root" || return
+        suite_download "$1" "$mirror" bookworm "${@:3}" || continue
+        for deb in "$1"/*.deb; do
+            dpkg-deb -x "$deb" "$1/root" && dpkg-deb -W "$deb" >>"$1/versions" || return
+        done
+        rm -rf "$1/lists" "$1/cache" "$1"/*.deb
+        return
+    done
+    return 1
+}
+
+# Unpack packages, without those that they depend on, and set $libraries to their root. The file $libraries/../versions
+# lists them. They are fetched again after a day, so that a package does not miss a fix.
+debian_libraries() { # NAME PROCESSOR PACKAGE...
+    local folder=$ports/debian-$1-$2
+
+    libraries=$folder/root
+    mkdir -p "$ports" || exit 1
+    [[ $(cat "$folder/packages" 2>/dev/null) != "${*:3}" || -n $(find "$folder/packages" -mmin +1440) ]] || return 0
+    rm -f "$folder.log"
+    logged "$folder.log" "downloading libraries for $2" debian_download "$folder" "${debian_architecture[$2]}" "${@:3}"
+    say "${*:3}" >"$folder/packages"
+}
+
+# ---- build folders
+
+# Configure $built with $libraries, anew if the arguments or the libraries have changed. Only unit tests need Check.
+cross_configure() { # PROCESSOR COMPILER ARGUMENT...
+    local triplet=$1-linux-gnu wanted
+    local -a arguments=(
+        --host="$triplet" --build="$(uname -m)-linux-gnu" CC="$2" "${@:3}" CHECK_CFLAGS=' ' CHECK_LIBS=' '
+        CPPFLAGS="-isystem $libraries/usr/include -isystem $libraries/usr/include/$triplet -ffile-prefix-map=$top=."
+        PKG_CONFIG="env PKG_CONFIG_SYSROOT_DIR=$libraries pkg-config"
+        PKG_CONFIG_PATH= PKG_CONFIG_LIBDIR="$libraries/usr/lib/$triplet/pkgconfig"
+    )
+
+    wanted=$(say "${arguments[*]}" && cat "$libraries/../versions")
+    : >"$built.log"
+    [ "$(cat "$built/arguments" 2>/dev/null)" != "$wanted" ] || return 0
+    need_configure
+    rm -rf "$built" && mkdir -p "$built" || exit 1
+    logged "$built.log" "configuring for $1" env -C "$built" "$top/configure" "${arguments[@]}"
+    say "$wanted" >"$built/arguments"
+}
+
+cross_make() { # CFLAGS ARGUMENT...
+    logged "$built.log" building make -j"${QH_JOBS:-$(nproc)}" -C "$built" CFLAGS="$1" "${@:2}"
+}
+
+# ---- the portable client
+
+# Set $sysroot to glibc 2.28 as Red Hat's compiler built it, $portable_cc to a compiler for it, and $emulator to the
+# words that run its programs here.
+portable_tools() { # PROCESSOR
+    local gcc=$1-linux-gnu-gcc
+
+    conda_environment "sysroot-$1" linux-64 "${sysroot_package[$1]}=$glibc_version"
+    sysroot=$conda/sysroot-$1/$1-conda-linux-gnu/sysroot
+    # Debian's cross compilers look into the folders of their own glibc in spite of --sysroot.
+    portable_cc="$gcc --sysroot=$sysroot -B$sysroot/usr/lib64 -L$sysroot/usr/lib64 -L$sysroot/lib64"
+    portable_cc+=" -nostdinc -isystem $("$gcc" -print-file-name=include) -idirafter $sysroot/usr/include"
+    emulator=()
+    [ "$1" = "$(uname -m)" ] || emulator=("qemu-$1" -L "$sysroot")
+}
+
+# Set $built to a configured build folder of the client.
+portable_configure() { # PROCESSOR CFLAGS
+    portable_tools "$1"
+    debian_libraries client "$1" "${bundled_packages[@]}" "${other_packages[@]}"
+    # The links to the shared libraries lead nowhere. Without them the linker takes the archives.
+    find "$libraries" -name '*.so' -type l -delete
+    built=$ports/portable-$1${2// /}
+    cross_configure "$1" "$portable_cc" --disable-node --enable-private-openssl --prefix=/usr --libdir=/usr/lib64 \
+        CFLAGS="${2/-Werror/}" LDFLAGS="-L$libraries/usr/lib/$1-linux-gnu -Wl,--no-undefined" LIBS='-lpthread -ldl'
+}

@@ -1,0 +1,119 @@
+# What the tests of the portable packages share. Sourced by bash, not run. It includes lib.sh.
+#
+# After make_packages:
+#   $rpm       the RPM
+#   $client    the unpacked tarball
+#   $sysroot   glibc 2.28
+# shellcheck shell=bash disable=SC2034,SC2154
+# shellcheck source=tests/ports/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/packaging/cross.sh
+. "$top_srcdir/scripts/packaging/cross.sh"
+client=$work/client
+# Other systems cannot load this build's quickhash.so, so only the nodes and the command of this build get it.
+foreign=(env -u LD_PRELOAD)
+
+make_packages() { # PROCESSOR CFLAGS
+    local status
+
+    refuse_sanitizers
+    [ "$(uname -m)" = x86_64 ] || skip "the portable packages are built on x86_64"
+    flags=$2
+    QH_PACKAGE_OUTPUT=$work/packages QH_PACKAGE_CFLAGS=$flags "${foreign[@]}" "$top_srcdir/scripts/package" --portable "$1" \
+        >"$work/check.out" 2>&1
+    status=$?
+    [ "$status" -ne 77 ] || skip "$(tail -n 1 "$work/check.out")"
+    count_check "$status" "the packages for $1 are built with $flags"
+    [ "$status" -eq 0 ] || finish
+    portable_configure "$1" "$flags"
+    rpm=$(echo "$work/packages"/quadhsm-client-*."$1".rpm)
+    mkdir "$client"
+    run tar -xf "$work/packages"/quadhsm-client-*-linux-"$1".tar.gz -C "$client" --strip-components=1
+}
+
+# Compile a program for the system of the packages, into $work.
+compile() { # NAME ARGUMENT...
+    # shellcheck disable=SC2046,SC2086 # the compiler and the flags are words
+    run $portable_cc -O1 -Wall -Wextra -Werror -D_GNU_SOURCE -I"$top_srcdir" -I"$top_srcdir/src" \
+        -isystem "$libraries/usr/include/nss" -isystem "$libraries/usr/include/nspr" -o "$work/$1" "${@:2}" -pthread -ldl
+}
+
+compile_signers() {
+    compile qh-signers "$top_srcdir"/tests/ports/{signers,loader_linux}.c
+}
+
+compile_conform() {
+    (cross_make "$flags" tools/conform/qh-conform) || give_up "the conformance program cannot be built"
+    cp "$built/tools/conform/qh-conform" "$work"
+}
+
+# ---- the files
+
+programs() {
+    printf '%s\n' "$client/bin/quadhsm" "$client/lib/libquadhsm.so.0" "$client/lib/pkcs11/libquadhsm-pkcs11.so"
+}
+
+# Each line of standard input matches, and there is one.
+all_match() { # PATTERN
+    local lines
+
+    lines=$(cat) && [ -n "$lines" ] && ! grep -vxE -- "$1" <<<"$lines"
+}
+
+need_only_glibc() {
+    programs | xargs readelf -dW | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' |
+        all_match 'lib(c\.so\.6|dl\.so\.2|pthread\.so\.0)|ld-linux-.*'
+}
+
+need_old_glibc() {
+    programs | xargs readelf -VW | grep -oE 'Name: GLIBC_[^ ]*' | all_match 'Name: GLIBC_2\.(1?[0-9]|2[0-8])(\.[0-9]+)?'
+}
+
+exported() { # FILE
+    readelf --dyn-syms -W "$1" | awk '$5 ~ /GLOBAL|WEAK/ && $7 != "UND" { print $8 }' | sort
+}
+
+export_like_this_build() {
+    diff <(exported "$bin/.libs/libquadhsm-pkcs11.so") <(exported "$client/lib/pkcs11/libquadhsm-pkcs11.so") &&
+        diff <(exported "$bin/.libs/libquadhsm.so") <(exported "$client/lib/libquadhsm.so.0")
+}
+
+rpm_query() { # OPTION...
+    rpm --dbpath "$work/rpmdb" -qp "$@" "$rpm"
+}
+
+# These features of rpm are older than version 4.14, which Red Hat 8 has.
+rpm_needs_only_glibc() {
+    rpm_query --requires |
+        all_match '(lib(c|dl|pthread)|ld-linux-[^.]*)\.so\..*|rtld\(GNU_HASH\)|rpmlib\((CompressedFileNames|FileDigests|PayloadFilesHavePrefix)\).*'
+}
+
+# The first field is the path, and the fourth is the file's SHA-256.
+rpm_has_the_same_programs() {
+    diff <(programs | xargs sha256sum | cut -d ' ' -f 1 | sort) \
+        <(rpm_query --dump | awk '$1 ~ /^\/usr\/(bin|lib64)\// && $5 == "0100755" { print $4 }' | sort)
+}
+
+has_licences() {
+    local library
+
+    for library in ssl sodium yaml protobuf-c jansson gfshare; do
+        grep -qi copyright "$client/share/licenses/quadhsm-client/lib$library.copyright" &&
+            rpm_query --licensefiles | grep "/lib$library.copyright" || return
+    done
+    grep 'TERMS AND CONDITIONS' "$client/share/licenses/quadhsm-client/Apache-2.0" &&
+        rpm_query --provides | grep -E '^bundled\(openssl\) = 3\.0\.[0-9]+$'
+}
+
+check_files() {
+    check "the programs need no library except glibc" need_only_glibc
+    check "they need no glibc after 2.28" need_old_glibc
+    check "they are hardened, and export only their own symbols" \
+        env top_srcdir="$top_srcdir" top_builddir="$client" "$top_srcdir/tests/checks/built.sh"
+    check "they export what this build exports" export_like_this_build
+    check "the RPM has the same programs as the tarball" rpm_has_the_same_programs
+    check "it requires only glibc" rpm_needs_only_glibc
+    check "both have the licences of the linked libraries" has_licences
+    check "the man page has the commands" grep -F 'key generate' "$client/share/man/man1/quadhsm.1"
+    check_not "no file names the folder of the build" grep -rlF "$top_srcdir/" "$client"
+}
