@@ -48,6 +48,7 @@ proto/%.pb-c.c proto/%.pb-c.h: $(top)/proto/%.proto
 
 config.h: $(top)/configure.ac
 	sed -n 's/^AC_INIT([^,]*, \[\([^]]*\)\].*/#define PACKAGE_VERSION "\1"/p' $< >$@
+	echo '#define PRIVATE_OPENSSL 1' >>$@
 
 src/base/version_text.h: always
 	@mkdir -p $(@D) && version=$$($(top)/scripts/version) && printf '#define VERSION_TEXT "%s"\n' "$$version" >$@.new
