@@ -78,11 +78,9 @@ row debian13 all compute build_debian13 cluster,system \
     'build, unit tests, conformance and drill on Debian 13; needs root'
 row ports all compute one_by_one cluster,portable,arm64 \
     'the ports compile, warnings are errors; a short run of the portable module' \
-    'tests/ports/run-compile-*' tests/ports/run-{conda,portable,signers}.sh
+    'tests/ports/run-compile-*' tests/ports/run-conda.sh
 row windows long compute one_by_one cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java' 'tests/ports/run-windows-*'
-row systems long compute one_by_one cluster,portable,arm64,emulator \
-    'the packages for other systems: conformance and failover on each; needs root' 'tests/ports/*'
 row lint all compute one_by_one lint \
     'clang-tidy, shellcheck and mypy' tests/checks/lint.sh
 
@@ -94,6 +92,9 @@ row hostile long sanitize hostile_hosts clang \
     '1,000 hosts that fork, cancel and exit around the module, under each sanitizer'
 
 row debian13 all foreign test_debian13 cluster,system ''
+row ports all foreign one_by_one cluster,portable '' tests/ports/run-{portable,signers}.sh
+row portable long foreign one_by_one cluster,portable,arm64,emulator \
+    'the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' tests/ports/run-{rpm,arm64}.sh
 row tsan all threads thread_tests unit ''
 
 row debian13 all alone drill_debian13 cluster,system ''

@@ -29,7 +29,8 @@ tests/integration/run-damage.sh | tests/integration/run-offline.sh | tests/integ
 tests/integration/run-debian.sh | tests/integration/run-reasons.sh | tests/operate/run-backup-files.sh) ;;
 tests/operate/run-reboot.sh | tests/operate/run-restart.sh | tests/operate/run-system.sh) ;;
 tests/integration/*.sh | tests/operate/*.sh | tests/security/*.sh | tests/year/*.sh | tests/wan/*.sh | \
-    tests/history/*.sh | tests/monitoring/*.sh | tests/chaos/run-chaos.sh | tests/chaos/run-hosts.sh)
+    tests/history/*.sh | tests/monitoring/*.sh | tests/chaos/run-chaos.sh | tests/chaos/run-hosts.sh | \
+    tests/ports/run-portable.sh | tests/ports/run-signers.sh)
     if [ "${QH_BUSY_DISK:-no}" = yes ] && [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] &&
         findmnt --bytes --noheadings --output AVAIL,OPTIONS /dev/shm |
         awk '{ fits = $1 > 4e9 && $2 !~ /noexec/ } END { exit !fits }'; then
