@@ -198,7 +198,7 @@ static enum qh_err derive_raw(const struct curve *curve, struct bytes value,
     struct material material = {.type = curve->type, .curve = curve, .value = value};
     uint8_t point[CURVE_POINT_SIZE_MAX];
     size_t size = sizeof point;
-    EVP_PKEY *pkey;
+    EVP_PKEY *pkey = NULL;
     enum qh_err err = load_raw(&material, true, &pkey);
 
     if (err != QH_OK) {
