@@ -164,7 +164,7 @@ suite_download() { # FOLDER MIRROR SUITE PACKAGE...
         -o Dir::State::Lists="$1/lists" -o Dir::State::Status=/dev/null -o Dir::Cache="$1/cache"
     )
 
-    [ -z "${suite_architecture-}" ] || options+=(-oAPT::Architecture{,s}="$suite_architecture")
+    [ -z "${suite_architecture-}" ] || options+=(-oAPT::Architecture{,s}"=$suite_architecture")
     mkdir -p "$1/lists/partial" "$1/cache/archives/partial" &&
         printf "deb [signed-by=$keys] %s main\n" "$2 $3" ${suite_security:+"$suite_security $3-security"} >"$1/sources.list" &&
         apt-get "${options[@]}" --error-on=any update &&

@@ -7,23 +7,23 @@
 . "$(dirname "$0")/portable.sh"
 # shellcheck source=tests/lib/guide.sh
 . "$top_srcdir/tests/lib/guide.sh"
-root=$work/root
+redhat=$work/root
 module=/usr/lib64/pkcs11/libquadhsm-pkcs11.so
 oracle=54321 # the user and the group
 # The mounts exist only for the command. The limit of locked memory is the default of Red Hat 8.
 # shellcheck disable=SC2016 # the inner shell expands them
 in_root=("${foreign[@]}" unshare --mount sh -c '
     mount --bind /dev "$0/dev" && mount --bind /proc "$0/proc" && mount --bind "$1" "$0$1" && user=$2 && shift 2 &&
-        ulimit -l 64 && HOME=/home exec chroot --userspec="$user:$user" --groups="$user" "$0" "$@"' "$root" "$work" "$oracle")
+        ulimit -l 64 && HOME=/home exec chroot --userspec="$user:$user" --groups="$user" "$0" "$@"' "$redhat" "$work" "$oracle")
 
 make_root() {
-    mkdir -p "$root"/{dev,proc,etc,usr/lib64,"$work"} && ln -s usr/lib64 "$root/lib64" &&
-        cp -a "$sysroot"/lib64/*.so* "$root/usr/lib64" && test -e "$root/lib64/libc-2.28.so"
+    mkdir -p "$redhat"/{dev,proc,etc,usr/lib64,"$work"} && ln -s usr/lib64 "$redhat/lib64" &&
+        cp -a "$sysroot"/lib64/*.so* "$redhat/usr/lib64" && test -e "$redhat/lib64/libc-2.28.so"
 }
 
 # The root has no database of packages that would name its glibc. check_files has compared the requirements.
 rpm_in_root() { # ARGUMENT...
-    rpm --root "$root" --dbpath /var/lib/rpm --nodeps "$@"
+    rpm --root "$redhat" --dbpath /var/lib/rpm --nodeps "$@"
 }
 
 # The scenario's files belong to root.
@@ -35,7 +35,7 @@ give_to_oracle() {
 # shellcheck disable=SC2317 # the guide's commands call them
 guide_shell() ( # SCRIPT
     install() {
-        local -a words=("${@/#\//$root/}")
+        local -a words=("${@/#\//$redhat/}")
 
         words=("${words[@]/#oracle/$oracle}")
         command install "${words[@]/#oinstall/$oracle}"
@@ -65,12 +65,12 @@ oracle_calls() {
 }
 
 configuration() {
-    (cd "$root" && stat -c '%n %u:%g %a' etc/quadhsm etc/quadhsm/* && sha256sum etc/quadhsm/client.{yaml,key})
+    (cd "$redhat" && stat -c '%n %u:%g %a' etc/quadhsm etc/quadhsm/* && sha256sum etc/quadhsm/client.{yaml,key})
 }
 
 # The same files with a higher version.
 make_next_rpm() {
-    mkdir "$work/next" && cp -a "$root/usr" "$work/next" && : >"$work/next.provides" &&
+    mkdir "$work/next" && cp -a "$redhat/usr" "$work/next" && : >"$work/next.provides" &&
         rpmbuild -bb packaging/rpm/quadhsm-client.spec --define "qh_version $(rpm_query --qf '%{VERSION}').1" \
             --define "qh_stage $work/next" --define "_topdir $work/rpm" --define "_dbpath $work/rpmdb" \
             --define '_unpackaged_files_terminate_build 0'
@@ -85,7 +85,7 @@ check_upgrade_and_removal() {
     check "the upgrade keeps the configuration, its owner and its modes" test "$(configuration)" = "$before"
     check "the client still works" guide_in guide_shell 'client check'
     check "the RPM is removed" rpm_in_root -e quadhsm-client
-    check "none of its files stays" test -z "$(find "$root/usr" -name '*quadhsm*' 2>&1)"
+    check "none of its files stays" test -z "$(find "$redhat/usr" -name '*quadhsm*' 2>&1)"
     check "the removal keeps the configuration" test "$(configuration)" = "$before"
 }
 
@@ -97,7 +97,7 @@ compile_conform
 compile qh-database "$top_srcdir/tests/interop/database.c" "$built/.libs/libqh-base.a"
 run make_root
 check "the RPM is installed" rpm_in_root -i "$rpm"
-check "p11-kit is told where the module is" grep -x "module: $module" "$root/usr/share/p11-kit/modules/quadhsm.module"
+check "p11-kit is told where the module is" grep -x "module: $module" "$redhat/usr/share/p11-kit/modules/quadhsm.module"
 
 start_nodes
 make_conformance_client
