@@ -23,6 +23,7 @@ AC_ARG_ENABLE([private-openssl],
   [], [enable_private_openssl=no])
 AC_DEFINE_UNQUOTED([PRIVATE_OPENSSL], [`test "x$enable_private_openssl" = xno; echo $?`],
   [1 if OpenSSL is linked statically, otherwise 0.])
+AC_DEFINE([LEGACY_PROVIDER], [(!PRIVATE_OPENSSL)], [1 if the legacy provider of OpenSSL may be loaded, otherwise 0.])
 
 PKG_CHECK_MODULES([SODIUM], [libsodium >= 1.0.18])
 PKG_CHECK_MODULES([GFSHARE], [libgfshare >= 2.0])

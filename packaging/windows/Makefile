@@ -46,9 +46,10 @@ GENERATED = config.h $(PROTOCOLS:=.h)
 proto/%.pb-c.c proto/%.pb-c.h: $(top)/proto/%.proto
 	mkdir -p proto && protoc-c -I$(top)/proto --c_out=proto $*.proto
 
-config.h: $(top)/configure.ac
+# This OpenSSL has the legacy provider built in, because Windows exports keys with old ciphers.
+config.h: $(top)/configure.ac $(here)Makefile
 	sed -n 's/^AC_INIT([^,]*, \[\([^]]*\)\].*/#define PACKAGE_VERSION "\1"/p' $< >$@
-	echo '#define PRIVATE_OPENSSL 1' >>$@
+	printf '#define %s 1\n' PRIVATE_OPENSSL LEGACY_PROVIDER >>$@
 
 src/base/version_text.h: always
 	@mkdir -p $(@D) && version=$$($(top)/scripts/version) && printf '#define VERSION_TEXT "%s"\n' "$$version" >$@.new

@@ -46,6 +46,7 @@ libqh_base_la_LIBADD = $(SODIUM_LIBS)
 
 # packaging/windows/Makefile builds these.
 EXTRA_DIST += \
+	src/base/os/account_windows.c \
 	src/base/os/clock_windows.c \
 	src/base/os/descriptor_windows.c \
 	src/base/os/file_windows.c \
@@ -55,9 +56,15 @@ EXTRA_DIST += \
 	src/base/os/libc_windows.h \
 	src/base/os/memory_windows.c \
 	src/base/os/pipe_windows.c \
+	src/base/os/posix_windows.c \
+	src/base/os/posix_windows.h \
+	src/base/os/program_windows.c \
 	src/base/os/socket_windows.c \
+	src/base/os/staged_windows.c \
+	src/base/os/stream_windows.c \
 	src/base/os/system_windows.c \
 	src/base/os/tcp_windows.c \
+	src/base/os/terminal_windows.c \
 	src/base/os/thread_windows.c \
 	src/base/os/wakeup_windows.c \
 	src/base/os/win32.c \
@@ -67,11 +74,16 @@ EXTRA_DIST += \
 # Only programs link this. The client library and the PKCS#11 module never start a process.
 noinst_LTLIBRARIES += libqh-process.la
 libqh_process_la_SOURCES = \
+	src/base/os/account.h src/base/os/account_linux.c \
 	src/base/os/arguments.c src/base/os/arguments.h \
 	src/base/os/process.h src/base/os/process_linux.c \
 	src/base/os/process_run.c src/base/os/process_run.h \
+	src/base/os/program.h src/base/os/program_linux.c \
 	src/base/os/ssh.c src/base/os/ssh.h \
-	src/base/os/tail.c src/base/os/tail.h
+	src/base/os/staged.h src/base/os/staged_linux.c \
+	src/base/os/stream.h src/base/os/stream_linux.c \
+	src/base/os/tail.c src/base/os/tail.h \
+	src/base/os/terminal.h src/base/os/terminal_linux.c
 
 # The version of the tree is asked for at each make, and version.c is compiled again only if it changed.
 src/base/version_text.h: version-always

@@ -11,5 +11,6 @@ _Noreturn void base_assert_fail(const char *expression, const char *file, int li
 {
     shield_fail(expression, file, line);
     (void)fprintf(stderr, "%s:%d: %s: assertion failed: %s\n", file, line, function, expression);
+    (void)fflush(stderr); /* it has a buffer in the command for Windows */
     abort();
 }

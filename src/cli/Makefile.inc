@@ -156,6 +156,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/support/system.c \
 	src/cli/support/tarball.c src/cli/support/tarball.h \
 	src/cli/table/groups.c src/cli/table/groups.h \
+	src/cli/table/groups_all.c \
 	src/cli/table/guess.c src/cli/table/guess.h \
 	src/cli/table/overview.c src/cli/table/overview.h \
 	src/cli/table/shells.h \
@@ -166,7 +167,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/term/progress.c src/cli/term/progress.h \
 	src/cli/term/similar.c src/cli/term/similar.h \
 	src/cli/term/spool.c src/cli/term/spool.h \
-	src/cli/term/stream.c src/cli/term/stream.h \
 	src/cli/term/typed.c src/cli/term/typed.h \
 	src/cli/use/crypt.c \
 	src/cli/use/data.c src/cli/use/data.h \
@@ -177,6 +177,9 @@ libqh_cli_a_SOURCES = \
 	src/cli/use/subject.c src/cli/use/subject.h \
 	src/cli/use/use.h \
 	src/cli/use/usekey.c src/cli/use/usekey.h
+
+# For the command on Windows.
+EXTRA_DIST += src/cli/login/kept_none.c src/cli/table/groups_client.c
 
 bin_PROGRAMS += quadhsm
 quadhsm_SOURCES = src/cli/main.c

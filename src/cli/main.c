@@ -1,20 +1,18 @@
 /* quadhsm: the administrator's command. Finds the command in its tables and runs it. */
 #include <malloc.h>
 #include <openssl/crypto.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 
+#include "base/os/program.h"
 #include "base/secret.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
 #include "cli/login/kept.h"
 #include "cli/manual/complete.h"
 #include "cli/manual/manual.h"
-#include "cli/partition/rules.h"
-#include "cli/status/check.h"
+#include "cli/table/groups.h"
 #include "cli/table/guess.h"
 #include "cli/table/overview.h"
 #include "client/core/guest.h"
@@ -71,11 +69,8 @@ static void *wiping_realloc(void *base, size_t size, const char *file, int line)
  * contain a PIN or a key. */
 static bool harden(void)
 {
-    const struct rlimit none = {0, 0};
-
     return CRYPTO_set_mem_functions(wiping_malloc, wiping_realloc, wiping_free) == 1 &&
-           guest_keep_openssl_private() && setrlimit(RLIMIT_CORE, &none) == 0 &&
-           secret_setup() == QH_OK;
+           guest_keep_openssl_private() && program_forbid_dumps() && secret_setup() == QH_OK;
 }
 
 /* The command fails if its output could not be written. */
@@ -113,8 +108,8 @@ static int run_command(const struct command *command, const struct old_command *
 
     if (options_parse(command, count, (const char *const *)arguments, &cli.options, error) !=
         QH_OK) {
-        if (command->run == check_run) { /* a monitoring system reads its output */
-            return check_unknown(output, error);
+        if (command->run == groups_monitor.run) {
+            return groups_monitor.misuse(output, error);
         }
         (void)output_misuse(output, "%s", error);
         if (!output->json) {
@@ -126,7 +121,7 @@ static int run_command(const struct command *command, const struct old_command *
         return print_help(command, old, output);
     }
     /* The exit status of the check is its result, even without the output. */
-    if (command->run != check_run && outfile_check_streams(output) != EXIT_DONE) {
+    if (command->run != groups_monitor.run && outfile_check_streams(output) != EXIT_DONE) {
         return EXIT_FAILED;
     }
     if (!harden()) {
@@ -149,6 +144,12 @@ static int refuse_words(const struct group *group, const char *first, const char
     char guess[GUESS_ROOM];
 
     guess_command(first, second, guess);
+    if (groups_others[0] != '\0' && group == NULL && unknown[0] != '-') {
+        size_t length = strlen(guess);
+
+        (void)snprintf(guess + length, sizeof guess - length, "%s%s", length > 0 ? " " : "",
+                       groups_others);
+    }
     if (guess[0] == '\0' && unknown[0] == '-') { /* The value may be a secret, so it is left out. */
         return output_misuse(
             output,
@@ -233,14 +234,15 @@ static int run_manual(const struct output *output)
 
 int main(int argc, char **argv)
 {
+    bool started = program_start(&argc, &argv);
     struct output output;
 
     output_init(&output, wants_json(argc, argv));
-    partition_rules_setup();
+    if (!started) {
+        return output_misuse(&output, "an argument is not valid Unicode; type it again");
+    }
+    groups_setup();
     notice_only_on_request();
-    (void)signal(SIGPIPE, SIG_IGN);
-    (void)signal(SIGXFSZ, SIG_IGN);
-    (void)signal(SIGCHLD, SIG_DFL); /* if it were ignored, exit statuses would be lost */
     if (argc < 2) {
         overview_print(output.err);
         return EXIT_USAGE;

@@ -1,5 +1,5 @@
 /* The sockets of a client on Windows. A descriptor is the handle of a socket, which fits into an
- * int. Sockets never block. Waiting uses select(), because WSAPoll() misses a failed connection
+ * int. Sockets never block. Waiting uses select(), because WSAPoll misses a failed connection
  * before Windows 10 version 2004. */
 #define FD_SETSIZE 256
 

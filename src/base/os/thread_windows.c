@@ -1,7 +1,7 @@
 /* Threads on Windows. Zeroed memory is a valid lock, condition variable and INIT_ONCE.
  *
  * Two rules of the loader matter to a DLL. A thread cannot end while another one runs a DllMain(),
- * from which an application may close the client. And ExitProcess() ends all other threads, with
+ * from which an application may close the client. And ExitProcess ends all other threads, with
  * whatever locks they hold, before it runs the DllMain() functions. */
 #include "base/os/thread.h"
 
@@ -225,7 +225,7 @@ void thread_sleep_us(uint64_t duration_us)
 /* ---- threads of the application ---- */
 
 /* Windows cancels no threads, so the field for that keeps the last error. The locale belongs to
- * msvcrt.dll, which applications do not use. During ExitProcess() all calls fail, because they
+ * msvcrt.dll, which applications do not use. During ExitProcess all calls fail, because they
  * could wait for a thread that is gone. */
 struct thread_state thread_borrow(void)
 {

@@ -1,5 +1,5 @@
 /* What the files for Windows in this folder share: errors, names in UTF-16, and access control
- * lists. No other folder includes it. Thread: any. */
+ * lists. Only code for Windows includes it. Thread: any. */
 #ifndef QH_BASE_OS_WIN32_H
 #define QH_BASE_OS_WIN32_H
 

@@ -19,7 +19,7 @@ static json_t *result_json(const char *path, const struct audit_checker *trail, 
 
 /* ---- chosen events ---- */
 
-static int write_line(struct outfile_new *file, const struct output *output,
+static int write_line(struct staged *file, const struct output *output,
                       const Quadhsm__AuditEvent *event)
 {
     json_t *json = audit_event_json(event);
@@ -39,8 +39,7 @@ static int write_line(struct outfile_new *file, const struct output *output,
 }
 
 /* Filtered events cannot be verified, so write them as JSON lines for other programs. */
-static int export_lines(struct cli *cli, const struct audit_filter *filter,
-                        struct outfile_new *file)
+static int export_lines(struct cli *cli, const struct audit_filter *filter, struct staged *file)
 {
     const struct output *output = &cli->output;
     struct audit_live live;
@@ -75,7 +74,7 @@ static int export_lines(struct cli *cli, const struct audit_filter *filter,
 struct export
 {
     struct cli *cli;
-    struct outfile_new *file;
+    struct staged *file;
     struct audit_source source;
     struct audit_chains chains;
 };
@@ -172,7 +171,7 @@ static void tell_export(const struct export *export)
                path);
 }
 
-static int export_all(struct cli *cli, struct outfile_new *file)
+static int export_all(struct cli *cli, struct staged *file)
 {
     struct export export = {.cli = cli, .file = file, .chains = {.tolerant = true}};
     int status = audit_file_begin(file, &cli->output);
@@ -202,7 +201,7 @@ static int export_all(struct cli *cli, struct outfile_new *file)
 
 int audit_export_run(struct cli *cli)
 {
-    struct outfile_new file = {.fd = -1};
+    struct staged file = {.fd = -1};
     struct audit_filter filter;
     int status = audit_filter_read(cli, &filter);
 

@@ -88,13 +88,13 @@ int audit_file_read(FILE *stream, const char *path, const struct output *output,
 
 /* ---- writing ---- */
 
-int audit_file_begin(struct outfile_new *file, const struct output *output)
+int audit_file_begin(struct staged *file, const struct output *output)
 {
     return outfile_new_write(file, output,
                              (struct bytes){(const uint8_t *)MAGIC_UNFINISHED, MAGIC_SIZE});
 }
 
-int audit_file_write(struct outfile_new *file, const struct output *output,
+int audit_file_write(struct staged *file, const struct output *output,
                      const Quadhsm__AuditBlock *block)
 {
     struct buffer frame;
@@ -109,7 +109,7 @@ int audit_file_write(struct outfile_new *file, const struct output *output,
     return status;
 }
 
-int audit_file_end(struct outfile_new *file, const struct output *output, const char *magic)
+int audit_file_end(struct staged *file, const struct output *output, const char *magic)
 {
     enum qh_err err =
         file_write_at(file->fd, (struct bytes){(const uint8_t *)magic, MAGIC_SIZE}, 0);

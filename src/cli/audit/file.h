@@ -22,9 +22,9 @@ int audit_file_read(FILE *stream, const char *path, const struct output *output,
                     void *data);
 
 /* A new file gets its magic last, so the remains of an interrupted export are never accepted. */
-int audit_file_begin(struct outfile_new *file, const struct output *output);
-int audit_file_write(struct outfile_new *file, const struct output *output,
+int audit_file_begin(struct staged *file, const struct output *output);
+int audit_file_write(struct staged *file, const struct output *output,
                      const Quadhsm__AuditBlock *block);
-int audit_file_end(struct outfile_new *file, const struct output *output, const char *magic);
+int audit_file_end(struct staged *file, const struct output *output, const char *magic);
 
 #endif

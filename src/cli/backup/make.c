@@ -13,11 +13,11 @@
 
 #include "base/clock.h"
 #include "base/os/file.h"
+#include "base/os/stream.h"
 #include "cli/backup/keep.h"
 #include "cli/core/cluster_state.h"
 #include "cli/term/newfile.h"
 #include "cli/term/progress.h"
-#include "cli/term/stream.h"
 #include "crypto/recovery/backup_file.h"
 #include "wire/kind.h"
 
@@ -32,7 +32,7 @@ struct making {
     uint8_t id[16];
     bool local; /* no majority answers: the backup has what the node has */
     struct progress *progress;
-    struct outfile_new file;
+    struct staged file;
     int stream; /* the pipe that gets the backup, while @file is in memory; -1: none */
     char *path;
     const char *folder;               /* if @path is in a folder that was named; else NULL */
@@ -208,8 +208,7 @@ static int begin_file(struct making *making)
     if (making->stream < 0) {
         return outfile_new_begin(&making->file, output, making->path);
     }
-    making->file =
-        (struct outfile_new){.fd = memfd_create("backup", MFD_CLOEXEC), .path = making->path};
+    making->file = (struct staged){.fd = memfd_create("backup", MFD_CLOEXEC), .path = making->path};
     return making->file.fd >= 0 ? EXIT_DONE
                                 : output_fail(output, QH_ESYSTEM, strerror(errno), "starting");
 }

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <limits.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/account.h"
 #include "base/os/file.h"
 #include "client/cluster/endpoints.h"
 #include "client/cluster/lookup.h"
@@ -22,26 +22,15 @@
 #define ADVICE_ROOM 512u
 #define DAY_S 86400
 
-static const char *user_name(uid_t uid, char ret_name[USER_ROOM])
-{
-    const struct passwd *entry = getpwuid(uid);
-
-    if (entry != NULL) {
-        (void)snprintf(ret_name, USER_ROOM, "%s", entry->pw_name);
-    } else {
-        (void)snprintf(ret_name, USER_ROOM, "%u", (unsigned)uid);
-    }
-    return ret_name;
-}
-
 void checkup_folder_user(struct checkup_report *report)
 {
-    char name[USER_ROOM];
+    char name[ACCOUNT_NAME_ROOM];
 
-    checkup_report_add(report, "user", FINDING_OK, NULL, "%s%s", user_name(geteuid(), name),
-                       geteuid() == 0 ? ", who may use every file; an application of another user "
-                                        "needs a check as that user"
-                                      : "");
+    checkup_report_add(report, "user", FINDING_OK, NULL, "%s%s", account_name(name),
+                       account_is_superuser()
+                           ? ", who may use every file; an application of another user "
+                             "needs a check as that user"
+                           : "");
 }
 
 struct client_config *checkup_folder_config(struct checkup_report *report, const char *path)
@@ -73,23 +62,6 @@ struct client_config *checkup_folder_config(struct checkup_report *report, const
 
 /* ---- reading ---- */
 
-/* The deepest part of @path that this user can see is the one that refuses. */
-static void advise_access(const char *path, char ret_advice[ADVICE_ROOM])
-{
-    char part[PATH_MAX], owner[USER_ROOM];
-    struct stat status = {0};
-    char *slash;
-
-    (void)snprintf(part, sizeof part, "%s", path);
-    while (stat(part, &status) != 0 && (slash = strrchr(part, '/')) != NULL) {
-        *slash = '\0';
-    }
-    (void)snprintf(ret_advice, ADVICE_ROOM,
-                   "let this user %s %.300s, which belongs to %s and has the mode %04o",
-                   S_ISDIR(status.st_mode) ? "enter" : "read", part,
-                   user_name(status.st_uid, owner), (unsigned)status.st_mode & 07777u);
-}
-
 /* Nothing is opened, because the writer of a FIFO would take that for its reader. Returns 0 or an
  * errno. */
 static int try_access(const char *path, struct stat *ret_status)
@@ -109,7 +81,7 @@ static bool check_file(struct checkup_report *report, const char *key, const cha
     int errnum = try_access(path, &status);
 
     if (errnum == EACCES) {
-        advise_access(path, advice);
+        account_advise_access(path, advice, sizeof advice);
     } else {
         (void)snprintf(advice, sizeof advice,
                        "copy the whole folder that `quadhsm client enroll` made, or correct "
@@ -120,8 +92,7 @@ static bool check_file(struct checkup_report *report, const char *key, const cha
         checkup_report_add(report, "file", FINDING_CRITICAL, advice, "cannot read %s: %s", path,
                            strerror(errnum));
     } else if ((status.st_mode & (secret ? S_IROTH | S_IWOTH : S_IWOTH)) != 0) {
-        checkup_report_add(report, "file", FINDING_WARNING,
-                           secret ? "run `chmod o-rw` on it" : "run `chmod o-w` on it",
+        checkup_report_add(report, "file", FINDING_WARNING, account_advise_closing(secret),
                            "every user of this machine may %s %s",
                            (status.st_mode & S_IWOTH) != 0 ? "change" : "read", path);
     } else {

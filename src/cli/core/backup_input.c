@@ -11,9 +11,9 @@
 
 #include "base/clock.h"
 #include "base/os/file.h"
+#include "base/os/stream.h"
 #include "base/paste.h"
 #include "cli/core/share_input.h"
-#include "cli/term/stream.h"
 #include "hsm/formats.h"
 
 #define PHRASE_ROOM 320u

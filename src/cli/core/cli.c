@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/os/terminal.h"
 #include "base/paste.h"
 #include "cli/core/variables.h"
 #include "cli/term/password.h"
@@ -134,16 +135,7 @@ ProtobufCBinaryData cli_borrow(struct secret *secret)
 
 bool cli_read_line(char *ret_line, size_t room)
 {
-    FILE *terminal = fopen("/dev/tty", "re");
-    bool answered = terminal != NULL && fgets(ret_line, (int)room, terminal) != NULL;
-
-    if (terminal != NULL) {
-        (void)fclose(terminal);
-    }
-    if (answered) {
-        ret_line[strcspn(ret_line, "\n")] = '\0';
-    }
-    return answered;
+    return terminal_ask(ret_line, room);
 }
 
 /* @accepted ends with NULL. */

@@ -2,13 +2,10 @@
 #include "cli/core/control.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "base/os/socket.h"
 #include "base/os/thread.h"
@@ -90,7 +87,7 @@ static int begin_ping(const struct call *call)
     request.ping = &ping;
     if (wire_pack(&request.base, &frame) == QH_OK &&
         socket_connect_local(call->path, false, &fd) == QH_OK) {
-        (void)send(fd, frame.base, frame.size, MSG_NOSIGNAL); /* a failure shows in poll() */
+        (void)socket_send(fd, frame.base, frame.size); /* a failure shows in poll() */
     }
     wire_frame_free(&frame);
     return fd;
@@ -110,39 +107,42 @@ static enum qh_err give_up(const struct call *call, bool frozen)
  * not time, so that the time for which the command itself is suspended does not count. */
 static QH_RESULT await(const struct call *call, short events)
 {
-    struct pollfd fds[] = {{.fd = call->fd, .events = events}, {.fd = -1, .events = POLLIN}};
+    struct socket_poll fds[] = {{.fd = call->fd, .events = events},
+                                {.fd = -1, .events = SOCKET_IN}};
     unsigned step_ms = call->silence_ms / STEPS;
     unsigned waited_ms = 0, silent_steps = 0;
 
-    while (fds[0].revents == 0 && silent_steps < STEPS && waited_ms < CONTROL_WAIT_MS) {
-        int count = poll(fds, 2, (int)step_ms);
+    while (fds[0].ready == 0 && silent_steps < STEPS && waited_ms < CONTROL_WAIT_MS) {
+        bool any;
 
-        if (count > 0 && fds[1].revents != 0) {
-            (void)close(fds[1].fd);
+        errno = 0;
+        any = socket_poll(fds, 2, (int)step_ms);
+        if (any && fds[1].ready != 0) {
+            socket_close(fds[1].fd);
             fds[1].fd = -1;
             silent_steps = 0;
-        } else if (count == 0 || (count < 0 && errno != EINTR)) {
+        } else if (!any && errno != EINTR) {
             waited_ms += step_ms;
             silent_steps++;
             fds[1].fd = fds[1].fd >= 0 ? fds[1].fd : begin_ping(call);
         }
     }
     if (fds[1].fd >= 0) {
-        (void)close(fds[1].fd);
+        socket_close(fds[1].fd);
     }
-    return fds[0].revents != 0 ? QH_OK : give_up(call, silent_steps == STEPS);
+    return fds[0].ready != 0 ? QH_OK : give_up(call, silent_steps == STEPS);
 }
 
 static QH_RESULT send_all(const struct call *call, const uint8_t *base, size_t size)
 {
     while (size > 0) {
-        enum qh_err err = await(call, POLLOUT);
-        ssize_t count;
+        enum qh_err err = await(call, SOCKET_OUT);
+        ptrdiff_t count;
 
         if (err != QH_OK) {
             return err;
         }
-        count = send(call->fd, base, size, MSG_NOSIGNAL);
+        count = socket_send(call->fd, base, size);
         if (count < 0 && (errno == EINTR || errno == EAGAIN)) {
             continue;
         }
@@ -158,13 +158,13 @@ static QH_RESULT send_all(const struct call *call, const uint8_t *base, size_t s
 static QH_RESULT receive_all(const struct call *call, uint8_t *base, size_t size)
 {
     while (size > 0) {
-        enum qh_err err = await(call, POLLIN);
-        ssize_t got;
+        enum qh_err err = await(call, SOCKET_IN);
+        ptrdiff_t got;
 
         if (err != QH_OK) {
             return err;
         }
-        got = recv(call->fd, base, size, 0);
+        got = socket_receive(call->fd, base, size, false);
         if (got < 0 && (errno == EINTR || errno == EAGAIN)) {
             continue;
         }
@@ -279,7 +279,7 @@ QH_RESULT control_call(const char *path, const Quadhsm__Request *request,
         err = converse(&call, request, progress, data, ret_response);
     }
     if (call.fd >= 0) {
-        (void)close(call.fd);
+        socket_close(call.fd);
     }
     return err;
 }
@@ -301,7 +301,7 @@ QH_RESULT control_open(const char *path, struct control_link *ret_link)
 void control_close(struct control_link *link)
 {
     if (link->fd >= 0) {
-        (void)close(link->fd);
+        socket_close(link->fd);
         link->fd = -1;
     }
 }

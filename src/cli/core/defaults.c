@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "base/os/stream.h"
 #include "cli/core/cli.h"
 #include "cli/core/variables.h"
 #include "cli/term/password.h"
-#include "cli/term/stream.h"
 #include "client/api/client.h"
 
 #define PARTITIONS_NAMED_MAX 24u /* so many names of any length fit into one message */

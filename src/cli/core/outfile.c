@@ -2,55 +2,27 @@
 #include "cli/core/outfile.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <libgen.h>
 #include <openssl/pem.h>
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/explain.h"
-#include "base/os/folder.h"
+#include "base/os/stream.h"
 #include "cli/term/newfile.h"
 
 #define PROBE_SIZE 32768u /* bytes; more than a client's folder or a wrapped key takes */
-#define PRINT_SIZE 4096   /* bytes; more than a command that changes something prints */
 
 /* ---- checks ---- */
 
-/* Return the errno that a write to @fd would have, as far as it can be known without output. */
-static int precheck_write(int fd)
-{
-    struct pollfd reader = {.fd = fd, .events = POLLOUT};
-    int flags = fcntl(fd, F_GETFL);
-    struct stat status;
-
-    if (flags < 0 || (flags & O_ACCMODE) == O_RDONLY || fstat(fd, &status) != 0) {
-        return EBADF;
-    }
-    if (S_ISREG(status.st_mode)) {
-        bool full = fallocate(fd, FALLOC_FL_KEEP_SIZE, status.st_size, PRINT_SIZE) != 0 &&
-                    (errno == ENOSPC || errno == EDQUOT);
-
-        return full ? errno : 0;
-    }
-    if (S_ISCHR(status.st_mode)) {
-        return isatty(fd) || write(fd, "", 0) == 0 ? 0 : errno;
-    }
-    return poll(&reader, 1, 0) == 1 && (reader.revents & (POLLERR | POLLHUP)) != 0 ? EPIPE : 0;
-}
-
 int outfile_check_streams(const struct output *output)
 {
-    int errnum = precheck_write(fileno(output->out));
+    int errnum = stream_check_output(fileno(output->out));
     char detail[128];
 
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) != fd) {
-            return EXIT_FAILED;
-        }
+    if (!stream_fill_standard()) {
+        return EXIT_FAILED;
     }
     if (errnum == 0) {
         return EXIT_DONE;
@@ -65,15 +37,14 @@ int outfile_check_streams(const struct output *output)
 int outfile_probe(const struct cli *cli, const char *path)
 {
     static const uint8_t filling[PROBE_SIZE];
-    struct outfile_new file;
+    struct staged file;
     int status = outfile_new_begin(&file, &cli->output, path);
 
     if (status == EXIT_DONE) {
         status = outfile_new_write(&file, &cli->output, (struct bytes){filling, sizeof(filling)});
     }
-    if (status == EXIT_DONE && fsync(file.fd) != 0) {
-        status =
-            output_fail(&cli->output, err_from_errno(errno), strerror(errno), "writing %s", path);
+    if (status == EXIT_DONE) {
+        status = outfile_new_sync(&file, &cli->output);
     }
     outfile_new_close(&file);
     if (status != EXIT_DONE) {
@@ -112,12 +83,10 @@ int outfile_check(const struct cli *cli)
 
 int outfile_put(const struct cli *cli, const char *path, struct bytes content, unsigned mode)
 {
-    struct outfile_new file;
-    int status = outfile_new_begin(&file, &cli->output, path);
+    struct staged file;
+    int status = outfile_new_begin_as(&file, &cli->output, path, mode);
 
     if (status == EXIT_DONE) {
-        /* The file is private so far, and some file systems have no modes. */
-        (void)fchmod(file.fd, (mode_t)mode);
         status = outfile_new_write(&file, &cli->output, content);
     }
     if (status == EXIT_DONE) {
@@ -152,39 +121,9 @@ int outfile_write_public(const struct cli *cli, struct bytes spki)
     return status;
 }
 
-static int make_synced(const char *path)
-{
-    int parent_fd;
-
-    if (mkdir(path, 0700) != 0) {
-        return -1;
-    }
-    if (folder_open(path, "..", &parent_fd) == QH_OK) {
-        (void)!folder_sync(parent_fd); /* some file systems cannot sync a directory */
-        (void)close(parent_fd);
-    }
-    return 0;
-}
-
 int outfile_make_folder(const char *path)
 {
-    int result = make_synced(path);
-    const char *parent;
-    char *copy;
-
-    if (result == 0 || errno != ENOENT) {
-        return result;
-    }
-    copy = strdup(path);
-    if (copy == NULL) {
-        return -1;
-    }
-    parent = dirname(copy);
-    if (strlen(parent) < strlen(path) && (outfile_make_folder(parent) == 0 || errno == EEXIST)) {
-        result = make_synced(path);
-    }
-    free(copy);
-    return result;
+    return staged_make_folders(path);
 }
 
 void outfile_warn_open(const struct cli *cli, const char *what)

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/os/stream.h"
 #include "cli/core/share_mend.h"
-#include "cli/term/stream.h"
 #include "cli/term/typed.h"
 
 /* The whole text is searched only at its end, because a search after each line would take long for

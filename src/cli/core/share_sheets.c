@@ -77,7 +77,7 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
                        const char *cluster)
 {
     SECRET_SCOPED struct secret *lines = NULL;
-    struct outfile_new file;
+    struct staged file;
     struct shamir_head head = {.number = 0};
     char text[HEAD_ROOM];
     char *path;

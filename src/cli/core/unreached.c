@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/distance.h"
+#include "base/os/thread.h"
 #include "cli/core/cluster_state.h"
 #include "wire/kind.h"
 
@@ -92,7 +93,6 @@ static unsigned patience_ms(const struct cli *cli, const Quadhsm__ClusterState *
 
 void unreached_ask(struct cli *cli, const char *const *partitions, struct unreached *ret_unreached)
 {
-    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000L};
     uint64_t now_unix_s = clock_unix_ms() / 1000u + 1u; /* rounded up */
     uint64_t began_ms = clock_monotonic_ms();
     uint64_t index = 0;
@@ -110,7 +110,7 @@ void unreached_ask(struct cli *cli, const char *const *partitions, struct unreac
         unreached_fill(response->cluster, index, partitions, now_unix_s, ret_unreached, &wait);
         wait = wait && clock_monotonic_ms() - began_ms < patience_ms(cli, response->cluster);
         if (wait) {
-            (void)nanosleep(&pause, NULL);
+            thread_sleep_us(AGAIN_MS * UINT64_C(1000));
         }
     }
 }

@@ -201,7 +201,7 @@ int source_login(struct cli *cli, struct source *source, const struct secret *pi
 {
     /* The standard has no const; nothing is changed. */
     CK_UTF8CHAR *text = (CK_UTF8CHAR *)(uintptr_t)secret_view(pin);
-    CK_RV rv = source->module->C_Login(source->session, CKU_USER, text, secret_size(pin));
+    CK_RV rv = source->module->C_Login(source->session, CKU_USER, text, (CK_ULONG)secret_size(pin));
 
     if (rv != CKR_OK && rv != CKR_USER_ALREADY_LOGGED_IN) {
         return fail(cli, source, rv, "logging in to");

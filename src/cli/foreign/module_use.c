@@ -36,7 +36,7 @@ QH_RESULT source_use(const struct source *source, enum source_use use, CK_OBJECT
                      size_t *ret_size)
 {
     struct operation operation = operation_of(source->module, use);
-    CK_ULONG size = room;
+    CK_ULONG size = (CK_ULONG)room;
     CK_RV rv = operation.begin(source->session, &mechanism, key);
 
     if (rv != CKR_OK) {
@@ -47,9 +47,9 @@ QH_RESULT source_use(const struct source *source, enum source_use use, CK_OBJECT
         (void)source->module->C_Login(
             source->session, CKU_CONTEXT_SPECIFIC,
             unconst((struct bytes){secret_view(source->pin), secret_size(source->pin)}),
-            secret_size(source->pin));
+            (CK_ULONG)secret_size(source->pin));
     }
-    rv = operation.end(source->session, unconst(data), data.size, out, &size);
+    rv = operation.end(source->session, unconst(data), (CK_ULONG)data.size, out, &size);
     if (rv != CKR_OK || size > room) {
         return use_error(rv);
     }
@@ -78,7 +78,7 @@ static void describe_readable(struct readable *readable, size_t size)
                                   .key_type = CKK_GENERIC_SECRET,
                                   .yes = CK_TRUE,
                                   .no = CK_FALSE,
-                                  .size = size,
+                                  .size = (CK_ULONG)size,
                                   .count = size > 0 ? SECRET_ATTRIBUTES : SECRET_ATTRIBUTES - 1};
     readable->template[0] =
         (CK_ATTRIBUTE){CKA_CLASS, &readable->object_class, sizeof(readable->object_class)};
@@ -126,6 +126,7 @@ QH_RESULT source_unwrap(const struct source *source, CK_OBJECT_HANDLE key, CK_ME
 
     describe_readable(&readable, 0);
     rv = source->module->C_UnwrapKey(source->session, &mechanism, key, unconst(wrapped),
-                                     wrapped.size, readable.template, readable.count, &made);
+                                     (CK_ULONG)wrapped.size, readable.template, readable.count,
+                                     &made);
     return rv == CKR_OK ? take_value(source, made, ret_value) : use_error(rv);
 }

@@ -130,9 +130,10 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
     }
     return output_result(&cli->output,
                          json_pack("{s:o, s:s, s:I}", "exported", cli_json_text(path), "mechanism",
-                                   mech_name(mechanism.type), "size", (json_int_t)size),
+                                   mech_name((CK_MECHANISM_TYPE)mechanism.type), "size",
+                                   (json_int_t)size),
                          "%s has the key, wrapped: %zu bytes of %s", path, size,
-                         mech_name(mechanism.type));
+                         mech_name((CK_MECHANISM_TYPE)mechanism.type));
 }
 
 static int export(struct cli *cli, struct quadhsm_token *token, const struct keyfind *keys,

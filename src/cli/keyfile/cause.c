@@ -22,7 +22,8 @@ static ASN1_OBJECT *read_object(struct bytes_reader *reader)
     const uint8_t *at = reader->next;
     struct bytes content = der_read(reader, DER_OID);
 
-    return reader->failed ? NULL : d2i_ASN1_OBJECT(NULL, &at, content.base + content.size - at);
+    return reader->failed ? NULL
+                          : d2i_ASN1_OBJECT(NULL, &at, (long)(content.base + content.size - at));
 }
 
 /* @parameters begin with the name of the curve, or with its numbers. */

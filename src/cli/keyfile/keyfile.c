@@ -425,12 +425,12 @@ static QH_RESULT say_empty(const struct keyfile_reading *reading)
 /* Load the legacy provider, for files from Windows, Java 8 and OpenSSL 1. It stays loaded, because
  * OpenSSL 3.0 does not unload a provider cleanly. The default provider comes first, because the
  * legacy provider finds MD5 only in a provider that was loaded before it. A private OpenSSL
- * loads no provider of the system. */
+ * loads no provider of the system, and has this one only on Windows. */
 static bool load_old_ciphers(void)
 {
     static OSSL_PROVIDER *usual, *old;
 
-    if (usual == NULL && !PRIVATE_OPENSSL) {
+    if (usual == NULL && LEGACY_PROVIDER) {
         usual = OSSL_PROVIDER_try_load(NULL, "default", 1);
         old = OSSL_PROVIDER_try_load(NULL, "legacy", 1);
     }

@@ -32,10 +32,11 @@ static CK_ULONG find(const struct source *source, CK_OBJECT_CLASS object_class, 
 
     /* The standard has no const; nothing is changed. */
     if (label[0] != '\0') {
-        template[count++] = (CK_ATTRIBUTE){CKA_LABEL, (void *)(uintptr_t)label, strlen(label)};
+        template[count++] =
+            (CK_ATTRIBUTE){CKA_LABEL, (void *)(uintptr_t)label, (CK_ULONG)strlen(label)};
     }
     if (id.size > 0) {
-        template[count++] = (CK_ATTRIBUTE){CKA_ID, (void *)(uintptr_t)id.base, id.size};
+        template[count++] = (CK_ATTRIBUTE){CKA_ID, (void *)(uintptr_t)id.base, (CK_ULONG)id.size};
     }
     rv = source->module->C_FindObjectsInit(source->session, template, count);
     count = 0;

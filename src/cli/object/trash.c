@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/cryptoki.h"
 #include "base/explain.h"
+#include "base/os/thread.h"
 #include "cli/core/ask.h"
 #include "cli/term/progress.h"
 
@@ -280,7 +281,6 @@ static uint64_t count_usable(struct cli *cli, const char *name, char ret_text[LI
 uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted,
                     char ret_text[LISTING_COUNT_ROOM])
 {
-    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
     struct progress *progress = progress_begin(&cli->output, true, "restoring the keys");
     uint64_t last_ms = clock_monotonic_ms();
     uint64_t count = count_usable(cli, name, ret_text);
@@ -289,7 +289,7 @@ uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted,
     while (count < wanted && clock_monotonic_ms() - last_ms < PATIENCE_MS) {
         uint64_t now;
 
-        (void)nanosleep(&pause, NULL);
+        thread_sleep_us(POLL_MS * UINT64_C(1000));
         now = count_usable(cli, name, ret_text);
         if (now != count) {
             last_ms = clock_monotonic_ms();

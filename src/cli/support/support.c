@@ -57,7 +57,7 @@ static QH_RESULT write_parts(struct tarball *tarball, const char *folder,
 static int write_bundle(const struct output *output, const char *path, const char *folder,
                         const struct support_bundle *bundle)
 {
-    struct outfile_new file;
+    struct staged file;
     struct tarball tarball;
     enum qh_err err, ended;
     int status = outfile_new_begin(&file, output, path);

@@ -1,10 +1,11 @@
 /* Lists all commands of `quadhsm` by group, and the old forms that still work. The help, the man
- * page and the completions are printed from these tables. Call partition_rules_setup() before you
+ * page and the completions are printed from these tables. Call groups_setup() before you
  * read the options of a command. Owns: static storage. Thread: one. */
 #ifndef QH_CLI_TABLE_GROUPS_H
 #define QH_CLI_TABLE_GROUPS_H
 
 #include "cli/term/options.h"
+#include "cli/term/output.h"
 
 /* The first word after `quadhsm`. A command that has no second word, such as `quadhsm status`, is a
  * group with one command whose name is "". */
@@ -21,8 +22,27 @@ struct old_command {
     const struct command *own; /* NULL: the old form runs the new command */
 };
 
-/* The table ends with group NULL. */
+/* ---- what groups_all.c and groups_client.c define; a program links one of them ---- */
+
+/* The tables end with a row whose first field is NULL. */
+extern const struct group groups_table[];
 extern const struct old_command groups_old_commands[];
+
+/* The command whose output a monitoring system reads, and how it reports a usage error. */
+struct groups_monitor {
+    int (*run)(struct cli *cli);
+    int (*misuse)(const struct output *output, const char *error);
+};
+extern const struct groups_monitor groups_monitor;
+
+/* Sentences on the commands that this program lacks, or "". */
+extern const char groups_others[];
+
+void groups_setup(void);
+
+/* ---- looking up ---- */
+
+extern const struct command groups_version_commands[];
 
 /* Walk the groups, or the commands of @group, in the order of their names. Pass NULL to get the
  * first. Both return NULL after the last. */

@@ -81,7 +81,7 @@ static bool is_among(const char *word, const char *words)
 
 static void add(struct guesses *guesses, const char *group, const char *name)
 {
-    if (guesses->count < GUESSES_MAX) {
+    if (guesses->count < GUESSES_MAX && groups_find(group) != NULL) {
         guesses->list[guesses->count].group = group;
         guesses->list[guesses->count++].name = name;
     }

@@ -2,8 +2,6 @@
 #include "cli/term/output.h"
 
 #include <errno.h>
-#include <langinfo.h>
-#include <locale.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/explain.h"
+#include "base/os/terminal.h"
 
 #define TEXT_ROOM 1024u
 #define LINE_ROOM 2048u
@@ -21,13 +20,13 @@ void output_init(struct output *output, bool json)
 {
     const char *no_colour = getenv("NO_COLOR");
     const char *terminal = getenv("TERM");
+    bool utf8 = terminal_use_charset();
 
-    (void)setlocale(LC_CTYPE, "");
     *output = (struct output){.out = stdout, .err = stderr, .json = json};
     output->terminal = isatty(STDOUT_FILENO) == 1;
     output->colour = output->terminal && (no_colour == NULL || no_colour[0] == '\0') &&
                      (terminal == NULL || strcmp(terminal, "dumb") != 0);
-    output->utf8 = output->terminal && strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
+    output->utf8 = output->terminal && utf8;
 }
 
 const char *output_style(const struct output *output, enum output_style style)
@@ -564,7 +563,7 @@ static void add_column_cell(struct table *table, const struct column *column, co
     if (column->cell != NULL) {
         column->cell(table, value);
     } else if (json_is_integer(value)) {
-        table_cell(table, column->style, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+        table_cell(table, column->style, "%lld", (long long)json_integer_value(value));
     } else {
         table_cell(table, column->style, "%s",
                    json_is_string(value) ? json_string_value(value) : "-");

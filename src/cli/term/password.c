@@ -2,29 +2,20 @@
 #include "cli/term/password.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <termios.h>
 #include <unistd.h>
 
 #include "base/limits.h"
 #include "base/os/file.h"
+#include "base/os/terminal.h"
 #include "base/utf8.h"
 
 static const uint8_t mark[] = {0xef, 0xbb, 0xbf}; /* the byte order mark of Windows editors */
 
 /* The buffer also has room for the mark, a line end, and one byte to detect overlong input. */
 #define BUFFER_SIZE (sizeof(mark) + PIN_SIZE_MAX + 3u)
-
-static volatile sig_atomic_t caught;
-
-static void on_signal(int number)
-{
-    caught = number;
-}
 
 __attribute__((format(printf, 4, 5))) static enum qh_err
 say(char *ret_detail, enum qh_err err, const struct password_ask *ask, const char *format, ...)
@@ -65,30 +56,6 @@ static QH_RESULT take(const struct password_ask *ask, const struct secret *buffe
     return secret_from(text, size, ret_password);
 }
 
-/* Read up to a newline, the end of the input, or BUFFER_SIZE bytes. *ret_size excludes the
- * newline. */
-static QH_RESULT read_line(int fd, struct secret *buffer, size_t *ret_size)
-{
-    size_t size = 0;
-
-    while (size < BUFFER_SIZE) {
-        ssize_t count = read(fd, secret_bytes(buffer) + size, 1);
-
-        if (count < 0 && errno == EINTR && caught == 0) {
-            continue;
-        }
-        if (count < 0) {
-            return errno == EINTR ? QH_ECANCELED : QH_EIO;
-        }
-        if (count == 0 || secret_view(buffer)[size] == '\n') {
-            break;
-        }
-        size++;
-    }
-    *ret_size = size;
-    return QH_OK;
-}
-
 QH_RESULT password_read_line(int fd, const struct password_ask *ask, struct secret **ret_password,
                              char ret_detail[PASSWORD_DETAIL_ROOM])
 {
@@ -100,7 +67,7 @@ QH_RESULT password_read_line(int fd, const struct password_ask *ask, struct secr
         return say(ret_detail, err, ask,
                    "no locked memory; raise the limit: `ulimit -l unlimited`");
     }
-    err = read_line(fd, buffer, &size);
+    err = terminal_read_line(fd, secret_bytes(buffer), BUFFER_SIZE, &size);
     if (err != QH_OK) {
         return say(ret_detail, QH_EIO, ask, "standard input cannot be read");
     }
@@ -109,68 +76,12 @@ QH_RESULT password_read_line(int fd, const struct password_ask *ask, struct secr
 
 /* ---- the terminal ---- */
 
-static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP};
-#define SIGNALS (sizeof(signals) / sizeof(signals[0]))
-
-struct quiet {
-    struct termios before;
-    struct sigaction actions[SIGNALS];
-};
-
-/* Turn echo off, and catch signals so that they cannot leave it off. */
-static QH_RESULT quiet_begin(int terminal, struct quiet *quiet)
-{
-    struct sigaction action = {.sa_handler = on_signal};
-    struct termios now;
-
-    if (tcgetattr(terminal, &quiet->before) != 0) {
-        return QH_EINVAL;
-    }
-    caught = 0;
-    for (size_t i = 0; i < SIGNALS; i++) {
-        (void)sigaction(signals[i], &action, &quiet->actions[i]);
-    }
-    now = quiet->before;
-    now.c_lflag &= ~(tcflag_t)(ECHO | ECHOE | ECHOK | ECHONL);
-    (void)tcsetattr(terminal, TCSAFLUSH, &now);
-    return QH_OK;
-}
-
-/* Restore the terminal, then raise any signal that was caught meanwhile. */
-static void quiet_end(int terminal, const struct quiet *quiet)
-{
-    (void)tcsetattr(terminal, TCSAFLUSH, &quiet->before);
-    for (size_t i = 0; i < SIGNALS; i++) {
-        (void)sigaction(signals[i], &quiet->actions[i], NULL);
-    }
-    if (caught != 0) {
-        (void)raise(caught);
-    }
-}
-
-static void write_text(int terminal, const char *text)
-{
-    ssize_t count = write(terminal, text, strlen(text));
-
-    (void)count; /* typing also works without the prompt */
-}
-
 static QH_RESULT ask_once(int terminal, const struct password_ask *ask, const char *again,
                           struct secret *buffer, size_t *ret_size)
 {
-    struct quiet quiet;
-    enum qh_err err = quiet_begin(terminal, &quiet);
+    const char *const prompt[] = {ask->prompt, again, ": ", NULL};
 
-    if (err != QH_OK) {
-        return err;
-    }
-    write_text(terminal, ask->prompt);
-    write_text(terminal, again);
-    write_text(terminal, ": ");
-    err = read_line(terminal, buffer, ret_size);
-    write_text(terminal, "\n");
-    quiet_end(terminal, &quiet);
-    return err;
+    return terminal_ask_hidden(terminal, prompt, secret_bytes(buffer), BUFFER_SIZE, ret_size);
 }
 
 QH_RESULT password_prompt(int terminal, const struct password_ask *ask,
@@ -241,7 +152,7 @@ QH_RESULT password_get(const struct password_ask *ask, struct secret **ret_passw
     if (ask->file != NULL) {
         return from_file(ask, ret_password, ret_detail);
     }
-    terminal = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
+    terminal = terminal_open();
     if (terminal < 0) {
         (void)snprintf(
             ret_detail, PASSWORD_DETAIL_ROOM,

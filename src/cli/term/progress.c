@@ -1,14 +1,14 @@
 /* Shows a progress line on stderr while the command waits. See progress.h. */
 #include "cli/term/progress.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/os/thread.h"
 
+#define STACK_SIZE (512u << 10)
 #define FRAME_MS 120u
 #define QUICK_MS 500u
 #define STEP_MS 100u        /* on a terminal: no faster than one can read */
@@ -19,9 +19,9 @@ struct progress {
     FILE *file;
     bool terminal;
     uint64_t began_ms, shows_ms;
-    pthread_t thread;
-    pthread_mutex_t lock; /* protects the fields below */
-    pthread_cond_t changed;
+    struct thread thread;
+    struct mutex lock; /* protects the fields below */
+    struct condition changed;
     bool ended, shown;
     char text[PROGRESS_TEXT_ROOM];
     /* These fields belong to the thread that began the progress line. */
@@ -47,18 +47,14 @@ static void draw(struct progress *progress, unsigned frame)
 static void *run(void *data)
 {
     struct progress *progress = data;
-    struct timespec until;
 
-    (void)pthread_mutex_lock(&progress->lock);
+    mutex_lock(&progress->lock);
     for (unsigned frame = 0; !progress->ended; frame++) {
         draw(progress, frame);
-        (void)clock_gettime(CLOCK_REALTIME, &until);
-        until.tv_nsec += (long)FRAME_MS * 1000000;
-        until.tv_sec += until.tv_nsec / 1000000000;
-        until.tv_nsec %= 1000000000;
-        (void)pthread_cond_timedwait(&progress->changed, &progress->lock, &until);
+        (void)condition_wait_until(&progress->changed, &progress->lock,
+                                   clock_monotonic_ms() + FRAME_MS);
     }
-    (void)pthread_mutex_unlock(&progress->lock);
+    mutex_unlock(&progress->lock);
     return NULL;
 }
 
@@ -78,10 +74,10 @@ static struct progress *begin(const struct output *output, bool quick, const cha
     progress->terminal = isatty(fileno(output->err)) == 1;
     progress->began_ms = clock_monotonic_ms();
     progress->shows_ms = progress->began_ms + (quick ? QUICK_MS : 0);
-    (void)pthread_mutex_init(&progress->lock, NULL);
-    (void)pthread_cond_init(&progress->changed, NULL);
+    mutex_init(&progress->lock);
+    condition_init(&progress->changed);
     keep_text(progress, text);
-    if (progress->terminal && pthread_create(&progress->thread, NULL, run, progress) != 0) {
+    if (progress->terminal && thread_start(run, progress, STACK_SIZE, &progress->thread) != QH_OK) {
         progress->terminal = false;
     }
     return progress;
@@ -107,12 +103,12 @@ void progress_set(struct progress *progress, const char *text)
     if (progress == NULL) {
         return;
     }
-    (void)pthread_mutex_lock(&progress->lock);
+    mutex_lock(&progress->lock);
     keep_text(progress, text);
     if (!progress->terminal) {
         (void)fprintf(progress->file, "%s\n", progress->text);
     }
-    (void)pthread_mutex_unlock(&progress->lock);
+    mutex_unlock(&progress->lock);
 }
 
 void progress_end(struct progress *progress)
@@ -121,18 +117,16 @@ void progress_end(struct progress *progress)
         return;
     }
     if (progress->terminal) {
-        (void)pthread_mutex_lock(&progress->lock);
+        mutex_lock(&progress->lock);
         progress->ended = true;
-        (void)pthread_cond_signal(&progress->changed);
-        (void)pthread_mutex_unlock(&progress->lock);
-        (void)pthread_join(progress->thread, NULL);
+        condition_broadcast(&progress->changed);
+        mutex_unlock(&progress->lock);
+        thread_join(&progress->thread);
         if (progress->shown) {
             (void)fputs("\r\033[K", progress->file);
             (void)fflush(progress->file);
         }
     }
-    (void)pthread_cond_destroy(&progress->changed);
-    (void)pthread_mutex_destroy(&progress->lock);
     free(progress);
 }
 

@@ -2,13 +2,12 @@
 #include "cli/term/spool.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/staged.h"
 #include "base/os/file.h"
 
 #define ROOM_FIRST 4096u
@@ -27,28 +26,11 @@ uint64_t spool_size(const struct spool *spool)
     return spool->stored + spool->used;
 }
 
-/* Prefer /var/tmp, because /tmp is often in memory. */
-static const char *folder(void)
-{
-    const char *given = secure_getenv("TMPDIR");
-
-    if (given != NULL && given[0] != '\0') {
-        return given;
-    }
-    return access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
-}
-
 static bool open_file(struct spool *spool)
 {
-    char path[PATH_MAX];
-
-    if (snprintf(path, sizeof path, "%s/quadhsm.XXXXXX", folder()) >= (int)sizeof path) {
-        errno = ENAMETOOLONG;
-        return false;
-    }
-    spool->fd = mkostemp(path, O_CLOEXEC);
+    spool->fd = staged_open_scratch();
     spool->has_file = spool->fd >= 0;
-    return spool->has_file && unlink(path) == 0;
+    return spool->has_file;
 }
 
 static QH_RESULT store(struct spool *spool)
@@ -128,5 +110,6 @@ int spool_fail(const struct output *output, enum qh_err err)
     }
     (void)snprintf(detail, sizeof detail, "%s: set TMPDIR to a writable folder with free space",
                    strerror(errno));
-    return output_fail(output, err, detail, "using a temporary file in %s", folder());
+    return output_fail(output, err, detail, "using a temporary file in %s",
+                       staged_scratch_folder());
 }

@@ -13,9 +13,10 @@
 #include "base/explain.h"
 #include "base/limits.h"
 #include "base/os/file.h"
+#include "base/os/stream.h"
 #include "base/os/system.h"
+#include "base/os/terminal.h"
 #include "base/utf8.h"
-#include "cli/term/stream.h"
 
 static int fail_errno(const struct output *output, const char *verb, const char *name)
 {
@@ -102,7 +103,8 @@ int data_in_read(struct data_in *in, void *base, size_t room, size_t *ret_size)
 
     if (in->to_prompt != NULL) {
         cli_notice(in->to_prompt,
-                   "there is no --in, so the data comes from the terminal; end it with Ctrl-D");
+                   "there is no --in, so the data comes from the terminal; end it with %s",
+                   terminal_end_keys);
         in->to_prompt = NULL;
     }
     if (size > 0) {
@@ -210,16 +212,18 @@ static int check_unread(struct cli *cli, const struct data_in *in, const struct 
 static int open_file(struct data_out *out, const struct stat *old)
 {
     mode_t mask = umask(0077);
+    unsigned mode;
 
     (void)umask(mask);
-    out->mode = old != NULL ? old->st_mode & 0777 : 0666 & ~mask;
-    out->mode &= (out->flags & DATA_PRIVATE) != 0 ? 0600 : 0777;
+    mode = old != NULL ? old->st_mode & 0777 : 0666u & ~(unsigned)mask;
+    mode &= (out->flags & DATA_PRIVATE) != 0 ? 0600 : 0777;
     if (old == NULL ? errno != ENOENT : access(out->path, W_OK) != 0) {
         return fail_errno(&out->cli->output, "writing", out->path);
     }
     out->target = old != NULL ? realpath(out->path, NULL) : strdup(out->path);
-    return out->target != NULL ? outfile_new_begin(&out->file, &out->cli->output, out->target)
-                               : fail_errno(&out->cli->output, "writing", out->path);
+    return out->target != NULL
+               ? outfile_new_begin_as(&out->file, &out->cli->output, out->target, mode)
+               : fail_errno(&out->cli->output, "writing", out->path);
 }
 
 static int refuse_terminal(const struct output *output)
@@ -386,7 +390,6 @@ int data_out_commit(struct data_out *out, json_t *result, const char *field)
     int status = EXIT_DONE;
 
     if (out->target != NULL) {
-        (void)fchmod(out->file.fd, (mode_t)out->mode); /* some file systems have no modes */
         status = outfile_new_replace(&out->file, output);
     } else if (out->terminal) {
         status = is_text(out->held, (size_t)out->size)

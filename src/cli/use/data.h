@@ -50,14 +50,13 @@ int data_in_keep(struct data_in *in, uint64_t size_max, struct use_source *ret_s
 struct data_out {
     struct cli *cli;
     unsigned flags;
-    const char *path;        /* NULL: standard output */
-    char *target;            /* of a regular file: @path without symbolic links */
-    struct outfile_new file; /* if there is a @target */
-    unsigned mode;
-    int fd;        /* of a pipe or a device; otherwise -1 */
-    bool terminal; /* @fd is a terminal */
-    uint8_t *held; /* the result for JSON or a terminal */
-    uint64_t size; /* bytes written */
+    const char *path;   /* NULL: standard output */
+    char *target;       /* of a regular file: @path without symbolic links */
+    struct staged file; /* if there is a @target */
+    int fd;             /* of a pipe or a device; otherwise -1 */
+    bool terminal;      /* @fd is a terminal */
+    uint8_t *held;      /* the result for JSON or a terminal */
+    uint64_t size;      /* bytes written */
 };
 
 /* Open --out. This refuses a file that the command reads, such as @in, which may be NULL. A regular

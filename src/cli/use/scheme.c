@@ -152,11 +152,12 @@ static enum hurdle try_row(const struct scheme_wish *wish, const struct row *row
     if ((wish->pss && !scheme->pss) || (wish->hash != NULL && wish->hash != scheme->hash)) {
         return HURDLE_WISH;
     }
-    if (!key_allows(wish->key, scheme->mechanism.type)) {
+    if (!key_allows(wish->key, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
         return HURDLE_KEY;
     }
     /* A rule that lists the whole mechanism also allows its hashes (crypto/mech/equivalent.h). */
-    if (!rules_allow(wish->rules, whole) && !rules_allow(wish->rules, scheme->mechanism.type)) {
+    if (!rules_allow(wish->rules, whole) &&
+        !rules_allow(wish->rules, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
         return HURDLE_RULES;
     }
     return wish->other_half == NULL || key_allows(wish->other_half, whole) ||

@@ -2,7 +2,7 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "cli/term/stream.h"
+#include "base/os/stream.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
 

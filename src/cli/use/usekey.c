@@ -7,7 +7,7 @@
 
 #include "cli/keyfile/keyfile.h"
 #include "cli/object/template.h"
-#include "cli/term/stream.h"
+#include "base/os/stream.h"
 
 #include "crypto/mech/name.h"
 

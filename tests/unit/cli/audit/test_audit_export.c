@@ -326,7 +326,7 @@ END_TEST
 START_TEST(a_wrong_file_or_key_is_no_damage)
 {
     const struct output output = {.out = stdout, .err = stderr};
-    struct outfile_new file;
+    struct staged file;
 
     ck_assert_int_eq(SERVED_RUN("export", "lines", "--since", "2020-01-01"), EXIT_DONE);
     assert_refused("lines", "it is not an audit trail", false);

@@ -58,7 +58,7 @@ static void teardown(void)
 START_TEST(a_file_appears_when_it_is_whole)
 {
     struct bytes content = {(const uint8_t *)"content", 7};
-    struct outfile_new file;
+    struct staged file;
     struct stat status;
 
     ck_assert_int_eq(outfile_new_begin(&file, &output, path), EXIT_DONE);
@@ -75,7 +75,7 @@ END_TEST
 START_TEST(nothing_is_left_without_a_commit_and_nothing_is_overwritten)
 {
     struct bytes content = {(const uint8_t *)"content", 7};
-    struct outfile_new file;
+    struct staged file;
     struct stat status;
     int fd;
 
@@ -146,7 +146,7 @@ START_TEST(a_file_is_written_once_whatever_the_system_lacks)
     lacks = _i;
     for (unsigned i = 0; i < 2; i++) {
         struct bytes content = {(const uint8_t *)contents[i], strlen(contents[i])};
-        struct outfile_new file;
+        struct staged file;
 
         ck_assert_int_eq(outfile_new_begin(&file, &output, path), EXIT_DONE);
         ck_assert_int_eq(outfile_new_write(&file, &output, content), EXIT_DONE);

@@ -1,7 +1,7 @@
 /* Opens pipes and inherited descriptors that a user names instead of a file, and writes to them.
  * Thread: one. */
-#ifndef QH_CLI_TERM_STREAM_H
-#define QH_CLI_TERM_STREAM_H
+#ifndef QH_BASE_OS_STREAM_H
+#define QH_BASE_OS_STREAM_H
 
 #include <stdbool.h>
 
@@ -28,5 +28,11 @@ bool stream_is_null(int fd);
  * wait for its reader, so that a reader that ends early is also noticed when all bytes fit into
  * the pipe's buffer. Returns 0 or an errno. */
 int stream_copy(int from, int to);
+
+/* Return the errno that a write to @fd would have, as far as it can be known without output. */
+int stream_check_output(int fd);
+/* Open the null device for each standard stream that is closed, so that no file takes its place.
+ * Returns false if that fails. */
+bool stream_fill_standard(void);
 
 #endif

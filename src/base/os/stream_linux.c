@@ -1,5 +1,5 @@
-/* Pipes and inherited descriptors in place of files. */
-#include "cli/term/stream.h"
+/* Pipes and inherited descriptors in place of files, on Linux. */
+#include "base/os/stream.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -17,6 +17,7 @@
 
 #define CHUNK_SIZE 65536u
 #define DRAIN_POLL_MS 5
+#define PRINT_SIZE 4096 /* bytes; more than a command that changes something prints */
 
 static int number_after(const char *path, const char *prefix)
 {
@@ -123,4 +124,35 @@ int stream_copy(int from, int to)
         return errno;
     }
     return S_ISFIFO(status.st_mode) ? drain(to) : 0;
+}
+
+int stream_check_output(int fd)
+{
+    struct pollfd reader = {.fd = fd, .events = POLLOUT};
+    int flags = fcntl(fd, F_GETFL);
+    struct stat status;
+
+    if (flags < 0 || (flags & O_ACCMODE) == O_RDONLY || fstat(fd, &status) != 0) {
+        return EBADF;
+    }
+    if (S_ISREG(status.st_mode)) {
+        bool full = fallocate(fd, FALLOC_FL_KEEP_SIZE, status.st_size, PRINT_SIZE) != 0 &&
+                    (errno == ENOSPC || errno == EDQUOT);
+
+        return full ? errno : 0;
+    }
+    if (S_ISCHR(status.st_mode)) {
+        return isatty(fd) || write(fd, "", 0) == 0 ? 0 : errno;
+    }
+    return poll(&reader, 1, 0) == 1 && (reader.revents & (POLLERR | POLLHUP)) != 0 ? EPIPE : 0;
+}
+
+bool stream_fill_standard(void)
+{
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
+        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) != fd) {
+            return false;
+        }
+    }
+    return true;
 }

@@ -1,0 +1,23 @@
+# quadhsm.exe, with the commands of src/cli/table/groups_client.c.
+all: quadhsm.exe
+PACKAGE += .:quadhsm.exe
+
+objects_in = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/,$(1:=.c))))
+POSIX := $(call objects_in,$(addprefix src/base/os/,$(addsuffix _windows,account posix program staged stream terminal)))
+COMMAND := $(filter-out src/cli/term/typed.o src/cli/checkup/doctor.o src/cli/checkup/needs.o,$(call objects_in, \
+	$(addprefix src/cli/,main checkup/* key/* keyfile/* manual/* object/* term/* use/* \
+		$(addprefix access/,client credentials grant renewal) \
+		$(addprefix core/,ask cli cluster_state control defaults early node_socket outfile parallel pemfile unreached variables) \
+		$(addprefix foreign/,module module_use) $(addprefix login/,kept_none login signer*) \
+		$(addprefix status/,faults fill) $(addprefix table/,groups groups_client guess overview)) \
+	src/health/* src/hsm/formats))
+
+$(COMMAND): PRELUDE = -include base/os/posix_windows.h
+$(COMMAND): | dlfcn.h
+
+dlfcn.h:
+	: >$@
+
+# Linux gives the main thread 8 MiB.
+quadhsm.exe: $(COMMAND) $(POSIX) libqh-client.a
+	$(CC) $(LDFLAGS) -Wl,--stack,8388608 -o $@ $(COMMAND) $(POSIX) $(CLIENT_LIBS)
