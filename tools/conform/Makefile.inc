@@ -31,7 +31,10 @@ tools_conform_qh_conform_SOURCES = \
 	tools/conform/tolerance.c \
 	tools/conform/version32.c \
 	tools/conform/version32.h \
+	tools/conform/worker.h \
+	tools/conform/worker_linux.c \
 	tools/conform/wrap.c
+EXTRA_DIST += tools/conform/worker_windows.c
 tools_conform_qh_conform_LDADD = $(OPENSSL_LIBS)
 
 # The names of attributes, mechanisms and return values come from the PKCS#11 header. The reverse order

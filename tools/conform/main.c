@@ -6,16 +6,11 @@
 #include "tools/conform/conform.h"
 
 #include <errno.h>
-#include <fnmatch.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/random.h>
-#include <sys/resource.h>
-#include <sys/wait.h>
-#include <unistd.h>
+
+#include "tools/conform/worker.h"
 
 #define STEPS_MAX (MECHANISMS_MAX + 256u)
 
@@ -47,7 +42,7 @@ static void add_if_selected(struct step step, bool matched[PATTERNS_MAX])
     bool selected = options.only_count == 0;
 
     for (unsigned i = 0; i < options.only_count; i++) {
-        if (fnmatch(options.only[i], step_name(&step), FNM_CASEFOLD) == 0) {
+        if (worker_matches(options.only[i], step_name(&step))) {
             selected = matched[i] = true;
         }
     }
@@ -149,35 +144,25 @@ static void work(void)
     run_steps();
 }
 
-/* Returns the wait status of the worker. */
-static int run_worker(void)
+static void work_to_end(void)
 {
-    pid_t pid = fork();
-    int status = 0;
-
-    if (pid == 0) {
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-        work();
-        plan->finished = true;
-        exit(EXIT_SUCCESS);
-    }
-    if (pid < 0 || waitpid(pid, &status, 0) != pid) {
-        die("cannot run a worker process: %s", strerror(errno));
-    }
-    return status;
+    work();
+    plan->finished = true;
 }
 
-static void judge_worker(int status)
+static void run_worker(void)
 {
+    const char *crash = NULL;
+    int status = worker_run(work_to_end, &crash);
     char what[100];
 
-    if (WIFSIGNALED(status)) {
-        snprintf(what, sizeof what, "the process crashed (%s)", strsignal(WTERMSIG(status)));
+    if (crash != NULL) {
+        snprintf(what, sizeof what, "the process crashed (%s)", crash);
         report_failure(what);
-    } else if (WEXITSTATUS(status) == EXIT_CANNOT_RUN) {
+    } else if (status == EXIT_CANNOT_RUN) {
         exit(EXIT_CANNOT_RUN);
-    } else if (WEXITSTATUS(status) != (plan->finished ? EXIT_SUCCESS : EXIT_STEP_ABANDONED)) {
-        snprintf(what, sizeof what, "the process exited with status %d", WEXITSTATUS(status));
+    } else if (status != (plan->finished ? EXIT_SUCCESS : EXIT_STEP_ABANDONED)) {
+        snprintf(what, sizeof what, "the process exited with status %d", status);
         report_failure(what);
     }
 }
@@ -186,18 +171,16 @@ int main(int argc, char **argv)
 {
     size_t begun_before;
 
-    setvbuf(stdout, NULL, _IOLBF, 0);
-    /* Some modules crash in some steps, and a core file would contain the PINs. */
-    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+    worker_prepare(&argc, &argv);
     options_read(argc, argv);
     report_init(options.quadhsm, options.verbose);
     plan = shared_memory(sizeof *plan);
-    if (getentropy(&conform.run_id, sizeof conform.run_id) != 0) {
+    if (!worker_random(&conform.run_id, sizeof conform.run_id)) {
         die("cannot get random bytes: %s", strerror(errno));
     }
     do {
         begun_before = plan->begun;
-        judge_worker(run_worker());
+        run_worker();
     } while (!plan->finished && plan->begun > begun_before);
     return options.list && plan->finished ? EXIT_SUCCESS : report_finish();
 }

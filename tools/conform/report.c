@@ -5,7 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
+
+#include "tools/conform/worker.h"
 
 #define TEXT_SIZE 200u
 #define NUMBER_SIZE 24u
@@ -30,16 +31,6 @@ void die(const char *format, ...)
     va_end(list);
     fputc('\n', stderr);
     exit(EXIT_CANNOT_RUN);
-}
-
-void *shared_memory(size_t size)
-{
-    void *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-
-    if (memory == MAP_FAILED) {
-        die("out of memory");
-    }
-    return memory;
 }
 
 void report_init(bool strict, bool verbose)

@@ -16,9 +16,6 @@
 
 /* Prints an error that prevents the run, and exits with EXIT_CANNOT_RUN. */
 _Noreturn void die(const char *format, ...) PRINTF(1);
-/* Returns zeroed memory that this process shares with its later children. */
-void *shared_memory(size_t size);
-
 /* With @strict, an unexpected error code and a missing feature are failures. Without @verbose, a
  * subject prints only its first line of each kind. */
 void report_init(bool strict, bool verbose);
