@@ -62,7 +62,7 @@ static int sign(struct quadhsm_token *token, const char *label, const char *path
     if (status == EXIT_SUCCESS) {
         status = write_file(path, "receipt", receipt, receipt_size);
     }
-    free(receipt);
+    quadhsm_free(receipt);
     return status;
 }
 

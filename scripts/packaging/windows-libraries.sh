@@ -3,7 +3,7 @@
 #
 # The sources are the upstream archives in Debian's source packages, without Debian's patches. A library is
 # built again only if its archive or its function below has changed. All together take four processor minutes.
-# QH_JOBS limits the number of compilers.
+# The archives are fetched again if they are older than a day. QH_JOBS limits the number of compilers.
 set -u
 # shellcheck source=scripts/packaging/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -32,7 +32,8 @@ download() {
         'Created-By: Packages' 'Component: main' 'Origin: Debian' | sort -u >"$state/sources.list"
     [ -s "$state/sources.list" ] || die "APT knows no archive of Debian: run apt-get update on a Debian system"
     apt-get "${options[@]}" update &&
-        (cd "$archives" && apt-get "${options[@]}" source --only-source --tar-only "${libraries[@]}")
+        (cd "$archives" && apt-get "${options[@]}" source --only-source --tar-only "${libraries[@]}") &&
+        touch "$archives/complete"
 }
 
 # The small libraries need none of their build systems.
@@ -104,7 +105,8 @@ build() { # LIBRARY
 
 jobs=${QH_JOBS:-$(nproc)}
 mkdir -p "$prefix"/{include,lib,licenses} || exit 1
-download || die "cannot download the sources of ${libraries[*]}: see above, and run this again"
+[ -n "$(find "$archives/complete" -mtime -1 2>/dev/null)" ] || download ||
+    die "cannot download the sources of ${libraries[*]}: see above, and run this again"
 for library in "${libraries[@]}"; do
     build "$library" || die "cannot build $library in $prefix"
 done

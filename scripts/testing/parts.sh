@@ -76,12 +76,10 @@ row search all,long compute one_by_one build \
     'the search for what one person can do without approvals' 'tests/search/*'
 row debian13 all compute build_debian13 cluster,system \
     'build, unit tests, conformance and drill on Debian 13; needs root'
-row ports all compute one_by_one cluster,portable,arm64 \
+row ports all compute one_by_one cluster,portable,arm64,windows \
     'the ports compile, warnings are errors; a short run of the portable module' \
     'tests/ports/run-compile-*' tests/ports/run-conda.sh
-row windows long compute one_by_one cluster,windows,wine \
-    'the client for Windows under Wine: conformance, failover, the command, Java' 'tests/ports/run-windows-*'
-row lint all compute one_by_one lint \
+row lint all compute one_by_one lint,windows \
     'clang-tidy, shellcheck and mypy' tests/checks/lint.sh
 
 row replay default,all,long sanitize quick_tests build \
@@ -95,6 +93,8 @@ row debian13 all foreign test_debian13 cluster,system ''
 row ports all foreign one_by_one cluster,portable '' tests/ports/run-{portable,signers}.sh
 row portable long foreign one_by_one cluster,portable,arm64,emulator \
     'the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' tests/ports/run-{rpm,arm64}.sh
+row windows long foreign one_by_one cluster,windows,wine \
+    'the client for Windows under Wine: conformance, failover, the command, Java' 'tests/ports/run-windows-*'
 row tsan all threads thread_tests unit ''
 
 row debian13 all alone drill_debian13 cluster,system ''

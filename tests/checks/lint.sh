@@ -26,13 +26,28 @@ for check in branch-clone easily-swappable-parameters implicit-widening-of-multi
     checks=$checks,-bugprone-$check
 done
 
-tidy() {
-    # shellcheck disable=SC2016,SC2046 # the inner shell expands the files; the flags are words
-    find src raft-glue tests tools doc/examples -name '*.c' | LC_ALL=C sort |
-        xargs -n 24 -P "$(nproc)" sh -c 'checks=$1 flags=$2; shift 2; exec clang-tidy --quiet "--checks=$checks" "$@" -- $flags' \
-            sh "$checks" "-std=gnu11 -D_GNU_SOURCE -DHAVE_CONFIG_H -I$top_builddir -I. -Isrc -Isrc/client \
-            -mavx512f -mavx512bw -mavx512dq -mavx512vl -mavx512ifma -DRSA8_BITS=2048 $(pkg-config --cflags nss libmicrohttpd)" 2>/dev/null |
+# The files that compile only for Windows.
+windows='_windows\.c$|/win32[a-z_]*\.c$|^src/ksp/|^tests/ports/windows/'
+
+tidy_files() { # FLAGS; the names come from standard input
+    # shellcheck disable=SC2016 # the inner shell expands the files and the flags
+    xargs -r -n 24 -P "$(nproc)" sh -c 'checks=$1 flags=$2; shift 2; exec clang-tidy --quiet "--checks=$checks" "$@" -- $flags' \
+        sh "$checks" "-std=gnu11 -D_GNU_SOURCE -DHAVE_CONFIG_H -I$top_builddir -I. -Isrc -Isrc/client $1" 2>/dev/null |
         grep -E ': (warning|error): ' | LC_ALL=C sort -u
+}
+
+tidy() {
+    find src raft-glue tests tools doc/examples -name '*.c' | LC_ALL=C sort >"$work/c"
+    grep -vE "$windows" "$work/c" |
+        tidy_files "-mavx512f -mavx512bw -mavx512dq -mavx512vl -mavx512ifma -DRSA8_BITS=2048 $(pkg-config --cflags nss libmicrohttpd)"
+    if [ ! -d /usr/x86_64-w64-mingw32/include ]; then
+        echo "mingw-w64 is not installed: the files for Windows were not read" >&2
+        return
+    fi
+    # The headers of the libraries are this machine's.
+    grep -E "$windows" "$work/c" |
+        tidy_files "--target=x86_64-w64-mingw32 $(sed -n '/^DEFINES/,/[^\\]$/p' packaging/windows/Makefile | grep -o -e '-D[^ ]*') \
+            -include base/os/libc_windows.h $(pkg-config --cflags nss) -idirafter /usr/include -idirafter /usr/include/$(gcc -print-multiarch)"
 }
 
 # What a script learns from a file that it sources: the names of its variables, and the files that it sources in turn.

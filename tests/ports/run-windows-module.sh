@@ -11,4 +11,5 @@ with_network() {
 start_wine
 start_nodes
 check_failover "$wine" "$objects/qh-signers.exe" "$objects/quadhsm-pkcs11.dll"
+check_conformance "$wine" "$objects/qh-conform.exe" "$objects/quadhsm-pkcs11.dll"
 finish

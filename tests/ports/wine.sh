@@ -21,6 +21,10 @@ windows_build() { # TARGET...
     "$windows/../../../scripts/packaging/windows-build.sh" "$@"
 }
 
+windows_package() {
+    QH_PACKAGE_OUTPUT=$windows/package "$windows/../../../scripts/package" --windows
+}
+
 if [ -z "${QH_OWN_NETWORK:-}" ]; then
     for program in "$wine" x86_64-w64-mingw32-gcc-win32; do
         command -v "$program" >/dev/null || { echo "skipped: $program is not installed" && exit 77; }
@@ -34,6 +38,7 @@ fi
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 # Wine reads names and arguments in the character set of the locale.
 export LC_ALL=C.UTF-8
+umask 022 # a file that inherits its access control list is then not private
 
 wine() { # PROGRAM [ARGUMENT...]
     "$wine" "$@"
@@ -55,4 +60,20 @@ start_wine() {
     run process_soon wineserver "$wineserver" --kill=0
     # The services that Wine starts keep this output open.
     wine wineboot.exe >"$work/wineboot.log" 2>&1 </dev/null || give_up "Wine does not start"
+}
+
+windows_path() { # PATH
+    printf 'Z:%s\n' "${1//\//\\}"
+}
+
+# Unpack what windows_package has made into C:\Program Files\Quadhsm, which is $installed.
+windows_install() {
+    installed="$WINEPREFIX/drive_c/Program Files/Quadhsm"
+    rm -rf "$installed" "$WINEPREFIX/drive_c/ProgramData/Quadhsm"
+    run unzip "$windows"/package/*.zip -d "$installed"
+}
+
+# Wine stores an access control list as a mode, in which the group has the owner's rights.
+is_private() { # FILE
+    stat -c %a "$1" | grep '0$'
 }
