@@ -18,7 +18,6 @@ start_nodes
 check "the command signs" "${emulated[@]}" "$client/bin/quadhsm" key sign signers --partition "$partition" \
     --pin-file "$PIN_FILE" --in README.md --out "$work/signature"
 check "OpenSSL verifies its signature" openssl dgst -sha256 -verify "$work/signers.pem" -signature "$work/signature" README.md
-# Red Hat 8 has pages of 64 KiB on ARM64.
-check_failover "${emulated[@]}" -p 65536 "$work/qh-signers" "$module"
+check_failover "${emulated[@]}" "$work/qh-signers" "$module"
 check_conformance "${emulated[@]}" "$work/qh-conform" "$module"
 finish
