@@ -59,6 +59,7 @@ include src/hsm/Makefile.inc
 include src/health/Makefile.inc
 include src/client/Makefile.inc
 include src/pkcs11/Makefile.inc
+include src/ksp/Makefile.inc
 include src/cli/Makefile.inc
 include tools/conform/Makefile.inc
 include tests/lib/Makefile.inc

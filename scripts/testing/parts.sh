@@ -94,7 +94,7 @@ row ports all foreign one_by_one cluster,portable '' tests/ports/run-{portable,s
 row portable long foreign one_by_one cluster,portable,arm64,emulator \
     'the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' tests/ports/run-{rpm,arm64}.sh
 row windows long foreign one_by_one cluster,windows,wine \
-    'the client for Windows under Wine: conformance, failover, the command, Java' 'tests/ports/run-windows-*'
+    'the client for Windows under Wine: conformance, failover, the command, Java, the provider' 'tests/ports/run-windows-*'
 row tsan all threads thread_tests unit ''
 
 row debian13 all alone drill_debian13 cluster,system ''

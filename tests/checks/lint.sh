@@ -27,7 +27,7 @@ for check in branch-clone easily-swappable-parameters implicit-widening-of-multi
 done
 
 # The files that compile only for Windows.
-windows='_windows\.c$|/win32[a-z_]*\.c$|^src/ksp/|^tests/ports/windows/'
+windows='_windows\.c$|/win32[a-z_]*\.c$|^tests/ports/windows/'
 
 tidy_files() { # FLAGS; the names come from standard input
     # shellcheck disable=SC2016 # the inner shell expands the files and the flags

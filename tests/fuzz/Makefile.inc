@@ -93,3 +93,6 @@ tests_fuzz_fuzz_use_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 FUZZ_TESTS += tests/fuzz/fuzz_layout
 tests_fuzz_fuzz_layout_SOURCES = tests/fuzz/fuzz_layout.c
 tests_fuzz_fuzz_layout_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
+FUZZ_TESTS += tests/fuzz/fuzz_ksp
+tests_fuzz_fuzz_ksp_SOURCES = tests/fuzz/fuzz_ksp.c
+tests_fuzz_fuzz_ksp_LDADD = $(FUZZ_DRIVER) libqh-ksp.la $(CLIENT_LIBS)

@@ -19,11 +19,13 @@ tests_ports_qh_signers_SOURCES = tests/ports/signers.c tests/ports/loader.h test
 # The client for Windows. packaging/windows/tests.mk builds the programs.
 WINDOWS_SCENARIOS = \
 	tests/ports/run-compile-windows.sh \
+	tests/ports/run-windows-dotnet.sh \
 	tests/ports/run-windows-host.sh \
 	tests/ports/run-windows-java.sh \
+	tests/ports/run-windows-ksp.sh \
 	tests/ports/run-windows-module.sh \
 	tests/ports/run-windows-package.sh
 dist_check_SCRIPTS += $(WINDOWS_SCENARIOS)
 TESTS += $(WINDOWS_SCENARIOS)
-EXTRA_DIST += tests/ports/wine.sh tests/ports/loader_windows.c \
+EXTRA_DIST += tests/ports/wine.sh tests/ports/ksp tests/ports/loader_windows.c \
 	tests/ports/windows/host.c tests/ports/windows/plugin.c tests/ports/windows/system.c tests/ports/windows/typist.py

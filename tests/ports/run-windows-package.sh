@@ -68,6 +68,7 @@ for file in "$installed"/*.{dll,exe}; do
 done
 check "the module exports what it does on Linux" exports_as_on_linux "$installed/quadhsm-pkcs11.dll" "$MODULE"
 check "so does the library" exports_as_on_linux "$installed/quadhsm.dll" "$bin/.libs/libquadhsm.so"
+check "the file has the key storage provider, its command and its check" ls "$installed"/{quadhsm-ksp.{dll,exe},check-ksp.ps1}
 check "the package names its OpenSSL" grep '^openssl 3\.' "$installed/VERSIONS.txt"
 
 # ---- a new client

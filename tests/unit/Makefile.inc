@@ -429,6 +429,22 @@ tests_unit_pkcs11_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=clock_monotonic_ms \
 	-Wl,--wrap=quadhsm_object_free
 
+UNIT_TESTS += tests/unit/ksp/unit
+tests_unit_ksp_unit_SOURCES = \
+	tests/unit/ksp/test_blob.c \
+	tests/unit/ksp/test_connection.c \
+	tests/unit/ksp/test_keypair.c \
+	tests/unit/ksp/test_opened.c \
+	tests/unit/ksp/test_padding.c \
+	tests/unit/ksp/test_pin_record.c \
+	tests/unit/ksp/test_utf16.c \
+	tests/unit/fixture/ksp_fixture.c \
+	$(POCKET)
+tests_unit_ksp_unit_LDADD = libqh-ksp.la $(CLIENT_TEST_LIBS)
+tests_unit_ksp_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=quadhsm_find \
+	-Wl,--wrap=quadhsm_login
+
 UNIT_TESTS += tests/unit/store/unit
 tests_unit_store_unit_SOURCES = \
 	tests/unit/store/test_record.c \
