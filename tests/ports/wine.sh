@@ -58,8 +58,8 @@ start_wine() {
     process_start wineserver "$wineserver" --foreground --persistent
     at_end stop_wine
     run process_soon wineserver "$wineserver" --kill=0
-    # The services that Wine starts keep this output open.
-    wine wineboot.exe >"$work/wineboot.log" 2>&1 </dev/null || give_up "Wine does not start"
+    # The services that Wine starts keep this output open. They must not get the lock, because they can outlive the server.
+    "$wine" wineboot.exe >"$work/wineboot.log" 2>&1 </dev/null {wine_lock}>&- || give_up "Wine does not start"
 }
 
 windows_path() { # PATH
