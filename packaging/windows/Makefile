@@ -31,11 +31,12 @@ DEFINES = -D_WIN32_WINNT=0x0A00 -DNTDDI_VERSION=0x0A000003 -DWIN32_LEAN_AND_MEAN
 	-D_POSIX_THREAD_SAFE_FUNCTIONS -D_FILE_OFFSET_BITS=64 -D__USE_MINGW_ANSI_STDIO -DSODIUM_STATIC -DYAML_DECLARE_STATIC
 INCLUDES := -I$(top)/src -I$(top) -isystem . -isystem $(LIBRARIES)/include \
 	$(patsubst -I%,-isystem %,$(shell pkg-config --cflags-only-I nss))
-PRELUDE = -include base/os/libc_windows.h
+PRELUDE = -include base/os/windows/libc_windows.h
 LDFLAGS = -static -Wl,--dynamicbase,--high-entropy-va,--nxcompat,--no-insert-timestamp
 
 # The objects of a list of C files in a Makefile.inc, with the files for Windows in place of those for Linux.
-listed = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/,$(subst _linux.c,_windows.c, \
+listed = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/, \
+	$(patsubst src/base/os/%_linux.c,src/base/os/windows/%_windows.c, \
 	$(filter %.c,$(shell sed -n '/^$(2)_SOURCES/,/[^\\]$$/p' $(top)/$(1)/Makefile.inc))))))
 
 # ---- generated files ----
@@ -70,7 +71,7 @@ proto/%.o: proto/%.c | $(GENERATED)
 # ---- the library and the module ----
 
 CLIENT := $(filter-out src/base/log.o,$(call listed,src/base,libqh_base_la)) \
-	src/base/os/libc_windows.o src/base/os/win32.o src/base/os/win32_access.o \
+	src/base/os/windows/libc_windows.o src/base/os/windows/win32.o src/base/os/windows/win32_access.o \
 	$(filter-out src/config/deploy_%,$(call listed,src/config,libqh_config_la)) $(call listed,src/crypto,libqh_crypto_la) \
 	$(call listed,src/wire,libqh_wire_la) $(call listed,src/client,libqh_client_la) $(PROTOCOLS:=.o)
 MODULE := $(call listed,src/pkcs11,libqh_pkcs11_la)

@@ -3,7 +3,7 @@ all: quadhsm.exe
 PACKAGE += .:quadhsm.exe
 
 objects_in = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/,$(1:=.c))))
-POSIX := $(call objects_in,$(addprefix src/base/os/,$(addsuffix _windows,account posix program staged stream terminal)))
+POSIX := $(call objects_in,$(addprefix src/base/os/windows/,$(addsuffix _windows,account posix program staged stream terminal)))
 COMMAND := $(filter-out src/cli/term/typed.o src/cli/checkup/doctor.o src/cli/checkup/needs.o,$(call objects_in, \
 	$(addprefix src/cli/,main checkup/* key/* keyfile/* manual/* object/* term/* use/* \
 		$(addprefix access/,client credentials grant renewal) \
@@ -12,7 +12,7 @@ COMMAND := $(filter-out src/cli/term/typed.o src/cli/checkup/doctor.o src/cli/ch
 		$(addprefix status/,faults fill) $(addprefix table/,groups groups_client guess overview)) \
 	src/health/* src/hsm/formats))
 
-$(COMMAND): PRELUDE = -include base/os/posix_windows.h
+$(COMMAND): PRELUDE = -include base/os/windows/posix_windows.h
 $(COMMAND): | dlfcn.h
 
 dlfcn.h:

@@ -20,8 +20,8 @@ quadhsm-ksp.exe: src/ksp/command/main_windows.o src/ksp/command/registration_win
 # The stand-in has a folder of its own, or the programs beside it would load it.
 tests: qh-ksp.exe stand-in/ncrypt.dll
 
-qh-ksp.exe: $(patsubst %,tests/ports/ksp/%_windows.o,harness objects operations failover) src/base/os/libc_windows.o
+qh-ksp.exe: $(patsubst %,tests/ports/ksp/%_windows.o,harness objects operations failover) src/base/os/windows/libc_windows.o
 	$(CC) $(LDFLAGS) -o $@ $^ -lbcrypt -ladvapi32
 
-stand-in/ncrypt.dll: tests/ports/ksp/ncrypt_windows.o src/base/os/libc_windows.o
+stand-in/ncrypt.dll: tests/ports/ksp/ncrypt_windows.o src/base/os/windows/libc_windows.o
 	mkdir -p $(@D) && $(CC) -shared $(LDFLAGS) -o $@ $^

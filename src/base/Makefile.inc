@@ -46,30 +46,30 @@ libqh_base_la_LIBADD = $(SODIUM_LIBS)
 
 # packaging/windows/Makefile builds these.
 EXTRA_DIST += \
-	src/base/os/account_windows.c \
-	src/base/os/clock_windows.c \
-	src/base/os/descriptor_windows.c \
-	src/base/os/file_windows.c \
-	src/base/os/fork_windows.c \
-	src/base/os/guest_log_windows.c \
-	src/base/os/libc_windows.c \
-	src/base/os/libc_windows.h \
-	src/base/os/memory_windows.c \
-	src/base/os/pipe_windows.c \
-	src/base/os/posix_windows.c \
-	src/base/os/posix_windows.h \
-	src/base/os/program_windows.c \
-	src/base/os/socket_windows.c \
-	src/base/os/staged_windows.c \
-	src/base/os/stream_windows.c \
-	src/base/os/system_windows.c \
-	src/base/os/tcp_windows.c \
-	src/base/os/terminal_windows.c \
-	src/base/os/thread_windows.c \
-	src/base/os/wakeup_windows.c \
-	src/base/os/win32.c \
-	src/base/os/win32.h \
-	src/base/os/win32_access.c
+	src/base/os/windows/account_windows.c \
+	src/base/os/windows/clock_windows.c \
+	src/base/os/windows/descriptor_windows.c \
+	src/base/os/windows/file_windows.c \
+	src/base/os/windows/fork_windows.c \
+	src/base/os/windows/guest_log_windows.c \
+	src/base/os/windows/libc_windows.c \
+	src/base/os/windows/libc_windows.h \
+	src/base/os/windows/memory_windows.c \
+	src/base/os/windows/pipe_windows.c \
+	src/base/os/windows/posix_windows.c \
+	src/base/os/windows/posix_windows.h \
+	src/base/os/windows/program_windows.c \
+	src/base/os/windows/socket_windows.c \
+	src/base/os/windows/staged_windows.c \
+	src/base/os/windows/stream_windows.c \
+	src/base/os/windows/system_windows.c \
+	src/base/os/windows/tcp_windows.c \
+	src/base/os/windows/terminal_windows.c \
+	src/base/os/windows/thread_windows.c \
+	src/base/os/windows/wakeup_windows.c \
+	src/base/os/windows/win32.c \
+	src/base/os/windows/win32.h \
+	src/base/os/windows/win32_access.c
 
 # Only programs link this. The client library and the PKCS#11 module never start a process.
 noinst_LTLIBRARIES += libqh-process.la

@@ -3,7 +3,7 @@
  * machine could decrypt it, so only the list protects it here. */
 #include "ksp/pin_file.h"
 
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #include <sddl.h>
 #include <wincrypt.h>

@@ -47,7 +47,7 @@ tidy() {
     # The headers of the libraries are this machine's.
     grep -E "$windows" "$work/c" |
         tidy_files "--target=x86_64-w64-mingw32 $(sed -n '/^DEFINES/,/[^\\]$/p' packaging/windows/Makefile | grep -o -e '-D[^ ]*') \
-            -include base/os/libc_windows.h $(pkg-config --cflags nss) -idirafter /usr/include -idirafter /usr/include/$(gcc -print-multiarch)"
+            -include base/os/windows/libc_windows.h $(pkg-config --cflags nss) -idirafter /usr/include -idirafter /usr/include/$(gcc -print-multiarch)"
 }
 
 # What a script learns from a file that it sources: the names of its variables, and the files that it sources in turn.

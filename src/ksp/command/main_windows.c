@@ -1,5 +1,5 @@
 /* quadhsm-ksp.exe, which registers the key storage provider and stores its PIN. */
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #include <sodium.h>
 

@@ -16,7 +16,7 @@
 #include "base/os/tcp.h"
 #include "base/os/thread.h"
 #include "base/os/wakeup.h"
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 #include "base/secret.h"
 #include "base/shield.h"
 

@@ -4,7 +4,7 @@
 #include <io.h>
 
 #include "base/os/file.h"
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #define TYPED_LENGTH_MAX 1024u /* UTF-16 units of a line that are kept */
 

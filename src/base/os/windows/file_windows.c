@@ -6,7 +6,7 @@
 #include <io.h>
 
 #include "base/explain.h"
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #define TRANSFER_SIZE_MAX (1u << 30) /* in one system call */
 

@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <io.h>
 
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #include <shellapi.h>
 

@@ -1,10 +1,10 @@
 /* Some calls of POSIX on Win32. */
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #include <stdatomic.h>
 
 #include "base/assert.h"
-#include "base/os/posix_windows.h"
+#include "base/os/windows/posix_windows.h"
 
 /* ---- the status ---- */
 

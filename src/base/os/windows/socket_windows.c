@@ -12,7 +12,7 @@
 
 #include "base/assert.h"
 #include "base/os/thread.h"
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #define ZONE_LENGTH_MAX 15u /* as on Linux, because the cluster passes addresses on */
 #define OPTION_MAXRT 5      /* TCP_MAXRT, which the headers of mingw-w64 lack */

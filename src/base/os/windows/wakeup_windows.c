@@ -4,7 +4,7 @@
 
 #include <winsock2.h>
 
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 int wakeup_new(void)
 {

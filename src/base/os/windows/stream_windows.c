@@ -2,7 +2,7 @@
  */
 #include "base/os/stream.h"
 
-#include "base/os/posix_windows.h"
+#include "base/os/windows/posix_windows.h"
 
 int stream_descriptor(const char *path, int dash)
 {

@@ -3,7 +3,7 @@
 
 #include "base/os/file.h"
 #include "base/os/thread.h"
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #define CONFIG_PATH "\\Quadhsm\\client.yaml"
 #define VARIABLE_ROOM 32768u /* Windows' limit, in UTF-16 units */

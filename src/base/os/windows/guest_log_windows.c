@@ -4,7 +4,7 @@
 
 #include "base/escape.h"
 #include "base/os/file.h"
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #define PROGRAM_LENGTH_MAX 32u
 #define OUTPUT_ROOM (GUEST_LOG_LENGTH_MAX + PROGRAM_LENGTH_MAX + 64u)

@@ -1,5 +1,5 @@
 /* What the C library of Windows lacks, and the run-time support of the stack protector. */
-#include "base/os/libc_windows.h"
+#include "base/os/windows/libc_windows.h"
 
 #include <stdint.h>
 #include <windows.h>

@@ -8,7 +8,7 @@
 
 #include "base/os/file.h"
 #include "base/os/system.h"
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 static bool mark_for_deletion(int fd, bool marked)
 {

@@ -1,7 +1,7 @@
 /* Accounts and access control lists of Windows, in the words of icacls. */
 #include "base/os/account.h"
 
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 const char *account_name(char ret_name[ACCOUNT_NAME_ROOM])
 {

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/os/libc_windows.h"
+#include "base/os/windows/libc_windows.h"
 
 /* No program inherits a descriptor, and a console is nobody's controlling terminal. */
 #define O_CLOEXEC 0

@@ -2,7 +2,7 @@
 #include "base/os/pipe.h"
 
 #include "base/os/file.h"
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 QH_RESULT pipe_read(const char *path, struct pipe_patience patience, void *base, size_t room,
                     size_t *ret_size)

@@ -1,5 +1,5 @@
 /* The access control lists of Windows, in place of modes. Declared in win32.h. */
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #include <aclapi.h>
 #include <sddl.h>

@@ -1,5 +1,5 @@
 /* Errors, paths and handles of Windows. win32_access.c has the access control lists. */
-#include "base/os/win32.h"
+#include "base/os/windows/win32.h"
 
 #include <fcntl.h>
 #include <io.h>
