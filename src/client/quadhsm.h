@@ -98,8 +98,7 @@ enum quadhsm_error {
     QUADHSM_EUNRECORDED = 64 /* the required audit record of the use cannot be written */
 };
 
-/* The meaning of @error in English, without a full stop.
- * Owns: the string is static. */
+/* The meaning of @error in English, without a full stop, as a static string. */
 QUADHSM_API const char *quadhsm_error_message(int error);
 /* Details of this thread's last failed call, such as the file and line of a wrong configuration, or
  * the nodes that were tried. Never NULL; "" if there are none.
@@ -123,8 +122,7 @@ QUADHSM_API void quadhsm_close(struct quadhsm *handle);
  *
  *   QUADHSM_LOCAL          the state of the node that answers, which may be behind
  *   QUADHSM_SESSION        never older than what this handle has seen from any node; the default
- *   QUADHSM_LINEARIZABLE   everything that was acknowledged before the call; needs a majority
- */
+ *   QUADHSM_LINEARIZABLE   everything that was acknowledged before the call; needs a majority */
 enum quadhsm_level { QUADHSM_LOCAL = 0, QUADHSM_SESSION = 1, QUADHSM_LINEARIZABLE = 2 };
 QUADHSM_API void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level level);
 /* The time limit of each call, 100 to 600,000 ms. The default is timeout_ms of the configuration,
@@ -172,8 +170,7 @@ struct quadhsm_endpoint {
 QUADHSM_API int quadhsm_endpoints(struct quadhsm *handle, bool measure,
                                   struct quadhsm_endpoint **ret_list, size_t *ret_count);
 
-/* Release a list of nodes or partitions, or a receipt. NULL is allowed. On Linux free() does the
- * same. On Windows it must not be used, because each C library there has a heap of its own. */
+/* Release a list or a receipt; NULL is allowed. free() does the same on Linux, not on Windows. */
 QUADHSM_API void quadhsm_free(void *block);
 
 /* The highest revision of the cluster's data that any node has reported to this handle. It includes
@@ -208,9 +205,8 @@ struct quadhsm_token;
  * Owns: release *ret_token with quadhsm_token_close(). */
 QUADHSM_API int quadhsm_token_open(struct quadhsm *handle, const uint8_t *partition_id,
                                    struct quadhsm_token **ret_token);
-/* Open a partition by its name. This asks the cluster for the id.
- * Errors: ENOTFOUND (this client may use no partition of this name).
- * Owns: as above. */
+/* Like quadhsm_token_open(), but ask the cluster for the id of the partition @name.
+ * Errors: also ENOTFOUND (this client may use no partition of this name). */
 QUADHSM_API int quadhsm_token_open_name(struct quadhsm *handle, const char *name,
                                         struct quadhsm_token **ret_token);
 /* NULL is allowed. */

@@ -583,8 +583,8 @@ static void grow(unsigned count)
 START_TEST(the_largest_cluster_fits_a_screen_while_half_of_it_is_down)
 {
     static const char *const parts[] = {
-        "degraded: 4 of 5 voters, delta unreachable, 30 replicas do not answer, hsm-10 cut off, "
-        "can lose 1 more; 28 of 59 replicas ready\n",
+        ("degraded: 4 of 5 voters, delta unreachable, 30 replicas do not answer, hsm-10 cut off, "
+         "can lose 1 more; 28 of 59 replicas ready\n"),
         "\nversions: 0.2.0 on 58 nodes, 0.1.0 on hsm-08\n",
         "\nthe leader prefers east, west; repair replaces a voter after 10m\n",
         "hsm-37 and 13 more): for each, start quadhsmd there",

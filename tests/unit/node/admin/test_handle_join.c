@@ -425,7 +425,7 @@ static enum qh_err introduce(const char *name)
 START_TEST(a_leader_that_was_removed_or_has_another_generation_is_not_admitted)
 {
     struct record_key key = record_key_removed(RAFT_ID);
-    Qhrec__RemovedNode removed = QHREC__REMOVED_NODE__INIT;
+    Qhrec__RemovedNode removed;
     Quadhsm__Request *message = introducing(announce_message("eu-1", "10.0.0.8", false));
 
     message->announce->proof.data[0] ^= 1;
@@ -434,6 +434,7 @@ START_TEST(a_leader_that_was_removed_or_has_another_generation_is_not_admitted)
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
     ck_assert_int_eq(introduce("eu-1"), QH_EGENERATION);
     ck_assert_int_eq(introduce("eu-2"), QH_EPERM);
+    qhrec__removed_node__init(&removed);
     removed.raft_id = RAFT_ID;
     removed.name = (char[]){"eu-1"};
     fixture_put(&key, &removed.base);

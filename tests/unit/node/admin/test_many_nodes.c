@@ -10,6 +10,22 @@
 #define NEXT_FORMAT (FORMAT_CURRENT + 1)
 
 /* A node's client port is its id. All nodes read the next format version. */
+static void put_node(struct replica_peer_status *peer, uint64_t generation)
+{
+    struct record_key key = record_key_node(peer->id);
+    Qhrec__Node node;
+
+    qhrec__node__init(&node);
+    node.raft_id = peer->id;
+    node.peer_port = node.client_port = (uint32_t)peer->id;
+    node.name = node.region = node.peer_host = node.client_host = peer->name;
+    node.replica = peer->standby;
+    node.format = NEXT_FORMAT;
+    node.abilities = formats_job_abilities();
+    node.generation = generation;
+    fixture_put(&key, &node.base);
+}
+
 static void setup(void)
 {
     fixture_setup();
@@ -17,19 +33,11 @@ static void setup(void)
     fixture.status = (struct replica_status){.id = 1, .leading = true, .ready = true};
     for (unsigned id = 1; id <= NODES_MAX; id++) {
         struct replica_peer_status *peer = &fixture.status.peers[fixture.status.peer_count++];
-        struct record_key key = record_key_node(id);
-        Qhrec__Node node;
 
         *peer = (struct replica_peer_status){
             .id = id, .voter = id == 1, .standby = id > 1, .format = NEXT_FORMAT};
         (void)snprintf(peer->name, sizeof peer->name, "n%u", id);
-        qhrec__node__init(&node);
-        node.raft_id = node.peer_port = node.client_port = id;
-        node.name = node.region = node.peer_host = node.client_host = peer->name;
-        node.replica = peer->standby;
-        node.format = NEXT_FORMAT;
-        node.abilities = formats_job_abilities();
-        fixture_put(&key, &node.base);
+        put_node(peer, 0);
     }
 }
 
@@ -96,7 +104,8 @@ START_TEST(a_round_of_questions_begins_with_the_unlocked_node_and_varies)
 }
 END_TEST
 
-/* All records are of an earlier generation, like that of a survivor or of a restored node. */
+/* The voter's record is of an earlier generation, like that of a survivor or of a restored node.
+ * So are those of _i replicas, which are standbys all the same. */
 START_TEST(an_export_needs_every_replica_except_those_that_are_left_out)
 {
     static const uint8_t signature[64];
@@ -109,11 +118,13 @@ START_TEST(an_export_needs_every_replica_except_those_that_are_left_out)
     quadhsm__audit_block__init(page.end);
     page.end->signature = wire_bytes((struct bytes){signature, sizeof signature});
     fixture.node.generation = fixture.status.generation = 2;
-    fixture.status.peer_count -= (unsigned)_i;
+    for (unsigned i = 1; i < NODES_MAX - (unsigned)_i; i++) {
+        put_node(&fixture.status.peers[i], 2);
+    }
     view_enter();
     ck_assert_int_eq(audit_members_add(&request), QH_OK);
     view_leave();
-    ck_assert_uint_eq(page.end->n_members, fixture.status.peer_count);
+    ck_assert_uint_eq(page.end->n_members, NODES_MAX - (unsigned)_i);
     wire_message_free(&page.end->base);
 }
 END_TEST
