@@ -35,9 +35,9 @@ PRELUDE = -include base/os/windows/libc_windows.h
 LDFLAGS = -static -Wl,--dynamicbase,--high-entropy-va,--nxcompat,--no-insert-timestamp
 
 # The objects of a list of C files in a Makefile.inc, with the files for Windows in place of those for Linux.
-listed = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/, \
+listed = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/,$(subst _linux.c,_windows.c, \
 	$(patsubst src/base/os/%_linux.c,src/base/os/windows/%_windows.c, \
-	$(filter %.c,$(shell sed -n '/^$(2)_SOURCES/,/[^\\]$$/p' $(top)/$(1)/Makefile.inc))))))
+	$(filter %.c,$(shell sed -n '/^$(2)_SOURCES/,/[^\\]$$/p' $(top)/$(1)/Makefile.inc)))))))
 
 # ---- generated files ----
 
