@@ -150,6 +150,8 @@ hosts:
 END
 follower=beta
 node_leads alpha || follower=alpha
-check "quadhsm-chaos moves the leadership with a key" "$bin/quadhsm-chaos" fault "$work/plan.yaml" transfer "$follower"
+# The leader refuses until it has heard that the restarted node is unlocked.
+check "quadhsm-chaos moves the leadership with a key" \
+    soon "$bin/quadhsm-chaos" fault "$work/plan.yaml" transfer "$follower"
 check "the other node leads" soon node_leads "$follower"
 finish

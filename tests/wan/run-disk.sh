@@ -44,8 +44,10 @@ run app_start
 run wan_watch
 run soon wan_lead alpha
 
-# This pattern also covers the node's log.
+# The pattern also covers the node's log. A new leader still logs and applies entries, which would block its control
+# thread, as in the second part. So the buffered writes hang only when the node has noticed the stall.
 disk_stall alpha
+check "the leader logs that its disk stalls" soon logged alpha "error disk stalled: .* dir=$work/alpha;"
 disk_block alpha "$work/alpha"
 check "a key is made while the leader's disk hangs" make_key first
 check "another node leads" soon node_leads beta
@@ -55,8 +57,7 @@ check "the status names its disk" soon prints 'disk of alpha' "$quadhsm" cluster
 check "it sends changes away" soon refuses_changes
 check_refused "it is not chosen for a transfer" 1 'its disk has stalled' officer cluster transfer alpha
 disk_mend alpha
-check "it has logged the stall" soon logged alpha "error disk stalled: .* dir=$work/alpha;"
-check "and its end" soon logged alpha "info disk recovered: .* dir=$work/alpha$"
+check "it logs the end of the stall" soon logged alpha "info disk recovered: .* dir=$work/alpha$"
 check "it did not blame the other nodes" wan_unless_paused 1000 not logged alpha 'alone:'
 check "it returns by itself" soon wan_lead alpha
 
