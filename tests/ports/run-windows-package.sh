@@ -76,7 +76,8 @@ check "the package names its OpenSSL" grep '^openssl 3\.' "$installed/VERSIONS.t
 unset QUADHSM_CONFIG
 check_refused "without a configuration the command names both places" 1 \
     'AppData.*Quadhsm.client.yaml nor C:.ProgramData.Quadhsm.client.yaml' exe client check
-check "it requests a certificate" exe client request win --dir "$there\\new\\client\\" --out "$there\\win.csr"
+check "it requests a certificate, and tells of partitions" prints 'add --partition' \
+    exe client request win --dir "$there\\new\\client\\" --out "$there\\win.csr"
 client=$folder/new/client
 check "the key is private" is_private "$client/client.key"
 check_refused "a request is not overwritten" 1 'exists already' \
@@ -104,6 +105,11 @@ mv "$work/ca.crt" "$client"
 check "it makes a key" exe_key generate --type rsa:2048 --label "Ключ 1"
 check "the label is the same on Linux" prints 'Ключ 1' as_officer key list
 check "it lists keys" prints 'Ключ 1.*2048' exe_key list
+for encoding in UTF-16 UTF-16BE; do
+    printf '%s\r\n' "$PIN" | iconv -t "$encoding" >"$folder/wide.txt"
+    check_refused "it does not try a PIN in $encoding" 1 'UTF-16, and was not tried' \
+        exe key list --pin-file "$there\\wide.txt"
+done
 check "it writes a public key" exe_key public "Ключ 1" --out "$there\\public.pem"
 echo old >"$folder/data.sig"
 check "it signs a file, and replaces the old signature" exe_key sign "Ключ 1" --in "$there\\data" --out "$there/data.sig"
@@ -113,7 +119,8 @@ check_refused "it refuses a signature of other data" 1 'signature' \
     exe_key verify "Ключ 1" --in "$there\\win.csr" --signature "$there\\data.sig"
 check_refused "it does not overwrite its input" 2 'a file that this command reads' \
     exe_key sign "Ключ 1" --in "$there\\data" --out "$there\\new\\..\\DATA"
-check "it makes a certificate request" exe_key request "Ключ 1" --subject CN=example --out "$there\\key.csr"
+check "it makes a certificate request, with a hint for cmd.exe" prints 'label "Ключ 1"' \
+    exe_key request "Ключ 1" --subject CN=example --out "$there\\key.csr"
 check "OpenSSL verifies the request" prints 'verify OK' openssl req -verify -noout -in "$folder/key.csr"
 run exe_key generate --type aes:256 --label secret
 check "it encrypts and decrypts 20 MB in pipes" round_trip_through_pipes

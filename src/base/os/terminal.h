@@ -10,6 +10,10 @@
 
 /* The keys that end typed input, for a message. */
 extern const char terminal_end_keys[];
+/* The quotation mark that the system's shells accept around an argument, for a message. */
+extern const char terminal_quote;
+/* Do the system's shells write files in UTF-16 unasked? */
+extern const bool terminal_writes_utf16;
 
 /* Adopt the user's character set. Returns true if a terminal shows UTF-8. */
 bool terminal_use_charset(void);

@@ -12,6 +12,8 @@
 #include <unistd.h>
 
 const char terminal_end_keys[] = "Ctrl-D";
+const char terminal_quote = '\'';
+const bool terminal_writes_utf16 = false;
 
 static volatile sig_atomic_t caught;
 

@@ -35,6 +35,7 @@ static int write_request(struct cli *cli, const struct credentials *credentials)
     output_say(&cli->output,
                "next, as administrator: quadhsm client enroll %s --csr %s --out %s.new", name, out,
                name);
+    output_say(&cli->output, "add --partition NAME there, or the client may use all partitions");
     return EXIT_DONE;
 }
 

@@ -30,6 +30,14 @@ say(char *ret_detail, enum qh_err err, const struct password_ask *ask, const cha
     return err;
 }
 
+/* Elsewhere such bytes are sent as they are, because an old PIN may consist of them. */
+static bool is_utf16_by_mistake(const uint8_t *text, size_t size)
+{
+    return terminal_writes_utf16 &&
+           (memchr(text, 0, size) != NULL ||
+            (size >= 2 && (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0)));
+}
+
 /* Copy the password from @buffer, without the byte order mark and any line end. Refuse a new
  * password with other invisible characters, because nobody could type it again. */
 static QH_RESULT take(const struct password_ask *ask, const struct secret *buffer, size_t size,
@@ -37,6 +45,11 @@ static QH_RESULT take(const struct password_ask *ask, const struct secret *buffe
 {
     const uint8_t *text = secret_view(buffer);
 
+    if (is_utf16_by_mistake(text, size)) {
+        return say(ret_detail, QH_EINVAL, ask,
+                   "it is in UTF-16, and was not tried; save it as UTF-8, for example with "
+                   "Set-Content -Encoding utf8");
+    }
     while (size > 0 && (text[size - 1] == '\n' || text[size - 1] == '\r')) {
         size--;
     }

@@ -6,6 +6,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/os/terminal.h"
 #include "cli/use/subject.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
@@ -372,8 +373,9 @@ static int write_result(struct draft *draft, struct data_out *out, bool self_sig
                    self_signed ? "self-signed certificate" : "certificate request", key->algorithm);
         output_say(
             &key->cli->output,
-            "to store the certificate beside the key: quadhsm key import FILE --label '%s'%s%s",
-            key->info.label, key->info.id[0] != '\0' ? " --id " : "", key->info.id);
+            "to store the certificate beside the key: quadhsm key import FILE --label %c%s%c%s%s",
+            terminal_quote, key->info.label, terminal_quote,
+            key->info.id[0] != '\0' ? " --id " : "", key->info.id);
     }
     return status;
 }

@@ -169,7 +169,7 @@ static bool run_forget(const struct options *options)
                 pin_file_remove(config->path) == QH_OK;
 
     client_config_free(config);
-    return done && puts("no PIN is stored; running programs keep their logins") >= 0;
+    return done && puts("no PIN is stored any more; running programs keep their logins") >= 0;
 }
 
 static bool run_register(const struct options *options)

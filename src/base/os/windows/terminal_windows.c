@@ -9,6 +9,8 @@
 #define TYPED_LENGTH_MAX 1024u /* UTF-16 units of a line that are kept */
 
 const char terminal_end_keys[] = "Ctrl-Z and Enter";
+const char terminal_quote = '"';
+const bool terminal_writes_utf16 = true; /* PowerShell 5 */
 
 /* The console whose echo is off, and its former mode. */
 static HANDLE quiet_console;
