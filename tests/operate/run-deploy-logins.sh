@@ -148,10 +148,9 @@ hosts:
   - {node: alpha, region: east, config: alpha.yaml, start: [$bin/quadhsmd, --config, alpha.yaml]}
   - {node: beta, region: east, config: beta.yaml, start: [$bin/quadhsmd, --config, beta.yaml]}
 END
-follower=beta
-node_leads alpha || follower=alpha
-# The leader refuses until it has heard that the restarted node is unlocked.
-check "quadhsm-chaos moves the leadership with a key" \
-    soon "$bin/quadhsm-chaos" fault "$work/plan.yaml" transfer "$follower"
-check "the other node leads" soon node_leads "$follower"
+# The leader refuses a restarted node until it has heard that this node is unlocked.
+run soon officer cluster transfer beta
+run soon node_leads beta
+check "quadhsm-chaos moves the leadership with a key" "$bin/quadhsm-chaos" fault "$work/plan.yaml" transfer alpha
+check "the other node leads" soon node_leads alpha
 finish

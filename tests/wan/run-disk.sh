@@ -20,6 +20,12 @@ near() { # COMMAND...
 refuses_changes() {
     near make_key refused 2>&1 | grep 'the disk of this node has stalled'
 }
+stalls_logged() {
+    grep -c 'error disk stalled: ' "$work/alpha.log"
+}
+more_stalls_logged() { # COUNT
+    [ "$(stalls_logged)" -gt "$1" ]
+}
 metrics_name_the_disk() {
     python3 -c 'import http.client
 server = http.client.HTTPConnection("127.0.0.1", 7603, timeout=20)
@@ -75,6 +81,16 @@ process_wait alpha
 check "with the status of a disk error" test $? = 70
 disk_mend alpha
 check "and starts again" node_start alpha
+
+# All writes hang from the start, also the first line about the stall. The control thread may block or not.
+run soon wan_lead alpha
+stalls=$(stalls_logged)
+disk_stall alpha
+disk_block alpha "$work/alpha"
+check "a key is made while the leader's log hangs too" make_key third
+check "it sends changes away" soon refuses_changes
+disk_mend alpha
+check "it has logged the stall" soon more_stalls_logged "$stalls"
 
 run app_ask
 check "no signature failed" test "$app_failed" = 0

@@ -105,7 +105,7 @@ START_TEST(a_round_of_questions_begins_with_the_unlocked_node_and_varies)
 END_TEST
 
 /* The voter's record is of an earlier generation, like that of a survivor or of a restored node.
- * So are those of _i replicas, which are standbys all the same. */
+ * So are those of _i replicas. One is a standby all the same, and the second is no member. */
 START_TEST(an_export_needs_every_replica_except_those_that_are_left_out)
 {
     static const uint8_t signature[64];
@@ -121,6 +121,7 @@ START_TEST(an_export_needs_every_replica_except_those_that_are_left_out)
     for (unsigned i = 1; i < NODES_MAX - (unsigned)_i; i++) {
         put_node(&fixture.status.peers[i], 2);
     }
+    fixture.status.peer_count -= _i == 2;
     view_enter();
     ck_assert_int_eq(audit_members_add(&request), QH_OK);
     view_leave();
@@ -155,7 +156,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_largest_cluster_moves_to_the_next_format);
     tcase_add_test(tcase, the_format_stays_if_a_replica_has_gone_back_meanwhile);
     tcase_add_test(tcase, a_round_of_questions_begins_with_the_unlocked_node_and_varies);
-    tcase_add_loop_test(tcase, an_export_needs_every_replica_except_those_that_are_left_out, 0, 2);
+    tcase_add_loop_test(tcase, an_export_needs_every_replica_except_those_that_are_left_out, 0, 3);
     tcase_add_test(tcase, a_zeroize_report_has_room_for_all_nodes_and_the_backups);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
