@@ -21,8 +21,27 @@
 
 #include "base/cryptoki32.h"
 
-/* Quadhsm's own flag of private and secret keys: each use of the key needs the approval of
- * officers. */
+/* Quadhsm's own attributes. src/client/quadhsm.h describes them. */
 #define CKA_QUADHSM_APPROVAL (CKA_VENDOR_DEFINED | 0x51480002UL)
+#define CKA_QUADHSM_NAME (CKA_VENDOR_DEFINED | 0x51480003UL)
+#define CKA_QUADHSM_VERSION (CKA_VENDOR_DEFINED | 0x51480004UL)
+#define CKA_QUADHSM_STATE (CKA_VENDOR_DEFINED | 0x51480005UL)
+#define CKA_QUADHSM_DISABLED (CKA_VENDOR_DEFINED | 0x51480006UL)
+#define CKA_QUADHSM_TAGS (CKA_VENDOR_DEFINED | 0x51480007UL)
+#define CKA_QUADHSM_MIN_DECRYPT_VERSION (CKA_VENDOR_DEFINED | 0x51480008UL)
+#define CKA_QUADHSM_MIN_ENCRYPT_VERSION (CKA_VENDOR_DEFINED | 0x51480009UL)
+#define CKA_QUADHSM_ROTATE_EVERY (CKA_VENDOR_DEFINED | 0x5148000AUL)
+#define CKA_QUADHSM_WITH_HMAC (CKA_VENDOR_DEFINED | 0x5148000BUL)
+#define CKA_QUADHSM_CREATED_AT (CKA_VENDOR_DEFINED | 0x51480010UL)
+#define CKA_QUADHSM_ACTIVATED_AT (CKA_VENDOR_DEFINED | 0x51480011UL)
+#define CKA_QUADHSM_DEACTIVATED_AT (CKA_VENDOR_DEFINED | 0x51480012UL)
+#define CKA_QUADHSM_COMPROMISED_AT (CKA_VENDOR_DEFINED | 0x51480013UL)
+#define CKA_QUADHSM_DISABLED_AT (CKA_VENDOR_DEFINED | 0x51480014UL)
+#define CKA_QUADHSM_ROTATED_AT (CKA_VENDOR_DEFINED | 0x51480015UL)
+/* Of a name object: the ids from which those of its versions follow (hsm/named.h). */
+#define CKA_QUADHSM_SERIES (CKA_VENDOR_DEFINED | 0x51480020UL)
+/* No object has this attribute. In the template of SetAttributes it is the revision that the object
+ * must have. An older node would ignore a new field of the request, but refuses this attribute. */
+#define CKA_QUADHSM_IF_REVISION (CKA_VENDOR_DEFINED | 0x51480021UL)
 
 #endif

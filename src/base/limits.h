@@ -66,6 +66,10 @@
 #define ATTRIBUTE_SIZE_MAX 32768u /* bytes; enough for a certificate with its chain */
 #define NESTED_ATTRIBUTES_MAX 32u /* in one CKA_WRAP_TEMPLATE or the like; none is a template */
 #define NESTED_SIZE_MAX 4096u     /* bytes of such a template, encoded */
+#define KEY_NAME_SIZE_MAX 128u    /* bytes: letters, digits, '_', '-' and '.' */
+#define KEY_VERSIONS_MAX 100000u  /* the highest version of a name */
+#define TAGS_SIZE_MAX 8192u       /* bytes of all tags of an object, encoded (base/tags.h) */
+#define REFERENCE_SIZE_MAX 128u   /* bytes of a caller's own id of a request */
 #define CLIENT_ID_SIZE 16u
 #define CLIENT_NAME_LENGTH_MAX 57u /* characters; 64, with "client:", fit in a common name */
 #define CLIENTS_MAX 1000u

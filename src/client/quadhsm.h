@@ -450,6 +450,11 @@ QUADHSM_API struct quadhsm_mechanism quadhsm_mechanism_oaep(uint64_t hash);
  * Owns: the mechanism borrows @iv and @aad. */
 QUADHSM_API struct quadhsm_mechanism quadhsm_mechanism_gcm(const void *iv, size_t iv_size,
                                                            const void *aad, size_t aad_size);
+/* AES-GCM with a random IV that the node chooses, for at most 1 MiB. The ciphertext begins with the
+ * IV of 12 bytes and ends with the tag of 16. Only this form encrypts in a partition with the rule
+ * fips. A node of an older version answers EPARAMETER.
+ * Owns: the mechanism borrows @aad. */
+QUADHSM_API struct quadhsm_mechanism quadhsm_mechanism_gcm_random(const void *aad, size_t aad_size);
 /* Generate a secret key.
  * Errors: those of quadhsm_create(), EMECHANISM, EPARAMETER. */
 QUADHSM_API int quadhsm_generate(struct quadhsm_token *token,
@@ -512,6 +517,142 @@ QUADHSM_API int quadhsm_decrypt(struct quadhsm_token *token, const struct quadhs
  * Owns: release *ret_receipt with quadhsm_free(). */
 QUADHSM_API void quadhsm_want_receipt(void);
 QUADHSM_API int quadhsm_take_receipt(void **ret_receipt, size_t *ret_size);
+
+/* The audit events of this thread's calls get @text as their reference, until the next call of this
+ * function. Use the id that your own caller gave its request. NULL or "" means none. A longer text
+ * is cut to QUADHSM_REFERENCE_SIZE_MAX bytes, and each byte that is not printable ASCII becomes
+ * '?'. Owns: the library copies the text. */
+#define QUADHSM_REFERENCE_SIZE_MAX 128
+QUADHSM_API void quadhsm_set_reference(const char *text);
+
+/* ---- names and versions (doc/guides/rotation.md) ---- */
+
+/* A name is unique in its partition, and stands for numbered versions of a key. Each version is an
+ * ordinary key or key pair. The newest version encrypts and signs, and older ones decrypt and
+ * verify. A name has 1 to QUADHSM_NAME_SIZE_MAX letters, digits, '_', '-' and '.'.
+ *
+ * To make a name, put QUADHSM_CKA_NAME into the attributes of a new secret or private token key.
+ * The call fails with EEXIST if the name is taken. With QUADHSM_CKA_VERSION, the new key becomes
+ * that version of a new or existing name, which imports the versions of another system.
+ *
+ * The settings of a name are the attributes of a data object, its name object. Change them with
+ * quadhsm_set_attributes(). All these functions need a login, and fail with EUNSUPPORTED while a
+ * node runs a version without names. */
+#define QUADHSM_NAME_SIZE_MAX 128
+#define QUADHSM_VERSIONS_MAX 100000
+
+/* Read the name object of @name, or those of all names in the order in which they were made.
+ * Errors: ENOTFOUND, EINVAL (@name cannot be a name), ENOLOGIN.
+ * Owns: release the results with quadhsm_object_free() and quadhsm_objects_free(). */
+QUADHSM_API int quadhsm_find_name(struct quadhsm_token *token, const char *name,
+                                  struct quadhsm_object **ret_name);
+QUADHSM_API int quadhsm_find_names(struct quadhsm_token *token, struct quadhsm_object ***ret_list,
+                                   size_t *ret_count);
+/* Read the secret or private key of each version that exists, the lowest version first.
+ * Errors and Owns: as above. */
+QUADHSM_API int quadhsm_find_versions(struct quadhsm_token *token, const char *name,
+                                      struct quadhsm_object ***ret_list, size_t *ret_count);
+/* Make an existing secret or private token key version 1 of a new name. @public_key is the other
+ * half of a private key, or NULL.
+ * Errors: EEXIST, ENOTFOUND, EINVAL, EKEYTYPE, EREADONLY (the key has a name, or CKA_MODIFIABLE is
+ *   false), ELIMIT, ENOLOGIN, EAPPROVAL.
+ * Owns: release *ret_name with quadhsm_object_free(), also in the next function. */
+QUADHSM_API int quadhsm_name_key(struct quadhsm_token *token, const struct quadhsm_object *key,
+                                 const struct quadhsm_object *public_key, const char *name,
+                                 struct quadhsm_object **ret_name);
+/* Generate the next version, with the attributes of the newest one. If @revision is not 0, the name
+ * object must have this revision.
+ * Errors: ENOTFOUND, EINVAL, ECONFLICT, EKEYUSE (disabled), ELIMIT, EPOLICY, ENOLOGIN, EAPPROVAL.
+ */
+QUADHSM_API int quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t revision,
+                               struct quadhsm_object **ret_name);
+
+enum quadhsm_use_kind { QUADHSM_SIGN, QUADHSM_VERIFY, QUADHSM_ENCRYPT, QUADHSM_DECRYPT };
+struct quadhsm_use {
+    enum quadhsm_use_kind kind;
+    const char *name;
+    uint32_t version; /* 0: the newest */
+    const struct quadhsm_mechanism *mechanism;
+    const void *data; /* at most 1 MiB */
+    size_t data_size;
+    const void *signature; /* only for QUADHSM_VERIFY */
+    size_t signature_size;
+};
+struct quadhsm_used {
+    size_t size; /* bytes written; with EROOM the size that is needed */
+    uint32_t version;
+    uint8_t id[QUADHSM_OBJECT_ID_SIZE]; /* of the key that was used */
+    uint64_t created_unix_s;            /* of the version */
+};
+/* Use a key by its name, with one request. For a key pair, the node verifies and encrypts with the
+ * public key. An HMAC mechanism uses the version's HMAC key (QUADHSM_CKA_WITH_HMAC), unless the
+ * version is a generic secret itself. Before the call fails with ENOTFOUND, it asks a majority of
+ * the nodes, if there is one.
+ * Errors: those of quadhsm_sign() and the like, EINVAL; EKEYUSE also for a version that is too old
+ *   or whose state forbids the use. */
+QUADHSM_API int quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use *use,
+                                 void *out, size_t room, struct quadhsm_used *ret_used);
+
+/* ---- states and tags ---- */
+
+/* The states of a key, with the numbers of KMIP. A key without QUADHSM_CKA_STATE is active. A state
+ * only ever changes to a higher number. A pre-active key does nothing. A deactivated or compromised
+ * key only decrypts, unwraps, decapsulates and verifies. */
+enum quadhsm_state {
+    QUADHSM_PRE_ACTIVE = 1,
+    QUADHSM_ACTIVE = 2,
+    QUADHSM_DEACTIVATED = 3,
+    QUADHSM_COMPROMISED = 4
+};
+/* Like quadhsm_set_attributes() for a token object, but only if the object in the cluster still has
+ * the revision of @object.
+ * Errors: also ECONFLICT; read the object again. */
+QUADHSM_API int quadhsm_set_attributes_if(struct quadhsm_token *token,
+                                          const struct quadhsm_object *object,
+                                          const struct quadhsm_attribute *attributes, size_t count,
+                                          struct quadhsm_object **ret_object);
+/* Set QUADHSM_CKA_STATE of a key, or QUADHSM_CKA_DISABLED of a key or a name object. A disabled key
+ * does nothing until it is enabled again.
+ * Errors and Owns: as quadhsm_set_attributes(); EAPPROVAL. */
+QUADHSM_API int quadhsm_set_state(struct quadhsm_token *token, const struct quadhsm_object *key,
+                                  enum quadhsm_state state, struct quadhsm_object **ret_object);
+QUADHSM_API int quadhsm_set_enabled(struct quadhsm_token *token,
+                                    const struct quadhsm_object *object, bool enabled,
+                                    struct quadhsm_object **ret_object);
+
+/* The types of tags, with the numbers of KMIP. Numbers are big-endian. */
+enum quadhsm_tag_type {
+    QUADHSM_TAG_STRUCTURE = 1,
+    QUADHSM_TAG_INTEGER = 2,      /* 4 bytes */
+    QUADHSM_TAG_LONG_INTEGER = 3, /* 8 bytes */
+    QUADHSM_TAG_BIG_INTEGER = 4,
+    QUADHSM_TAG_ENUMERATION = 5, /* 4 bytes */
+    QUADHSM_TAG_BOOLEAN = 6,     /* 8 bytes */
+    QUADHSM_TAG_TEXT = 7,
+    QUADHSM_TAG_BYTES = 8,
+    QUADHSM_TAG_DATE_TIME = 9, /* 8 bytes */
+    QUADHSM_TAG_INTERVAL = 10  /* 4 bytes */
+};
+/* Several tags of an object may have the same name. */
+struct quadhsm_tag {
+    const char *name; /* 1 to 255 bytes, with a final NUL */
+    enum quadhsm_tag_type type;
+    const void *value;
+    size_t size;
+};
+#define QUADHSM_TAGS_SIZE_MAX \
+    8192 /* all tags of an object; each takes 5 bytes more than its parts */
+/* Make the attribute QUADHSM_CKA_TAGS, which replaces all tags of an object. In a search it matches
+ * the objects that have at least these tags.
+ * Errors: EINVAL, ELIMIT.
+ * Owns: the attribute borrows @room. */
+QUADHSM_API int quadhsm_tags(const struct quadhsm_tag *tags, size_t count,
+                             uint8_t room[QUADHSM_TAGS_SIZE_MAX],
+                             struct quadhsm_attribute *ret_attribute);
+/* Read the tag at @index. Returns false if the object has no more than @index tags.
+ * Owns: the object owns the name and the value. */
+QUADHSM_API bool quadhsm_object_tag(const struct quadhsm_object *object, size_t index,
+                                    struct quadhsm_tag *ret_tag);
 
 /* ---- wrapping, unwrapping and deriving keys ---- */
 
@@ -693,9 +834,28 @@ enum quadhsm_attribute_type {
     QUADHSM_CKA_DERIVE_TEMPLATE = 0x40000213,
     QUADHSM_CKA_ALLOWED_MECHANISMS = 0x40000600
 };
-/* An attribute of Quadhsm: each use of the key needs the approval of officers. It is a macro
- * because the number is too large for an enumeration constant in C. */
-#define QUADHSM_CKA_APPROVAL 0xD1480002UL
+/* The attributes of Quadhsm. They are macros because their numbers are too large for enumeration
+ * constants in C. A missing number counts as 0, and a missing flag as false. */
+#define QUADHSM_CKA_APPROVAL 0xD1480002UL /* flag: each use needs the approval of officers */
+#define QUADHSM_CKA_NAME 0xD1480003UL     /* text */
+#define QUADHSM_CKA_VERSION 0xD1480004UL  /* number; of a name object: the newest version */
+#define QUADHSM_CKA_STATE 0xD1480005UL    /* number: enum quadhsm_state */
+#define QUADHSM_CKA_DISABLED 0xD1480006UL /* flag */
+#define QUADHSM_CKA_TAGS 0xD1480007UL     /* see quadhsm_tags() */
+/* The settings of a name. They belong to its name object. The attributes of its first key may also
+ * have them. */
+#define QUADHSM_CKA_MIN_DECRYPT_VERSION 0xD1480008UL /* number: lower versions do nothing */
+#define QUADHSM_CKA_MIN_ENCRYPT_VERSION 0xD1480009UL /* number; 0: only the newest version */
+#define QUADHSM_CKA_ROTATE_EVERY 0xD148000AUL        /* number of seconds; 0: never */
+#define QUADHSM_CKA_WITH_HMAC 0xD148000BUL           /* flag: each new version gets an HMAC key */
+/* The nodes set these numbers, which are times in Unix seconds. */
+#define QUADHSM_CKA_CREATED_AT 0xD1480010UL
+#define QUADHSM_CKA_ACTIVATED_AT 0xD1480011UL
+#define QUADHSM_CKA_DEACTIVATED_AT 0xD1480012UL
+#define QUADHSM_CKA_COMPROMISED_AT 0xD1480013UL
+#define QUADHSM_CKA_DISABLED_AT 0xD1480014UL
+#define QUADHSM_CKA_ROTATED_AT 0xD1480015UL /* of a name object: when the newest version was made \
+                                             */
 /* Mechanisms and hashes, by number. */
 /* clang-format off */
 enum quadhsm_mechanism_type {

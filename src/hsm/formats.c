@@ -66,6 +66,11 @@ static const struct {
     [FEATURE_REPLICAS] = {9, UPGRADE_BEFORE("the cluster can have replicas")},
     /* An older leader would ignore the settings. */
     [FEATURE_PLACEMENT] = {9, UPGRADE_BEFORE("the cluster can move its leader or its votes")},
+
+    /* An older node would use a key that is disabled or too old. */
+    [FEATURE_LIFECYCLE] = {10, UPGRADE_BEFORE("keys can have names, states or tags")},
+    /* Older builds would drop the credentials when they write a user or a client. */
+    [FEATURE_CREDENTIALS] = {10, UPGRADE_BEFORE("there can be gateways, tokens or certificates")},
 };
 
 unsigned formats_version(enum feature feature)

@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (9u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (10u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -51,6 +51,8 @@ enum feature {
     FEATURE_SIGNED_BACKUPS,    /* backups with a signature (backup_file.h) */
     FEATURE_REPLICAS,          /* nodes without a vote, and with them more than 16 nodes */
     FEATURE_PLACEMENT,         /* the preferred regions, and the repair of voters */
+    FEATURE_LIFECYCLE,         /* names, versions, states and tags of keys */
+    FEATURE_CREDENTIALS,       /* gateways, and the tokens and certificates of users */
     FEATURE_COUNT
 };
 
