@@ -67,6 +67,7 @@ include tests/unit/Makefile.inc
 if NODE
 include raft-glue/Makefile.inc
 include src/node/Makefile.inc
+include src/gateway/Makefile.inc
 include src/history/Makefile.inc
 include src/chaos/Makefile.inc
 include tests/sim/Makefile.inc

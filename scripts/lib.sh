@@ -33,7 +33,7 @@ client_packages=( # for ./configure --disable-node
     libprotobuf-c-dev protobuf-c-compiler libyaml-dev
     libjansson-dev libnss3-dev
 )
-build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmicrohttpd-dev)
+build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmicrohttpd-dev libhttp-parser-dev)
 debian_packages=(build-essential debhelper dpkg-dev lintian)
 # For the parts of scripts/test; scripts/testing/parts.sh says which part needs which.
 unit_packages=(softhsm2)

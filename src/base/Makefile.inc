@@ -76,6 +76,7 @@ noinst_LTLIBRARIES += libqh-process.la
 libqh_process_la_SOURCES = \
 	src/base/os/account.h src/base/os/account_linux.c \
 	src/base/os/arguments.c src/base/os/arguments.h \
+	src/base/os/daemon.h src/base/os/daemon_linux.c \
 	src/base/os/process.h src/base/os/process_linux.c \
 	src/base/os/process_run.c src/base/os/process_run.h \
 	src/base/os/program.h src/base/os/program_linux.c \

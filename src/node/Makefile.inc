@@ -5,7 +5,6 @@ libqh_node_a_SOURCES = \
 	src/node/dispatch.c src/node/dispatch.h \
 	src/node/handlers.c src/node/handlers.h \
 	src/node/harden.c src/node/harden.h \
-	src/node/notify.c src/node/notify.h \
 	src/node/resources.c src/node/resources.h \
 	src/node/admin/access.h \
 	src/node/admin/admin.c src/node/admin/admin.h \

@@ -3,24 +3,16 @@
 
 #include <errno.h>
 #include <openssl/crypto.h>
-#include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/resource.h>
-#include <sys/stat.h>
 
 #include "base/log.h"
+#include "base/os/daemon.h"
 #include "base/secret.h"
 #include "node/view/key_memory.h"
 
 QH_RESULT harden_process(void)
 {
-    const struct rlimit none = {0, 0};
-
-    (void)umask(077);
-    (void)signal(SIGPIPE, SIG_IGN);
-    if (setrlimit(RLIMIT_CORE, &none) != 0 || prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) != 0 ||
-        prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
+    if (!daemon_restrict()) {
         log_error("cannot switch off core dumps and ptrace: %s", strerror(errno));
         return QH_ESYSTEM;
     }

@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/daemon.h"
 #include "base/version.h"
 #include "node/disk/async_io.h"
 #include "node/disk/boot.h"
@@ -23,7 +24,6 @@
 #include "node/login/pincache.h"
 #include "node/metrics/metrics.h"
 #include "node/metrics/opcount.h"
-#include "node/notify.h"
 #include "node/object/use_batch.h"
 #include "node/port/conn.h"
 #include "node/port/service.h"
@@ -161,7 +161,7 @@ static int parse_options(int argc, char **argv, struct options *ret_options)
 static void on_stopped(void *data)
 {
     (void)data;
-    notify_systemd("STOPPING=1\nSTATUS=stopped");
+    daemon_notify("STOPPING=1\nSTATUS=stopped");
     log_info("stopped");
     _exit(0);
 }
@@ -179,7 +179,7 @@ static void on_signal(uv_signal_t *handle, int number)
 
     uv_signal_stop(handle);
     log_info("stopping: signal=%d", number);
-    notify_systemd("STOPPING=1\nSTATUS=handing over");
+    daemon_notify("STOPPING=1\nSTATUS=handing over");
     usage_anchor_stop(node->control, on_anchored, node);
 }
 
@@ -328,7 +328,7 @@ static int run(struct node_config *config)
         return 1;
     }
     log_info("started: node=%s version=%s", config->node, version_text());
-    notify_systemd("READY=1\nSTATUS=running");
+    daemon_notify("READY=1\nSTATUS=running");
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     return 1; /* not reached, because on_stopped() exits */
 }

@@ -1,14 +1,28 @@
-/* Sends the daemon's state to systemd's notification socket. */
-#include "node/notify.h"
+/* Restricts a service's process, and sends its state to systemd. See daemon.h. */
+#include "base/os/daemon.h"
 
+#include <signal.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
-void notify_systemd(const char *state)
+bool daemon_restrict(void)
+{
+    const struct rlimit none = {0, 0};
+
+    (void)umask(077);
+    (void)signal(SIGPIPE, SIG_IGN);
+    return setrlimit(RLIMIT_CORE, &none) == 0 && prctl(PR_SET_DUMPABLE, 0, 0, 0, 0) == 0 &&
+           prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
+}
+
+void daemon_notify(const char *state)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un address = {.sun_family = AF_UNIX};

@@ -1,0 +1,23 @@
+# The configuration of quadhsm-gateway; doc/guides/gateway.md explains it. Relative paths begin at the
+# folder of this file. Check it with `quadhsm-gateway --config FILE --check`.
+
+# The file that `quadhsm client enroll NAME --gateway` has made.
+client: gateway/client.yaml
+
+# The time limit for one use of a key. After at most a quarter of it, a second node is asked.
+# deadline_ms: 2000
+
+# The Transit API of OpenBao and Vault. The certificate may come from any authority. The gateway loads
+# both files again when they change.
+transit:
+  listen: 0.0.0.0:8200
+  certificate: gateway/transit.crt
+  key: gateway/transit.key
+  # connections: 4096
+
+# /metrics for Prometheus and /health, without TLS and without a login.
+metrics:
+  listen: 127.0.0.1:8202
+
+# log: info
+# log_format: text

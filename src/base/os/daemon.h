@@ -1,0 +1,15 @@
+/* What the daemon and the gateway need from the system as services. */
+#ifndef QH_BASE_OS_DAEMON_H
+#define QH_BASE_OS_DAEMON_H
+
+#include <stdbool.h>
+
+/* Forbid core dumps, ptrace by others and new privileges, ignore SIGPIPE, and make new files
+ * private by default. Returns false with errno. Thread: before any other. */
+bool daemon_restrict(void);
+
+/* Report to systemd, with sd_notify's protocol and without its library. @state is a text such as
+ * "READY=1\nSTATUS=...". Does nothing without $NOTIFY_SOCKET. Thread: any. */
+void daemon_notify(const char *state);
+
+#endif

@@ -1,0 +1,88 @@
+/* Reads the gateway's configuration. See gateway_config.h. */
+#include "config/gateway_config.h"
+
+#include <stdlib.h>
+
+#include "config/values.h"
+
+static const char *const levels[] = {"error", "warning", "info", "debug", NULL};
+static const char *const formats[] = {"text", "json", NULL};
+
+static void check_listen(const struct config_value *value)
+{
+    const struct config_address *address = value->field;
+
+    if (address->port != 0 && !config_ip_valid(address->host)) {
+        config_refuse(value, "has a name; write an IP address of this machine, such as %s",
+                      config_example(value->key));
+    }
+}
+
+#define FIELD(member) CONFIG_FIELD(struct gateway_config, member)
+
+static const struct config_key transit_keys[] = {
+    {"listen", value_address, FIELD(transit.listen), .required = true, .example = "0.0.0.0:8200",
+     .check = check_listen},
+    {"certificate", value_path, FIELD(transit.certificate), .required = true,
+     .example = "gateway.crt"},
+    {"key", value_path, FIELD(transit.key), .required = true, .example = "gateway.key"},
+    {"connections", value_number, FIELD(transit.connections_max), .min = 4, .max = 65536,
+     .preset = "4096"},
+    {0},
+};
+
+static const struct config_key metrics_keys[] = {
+    {"listen", value_address, FIELD(metrics_listen), .required = true, .example = "127.0.0.1:8202",
+     .check = check_listen},
+    {0},
+};
+
+static const struct config_key gateway_keys[] = {
+    {"client", value_path, FIELD(client), .required = true, .example = "client.yaml"},
+    {"deadline_ms", value_number, FIELD(deadline_ms), .min = 50, .max = 600000, .preset = "2000"},
+    {"transit", .keys = transit_keys},
+    {"metrics", .keys = metrics_keys},
+    {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
+    {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
+    {0},
+};
+
+const struct config_key gateway_config_root = {.keys = gateway_keys};
+
+QH_RESULT gateway_config_parse(const char *path, struct bytes text,
+                               struct gateway_config **ret_config, char **ret_error)
+{
+    struct gateway_config *config = calloc(1, sizeof(*config));
+    enum qh_err err = config_parse(&gateway_config_root, path, text, config, ret_error);
+
+    if (err != QH_OK) {
+        gateway_config_free(config);
+        return err;
+    }
+    *ret_config = config;
+    return QH_OK;
+}
+
+QH_RESULT gateway_config_load(const char *path, struct gateway_config **ret_config,
+                              char **ret_error)
+{
+    struct buffer text;
+    enum qh_err err = config_read_file(path, &text, ret_error);
+
+    if (err == QH_OK) {
+        err = gateway_config_parse(path, buffer_bytes(text), ret_config, ret_error);
+        buffer_free(&text);
+    }
+    return err;
+}
+
+void gateway_config_free(struct gateway_config *config)
+{
+    if (config == NULL) {
+        return;
+    }
+    free(config->client);
+    free(config->transit.certificate);
+    free(config->transit.key);
+    free(config);
+}

@@ -1,0 +1,41 @@
+/* Reads the configuration of quadhsm-gateway. conf/gateway.yaml is a commented example. A protocol
+ * is served if the file has its section. */
+#ifndef QH_CONFIG_GATEWAY_CONFIG_H
+#define QH_CONFIG_GATEWAY_CONFIG_H
+
+#include "base/err.h"
+#include "base/limits.h"
+#include "base/log.h"
+#include "config/address.h"
+#include "config/keys.h"
+
+#define GATEWAY_CONFIG_PATH "/etc/quadhsm/gateway.yaml"
+
+/* A port with TLS. */
+struct gateway_config_port {
+    struct config_address listen; /* port 0: the protocol is off */
+    char *certificate, *key;
+    unsigned connections_max;
+};
+
+struct gateway_config {
+    char *client;
+    unsigned deadline_ms;
+    struct gateway_config_port transit;
+    struct config_address metrics_listen; /* port 0: no metrics */
+    enum log_level log_level;
+    enum log_format log_format;
+};
+
+/* The table of keys. */
+extern const struct config_key gateway_config_root;
+
+/* Errors: those of config_read_file() and config_parse(), with *ret_error as there.
+ * Owns: gateway_config_free(). */
+QH_RESULT gateway_config_load(const char *path, struct gateway_config **ret_config,
+                              char **ret_error);
+QH_RESULT gateway_config_parse(const char *path, struct bytes text,
+                               struct gateway_config **ret_config, char **ret_error);
+void gateway_config_free(struct gateway_config *config); /* NULL is allowed */
+
+#endif

@@ -1,0 +1,26 @@
+/* Counts the requests of all protocols for the metrics. Thread: the loop's. */
+#ifndef QH_GATEWAY_CORE_STATS_H
+#define QH_GATEWAY_CORE_STATS_H
+
+#include <stdint.h>
+
+#include "base/err.h"
+
+#define STATS_ROWS_MAX 512u /* combinations of labels; further ones are not counted */
+
+struct promtext;
+struct stats;
+
+/* Errors: QH_ENOMEM. Owns: free(). */
+QH_RESULT stats_new(struct stats **ret_stats);
+
+/* Count an answered request. @code is the protocol's own status, of HTTP or gRPC. The texts are
+ * static, so they never come from a caller. */
+void stats_request(struct stats *stats, const char *protocol, const char *operation, unsigned code,
+                   uint64_t duration_ns);
+/* Count a connection that the gateway has ended or refused. @reason is a static word. */
+void stats_dropped(struct stats *stats, const char *protocol, const char *reason);
+
+void stats_show(const struct stats *stats, struct promtext *text);
+
+#endif

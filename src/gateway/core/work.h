@@ -1,0 +1,50 @@
+/* Runs blocking work in a bounded number of threads, and shares the threads fairly.
+ *
+ * Each caller has a queue. A free thread takes the first work of the caller that occupies the
+ * fewest threads, and callers with equal numbers take turns. One caller never occupies all threads.
+ * Strangers, who have not logged in yet, have a small share together.
+ *
+ * Thread: the loop's, except for the function @run of a work. */
+#ifndef QH_GATEWAY_CORE_WORK_H
+#define QH_GATEWAY_CORE_WORK_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+#include "base/bytes.h"
+#include "base/err.h"
+
+#define WORK_THREADS 64u
+#define WORK_CALLER_THREADS_MAX 40u
+#define WORK_STRANGER_THREADS_MAX 8u
+
+/* Embed this in a request. The pool owns it from work_submit() until it calls @done. */
+struct work {
+    void (*run)(struct work *work);  /* in a worker */
+    void (*done)(struct work *work); /* afterwards, on the loop's thread */
+    uint64_t caller;                 /* from work_caller() */
+    bool stranger;
+    struct work *next; /* private */
+};
+
+struct work_pool;
+
+/* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: the pool lives until work_pool_close(). */
+QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool);
+/* Call this only when all work is done. The memory goes in the next turn of the loop. */
+void work_pool_close(struct work_pool *pool);
+
+/* The number of the caller that @name stands for. Nobody outside can predict it. Thread: any. */
+uint64_t work_caller(const struct work_pool *pool, struct bytes name);
+
+/* The queues have no limit of their own, because each protocol limits its requests in progress.
+ * Errors: QH_ENOMEM; neither function of @work is called then. */
+QH_RESULT work_submit(struct work_pool *pool, struct work *work);
+
+struct work_load {
+    unsigned running, waiting;
+};
+struct work_load work_pool_load(struct work_pool *pool);
+
+#endif

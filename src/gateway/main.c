@@ -1,0 +1,223 @@
+/* quadhsm-gateway: reads the configuration, starts its protocols, and runs the event loop. */
+#include <errno.h>
+#include <getopt.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/os/daemon.h"
+#include "base/secret.h"
+#include "base/version.h"
+#include "gateway/core/stats.h"
+#include "gateway/core/wipe.h"
+#include "gateway/core/work.h"
+#include "gateway/protocols.h"
+
+static const char usage[] =
+    "Usage: quadhsm-gateway [--config FILE] [--check]\n"
+    "Serves the keys of a Quadhsm cluster over the protocols of other products.\n\n"
+    "  -c, --config FILE  the configuration (" GATEWAY_CONFIG_PATH ")\n"
+    "      --check        check the configuration and the files that it names, and exit\n"
+    "  -V, --version      print the version\n"
+    "  -h, --help         print this text\n";
+
+static struct gateway gateway;
+static void *states[PROTOCOLS_MAX]; /* NULL: the protocol is off */
+static uint64_t stop_by_ms;         /* 0: not stopping */
+
+static void on_tick(uv_timer_t *timer)
+{
+    uint64_t now_ms = uv_now(timer->loop);
+    unsigned open = 0;
+
+    for (unsigned i = 0; i < PROTOCOLS_MAX; i++) {
+        if (states[i] != NULL) {
+            if (protocols[i]->tick != NULL) {
+                protocols[i]->tick(states[i], now_ms);
+            }
+            open += protocols[i]->connections(states[i]);
+        }
+    }
+    if (stop_by_ms != 0 && (open == 0 || now_ms >= stop_by_ms)) {
+        log_info("stopped: unfinished=%u", open);
+        uv_stop(timer->loop);
+    }
+}
+
+static void on_signal(uv_signal_t *handle, int number)
+{
+    if (stop_by_ms != 0) {
+        return;
+    }
+    if (number != SIGHUP) {
+        log_info("stopping: signal=%d", number);
+        daemon_notify("STOPPING=1");
+        stop_by_ms = uv_now(handle->loop) + GATEWAY_STOP_MS;
+        gateway.healthy = false;
+    }
+    for (unsigned i = 0; i < PROTOCOLS_MAX; i++) {
+        if (states[i] != NULL && number != SIGHUP) {
+            protocols[i]->stop(states[i]);
+        } else if (states[i] != NULL && protocols[i]->reload != NULL) {
+            protocols[i]->reload(states[i]);
+        }
+    }
+}
+
+static void watch_time_and_signals(void)
+{
+    static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
+    static uv_signal_t signals[3];
+    static uv_timer_t timer;
+
+    for (unsigned i = 0; i < 3; i++) {
+        (void)uv_signal_init(gateway.loop, &signals[i]);
+        (void)uv_signal_start(&signals[i], on_signal, numbers[i]);
+    }
+    (void)uv_timer_init(gateway.loop, &timer);
+    (void)uv_timer_start(&timer, on_tick, 0, GATEWAY_TICK_MS);
+}
+
+static QH_RESULT prepare_process(void)
+{
+    struct rlimit files;
+
+    if (!daemon_restrict()) {
+        log_error("cannot switch off core dumps and ptrace: %s", strerror(errno));
+        return QH_ESYSTEM;
+    }
+    if (secret_setup() != QH_OK) {
+        log_error("libsodium cannot start");
+        return QH_ESYSTEM;
+    }
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
+        files.rlim_cur = files.rlim_max;
+        (void)setrlimit(RLIMIT_NOFILE, &files);
+    }
+    json_set_alloc_funcs(malloc, wipe_free);
+    json_object_seed(0);
+    return QH_OK;
+}
+
+/* This reads the client's files, and does not connect. */
+static QH_RESULT open_handle(void)
+{
+    int err = quadhsm_open(gateway.config->client, &gateway.handle);
+
+    if (err == QUADHSM_OK) {
+        err = quadhsm_set_deadline(gateway.handle, gateway.config->deadline_ms);
+    }
+    if (err != QUADHSM_OK) {
+        log_error("cannot use the client %s: %s: %s", gateway.config->client,
+                  quadhsm_error_message(err), quadhsm_error_detail());
+        return QH_ECONFIG;
+    }
+    return QH_OK;
+}
+
+static QH_RESULT check(const char *path)
+{
+    enum qh_err err = open_handle();
+    bool any = false;
+
+    for (unsigned i = 0; protocols[i] != NULL && err == QH_OK; i++) {
+        if (protocols[i]->configured(gateway.config)) {
+            any = true;
+            err = protocols[i]->check != NULL ? protocols[i]->check(gateway.config) : QH_OK;
+        }
+    }
+    if (err == QH_OK && !any) {
+        log_error("%s names no protocol; add a section such as transit", path);
+        return QH_ECONFIG;
+    }
+    return err;
+}
+
+static QH_RESULT serve(void)
+{
+    static uv_loop_t loop;
+    enum qh_err err = uv_loop_init(&loop) == 0 ? QH_OK : QH_ESYSTEM;
+
+    gateway.loop = &loop;
+    if (err == QH_OK) {
+        err = work_pool_new(&loop, &gateway.pool);
+    }
+    if (err == QH_OK) {
+        err = stats_new(&gateway.stats);
+    }
+    for (unsigned i = 0; protocols[i] != NULL && err == QH_OK; i++) {
+        if (protocols[i]->configured(gateway.config)) {
+            err = protocols[i]->start(&gateway, &states[i]);
+        }
+    }
+    if (err != QH_OK) {
+        log_error("gateway cannot start: %s", err_message(err));
+        return err;
+    }
+    watch_time_and_signals();
+    log_info("started: version=%s", version_text());
+    daemon_notify("READY=1");
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
+    return QH_OK;
+}
+
+/* Returns the exit status, or -1 to go on. */
+static int parse_options(int argc, char **argv, const char **ret_path, bool *ret_only_check)
+{
+    static const struct option options[] = {{"config", required_argument, NULL, 'c'},
+                                            {"check", no_argument, NULL, 'k'},
+                                            {"version", no_argument, NULL, 'V'},
+                                            {"help", no_argument, NULL, 'h'},
+                                            {0}};
+    int option;
+
+    while ((option = getopt_long(argc, argv, "c:Vh", options, NULL)) == 'c' || option == 'k') {
+        if (option == 'c') {
+            *ret_path = optarg;
+        } else {
+            *ret_only_check = true;
+        }
+    }
+    if (option == 'V') {
+        (void)printf("quadhsm-gateway %s\n", version_text());
+        return 0;
+    }
+    if (option != -1 || optind < argc) {
+        (void)fputs(usage, option == 'h' ? stdout : stderr);
+        return option == 'h' ? 0 : 2;
+    }
+    return -1;
+}
+
+int main(int argc, char **argv)
+{
+    const char *path = GATEWAY_CONFIG_PATH;
+    struct gateway_config *config;
+    bool only_check = false;
+    char *error;
+    int status = parse_options(argc, argv, &path, &only_check);
+
+    if (status >= 0) {
+        return status;
+    }
+    if (gateway_config_load(path, &config, &error) != QH_OK) {
+        (void)fprintf(stderr, "%s\n", error != NULL ? error : err_message(QH_ENOMEM));
+        free(error);
+        return 1;
+    }
+    gateway.config = config;
+    log_set_level(config->log_level);
+    log_set_format(config->log_format);
+    if (prepare_process() != QH_OK || check(path) != QH_OK) {
+        return 1;
+    }
+    if (only_check) {
+        (void)printf("%s: correct\n", path);
+        return 0;
+    }
+    /* Workers may still be in the library, so no memory is released. */
+    _exit(serve() == QH_OK ? 0 : 1);
+}
