@@ -6,6 +6,7 @@ PROTO_GENERATED = \
 	proto/approvals.pb-c.c proto/approvals.pb-c.h \
 	proto/audit.pb-c.c proto/audit.pb-c.h \
 	proto/backup.pb-c.c proto/backup.pb-c.h \
+	proto/credentials.pb-c.c proto/credentials.pb-c.h \
 	proto/names.pb-c.c proto/names.pb-c.h \
 	proto/placement.pb-c.c proto/placement.pb-c.h \
 	proto/renewal.pb-c.c proto/renewal.pb-c.h \
@@ -25,6 +26,7 @@ EXTRA_DIST += \
 	proto/approvals.proto \
 	proto/audit.proto \
 	proto/backup.proto \
+	proto/credentials.proto \
 	proto/names.proto \
 	proto/placement.proto \
 	proto/renewal.proto \
@@ -46,6 +48,9 @@ proto/audit.pb-c.h: proto/audit.pb-c.c
 proto/backup.pb-c.c: $(srcdir)/proto/backup.proto
 	$(AM_V_GEN)$(MKDIR_P) proto && $(PROTOC_C) -I$(srcdir)/proto --c_out=proto backup.proto
 proto/backup.pb-c.h: proto/backup.pb-c.c
+proto/credentials.pb-c.c: $(srcdir)/proto/credentials.proto
+	$(AM_V_GEN)$(MKDIR_P) proto && $(PROTOC_C) -I$(srcdir)/proto --c_out=proto credentials.proto
+proto/credentials.pb-c.h: proto/credentials.pb-c.c
 proto/names.pb-c.c: $(srcdir)/proto/names.proto
 	$(AM_V_GEN)$(MKDIR_P) proto && $(PROTOC_C) -I$(srcdir)/proto --c_out=proto names.proto
 proto/names.pb-c.h: proto/names.pb-c.c

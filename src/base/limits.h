@@ -76,10 +76,17 @@
 #define USER_ID_SIZE 16u
 #define USER_NAME_LENGTH_MAX 57u /* characters, as in names of clients */
 #define USERS_MAX 1000u
-#define APPROVAL_OFFICERS_MAX 7u   /* that a policy can require */
-#define PUBLIC_KEY_SIZE_MAX 2048u  /* bytes, of a user; enough for RSA with 8,192 bits */
-#define REGION_NAME_LENGTH_MAX 31u /* characters, as in node names */
-#define PIN_SIZE_MIN 4u            /* bytes; SO passwords and passphrases: 8 */
+#define USER_GATEWAYS_MAX 64u
+#define USER_CREDENTIALS_MAX 8u
+#define CREDENTIAL_ID_SIZE 8u
+#define CREDENTIAL_CERTIFICATES_MAX 8u      /* in the chain of a login */
+#define CREDENTIAL_AUTHORITY_SIZE_MAX 4096u /* bytes of DER */
+#define CREDENTIAL_COMMON_NAME_SIZE_MAX 255u
+#define CREDENTIAL_TEXT_SIZE_MAX 200u /* of a token or a session token */
+#define APPROVAL_OFFICERS_MAX 7u      /* that a policy can require */
+#define PUBLIC_KEY_SIZE_MAX 2048u     /* bytes, of a user; enough for RSA with 8,192 bits */
+#define REGION_NAME_LENGTH_MAX 31u    /* characters, as in node names */
+#define PIN_SIZE_MIN 4u               /* bytes; SO passwords and passphrases: 8 */
 #define PIN_SIZE_MAX 255u
 #define PASSWORD_SIZE_MIN 8u
 #define FINGERPRINT_SIZE 32u         /* SHA-256 of a certificate */

@@ -3,6 +3,7 @@ noinst_LIBRARIES += libqh-cli.a
 libqh_cli_a_SOURCES = \
 	src/cli/access/approval.c \
 	src/cli/access/client.c \
+	src/cli/access/credential.c \
 	src/cli/access/credentials.c src/cli/access/credentials.h \
 	src/cli/access/grant.c src/cli/access/grant.h \
 	src/cli/access/renewal.c src/cli/access/renewal.h \

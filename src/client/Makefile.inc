@@ -4,7 +4,7 @@ libqh_client_la_SOURCES = \
 	src/client/quadhsm.h \
 	src/client/api/attribute.c \
 	src/client/api/client.c src/client/api/client.h \
-	src/client/api/credential.h \
+	src/client/api/credential.c src/client/api/credential.h \
 	src/client/api/encapsulate.c \
 	src/client/api/entry.c src/client/api/functions.h \
 	src/client/api/login_user.c src/client/api/login_user.h \

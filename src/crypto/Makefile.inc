@@ -51,6 +51,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/mech/table.c \
 	src/crypto/mech/wrap.c \
 	src/crypto/pki/authority.c \
+	src/crypto/pki/caller_chain.c src/crypto/pki/caller_chain.h \
 	src/crypto/pki/dates.h \
 	src/crypto/pki/pem.c \
 	src/crypto/pki/pki.c src/crypto/pki/pki.h \

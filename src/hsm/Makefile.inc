@@ -2,8 +2,10 @@ noinst_LIBRARIES += libqh-hsm.a
 libqh_hsm_a_SOURCES = \
 	src/hsm/audit_jump.c src/hsm/audit_jump.h \
 	src/hsm/backup_origin.c src/hsm/backup_origin.h \
+	src/hsm/bearer.c src/hsm/bearer.h \
 	src/hsm/cmk.c src/hsm/cmk.h \
 	src/hsm/directory.c src/hsm/directory.h \
+	src/hsm/directory_credential.c src/hsm/directory_credential.h \
 	src/hsm/directory_private.h \
 	src/hsm/directory_user.c \
 	src/hsm/formats.c src/hsm/formats.h \

@@ -188,6 +188,7 @@ static bool read_client(const struct store_record *record, const Qhrec__Client *
     client->partition_count = (unsigned)message->n_partitions;
     client->admin = message->admin;
     client->monitor = message->monitor;
+    client->gateway = message->gateway;
     client->enrolled_unix_s = message->enrolled_unix_s;
     client->certificate_ends_unix_s = message->certificate_ends_unix_s;
     read_client_roles(message, client);
@@ -271,15 +272,20 @@ static enum qh_err add_user(struct build *build, const struct store_record *reco
 {
     struct directory *directory = build->directory;
     struct directory_user user = {0};
+    enum qh_err err;
 
     if (!directory_read_user(record, message, &user)) {
         return QH_ECORRUPT;
     }
-    if (!directory_has_ended(directory, &user)) {
+    if (directory_has_ended(directory, &user)) {
+        return QH_OK;
+    }
+    err = directory_read_credentials(message, &user);
+    if (err == QH_OK) {
         directory->users[directory->user_count++] = user;
         directory_note_owner(directory, &user);
     }
-    return QH_OK;
+    return err;
 }
 
 static void count_revision(struct directory *directory, const struct store_record *record)
@@ -577,6 +583,9 @@ void directory_free(struct directory *directory)
     for (unsigned i = 0; i < directory->partition_count; i++) {
         secret_free(directory->partitions[i].key);
         buffer_free(&directory->partitions[i].marked);
+    }
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        directory_free_credentials(&directory->users[i]);
     }
     free(directory->partitions);
     free(directory->clients);

@@ -52,6 +52,7 @@ struct directory_client {
     char name[CLIENT_NAME_LENGTH_MAX + 1];
     bool admin;
     bool monitor; /* sees health and metrics, and nothing else */
+    bool gateway; /* may act for the users that name it */
     uint64_t enrolled_unix_s;
     unsigned partition_count; /* 0: all */
     uint8_t partitions[PARTITIONS_MAX][PARTITION_ID_SIZE];
@@ -61,6 +62,8 @@ struct directory_client {
     uint8_t old_fingerprint[FINGERPRINT_SIZE];
     uint64_t old_ends_unix_s; /* 0: there is no previous certificate */
 };
+
+struct directory_credential; /* directory_credential.h */
 
 /* A named user of a role. */
 struct directory_user {
@@ -73,6 +76,9 @@ struct directory_user {
     uint8_t public_key[PUBLIC_KEY_SIZE_MAX]; /* SubjectPublicKeyInfo, DER */
     uint64_t created_unix_s;
     uint64_t generation; /* of the partition when the user was created */
+    unsigned gateway_count, credential_count;
+    uint8_t (*gateways)[CLIENT_ID_SIZE]; /* some of these clients may have been revoked */
+    struct directory_credential *credentials;
 };
 
 /* An entry of the index that finds clients by their certificates. */

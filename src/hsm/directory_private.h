@@ -22,4 +22,9 @@ bool directory_has_ended(const struct directory *directory, const struct directo
  * its record. The partitions must have been read. */
 void directory_note_owner(struct directory *directory, const struct directory_user *user);
 
+/* directory_credential.c. Read the gateways and credentials of a user whose role is known.
+ * Errors: QH_ECORRUPT, QH_ENOMEM. Owns: directory_free_credentials(), after success. */
+QH_RESULT directory_read_credentials(const Qhrec__User *message, struct directory_user *user);
+void directory_free_credentials(struct directory_user *user);
+
 #endif

@@ -1,6 +1,6 @@
 /* Seals and checks tickets. The plaintext, little-endian: partition, u8 role, u8 context, u8 zero x
- * 6, u64 epoch, fingerprint, u64 expiry, and the user if there is one. It is sealed with the ticket
- * key for the place "ticket". */
+ * 6, u64 epoch, fingerprint, u64 expiry, and the user if there is one. The ticket of a program then
+ * has its credential and u64 until. It is sealed with the ticket key for the place "ticket". */
 #include "hsm/ticket.h"
 
 #include <sodium.h>
@@ -9,12 +9,14 @@
 #include "base/assert.h"
 #include "base/clocks.h"
 #include "crypto/core/seal.h"
+#include "hsm/directory_credential.h"
 #include "hsm/local_admin.h"
 #include "proto/access.pb-c.h"
 
 #define TICKET_ZEROES 6u
 #define TICKET_PLAIN_SIZE (PARTITION_ID_SIZE + 2u + TICKET_ZEROES + 8u + FINGERPRINT_SIZE + 8u)
-#define TICKET_PLAIN_SIZE_MAX (TICKET_PLAIN_SIZE + USER_ID_SIZE)
+#define TICKET_PLAIN_SIZE_USER (TICKET_PLAIN_SIZE + USER_ID_SIZE)
+#define TICKET_PLAIN_SIZE_MAX (TICKET_PLAIN_SIZE_USER + CREDENTIAL_ID_SIZE + 8u)
 
 _Static_assert(TICKET_PLAIN_SIZE_MAX + SEAL_OVERHEAD <= TICKET_SIZE_MAX, "a ticket has room");
 
@@ -23,6 +25,11 @@ static struct seal_place ticket_place(const struct keyring *keyring)
     static const uint8_t name[] = {'t', 'i', 'c', 'k', 'e', 't'};
 
     return (struct seal_place){keyring_cluster(keyring), {name, sizeof name}, 0};
+}
+
+static bool is_of_program(const struct ticket *ticket)
+{
+    return !sodium_is_zero(ticket->credential, sizeof ticket->credential);
 }
 
 QH_RESULT ticket_seal(const struct keyring *keyring, const struct ticket *ticket,
@@ -44,6 +51,10 @@ QH_RESULT ticket_seal(const struct keyring *keyring, const struct ticket *ticket
     if (!sodium_is_zero(ticket->user, sizeof ticket->user)) {
         bytes_write_span(&writer, ticket->user, sizeof ticket->user);
     }
+    if (is_of_program(ticket)) {
+        bytes_write_span(&writer, ticket->credential, sizeof ticket->credential);
+        bytes_write_u64(&writer, ticket->until_unix_ms);
+    }
     QH_ASSERT(!writer.failed);
     return seal_close(keyring_ticket_key(keyring), &place, (struct bytes){plain, writer.size},
                       ret_sealed, TICKET_SIZE_MAX, ret_size);
@@ -55,6 +66,7 @@ static bool ticket_parse(struct bytes plain, struct ticket *ret_ticket)
     uint8_t role, context;
     bool zeroes = true;
 
+    memset(ret_ticket, 0, sizeof *ret_ticket);
     bytes_reader_init(&reader, plain.base, plain.size);
     memcpy(ret_ticket->partition, bytes_read_span(&reader, PARTITION_ID_SIZE).base,
            PARTITION_ID_SIZE);
@@ -67,13 +79,35 @@ static bool ticket_parse(struct bytes plain, struct ticket *ret_ticket)
     memcpy(ret_ticket->fingerprint, bytes_read_span(&reader, FINGERPRINT_SIZE).base,
            FINGERPRINT_SIZE);
     ret_ticket->expires_unix_ms = bytes_read_u64(&reader);
-    memset(ret_ticket->user, 0, USER_ID_SIZE);
-    if (plain.size == TICKET_PLAIN_SIZE_MAX) {
+    if (plain.size >= TICKET_PLAIN_SIZE_USER) {
         memcpy(ret_ticket->user, bytes_read_span(&reader, USER_ID_SIZE).base, USER_ID_SIZE);
+    }
+    if (plain.size == TICKET_PLAIN_SIZE_MAX) {
+        memcpy(ret_ticket->credential, bytes_read_span(&reader, CREDENTIAL_ID_SIZE).base,
+               CREDENTIAL_ID_SIZE);
+        ret_ticket->until_unix_ms = bytes_read_u64(&reader);
     }
     ret_ticket->role = (enum hsm_role)role;
     ret_ticket->context = context == 1;
     return role > HSM_ROLE_NONE && role < HSM_ROLES && context <= 1 && zeroes;
+}
+
+static struct directory_credential_match program_of(const struct directory *directory,
+                                                    const struct ticket *ticket)
+{
+    const struct directory_user *user = directory_user(directory, ticket->user);
+
+    return (struct directory_credential_match){
+        user, user != NULL ? directory_credential(user, ticket->credential) : NULL};
+}
+
+uint64_t ticket_end_unix_ms(const struct directory *directory, const struct ticket *ticket)
+{
+    const struct directory_credential *credential =
+        is_of_program(ticket) ? program_of(directory, ticket).credential : NULL;
+
+    return directory_credential_earlier(ticket->until_unix_ms,
+                                        credential != NULL ? credential->ends_unix_ms : 0);
 }
 
 const struct directory_role *ticket_credential(const struct directory *directory,
@@ -83,6 +117,9 @@ const struct directory_role *ticket_credential(const struct directory *directory
     const struct directory_partition *partition;
     const struct directory_user *user;
 
+    if (is_of_program(ticket) && program_of(directory, ticket).credential == NULL) {
+        return NULL;
+    }
     if (!sodium_is_zero(ticket->user, sizeof ticket->user)) {
         user = directory_user(directory, ticket->user);
         return user != NULL && user->role == ticket->role &&
@@ -107,6 +144,13 @@ static bool is_admitted(const struct directory *directory, const struct ticket *
     }
     if (ticket->role == HSM_ROLE_SO) {
         return client->admin;
+    }
+    if (is_of_program(ticket)) {
+        struct directory_credential_match match = program_of(directory, ticket);
+
+        if (match.credential == NULL || !directory_credential_admits(match, client)) {
+            return false;
+        }
     }
     return hsm_role_is_of_cluster(ticket->role) ||
            (directory_client_roles(client, ticket->partition) & (1u << ticket->role)) != 0;
@@ -168,12 +212,14 @@ QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *dir
     const struct directory_role *role;
     uint8_t plain[TICKET_PLAIN_SIZE_MAX];
     struct ticket ticket;
+    uint64_t end_unix_ms;
     enum qh_err err;
     size_t size;
 
     /* The plaintext is on the stack, because every request opens a ticket, and it contains no
      * key. */
     if ((sealed.size != TICKET_PLAIN_SIZE + SEAL_OVERHEAD &&
+         sealed.size != TICKET_PLAIN_SIZE_USER + SEAL_OVERHEAD &&
          sealed.size != TICKET_PLAIN_SIZE_MAX + SEAL_OVERHEAD) ||
         seal_open(keyring_ticket_key(keyring), &place, sealed, plain, sizeof plain, &size) !=
             QH_OK ||
@@ -196,6 +242,14 @@ QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *dir
     }
     if (is_too_long(directory, &ticket, now_unix_ms)) {
         return QH_ETICKET;
+    }
+    /* A credential that was replaced since the login ends before its ticket. */
+    end_unix_ms = ticket_end_unix_ms(directory, &ticket);
+    if (end_unix_ms != 0 && end_unix_ms < ticket.expires_unix_ms) {
+        if (now_unix_ms >= end_unix_ms) {
+            return QH_ETICKET;
+        }
+        ticket.expires_unix_ms = end_unix_ms;
     }
     if (now_unix_ms >= ticket.expires_unix_ms) {
         return QH_ECLOCK;

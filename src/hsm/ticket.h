@@ -1,6 +1,7 @@
 /* Tickets, which clients get for a login and send with their requests. A ticket is sealed with the
  * ticket key and valid on every node. It ends when the PIN changes (epoch), when it expires, or
- * with the client's enrolment. Pure. */
+ * with the client's enrolment. The ticket of a program also ends with its credential, and when its
+ * gateway may no longer act for the user. Pure. */
 #ifndef QH_HSM_TICKET_H
 #define QH_HSM_TICKET_H
 
@@ -24,6 +25,8 @@ struct ticket {
     uint64_t epoch;
     uint8_t fingerprint[FINGERPRINT_SIZE]; /* of the client's certificate */
     uint64_t expires_unix_ms;
+    uint8_t credential[CREDENTIAL_ID_SIZE]; /* of a program; zero: a login by PIN or key */
+    uint64_t until_unix_ms; /* the end of the program's chain or session token; 0: none */
 };
 
 /* Errors: QH_EROOM. */
@@ -41,8 +44,8 @@ QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *dir
                       struct bytes sealed, const uint8_t fingerprint[FINGERPRINT_SIZE],
                       uint64_t now_unix_ms, struct ticket *ret_ticket);
 
-/* The current credential of the ticket's role or user, with its epoch. NULL if the partition or the
- * user no longer exists. */
+/* The current credential of the ticket's role or user, with its epoch. NULL if the partition, the
+ * user or the credential of the program no longer exists. */
 const struct directory_role *ticket_credential(const struct directory *directory,
                                                const struct ticket *ticket);
 
@@ -50,6 +53,9 @@ const struct directory_role *ticket_credential(const struct directory *directory
  * true, and a renewal must not extend the login. */
 uint64_t ticket_lifetime_ms(const struct directory *directory, const struct ticket *ticket,
                             bool *ret_limited);
+
+/* The time after which no renewal keeps the login of a program; 0 if there is no such time. */
+uint64_t ticket_end_unix_ms(const struct directory *directory, const struct ticket *ticket);
 
 /* Was the ticket issued by a node whose clock is ahead of @now_unix_ms? */
 bool ticket_from_future(const struct ticket *ticket, uint64_t now_unix_ms);

@@ -62,6 +62,7 @@ libqh_node_a_SOURCES = \
 	src/node/approval/sentence.c src/node/approval/sentence.h \
 	src/node/approval/sentence_access.c \
 	src/node/approval/sentence_cluster.c \
+	src/node/approval/sentence_credential.c \
 	src/node/approval/sentence_object.c \
 	src/node/approval/sentence_partition.c \
 	src/node/approval/sentence_private.h \
@@ -138,10 +139,13 @@ libqh_node_a_SOURCES = \
 	src/node/life/zeroize.c src/node/life/zeroize.h \
 	src/node/life/zeroize_report.c src/node/life/zeroize_report.h \
 	src/node/login/challenge.c src/node/login/challenge.h \
+	src/node/login/credential_list.c src/node/login/credential_list.h \
+	src/node/login/handle_credential.c \
+	src/node/login/handle_credential_login.c \
 	src/node/login/handle_login.c \
 	src/node/login/handle_reset.c \
 	src/node/login/handle_role.c \
-	src/node/login/handle_user.c \
+	src/node/login/handle_user.c src/node/login/handle_user.h \
 	src/node/login/handlers.h \
 	src/node/login/login.c src/node/login/login.h \
 	src/node/login/login_pending.c src/node/login/login_pending.h \
@@ -191,6 +195,7 @@ libqh_node_a_SOURCES = \
 	src/node/request/request_result.c \
 	src/node/request/shape.c src/node/request/shape.h \
 	src/node/request/shape_access.c \
+	src/node/request/shape_credentials.c \
 	src/node/request/shape_nodes.c \
 	src/node/request/shape_objects.c \
 	src/node/request/shape_private.h \

@@ -184,6 +184,22 @@ OP(MONITOR_SET)      = {"monitor_set",      CLIENT,  NONE, SO,      CHANGES, COM
 OP(MONITOR_ENROLL)   = {"monitor_enroll",   CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     .harmless = "The client sees only health and metrics."},
 
+OP(GATEWAY_ENROLL)   = {"gateway_enroll",   CLIENT | LOCAL, NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
+    .harmless = "The client is no administrator, and acts for no user until the partition's officer "
+                "names it."},
+OP(PROGRAM_SET)      = {"program_set",      CLIENT,  MUST, PO,      CHANGES, COMMIT, .waits = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The user has no credential, or gets no further gateway. Or the partition has no "
+                "objects, not even destroyed ones."},
+OP(CREDENTIAL_ADD)   = {"credential_add",   CLIENT,  MUST, PO,      CHANGES, COMMIT, .waits = true,
+    LEADS_TO(TAKE, OFFICERS),
+    .harmless = "The partition has no objects, not even destroyed ones, so the credential gives "
+                "access to none."},
+OP(CREDENTIAL_REMOVE) = {"credential_remove", CLIENT, MUST, PO,     CHANGES, COMMIT, .waits = true,
+    .harmless = "Nobody gains access, and officers can add another credential."},
+OP(CREDENTIAL_LIST)  = {"credential_list",  CLIENT,  MUST, SO | PO, READS,   QUICK,  .waits = true},
+OP(CREDENTIAL_LOGIN) = {"credential_login", CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true},
+
 OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,
     LEADS_TO(ALL, OFFICERS)},
 OP(APPROVAL_LIST)    = {"approval_list",    CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = true, .admin = true},
@@ -211,7 +227,8 @@ OP(NODE_ANNOUNCE)    = {"node_announce",    CONTROL, NONE, 0,       CHANGES, COM
     .harmless = own_address},
 OP(CLIENT_REISSUE)   = {"client_reissue",   LOCAL,   NONE, 0,       CHANGES, ARGON2, .waits = true, .ticket_optional = true,
     .harmless = "The client keeps its rights. It needs a node's control socket, which is the way "
-                "back after certificates have expired."},
+                "back after certificates have expired. While approvals are on, a client that acts "
+                "for users cannot be renewed this way."},
 OP(NODE_REKEY)       = {"node_rekey",       CONTROL, NONE, 0,       READS,   ARGON2, .locked = true},
 OP(PASSWORD_RESET)   = {"password_reset",   CONTROL, NONE, 0,       CHANGES, ARGON2, .waits = false,
     LEADS_TO(TAKE, RECOVER)},

@@ -62,9 +62,10 @@ static int send_enroll(struct cli *cli, const struct credentials *credentials,
                                     .admin = options_flag(&cli->options, "admin"),
                                     .fixed_csr = options_text(&cli->options, "csr") != NULL,
                                     .csr = {credentials->csr.size, credentials->csr.base}};
-    struct cli_request request = options_flag(&cli->options, "monitor")
-                                     ? CLI_OP(monitor_enroll, &enroll)
-                                     : CLI_OP(client_enroll, &enroll);
+    struct cli_request request =
+        options_flag(&cli->options, "monitor")   ? CLI_OP(monitor_enroll, &enroll)
+        : options_flag(&cli->options, "gateway") ? CLI_OP(gateway_enroll, &enroll)
+                                                 : CLI_OP(client_enroll, &enroll);
     const char *name;
 
     for (unsigned i = 0; (name = options_many(&cli->options, "partition", i)) != NULL; i++) {
@@ -107,9 +108,14 @@ static int run_enroll(struct cli *cli)
     const char *name = options_argument(&cli->options, 0);
     const char *out = options_text(&cli->options, "out");
     const char *csr = options_text(&cli->options, "csr");
-    int status = csr != NULL ? credentials_begin_request(cli, out, name, csr, &credentials)
-                             : credentials_begin(cli, out, name, &credentials);
+    int status;
 
+    if (options_flag(&cli->options, "gateway") &&
+        (options_flag(&cli->options, "monitor") || options_flag(&cli->options, "admin"))) {
+        return output_misuse(&cli->output, "give only one of --gateway, --admin and --monitor");
+    }
+    status = csr != NULL ? credentials_begin_request(cli, out, name, csr, &credentials)
+                         : credentials_begin(cli, out, name, &credentials);
     if (status == EXIT_DONE) {
         status = node_socket_open_or_client(cli);
     }
@@ -193,6 +199,7 @@ static void print_clients(const struct cli *cli, const Quadhsm__ClientInfoList *
         table_cell(&table, STYLE_PLAIN, "%s",
                    info->admin     ? "admin"
                    : info->monitor ? "monitor"
+                   : info->gateway ? "gateway"
                                    : "");
         table_cell(&table, STYLE_PLAIN, "%s", partitions);
     }
@@ -203,14 +210,15 @@ static void print_clients(const struct cli *cli, const Quadhsm__ClientInfoList *
 static json_t *client_json(const Quadhsm__ClientInfo *info)
 {
     return json_pack(
-        "{s:o, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "name", cli_json_text(info->name),
-        "admin", (int)info->admin, "enrolled_unix_s", (json_int_t)info->enrolled_unix_s,
-        "fingerprint", cli_json_hex(info->fingerprint.data, info->fingerprint.len), "partitions",
+        "{s:o, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b}", "name",
+        cli_json_text(info->name), "admin", (int)info->admin, "enrolled_unix_s",
+        (json_int_t)info->enrolled_unix_s, "fingerprint",
+        cli_json_hex(info->fingerprint.data, info->fingerprint.len), "partitions",
         cli_json_texts(info->partitions, info->n_partitions), "certificate_ends_unix_s",
         cli_json_nonzero(info->certificate_ends_unix_s), "last_seen_unix_s",
         cli_json_nonzero(info->last_seen_unix_s), "old_certificate_ends_unix_s",
         cli_json_nonzero(info->old_certificate_ends_unix_s), "access", access_json(info), "monitor",
-        (int)info->monitor);
+        (int)info->monitor, "gateway", (int)info->gateway);
 }
 
 static int ask_list(struct cli *cli, Quadhsm__Response **ret_answer)
@@ -322,6 +330,7 @@ static const struct option_spec enroll_options[] = {
     OPT_MANY("partition", "P", "a partition that the client may use (default: all)"),
     OPT_FLAG("admin", "let the client log in as security officer"),
     OPT_FLAG("monitor", "let the client see only the health of the cluster"),
+    OPT_FLAG("gateway", "let the client act for the users that name it"),
     OPT_TEXT("csr", "FILE", "the client's certificate request; its key stays on its machine"),
     OPT_OUT_CLIENT,
     NODE_SOCKET_INSTEAD_OPTION,

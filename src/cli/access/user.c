@@ -63,10 +63,32 @@ static json_t *user_json(const Quadhsm__UserInfo *info)
     if (info->public_key.len > 0) {
         key_text(&info->public_key, key, sizeof(key));
     }
-    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I}", "name", cli_json_maybe_text(info->name),
-                     "role", name_of(info->role), "partition", cli_json_maybe_text(info->partition),
-                     "password", (int)info->has_password, "key", cli_json_maybe_text(key), "locked",
-                     (int)info->locked, "created_unix_s", (json_int_t)info->created_unix_s);
+    return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I, s:o, s:i}", "name",
+                     cli_json_maybe_text(info->name), "role", name_of(info->role), "partition",
+                     cli_json_maybe_text(info->partition), "password", (int)info->has_password,
+                     "key", cli_json_maybe_text(key), "locked", (int)info->locked, "created_unix_s",
+                     (json_int_t)info->created_unix_s, "gateways",
+                     cli_json_texts(info->gateways, info->n_gateways), "credentials",
+                     (int)info->credential_count);
+}
+
+static void say_programs(const struct cli *cli, const Quadhsm__UserInfoList *list)
+{
+    for (size_t i = 0; i < list->n_users; i++) {
+        const Quadhsm__UserInfo *info = list->users[i];
+        char names[TABLE_CELL_ROOM] = "none";
+        size_t length = 0;
+
+        for (size_t j = 0; j < info->n_gateways && length < sizeof(names); j++) {
+            length += (size_t)snprintf(names + length, sizeof(names) - length, "%s%s",
+                                       j > 0 ? ", " : "", info->gateways[j]);
+        }
+        if (info->n_gateways > 0 || info->credential_count > 0) {
+            output_say(&cli->output, "%s (%s): credentials: %u; gateways: %s%s", info->name,
+                       name_of(info->role), (unsigned)info->credential_count, names,
+                       length >= sizeof(names) ? "..." : "");
+        }
+    }
 }
 
 static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list)
@@ -94,6 +116,7 @@ static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list
         table_cell(&table, STYLE_BAD, "%s", info->locked ? "locked" : "");
     }
     table_print(&table, &cli->output, 0, true);
+    say_programs(cli, list);
     if (list->monitor_off) {
         output_say(&cli->output, "the monitor role is switched off");
     }
@@ -185,9 +208,57 @@ static int set_user(struct cli *cli, bool change)
                                : status;
 }
 
+/* Add a user without a password, or replace the gateways of a user. */
+static int set_program(struct cli *cli, bool change)
+{
+    const char *name = options_argument(&cli->options, 0);
+    char *gateways[OPTIONS_VALUES_MAX];
+    Quadhsm__ProgramSet set = {.name = wire_borrow(name), .gateways = gateways, .change = change};
+    struct cli_request request = CLI_OP(program_set, &set);
+    const char *gateway;
+    int status = read_role(cli, &set.role);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (set.role != QUADHSM__ROLE__ROLE_CO && set.role != QUADHSM__ROLE__ROLE_CU) {
+        return output_misuse(&cli->output, "a program is a user of co or cu");
+    }
+    for (unsigned i = 0; (gateway = options_many(&cli->options, "gateway", i)) != NULL; i++) {
+        gateways[set.n_gateways++] = wire_borrow(gateway);
+    }
+    if (change) {
+        cli_notice(cli, "the logins of %s at other gateways end at once", name);
+    }
+    request.if_unsupported = "all nodes must run the new version before programs can have users: "
+                             "quadhsm cluster status names those that do not";
+    status = manager_ask(cli, set.role, request, change ? "changing the user" : "adding the user");
+    return status == EXIT_DONE ? say_done(cli, change ? "changed" : "added", set.role, name)
+                               : status;
+}
+
 static int run_add(struct cli *cli)
 {
-    return set_user(cli, false);
+    if (options_many(&cli->options, "gateway", 0) == NULL &&
+        !options_flag(&cli->options, "program")) {
+        return set_user(cli, false);
+    }
+    if (options_text(&cli->options, "key") != NULL ||
+        options_text(&cli->options, "new-password-file") != NULL) {
+        return output_misuse(&cli->output,
+                             "a program's user has no password and no key: add a credential with "
+                             "`quadhsm credential add`");
+    }
+    return set_program(cli, false);
+}
+
+static int run_gateways(struct cli *cli)
+{
+    if ((options_many(&cli->options, "gateway", 0) != NULL) ==
+        options_flag(&cli->options, "none")) {
+        return output_misuse(&cli->output, "give --gateway for each gateway, or --none");
+    }
+    return set_program(cli, true);
 }
 
 static int run_reset(struct cli *cli)
@@ -376,17 +447,31 @@ static int run_list(struct cli *cli)
 #define NEW_PASSWORD_OPTION               \
     OPT_TEXT("new-password-file", "FILE", \
              "the user's new password (-: the next line of standard input)")
+#define KEY_OPTIONS                                                                       \
+    OPT_TEXT("key", "KEY",                                                                \
+             "the user's certificate or public key: a file, or pkcs11:token=T;object=O"), \
+        OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token")
+#define GATEWAY_OPTION OPT_MANY("gateway", "CLIENT", "a gateway that may act for the user")
 
-static const struct option_spec set_options[] = {
+static const struct option_spec add_options[] = {
     ROLE_OPTION,
     PARTITION_OPTION,
     NEW_PASSWORD_OPTION,
-    OPT_TEXT("key", "KEY",
-             "the user's certificate or public key: a file, or pkcs11:token=T;object=O"),
-    OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token"),
+    KEY_OPTIONS,
+    GATEWAY_OPTION,
+    OPT_FLAG("program", "add a program's user that has no gateway"),
     PIN_OPTION,
     SHARE_INPUT_OVERRIDE("recovery"),
     OPT_END,
+};
+static const struct option_spec set_options[] = {
+    ROLE_OPTION, PARTITION_OPTION, NEW_PASSWORD_OPTION,
+    KEY_OPTIONS, PIN_OPTION,       SHARE_INPUT_OVERRIDE("recovery"),
+    OPT_END,
+};
+static const struct option_spec gateways_options[] = {
+    OPT_REQUIRED("role", "co|cu", "the user's role"),    OPT_PARTITION, GATEWAY_OPTION,
+    OPT_FLAG("none", "let no gateway act for the user"), PIN_OPTION,    OPT_END,
 };
 static const struct option_spec remove_options[] = {
     ROLE_OPTION, PARTITION_OPTION, PIN_OPTION, SHARE_INPUT_OVERRIDE("recovery"), OPT_YES, OPT_END,
@@ -415,10 +500,17 @@ const struct command user_commands[] = {
      "The security officer adds users of so, auditor, monitor and po. A partition's officer adds\n"
      "users of co and cu. A user has a password, a key, or both. With --key, the private key\n"
      "stays with the user, who logs in with --user NAME --user-key KEY.\n"
-     "--key names the user's certificate or public key.",
-     "quadhsm user add ann --role so --key ann.crt", set_options, cli_so_options, run_add},
+     "--key names the user's certificate or public key.\n\n"
+     "With --gateway or --program, the user is a program's and has neither. It logs in with\n"
+     "the tokens and certificates of `quadhsm credential add`.",
+     "quadhsm user add ann --role so --key ann.crt", add_options, cli_so_options, run_add},
+    {"user", "gateways", "NAME", 1, 1, "Choose the gateways that may act for a user.",
+     "The named gateways replace the present ones, which `quadhsm user list` shows.",
+     "quadhsm user gateways shop --role cu --partition payments --gateway gw1 --gateway gw2",
+     gateways_options, cli_so_options, run_gateways},
     {"user", "reset", "NAME", 1, 1, "Give a user another password or key.",
-     "Use this if the password or key is lost. All logins of the user end.",
+     "Use this if the password or key is lost. All logins of the user end. Its tokens and\n"
+     "certificates stay valid: see `quadhsm credential list`.",
      "quadhsm user reset ann --role co --partition payments", set_options, cli_so_options,
      run_reset},
     {"user", "passwd", "NAME", 1, 1, "Change your own password.",

@@ -58,6 +58,7 @@ const struct group groups_table[] = {
     {"client", "who may use the cluster", client_commands},
     {"cluster", "the cluster as a whole", cluster_commands},
     {"completion", "print a shell's completion", completion_commands},
+    {"credential", "tokens and certificates of programs", credential_commands},
     {"deploy", "clusters described in a file, over ssh", deploy_commands},
     {"dev", "run a throw-away cluster", dev_commands},
     {"doctor", "check fitness for production", doctor_commands},

@@ -179,6 +179,9 @@ static bool is_certain(const struct call *call, uint64_t now_ms)
 {
     bool served;
 
+    if (call->credential_unknown && !call->round.uncertain) {
+        return true; /* wrong tokens must not keep the threads of a gateway waiting */
+    }
     if (!call->handle->interactive || call->round.uncertain) {
         return false;
     }
@@ -374,6 +377,13 @@ static void conclude(struct call *call)
         explain(call);
     }
     if (call->result == QH_OK || kind_verdict(call->request, call->result) == KIND_FINAL) {
+        return;
+    }
+    if (call->credential_unknown) {
+        call->result = QH_EPIN;
+        error_set_detail("only nodes without a majority have checked it, and they do not know a "
+                         "credential that was added elsewhere (%s)",
+                         call->report.text);
         return;
     }
     if (call->pin_wrong && call->handle->interactive) {

@@ -111,11 +111,12 @@ struct call {
 
     /* The result. */
     struct report report;
-    struct refusal refusal;      /* of the ticket that came with the request */
-    bool accepted;               /* something has listened at the address of a node */
-    bool pin_wrong;              /* a node without a majority has said so */
-    bool maybe_done;             /* a node got the request but did not answer */
-    enum qh_err result;          /* in ENDED */
+    struct refusal refusal;  /* of the ticket that came with the request */
+    bool accepted;           /* something has listened at the address of a node */
+    bool pin_wrong;          /* a node without a majority has said so */
+    bool credential_unknown; /* a node without a leader does not know the program's credential */
+    bool maybe_done;         /* a node got the request but did not answer */
+    enum qh_err result;      /* in ENDED */
     Quadhsm__Response *response; /* in ENDED, with QH_OK */
 };
 

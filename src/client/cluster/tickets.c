@@ -55,24 +55,25 @@ void tickets_end(struct quadhsm *handle, struct tickets *login)
     handle_unlock(handle);
 }
 
+QH_RESULT tickets_take(ProtobufCBinaryData sealed, uint64_t lifetime_ms,
+                       struct client_ticket *ret_ticket)
+{
+    if (sealed.len == 0 || sealed.len > CLIENT_TICKET_ROOM) {
+        return QH_EMALFORMED;
+    }
+    memcpy(ret_ticket->ticket, sealed.data, sealed.len);
+    ret_ticket->ticket_size = sealed.len;
+    ret_ticket->renew_ms = lifetime_ms > 0 ? clock_monotonic_ms() + lifetime_ms / TICKETS_RENEW_PART
+                                           : UINT64_MAX; /* the expiry is unknown */
+    ret_ticket->ends_ms = lifetime_ms > 0 ? clock_monotonic_ms() + lifetime_ms : 0;
+    return QH_OK;
+}
+
 QH_RESULT tickets_take_ticket(const Quadhsm__Response *response, struct client_ticket *ret_ticket)
 {
-    const Quadhsm__LoginDone *done;
-
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_LOGIN) {
-        return QH_EMALFORMED;
-    }
-    done = response->login;
-    if (done->ticket.len == 0 || done->ticket.len > CLIENT_TICKET_ROOM) {
-        return QH_EMALFORMED;
-    }
-    memcpy(ret_ticket->ticket, done->ticket.data, done->ticket.len);
-    ret_ticket->ticket_size = done->ticket.len;
-    ret_ticket->renew_ms = done->lifetime_ms > 0
-                               ? clock_monotonic_ms() + done->lifetime_ms / TICKETS_RENEW_PART
-                               : UINT64_MAX; /* the expiry is unknown */
-    ret_ticket->ends_ms = done->lifetime_ms > 0 ? clock_monotonic_ms() + done->lifetime_ms : 0;
-    return QH_OK;
+    return response->result_case == QUADHSM__RESPONSE__RESULT_LOGIN
+               ? tickets_take(response->login->ticket, response->login->lifetime_ms, ret_ticket)
+               : QH_EMALFORMED;
 }
 
 uint64_t tickets_left_ms(const struct client_ticket *ticket)

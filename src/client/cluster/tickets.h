@@ -45,6 +45,9 @@ void tickets_end(struct quadhsm *handle, struct tickets *login);
 /* Get the ticket from the response to a Login, without its partition.
  * Errors: QH_EMALFORMED. */
 QH_RESULT tickets_take_ticket(const Quadhsm__Response *response, struct client_ticket *ret_ticket);
+/* The same from the two fields of any answer. */
+QH_RESULT tickets_take(ProtobufCBinaryData sealed, uint64_t lifetime_ms,
+                       struct client_ticket *ret_ticket);
 
 /* The remaining time, at least 1; 0 if it is not known. */
 uint64_t tickets_left_ms(const struct client_ticket *ticket);

@@ -156,6 +156,7 @@ static QH_RESULT add_info(const struct directory *directory, const struct direct
     info->fingerprint = wire_bytes((struct bytes){client->fingerprint, FINGERPRINT_SIZE});
     info->admin = client->admin;
     info->monitor = client->monitor;
+    info->gateway = client->gateway;
     info->enrolled_unix_s = client->enrolled_unix_s;
     return info->name != NULL && info->client.data != NULL && info->fingerprint.data != NULL
                ? tell(directory, access, info)

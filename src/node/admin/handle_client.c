@@ -14,6 +14,7 @@
 #include "node/login/role_record.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
+#include "wire/operation.h"
 
 static const char out_of_memory[] = "the node is out of memory: ask another one";
 
@@ -43,9 +44,14 @@ static bool is_monitor(const struct request *request)
     return request->message->op_case == QUADHSM__REQUEST__OP_MONITOR_ENROLL;
 }
 
+static bool is_gateway(const struct request *request)
+{
+    return request->message->op_case == QUADHSM__REQUEST__OP_GATEWAY_ENROLL;
+}
+
 static const Quadhsm__ClientEnroll *enroll_of(const struct request *request)
 {
-    return is_monitor(request) ? request->message->monitor_enroll : request->message->client_enroll;
+    return (const Quadhsm__ClientEnroll *)operation_message(request->message);
 }
 
 static QH_RESULT put_client(const struct request *request, const struct keyring *keyring,
@@ -73,6 +79,7 @@ static QH_RESULT put_client(const struct request *request, const struct keyring 
     client.partitions = partitions;
     client.admin = enroll->admin;
     client.monitor = is_monitor(request);
+    client.gateway = is_gateway(request);
     client.enrolled_unix_s = clock_unix_ms() / 1000;
     client.certificate_ends_unix_s = life.until_s;
     return change_put_record(list, keyring, &key, NULL, &client.base);
@@ -92,6 +99,10 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
 
     if (is_monitor(request) &&
         formats_require(directory, FEATURE_MONITOR_CLIENTS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (is_gateway(request) &&
+        formats_require(directory, FEATURE_CREDENTIALS, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
     if (directory_client_by_name(directory, enroll->name) != NULL) {
@@ -142,6 +153,9 @@ void handle_client_enroll(struct request *request)
         request_answer(
             request, QH_EINVAL,
             "a client that monitors the cluster cannot be an administrator or use a partition");
+    } else if (is_gateway(request) && enroll->admin) {
+        request_answer(request, QH_EINVAL,
+                       "a gateway cannot be an administrator: enroll another client for that");
     } else {
         change_run(request, build_enroll);
     }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "crypto/pki/pki.h"
+#include "hsm/directory_credential.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
@@ -246,6 +247,24 @@ void handle_client_renew(struct request *request)
 
 /* ---- by the security officer, on a node's control socket ---- */
 
+/* A client that acts for a user needs no PIN. With that client's certificate, one officer would get
+ * around the approvals and the rule so-reset. */
+static bool is_guarded(const struct directory *directory, const struct directory_client *client)
+{
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+        const struct directory_partition *partition =
+            directory_partition(directory, user->partition);
+
+        if (directory_credential_trusts(user, client) &&
+            (directory->approvals_needed > 0 || partition == NULL ||
+             partition->rules.so_reset != QUADHSM__SO_RESET__RESET_ALLOW)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum qh_err reissue(struct request *request, const struct store *store,
                            struct change_list *list, const char **ret_detail)
 {
@@ -260,6 +279,13 @@ static enum qh_err reissue(struct request *request, const struct store *store,
             "there is no client of this name: `quadhsm client list --control SOCKET` shows the "
             "names, and `quadhsm client enroll --control SOCKET` makes a new client";
         return QH_ENOTFOUND;
+    }
+    if (is_guarded(view_directory(view), client)) {
+        *ret_detail = "this client acts for users without a PIN, so approvals or the rule so-reset "
+                      "keep one officer from renewing it: enroll a new client, and let the "
+                      "partition's officer name it with quadhsm user gateways or quadhsm "
+                      "credential add";
+        return QH_EREFUSED;
     }
     return renew_client(request, store, client, &asker, list, ret_detail);
 }

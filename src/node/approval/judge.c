@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "hsm/directory_credential.h"
 #include "hsm/object.h"
 #include "hsm/record.h"
 #include "node/approval/record.h"
@@ -318,6 +319,24 @@ static struct verdict judge_user_remove(const struct trial *trial)
     return harmless_if(trial, trial->message->user_remove->role != QUADHSM__ROLE__ROLE_SO);
 }
 
+/* A gateway can act as a user who has a certificate, and it sees the tokens that pass. */
+static struct verdict judge_program_set(const struct trial *trial)
+{
+    const Quadhsm__ProgramSet *set = trial->message->program_set;
+    const struct directory_user *user = directory_user_by_name(
+        trial->directory, (enum hsm_role)set->role, trial->message->partition.data, set->name);
+
+    for (size_t i = 0; user != NULL && user->credential_count > 0 && i < set->n_gateways; i++) {
+        const struct directory_client *client =
+            directory_client_by_name(trial->directory, set->gateways[i]);
+
+        if (client == NULL || !directory_credential_is_gateway(user, client)) {
+            return judge_by_objects(trial);
+        }
+    }
+    return harmless;
+}
+
 /* ---- clients ---- */
 
 static struct verdict judge_client_enroll(const struct trial *trial)
@@ -398,6 +417,8 @@ static const judge_function judges[] = {
     OP(CLUSTER_REPAIR) = judge_repair,
     OP(USER_SET) = judge_user_set,
     OP(USER_REMOVE) = judge_user_remove,
+    OP(PROGRAM_SET) = judge_program_set,
+    OP(CREDENTIAL_ADD) = judge_by_objects,
     OP(CLIENT_ENROLL) = judge_client_enroll,
     OP(CLIENT_REVOKE) = judge_client_revoke,
     OP(CLIENT_ACCESS) = judge_client_access,

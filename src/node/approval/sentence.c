@@ -47,8 +47,12 @@ OP(USER_SET)         = {sentence_user_set,         .fields = "name role password
 OP(USER_REMOVE)      = {sentence_user_remove,      .fields = "name role"},
 OP(USER_UNLOCK)      = {sentence_user_unlock,      .fields = "name role"},
 OP(USER_PASSWD)      = {sentence_user_passwd,      .fields = "name role old_password new_password"},
+OP(PROGRAM_SET)      = {sentence_program_set,      .fields = "name role gateways change"},
+OP(CREDENTIAL_ADD)   = {sentence_credential_add,   .fields = "user role kind certificate common_name client lifetime_s replaces overlap_s", .varying = "token"},
+OP(CREDENTIAL_REMOVE) = {sentence_credential_remove, .fields = "id"},
 OP(CLIENT_ENROLL)    = {sentence_client_enroll,    .fields = "name partitions admin fixed_csr", .varying = "csr"},
 OP(MONITOR_ENROLL)   = {sentence_monitor_enroll,   .fields = "name partitions admin fixed_csr", .varying = "csr"},
+OP(GATEWAY_ENROLL)   = {sentence_gateway_enroll,   .fields = "name partitions admin fixed_csr", .varying = "csr"},
 OP(CLIENT_REVOKE)    = {sentence_client_revoke,    .fields = "name"},
 OP(CLIENT_ACCESS)    = {sentence_client_access,    .fields = "name partition roles change look"},
 

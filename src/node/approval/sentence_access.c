@@ -212,16 +212,28 @@ static void say_new_client(struct draft *draft, const char *noun,
     }
 }
 
-void sentence_client_enroll(struct draft *draft)
+static void say_partitions(struct draft *draft, const Quadhsm__ClientEnroll *enroll)
 {
-    const Quadhsm__ClientEnroll *enroll = draft->message->client_enroll;
-
-    say_new_client(draft, enroll->admin ? "administrator's client" : "client", enroll);
     SAY(draft, enroll->n_partitions == 0 ? ", for all present and future partitions" : ", for ");
     for (size_t i = 0; i < enroll->n_partitions; i++) {
         phrase_clause(draft);
         phrase_partition_named(draft, enroll->partitions[i]);
     }
+}
+
+void sentence_client_enroll(struct draft *draft)
+{
+    const Quadhsm__ClientEnroll *enroll = draft->message->client_enroll;
+
+    say_new_client(draft, enroll->admin ? "administrator's client" : "client", enroll);
+    say_partitions(draft, enroll);
+}
+
+/* The handler refuses an administrator. */
+void sentence_gateway_enroll(struct draft *draft)
+{
+    say_new_client(draft, "gateway", draft->message->gateway_enroll);
+    say_partitions(draft, draft->message->gateway_enroll);
 }
 
 /* The handler refuses an administrator and partitions. */

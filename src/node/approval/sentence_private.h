@@ -71,6 +71,7 @@ void sentence_unlock_policy(struct draft *draft);
 void sentence_client_access(struct draft *draft);
 void sentence_client_enroll(struct draft *draft);
 void sentence_client_revoke(struct draft *draft);
+void sentence_gateway_enroll(struct draft *draft);
 void sentence_monitor_enroll(struct draft *draft);
 void sentence_password_reset(struct draft *draft);
 void sentence_role_init(struct draft *draft);
@@ -80,6 +81,12 @@ void sentence_user_passwd(struct draft *draft);
 void sentence_user_remove(struct draft *draft);
 void sentence_user_set(struct draft *draft);
 void sentence_user_unlock(struct draft *draft);
+
+/* ---- sentence_credential.c ---- */
+
+void sentence_credential_add(struct draft *draft);
+void sentence_credential_remove(struct draft *draft);
+void sentence_program_set(struct draft *draft);
 
 /* ---- sentence_partition.c ---- */
 

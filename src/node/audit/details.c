@@ -2,6 +2,7 @@
 #include "node/audit/details.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -241,6 +242,24 @@ void audit_request_details(const Quadhsm__Request *request,
 {
     write_details(request->recovery.len > 0 ? "recovery_secret=yes" : "",
                   operation_message(request), ret_text);
+}
+
+void audit_credential_details(const Quadhsm__Request *request, const Quadhsm__CredentialInfo *info,
+                              char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
+{
+    bool adds = request->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_ADD;
+    char first[AUDIT_DETAILS_LENGTH_MAX + 1];
+    struct text text = {.base = first};
+
+    add_text(&text, adds ? "id=" : "user=");
+    add_quoted(&text, adds ? info->id : info->user);
+    if (info->fingerprint.len == FINGERPRINT_SIZE) {
+        char hex[2 * FINGERPRINT_SIZE + 1];
+
+        add_text(&text, ", sha256=");
+        add_text(&text, sodium_bin2hex(hex, sizeof hex, info->fingerprint.data, FINGERPRINT_SIZE));
+    }
+    write_details(first, operation_message(request), ret_text);
 }
 
 void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])

@@ -224,10 +224,17 @@ static void add_objects(struct event *event, const struct request *request)
 static void write_details(const struct request *request,
                           char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
+    const Quadhsm__Response *response = request->response;
+
     if (request->details != NULL) {
         (void)snprintf(ret_text, AUDIT_DETAILS_LENGTH_MAX + 1, "%s", request->details);
     } else {
         audit_request_details(request->message, ret_text);
+    }
+    if (response->error == QH_OK &&
+        response->result_case == QUADHSM__RESPONSE__RESULT_CREDENTIALS &&
+        response->credentials->n_credentials == 1) {
+        audit_credential_details(request->message, response->credentials->credentials[0], ret_text);
     }
 }
 

@@ -50,7 +50,11 @@ static uint64_t lifetime_of(const struct request *request, const struct ticket *
     bool limited;
     uint64_t lifetime_ms =
         ticket_lifetime_ms(view_directory(request->node->view), ticket, &limited);
+    uint64_t end_unix_ms = ticket_end_unix_ms(view_directory(request->node->view), ticket);
 
+    if (end_unix_ms != 0 && end_unix_ms < now_unix_ms + lifetime_ms) {
+        lifetime_ms = end_unix_ms > now_unix_ms ? end_unix_ms - now_unix_ms : 1;
+    }
     if (ticket->context && lifetime_ms > LOGIN_CONTEXT_MS) {
         return LOGIN_CONTEXT_MS;
     }

@@ -1,5 +1,7 @@
 /* Creates, changes, unlocks and removes the named users of roles. The security officer or the
  * partition officer does this, depending on the role. */
+#include "node/login/handle_user.h"
+
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,6 +38,11 @@ static bool is_role(const char *name)
         found = found || strcmp(name, roles[i]) == 0;
     }
     return found;
+}
+
+static bool is_name(const char *name)
+{
+    return pki_client_name_valid(name) && !is_role(name);
 }
 
 /* ---- permission ---- */
@@ -118,40 +125,35 @@ static QH_RESULT check_partition(const struct request *request, const struct key
     return err;
 }
 
-static QH_RESULT put_new(const struct request *request, const struct keyring *keyring,
-                         struct change_list *list)
+static QH_RESULT put_new(const struct request *request, enum hsm_role role,
+                         const Qhrec__User *fields, const char *verifier, struct change_list *list)
 {
     const struct directory_partition *partition =
         directory_partition(view_directory(request->node->view), partition_of(request));
-    const Quadhsm__UserSet *message = request->message->user_set;
-    const struct user_set *set = request->state;
+    Qhrec__User user = *fields;
     uint8_t id[USER_ID_SIZE];
     struct record_key key;
     Qhrec__RoleAuth auth;
-    Qhrec__User user;
 
     randombytes_buf(id, sizeof id);
     qhrec__role_auth__init(&auth);
-    auth.role = (uint32_t)message->role;
-    auth.verifier = (char *)(uintptr_t)set->verifier;
+    auth.role = (uint32_t)role;
+    auth.verifier = wire_borrow(verifier);
     auth.epoch = 1;
-    qhrec__user__init(&user);
     user.id = (ProtobufCBinaryData){sizeof id, id};
-    user.name = message->name;
     user.auth = &auth;
     user.partition = request->message->partition;
-    user.public_key = message->public_key;
     user.created_unix_s = node_unix_ms(request->node) / 1000;
     user.generation = partition != NULL ? partition->generation : 0;
     key = record_key_user(id);
-    return change_put_record(list, keyring, &key, NULL, &user.base);
+    return change_put_record(list, view_keyring(request->node->view), &key, NULL, &user.base);
 }
 
-static QH_RESULT add_user(const struct request *request, const struct keyring *keyring,
-                          const struct store *store, struct change_list *list,
-                          const char **ret_detail)
+QH_RESULT handle_user_put_new(const struct request *request, const struct store *store,
+                              enum hsm_role role, const Qhrec__User *fields, const char *verifier,
+                              struct change_list *list, const char **ret_detail)
 {
-    enum hsm_role role = (enum hsm_role)request->message->user_set->role;
+    const struct keyring *keyring = view_keyring(request->node->view);
     enum qh_err err;
 
     /* The count omits stored users whose partition has been initialized since. */
@@ -165,7 +167,45 @@ static QH_RESULT add_user(const struct request *request, const struct keyring *k
     if (err == QH_OK) {
         err = role_record_touch_settings(keyring, store, list);
     }
-    return err == QH_OK ? put_new(request, keyring, list) : err;
+    return err == QH_OK ? put_new(request, role, fields, verifier, list) : err;
+}
+
+QH_RESULT handle_user_find(const struct request *request, enum hsm_role role, const char *name,
+                           bool exists, const struct directory_user **ret_user,
+                           const char **ret_detail)
+{
+    const struct directory_user *user = directory_user_by_name(view_directory(request->node->view),
+                                                               role, partition_of(request), name);
+
+    if (exists && user == NULL) {
+        *ret_detail = no_such_user;
+        return QH_ENOTFOUND;
+    }
+    if (!exists && user != NULL) {
+        *ret_detail = "the role has a user of this name: choose another one, or change this user "
+                      "with quadhsm user reset";
+        return QH_EEXIST;
+    }
+    if (!exists && !is_name(name)) {
+        *ret_detail = name_rule;
+        return QH_EINVAL;
+    }
+    *ret_user = user;
+    return QH_OK;
+}
+
+static QH_RESULT add_user(const struct request *request, const struct store *store,
+                          struct change_list *list, const char **ret_detail)
+{
+    const Quadhsm__UserSet *message = request->message->user_set;
+    const struct user_set *set = request->state;
+    Qhrec__User fields;
+
+    qhrec__user__init(&fields);
+    fields.name = message->name;
+    fields.public_key = message->public_key;
+    return handle_user_put_new(request, store, (enum hsm_role)message->role, &fields, set->verifier,
+                               list, ret_detail);
 }
 
 static QH_RESULT set_key(Qhrec__User *user, const ProtobufCBinaryData *key)
@@ -216,21 +256,15 @@ static enum qh_err build_set(struct request *request, const struct store *store,
     const Quadhsm__UserSet *message = request->message->user_set;
     const struct user_set *set = request->state;
     const struct view *view = request->node->view;
-    const struct directory_user *user = directory_user_by_name(
-        view_directory(view), (enum hsm_role)message->role, partition_of(request), message->name);
-    enum qh_err err;
+    const struct directory_user *user;
+    enum qh_err err = handle_user_find(request, (enum hsm_role)message->role, message->name,
+                                       message->change, &user, ret_detail);
 
-    if (message->change && user == NULL) {
-        *ret_detail = no_such_user;
-        return QH_ENOTFOUND;
-    }
-    if (!message->change && user != NULL) {
-        *ret_detail = "the role has a user of this name: choose another one, or change this user "
-                      "with quadhsm user reset";
-        return QH_EEXIST;
+    if (err != QH_OK) {
+        return err;
     }
     err = user != NULL ? change_user(request, view_keyring(view), store, user, list)
-                       : add_user(request, view_keyring(view), store, list, ret_detail);
+                       : add_user(request, store, list, ret_detail);
     return err == QH_OK ? user_list_answer_set(request, user, set->verifier[0] != '\0') : err;
 }
 
@@ -253,7 +287,7 @@ static QH_RESULT check_set(const struct request *request, const char **ret_detai
     if (err != QH_OK) {
         return err;
     }
-    if (!pki_client_name_valid(message->name) || is_role(message->name)) {
+    if (!is_name(message->name)) {
         *ret_detail = name_rule;
         return QH_EINVAL;
     }

@@ -23,6 +23,14 @@ void handle_user_unlock(struct request *request);
 void handle_user_passwd(struct request *request);
 /* user_list.c */
 void handle_user_list(struct request *request);
+/* handle_credential.c */
+void handle_program_set(struct request *request);
+void handle_credential_add(struct request *request);
+void handle_credential_remove(struct request *request);
+/* credential_list.c */
+void handle_credential_list(struct request *request);
+/* handle_credential_login.c */
+void handle_credential_login(struct request *request);
 /* handle_reset.c */
 void handle_password_reset(struct request *request);
 

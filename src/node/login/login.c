@@ -48,6 +48,13 @@ static const uint8_t *failures_of(const struct login *login)
 /* Inside view_enter(). */
 static const char *help_no_pin(const struct request *request, const struct login *login)
 {
+    const struct directory_user *user =
+        directory_user(view_directory(request->node->view), login->who.user);
+
+    if (user != NULL && user->public_key_size == 0) {
+        return "the user is a program's, and has no password: it logs in with a credential. Only "
+               "`quadhsm user reset` gives such a user a password";
+    }
     if (is_user(login)) {
         return "the user has a key and no password: log in with --user-key. Only `quadhsm user "
                "reset` "

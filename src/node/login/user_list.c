@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "node/login/credential_list.h"
 #include "node/login/handlers.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
@@ -117,7 +118,8 @@ static QH_RESULT add_shared(Quadhsm__UserInfoList *list, enum hsm_role role,
     return QH_OK;
 }
 
-static QH_RESULT add_named(Quadhsm__UserInfoList *list, const struct directory_user *user,
+static QH_RESULT add_named(const struct directory *directory, Quadhsm__UserInfoList *list,
+                           const struct directory_user *user,
                            const struct directory_partition *partition)
 {
     Quadhsm__UserInfo *info = add_info(list, user->role, partition);
@@ -128,6 +130,10 @@ static QH_RESULT add_named(Quadhsm__UserInfoList *list, const struct directory_u
     info->has_password = user->auth.verifier[0] != '\0';
     info->locked = user_list_is_locked(partition, user->role, &user->auth.logins);
     info->created_unix_s = user->created_unix_s;
+    info->credential_count = user->credential_count;
+    if (credential_list_gateways(directory, user, &info->gateways, &info->n_gateways) != QH_OK) {
+        return QH_ENOMEM;
+    }
     return set_name(info, user->name, (struct bytes){user->public_key, user->public_key_size});
 }
 
@@ -154,7 +160,7 @@ static QH_RESULT add_role(const struct directory *directory, enum hsm_role role,
 
         if (user->role == role &&
             (partition == NULL || memcmp(user->partition, partition->id, PARTITION_ID_SIZE) == 0)) {
-            err = add_named(list, user, partition);
+            err = add_named(directory, list, user, partition);
         }
     }
     if (err == QH_OK) {

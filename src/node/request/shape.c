@@ -11,8 +11,8 @@
 
 /* The uses of keys come first, because they are the most frequent. */
 static enum qh_err (*const parts[])(const Quadhsm__Request *message, const char **ret_detail) = {
-    shape_check_objects, shape_check_users, shape_check_access, shape_check_nodes,
-    shape_check_records};
+    shape_check_objects, shape_check_users,   shape_check_access,
+    shape_check_nodes,   shape_check_records, shape_check_credentials};
 
 bool shape_text_valid(const char *text)
 {

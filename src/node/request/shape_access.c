@@ -111,6 +111,8 @@ QH_RESULT shape_check_access(const Quadhsm__Request *message, const char **ret_d
         return check_enroll(message->client_enroll, ret_detail);
     case QUADHSM__REQUEST__OP_MONITOR_ENROLL:
         return check_enroll(message->monitor_enroll, ret_detail);
+    case QUADHSM__REQUEST__OP_GATEWAY_ENROLL:
+        return check_enroll(message->gateway_enroll, ret_detail);
     case QUADHSM__REQUEST__OP_CLIENT_REVOKE:
         return shape_check_name(message->client_revoke->name, ret_detail);
     case QUADHSM__REQUEST__OP_CLIENT_ACCESS:

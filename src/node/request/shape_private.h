@@ -13,6 +13,7 @@ QH_RESULT shape_check_users(const Quadhsm__Request *message, const char **ret_de
 QH_RESULT shape_check_access(const Quadhsm__Request *message, const char **ret_detail);
 QH_RESULT shape_check_nodes(const Quadhsm__Request *message, const char **ret_detail);
 QH_RESULT shape_check_records(const Quadhsm__Request *message, const char **ret_detail);
+QH_RESULT shape_check_credentials(const Quadhsm__Request *message, const char **ret_detail);
 
 bool shape_text_valid(const char *text);
 QH_RESULT shape_check_name(const char *name, const char **ret_detail); /* Errors: QH_EINVAL. */

@@ -1,0 +1,354 @@
+/* `quadhsm credential`: the tokens and certificates with which programs log in as named users. The
+ * folder of a new client is made in credentials.c. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/duration.h"
+#include "cli/core/ask.h"
+#include "cli/core/pemfile.h"
+#include "cli/core/unreached.h"
+#include "cli/login/manager.h"
+#include "hsm/bearer.h"
+
+#define KIND(kind) QUADHSM__CREDENTIAL_KIND__CREDENTIAL_##kind
+
+/* Each kind has the name of its option. */
+static const char *const kinds[] = {[KIND(TOKEN)] = "token",
+                                    [KIND(CERTIFICATE)] = "certificate",
+                                    [KIND(AUTHORITY)] = "authority",
+                                    [KIND(CLIENT)] = "client"};
+
+static const char *kind_word(Quadhsm__CredentialKind kind)
+{
+    return kind >= KIND(TOKEN) && kind <= KIND(CLIENT) ? kinds[kind] : "unknown";
+}
+
+static json_t *credential_json(const struct cli *cli, const Quadhsm__CredentialInfo *info)
+{
+    return json_pack("{s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:I, s:o, s:b}", "id",
+                     cli_json_text(info->id), "user", cli_json_text(info->user), "role",
+                     cli_role_word((int)info->role), "partition",
+                     cli_json_text(options_text(&cli->options, "partition")), "kind",
+                     kind_word(info->kind), "fingerprint",
+                     info->fingerprint.len > 0
+                         ? cli_json_hex(info->fingerprint.data, info->fingerprint.len)
+                         : json_null(),
+                     "common_name", cli_json_maybe_text(info->common_name), "client",
+                     cli_json_maybe_text(info->client), "gateways",
+                     cli_json_texts(info->gateways, info->n_gateways), "created_unix_s",
+                     (json_int_t)info->created_unix_s, "ends_unix_s",
+                     cli_json_nonzero(info->ends_unix_s), "ended", (int)info->ended);
+}
+
+/* Ask as the partition's officer for a change whose answer is one credential. */
+static int ask_one(struct cli *cli, struct cli_request request, const char *doing,
+                   Quadhsm__Response **ret_answer)
+{
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    int status = cli_open_logged_in(cli, QUADHSM_PO, &token);
+
+    if (status == EXIT_DONE) {
+        request.token = token;
+        request.if_unsupported = "all nodes must run the new version before programs can have "
+                                 "credentials: quadhsm cluster status names those that do not";
+        status = cli_ask(cli, request, CLI_RESULT(CREDENTIALS), doing, ret_answer);
+    }
+    if (status == EXIT_DONE && (*ret_answer)->credentials->n_credentials != 1) {
+        status = cli_malformed(cli, doing);
+    }
+    return status;
+}
+
+/* ---- add ---- */
+
+static int read_duration(struct cli *cli, const char *option, uint32_t *ret_seconds)
+{
+    const char *text = options_text(&cli->options, option);
+
+    if (text != NULL && (!duration_parse(text, ret_seconds) || *ret_seconds == 0)) {
+        return output_misuse(&cli->output, "--%s takes a duration such as 10m, 12h or 90d", option);
+    }
+    return EXIT_DONE;
+}
+
+static int read_kind(struct cli *cli, Quadhsm__CredentialAdd *add)
+{
+    unsigned given = options_flag(&cli->options, "token");
+
+    add->kind = KIND(TOKEN);
+    for (unsigned kind = KIND(CERTIFICATE); kind <= KIND(CLIENT); kind++) {
+        if (options_text(&cli->options, kinds[kind]) != NULL) {
+            add->kind = (Quadhsm__CredentialKind)kind;
+            given++;
+        }
+    }
+    if (given != 1) {
+        return output_misuse(&cli->output,
+                             "give one of --token, --certificate, --authority and --client");
+    }
+    if ((add->kind == KIND(AUTHORITY)) != (options_text(&cli->options, "common-name") != NULL)) {
+        return output_misuse(&cli->output, "give --authority and --common-name together");
+    }
+    return EXIT_DONE;
+}
+
+static int read_add(struct cli *cli, Quadhsm__CredentialAdd *add)
+{
+    int status = read_kind(cli, add);
+
+    add->user = wire_borrow(options_argument(&cli->options, 0));
+    add->role = cli_role_of(options_text(&cli->options, "role"));
+    add->common_name = wire_borrow(options_text(&cli->options, "common-name"));
+    add->client = wire_borrow(options_text(&cli->options, "client"));
+    add->replaces = wire_borrow(options_text(&cli->options, "replace"));
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (add->role != QUADHSM__ROLE__ROLE_CO && add->role != QUADHSM__ROLE__ROLE_CU) {
+        return output_misuse(&cli->output, "only users of co and cu have credentials");
+    }
+    if (options_text(&cli->options, "overlap") != NULL &&
+        options_text(&cli->options, "replace") == NULL) {
+        return output_misuse(&cli->output, "--overlap needs --replace ID");
+    }
+    status = read_duration(cli, "lifetime", &add->lifetime_s);
+    return status == EXIT_DONE ? read_duration(cli, "overlap", &add->overlap_s) : status;
+}
+
+static int make_token(struct cli *cli, Quadhsm__CredentialAdd *add, struct secret **ret_token)
+{
+    enum qh_err err = bearer_token_new(ret_token);
+
+    if (err != QH_OK) {
+        return output_fail(
+            &cli->output, err,
+            "memory cannot be locked: the limit of locked memory may be too low (ulimit -l)",
+            "making the token");
+    }
+    add->token = (ProtobufCBinaryData){BEARER_TOKEN_LENGTH, secret_bytes(*ret_token)};
+    return EXIT_DONE;
+}
+
+/* Only the token goes to standard output, so that a script can redirect it into a file. */
+static int say_added(struct cli *cli, const Quadhsm__CredentialInfo *info,
+                     const struct secret *token)
+{
+    json_t *json = credential_json(cli, info);
+
+    if (info->kind != KIND(CLIENT) && info->n_gateways == 0) {
+        cli_notice(cli, "no gateway may act for %s yet: name one with `quadhsm user gateways`",
+                   info->user);
+    }
+    if (token == NULL) {
+        return output_result(&cli->output, json, "credential %s of %s is added", info->id,
+                             info->user);
+    }
+    cli_notice(cli, "credential %s of %s is added; its token is shown only this once", info->id,
+               info->user);
+    (void)json_object_set_new(json, "token", json_string((const char *)secret_view(token)));
+    return output_result(&cli->output, json, "%s", (const char *)secret_view(token));
+}
+
+static int run_add(struct cli *cli)
+{
+    static const struct cli_advice advice[] = {
+        {QH_EUNKNOWN, "see `quadhsm credential list`; if it has a new token, remove that one, "
+                      "because nobody knows it"},
+        {QH_OK, NULL},
+    };
+    SECRET_SCOPED struct secret *token = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__CredentialAdd add = {.kind = KIND(NONE)};
+    struct buffer certificate = {NULL, 0};
+    int status = read_add(cli, &add);
+
+    if (status == EXIT_DONE && add.kind == KIND(TOKEN)) {
+        status = make_token(cli, &add, &token);
+    } else if (status == EXIT_DONE && add.kind != KIND(CLIENT)) {
+        status = pemfile_read_certificate(cli, options_text(&cli->options, kind_word(add.kind)),
+                                          &certificate);
+        add.certificate = wire_lend(buffer_bytes(certificate));
+    }
+    if (status == EXIT_DONE && options_text(&cli->options, "replace") != NULL &&
+        add.overlap_s == 0) {
+        cli_notice(cli, "without --overlap, the replaced credential and its logins end at once");
+    }
+    if (status == EXIT_DONE) {
+        cli->advice = advice;
+        status = ask_one(cli, CLI_OP(credential_add, &add), "adding the credential", &response);
+    }
+    buffer_free(&certificate);
+    return status == EXIT_DONE ? say_added(cli, response->credentials->credentials[0], token)
+                               : status;
+}
+
+/* ---- remove ---- */
+
+static void say_removed(struct cli *cli, const Quadhsm__CredentialInfo *info)
+{
+    const char *const partitions[] = {options_text(&cli->options, "partition"), NULL};
+    struct unreached unreached;
+
+    output_say(&cli->output, "credential %s of %s is removed", info->id, info->user);
+    unreached_ask(cli, partitions, &unreached);
+    output_json_only(&cli->output,
+                     json_pack("{s:o, s:o, s:o}", "removed", cli_json_text(info->id), "user",
+                               cli_json_text(info->user), "unreached", unreached_json(&unreached)));
+    unreached_say(cli, &unreached);
+}
+
+static int run_remove(struct cli *cli)
+{
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    const char *id = options_argument(&cli->options, 0);
+    Quadhsm__CredentialRemove remove = {.id = wire_borrow(id)};
+    int status = cli_choose_partition(cli);
+
+    if (status == EXIT_DONE) {
+        cli_notice(cli, "the logins with this credential end at once, also in running programs");
+        status = cli_confirm(cli, "remove credential %s", id);
+    }
+    if (status == EXIT_DONE) {
+        status =
+            ask_one(cli, CLI_OP(credential_remove, &remove), "removing the credential", &response);
+    }
+    if (status == EXIT_DONE) {
+        say_removed(cli, response->credentials->credentials[0]);
+    }
+    return status;
+}
+
+/* ---- list ---- */
+
+static void cell_added(struct table *table, const json_t *value)
+{
+    table_day(table, (uint64_t)json_integer_value(value));
+}
+
+static void cell_ends(struct table *table, const json_t *row)
+{
+    uint64_t ends_unix_s = (uint64_t)cli_json_field(row, "ends_unix_s");
+    char time[OUTPUT_TIME_ROOM];
+
+    if (json_is_true(json_object_get(row, "ended"))) {
+        table_cell(table, STYLE_BAD, "ended");
+    } else if (ends_unix_s > 0) {
+        table_cell(table, STYLE_PLAIN, "%s", output_time(ends_unix_s, TIME_MINUTE, time));
+    } else {
+        table_cell(table, STYLE_DIM, "-");
+    }
+}
+
+static void cell_subject(struct table *table, const json_t *row)
+{
+    const char *fingerprint = json_string_value(json_object_get(row, "fingerprint"));
+    const char *name = json_string_value(json_object_get(row, "common_name"));
+    const char *client = json_string_value(json_object_get(row, "client"));
+
+    if (fingerprint != NULL) {
+        table_cell(table, STYLE_PLAIN, "%s%sSHA-256 %.16s...", name != NULL ? name : "",
+                   name != NULL ? " from " : "", fingerprint);
+    } else {
+        table_cell(table, client != NULL ? STYLE_PLAIN : STYLE_DIM, "%s",
+                   client != NULL ? client : "-");
+    }
+}
+
+static int compare_credentials(const void *left, const void *right)
+{
+    const Quadhsm__CredentialInfo *a = *(Quadhsm__CredentialInfo *const *)left;
+    const Quadhsm__CredentialInfo *b = *(Quadhsm__CredentialInfo *const *)right;
+    int order = strcmp(a->user, b->user);
+
+    if (order == 0) {
+        order = (a->created_unix_s > b->created_unix_s) - (a->created_unix_s < b->created_unix_s);
+    }
+    return order != 0 ? order : strcmp(a->id, b->id);
+}
+
+static void print_credentials(const struct cli *cli, Quadhsm__CredentialInfoList *list)
+{
+    static const struct column columns[] = {
+        {"id", "id", STYLE_PLAIN, NULL},
+        {"user", "user", STYLE_BOLD, NULL},
+        {"role", "role", STYLE_PLAIN, NULL},
+        {"kind", "kind", STYLE_PLAIN, NULL},
+        {"added", "created_unix_s", STYLE_PLAIN, cell_added},
+        {"ends", NULL, STYLE_PLAIN, cell_ends},
+        {"for", NULL, STYLE_PLAIN, cell_subject},
+        {.head = NULL},
+    };
+    json_t *rows = json_array();
+
+    if (list->n_credentials > 1) {
+        qsort(list->credentials, list->n_credentials, sizeof(Quadhsm__CredentialInfo *),
+              compare_credentials);
+    }
+    for (size_t i = 0; i < list->n_credentials; i++) {
+        (void)json_array_append_new(rows, credential_json(cli, list->credentials[i]));
+    }
+    output_rows(&cli->output, columns, rows);
+}
+
+static int run_list(struct cli *cli)
+{
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__CredentialList ask = {.user = wire_borrow(options_argument(&cli->options, 0))};
+    struct cli_request request = CLI_OP(credential_list, &ask);
+    int status = options_text(&cli->options, "password-file") != NULL
+                     ? cli_open_token(cli, &token)
+                     : cli_open_logged_in(cli, QUADHSM_PO, &token);
+
+    if (status == EXIT_DONE && quadhsm_token_role(token) == QUADHSM_ROLE_NONE) {
+        status = cli_login_officer(cli, token);
+    }
+    if (status == EXIT_DONE) {
+        request.token = token;
+        status =
+            cli_ask(cli, request, CLI_RESULT(CREDENTIALS), "listing the credentials", &response);
+    }
+    if (status == EXIT_DONE) {
+        print_credentials(cli, response->credentials);
+    }
+    return status;
+}
+
+/* ---- the table ---- */
+
+static const struct option_spec add_options[] = {
+    OPT_REQUIRED("role", "co|cu", "the user's role"),
+    OPT_PARTITION,
+    OPT_FLAG("token", "make a token, and print it once"),
+    OPT_TEXT("certificate", "FILE", "accept exactly this certificate (PEM)"),
+    OPT_TEXT("authority", "FILE", "accept this authority's certificates for --common-name"),
+    OPT_TEXT("common-name", "CN", "the common name in the program's certificates"),
+    OPT_TEXT("client", "NAME", "let this enrolled client log in by its own certificate"),
+    OPT_TEXT("lifetime", "DURATION", "end the credential after this time, such as 90d"),
+    OPT_TEXT("replace", "ID", "end this other credential of the user"),
+    OPT_TEXT("overlap", "DURATION", "keep the replaced credential valid for this time"),
+    OPT_PO_PIN,
+    OPT_END,
+};
+static const struct option_spec list_options[] = {OPT_PARTITION, OPT_PO_PIN, OPT_END};
+static const struct option_spec remove_options[] = {OPT_PARTITION, OPT_PO_PIN, OPT_YES, OPT_END};
+
+const struct command credential_commands[] = {
+    {"credential", "add", "USER", 1, 1, "Give a program's user a token or a certificate.",
+     "A program shows its token or certificate to a gateway that the user names. With --client,\n"
+     "an enrolled client logs in as the user without a gateway. Wrong credentials never lock the\n"
+     "user. The partition's officer runs this command.\n\n"
+     "Standard output has only the token. The cluster keeps a keyed hash of it, and cannot show\n"
+     "it again. To change a credential without an outage, give --replace and --overlap.",
+     "quadhsm credential add shop --role cu --partition payments --token", add_options,
+     cli_so_options, run_add},
+    {"credential", "list", "[USER]", 0, 1, "List the credentials of a partition's users.",
+     "The partition's officer runs this command, or the security officer with --password-file.",
+     "quadhsm credential list --partition payments", list_options, cli_so_options, run_list},
+    {"credential", "remove", "ID", 1, 1, "Take a credential away.",
+     "The logins and session tokens that were made with it end at once. Those of the user's\n"
+     "other credentials stay. The command lists the nodes that have not received the change.",
+     "quadhsm credential remove 5f1c0a9e7b3d2468 --partition payments", remove_options,
+     cli_so_options, run_remove},
+    {.run = NULL},
+};

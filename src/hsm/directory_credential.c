@@ -1,0 +1,210 @@
+/* Reads and finds the credentials and gateways of users. */
+#include "hsm/directory_credential.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "hsm/directory_private.h"
+
+/* ---- reading ---- */
+
+static bool copy_if_set(uint8_t *ret_bytes, size_t size, ProtobufCBinaryData data)
+{
+    return data.len == 0 || directory_copy_bytes(ret_bytes, size, data);
+}
+
+static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_credential *credential)
+{
+    if (!directory_copy_bytes(credential->id, CREDENTIAL_ID_SIZE, message->id) ||
+        !copy_if_set(credential->hash, FINGERPRINT_SIZE, message->hash) ||
+        !copy_if_set(credential->client, CLIENT_ID_SIZE, message->client) ||
+        !directory_copy_text(credential->common_name, sizeof credential->common_name,
+                             message->common_name)) {
+        return QH_ECORRUPT;
+    }
+    credential->kind = message->kind;
+    credential->created_unix_ms = message->created_unix_ms;
+    credential->ends_unix_ms = message->ends_unix_ms;
+    return message->authority.len > 0
+               ? buffer_copy((struct bytes){message->authority.data, message->authority.len},
+                             &credential->authority)
+               : QH_OK;
+}
+
+static QH_RESULT read_gateways(const Qhrec__User *message, struct directory_user *user)
+{
+    if (message->n_gateways == 0) {
+        return QH_OK;
+    }
+    user->gateways = calloc(message->n_gateways, CLIENT_ID_SIZE);
+    if (user->gateways == NULL) {
+        return QH_ENOMEM;
+    }
+    for (size_t i = 0; i < message->n_gateways; i++) {
+        if (!directory_copy_bytes(user->gateways[user->gateway_count++], CLIENT_ID_SIZE,
+                                  message->gateways[i])) {
+            return QH_ECORRUPT;
+        }
+    }
+    return QH_OK;
+}
+
+QH_RESULT directory_read_credentials(const Qhrec__User *message, struct directory_user *user)
+{
+    enum qh_err err;
+
+    if (message->n_gateways == 0 && message->n_credentials == 0) {
+        return QH_OK;
+    }
+    if ((user->role != HSM_ROLE_CO && user->role != HSM_ROLE_CU) ||
+        message->n_gateways > USER_GATEWAYS_MAX || message->n_credentials > USER_CREDENTIALS_MAX) {
+        return QH_ECORRUPT;
+    }
+    user->credentials = calloc(message->n_credentials + 1, sizeof *user->credentials);
+    err = user->credentials != NULL ? read_gateways(message, user) : QH_ENOMEM;
+    for (size_t i = 0; err == QH_OK && i < message->n_credentials; i++) {
+        err = read_one(message->credentials[i], &user->credentials[user->credential_count++]);
+    }
+    if (err != QH_OK) {
+        directory_free_credentials(user);
+    }
+    return err;
+}
+
+void directory_free_credentials(struct directory_user *user)
+{
+    for (unsigned i = 0; i < user->credential_count; i++) {
+        buffer_free(&user->credentials[i].authority);
+    }
+    free(user->credentials);
+    free(user->gateways);
+}
+
+/* ---- finding ---- */
+
+const struct directory_credential *directory_credential(const struct directory_user *user,
+                                                        const uint8_t id[CREDENTIAL_ID_SIZE])
+{
+    for (unsigned i = 0; i < user->credential_count; i++) {
+        if (memcmp(user->credentials[i].id, id, CREDENTIAL_ID_SIZE) == 0) {
+            return &user->credentials[i];
+        }
+    }
+    return NULL;
+}
+
+struct directory_credential_match
+directory_credential_named(const struct directory *directory,
+                           const uint8_t partition[PARTITION_ID_SIZE], const char *id)
+{
+    uint8_t bytes[CREDENTIAL_ID_SIZE];
+    size_t size = 0;
+    bool is_id = sodium_hex2bin(bytes, sizeof bytes, id, strlen(id), NULL, &size, NULL) == 0 &&
+                 size == sizeof bytes;
+
+    for (unsigned i = 0; is_id && i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+        const struct directory_credential *credential = directory_credential(user, bytes);
+
+        if (credential != NULL && memcmp(user->partition, partition, PARTITION_ID_SIZE) == 0) {
+            return (struct directory_credential_match){user, credential};
+        }
+    }
+    return (struct directory_credential_match){NULL, NULL};
+}
+
+void directory_credential_id_text(const uint8_t id[CREDENTIAL_ID_SIZE],
+                                  char ret_text[DIRECTORY_CREDENTIAL_ID_LENGTH + 1])
+{
+    (void)sodium_bin2hex(ret_text, DIRECTORY_CREDENTIAL_ID_LENGTH + 1, id, CREDENTIAL_ID_SIZE);
+}
+
+struct directory_credential_match
+directory_credential_find(const struct directory *directory, uint64_t now_unix_ms,
+                          bool (*fits)(struct directory_credential_match match, void *data),
+                          void *data)
+{
+    struct directory_credential_match best = {NULL, NULL};
+
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+
+        if (user->credential_count == 0 ||
+            directory_partition(directory, user->partition) == NULL) {
+            continue;
+        }
+        for (unsigned j = 0; j < user->credential_count; j++) {
+            struct directory_credential_match match = {user, &user->credentials[j]};
+
+            if (!directory_credential_has_ended(match.credential, now_unix_ms) &&
+                (best.credential == NULL ||
+                 match.credential->created_unix_ms < best.credential->created_unix_ms) &&
+                fits(match, data)) {
+                best = match;
+            }
+        }
+    }
+    return best;
+}
+
+bool directory_credential_has_ended(const struct directory_credential *credential,
+                                    uint64_t now_unix_ms)
+{
+    return credential->ends_unix_ms != 0 && now_unix_ms >= credential->ends_unix_ms;
+}
+
+uint64_t directory_credential_earlier(uint64_t one, uint64_t other)
+{
+    return one == 0 || (other != 0 && other < one) ? other : one;
+}
+
+/* ---- clients ---- */
+
+bool directory_credential_is_gateway(const struct directory_user *user,
+                                     const struct directory_client *client)
+{
+    for (unsigned i = 0; client->gateway && i < user->gateway_count; i++) {
+        if (memcmp(user->gateways[i], client->id, CLIENT_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_client(const struct directory_credential *credential,
+                      const struct directory_client *client)
+{
+    return credential->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT) &&
+           memcmp(credential->client, client->id, CLIENT_ID_SIZE) == 0;
+}
+
+bool directory_credential_admits(struct directory_credential_match match,
+                                 const struct directory_client *client)
+{
+    return match.credential->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)
+               ? is_client(match.credential, client)
+               : directory_credential_is_gateway(match.user, client);
+}
+
+bool directory_credential_trusts(const struct directory_user *user,
+                                 const struct directory_client *client)
+{
+    for (unsigned i = 0; i < user->credential_count; i++) {
+        if (is_client(&user->credentials[i], client)) {
+            return true;
+        }
+    }
+    return directory_credential_is_gateway(user, client);
+}
+
+const struct directory_client *directory_credential_client(const struct directory *directory,
+                                                           const uint8_t id[CLIENT_ID_SIZE])
+{
+    for (unsigned i = 0; i < directory->client_count; i++) {
+        if (memcmp(directory->clients[i].id, id, CLIENT_ID_SIZE) == 0) {
+            return &directory->clients[i];
+        }
+    }
+    return NULL;
+}

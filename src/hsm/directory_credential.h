@@ -1,0 +1,66 @@
+/* Finds the credentials of programs in the directory, and says which clients may use them. They are
+ * part of their user's record, so they end and come back with the user. Pure. Thread: any. */
+#ifndef QH_HSM_DIRECTORY_CREDENTIAL_H
+#define QH_HSM_DIRECTORY_CREDENTIAL_H
+
+#include "hsm/directory.h"
+#include "proto/credentials.pb-c.h"
+
+#define DIRECTORY_CREDENTIAL_KIND(kind) QUADHSM__CREDENTIAL_KIND__CREDENTIAL_##kind
+#define DIRECTORY_CREDENTIAL_ID_LENGTH (2u * CREDENTIAL_ID_SIZE) /* as text */
+
+/* The fields are those of Credential in records.proto. Unused ones are zero. */
+struct directory_credential {
+    uint8_t id[CREDENTIAL_ID_SIZE];
+    unsigned kind; /* Quadhsm__CredentialKind; a kind of a later version matches no login */
+    uint8_t hash[FINGERPRINT_SIZE];
+    struct buffer authority;
+    char common_name[CREDENTIAL_COMMON_NAME_SIZE_MAX + 1];
+    uint8_t client[CLIENT_ID_SIZE];
+    uint64_t created_unix_ms;
+    uint64_t ends_unix_ms; /* 0: never */
+};
+
+/* A credential with its user. Both are NULL if nothing was found. */
+struct directory_credential_match {
+    const struct directory_user *user;
+    const struct directory_credential *credential;
+};
+
+/* NULL if there is none. */
+const struct directory_credential *directory_credential(const struct directory_user *user,
+                                                        const uint8_t id[CREDENTIAL_ID_SIZE]);
+/* Find a credential of any user of @partition by the text of its id. */
+struct directory_credential_match
+directory_credential_named(const struct directory *directory,
+                           const uint8_t partition[PARTITION_ID_SIZE], const char *id);
+void directory_credential_id_text(const uint8_t id[CREDENTIAL_ID_SIZE],
+                                  char ret_text[DIRECTORY_CREDENTIAL_ID_LENGTH + 1]);
+
+/* Find the oldest credential for which @fits returns true. Ended credentials and those of deleted
+ * partitions are left out. The oldest one wins, because certificates are public: the officer of
+ * another partition must not be able to divert a program by adding its certificate again. */
+struct directory_credential_match
+directory_credential_find(const struct directory *directory, uint64_t now_unix_ms,
+                          bool (*fits)(struct directory_credential_match match, void *data),
+                          void *data);
+
+bool directory_credential_has_ended(const struct directory_credential *credential,
+                                    uint64_t now_unix_ms);
+/* The earlier of two ends, of which 0 means never. */
+uint64_t directory_credential_earlier(uint64_t one, uint64_t other);
+
+/* Has @user named this client as a gateway? */
+bool directory_credential_is_gateway(const struct directory_user *user,
+                                     const struct directory_client *client);
+/* May @client log in with the credential? The caller also checks the client's roles. */
+bool directory_credential_admits(struct directory_credential_match match,
+                                 const struct directory_client *client);
+/* Has @user named this client, as a gateway or as a credential? */
+bool directory_credential_trusts(const struct directory_user *user,
+                                 const struct directory_client *client);
+/* The client with this id, or NULL if it was revoked. */
+const struct directory_client *directory_credential_client(const struct directory *directory,
+                                                           const uint8_t id[CLIENT_ID_SIZE]);
+
+#endif

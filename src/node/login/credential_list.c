@@ -1,0 +1,128 @@
+/* Lists credentials. */
+#include "node/login/credential_list.h"
+
+#include <string.h>
+
+#include "node/login/handlers.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+QH_RESULT credential_list_gateways(const struct directory *directory,
+                                   const struct directory_user *user, char ***names, size_t *count)
+{
+    if (user->gateway_count == 0) {
+        return QH_OK;
+    }
+    *names = wire_zalloc(user->gateway_count * sizeof(char *));
+    if (*names == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; i < user->gateway_count; i++) {
+        const struct directory_client *client =
+            directory_credential_client(directory, user->gateways[i]);
+        char *name = client != NULL ? wire_string(client->name) : NULL;
+
+        if (name != NULL) {
+            (*names)[(*count)++] = name;
+        } else if (client != NULL) {
+            return QH_ENOMEM;
+        }
+    }
+    return QH_OK;
+}
+
+static Quadhsm__CredentialInfoList *begin_list(struct request *request, size_t room)
+{
+    Quadhsm__CredentialInfoList *list =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CREDENTIALS);
+
+    if (list != NULL) {
+        list->credentials = wire_zalloc((room + 1) * sizeof(Quadhsm__CredentialInfo *));
+    }
+    return list != NULL && list->credentials != NULL ? list : NULL;
+}
+
+/* The hash of a token stays in the cluster. */
+static QH_RESULT describe_kind(const struct directory *directory,
+                               const struct directory_credential *credential,
+                               Quadhsm__CredentialInfo *info)
+{
+    const struct directory_client *client;
+
+    switch (credential->kind) {
+    case DIRECTORY_CREDENTIAL_KIND(CERTIFICATE):
+    case DIRECTORY_CREDENTIAL_KIND(AUTHORITY):
+        info->fingerprint = wire_bytes((struct bytes){credential->hash, FINGERPRINT_SIZE});
+        info->common_name = wire_string(credential->common_name);
+        return info->fingerprint.data != NULL && info->common_name != NULL ? QH_OK : QH_ENOMEM;
+    case DIRECTORY_CREDENTIAL_KIND(CLIENT):
+        client = directory_credential_client(directory, credential->client);
+        info->client = wire_string(client != NULL ? client->name : "");
+        info->ended = info->ended || client == NULL;
+        return info->client != NULL ? QH_OK : QH_ENOMEM;
+    default:
+        return QH_OK;
+    }
+}
+
+static QH_RESULT add_info(const struct request *request, struct directory_credential_match match,
+                          Quadhsm__CredentialInfoList *list)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    Quadhsm__CredentialInfo *info = wire_message_new(&quadhsm__credential_info__descriptor);
+    char id[DIRECTORY_CREDENTIAL_ID_LENGTH + 1];
+    enum qh_err err;
+
+    if (info == NULL) {
+        return QH_ENOMEM;
+    }
+    list->credentials[list->n_credentials++] = info;
+    directory_credential_id_text(match.credential->id, id);
+    info->id = wire_string(id);
+    info->user = wire_string(match.user->name);
+    info->role = (Quadhsm__Role)match.user->role;
+    info->kind = (Quadhsm__CredentialKind)match.credential->kind;
+    info->created_unix_s = match.credential->created_unix_ms / 1000;
+    info->ends_unix_s = match.credential->ends_unix_ms / 1000;
+    info->ended = directory_credential_has_ended(match.credential, node_unix_ms(request->node));
+    err = info->id != NULL && info->user != NULL ? describe_kind(directory, match.credential, info)
+                                                 : QH_ENOMEM;
+    return err == QH_OK
+               ? credential_list_gateways(directory, match.user, &info->gateways, &info->n_gateways)
+               : err;
+}
+
+QH_RESULT credential_list_answer(struct request *request, struct directory_credential_match match)
+{
+    Quadhsm__CredentialInfoList *list = begin_list(request, 1);
+
+    return list != NULL ? add_info(request, match, list) : QH_ENOMEM;
+}
+
+static QH_RESULT fill(struct request *request)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const char *name = request->message->credential_list->user;
+    Quadhsm__CredentialInfoList *list =
+        begin_list(request, (size_t)directory->user_count * USER_CREDENTIALS_MAX);
+    enum qh_err err = list != NULL ? QH_OK : QH_ENOMEM;
+
+    for (unsigned i = 0; err == QH_OK && i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+
+        if (memcmp(user->partition, request->message->partition.data, PARTITION_ID_SIZE) != 0 ||
+            (name[0] != '\0' && strcmp(user->name, name) != 0)) {
+            continue;
+        }
+        for (unsigned j = 0; err == QH_OK && j < user->credential_count; j++) {
+            err = add_info(request,
+                           (struct directory_credential_match){user, &user->credentials[j]}, list);
+        }
+    }
+    return err;
+}
+
+void handle_credential_list(struct request *request)
+{
+    request_answer_from_view(request, fill, NULL);
+}

@@ -1,0 +1,399 @@
+/* Adds the users of programs, and changes their gateways and credentials. The partition officer
+ * does this. No change raises the user's epoch, because each ticket is checked against its own
+ * credential and gateway (hsm/ticket.h). */
+#include <sodium.h>
+#include <string.h>
+
+#include "base/explain.h"
+#include "crypto/pki/caller_chain.h"
+#include "hsm/bearer.h"
+#include "node/login/credential_list.h"
+#include "node/login/handle_user.h"
+#include "node/login/handlers.h"
+#include "node/login/role_record.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+static const char no_such_credential[] =
+    "there is no credential with this id: see quadhsm credential list";
+
+/* The new lists of a user's record. They borrow their elements. */
+struct lists {
+    size_t gateway_count, credential_count;
+    ProtobufCBinaryData gateways[USER_GATEWAYS_MAX];
+    Qhrec__Credential *credentials[USER_CREDENTIALS_MAX + 1];
+};
+
+static QH_RESULT load_user(const struct request *request, const struct store *store,
+                           const struct directory_user *user, struct role_record *ret_record)
+{
+    const struct logins_rule rule = {.role = user->role};
+
+    return role_record_load_user(view_keyring(request->node->view), store, user->id, &rule,
+                                 ret_record);
+}
+
+/* @changed is a shallow copy of the record's message, so it keeps the fields of later versions. */
+static QH_RESULT put_user(const struct request *request, const struct role_record *record,
+                          const Qhrec__User *changed, struct change_list *list)
+{
+    return change_put_record(list, view_keyring(request->node->view), &record->key, &record->record,
+                             &changed->base);
+}
+
+/* Find a client that can log in to the request's partition as @role. */
+static QH_RESULT find_client(const struct request *request, const char *name, Quadhsm__Role role,
+                             const struct directory_client **ret_client, const char **ret_detail)
+{
+    const struct directory_client *client =
+        directory_client_by_name(view_directory(request->node->view), name);
+
+    /* The answer is the same for both, because po may not list the clients of other partitions. */
+    if (client == NULL || client->monitor ||
+        (directory_client_roles(client, request->message->partition.data) & (1u << role)) == 0) {
+        *ret_detail = "no client of this name may use the partition in the user's role: the "
+                      "security officer runs quadhsm client enroll, or quadhsm client grant";
+        return QH_ENOTFOUND;
+    }
+    *ret_client = client;
+    return QH_OK;
+}
+
+/* ---- users and their gateways ---- */
+
+static QH_RESULT find_gateways(const struct request *request, struct lists *lists,
+                               const char **ret_detail)
+{
+    const Quadhsm__ProgramSet *set = request->message->program_set;
+
+    for (size_t i = 0; i < set->n_gateways; i++) {
+        const struct directory_client *client;
+        enum qh_err err = find_client(request, set->gateways[i], set->role, &client, ret_detail);
+        bool again = false;
+
+        if (err != QH_OK) {
+            return err;
+        }
+        if (!client->gateway) {
+            *ret_detail = "a named client is no gateway: the security officer enrolls one with "
+                          "quadhsm client enroll NAME --gateway";
+            return QH_EREFUSED;
+        }
+        for (size_t j = 0; j < lists->gateway_count; j++) {
+            again = again || lists->gateways[j].data == client->id;
+        }
+        if (!again) {
+            lists->gateways[lists->gateway_count++] =
+                wire_lend((struct bytes){client->id, CLIENT_ID_SIZE});
+        }
+    }
+    return QH_OK;
+}
+
+static QH_RESULT put_gateways(const struct request *request, const struct store *store,
+                              const struct directory_user *user, struct lists *lists,
+                              struct change_list *list)
+{
+    struct role_record record;
+    Qhrec__User changed;
+    enum qh_err err = load_user(request, store, user, &record);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    changed = *(const Qhrec__User *)record.message;
+    changed.gateways = lists->gateways;
+    changed.n_gateways = lists->gateway_count;
+    err = put_user(request, &record, &changed, list);
+    role_record_close(&record);
+    return err;
+}
+
+static enum qh_err build_program(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    const Quadhsm__ProgramSet *set = request->message->program_set;
+    enum hsm_role role = (enum hsm_role)set->role;
+    const struct directory_user *user = NULL;
+    struct lists lists = {.gateway_count = 0};
+    Qhrec__User fields;
+    enum qh_err err =
+        formats_require(view_directory(request->node->view), FEATURE_CREDENTIALS, ret_detail);
+
+    if (err == QH_OK) {
+        err = handle_user_find(request, role, set->name, set->change, &user, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = find_gateways(request, &lists, ret_detail);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (user != NULL) {
+        return put_gateways(request, store, user, &lists, list);
+    }
+    qhrec__user__init(&fields);
+    fields.name = set->name;
+    fields.gateways = lists.gateways;
+    fields.n_gateways = lists.gateway_count;
+    return handle_user_put_new(request, store, role, &fields, "", list, ret_detail);
+}
+
+void handle_program_set(struct request *request)
+{
+    change_run(request, build_program);
+}
+
+/* ---- a new credential ---- */
+
+static QH_RESULT read_certificate(const Quadhsm__CredentialAdd *add, uint64_t now_unix_ms,
+                                  struct directory_credential *credential, const char **ret_detail)
+{
+    struct bytes certificate = wire_span(add->certificate);
+    struct pki_life life;
+
+    if (pki_cert_life(certificate, &life) != QH_OK) {
+        *ret_detail = "this is not a certificate in DER";
+        return QH_EINVAL;
+    }
+    if (life.until_s <= now_unix_ms / 1000) {
+        *ret_detail = "the certificate has expired: get a new one";
+        return QH_EINVAL;
+    }
+    if (add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
+        !caller_chain_is_authority(certificate)) {
+        *ret_detail = "this certificate cannot issue others: give that of the authority, or add "
+                      "this one with --certificate";
+        return QH_EINVAL;
+    }
+    credential->ends_unix_ms =
+        directory_credential_earlier(credential->ends_unix_ms, life.until_s * 1000);
+    memcpy(credential->common_name, add->common_name, strlen(add->common_name) + 1);
+    return pki_fingerprint(certificate, credential->hash);
+}
+
+/* The field authority stays empty. */
+static QH_RESULT read_new(const struct request *request, struct directory_credential *credential,
+                          const char **ret_detail)
+{
+    const Quadhsm__CredentialAdd *add = request->message->credential_add;
+    uint64_t now_unix_ms = node_unix_ms(request->node);
+    const struct directory_client *client;
+    enum qh_err err;
+
+    randombytes_buf(credential->id, sizeof credential->id);
+    credential->kind = add->kind;
+    credential->created_unix_ms = now_unix_ms;
+    credential->ends_unix_ms =
+        add->lifetime_s > 0 ? now_unix_ms + add->lifetime_s * UINT64_C(1000) : 0;
+    if (add->kind == DIRECTORY_CREDENTIAL_KIND(TOKEN)) {
+        bearer_token_hash(view_keyring(request->node->view), wire_span(add->token),
+                          credential->hash);
+        return QH_OK;
+    }
+    if (add->kind != DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
+        return read_certificate(add, now_unix_ms, credential, ret_detail);
+    }
+    err = find_client(request, add->client, add->role, &client, ret_detail);
+    if (err == QH_OK) {
+        memcpy(credential->client, client->id, CLIENT_ID_SIZE);
+    }
+    return err;
+}
+
+struct addition {
+    const struct directory_user *user;
+    struct directory_credential fresh;
+    const struct directory_credential *replaced; /* NULL: none */
+};
+
+/* A client can be several users, because its login names the user. */
+static bool is_twin(struct directory_credential_match match, void *data)
+{
+    const struct addition *addition = data;
+    const struct directory_credential *fresh = &addition->fresh, *other = match.credential;
+
+    if (other == addition->replaced || other->kind != fresh->kind) {
+        return false;
+    }
+    if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
+        return memcmp(match.user->partition, addition->user->partition, PARTITION_ID_SIZE) == 0 &&
+               strcmp(match.user->name, addition->user->name) == 0 &&
+               memcmp(other->client, fresh->client, CLIENT_ID_SIZE) == 0;
+    }
+    return sodium_memcmp(other->hash, fresh->hash, sizeof fresh->hash) == 0 &&
+           strcmp(other->common_name, fresh->common_name) == 0;
+}
+
+static QH_RESULT plan_addition(const struct request *request, struct addition *addition,
+                               const char **ret_detail)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const Quadhsm__CredentialAdd *add = request->message->credential_add;
+    enum qh_err err = handle_user_find(request, (enum hsm_role)add->role, add->user, true,
+                                       &addition->user, ret_detail);
+
+    if (err == QH_OK) {
+        err = read_new(request, &addition->fresh, ret_detail);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (add->replaces[0] != '\0') {
+        struct directory_credential_match old =
+            directory_credential_named(directory, addition->user->partition, add->replaces);
+
+        if (old.user != addition->user) {
+            *ret_detail = "the user has no credential with this id: see quadhsm credential list";
+            return QH_ENOTFOUND;
+        }
+        addition->replaced = old.credential;
+    }
+    if (directory_credential_find(directory, addition->fresh.created_unix_ms, is_twin, addition)
+            .user != NULL) {
+        *ret_detail = "a user of this or another partition has this credential already, and a "
+                      "credential stands for one user: remove it there, or take another one";
+        return QH_EEXIST;
+    }
+    return QH_OK;
+}
+
+/* Keep the credentials that can still be used, and shorten the replaced one. The record has them in
+ * the order of the directory. */
+static void keep_valid(const struct request *request, const struct addition *addition,
+                       const Qhrec__User *user, struct lists *lists)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    uint32_t overlap_s = request->message->credential_add->overlap_s;
+    uint64_t now_unix_ms = addition->fresh.created_unix_ms;
+
+    for (size_t i = 0; i < user->n_credentials && i < addition->user->credential_count; i++) {
+        const struct directory_credential *old = &addition->user->credentials[i];
+        bool revoked = old->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT) &&
+                       directory_credential_client(directory, old->client) == NULL;
+
+        if (revoked || directory_credential_has_ended(old, now_unix_ms) ||
+            (old == addition->replaced && overlap_s == 0)) {
+            continue;
+        }
+        if (old == addition->replaced) {
+            user->credentials[i]->ends_unix_ms = directory_credential_earlier(
+                old->ends_unix_ms, now_unix_ms + overlap_s * UINT64_C(1000));
+        }
+        lists->credentials[lists->credential_count++] = user->credentials[i];
+    }
+}
+
+static void write_new(const Quadhsm__CredentialAdd *add, const struct directory_credential *fresh,
+                      Qhrec__Credential *ret_message)
+{
+    qhrec__credential__init(ret_message);
+    ret_message->id = wire_lend((struct bytes){fresh->id, sizeof fresh->id});
+    ret_message->kind = fresh->kind;
+    ret_message->created_unix_ms = fresh->created_unix_ms;
+    ret_message->ends_unix_ms = fresh->ends_unix_ms;
+    if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
+        ret_message->client = wire_lend((struct bytes){fresh->client, sizeof fresh->client});
+    } else {
+        ret_message->hash = wire_lend((struct bytes){fresh->hash, sizeof fresh->hash});
+    }
+    if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
+        ret_message->authority = add->certificate;
+        ret_message->common_name = add->common_name;
+    }
+}
+
+static QH_RESULT put_addition(const struct request *request, const struct addition *addition,
+                              const struct role_record *record, struct change_list *list,
+                              const char **ret_detail)
+{
+    Qhrec__User changed = *(const Qhrec__User *)record->message;
+    struct lists lists = {.credential_count = 0};
+    Qhrec__Credential fresh;
+
+    keep_valid(request, addition, &changed, &lists);
+    if (lists.credential_count >= USER_CREDENTIALS_MAX) {
+        return explain_limit(ret_detail,
+                             "a user has at most %u credentials: remove one first, with quadhsm "
+                             "credential remove",
+                             USER_CREDENTIALS_MAX);
+    }
+    write_new(request->message->credential_add, &addition->fresh, &fresh);
+    lists.credentials[lists.credential_count++] = &fresh;
+    changed.credentials = lists.credentials;
+    changed.n_credentials = lists.credential_count;
+    return put_user(request, record, &changed, list);
+}
+
+static enum qh_err build_add(struct request *request, const struct store *store,
+                             struct change_list *list, const char **ret_detail)
+{
+    const struct view *view = request->node->view;
+    struct addition addition = {.user = NULL};
+    struct role_record record;
+    enum qh_err err = formats_require(view_directory(view), FEATURE_CREDENTIALS, ret_detail);
+
+    if (err == QH_OK) {
+        err = plan_addition(request, &addition, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = load_user(request, store, addition.user, &record);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    err = put_addition(request, &addition, &record, list, ret_detail);
+    role_record_close(&record);
+    /* If two users get the same credential at once, only one of the changes succeeds. */
+    if (err == QH_OK) {
+        err = role_record_touch_settings(view_keyring(view), store, list);
+    }
+    return err == QH_OK
+               ? credential_list_answer(
+                     request, (struct directory_credential_match){addition.user, &addition.fresh})
+               : err;
+}
+
+void handle_credential_add(struct request *request)
+{
+    change_run(request, build_add);
+}
+
+/* ---- remove ---- */
+
+static enum qh_err build_remove(struct request *request, const struct store *store,
+                                struct change_list *list, const char **ret_detail)
+{
+    struct directory_credential_match match = directory_credential_named(
+        view_directory(request->node->view), request->message->partition.data,
+        request->message->credential_remove->id);
+    struct lists lists = {.credential_count = 0};
+    struct role_record record;
+    Qhrec__User changed;
+    enum qh_err err;
+
+    if (match.user == NULL) {
+        *ret_detail = no_such_credential;
+        return QH_ENOTFOUND;
+    }
+    err = load_user(request, store, match.user, &record);
+    if (err != QH_OK) {
+        return err;
+    }
+    changed = *(const Qhrec__User *)record.message;
+    for (size_t i = 0; i < changed.n_credentials && i < match.user->credential_count; i++) {
+        if (&match.user->credentials[i] != match.credential) {
+            lists.credentials[lists.credential_count++] = changed.credentials[i];
+        }
+    }
+    changed.credentials = lists.credentials;
+    changed.n_credentials = lists.credential_count;
+    err = put_user(request, &record, &changed, list);
+    role_record_close(&record);
+    return err == QH_OK ? credential_list_answer(request, match) : err;
+}
+
+void handle_credential_remove(struct request *request)
+{
+    change_run(request, build_remove);
+}

@@ -1,0 +1,340 @@
+/* Logs a client in with the credential of a program. A login changes no record and counts no
+ * failure, because nobody can guess a credential.
+ *
+ * A node that would refuse a login may only be behind, so it first catches up with a barrier. A
+ * barrier is an entry in the log, and anybody can send wrong tokens to a gateway. The node
+ * therefore relies on its last barrier for CATCH_UP_MS. A node without a leader sends the client to
+ * the other nodes. */
+#include <sodium.h>
+#include <string.h>
+
+#include "crypto/pki/caller_chain.h"
+#include "hsm/bearer.h"
+#include "hsm/directory_credential.h"
+#include "hsm/formats.h"
+#include "node/control/wait.h"
+#include "node/login/handlers.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+#define CATCH_UP_MS 500u
+
+static const char unknown[] = "no user has this credential, or it has ended: the partition officer "
+                              "sees them with quadhsm credential list";
+
+/* The search for the credential of one login; inside view_enter(). */
+struct search {
+    const struct request *request;
+    const struct directory *directory;
+    const struct keyring *keyring;
+    const struct directory_client *client;
+    uint64_t now_unix_ms;
+    uint8_t hash[FINGERPRINT_SIZE]; /* of the token or of the first certificate */
+    struct caller_chain *chain;     /* NULL: the login has none */
+    bool any_client;                /* also find credentials that the client may not use */
+    struct directory_credential_match found;
+    uint64_t until_unix_ms; /* the end of the chain or the session token; 0: the login has none */
+};
+
+static bool may_use(const struct search *search, struct directory_credential_match match)
+{
+    return directory_credential_admits(match, search->client) &&
+           (directory_client_roles(search->client, match.user->partition) &
+            (1u << match.user->role)) != 0;
+}
+
+/* ---- tokens ---- */
+
+static bool fits_token(struct directory_credential_match match, void *data)
+{
+    const struct search *search = data;
+
+    return match.credential->kind == DIRECTORY_CREDENTIAL_KIND(TOKEN) &&
+           sodium_memcmp(match.credential->hash, search->hash, sizeof search->hash) == 0;
+}
+
+static uint64_t session_lifetime_ms(const struct search *search, const struct directory_user *user)
+{
+    uint32_t login_s = directory_partition(search->directory, user->partition)->rules.login_s;
+
+    return directory_credential_earlier(BEARER_SESSION_LIFETIME_S, login_s) * 1000;
+}
+
+/* Like a ticket, a session token ends with a new password and with a stricter rule for logins. */
+static void find_session(struct search *search, const struct bearer_session *session)
+{
+    const struct directory_user *user = directory_user(search->directory, session->user);
+    const struct directory_credential *credential =
+        user != NULL ? directory_credential(user, session->credential) : NULL;
+    uint64_t now_unix_ms = search->now_unix_ms;
+
+    if (credential != NULL && !directory_credential_has_ended(credential, now_unix_ms) &&
+        directory_partition(search->directory, user->partition) != NULL &&
+        user->auth.epoch == session->epoch && now_unix_ms < session->ends_unix_ms &&
+        session->ends_unix_ms - now_unix_ms <=
+            session_lifetime_ms(search, user) + TICKET_CLOCK_TOLERANCE_MS) {
+        search->found = (struct directory_credential_match){user, credential};
+        search->until_unix_ms = session->ends_unix_ms;
+    }
+}
+
+static void find_token(struct search *search, struct bytes token)
+{
+    struct bearer_session session;
+
+    if (bearer_is_token(token)) {
+        bearer_token_hash(search->keyring, token, search->hash);
+        search->found =
+            directory_credential_find(search->directory, search->now_unix_ms, fits_token, search);
+    } else if (bearer_session_open(search->keyring, token, &session)) {
+        find_session(search, &session);
+    }
+}
+
+/* ---- certificates ---- */
+
+/* Each call that returns true replaces the result, so it may also set the end. */
+static bool fits_chain(struct directory_credential_match match, void *data)
+{
+    const struct directory_credential *credential = match.credential;
+    struct search *search = data;
+    uint64_t until_unix_s = 0; /* a single certificate ends with its credential */
+    bool fits = false;
+
+    if (!search->any_client && !may_use(search, match)) {
+        return false;
+    }
+    if (credential->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE)) {
+        fits = sodium_memcmp(credential->hash, search->hash, sizeof search->hash) == 0;
+    } else if (credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
+        fits = caller_chain_is_named(search->chain, credential->common_name) &&
+               caller_chain_verify(search->chain, buffer_bytes(credential->authority),
+                                   search->now_unix_ms / 1000, &until_unix_s);
+    }
+    if (fits) {
+        search->until_unix_ms = until_unix_s * 1000;
+    }
+    return fits;
+}
+
+static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogin *login)
+{
+    struct bytes certificates[CREDENTIAL_CERTIFICATES_MAX];
+    enum qh_err err;
+
+    for (size_t i = 0; i < login->n_chain; i++) {
+        certificates[i] = wire_span(login->chain[i]);
+    }
+    err = caller_chain_new(certificates, login->n_chain, &search->chain);
+    if (err == QH_OK) {
+        err = pki_fingerprint(wire_span(login->chain[0]), search->hash);
+    }
+    if (err != QH_OK) {
+        return err == QH_EMALFORMED ? QH_OK : err;
+    }
+    search->found =
+        directory_credential_find(search->directory, search->now_unix_ms, fits_chain, search);
+    if (search->found.user == NULL) {
+        search->any_client = true; /* only to choose the error */
+        search->found =
+            directory_credential_find(search->directory, search->now_unix_ms, fits_chain, search);
+    }
+    return QH_OK;
+}
+
+/* ---- the client's own certificate ---- */
+
+static bool fits_client(struct directory_credential_match match, void *data)
+{
+    const struct search *search = data;
+    const Quadhsm__CredentialLogin *login = search->request->message->credential_login;
+
+    return match.credential->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT) &&
+           directory_credential_admits(match, search->client) &&
+           strcmp(match.user->name, login->user) == 0 &&
+           strcmp(directory_partition(search->directory, match.user->partition)->name,
+                  login->partition) == 0;
+}
+
+/* ---- the answer ---- */
+
+static QH_RESULT add_ticket(const struct search *search, Quadhsm__CredentialLoginDone *done)
+{
+    const struct directory_user *user = search->found.user;
+    struct ticket ticket = {
+        .role = user->role, .epoch = user->auth.epoch, .until_unix_ms = search->until_unix_ms};
+    uint8_t sealed[TICKET_SIZE_MAX];
+    bool limited;
+    size_t size;
+    enum qh_err err;
+
+    memcpy(ticket.partition, user->partition, PARTITION_ID_SIZE);
+    memcpy(ticket.user, user->id, USER_ID_SIZE);
+    memcpy(ticket.credential, search->found.credential->id, CREDENTIAL_ID_SIZE);
+    memcpy(ticket.fingerprint, search->request->fingerprint, FINGERPRINT_SIZE);
+    ticket.expires_unix_ms = directory_credential_earlier(
+        search->now_unix_ms + ticket_lifetime_ms(search->directory, &ticket, &limited),
+        ticket_end_unix_ms(search->directory, &ticket));
+    err = ticket_seal(search->keyring, &ticket, sealed, &size);
+    if (err != QH_OK) {
+        return err;
+    }
+    done->ticket = wire_bytes((struct bytes){sealed, size});
+    done->lifetime_ms = ticket.expires_unix_ms - search->now_unix_ms;
+    return done->ticket.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static QH_RESULT add_session(const struct search *search, uint64_t ends_unix_ms,
+                             Quadhsm__CredentialLoginDone *done)
+{
+    const struct directory_user *user = search->found.user;
+    struct bearer_session session = {
+        .epoch = user->auth.epoch,
+        .ends_unix_ms = directory_credential_earlier(
+            search->now_unix_ms + session_lifetime_ms(search, user), ends_unix_ms)};
+    char text[BEARER_SESSION_LENGTH + 1];
+
+    memcpy(session.user, user->id, USER_ID_SIZE);
+    memcpy(session.credential, search->found.credential->id, CREDENTIAL_ID_SIZE);
+    bearer_session_make(search->keyring, &session, text);
+    done->session_token = wire_bytes((struct bytes){(const uint8_t *)text, BEARER_SESSION_LENGTH});
+    done->session_ends_unix_s = session.ends_unix_ms / 1000;
+    sodium_memzero(text, sizeof text);
+    return done->session_token.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static QH_RESULT fill_answer(struct request *request, const struct search *search)
+{
+    const struct directory_user *user = search->found.user;
+    const struct directory_credential *credential = search->found.credential;
+    uint64_t ends_unix_ms =
+        directory_credential_earlier(credential->ends_unix_ms, search->until_unix_ms);
+    Quadhsm__CredentialLoginDone *done =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CREDENTIAL_LOGIN);
+    char id[DIRECTORY_CREDENTIAL_ID_LENGTH + 1];
+    enum qh_err err;
+
+    if (done == NULL) {
+        return QH_ENOMEM;
+    }
+    directory_credential_id_text(credential->id, id);
+    done->partition = wire_bytes((struct bytes){user->partition, PARTITION_ID_SIZE});
+    done->partition_name =
+        wire_string(directory_partition(search->directory, user->partition)->name);
+    done->user = wire_string(user->name);
+    done->role = (Quadhsm__Role)user->role;
+    done->id = wire_string(id);
+    done->created_unix_s = credential->created_unix_ms / 1000;
+    done->ends_unix_s = ends_unix_ms / 1000;
+    if (done->partition.data == NULL || done->partition_name == NULL || done->user == NULL ||
+        done->id == NULL) {
+        return QH_ENOMEM;
+    }
+    err = add_ticket(search, done);
+    return err == QH_OK && search->chain != NULL ? add_session(search, ends_unix_ms, done) : err;
+}
+
+/* ---- the login ---- */
+
+static QH_RESULT find(struct search *search, const char **ret_detail)
+{
+    const Quadhsm__CredentialLogin *login = search->request->message->credential_login;
+    enum qh_err err = QH_OK;
+
+    if (login->user[0] != '\0') {
+        search->found =
+            directory_credential_find(search->directory, search->now_unix_ms, fits_client, search);
+    } else if (!search->client->gateway) {
+        *ret_detail = "this client is not enrolled as a gateway: the security officer enrolls one "
+                      "with quadhsm client enroll NAME --gateway";
+        return QH_EPERM;
+    } else if (login->n_chain > 0) {
+        err = find_chain(search, login);
+    } else {
+        find_token(search, wire_span(login->token));
+    }
+    if (err == QH_OK && search->found.user == NULL) {
+        *ret_detail = unknown;
+        err = QH_EPIN;
+    } else if (err == QH_OK && !may_use(search, search->found)) {
+        *ret_detail = "this client may not act for the user: see quadhsm user gateways, and "
+                      "quadhsm client grant for the partition and the role";
+        err = QH_EPERM;
+    }
+    return err;
+}
+
+/* Inside view_enter(). */
+static QH_RESULT log_in(struct request *request, const char **ret_detail)
+{
+    struct search search = {.request = request,
+                            .directory = view_directory(request->node->view),
+                            .keyring = view_keyring(request->node->view),
+                            .now_unix_ms = node_unix_ms(request->node)};
+    enum qh_err err;
+
+    if (search.keyring == NULL) {
+        return QH_ELOCKED;
+    }
+    search.client = directory_client_of(search.directory, request->fingerprint);
+    if (search.client == NULL) {
+        return QH_ENOTENROLLED;
+    }
+    err = formats_require(search.directory, FEATURE_CREDENTIALS, ret_detail);
+    if (err == QH_OK) {
+        err = find(&search, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = fill_answer(request, &search);
+    }
+    caller_chain_free(search.chain);
+    return err;
+}
+
+static void caught_up(struct request *request)
+{
+    uint64_t began_ms = request->began_ns / 1000000u;
+
+    if (began_ms > atomic_load(&request->node->credentials_known_ms)) {
+        atomic_store(&request->node->credentials_known_ms, began_ms);
+    }
+    request->confirmed = true;
+    handle_credential_login(request);
+}
+
+static bool may_be_behind(const struct request *request)
+{
+    uint64_t known_ms = atomic_load(&request->node->credentials_known_ms);
+
+    return !request->confirmed &&
+           (known_ms == 0 || request->began_ns / 1000000u >= known_ms + CATCH_UP_MS);
+}
+
+static void run(struct request *request)
+{
+    const char *detail = NULL;
+    enum qh_err err;
+
+    view_enter();
+    err = log_in(request, &detail);
+    view_leave();
+    if ((err != QH_EPIN && err != QH_EPERM) || !may_be_behind(request)) {
+        request_answer(request, err, detail);
+    } else if (atomic_load(&request->node->has_leader)) {
+        control_wait(request, 0, true, caught_up);
+    } else if (err == QH_EPIN) {
+        request_answer(request, QH_ENOQUORUM, DETAIL_CREDENTIAL_UNKNOWN);
+    } else {
+        request_answer(request, err, detail);
+    }
+}
+
+/* Certificates go to a worker, because they take too long for the service thread. */
+void handle_credential_login(struct request *request)
+{
+    if (request->message->credential_login->n_chain > 0) {
+        request_run_on(request, REQUEST_WORKER, run);
+    } else {
+        run(request);
+    }
+}
