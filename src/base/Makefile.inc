@@ -11,6 +11,7 @@ libqh_base_la_SOURCES = \
 	src/base/err.c src/base/err.h \
 	src/base/escape.c src/base/escape.h \
 	src/base/explain.c src/base/explain.h \
+	src/base/key_name.c src/base/key_name.h \
 	src/base/forward.h \
 	src/base/host.c src/base/host.h \
 	src/base/html.c src/base/html.h \
@@ -40,6 +41,7 @@ libqh_base_la_SOURCES = \
 	src/base/secret.c src/base/secret.h \
 	src/base/shield.c src/base/shield.h \
 	src/base/spin.c src/base/spin.h \
+	src/base/tags.c src/base/tags.h \
 	src/base/utf8.c src/base/utf8.h \
 	src/base/version.c src/base/version.h
 libqh_base_la_LIBADD = $(SODIUM_LIBS)

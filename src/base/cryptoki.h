@@ -38,7 +38,6 @@
 #define CKA_QUADHSM_COMPROMISED_AT (CKA_VENDOR_DEFINED | 0x51480013UL)
 #define CKA_QUADHSM_DISABLED_AT (CKA_VENDOR_DEFINED | 0x51480014UL)
 #define CKA_QUADHSM_ROTATED_AT (CKA_VENDOR_DEFINED | 0x51480015UL)
-/* Of a name object: the ids from which those of its versions follow (hsm/named.h). */
 #define CKA_QUADHSM_SERIES (CKA_VENDOR_DEFINED | 0x51480020UL)
 /* No object has this attribute. In the template of SetAttributes it is the revision that the object
  * must have. An older node would ignore a new field of the request, but refuses this attribute. */

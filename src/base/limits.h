@@ -70,6 +70,8 @@
 #define KEY_VERSIONS_MAX 100000u  /* the highest version of a name */
 #define TAGS_SIZE_MAX 8192u       /* bytes of all tags of an object, encoded (base/tags.h) */
 #define REFERENCE_SIZE_MAX 128u   /* bytes of a caller's own id of a request */
+#define ROTATE_EVERY_MIN_S 5u
+#define ROTATE_EVERY_MAX_S (3650u * 86400u)
 #define CLIENT_ID_SIZE 16u
 #define CLIENT_NAME_LENGTH_MAX 57u /* characters; 64, with "client:", fit in a common name */
 #define CLIENTS_MAX 1000u
@@ -89,12 +91,13 @@
 #define PIN_SIZE_MIN 4u               /* bytes; SO passwords and passphrases: 8 */
 #define PIN_SIZE_MAX 255u
 #define PASSWORD_SIZE_MIN 8u
-#define FINGERPRINT_SIZE 32u         /* SHA-256 of a certificate */
-#define USE_DATA_SIZE_MAX 1048576u   /* bytes in one Use, and in a part of longer data */
-#define USE_GCM_SIZE_MAX 1073741824u /* bytes of plaintext, in parts */
-#define USE_KEPT_SIZE_MAX 67108864u  /* bytes in parts that a node must buffer (Ed448) */
-#define WRAPPED_SIZE_MAX 16384u      /* bytes of a wrapped key */
-#define RANDOM_SIZE_MAX 65536u       /* bytes in one Random */
-#define WIRE_FRAME_SIZE_MAX 2097152u /* bytes in either direction, without the length field */
+#define FINGERPRINT_SIZE 32u          /* SHA-256 of a certificate */
+#define USE_DATA_SIZE_MAX 1048576u    /* bytes in one Use, and in a part of longer data */
+#define USE_NODE_IV_SIZE_MAX 1048548u /* bytes of plaintext; IV and tag fill the rest of a Use */
+#define USE_GCM_SIZE_MAX 1073741824u  /* bytes of plaintext, in parts */
+#define USE_KEPT_SIZE_MAX 67108864u   /* bytes in parts that a node must buffer (Ed448) */
+#define WRAPPED_SIZE_MAX 16384u       /* bytes of a wrapped key */
+#define RANDOM_SIZE_MAX 65536u        /* bytes in one Random */
+#define WIRE_FRAME_SIZE_MAX 2097152u  /* bytes in either direction, without the length field */
 
 #endif

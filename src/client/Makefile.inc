@@ -7,8 +7,10 @@ libqh_client_la_SOURCES = \
 	src/client/api/credential.c src/client/api/credential.h \
 	src/client/api/encapsulate.c \
 	src/client/api/entry.c src/client/api/functions.h \
+	src/client/api/lifecycle.c \
 	src/client/api/login_user.c src/client/api/login_user.h \
 	src/client/api/mechanism.c \
+	src/client/api/name.c \
 	src/client/api/object.c src/client/api/object.h \
 	src/client/api/parameter_set.c src/client/api/parameter_set.h \
 	src/client/api/token.c src/client/api/token.h \
@@ -47,6 +49,7 @@ libqh_client_la_SOURCES = \
 	src/client/core/notice_wish.c src/client/core/notice_wish.h \
 	src/client/core/output.h \
 	src/client/core/reason.c src/client/core/reason.h \
+	src/client/core/reference.c src/client/core/reference.h \
 	src/client/core/renewal_board.c src/client/core/renewal_board.h \
 	src/client/core/renewal_state.c src/client/core/renewal_state.h \
 	src/client/core/request_ids.c src/client/core/request_ids.h \

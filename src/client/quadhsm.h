@@ -450,10 +450,10 @@ QUADHSM_API struct quadhsm_mechanism quadhsm_mechanism_oaep(uint64_t hash);
  * Owns: the mechanism borrows @iv and @aad. */
 QUADHSM_API struct quadhsm_mechanism quadhsm_mechanism_gcm(const void *iv, size_t iv_size,
                                                            const void *aad, size_t aad_size);
-/* AES-GCM with a random IV that the node chooses, for at most 1 MiB. The ciphertext begins with the
- * IV of 12 bytes and ends with the tag of 16. Only this form encrypts in a partition with the rule
- * fips. A node of an older version answers EPARAMETER.
- * Owns: the mechanism borrows @aad. */
+/* AES-GCM with a random IV that the node chooses, for 1 MiB less 28 bytes. The ciphertext begins
+ * with the IV of 12 bytes and ends with the tag of 16. Only this form encrypts in a partition with
+ * the rule fips. A node of an older version answers EPARAMETER. Owns: the mechanism borrows @aad.
+ */
 QUADHSM_API struct quadhsm_mechanism quadhsm_mechanism_gcm_random(const void *aad, size_t aad_size);
 /* Generate a secret key.
  * Errors: those of quadhsm_create(), EMECHANISM, EPARAMETER. */
@@ -854,8 +854,10 @@ enum quadhsm_attribute_type {
 #define QUADHSM_CKA_DEACTIVATED_AT 0xD1480012UL
 #define QUADHSM_CKA_COMPROMISED_AT 0xD1480013UL
 #define QUADHSM_CKA_DISABLED_AT 0xD1480014UL
-#define QUADHSM_CKA_ROTATED_AT 0xD1480015UL /* of a name object: when the newest version was made \
-                                             */
+#define QUADHSM_CKA_ROTATED_AT                                                                \
+    0xD1480015UL                        /* of a name object: when the newest version was made \
+                                         */
+#define QUADHSM_CKA_SERIES 0xD1480020UL /* bytes by which the nodes tie versions to their name */
 /* Mechanisms and hashes, by number. */
 /* clang-format off */
 enum quadhsm_mechanism_type {

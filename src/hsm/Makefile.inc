@@ -25,6 +25,9 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/object_origin.c src/hsm/object_origin.h \
 	src/hsm/object_kind.c \
 	src/hsm/object_nested.c \
+	src/hsm/lifecycle.c src/hsm/lifecycle.h \
+	src/hsm/named.c src/hsm/named.h \
+	src/hsm/named_next.c src/hsm/named_next.h \
 	src/hsm/object_private.h \
 	src/hsm/object_split.c src/hsm/object_split.h \
 	src/hsm/object_table.c \

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/tags.h"
 #include "crypto/key/pq.h"
 #include "crypto/key/pq_set.h"
 #include "hsm/object_private.h"
@@ -74,16 +75,22 @@ bool object_flag(const struct object *object, CK_ATTRIBUTE_TYPE type)
     return attribute != NULL && attribute->value.size == 1 && attribute->value.base[0] == 1;
 }
 
+CK_ULONG object_number_of(struct bytes value)
+{
+    struct bytes_reader reader;
+
+    bytes_reader_init(&reader, value.base, value.size);
+    return bytes_read_u64(&reader);
+}
+
 CK_ULONG object_ulong(const struct object *object, CK_ATTRIBUTE_TYPE type, CK_ULONG otherwise)
 {
     const struct attribute *attribute = object_attribute(object, type);
-    struct bytes_reader reader;
 
     if (attribute == NULL || attribute->value.size != sizeof(uint64_t)) {
         return otherwise;
     }
-    bytes_reader_init(&reader, attribute->value.base, attribute->value.size);
-    return bytes_read_u64(&reader);
+    return object_number_of(attribute->value);
 }
 
 bool object_matches(const struct object *object, struct attributes template)
@@ -91,11 +98,21 @@ bool object_matches(const struct object *object, struct attributes template)
     for (unsigned i = 0; i < template.count; i++) {
         const struct attribute *own = object_attribute(object, template.list[i].type);
 
-        if (own == NULL || bytes_compare(own->value, template.list[i].value) != 0) {
+        if (own == NULL || (own->type == CKA_QUADHSM_TAGS
+                                ? !tags_contain(own->value, template.list[i].value)
+                                : bytes_compare(own->value, template.list[i].value) != 0)) {
             return false;
         }
     }
     return true;
+}
+
+bool object_are_halves(const struct object *private, const struct object *public)
+{
+    const struct attribute *info = object_attribute(private, CKA_PUBLIC_KEY_INFO);
+
+    return private->object_class == CKO_PRIVATE_KEY && public->object_class == CKO_PUBLIC_KEY &&
+           info != NULL && object_matches(public, (struct attributes){info, 1});
 }
 
 bool object_unique_id(struct bytes value, uint8_t ret_id[OBJECT_ID_SIZE])

@@ -66,7 +66,12 @@ void object_free(struct object *object); /* NULL is allowed */
 const struct attribute *object_attribute(const struct object *object, CK_ATTRIBUTE_TYPE type);
 bool object_flag(const struct object *object, CK_ATTRIBUTE_TYPE type);
 CK_ULONG object_ulong(const struct object *object, CK_ATTRIBUTE_TYPE type, CK_ULONG otherwise);
+/* The CK_ULONG in the value of an attribute; 0 if it is too short. */
+CK_ULONG object_number_of(struct bytes value);
+/* CKA_QUADHSM_TAGS matches if the object has at least these tags. */
 bool object_matches(const struct object *object, struct attributes template);
+/* Are these a private key and its public key? */
+bool object_are_halves(const struct object *private, const struct object *public);
 /* Does this key hold bytes of a token object other than itself (hsm/object_origin.h)? */
 bool object_was_token(const struct object *object);
 /* Is it a token object, or does it hold bytes of one? Other keys belong to the application. */
@@ -125,9 +130,10 @@ enum object_use {
     OBJECT_ENCAPSULATE,
     OBJECT_DECAPSULATE
 };
+/* Does this use only open or check data that exists already? */
+bool object_use_opens(enum object_use use);
 /* May this key do this with this mechanism? Checks CKA_SIGN and the like, CKA_ALLOWED_MECHANISMS,
- * the key type and the mechanism's flags. It does not enforce CKA_START_DATE and CKA_END_DATE, as
- * the standard says.
+ * the key type and the mechanism's flags. lifecycle.h judges the state and the dates.
  * Errors: QH_EKEYUSE, QH_EKEYTYPE, QH_EMECHANISM, QH_EKEYSIZE (object_is_weak()). */
 QH_RESULT object_may(const struct object *object, enum object_use use,
                      const struct mech_params *mechanism);

@@ -1,4 +1,5 @@
 /* C_SetAttributeValue and C_CopyObject, which both make a changed copy. */
+#include "hsm/lifecycle.h"
 #include "hsm/object_origin.h"
 #include "hsm/object_private.h"
 
@@ -16,8 +17,8 @@ static bool may_trust(const struct draft *draft, bool officer)
 }
 
 /* May the attribute change from its current value to @value? */
-static bool may_become(const struct draft *draft, const struct attribute_rule *rule,
-                       struct bytes value, bool copy)
+static bool may_become(const struct draft *draft, const struct object *object,
+                       const struct attribute_rule *rule, struct bytes value, bool copy)
 {
     switch (rule->changed) {
     case CHANGED_NEVER:
@@ -34,6 +35,10 @@ static bool may_become(const struct draft *draft, const struct attribute_rule *r
         return value.size == 0;
     case CHANGED_TO_SAME:
         return true; /* the caller has compared the values */
+    case CHANGED_UPWARDS:
+        return object_number_of(value) >= lifecycle_state(object);
+    case CHANGED_IN_NAME:
+        return draft_find(draft, CKA_QUADHSM_SERIES) != NULL;
     }
     return false;
 }
@@ -75,6 +80,18 @@ static bool loosens(const struct object *object, const struct attribute_rule *ru
     return rule->type == CKA_MODIFIABLE || rule->changed == CHANGED_FREELY;
 }
 
+/* A crypto user makes copies, and must not get a working key from one that an officer holds back.
+ */
+static bool frees(const struct object *object, const struct attribute *change)
+{
+    if (change->type == CKA_QUADHSM_STATE) {
+        return lifecycle_state(object) == LIFECYCLE_PRE_ACTIVE &&
+               object_number_of(change->value) != LIFECYCLE_PRE_ACTIVE;
+    }
+    return change->type == CKA_QUADHSM_DISABLED && object_flag(object, change->type) &&
+           change->value.base[0] == 0;
+}
+
 /* @object: the object before all changes. */
 static QH_RESULT change_one(struct draft *draft, const struct object *object,
                             const struct attribute *change, bool copy, bool officer)
@@ -89,11 +106,11 @@ static QH_RESULT change_one(struct draft *draft, const struct object *object,
         (rule->changed == CHANGED_TO_SAME && !is_same(draft, rule->type, change->value))) {
         return QH_EATTRVALUE;
     }
-    if (!may_become(draft, rule, change->value, copy) &&
+    if (!may_become(draft, object, rule, change->value, copy) &&
         !(rule->type == CKA_TRUSTED && may_trust(draft, officer))) {
         return QH_EREADONLY;
     }
-    if (copy && loosens(object, rule, change)) {
+    if (copy && (loosens(object, rule, change) || frees(object, change))) {
         return QH_EREADONLY;
     }
     if (!officer && betrays_trust(object, rule, change)) {
@@ -122,6 +139,10 @@ static QH_RESULT make_copy(struct draft *draft, const struct object *object,
                           : QH_OK;
 
     draft_put_unique_id(draft);
+    /* A copy is no version. The name still binds it through its origin. */
+    draft_remove(draft, CKA_QUADHSM_NAME);
+    draft_remove(draft, CKA_QUADHSM_VERSION);
+    draft_remove(draft, CKA_QUADHSM_SERIES);
     if (origins.base != NULL) {
         draft_put(draft, OBJECT_WAS_TOKEN, origins);
     }

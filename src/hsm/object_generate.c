@@ -34,6 +34,17 @@ static const struct generator *find_generator(CK_MECHANISM_TYPE mechanism)
     return NULL;
 }
 
+bool object_generator(CK_KEY_TYPE key_type, CK_MECHANISM_TYPE *ret_mechanism)
+{
+    for (unsigned i = 0; i < sizeof generators / sizeof generators[0]; i++) {
+        if (generators[i].key_type == key_type) {
+            *ret_mechanism = generators[i].mechanism;
+            return true;
+        }
+    }
+    return false;
+}
+
 static void put_origin(struct draft *draft, CK_MECHANISM_TYPE mechanism)
 {
     draft_put_flag(draft, CKA_LOCAL, true);

@@ -4,6 +4,7 @@
 #include "crypto/key/material.h"
 #include "crypto/key/pq_set.h"
 #include "hsm/formats.h"
+#include "hsm/lifecycle.h"
 
 /* Was this curve in the first release? The table has the names in records of keys. */
 static bool is_released_curve(struct bytes ec_params)
@@ -61,6 +62,9 @@ unsigned object_format(const struct object *object)
     bool released = is_released_type(object->key_type) && !object_is_weak(object) &&
                     (params == NULL || is_released_curve(params->value));
 
+    if (lifecycle_is_used(object)) {
+        return formats_version(FEATURE_LIFECYCLE);
+    }
     if (pq_set_is_type(object->key_type)) {
         return formats_version(FEATURE_POST_QUANTUM_KEYS);
     }

@@ -20,7 +20,10 @@ enum attribute_kind {
     ATTRIBUTE_BYTES,      /* anything */
     ATTRIBUTE_DATE,       /* YYYYMMDD, or empty */
     ATTRIBUTE_MECHANISMS, /* 8 bytes each */
-    ATTRIBUTE_NESTED      /* attributes, as in an encoded object */
+    ATTRIBUTE_NESTED,     /* attributes, as in an encoded object */
+    ATTRIBUTE_NAME,       /* base/key_name.h */
+    ATTRIBUTE_STATE,      /* 8 bytes: enum lifecycle_state */
+    ATTRIBUTE_TAGS        /* base/tags.h */
 };
 
 /* Sets of classes and of key types. An object that is not a key counts as KEYS_NONE. */
@@ -62,7 +65,9 @@ enum attribute_changed {
     CHANGED_TO_TRUE, /* and never back */
     CHANGED_TO_FALSE,
     CHANGED_TO_EMPTY, /* which removes it */
-    CHANGED_TO_SAME   /* the template may only have the current value */
+    CHANGED_TO_SAME,  /* the template may only have the current value */
+    CHANGED_UPWARDS,  /* a state, to the same or a later one */
+    CHANGED_IN_NAME   /* freely, but only in a name object */
 };
 
 enum attribute_default {
@@ -174,6 +179,11 @@ QH_RESULT template_class(struct attributes template, CK_OBJECT_CLASS *ret_class,
 /* Fill in the defaults, look for contradictions and make the object; the material goes to it.
  * Errors: QH_ETEMPLATE, QH_ELIMIT (ATTRIBUTES_MAX), QH_ENOMEM. */
 QH_RESULT draft_finish(struct draft *draft, struct object **ret_object);
+
+/* ---- generating (object_generate.c) ---- */
+
+/* Find the mechanism that generates keys of this type. Returns false if there is none. */
+bool object_generator(CK_KEY_TYPE key_type, CK_MECHANISM_TYPE *ret_mechanism);
 
 /* ---- templates of keys (object_nested.c) ---- */
 

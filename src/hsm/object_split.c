@@ -21,9 +21,12 @@ static bool names_object(CK_ATTRIBUTE_TYPE type)
     case CKA_ISSUER:
     case CKA_SERIAL_NUMBER:
     case CKA_URL:
+    case CKA_QUADHSM_NAME:
+    case CKA_QUADHSM_VERSION:
+    case CKA_QUADHSM_TAGS:
         return true;
     default:
-        return false;
+        return type >= CKA_QUADHSM_CREATED_AT && type <= CKA_QUADHSM_SERIES;
     }
 }
 

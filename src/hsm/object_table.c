@@ -3,6 +3,10 @@
 
 #include <stddef.h>
 
+#include "base/key_name.h"
+#include "base/tags.h"
+#include "hsm/lifecycle.h"
+
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 #define KEYS_CLASSES (CLASS_PUBLIC | CLASS_PRIVATE | CLASS_SECRET)
@@ -124,6 +128,30 @@ static const struct attribute_rule table[] = {
 {CKA_DECAPSULATE, B, CLASS_PRIVATE, KEYS_ANY & ~KEYS_ML_KEM, MAY, MAY, CHANGED_FREELY, DEFAULT_NONE, false},
 {CKA_ENCAPSULATE_TEMPLATE, ATTRIBUTE_NESTED, CLASS_PUBLIC, KEYS_ML_KEM, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false},
 {CKA_DECAPSULATE_TEMPLATE, ATTRIBUTE_NESTED, CLASS_PRIVATE, KEYS_ML_KEM, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false},
+/* Names, states and tags (named.h, lifecycle.h). Data objects have them only as name objects. */
+{CKA_QUADHSM_NAME, ATTRIBUTE_NAME, KEYS_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_NAME, ATTRIBUTE_NAME, CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_VERSION, U, KEYS_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_VERSION, U, CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_STATE, ATTRIBUTE_STATE, KEYS_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_UPWARDS, DEFAULT_NONE, false},
+{CKA_QUADHSM_DISABLED, B, KEYS_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_FREELY, DEFAULT_NONE, false},
+{CKA_QUADHSM_DISABLED, B, CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_IN_NAME, DEFAULT_NONE, false},
+{CKA_QUADHSM_TAGS, ATTRIBUTE_TAGS, CLASS_ANY, KEYS_ANY, MAY, MAY, CHANGED_FREELY, DEFAULT_NONE, false},
+{CKA_QUADHSM_MIN_DECRYPT_VERSION, U, HIDDEN_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_MIN_DECRYPT_VERSION, U, CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_IN_NAME, DEFAULT_NONE, false},
+{CKA_QUADHSM_MIN_ENCRYPT_VERSION, U, HIDDEN_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_MIN_ENCRYPT_VERSION, U, CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_IN_NAME, DEFAULT_NONE, false},
+{CKA_QUADHSM_ROTATE_EVERY, U, HIDDEN_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_ROTATE_EVERY, U, CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_IN_NAME, DEFAULT_NONE, false},
+{CKA_QUADHSM_WITH_HMAC, B, HIDDEN_CLASSES, KEYS_ANY, MAY, MAY, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_WITH_HMAC, B, CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_IN_NAME, DEFAULT_NONE, false},
+{CKA_QUADHSM_CREATED_AT, U, KEYS_CLASSES | CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_ACTIVATED_AT, U, KEYS_CLASSES, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_DEACTIVATED_AT, U, KEYS_CLASSES, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_COMPROMISED_AT, U, KEYS_CLASSES, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_DISABLED_AT, U, KEYS_CLASSES | CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_ROTATED_AT, U, CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
+{CKA_QUADHSM_SERIES, X, KEYS_CLASSES | CLASS_DATA, KEYS_ANY, NEVER, NEVER, CHANGED_NEVER, DEFAULT_NONE, false},
 };
 /* clang-format on */
 
@@ -293,9 +321,13 @@ bool object_value_fits(const struct attribute_rule *rule, struct bytes value)
     case ATTRIBUTE_BOOL:
         return value.size == 1 && value.base[0] <= 1;
     case ATTRIBUTE_ULONG:
+    case ATTRIBUTE_STATE:
         return value.size == sizeof(uint64_t);
     case ATTRIBUTE_BYTES:
+    case ATTRIBUTE_TAGS:
         return true;
+    case ATTRIBUTE_NAME:
+        return key_name_valid(value);
     case ATTRIBUTE_DATE:
         return date_fits(value);
     case ATTRIBUTE_MECHANISMS:
@@ -308,5 +340,15 @@ bool object_value_fits(const struct attribute_rule *rule, struct bytes value)
 
 bool object_value_may_be_given(const struct attribute_rule *rule, struct bytes value)
 {
-    return object_value_fits(rule, value) && (rule->kind != ATTRIBUTE_DATE || date_exists(value));
+    if (!object_value_fits(rule, value)) {
+        return false;
+    }
+    if (rule->kind == ATTRIBUTE_STATE) {
+        return object_number_of(value) >= LIFECYCLE_PRE_ACTIVE &&
+               object_number_of(value) <= LIFECYCLE_COMPROMISED;
+    }
+    if (rule->kind == ATTRIBUTE_TAGS) {
+        return tags_valid(value);
+    }
+    return rule->kind != ATTRIBUTE_DATE || date_exists(value);
 }

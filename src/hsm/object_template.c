@@ -47,14 +47,6 @@ struct bytes template_bytes(struct attributes template, CK_ATTRIBUTE_TYPE type)
     return attribute != NULL ? attribute->value : none;
 }
 
-static CK_ULONG ulong_of(struct bytes value)
-{
-    struct bytes_reader reader;
-
-    bytes_reader_init(&reader, value.base, value.size);
-    return bytes_read_u64(&reader);
-}
-
 QH_RESULT template_ulong(struct attributes template, CK_ATTRIBUTE_TYPE type, CK_ULONG *ret_value)
 {
     const struct attribute *attribute = template_find(template, type);
@@ -65,7 +57,7 @@ QH_RESULT template_ulong(struct attributes template, CK_ATTRIBUTE_TYPE type, CK_
     if (attribute->value.size != sizeof(uint64_t)) {
         return QH_EATTRVALUE;
     }
-    *ret_value = ulong_of(attribute->value);
+    *ret_value = object_number_of(attribute->value);
     return QH_OK;
 }
 
@@ -214,7 +206,7 @@ QH_RESULT draft_compute_ulong(struct draft *draft, CK_ATTRIBUTE_TYPE type, CK_UL
 {
     const struct attribute *given = draft_find(draft, type);
 
-    if (given != NULL && ulong_of(given->value) != value) {
+    if (given != NULL && object_number_of(given->value) != value) {
         return err;
     }
     draft_put_ulong(draft, type, value);
@@ -258,18 +250,20 @@ static QH_RESULT check_named_value(const struct draft *draft, const struct attri
 {
     switch (attribute->type) {
     case CKA_CLASS:
-        return ulong_of(attribute->value) == draft->object_class ? QH_OK : QH_ETEMPLATE;
+        return object_number_of(attribute->value) == draft->object_class ? QH_OK : QH_ETEMPLATE;
     case CKA_KEY_TYPE:
-        return ulong_of(attribute->value) == draft->key_type ? QH_OK : QH_ETEMPLATE;
+        return object_number_of(attribute->value) == draft->key_type ? QH_OK : QH_ETEMPLATE;
     case CKA_CERTIFICATE_TYPE:
-        return ulong_of(attribute->value) == CKC_X_509 ? QH_OK : QH_EATTRVALUE;
+        return object_number_of(attribute->value) == CKC_X_509 ? QH_OK : QH_EATTRVALUE;
     case CKA_CERTIFICATE_CATEGORY:
-        return ulong_of(attribute->value) <= CK_CERTIFICATE_CATEGORY_OTHER_ENTITY ? QH_OK
-                                                                                  : QH_EATTRVALUE;
+        return object_number_of(attribute->value) <= CK_CERTIFICATE_CATEGORY_OTHER_ENTITY
+                   ? QH_OK
+                   : QH_EATTRVALUE;
     case CKA_JAVA_MIDP_SECURITY_DOMAIN:
-        return ulong_of(attribute->value) <= CK_SECURITY_DOMAIN_THIRD_PARTY ? QH_OK : QH_EATTRVALUE;
+        return object_number_of(attribute->value) <= CK_SECURITY_DOMAIN_THIRD_PARTY ? QH_OK
+                                                                                    : QH_EATTRVALUE;
     case CKA_NAME_HASH_ALGORITHM:
-        return is_hash(ulong_of(attribute->value)) ? QH_OK : QH_EATTRVALUE;
+        return is_hash(object_number_of(attribute->value)) ? QH_OK : QH_EATTRVALUE;
     case CKA_TRUSTED:
         /* Footnote 10: only the SO can set it to true. */
         return attribute->value.base[0] == 0 || officer ? QH_OK : QH_EREADONLY;

@@ -41,7 +41,7 @@ static bool is_recovered(const struct object *object, enum object_use use, CK_ME
            object_flag(object, CKA_SIGN_RECOVER);
 }
 
-static bool is_for_what_exists(enum object_use use)
+bool object_use_opens(enum object_use use)
 {
     return use == OBJECT_VERIFY || use == OBJECT_DECRYPT || use == OBJECT_UNWRAP ||
            use == OBJECT_DECAPSULATE;
@@ -58,7 +58,7 @@ QH_RESULT object_may(const struct object *object, enum object_use use,
     if (!mech_takes(info, object->key_type)) {
         return QH_EKEYTYPE;
     }
-    if (!is_for_what_exists(use) && object_is_weak(object)) {
+    if (!object_use_opens(use) && object_is_weak(object)) {
         return QH_EKEYSIZE;
     }
     if (!object_flag(object, uses[use].attribute) && !is_recovered(object, use, mechanism->type)) {

@@ -128,6 +128,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/names.c src/node/jobs/names.h \
 	src/node/jobs/prefer.c src/node/jobs/prefer.h \
 	src/node/jobs/repair.c src/node/jobs/repair.h \
+	src/node/jobs/rotation.c src/node/jobs/rotation.h \
 	src/node/jobs/sweep.c src/node/jobs/sweep.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
 	src/node/jobs/voters.c src/node/jobs/voters.h \
@@ -165,6 +166,9 @@ libqh_node_a_SOURCES = \
 	src/node/object/handlers.h \
 	src/node/object/key_use.c src/node/object/key_use.h \
 	src/node/object/mech_message.c src/node/object/mech_message.h \
+	src/node/object/handle_name.c \
+	src/node/object/use_name.c src/node/object/use_name.h \
+	src/node/object/versions.c src/node/object/versions.h \
 	src/node/object/new_objects.c src/node/object/new_objects.h \
 	src/node/object/object_answer.c src/node/object/object_answer.h \
 	src/node/object/object_context.c src/node/object/object_context.h \
@@ -223,6 +227,7 @@ libqh_node_a_SOURCES = \
 	src/node/view/view_common.c src/node/view/view_common.h \
 	src/node/view/view_index.c src/node/view/view_index.h \
 	src/node/view/view_object.h \
+	src/node/view/view_named.c src/node/view/view_named.h \
 	src/node/view/view_origin.c src/node/view/view_origin.h \
 	src/node/view/view_rcu.c src/node/view/view_rcu.h \
 	src/node/view/view_table.c src/node/view/view_table.h

@@ -42,7 +42,9 @@ static enum kind kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_WRAP_WITH_TRUSTED:
     case CKA_ENCAPSULATE:
     case CKA_DECAPSULATE:
-    case CKA_QUADHSM_APPROVAL: /* although its number has the bit CKF_ARRAY_ATTRIBUTE */
+    case CKA_QUADHSM_APPROVAL: /* although our own numbers have the bit CKF_ARRAY_ATTRIBUTE */
+    case CKA_QUADHSM_DISABLED:
+    case CKA_QUADHSM_WITH_HMAC:
         return FLAG;
     case CKA_CLASS:
     case CKA_CERTIFICATE_TYPE:
@@ -61,7 +63,22 @@ static enum kind kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_MECHANISM_TYPE:
     case CKA_PROFILE_ID:
     case CKA_PARAMETER_SET:
+    case CKA_QUADHSM_VERSION:
+    case CKA_QUADHSM_STATE:
+    case CKA_QUADHSM_MIN_DECRYPT_VERSION:
+    case CKA_QUADHSM_MIN_ENCRYPT_VERSION:
+    case CKA_QUADHSM_ROTATE_EVERY:
+    case CKA_QUADHSM_CREATED_AT:
+    case CKA_QUADHSM_ACTIVATED_AT:
+    case CKA_QUADHSM_DEACTIVATED_AT:
+    case CKA_QUADHSM_COMPROMISED_AT:
+    case CKA_QUADHSM_DISABLED_AT:
+    case CKA_QUADHSM_ROTATED_AT:
         return NUMBER;
+    case CKA_QUADHSM_NAME:
+    case CKA_QUADHSM_TAGS:
+    case CKA_QUADHSM_SERIES:
+        return BYTES;
     case CKA_ALLOWED_MECHANISMS:
         return NUMBERS;
     case CKA_WRAP_TEMPLATE:

@@ -72,13 +72,21 @@ OP(DESTROY)          = {"destroy",          CLIENT,  MUST, CO | PO, CHANGES, COM
     .harmless = "The key is not marked. While the policy guards the loss of keys, the key can be "
                 "undeleted for a least period."},
 OP(SET_ATTRIBUTES)   = {"set_attributes",   CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
-    LEADS_TO(USE, OFFICERS),
-    .harmless = "The key is not marked yet. No attribute can remove a protection, and each use "
-                "that is switched off can be switched on again."},
+    LEADS_TO(USE | LOSE, OFFICERS),
+    .harmless = "The key is not marked yet, and its state does not end its use for good. No "
+                "attribute can remove a protection, and each other use that is switched off can be "
+                "switched on again."},
 OP(COPY)             = {"copy",             CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,
     LEADS_TO(USE, OFFICERS),
     .harmless = "A copy keeps the marks and protections of its key. The key is not marked, or the "
                 "copy has the same attributes."},
+OP(KEY_NAME)         = {"key_name",         CLIENT,  MUST, CO,      CHANGES, COMMIT, .waits = true,
+    LEADS_TO(USE, OFFICERS), .harmless = "The key is not marked, and keeps all its uses."},
+OP(KEY_ROTATE)       = {"key_rotate",       CLIENT | CONTROL, MUST, CO, CHANGES, COMMIT, .waits = true,
+    LEADS_TO(USE, OFFICERS),
+    .harmless = "The key is not marked, and a setting of the name lets older versions sign and "
+                "encrypt again. Or the node follows the schedule, which is all that the control "
+                "socket can ask for."},
 OP(USE)              = {"use",              CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
     LEADS_TO(USE, USE), .harmless = by_key},
 OP(USE_LONG)         = {"use_long",         CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,

@@ -35,6 +35,10 @@ typedef const uint8_t functions_object_id[QUADHSM_OBJECT_ID_SIZE];
       struct quadhsm_object ***, size_t *) \
     X(quadhsm_find_key, 4, struct quadhsm_token *, uint64_t, const char *, \
       struct quadhsm_object **) \
+    X(quadhsm_find_name, 3, struct quadhsm_token *, const char *, struct quadhsm_object **) \
+    X(quadhsm_find_names, 3, struct quadhsm_token *, struct quadhsm_object ***, size_t *) \
+    X(quadhsm_find_versions, 4, struct quadhsm_token *, const char *, struct quadhsm_object ***, \
+      size_t *) \
     X(quadhsm_find_page, 8, struct quadhsm_token *, const struct quadhsm_attribute *, size_t, \
       const struct quadhsm_place *, size_t, struct quadhsm_object ***, size_t *, bool *) \
     X(quadhsm_generate, 5, struct quadhsm_token *, const struct quadhsm_mechanism *, \
@@ -48,9 +52,18 @@ typedef const uint8_t functions_object_id[QUADHSM_OBJECT_ID_SIZE];
     X(quadhsm_login_context, 3, struct quadhsm_token *, const void *, size_t) \
     X(quadhsm_login_user, 5, struct quadhsm_token *, enum quadhsm_role, const char *, \
       const void *, size_t) \
+    X(quadhsm_name_key, 5, struct quadhsm_token *, const struct quadhsm_object *, \
+      const struct quadhsm_object *, const char *, struct quadhsm_object **) \
     X(quadhsm_partitions, 3, struct quadhsm *, struct quadhsm_partition **, size_t *) \
     X(quadhsm_random, 3, struct quadhsm *, void *, size_t) \
     X(quadhsm_read, 3, struct quadhsm_token *, functions_object_id, struct quadhsm_object **) \
+    X(quadhsm_rotate, 4, struct quadhsm_token *, const char *, uint64_t, struct quadhsm_object **) \
+    X(quadhsm_set_attributes_if, 5, struct quadhsm_token *, const struct quadhsm_object *, \
+      const struct quadhsm_attribute *, size_t, struct quadhsm_object **) \
+    X(quadhsm_set_enabled, 4, struct quadhsm_token *, const struct quadhsm_object *, bool, \
+      struct quadhsm_object **) \
+    X(quadhsm_set_state, 4, struct quadhsm_token *, const struct quadhsm_object *, \
+      enum quadhsm_state, struct quadhsm_object **) \
     X(quadhsm_set_attributes, 5, struct quadhsm_token *, const struct quadhsm_object *, \
       const struct quadhsm_attribute *, size_t, struct quadhsm_object **) \
     X(quadhsm_set_deadline, 2, struct quadhsm *, unsigned) \
@@ -63,6 +76,8 @@ typedef const uint8_t functions_object_id[QUADHSM_OBJECT_ID_SIZE];
     X(quadhsm_unwrap, 8, struct quadhsm_token *, const struct quadhsm_object *, \
       const struct quadhsm_mechanism *, const void *, size_t, const struct quadhsm_attribute *, \
       size_t, struct quadhsm_object **) \
+    X(quadhsm_use_name, 5, struct quadhsm_token *, const struct quadhsm_use *, void *, size_t, \
+      struct quadhsm_used *) \
     X(quadhsm_verify, 7, struct quadhsm_token *, const struct quadhsm_object *, \
       const struct quadhsm_mechanism *, const void *, size_t, const void *, size_t) \
     X(quadhsm_wrap, 7, struct quadhsm_token *, const struct quadhsm_object *, \

@@ -1,5 +1,5 @@
 /* The mechanisms that applications use most, with their parameters. */
-#include "client/quadhsm.h"
+#include "client/core/message.h"
 
 #define GCM_TAG_BITS 128u
 
@@ -61,4 +61,9 @@ struct quadhsm_mechanism quadhsm_mechanism_gcm(const void *iv, size_t iv_size, c
                                       .iv_size = iv_size,
                                       .aad = aad,
                                       .aad_size = aad_size};
+}
+
+struct quadhsm_mechanism quadhsm_mechanism_gcm_random(const void *aad, size_t aad_size)
+{
+    return quadhsm_mechanism_gcm(NULL, MESSAGE_NODE_IV_SIZE, aad, aad_size);
 }

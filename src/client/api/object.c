@@ -6,20 +6,22 @@
 
 #include "client/api/functions.h"
 #include "client/api/token.h"
+#include "client/cluster/handle.h"
 #include "client/core/error.h"
 #include "client/core/message.h"
 #include "wire/frame.h"
 
 #define FIND_PAGE 1000u /* objects in one response */
 
-/* Convert the response's objects. There must be exactly @count. */
-static QH_RESULT take_objects(Quadhsm__Response *response, size_t count,
+/* Convert the first @count objects of the response. If @exact, there must be no others. */
+static QH_RESULT take_objects(Quadhsm__Response *response, size_t count, bool exact,
                               struct quadhsm_object *ret_objects[])
 {
     const Quadhsm__ObjectList *list = response->objects;
     enum qh_err err = QH_OK;
 
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_OBJECTS || list->n_objects != count) {
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_OBJECTS || list->n_objects < count ||
+        (exact && list->n_objects > count)) {
         return QH_EMALFORMED;
     }
     for (size_t i = 0; i < count; i++) {
@@ -30,25 +32,40 @@ static QH_RESULT take_objects(Quadhsm__Response *response, size_t count,
             }
             return err;
         }
-        /* This change wrote the object, so the object has its revision. */
-        if (ret_objects[i]->session_size == 0) {
+        /* An older node leaves out the revision of an object that the change has written. */
+        if (ret_objects[i]->session_size == 0 && ret_objects[i]->revision == 0) {
             ret_objects[i]->revision = response->revision;
         }
     }
     return QH_OK;
 }
 
-int object_call(struct quadhsm_token *token, Quadhsm__Request *request, size_t count,
+static int call(struct quadhsm_token *token, Quadhsm__Request *request, size_t count, bool exact,
                 struct quadhsm_object *ret_objects[])
 {
     Quadhsm__Response *response;
     enum qh_err err = token_call(token, request, &response);
 
     if (err == QH_OK) {
-        err = take_objects(response, count, ret_objects);
+        err = take_objects(response, count, exact, ret_objects);
         wire_message_free(&response->base);
     }
+    if (err == QH_OK) {
+        handle_changed_object(token_handle(token), ret_objects[count - 1]->revision);
+    }
     return error_public(err);
+}
+
+int object_call(struct quadhsm_token *token, Quadhsm__Request *request, size_t count,
+                struct quadhsm_object *ret_objects[])
+{
+    return call(token, request, count, true, ret_objects);
+}
+
+int object_call_first(struct quadhsm_token *token, Quadhsm__Request *request,
+                      struct quadhsm_object **ret_object)
+{
+    return call(token, request, 1, false, ret_object);
 }
 
 /* ---- finding ---- */

@@ -10,5 +10,8 @@
 /* Send a change that returns @count objects. The result is that of a public function. */
 int object_call(struct quadhsm_token *token, Quadhsm__Request *request, size_t count,
                 struct quadhsm_object *ret_objects[]);
+/* The same for a change that returns one object or more. Only the first is kept. */
+int object_call_first(struct quadhsm_token *token, Quadhsm__Request *request,
+                      struct quadhsm_object **ret_object);
 
 #endif

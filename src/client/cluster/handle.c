@@ -50,12 +50,22 @@ void handle_name_client(struct quadhsm *handle, enum qh_err err)
     }
 }
 
+static void raise_to(atomic_uint_least64_t *highest, uint64_t revision)
+{
+    uint64_t known = atomic_load(highest);
+
+    while (revision > known && !atomic_compare_exchange_weak(highest, &known, revision)) {
+    }
+}
+
 void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
 {
-    uint64_t known = atomic_load(&handle->revision);
+    raise_to(&handle->revision, revision);
+}
 
-    while (revision > known && !atomic_compare_exchange_weak(&handle->revision, &known, revision)) {
-    }
+void handle_changed_object(struct quadhsm *handle, uint64_t revision)
+{
+    raise_to(&handle->objects_revision, revision);
 }
 
 /* ---- endpoints ---- */

@@ -54,10 +54,11 @@ struct quadhsm {
     atomic_uint level;
     bool served; /* a node has answered a call of this process */
     atomic_uint timeout_ms;
-    atomic_bool timeout_given;      /* by the user; otherwise it may follow the distance */
-    atomic_uint deadline_ms;        /* 0: none */
-    atomic_bool keep_alive;         /* see handle_keep_alive() */
-    atomic_uint_least64_t revision; /* the highest that any node has reported */
+    atomic_bool timeout_given;              /* by the user; otherwise it may follow the distance */
+    atomic_uint deadline_ms;                /* 0: none */
+    atomic_bool keep_alive;                 /* see handle_keep_alive() */
+    atomic_uint_least64_t revision;         /* the highest that any node has reported */
+    atomic_uint_least64_t objects_revision; /* of the last object that this handle has written */
     atomic_uint_least64_t next_id;
 };
 
@@ -74,6 +75,8 @@ void handle_name_client(struct quadhsm *handle, enum qh_err err);
 
 /* Note the revision of an answer. */
 void handle_saw_revision(struct quadhsm *handle, uint64_t revision);
+/* Note the revision of an object that a call has written. */
+void handle_changed_object(struct quadhsm *handle, uint64_t revision);
 
 /* Begin to connect to @endpoint. This asks no name server; lookup_ask() does. @certificate is the
  * client's certificate to present, or NULL for the one that new connections present.

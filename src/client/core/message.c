@@ -81,7 +81,9 @@ Quadhsm__Mechanism message_mechanism(const struct quadhsm_mechanism *mechanism)
     message.hash = mechanism->hash;
     message.mgf = mechanism->mgf;
     message.tag_bits = mechanism->tag_bits;
-    message.iv = message_bytes(mechanism->iv, mechanism->iv_size);
+    message.node_iv = mechanism->type == CKM_AES_GCM && mechanism->iv == NULL &&
+                      mechanism->iv_size == MESSAGE_NODE_IV_SIZE;
+    message.iv = message_bytes(mechanism->iv, message.node_iv ? 0 : mechanism->iv_size);
     message.aad = message_bytes(mechanism->aad, mechanism->aad_size);
     if (signs_with_context(mechanism->type)) {
         message.hedge = mechanism->hedge;
@@ -100,6 +102,17 @@ Quadhsm__Mechanism message_mechanism(const struct quadhsm_mechanism *mechanism)
     message.salt = message_bytes(mechanism->hkdf_salt, mechanism->hkdf_salt_size);
     message.info = message_bytes(mechanism->info, mechanism->info_size);
     return message;
+}
+
+QH_RESULT message_check_whole(size_t data_size)
+{
+    if (data_size <= USE_DATA_SIZE_MAX) {
+        return QH_OK;
+    }
+    error_set_detail("a use by name, or with an IV from the node, takes at most %u bytes: hash the "
+                     "data first, or encrypt a data key instead",
+                     USE_DATA_SIZE_MAX);
+    return QH_EDATASIZE;
 }
 
 static int compare_types(const void *left, const void *right)

@@ -108,7 +108,8 @@ enum hedge_kind kind_of(const Quadhsm__Request *request)
         }
         return rsa ? HEDGE_USE_RSA : HEDGE_USE;
     case OPERATION_COMMIT:
-        return rsa ? HEDGE_GENERATE : HEDGE_CHANGE;
+        return rsa || request->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE ? HEDGE_GENERATE
+                                                                          : HEDGE_CHANGE;
     case OPERATION_ARGON2:
         return HEDGE_LOGIN;
     case OPERATION_QUICK:
@@ -145,6 +146,9 @@ unsigned kind_work_ms(const Quadhsm__Request *request)
     if (request->op_case == QUADHSM__REQUEST__OP_USE_LONG) {
         /* The first part can go to another node instead. */
         return request->use_long->pass > 0 || request->use_long->offset > 0 ? KIND_PART_MS : 0;
+    }
+    if (request->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE) {
+        return KIND_WORK_MAX_MS; /* only the node knows the type of the key */
     }
     if (request->op_case != QUADHSM__REQUEST__OP_GENERATE || generate->mechanism == NULL ||
         generate->mechanism->type != CKM_RSA_PKCS_KEY_PAIR_GEN) {

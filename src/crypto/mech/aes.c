@@ -355,13 +355,42 @@ static enum qh_err make_gcm(const struct mech_call *call, uint8_t *out, size_t r
     return err;
 }
 
+static enum qh_err make_gcm_own_iv(const struct mech_call *call, uint8_t *out, size_t room,
+                                   size_t *ret_size)
+{
+    struct mech_params params = *call->params;
+    struct mech_call inner = *call;
+    enum qh_err err;
+
+    inner.params = &params;
+    if (call->use == KEY_DECRYPT) {
+        if (call->data.size < MECH_OWN_IV_SIZE) {
+            return QH_ECIPHERTEXTSIZE;
+        }
+        params.iv = (struct bytes){call->data.base, MECH_OWN_IV_SIZE};
+        inner.data.base += MECH_OWN_IV_SIZE;
+        inner.data.size -= MECH_OWN_IV_SIZE;
+        return make_gcm(&inner, out, room, ret_size);
+    }
+    if (room < MECH_OWN_IV_SIZE) {
+        return QH_EROOM;
+    }
+    randombytes_buf(out, MECH_OWN_IV_SIZE);
+    params.iv = (struct bytes){out, MECH_OWN_IV_SIZE};
+    err = make_gcm(&inner, out + MECH_OWN_IV_SIZE, room - MECH_OWN_IV_SIZE, ret_size);
+    if (err == QH_OK) {
+        *ret_size += MECH_OWN_IV_SIZE;
+    }
+    return err;
+}
+
 static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room, size_t *ret_size)
 {
     if (call->data.size > MECH_CIPHER_SIZE_MAX) {
         return wrong_size(call);
     }
     if (call->info->type == CKM_AES_GCM) {
-        return make_gcm(call, out, room, ret_size);
+        return (call->params->own_iv ? make_gcm_own_iv : make_gcm)(call, out, room, ret_size);
     }
     if (call->info->type == CKM_AES_CBC_PAD) {
         return make_padded(call, out, room, ret_size);
@@ -373,7 +402,8 @@ static size_t output_size(const struct key *key, const struct mech_params *param
 {
     (void)key;
     if (params->type == CKM_AES_GCM || params->type == CKM_AES_CBC_PAD) {
-        return data_size + BLOCK_SIZE; /* a tag, or padding */
+        /* The block is a tag, or padding. */
+        return data_size + BLOCK_SIZE + (params->own_iv ? MECH_OWN_IV_SIZE : 0);
     }
     return data_size;
 }

@@ -82,8 +82,8 @@ static CK_FLAGS symmetric_flags(CK_MECHANISM_TYPE type)
     case CKM_AES_KEY_WRAP_PAD:
     case CKM_AES_KEY_WRAP_KWP:
         return CRYPTS | WRAPS;
-    /* SP 800-38D. To encrypt, IG C.H wants an IV that was made inside the module. Here the
-     * application brings it. */
+    /* SP 800-38D. To encrypt, IG C.H wants an IV that was made inside the module, which
+     * mech_fips_used() recognizes. */
     case CKM_AES_GCM:
         return CKF_DECRYPT | CKF_UNWRAP;
     case CKM_AES_CMAC: /* SP 800-38B */
@@ -226,9 +226,10 @@ QH_RESULT mech_fips_used(const struct mech_fips_key *key, CK_FLAGS flag,
                          const struct mech_params *params, struct bytes data)
 {
     const struct mech_info *info = mech_find(params->type);
+    CK_FLAGS with_own_iv = params->type == CKM_AES_GCM && params->own_iv ? CKF_ENCRYPT : 0;
     enum qh_err err;
 
-    if (info == NULL || (mech_fips_flags(info) & flag) == 0) {
+    if (info == NULL || ((mech_fips_flags(info) | with_own_iv) & flag) == 0) {
         return QH_EMECHANISM;
     }
     if ((key_flags(key, &err) & flag) == 0) {

@@ -16,6 +16,8 @@
 #define MECH_KEM_VALUE_SIZE 32u         /* bytes of a secret of ML-KEM */
 #define MECH_DERIVE_DATA_SIZE_MAX 4096u /* bytes of shared data, salt, info */
 
+#define MECH_OWN_IV_SIZE 12u /* bytes; SP 800-38D, 8.2.2 */
+
 struct mech_params {
     CK_MECHANISM_TYPE type;
     CK_MECHANISM_TYPE hash; /* PSS, OAEP; CKM_HASH_ML_DSA, CKM_HASH_SLH_DSA: of the data */
@@ -36,6 +38,7 @@ struct mech_params {
     struct bytes public_data;
     struct bytes shared_data; /* ECDH; the simple derivations: data beside the base key */
     bool extract, expand;     /* HKDF */
+    bool own_iv;              /* GCM without @iv: a random IV precedes the ciphertext */
     bool legacy_rejection;    /* RSA_PKCS: the substitutes of older nodes (rejection.h) */
     struct bytes salt;        /* HKDF; CONCATENATE_BASE_AND_KEY: the other key */
     struct bytes info;        /* HKDF; SP 800-108: pieces, as below */

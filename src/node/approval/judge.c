@@ -7,11 +7,13 @@
 #include "base/cryptoki.h"
 #include "hsm/directory_credential.h"
 #include "hsm/object.h"
+#include "hsm/lifecycle.h"
 #include "hsm/record.h"
 #include "node/approval/record.h"
 #include "node/control/change_list_private.h"
 #include "node/control/trash.h"
 #include "node/request/node.h"
+#include "node/view/view_named.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
@@ -144,10 +146,58 @@ static struct verdict judge_destroy(const struct trial *trial)
     return harmless_if(trial, !is_marked(trial, trial->message->destroy->id.data));
 }
 
+/* The settings of a name decide what its keys may do, so the mark of its last key guards them. */
+static bool is_name_marked(const struct trial *trial, const struct view_object *head)
+{
+    const struct view_object *last = view_named_last(
+        trial->request->node->view,
+        directory_partition(trial->directory, trial->message->partition.data), head->object);
+
+    return last != NULL && is_marked(trial, last->id);
+}
+
+/* A key that is deactivated or compromised never signs or encrypts again. */
+static bool ends_key(const Quadhsm__SetAttributes *set, const struct view_object *stored)
+{
+    for (size_t i = 0; i < set->n_template_; i++) {
+        if (set->template_[i]->type == CKA_QUADHSM_STATE &&
+            object_number_of(wire_span(set->template_[i]->value)) >= LIFECYCLE_DEACTIVATED) {
+            return stored == NULL || lifecycle_state(stored->object) < LIFECYCLE_DEACTIVATED;
+        }
+    }
+    return false;
+}
+
 /* Other attributes would let an approved use do something else than the officers expect. */
 static struct verdict judge_set_attributes(const struct trial *trial)
 {
-    return harmless_if(trial, !is_marked(trial, trial->message->set_attributes->ref->id.data));
+    const Quadhsm__SetAttributes *set = trial->message->set_attributes;
+    const struct view_object *stored =
+        view_object(trial->request->node->view, trial->message->partition.data, set->ref->id.data);
+
+    if (stored != NULL && named_is_head(stored->object) ? is_name_marked(trial, stored)
+                                                        : is_marked(trial, set->ref->id.data)) {
+        return trial->worst;
+    }
+    return ends_key(set, stored) ? loses : harmless;
+}
+
+static struct verdict judge_key_name(const struct trial *trial)
+{
+    return harmless_if(trial, !is_marked(trial, trial->message->key_name->key.data));
+}
+
+/* The handler lets the control socket do only what the schedule says. */
+static struct verdict judge_key_rotate(const struct trial *trial)
+{
+    const char *name = trial->message->key_rotate->name;
+    const struct view_object *head =
+        view_named_head(trial->request->node->view,
+                        directory_partition(trial->directory, trial->message->partition.data),
+                        (struct bytes){(const uint8_t *)name, strlen(name)});
+
+    return harmless_if(trial, trial->request->origin == REQUEST_FROM_CONTROL ||
+                                  (head != NULL && !is_name_marked(trial, head)));
 }
 
 static bool changes_attribute(const Quadhsm__CopyObject *copy, const struct object *source)
@@ -406,6 +456,8 @@ static const judge_function judges[] = {
     OP(DESTROY) = judge_destroy,
     OP(SET_ATTRIBUTES) = judge_set_attributes,
     OP(COPY) = judge_copy,
+    OP(KEY_NAME) = judge_key_name,
+    OP(KEY_ROTATE) = judge_key_rotate,
     OP(ZEROIZE) = judge_zeroize,
     OP(ROLE_INIT) = judge_by_objects,
     OP(PARTITION_INIT) = judge_partition_init,

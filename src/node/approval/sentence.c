@@ -27,6 +27,8 @@ static const struct row rows[] = {
 OP(DESTROY)          = {sentence_destroy,          .fields = "id"},
 OP(SET_ATTRIBUTES)   = {sentence_set_attributes,   .fields = "ref template"},
 OP(COPY)             = {sentence_copy,             .fields = "ref template"},
+OP(KEY_NAME)         = {sentence_key_name,         .fields = "name key public_key"},
+OP(KEY_ROTATE)       = {sentence_key_rotate,       .fields = "name if_revision"},
 OP(WRAP)             = {sentence_wrap,             .varying = "wrapping key mechanism context_ticket room"},
 OP(APPROVAL_ASK)     = {sentence_approval_ask,     .fields = "key uses within_s client"},
 OP(ZEROIZE)          = {sentence_zeroize,          .fields = "key pair cluster"},

@@ -7,6 +7,7 @@
 #include "base/cryptoki.h"
 #include "hsm/rules_text.h"
 #include "node/audit/details.h"
+#include "node/view/view_named.h"
 #include "wire/frame.h"
 
 static void say_place(struct draft *draft)
@@ -95,6 +96,10 @@ static void say_attribute(struct draft *draft, enum audit_form form, struct byte
 {
     if (form == AUDIT_FORM_FLAG) {
         SAY(draft, value.size > 0 && value.base[0] != 0 ? "true" : "false");
+    } else if (form == AUDIT_FORM_NUMBER) {
+        SAY(draft, "%" PRIu64, (uint64_t)object_number_of(value));
+    } else if (form == AUDIT_FORM_STATE) {
+        SAY(draft, "%s", audit_state_word(value));
     } else if (form == AUDIT_FORM_TEXT) {
         approval_text_quote(draft->text, value);
     } else if (value.size > 0) {
@@ -112,6 +117,12 @@ static void say_template(struct draft *draft, const struct object *object,
         const struct audit_attribute *name = audit_attribute_find(template[i] -> type);
         const struct attribute *old = object_attribute(object, template[i] -> type);
 
+        if (template[i] -> type == CKA_QUADHSM_IF_REVISION) {
+            phrase_clause(draft);
+            SAY(draft, "only if it still has revision %" PRIu64,
+                (uint64_t)object_number_of(wire_span(template[i] -> value)));
+            continue;
+        }
         if (name == NULL) {
             phrase_unknown(draft);
             return;
@@ -142,6 +153,50 @@ void sentence_copy(struct draft *draft)
     say_stored(draft, copy->ref->id);
     SAY(draft, ", and change in the copy");
     say_template(draft, find(draft, copy->ref->id), copy->template_, copy->n_template_);
+}
+
+/* ---- names ---- */
+
+void sentence_key_name(struct draft *draft)
+{
+    const Quadhsm__KeyName *naming = draft->message->key_name;
+
+    SAY(draft, "make ");
+    say_stored(draft, naming->key);
+    if (naming->public_key.len > 0) {
+        SAY(draft, ", with ");
+        phrase_object(draft, find(draft, naming->public_key), naming->public_key.data);
+        SAY(draft, ",");
+    }
+    SAY(draft, " version 1 of the name ");
+    approval_text_name(draft->text, naming->name);
+}
+
+void sentence_key_rotate(struct draft *draft)
+{
+    const Quadhsm__KeyRotate *rotate = draft->message->key_rotate;
+    const struct view *view = draft->request->node->view;
+    const struct directory_partition *partition =
+        directory_partition(draft->directory, draft->message->partition.data);
+    const struct view_object *head =
+        partition != NULL
+            ? view_named_head(view, partition,
+                              (struct bytes){(const uint8_t *)rotate->name, strlen(rotate->name)})
+            : NULL;
+    const struct view_object *last =
+        head != NULL ? view_named_last(view, partition, head->object) : NULL;
+
+    SAY(draft, "rotate the name ");
+    approval_text_name(draft->text, rotate->name);
+    say_place(draft);
+    if (last != NULL) {
+        SAY(draft, ": a new key takes over from version %" PRIu64 ", ",
+            named_version(last->object));
+        phrase_object(draft, last->object, last->id);
+    }
+    if (rotate->if_revision != 0) {
+        SAY(draft, ", only if the name still has revision %" PRIu64, rotate->if_revision);
+    }
 }
 
 /* ---- destroying ---- */

@@ -102,6 +102,8 @@ void sentence_record_restore(struct draft *draft);
 
 void sentence_approval_ask(struct draft *draft);
 void sentence_copy(struct draft *draft);
+void sentence_key_name(struct draft *draft);
+void sentence_key_rotate(struct draft *draft);
 void sentence_destroy(struct draft *draft);
 void sentence_kept_restore(struct draft *draft);
 void sentence_set_attributes(struct draft *draft);

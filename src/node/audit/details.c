@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "hsm/lifecycle.h"
 #include "hsm/rules_text.h"
 #include "wire/effect.h"
 #include "wire/operation.h"
@@ -286,16 +287,23 @@ static const struct audit_attribute attributes[] = {
     {                               \
         type, #type, AUDIT_FORM_HEX \
     }
+#define NUMBER(type)                   \
+    {                                  \
+        type, #type, AUDIT_FORM_NUMBER \
+    }
     /* clang-format off */
     FLAG(CKA_TOKEN), FLAG(CKA_PRIVATE), FLAG(CKA_MODIFIABLE), FLAG(CKA_COPYABLE),
     FLAG(CKA_DESTROYABLE), FLAG(CKA_TRUSTED), FLAG(CKA_SENSITIVE), FLAG(CKA_EXTRACTABLE),
     FLAG(CKA_WRAP_WITH_TRUSTED), FLAG(CKA_QUADHSM_APPROVAL), FLAG(CKA_ENCRYPT), FLAG(CKA_DECRYPT),
     FLAG(CKA_SIGN), FLAG(CKA_SIGN_RECOVER), FLAG(CKA_VERIFY), FLAG(CKA_VERIFY_RECOVER),
     FLAG(CKA_WRAP), FLAG(CKA_UNWRAP), FLAG(CKA_DERIVE), FLAG(CKA_ENCAPSULATE),
-    FLAG(CKA_DECAPSULATE),
+    FLAG(CKA_DECAPSULATE), FLAG(CKA_QUADHSM_DISABLED), FLAG(CKA_QUADHSM_WITH_HMAC),
+    {CKA_QUADHSM_STATE, "CKA_QUADHSM_STATE", AUDIT_FORM_STATE},
+    NUMBER(CKA_QUADHSM_MIN_DECRYPT_VERSION), NUMBER(CKA_QUADHSM_MIN_ENCRYPT_VERSION),
+    NUMBER(CKA_QUADHSM_ROTATE_EVERY),
     TEXT(CKA_LABEL), TEXT(CKA_START_DATE), TEXT(CKA_END_DATE),
     HEX(CKA_ID), HEX(CKA_SUBJECT), HEX(CKA_ISSUER), HEX(CKA_SERIAL_NUMBER), HEX(CKA_CHECK_VALUE),
-    HEX(CKA_PUBLIC_KEY_INFO),
+    HEX(CKA_PUBLIC_KEY_INFO), HEX(CKA_QUADHSM_TAGS),
     /* clang-format on */
 };
 
@@ -307,6 +315,11 @@ const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type)
         }
     }
     return NULL;
+}
+
+const char *audit_state_word(struct bytes value)
+{
+    return lifecycle_state_word(value.size > 0 ? object_number_of(value) : LIFECYCLE_ACTIVE);
 }
 
 static struct bytes value_of(const struct object *object, const struct audit_attribute *attribute)
@@ -326,6 +339,14 @@ static void add_value(struct text *text, enum audit_form form, struct bytes valu
 {
     const char *quote = form == AUDIT_FORM_FLAG ? "" : "\"";
 
+    if (form == AUDIT_FORM_NUMBER) {
+        add_number(text, object_number_of(value));
+        return;
+    }
+    if (form == AUDIT_FORM_STATE) {
+        add_text(text, audit_state_word(value));
+        return;
+    }
     add_text(text, quote);
     for (size_t i = 0; i < value.size && i < VALUE_SIZE_MAX; i++) {
         uint8_t byte = value.base[i];

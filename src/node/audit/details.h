@@ -26,8 +26,16 @@ void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]
 struct audit_attribute {
     CK_ATTRIBUTE_TYPE type;
     const char *name;
-    enum audit_form { AUDIT_FORM_FLAG, AUDIT_FORM_TEXT, AUDIT_FORM_HEX } form;
+    enum audit_form {
+        AUDIT_FORM_FLAG,
+        AUDIT_FORM_TEXT,
+        AUDIT_FORM_HEX,
+        AUDIT_FORM_NUMBER,
+        AUDIT_FORM_STATE
+    } form;
 };
+/* The word for a value of CKA_QUADHSM_STATE, which may be empty. */
+const char *audit_state_word(struct bytes value);
 /* Returns NULL for other attributes. */
 const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type);
 

@@ -148,6 +148,8 @@ static void add_waiting(struct event *event, const struct request *request)
 
     if (message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES) {
         add_asked(event, request, message->set_attributes->ref->id);
+    } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_NAME) {
+        add_asked(event, request, message->key_name->key);
     } else if (message->op_case == QUADHSM__REQUEST__OP_ZEROIZE) {
         add_asked(event, request, message->zeroize->key);
         for (size_t i = 0; i < message->zeroize->n_pair; i++) {
@@ -259,6 +261,7 @@ static void fill(struct event *event, const struct request *request)
             wire_lend((struct bytes){request->approval_id, sizeof request->approval_id});
         message->officers = wire_borrow(request->officers);
     }
+    message->reference = request->message->reference;
     message->partition = *id;
     message->partition_name = wire_borrow(partition != NULL ? partition->name : "");
     write_details(request, event->details);

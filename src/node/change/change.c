@@ -81,6 +81,22 @@ static void answer_response(struct change *change)
     }
 }
 
+/* The response's own revision may rise before it is sent. The objects that the change has written
+ * get the exact one, because a later change can name it as its condition. */
+static void set_revision(Quadhsm__Response *response, uint64_t revision)
+{
+    bool has_objects = response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS;
+
+    response->revision = revision;
+    for (size_t i = 0; has_objects && i < response->objects->n_objects; i++) {
+        Quadhsm__Object *object = response->objects->objects[i];
+
+        if (object->ref != NULL && object->ref->id.len > 0) {
+            object->revision = revision;
+        }
+    }
+}
+
 /* Load the stored answer of a request that was done before. */
 static QH_RESULT load_answer(struct change *change)
 {
@@ -106,7 +122,7 @@ static QH_RESULT load_answer(struct change *change)
     if (err == QH_OK) {
         wire_message_free(&request->response->base);
         request->response = (Quadhsm__Response *)message;
-        request->response->revision = record.create_revision;
+        set_revision(request->response, record.create_revision);
     }
     return err;
 }
@@ -225,7 +241,7 @@ static void on_result(void *data, const struct propose_result *result)
 
     switch (result->outcome) {
     case PROPOSE_APPLIED:
-        change->request->response->revision = result->answer.revision;
+        set_revision(change->request->response, result->answer.revision);
         audit_event_log(change->request);
         answer_response(change);
         return;

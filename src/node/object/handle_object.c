@@ -3,11 +3,12 @@
 
 #include "base/explain.h"
 #include "crypto/core/seal.h"
+#include "hsm/lifecycle.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
 #include "node/control/trash.h"
 #include "node/object/handlers.h"
-#include "node/object/object_context.h"
+#include "node/object/versions.h"
 #include "node/request/node.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
@@ -41,6 +42,8 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
     } else if (err == QH_OK && !object_flag(object, CKA_DESTROYABLE)) {
         *ret_detail = "its CKA_DESTROYABLE is false";
         err = QH_EREADONLY;
+    } else if (err == QH_OK && named_is_head(object)) {
+        err = versions_check_empty(request, context.partition, object, ret_detail);
     } else if (err == QH_ECORRUPT || err == QH_EMALFORMED) {
         err = QH_OK; /* a damaged object may be destroyed */
     }
@@ -77,9 +80,43 @@ void handle_destroy(struct request *request)
 
 /* ---- set attributes ---- */
 
-/* *object first gets the marks of its origins, so that the changed object keeps them. */
-static QH_RESULT change_object(struct request *request, struct object **object,
-                               struct object **ret_object)
+/* Take the condition out of the template, whose list is @room, and check it. */
+static QH_RESULT check_revision(struct attribute *room, struct attributes *template,
+                                uint64_t revision, const char **ret_detail)
+{
+    unsigned kept = 0;
+
+    for (unsigned i = 0; i < template->count; i++) {
+        if (room[i].type != CKA_QUADHSM_IF_REVISION) {
+            room[kept++] = room[i];
+        } else if (room[i].value.size != sizeof revision) {
+            return QH_EATTRVALUE;
+        } else if (object_number_of(room[i].value) != revision) {
+            *ret_detail = object_context_changed;
+            return QH_ECONFLICT;
+        }
+    }
+    template->count = kept;
+    return QH_OK;
+}
+
+static QH_RESULT finish_lifecycle(const struct request *request, struct object **object,
+                                  const char **ret_detail)
+{
+    enum qh_err err = lifecycle_is_used(*object)
+                          ? view_require(request->node->view, FEATURE_LIFECYCLE, ret_detail)
+                          : QH_OK;
+
+    if (err == QH_OK && named_is_head(*object)) {
+        err = named_check_settings(*object, ret_detail);
+    }
+    return err == QH_OK ? lifecycle_stamp(object, false, node_unix_ms(request->node) / 1000u) : err;
+}
+
+/* *object first gets the marks of its origins, so that the changed object keeps them. @revision is
+ * that of its record, or 0. The caller frees *ret_object, also after an error. */
+static QH_RESULT change_object(struct request *request, struct object **object, uint64_t revision,
+                               struct object **ret_object, const char **ret_detail)
 {
     const Quadhsm__SetAttributes *set = request->message->set_attributes;
     struct attribute room[ATTRIBUTES_MAX];
@@ -92,9 +129,15 @@ static QH_RESULT change_object(struct request *request, struct object **object,
         err = QH_EPERM;
     }
     if (err == QH_OK) {
+        err = check_revision(room, &template, revision, ret_detail);
+    }
+    if (err == QH_OK) {
         err = object_context_trace(request, set->ref, object);
     }
-    return err == QH_OK ? object_change(*object, template, officer, ret_object) : err;
+    if (err == QH_OK) {
+        err = object_change(*object, template, officer, ret_object);
+    }
+    return err == QH_OK ? finish_lifecycle(request, ret_object, ret_detail) : err;
 }
 
 /* Put the partition's record with @marked in place of its list of marked keys. */
@@ -181,7 +224,7 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
                           record.value, true, &object);
     }
     if (err == QH_OK) {
-        err = change_object(request, &object, &changed);
+        err = change_object(request, &object, record.mod_revision, &changed, ret_detail);
     }
     if (err == QH_OK &&
         (object_marks(changed) & ~object_marks(object) & OBJECT_MARK_APPROVAL) != 0) {
@@ -224,6 +267,7 @@ static QH_RESULT set_session(struct request *request)
     struct object *object = NULL, *changed = NULL;
     struct object_answer list;
     struct object_context context;
+    const char *detail = NULL;
     enum qh_err err;
 
     view_enter();
@@ -233,7 +277,10 @@ static QH_RESULT set_session(struct request *request)
                                      &object);
     }
     if (err == QH_OK) {
-        err = change_object(request, &object, &changed);
+        err = change_object(request, &object, 0, &changed, &detail);
+    }
+    if (detail != NULL) {
+        object_context_explain(request, detail);
     }
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, 1);

@@ -14,6 +14,7 @@
 #include "node/object/slot_list.h"
 #include "node/object/use_batch.h"
 #include "node/object/use_kind.h"
+#include "node/object/use_name.h"
 #include "node/request/node.h"
 #include "node/request/workers.h"
 #include "wire/frame.h"
@@ -138,9 +139,34 @@ void handle_random(struct request *request)
 
 /* ---- Use of a key. */
 
-static QH_RESULT verify(const Quadhsm__Use *use, struct key *key, const struct mech_params *params)
+/* The open key of a request, and for a use by name its version. */
+struct opened {
+    struct key *key;
+    Quadhsm__VersionUsed *version; /* owned until the answer takes it */
+};
+
+static QH_RESULT begin_output(struct request *request, struct opened *opened, size_t room,
+                              Quadhsm__Output **ret_output)
 {
-    return mech_verify(key, params, wire_span(use->data), wire_span(use->signature));
+    enum qh_err err = request_output(request, room, ret_output);
+
+    if (err == QH_OK) {
+        (*ret_output)->version = opened->version;
+        opened->version = NULL;
+    }
+    return err;
+}
+
+static QH_RESULT verify(struct request *request, struct opened *opened,
+                        const struct mech_params *params)
+{
+    const Quadhsm__Use *use = request->message->use;
+    Quadhsm__Output *output;
+    enum qh_err err =
+        mech_verify(opened->key, params, wire_span(use->data), wire_span(use->signature));
+
+    return err == QH_OK && opened->version != NULL ? begin_output(request, opened, 0, &output)
+                                                   : err;
 }
 
 /* The most bytes that signing, encrypting or decrypting can give. */
@@ -152,13 +178,15 @@ static size_t output_room(const Quadhsm__Use *use, const struct key *key,
 }
 
 /* Sign, encrypt or decrypt. The request is answered now, or later when its batch runs. */
-static void produce(struct request *request, struct key *key, const struct mech_params *params)
+static void produce(struct request *request, struct opened *opened,
+                    const struct mech_params *params)
 {
     const Quadhsm__Use *use = request->message->use;
     struct bytes data = {use->data.data, use->data.len};
     Quadhsm__Output *output = NULL;
+    struct key *key = opened->key;
     size_t room = output_room(use, key, params);
-    enum qh_err err = request_output(request, room, &output);
+    enum qh_err err = begin_output(request, opened, room, &output);
 
     if (err == QH_OK && use_batch_add(request, key, params, output, room)) {
         return;
@@ -178,7 +206,8 @@ static void produce(struct request *request, struct key *key, const struct mech_
     request_answer(request, err, NULL);
 }
 
-static QH_RESULT open_key(struct request *request, struct mech_params *params, struct key **ret_key)
+static QH_RESULT open_key(struct request *request, struct mech_params *params,
+                          struct opened *opened)
 {
     const Quadhsm__Use *use = request->message->use;
     const struct object *object;
@@ -189,38 +218,51 @@ static QH_RESULT open_key(struct request *request, struct mech_params *params, s
     view_enter();
     key_use_choose_rejection(request, params);
     err = key_use_open(request, use->ref, use_kind_object(use->kind), params, &use->context_ticket,
-                       ret_key, &object);
+                       &opened->key, &object);
+    if (err == QH_OK && use_name_is_given(use)) {
+        err = use_name_describe(use, object, &opened->version);
+    }
     view_leave();
     return err;
+}
+
+static void run_use(struct request *request);
+
+/* Run the other checks first, so that no approved use is spent on a request that would fail. */
+static void ask_officers(struct request *request, struct mech_params *params, struct opened *opened)
+{
+    const Quadhsm__Use *use = request->message->use;
+    enum qh_err err;
+
+    request->approved = true;
+    err = open_key(request, params, opened);
+    request->approved = false;
+    if (err != QH_OK) {
+        request_answer(request, err, NULL);
+    } else if (use->size_query && output_room(use, opened->key, params) > 0) {
+        object_context_answer_size(request, output_room(use, opened->key, params));
+    } else {
+        approval_use_take(request, use->ref, run_use);
+    }
 }
 
 static void run_use(struct request *request)
 {
     const Quadhsm__Use *use = request->message->use;
     struct mech_params params = mech_message_params(use->mechanism);
-    struct key *key = NULL;
-    enum qh_err err = open_key(request, &params, &key);
+    struct opened opened = {NULL, NULL};
+    enum qh_err err = open_key(request, &params, &opened);
 
     if (err == QH_EAPPROVAL) {
-        /* Run the other checks first, so that no approved use is spent on a request that would
-         * fail. */
-        request->approved = true;
-        err = open_key(request, &params, &key);
-        request->approved = false;
-        if (err == QH_OK && use->size_query && output_room(use, key, &params) > 0) {
-            object_context_answer_size(request, output_room(use, key, &params));
-            return;
-        }
-        if (err == QH_OK) {
-            approval_use_take(request, use->ref, run_use);
-            return;
-        }
+        ask_officers(request, &params, &opened);
+    } else if (err == QH_OK && use->kind != QUADHSM__USE_KIND__USE_VERIFY) {
+        produce(request, &opened, &params);
+    } else {
+        request_answer(request, err == QH_OK ? verify(request, &opened, &params) : err, NULL);
     }
-    if (err == QH_OK && use->kind != QUADHSM__USE_KIND__USE_VERIFY) {
-        produce(request, key, &params);
-        return;
+    if (opened.version != NULL) {
+        wire_message_free(&opened.version->base);
     }
-    request_answer(request, err == QH_OK ? verify(use, key, &params) : err, NULL);
 }
 
 void handle_use(struct request *request)
@@ -229,9 +271,14 @@ void handle_use(struct request *request)
     const struct mech_info *info = mech_find(use->mechanism->type);
     bool secret_half =
         use->kind == QUADHSM__USE_KIND__USE_SIGN || use->kind == QUADHSM__USE_KIND__USE_DECRYPT;
+    const char *detail = NULL;
+    enum qh_err err = info != NULL ? QH_OK : QH_EMECHANISM;
 
-    if (info == NULL) {
-        request_answer(request, QH_EMECHANISM, NULL);
+    if (err == QH_OK && use_name_is_given(use)) {
+        err = use_name_resolve(request, &detail);
+    }
+    if (err != QH_OK) {
+        request_answer(request, err, detail);
     } else if ((info->cost != MECH_CHEAP && secret_half) || use->data.len > USE_INLINE_SIZE_MAX ||
                key_use_is_slow(request, use->ref, info)) {
         request->gathers =

@@ -8,9 +8,11 @@
 #include "hsm/rules_judge.h"
 #include "node/change/approval_use.h"
 #include "node/object/object_context.h"
+#include "node/object/use_name.h"
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
 #include "node/view/keycache.h"
+#include "node/view/view_named.h"
 #include "wire/frame.h"
 
 static bool is_user(enum hsm_role role)
@@ -153,6 +155,23 @@ static QH_RESULT note_key(struct request *request, const Quadhsm__ObjectRef *ref
     return err;
 }
 
+static QH_RESULT check_state(const struct request *request,
+                             const struct directory_partition *partition,
+                             const struct object *object, enum object_use use)
+{
+    const Quadhsm__Request *message = request->message;
+    bool was_newest = message->op_case == QUADHSM__REQUEST__OP_USE &&
+                      use_name_is_given(message->use) && message->use->version == 0;
+    const char *why = NULL;
+    enum qh_err err = view_named_may(request->node->view, partition, object, use, was_newest,
+                                     node_unix_ms(request->node) / 1000u, &why);
+
+    if (err != QH_OK) {
+        object_context_explain(request, why);
+    }
+    return err;
+}
+
 static QH_RESULT check_object(const struct request *request,
                               const struct directory_partition *partition,
                               const struct object *object, const struct wanted *wanted)
@@ -167,6 +186,10 @@ static QH_RESULT check_object(const struct request *request,
         if (err != QH_OK) {
             return err;
         }
+    }
+    err = check_state(request, partition, object, wanted->use);
+    if (err != QH_OK) {
+        return err;
     }
     if (approval_use_needed(request, object)) {
         return QH_EAPPROVAL;
@@ -295,11 +318,17 @@ static QH_RESULT open_material(const struct request *request, const Quadhsm__Obj
 QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *ref,
                            struct object **ret_object)
 {
+    const struct directory_partition *partition =
+        directory_partition(view_directory(request->node->view), request->message->partition.data);
     struct object *object = NULL;
-    enum qh_err err = open_material(request, ref, &object);
+    enum qh_err err = partition != NULL ? open_material(request, ref, &object) : QH_ENOTFOUND;
 
     if (err == QH_OK) {
         err = object_context_trace(request, ref, &object);
+    }
+    /* The bytes of a key can decrypt, so they stay inside while the key may not. */
+    if (err == QH_OK) {
+        err = check_state(request, partition, object, OBJECT_DECRYPT);
     }
     if (err != QH_OK) {
         object_free(object);

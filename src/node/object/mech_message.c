@@ -21,6 +21,7 @@ struct mech_params mech_message_params(const Quadhsm__Mechanism *mechanism)
         .shared_data = wire_span(mechanism->shared_data),
         .extract = mechanism->extract,
         .expand = mechanism->expand,
+        .own_iv = mechanism->node_iv,
         .salt = wire_span(mechanism->salt),
         .info = wire_span(mechanism->info),
     };

@@ -6,10 +6,11 @@
 #include "base/assert.h"
 #include "crypto/key/pq_set.h"
 #include "hsm/formats.h"
+#include "hsm/lifecycle.h"
 #include "hsm/record.h"
 #include "hsm/rules_judge.h"
 #include "node/change/room.h"
-#include "node/object/object_context.h"
+#include "node/object/versions.h"
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
 #include "wire/frame.h"
@@ -53,6 +54,10 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
         if (object_is_weak(new_objects->objects[i]) && !context->partition->rules.legacy) {
             *ret_detail = object_context_weak;
             return QH_EPOLICY;
+        }
+        if (lifecycle_is_used(new_objects->objects[i]) &&
+            formats_require(directory, FEATURE_LIFECYCLE, ret_detail) != QH_OK) {
+            return QH_EUNSUPPORTED;
         }
         if (object_format(new_objects->objects[i]) > format) {
             *ret_detail =
@@ -153,22 +158,45 @@ static bool has_ended(const struct request *request)
            (role == NULL || role->epoch != request->ticket.epoch);
 }
 
+QH_RESULT new_objects_check(const struct request *request, const struct object_context *context,
+                            const char **ret_detail)
+{
+    return has_ended(request) ? QH_ETICKET
+                              : check_kinds(request, context, request->state, ret_detail);
+}
+
+/* The private key of a pair comes last, and has the name for both halves. */
+static const struct object *last_of(const struct new_objects *new_objects)
+{
+    return new_objects->objects[new_objects->count - 1];
+}
+
+static QH_RESULT put_named(const struct versions *versions, const struct new_objects *new_objects)
+{
+    const struct object *last = last_of(new_objects);
+
+    if (last->object_class == CKO_PUBLIC_KEY) {
+        return versions_add(versions, VERSIONS_GIVEN, named_name(last), NULL, last);
+    }
+    return versions_add(versions, VERSIONS_GIVEN, named_name(last), last,
+                        new_objects->count > 1 ? new_objects->objects[0] : NULL);
+}
+
 static enum qh_err build_made(struct request *request, const struct store *store,
                               struct change_list *changes, const char **ret_detail)
 {
     const struct new_objects *new_objects = request->state;
     struct object_answer list;
     struct object_context context;
+    const struct versions versions = {request, &context, store, changes, &list, ret_detail};
+    bool is_named = named_name(last_of(new_objects)).size > 0;
     enum qh_err err;
 
     err = object_context_open(request, &context);
-    if (err == QH_OK && has_ended(request)) {
-        err = QH_ETICKET;
-    }
     if (err == QH_OK) {
-        err = check_kinds(request, &context, new_objects, ret_detail);
+        err = new_objects_check(request, &context, ret_detail);
     }
-    if (err == QH_OK) {
+    if (err == QH_OK && !is_named) {
         err =
             room_for_objects(request, store, context.partition, count_token(new_objects), changes);
     }
@@ -179,7 +207,8 @@ static enum qh_err build_made(struct request *request, const struct store *store
         err = object_answer_begin(&list, request->response, new_objects->count);
     }
     if (err == QH_OK) {
-        err = put_made(new_objects, &context, changes, &list);
+        err = is_named ? put_named(&versions, new_objects)
+                       : put_made(new_objects, &context, changes, &list);
     }
     if (err == QH_OK) {
         err = add_ciphertext(new_objects, request->response);
@@ -234,9 +263,28 @@ static QH_RESULT may_keep(const struct request *request, const struct new_object
     return object_context_may_change(request, object->token, object->is_private);
 }
 
+static QH_RESULT check_naming(const struct request *request, const struct new_objects *new_objects,
+                              const char **ret_detail)
+{
+    const struct object *first = new_objects->objects[0], *last = last_of(new_objects);
+    bool is_named = named_name(last).size > 0;
+
+    if (named_name(first).size > 0 && bytes_compare(named_name(first), named_name(last)) != 0) {
+        *ret_detail = "the halves of a pair have one name: put it into the private key's template";
+    } else if (!is_named &&
+               (named_has_settings(last) || named_version(last) > 0 || named_version(first) > 0)) {
+        *ret_detail = "a version or a setting belongs to a name: also give QUADHSM_CKA_NAME";
+    } else if (is_named && count_token(new_objects) < new_objects->count) {
+        *ret_detail = "a session object cannot have a name: set CKA_TOKEN";
+    } else {
+        return is_named ? object_context_may_change(request, true, true) : QH_OK;
+    }
+    return QH_ETEMPLATE;
+}
+
 void new_objects_finish(struct request *request, enum qh_err err)
 {
-    const struct new_objects *new_objects = request->state;
+    struct new_objects *new_objects = request->state;
     const char *detail = NULL;
 
     if (err == QH_ENOTFOUND && new_objects->once &&
@@ -246,6 +294,13 @@ void new_objects_finish(struct request *request, enum qh_err err)
     }
     for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {
         err = may_keep(request, new_objects, new_objects->objects[i]);
+        if (err == QH_OK) {
+            err = lifecycle_stamp(&new_objects->objects[i], true,
+                                  node_unix_ms(request->node) / 1000u);
+        }
+    }
+    if (err == QH_OK) {
+        err = check_naming(request, new_objects, &detail);
     }
     if (err == QH_OK && count_token(new_objects) > 0) {
         change_run(request, build_made);

@@ -5,7 +5,7 @@
 #define QH_NODE_OBJECT_NEW_OBJECTS_H
 
 #include "hsm/object.h"
-#include "node/request/request.h"
+#include "node/object/object_context.h"
 
 #define NEW_OBJECTS_MAX 2u /* a key pair */
 
@@ -27,6 +27,11 @@ struct new_objects { /* request->state */
 
 /* NULL without memory. Owns: the request frees it. */
 struct new_objects *new_objects_new(struct request *request);
+
+/* Check that the login still holds, and that the partition's rules and all nodes allow the objects
+ * of request->state. Inside view_enter(). Errors: QH_ETICKET, and those named below. */
+QH_RESULT new_objects_check(const struct request *request, const struct object_context *context,
+                            const char **ret_detail);
 
 /* End the request with the objects in @new_objects, or with the error @err. Objects are refused
  * here if the partition's rules do not allow them (QH_EPOLICY, and the errors of

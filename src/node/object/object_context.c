@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/explain.h"
+#include "base/key_name.h"
 #include "hsm/formats.h"
 #include "hsm/record.h"
 #include "node/approval/need.h"
@@ -14,6 +16,14 @@
 const char object_context_weak[] =
     "it is too weak for anything new: RSA keys have 2048 to 8192 bits, and triple DES is outdated. "
     "To decrypt and verify existing data with it, run quadhsm partition rules NAME --legacy on";
+
+const char object_context_changed[] =
+    "the object has changed since it was read: read it again, and repeat the change";
+
+const char *object_context_no_name(const char *name)
+{
+    return explain_text(KEY_NAME_ABSENT, name);
+}
 
 QH_RESULT object_context_open(const struct request *request, struct object_context *ret_context)
 {
@@ -137,6 +147,8 @@ QH_RESULT object_context_put(const struct object_context *context, const struct 
     if (err == QH_OK) {
         change_put(changes, record_key_bytes(&key), buffer_bytes(sealed));
         buffer_free(&sealed);
+    }
+    if (err == QH_OK && list != NULL) {
         err = object_answer_add(list, object, context->partition->rules.export, id,
                                 (struct bytes){NULL, 0}, 0);
     }

@@ -51,8 +51,8 @@ QH_RESULT object_context_trace(struct request *request, const Quadhsm__ObjectRef
 void object_context_explain(const struct request *request, const char *why);
 
 /* object_context_put() puts @object into the store and into the answer, and
- * object_context_put_session() only into the answer. Errors: those of object_seal() and
- * object_answer_add(). */
+ * object_context_put_session() only into the answer. The first takes NULL for no answer. Errors:
+ * those of object_seal() and object_answer_add(). */
 QH_RESULT object_context_put(const struct object_context *context, const struct object *object,
                              const uint8_t id[OBJECT_ID_SIZE], uint64_t counter,
                              struct change_list *changes, struct object_answer *list);
@@ -62,5 +62,9 @@ QH_RESULT object_context_put_session(const struct object_context *context,
 /* What to do about QH_EPOLICY if object_is_weak() is true and the partition does not allow such
  * keys. */
 extern const char object_context_weak[];
+/* The detail of QH_ECONFLICT for a change on condition of a revision. */
+extern const char object_context_changed[];
+/* The detail of QH_ENOTFOUND for a name. Owns: as explain_text(). */
+const char *object_context_no_name(const char *name);
 
 #endif

@@ -34,6 +34,16 @@ QH_RESULT shape_check_pin(ProtobufCBinaryData pin)
     return pin.len > PIN_SIZE_MAX ? QH_EPINRANGE : QH_OK;
 }
 
+static bool is_reference(const char *text)
+{
+    for (size_t i = 0; text != NULL && text[i] != '\0'; i++) {
+        if (i == REFERENCE_SIZE_MAX || text[i] < ' ' || text[i] > '~') {
+            return false;
+        }
+    }
+    return true;
+}
+
 static QH_RESULT check_header(const Quadhsm__Request *message, const char **ret_detail)
 {
     if (message->id == 0) {
@@ -50,6 +60,12 @@ static QH_RESULT check_header(const Quadhsm__Request *message, const char **ret_
     }
     if (!shape_id_valid_or_empty(message->recovery, RECOVERY_SECRET_SIZE)) {
         return shape_fail(QH_EINVAL, "a recovery secret has 32 bytes", ret_detail);
+    }
+    if (!is_reference(message->reference)) {
+        return shape_fail(QH_EINVAL,
+                          explain_text("a reference has at most %u characters of printable ASCII",
+                                       REFERENCE_SIZE_MAX),
+                          ret_detail);
     }
     if ((unsigned)message->level > QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
         return shape_fail(QH_EINVAL, "this level of reading is not known", ret_detail);

@@ -1,5 +1,9 @@
 /* Checks the requests of applications: objects, and the uses of keys. */
+#include <string.h>
+
 #include "base/explain.h"
+#include "base/key_name.h"
+#include "crypto/mech/mech.h"
 #include "hsm/ticket.h"
 #include "node/request/shape_private.h"
 #include "node/request/streams.h"
@@ -35,7 +39,7 @@ static QH_RESULT check_ref(const Quadhsm__ObjectRef *ref, const char **ret_detai
     return QH_OK;
 }
 
-static QH_RESULT check_mechanism(const Quadhsm__Mechanism *mechanism, const char **ret_detail)
+static QH_RESULT check_parameters(const Quadhsm__Mechanism *mechanism, const char **ret_detail)
 {
     if (mechanism == NULL) {
         return shape_fail(QH_EINVAL, "a mechanism is missing", ret_detail);
@@ -63,6 +67,32 @@ static QH_RESULT check_mechanism(const Quadhsm__Mechanism *mechanism, const char
             ret_detail);
     }
     return mechanism->salt_key != NULL ? check_ref(mechanism->salt_key, ret_detail) : QH_OK;
+}
+
+static QH_RESULT check_mechanism(const Quadhsm__Mechanism *mechanism, const char **ret_detail)
+{
+    if (mechanism != NULL && mechanism->node_iv) {
+        return shape_fail(QH_EPARAMETER,
+                          "the node chooses an IV only to encrypt with AES-GCM: give an IV",
+                          ret_detail);
+    }
+    return check_parameters(mechanism, ret_detail);
+}
+
+static QH_RESULT check_key_name(const char *name, const char **ret_detail)
+{
+    return key_name_valid((struct bytes){(const uint8_t *)name, strlen(name)})
+               ? QH_OK
+               : shape_fail(QH_EINVAL, key_name_rule, ret_detail);
+}
+
+static QH_RESULT check_naming(const Quadhsm__KeyName *naming, const char **ret_detail)
+{
+    if (naming->key.len != OBJECT_ID_SIZE ||
+        !shape_id_valid_or_empty(naming->public_key, OBJECT_ID_SIZE)) {
+        return shape_fail(QH_EINVAL, "an object's id has 16 bytes", ret_detail);
+    }
+    return check_key_name(naming->name, ret_detail);
 }
 
 static QH_RESULT check_random(const Quadhsm__Random *random, const char **ret_detail)
@@ -124,12 +154,37 @@ static QH_RESULT check_context(ProtobufCBinaryData ticket)
     return ticket.len > TICKET_SIZE_MAX ? QH_ENOLOGIN : QH_OK;
 }
 
-static QH_RESULT check_use(const Quadhsm__Use *use, const char **ret_detail)
+/* The ciphertext must fit into one request, or it could not be decrypted. */
+static QH_RESULT check_node_iv(const Quadhsm__Use *use, const char **ret_detail)
 {
-    enum qh_err err = check_ref(use->ref, ret_detail);
+    if (use->mechanism->type != CKM_AES_GCM || use->mechanism->iv.len > 0) {
+        return check_mechanism(use->mechanism, ret_detail);
+    }
+    if (use->kind == QUADHSM__USE_KIND__USE_ENCRYPT && use->data.len > USE_NODE_IV_SIZE_MAX) {
+        return shape_fail(QH_EDATASIZE,
+                          explain_text("with an IV from the node, AES-GCM encrypts at most %u "
+                                       "bytes: encrypt a data key instead, or give an IV",
+                                       USE_NODE_IV_SIZE_MAX),
+                          ret_detail);
+    }
+    return check_parameters(use->mechanism, ret_detail);
+}
 
+/* With @whole the use is not a part of a longer one. */
+static QH_RESULT check_use(const Quadhsm__Use *use, bool whole, const char **ret_detail)
+{
+    bool by_name = use->name != NULL && use->name[0] != '\0';
+    enum qh_err err =
+        by_name ? check_key_name(use->name, ret_detail) : check_ref(use->ref, ret_detail);
+
+    if (err == QH_OK && by_name && (use->ref != NULL || !whole)) {
+        err =
+            shape_fail(QH_EINVAL, "a use by name is one request, and names no object", ret_detail);
+    }
     if (err == QH_OK) {
-        err = check_mechanism(use->mechanism, ret_detail);
+        err = whole && use->mechanism != NULL && use->mechanism->node_iv
+                  ? check_node_iv(use, ret_detail)
+                  : check_mechanism(use->mechanism, ret_detail);
     }
     if (err != QH_OK) {
         return err;
@@ -166,7 +221,7 @@ static QH_RESULT check_use_stream(const Quadhsm__UseLong *part, const char **ret
         return shape_fail(QH_EINVAL, "each part has 1 MiB of the data, and the last one the rest",
                           ret_detail);
     }
-    return check_use(part->use, ret_detail);
+    return check_use(part->use, false, ret_detail);
 }
 
 static QH_RESULT check_wrap(const Quadhsm__Wrap *wrap, const char **ret_detail)
@@ -245,7 +300,7 @@ QH_RESULT shape_check_objects(const Quadhsm__Request *message, const char **ret_
 {
     switch ((int)message->op_case) {
     case QUADHSM__REQUEST__OP_USE:
-        return check_use(message->use, ret_detail);
+        return check_use(message->use, true, ret_detail);
     case QUADHSM__REQUEST__OP_USE_LONG:
         return check_use_stream(message->use_long, ret_detail);
     case QUADHSM__REQUEST__OP_RANDOM:
@@ -272,6 +327,10 @@ QH_RESULT shape_check_objects(const Quadhsm__Request *message, const char **ret_
         return check_encapsulate(message->encapsulate, ret_detail);
     case QUADHSM__REQUEST__OP_DECAPSULATE:
         return check_decapsulate(message->decapsulate, ret_detail);
+    case QUADHSM__REQUEST__OP_KEY_NAME:
+        return check_naming(message->key_name, ret_detail);
+    case QUADHSM__REQUEST__OP_KEY_ROTATE:
+        return check_key_name(message->key_rotate->name, ret_detail);
     case QUADHSM__REQUEST__OP_PING:
     case QUADHSM__REQUEST__OP_ENDPOINTS:
     case QUADHSM__REQUEST__OP_SLOTS:

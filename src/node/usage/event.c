@@ -269,6 +269,7 @@ static void fill_once(const struct request *request, const struct use *use,
 {
     event->unix_ms = node_unix_ms(request->node);
     event->request = request->message->request_id;
+    event->reference = request->message->reference;
     if (use->digested != NULL && use->digested->len > 0 &&
         EVP_Digest(use->digested->data, use->digested->len, digest, NULL, EVP_sha256(), NULL) ==
             1) {

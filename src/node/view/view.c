@@ -515,8 +515,10 @@ static const struct view_line *shortest_line(const struct view_index *index,
     static const struct {
         CK_ATTRIBUTE_TYPE type;
         enum view_line_kind kind;
-    } kinds[] = {
-        {CKA_ID, VIEW_LINE_ID}, {CKA_LABEL, VIEW_LINE_LABEL}, {CKA_CLASS, VIEW_LINE_CLASS}};
+    } kinds[] = {{CKA_ID, VIEW_LINE_ID},
+                 {CKA_LABEL, VIEW_LINE_LABEL},
+                 {CKA_CLASS, VIEW_LINE_CLASS},
+                 {CKA_QUADHSM_NAME, VIEW_LINE_NAME}};
     struct choice choice = {.index = index,
                             .query = query,
                             .shortest =

@@ -85,8 +85,9 @@ struct view_page {
     const struct view_object *reached;
 };
 /* Find matching objects, ordered by create_revision, then id. If the template has indexed
- * attributes (CKA_UNIQUE_ID, CKA_ID, CKA_LABEL, CKA_CLASS, CKA_CLASS with CKA_KEY_TYPE), only the
- * objects with the rarest of them are examined, else all. Errors: QH_ENOMEM. */
+ * attributes (CKA_UNIQUE_ID, CKA_ID, CKA_LABEL, CKA_QUADHSM_NAME, CKA_CLASS, CKA_CLASS with
+ * CKA_KEY_TYPE), only the objects with the rarest of them are examined, else all. Errors:
+ * QH_ENOMEM. */
 QH_RESULT view_find(const struct view *view, const struct view_query *query,
                     struct view_page *ret_page);
 uint64_t view_object_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE]);

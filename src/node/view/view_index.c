@@ -251,6 +251,7 @@ static bool line_name_of(const struct view_entry *entry, enum view_line_kind kin
         [VIEW_LINE_ID] = CKA_ID,
         [VIEW_LINE_LABEL] = CKA_LABEL,
         [VIEW_LINE_CLASS] = CKA_CLASS,
+        [VIEW_LINE_NAME] = CKA_QUADHSM_NAME,
     };
     const struct attribute *attribute;
 

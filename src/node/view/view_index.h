@@ -2,9 +2,9 @@
  * them (userspace RCU).
  *
  * A line is a list of objects in the order of create_revision, then id. There is one line for all
- * objects of a partition, and one for each value of CKA_ID, CKA_LABEL, CKA_CLASS, and CKA_CLASS
- * with CKA_KEY_TYPE. The cost of finding the objects of a line does not depend on the number of
- * other objects. */
+ * objects of a partition, and one for each value of CKA_ID, CKA_LABEL, CKA_QUADHSM_NAME, CKA_CLASS,
+ * and CKA_CLASS with CKA_KEY_TYPE. The cost of finding the objects of a line does not depend on the
+ * number of other objects. */
 #ifndef QH_NODE_VIEW_INDEX_H
 #define QH_NODE_VIEW_INDEX_H
 
@@ -25,6 +25,7 @@ enum view_line_kind {
     VIEW_LINE_LABEL,
     VIEW_LINE_CLASS,
     VIEW_LINE_KEY_TYPE, /* class, then key type: VIEW_KEY_TYPE_SIZE bytes, as in attributes */
+    VIEW_LINE_NAME,     /* the name object and the keys of all versions */
     VIEW_LINES
 };
 #define VIEW_KEY_TYPE_SIZE (2u * sizeof(uint64_t))

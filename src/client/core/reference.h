@@ -1,0 +1,8 @@
+/* The text that a thread has given with quadhsm_set_reference(). */
+#ifndef QH_CLIENT_CORE_REFERENCE_H
+#define QH_CLIENT_CORE_REFERENCE_H
+
+/* Never NULL; "" if there is none. Owns: valid until this thread sets another one. */
+char *reference_of_thread(void);
+
+#endif

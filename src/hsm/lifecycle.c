@@ -1,0 +1,142 @@
+/* Judges and stamps the states of keys. */
+#include "hsm/lifecycle.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "hsm/object_private.h"
+
+#define ONLY_OPENS ", and only decrypts, unwraps and verifies: "
+
+static const struct {
+    const char *word;
+    CK_ATTRIBUTE_TYPE since;
+    bool opens, protects;
+    const char *why_not;
+} states[] = {
+    [LIFECYCLE_PRE_ACTIVE] = {"pre-active", CKA_QUADHSM_CREATED_AT, false, false,
+                              "the key is not active yet: run quadhsm key state KEY active"},
+    [LIFECYCLE_ACTIVE] = {"active", CKA_QUADHSM_ACTIVATED_AT, true, true, NULL},
+    [LIFECYCLE_DEACTIVATED] = {"deactivated", CKA_QUADHSM_DEACTIVATED_AT, true, false,
+                               "the key is deactivated" ONLY_OPENS "use another key"},
+    [LIFECYCLE_COMPROMISED] = {"compromised", CKA_QUADHSM_COMPROMISED_AT, true, false,
+                               "the key is compromised" ONLY_OPENS "use another key"},
+};
+
+/* A state of a later version counts as the last one. */
+CK_ULONG lifecycle_state(const struct object *object)
+{
+    CK_ULONG state = object_ulong(object, CKA_QUADHSM_STATE, LIFECYCLE_ACTIVE);
+
+    return state >= LIFECYCLE_PRE_ACTIVE && state <= LIFECYCLE_COMPROMISED ? state
+                                                                           : LIFECYCLE_COMPROMISED;
+}
+
+const char *lifecycle_state_word(CK_ULONG state)
+{
+    return state >= LIFECYCLE_PRE_ACTIVE && state <= LIFECYCLE_COMPROMISED ? states[state].word
+                                                                           : "unknown";
+}
+
+bool lifecycle_is_used(const struct object *object)
+{
+    const struct attribute *attribute;
+    struct object_walk walk = {0, 0};
+
+    while ((attribute = object_next(object, &walk)) != NULL) {
+        if (attribute->type >= CKA_QUADHSM_NAME && attribute->type <= CKA_QUADHSM_SERIES) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Compare today in UTC with a date of @key, like memcmp(). An empty date gives 0. */
+static int compare_today(const struct object *key, CK_ATTRIBUTE_TYPE type, uint64_t now_unix_s)
+{
+    const struct attribute *date = object_attribute(key, type);
+    time_t now = (time_t)now_unix_s;
+    char today[32];
+    struct tm parts;
+
+    if (date == NULL || date->value.size != sizeof(CK_DATE) || gmtime_r(&now, &parts) == NULL ||
+        strftime(today, sizeof today, "%Y%m%d", &parts) != sizeof(CK_DATE)) {
+        return 0;
+    }
+    return memcmp(today, date->value.base, sizeof(CK_DATE));
+}
+
+static const char *why_not(const struct object *key, enum object_use use, uint64_t now_unix_s)
+{
+    bool opens = object_use_opens(use);
+    CK_ULONG state;
+
+    if (object_flag(key, CKA_QUADHSM_DISABLED)) {
+        return "the key is disabled: run quadhsm key enable";
+    }
+    if (object_attribute(key, CKA_QUADHSM_STATE) == NULL) {
+        return NULL;
+    }
+    state = lifecycle_state(key);
+    if (!(opens ? states[state].opens : states[state].protects)) {
+        return states[state].why_not;
+    }
+    if (!opens && compare_today(key, CKA_START_DATE, now_unix_s) < 0) {
+        return "the key's CKA_START_DATE has not come yet: wait, or change the date";
+    }
+    if (!opens && compare_today(key, CKA_END_DATE, now_unix_s) > 0) {
+        return "the key is past its CKA_END_DATE" ONLY_OPENS "use another key, or change the date";
+    }
+    return NULL;
+}
+
+QH_RESULT lifecycle_may(const struct object *key, enum object_use use, uint64_t now_unix_s,
+                        const char **ret_why)
+{
+    const char *why = why_not(key, use, now_unix_s);
+
+    if (why == NULL) {
+        return QH_OK;
+    }
+    *ret_why = why;
+    return QH_EKEYUSE;
+}
+
+static void put_once(struct draft *draft, CK_ATTRIBUTE_TYPE type, uint64_t now_unix_s)
+{
+    if (draft_find(draft, type) == NULL) {
+        draft_put_ulong(draft, type, now_unix_s);
+    }
+}
+
+QH_RESULT lifecycle_stamp(struct object **object, bool is_new, uint64_t now_unix_s)
+{
+    struct object *stamped;
+    struct draft draft;
+    enum qh_err err;
+
+    if (!lifecycle_is_used(*object)) {
+        return QH_OK;
+    }
+    err = draft_init_from(&draft, *object);
+    if (draft_find(&draft, CKA_QUADHSM_STATE) != NULL) {
+        put_once(&draft, states[lifecycle_state(*object)].since, now_unix_s);
+        if (is_new) {
+            put_once(&draft, CKA_QUADHSM_CREATED_AT, now_unix_s);
+        }
+    }
+    if (draft_flag(&draft, CKA_QUADHSM_DISABLED)) {
+        put_once(&draft, CKA_QUADHSM_DISABLED_AT, now_unix_s);
+    } else {
+        draft_remove(&draft, CKA_QUADHSM_DISABLED_AT);
+    }
+    if (err == QH_OK) {
+        err = draft_finish(&draft, &stamped);
+    }
+    draft_close(&draft);
+    if (err == QH_OK) {
+        object_free(*object);
+        *object = stamped;
+    }
+    return err;
+}

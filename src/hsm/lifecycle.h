@@ -1,0 +1,34 @@
+/* The state of one key, and whether it is disabled: what these allow, and when they changed.
+ *
+ *   pre-active --> active --> deactivated --> compromised      a step may skip states
+ *
+ * A key without CKA_QUADHSM_STATE is active, and its CKA_START_DATE and CKA_END_DATE mean nothing,
+ * as in the first releases. named.h has the further limits of a version. Pure. Thread: any. */
+#ifndef QH_HSM_LIFECYCLE_H
+#define QH_HSM_LIFECYCLE_H
+
+#include "hsm/object.h"
+
+/* The numbers of KMIP's State, and of enum quadhsm_state. */
+enum lifecycle_state {
+    LIFECYCLE_PRE_ACTIVE = 1,
+    LIFECYCLE_ACTIVE,
+    LIFECYCLE_DEACTIVATED,
+    LIFECYCLE_COMPROMISED
+};
+
+CK_ULONG lifecycle_state(const struct object *object);
+/* "pre-active" and so on, or "unknown". */
+const char *lifecycle_state_word(CK_ULONG state);
+/* Has the object an attribute of names, states or tags? It then needs FEATURE_LIFECYCLE. */
+bool lifecycle_is_used(const struct object *object);
+
+/* May @key do this now? Errors: QH_EKEYUSE, with *ret_why. */
+QH_RESULT lifecycle_may(const struct object *key, enum object_use use, uint64_t now_unix_s,
+                        const char **ret_why);
+
+/* Note the times of the steps that *object has taken since it was last stamped. *object is replaced
+ * if it changes. Errors: QH_ELIMIT, QH_ENOMEM, QH_ESYSTEM; *object then stays. */
+QH_RESULT lifecycle_stamp(struct object **object, bool is_new, uint64_t now_unix_s);
+
+#endif

@@ -1,0 +1,148 @@
+/* Finds the names whose rotation is due. */
+#include "node/jobs/rotation.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "hsm/named.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+#define STEPS 1000u     /* data objects that one run examines */
+#define WORK_MS 600000u /* for the primes of the longest RSA key */
+#define PAUSE_MS 60000u /* after a walk in which a rotation was refused */
+
+/* The place of the walk. */
+struct walk {
+    unsigned index; /* of the partition */
+    uint8_t partition[PARTITION_ID_SIZE];
+    uint8_t after[OBJECT_ID_SIZE];
+    uint64_t after_created; /* 0: at the start of the partition */
+    bool refused;
+    char name[KEY_NAME_SIZE_MAX + 1]; /* that is being rotated */
+    char partition_name[PARTITION_NAME_LENGTH_MAX + 1];
+};
+
+static void pass(struct walk *walk, const struct view_object *object)
+{
+    memcpy(walk->after, object->id, sizeof walk->after);
+    walk->after_created = object->create_revision;
+}
+
+/* Look at the next data objects of @partition. Returns the revision of a name object that is due,
+ * or 0. At the end of the partition the walk moves to the next one. Inside view_enter(). */
+static uint64_t find_due(struct job *job, const struct directory_partition *partition)
+{
+    static const uint8_t data_class[sizeof(uint64_t)] = {CKO_DATA};
+    static const struct attribute wanted = {CKA_CLASS, {data_class, sizeof data_class}};
+    struct walk *walk = job->state;
+    const struct view_query query = {.partition = partition->id,
+                                     .template = {&wanted, 1},
+                                     .with_private = true,
+                                     .after = walk->after_created > 0 ? walk->after : NULL,
+                                     .after_created = walk->after_created,
+                                     .limit = STEPS,
+                                     .steps = 2 * STEPS,
+                                     .patient = true};
+    uint64_t now_unix_s = node_unix_ms(job->node) / 1000u, revision = 0;
+    struct view_page page = {.list = NULL};
+    bool more = view_find(job->node->view, &query, &page) == QH_OK && page.more;
+
+    for (unsigned i = 0; revision == 0 && i < page.count; i++) {
+        const struct object *object = page.list[i]->object;
+        struct bytes name = named_name(object);
+
+        pass(walk, page.list[i]);
+        if (named_is_head(object) && named_is_due(object, now_unix_s)) {
+            (void)snprintf(walk->name, sizeof walk->name, "%.*s", (int)name.size,
+                           (const char *)name.base);
+            revision = page.list[i]->mod_revision;
+        }
+    }
+    free(page.list);
+    if (revision == 0 && !more) {
+        walk->index++;
+        walk->after_created = 0;
+    }
+    return revision;
+}
+
+static void ask(struct job *job, uint64_t revision)
+{
+    struct walk *walk = job->state;
+    Quadhsm__KeyRotate rotate;
+    Quadhsm__Request message;
+
+    quadhsm__key_rotate__init(&rotate);
+    rotate.name = walk->name;
+    rotate.if_revision = revision;
+    quadhsm__request__init(&message);
+    message.id = 1;
+    message.partition = wire_lend((struct bytes){walk->partition, sizeof walk->partition});
+    message.work_ms = WORK_MS;
+    message.op_case = QUADHSM__REQUEST__OP_KEY_ROTATE;
+    message.key_rotate = &rotate;
+    job_ask(job, &message);
+}
+
+static void run(struct job *job)
+{
+    struct walk *walk = job->state;
+    const struct directory *directory;
+    uint64_t revision = 0;
+    bool ended;
+
+    view_enter();
+    directory = view_directory(job->node->view);
+    while (walk->index < directory->partition_count) {
+        const struct directory_partition *partition = &directory->partitions[walk->index];
+
+        if (memcmp(walk->partition, partition->id, sizeof walk->partition) != 0) {
+            memcpy(walk->partition, partition->id, sizeof walk->partition);
+            walk->after_created = 0;
+        }
+        (void)snprintf(walk->partition_name, sizeof walk->partition_name, "%s", partition->name);
+        revision = find_due(job, partition);
+        if (walk->after_created > 0) {
+            break;
+        }
+    }
+    ended = walk->index >= directory->partition_count;
+    view_leave();
+    if (revision > 0) {
+        ask(job, revision);
+    } else if (!ended) {
+        job->next_ms = job->now_ms + 100;
+    } else {
+        job->next_ms += walk->refused ? PAUSE_MS : 0;
+        *walk = (struct walk){.index = 0};
+    }
+}
+
+/* The next walk repeats a rotation that has failed for a passing reason, without a warning. */
+static bool is_lasting(enum qh_err err)
+{
+    return err != QH_OK && err != QH_ECONFLICT && err != QH_EPERM && err != QH_ENOQUORUM &&
+           err != QH_EUNKNOWN && err != QH_EBUSY && err != QH_ECANCELED && err != QH_ETIMEOUT;
+}
+
+static void answered(struct job *job, enum qh_err err, const char *detail)
+{
+    struct walk *walk = job->state;
+
+    if (is_lasting(err)) {
+        log_warning("a scheduled rotation has failed: %s partition=%s name=%s",
+                    detail != NULL && detail[0] != '\0' ? detail : err_message(err),
+                    walk->partition_name, walk->name);
+        walk->refused = true;
+    }
+    job->next_ms = 0;
+}
+
+const struct job_type rotation_job = {.every_ms = 1000,
+                                      .needs = JOB_LEADER | JOB_UNLOCKED,
+                                      .state_size = sizeof(struct walk),
+                                      .run = run,
+                                      .answered = answered};

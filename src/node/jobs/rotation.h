@@ -1,0 +1,13 @@
+/* Rotates the names that have a schedule (hsm/named.h).
+ *
+ * The leader walks through the name objects of all partitions, and sends itself a KeyRotate for
+ * each that is due. The request names the object's revision, so a new leader does not rotate the
+ * key again. A cluster that was off makes one version, however many periods it has missed. */
+#ifndef QH_NODE_JOBS_ROTATION_H
+#define QH_NODE_JOBS_ROTATION_H
+
+#include "node/control/job.h"
+
+extern const struct job_type rotation_job;
+
+#endif

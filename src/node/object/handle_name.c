@@ -1,0 +1,280 @@
+/* Gives stored keys a name, and rotates names. */
+#include <string.h>
+
+#include "hsm/named_next.h"
+#include "hsm/rules_judge.h"
+#include "node/object/handlers.h"
+#include "node/object/new_objects.h"
+#include "node/object/versions.h"
+#include "node/request/node.h"
+#include "node/view/view_named.h"
+#include "node/view/view_origin.h"
+
+static struct bytes bytes_of(const char *name)
+{
+    return (struct bytes){(const uint8_t *)name, strlen(name)};
+}
+
+/* ---- KeyName ---- */
+
+static QH_RESULT load_unnamed(const struct versions *versions, const uint8_t *id,
+                              struct object **ret_object)
+{
+    enum qh_err err = versions_load(versions, id, ret_object);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (view_named_head_of(versions->request->node->view, versions->context->partition,
+                           *ret_object) != NULL) {
+        *versions->detail = "the key has a name already: quadhsm key show tells it";
+        return QH_EREADONLY;
+    }
+    if (!object_flag(*ret_object, CKA_MODIFIABLE)) {
+        *versions->detail = "its CKA_MODIFIABLE is false";
+        return QH_EREADONLY;
+    }
+    return QH_OK;
+}
+
+static QH_RESULT check_halves(const struct object *key, const struct object *public,
+                              const char **ret_detail)
+{
+    if (key->object_class != CKO_SECRET_KEY && key->object_class != CKO_PRIVATE_KEY) {
+        *ret_detail = "this object cannot have a name: give a secret or a private key";
+        return QH_EKEYTYPE;
+    }
+    if (public != NULL && !object_are_halves(key, public)) {
+        *ret_detail = "the two keys are not the halves of one pair: give the right public key";
+        return QH_EKEYTYPE;
+    }
+    return QH_OK;
+}
+
+static enum qh_err build_name(struct request *request, const struct store *store,
+                              struct change_list *changes, const char **ret_detail)
+{
+    const Quadhsm__KeyName *message = request->message->key_name;
+    struct object *key = NULL, *public = NULL;
+    struct object_context context;
+    struct object_answer answer;
+    const struct versions versions = {request, &context, store, changes, &answer, ret_detail};
+    enum qh_err err = view_require(request->node->view, FEATURE_LIFECYCLE, ret_detail);
+
+    if (err == QH_OK) {
+        err = object_context_open(request, &context);
+    }
+    if (err == QH_OK) {
+        err = load_unnamed(&versions, message->key.data, &key);
+    }
+    if (err == QH_OK && message->public_key.len > 0) {
+        err = load_unnamed(&versions, message->public_key.data, &public);
+    }
+    if (err == QH_OK) {
+        err = check_halves(key, public, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = object_answer_begin(&answer, request->response, 3);
+    }
+    if (err == QH_OK) {
+        err = versions_add(&versions, VERSIONS_ADOPTED, bytes_of(message->name), key, public);
+    }
+    object_free(key);
+    object_free(public);
+    return err;
+}
+
+void handle_key_name(struct request *request)
+{
+    change_run(request, build_name);
+}
+
+/* ---- KeyRotate ---- */
+
+/* The last version, opened so that a worker can use it outside the view. */
+struct model {
+    struct object *key, *public;
+    bool is_newest;
+};
+
+static QH_RESULT open_model(const struct request *request, const struct object_context *context,
+                            const struct view_object *stored, struct object **ret_object)
+{
+    struct object *object = NULL, *marked = NULL;
+    enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
+                                  stored->id, stored->sealed, false, &object);
+
+    if (err == QH_OK) {
+        err = view_origin_apply(request->node->view, context->partition->id, object, &marked);
+    }
+    if (err != QH_OK || marked != NULL) {
+        object_free(object);
+        object = marked;
+    }
+    *ret_object = object;
+    return err;
+}
+
+static QH_RESULT judge_rules(const struct object_context *context, const struct object *key,
+                             const char **ret_detail)
+{
+    CK_MECHANISM_TYPE type;
+    enum qh_err err = named_next_mechanism(key, &type, ret_detail);
+
+    if (err == QH_OK) {
+        err = rules_judge_generate(&context->partition->rules, type,
+                                   key->object_class == CKO_SECRET_KEY ? CKF_GENERATE
+                                                                       : CKF_GENERATE_KEY_PAIR,
+                                   0, ret_detail);
+    }
+    return err == QH_OK ? rules_judge_made(&context->partition->rules, key, ret_detail) : err;
+}
+
+/* The node's own requests come like those of the control socket. No login stands behind them, so
+ * they may only do what the schedule says. Inside view_enter(). */
+static QH_RESULT find_model(const struct request *request, struct model *model,
+                            const char **ret_detail)
+{
+    const struct view *view = request->node->view;
+    const char *name = request->message->key_rotate->name;
+    const struct view_object *head, *key, *public;
+    struct object_context context;
+    enum qh_err err = object_context_open(request, &context);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    head = view_named_head(view, context.partition, bytes_of(name));
+    if (request->origin == REQUEST_FROM_CONTROL &&
+        (head == NULL || head->mod_revision != request->message->key_rotate->if_revision ||
+         !named_is_due(head->object, node_unix_ms(request->node) / 1000u))) {
+        *ret_detail = "no rotation of this name is due: log in as co with a client";
+        return QH_EPERM;
+    }
+    key = head != NULL ? view_named_last(view, context.partition, head->object) : NULL;
+    if (key == NULL) {
+        *ret_detail = head == NULL ? object_context_no_name(name)
+                                   : "all versions of this name were destroyed: restore one with "
+                                     "quadhsm key undelete, or destroy the name and make it again";
+        return QH_ENOTFOUND;
+    }
+    model->is_newest = named_version(key->object) == named_version(head->object);
+    public = view_named_version(view, context.partition, head->object, named_version(key->object),
+                                KEY_NAME_PUBLIC);
+    err = judge_rules(&context, key->object, ret_detail);
+    if (err == QH_OK) {
+        err = open_model(request, &context, key, &model->key);
+    }
+    return err == QH_OK && public != NULL ? open_model(request, &context, public, &model->public)
+                                          : err;
+}
+
+static enum qh_err build_rotate(struct request *request, const struct store *store,
+                                struct change_list *changes, const char **ret_detail)
+{
+    const struct new_objects *made = request->state;
+    struct object_context context;
+    struct object_answer answer;
+    const struct versions versions = {request, &context, store, changes, &answer, ret_detail};
+    enum qh_err err = object_context_open(request, &context);
+
+    if (err == QH_OK) {
+        err = new_objects_check(request, &context, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = object_answer_begin(&answer, request->response, 3);
+    }
+    return err == QH_OK ? versions_add(&versions, VERSIONS_ROTATED,
+                                       bytes_of(request->message->key_rotate->name),
+                                       made->objects[0], made->objects[1])
+                        : err;
+}
+
+/* This change never rotates. It makes a follower catch up before it says that the name is
+ * missing. If the name has appeared, the client repeats its request. */
+static enum qh_err build_missing(struct request *request, const struct store *store,
+                                 struct change_list *changes, const char **ret_detail)
+{
+    struct model model = {NULL, NULL, false};
+    enum qh_err err = find_model(request, &model, ret_detail);
+
+    (void)store;
+    (void)changes;
+    object_free(model.key);
+    object_free(model.public);
+    return err != QH_OK ? err : QH_EBUSY;
+}
+
+static void run_rotate(struct request *request)
+{
+    struct new_objects *made = new_objects_new(request);
+    struct model model = {NULL, NULL, false};
+    const char *detail = NULL;
+    enum qh_err err = QH_ENOMEM;
+
+    if (made != NULL) {
+        view_enter();
+        err = find_model(request, &model, &detail);
+        view_leave();
+    }
+    if (err == QH_OK) {
+        err = named_next_generate(model.key, model.public, model.is_newest, &made->objects[0],
+                                  &made->objects[1]);
+    }
+    object_free(model.key);
+    object_free(model.public);
+    request_end_work(request);
+    if (err == QH_OK) {
+        made->count = made->objects[1] != NULL ? 2 : 1;
+        change_run_contended(request, build_rotate);
+    } else if (err == QH_ENOTFOUND) {
+        change_run(request, build_missing);
+    } else {
+        /* Another node may have the OpenSSL that a post-quantum key needs. */
+        request_answer(request, err == QH_EUNSUPPORTED ? QH_EVERSION : err, detail);
+    }
+}
+
+static bool is_slow(const struct request *request)
+{
+    const struct view *view = request->node->view;
+    const struct view_object *head = NULL, *key = NULL;
+    struct object_context context;
+    bool slow;
+
+    view_enter();
+    if (object_context_open(request, &context) == QH_OK) {
+        head =
+            view_named_head(view, context.partition, bytes_of(request->message->key_rotate->name));
+    }
+    if (head != NULL) {
+        key = view_named_last(view, context.partition, head->object);
+    }
+    slow =
+        key != NULL && (key->object->key_type == CKK_RSA || key->object->key_type == CKK_SLH_DSA);
+    view_leave();
+    return slow;
+}
+
+static void begin_rotate(struct request *request)
+{
+    request_begin_work(request);
+    request_run_on(request, is_slow(request) ? REQUEST_PRIMES : REQUEST_WORKER, run_rotate);
+}
+
+void handle_key_rotate(struct request *request)
+{
+    const char *detail = NULL;
+    enum qh_err err = request->node->view != NULL
+                          ? view_require(request->node->view, FEATURE_LIFECYCLE, &detail)
+                          : QH_ELOCKED;
+
+    if (err == QH_OK && request->origin == REQUEST_FROM_CONTROL) {
+        err = change_begin_local(request);
+    }
+    if (err != QH_OK) {
+        request_answer(request, err, detail);
+    } else {
+        change_precheck(request, begin_rotate);
+    }
+}

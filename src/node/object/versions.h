@@ -1,0 +1,48 @@
+/* Builds the changes that add a version to a name (hsm/named.h). One transaction has the keys, the
+ * name object and the new labels of the version before. It compares the name object, so the changes
+ * of one name happen one after the other.
+ *
+ * Thread: control, inside view_enter(). */
+#ifndef QH_NODE_OBJECT_VERSIONS_H
+#define QH_NODE_OBJECT_VERSIONS_H
+
+#include "hsm/named.h"
+#include "node/object/object_context.h"
+
+/* The change that is being built. */
+struct versions {
+    struct request *request;
+    const struct object_context *context;
+    const struct store *store;
+    struct change_list *changes;
+    struct object_answer *answer;
+    const char **detail; /* of an error */
+};
+
+enum versions_way {
+    VERSIONS_GIVEN,   /* a new key whose template has a name, and perhaps a version */
+    VERSIONS_ROTATED, /* a new key for the next version */
+    VERSIONS_ADOPTED  /* a stored key that becomes version 1 */
+};
+
+/* Add @key and its half @public to @name. @public may be NULL. With VERSIONS_GIVEN @key may be NULL
+ * instead, which adds the public key to an imported private key. The answer gets the halves, the
+ * public one first. Except with VERSIONS_GIVEN, the name object precedes them.
+ *
+ * Errors: QH_EEXIST, QH_ENOTFOUND, QH_ETEMPLATE, QH_EATTRVALUE, QH_EKEYTYPE, QH_EKEYUSE,
+ * QH_EREFUSED, QH_ECONFLICT, QH_ELIMIT, and those of object_context_put(). */
+QH_RESULT versions_add(const struct versions *versions, enum versions_way way, struct bytes name,
+                       const struct object *key, const struct object *public);
+
+/* Open a stored object with its key material, and refuse the change if the record changes.
+ * Errors: QH_ENOTFOUND, and those of object_open(). Owns: object_free(). */
+QH_RESULT versions_load(const struct versions *versions, const uint8_t id[OBJECT_ID_SIZE],
+                        struct object **ret_object);
+
+/* Check that no key of the name object @head is left, so that it may be destroyed.
+ * Errors: QH_EREADONLY, with a detail. */
+QH_RESULT versions_check_empty(const struct request *request,
+                               const struct directory_partition *partition,
+                               const struct object *head, const char **ret_detail);
+
+#endif

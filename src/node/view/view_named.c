@@ -1,0 +1,80 @@
+/* Looks up names and versions. */
+#include "node/view/view_named.h"
+
+#include "hsm/lifecycle.h"
+#include "hsm/object_origin.h"
+
+const struct view_object *view_named_head(const struct view *view,
+                                          const struct directory_partition *partition,
+                                          struct bytes name)
+{
+    const struct view_object *found;
+    uint8_t id[OBJECT_ID_SIZE];
+
+    named_id(partition->key, name, id);
+    found = view_object(view, partition->id, id);
+    return found != NULL && named_is_head(found->object) ? found : NULL;
+}
+
+const struct view_object *view_named_version(const struct view *view,
+                                             const struct directory_partition *partition,
+                                             const struct object *head, uint64_t version,
+                                             enum key_name_part part)
+{
+    const struct view_object *found;
+    uint8_t id[OBJECT_ID_SIZE];
+
+    named_version_id(head, version, part, id);
+    found = view_object(view, partition->id, id);
+    return found != NULL && named_has(head, found->object) ? found : NULL;
+}
+
+const struct view_object *view_named_last(const struct view *view,
+                                          const struct directory_partition *partition,
+                                          const struct object *head)
+{
+    const struct view_object *found = NULL;
+
+    for (uint64_t version = named_version(head); found == NULL && version > 0; version--) {
+        found = view_named_version(view, partition, head, version, KEY_NAME_KEY);
+    }
+    return found;
+}
+
+const struct view_object *view_named_head_of(const struct view *view,
+                                             const struct directory_partition *partition,
+                                             const struct object *key)
+{
+    struct bytes name = named_name(key);
+    const struct view_object *head = name.size > 0 ? view_named_head(view, partition, name) : NULL;
+
+    return head != NULL && named_has(head->object, key) ? head : NULL;
+}
+
+static QH_RESULT judge_one(const struct view *view, const struct directory_partition *partition,
+                           const struct object *key, enum object_use use, bool was_newest,
+                           uint64_t now_unix_s, const char **ret_why)
+{
+    const struct view_object *head = view_named_head_of(view, partition, key);
+    enum qh_err err = head != NULL ? named_may(head->object, key, use, was_newest, ret_why) : QH_OK;
+
+    return err == QH_OK ? lifecycle_may(key, use, now_unix_s, ret_why) : err;
+}
+
+QH_RESULT view_named_may(const struct view *view, const struct directory_partition *partition,
+                         const struct object *key, enum object_use use, bool was_newest,
+                         uint64_t now_unix_s, const char **ret_why)
+{
+    enum qh_err err = judge_one(view, partition, key, use, was_newest, now_unix_s, ret_why);
+    struct origins origins;
+
+    object_origins(key, &origins);
+    for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
+        const struct view_object *found = view_object(view, partition->id, origins.list[i].id);
+
+        if (found != NULL) {
+            err = judge_one(view, partition, found->object, use, false, now_unix_s, ret_why);
+        }
+    }
+    return err;
+}
