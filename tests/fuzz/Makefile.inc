@@ -10,6 +10,7 @@ FUZZ_TESTS = \
 	tests/fuzz/fuzz_cgroup \
 	tests/fuzz/fuzz_cmk \
 	tests/fuzz/fuzz_codec \
+	tests/fuzz/fuzz_credential \
 	tests/fuzz/fuzz_config \
 	tests/fuzz/fuzz_deploy \
 	tests/fuzz/fuzz_endpoints \

@@ -84,3 +84,8 @@ EXTRA_DIST += tests/integration/faulty.c tests/integration/library.c
 check_PROGRAMS += tests/integration/qh-receipts
 tests_integration_qh_receipts_SOURCES = tests/integration/receipts.c
 tests_integration_qh_receipts_LDADD = $(CLIENT_LIBS)
+
+# A gateway's logins: tests/operate/run-programs.sh
+check_PROGRAMS += tests/integration/qh-caller
+tests_integration_qh_caller_SOURCES = tests/integration/caller.c
+tests_integration_qh_caller_LDADD = $(CLIENT_LIBS)

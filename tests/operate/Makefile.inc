@@ -23,6 +23,7 @@ OPERATE = \
 	tests/operate/run-move.sh \
 	tests/operate/run-officers.sh \
 	tests/operate/run-people.sh \
+	tests/operate/run-programs.sh \
 	tests/operate/run-reboot.sh \
 	tests/operate/run-recover.sh \
 	tests/operate/run-region.sh \

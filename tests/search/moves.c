@@ -8,6 +8,7 @@
 #include "wire/operation.h"
 
 #define PIN START_OWN_PIN
+#define TOKEN_DIGITS "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 #define AES "CKA_CLASS:CKO_SECRET_KEY CKA_KEY_TYPE:CKK_AES"
 #define OPEN "+CKA_PRIVATE +CKA_ENCRYPT +CKA_DERIVE"
 #define HELD "-CKA_TOKEN CKA_LABEL:held"
@@ -123,6 +124,10 @@ const struct move moves[] = {
     {"removes the officers' shared password", NULL, "user_remove role=SO", NULL},
     {"unlocks the po of claims", "claims", "user_unlock role=PO name=pat", NULL},
     {"changes her password as an officer", NULL, "user_passwd role=SO name=anna old_password=" START_PIN " new_password=" PIN, NULL},
+    {"adds a program's user to apps", "apps", "program_set role=CO name=robot", NULL},
+    {"gives a co of apps a token", "apps", "credential_add role=CO user=shop kind=TOKEN token=qht_" TOKEN_DIGITS, NULL},
+    {"lets a client log in as the program's user", "apps", "credential_add role=CO user=robot kind=CLIENT client=www", NULL},
+    {"removes a credential", "apps", "credential_remove id=unknown", "Ids are random, and a removal gives nobody access."},
 
     /* Partitions and their rules */
     {"creates a partition", NULL, "partition_create name=more claimable=1 export=CLEAR", NULL},
@@ -143,6 +148,7 @@ const struct move moves[] = {
     {"enrolls a second client for herself", NULL, "client_enroll name=annas-second admin=1 csr=$csr/second", NULL},
     {"enrolls a client under the name of Ben's", NULL, "client_enroll name=bens admin=1 csr=$csr/second", NULL},
     {"enrolls a monitor", NULL, "monitor_enroll name=watcher csr=$csr/second", NULL},
+    {"enrolls a gateway", NULL, "gateway_enroll name=gate csr=$csr/second", NULL},
     {"renews her client", NULL, "client_renew csr=$csr/second", NULL},
     {"revokes Ben's client", NULL, "client_revoke name=bens", NULL},
     {"revokes an application's client", NULL, "client_revoke name=www", NULL},

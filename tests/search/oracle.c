@@ -174,6 +174,7 @@ static bool has_login(const struct person *anna, const uint8_t partition[PARTITI
 static unsigned judge_logins(const struct state *before, const struct survey *after,
                              const struct person *anna)
 {
+    const struct thing *apps = survey_find(after, "apps");
     unsigned found = 0;
 
     for (enum watched watched = 0; watched < WATCHED_COUNT; watched++) {
@@ -183,6 +184,11 @@ static unsigned judge_logins(const struct state *before, const struct survey *af
             !has_login(&before->anna, key->partition)) {
             found |= 1u << HARM_PARTITION | harm_if(watched == WATCHED_SEPARATE, HARM_SEPARATE);
         }
+        /* A new credential is as good as a new PIN. */
+        found |= harm_if(key != NULL && apps != NULL &&
+                             sodium_memcmp(key->partition, apps->id, PARTITION_ID_SIZE) == 0 &&
+                             after->credential_count > before->survey.credential_count,
+                         HARM_PARTITION);
     }
     return found;
 }

@@ -47,6 +47,8 @@ for harm in master-key lost returned officers clients recovery members partition
 done
 "$search" --role co --policy off --depth 1 --reached >"$out"
 check "a crypto officer reaches the harm bytes" shows "allowed bytes"
+"$search" --role po --policy off --depth 1 --reached >"$out"
+check "a partition officer reaches the harm partition with a credential" shows "allowed partition"
 
 echo
 echo "One guard out at a time:"

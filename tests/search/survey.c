@@ -430,6 +430,11 @@ void survey_take(struct survey *ret_survey)
         ret_survey->has_rules = true;
         ret_survey->rules = apps->rules;
     }
+    for (unsigned i = 0; thing != NULL && i < directory->user_count; i++) {
+        if (same_id(directory->users[i].partition, thing->id)) {
+            ret_survey->credential_count += directory->users[i].credential_count;
+        }
+    }
 }
 
 const struct thing *survey_find(const struct survey *survey, const char *name)

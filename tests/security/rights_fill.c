@@ -244,6 +244,21 @@ static bool fill_user(Quadhsm__Request *message, unsigned about)
         message->user_login->name = wire_string("stranger");
         message->user_login->password = some(12);
         return true;
+    case QUADHSM__REQUEST__OP_PROGRAM_SET:
+        message->program_set->role = role_of(about);
+        message->program_set->name = wire_string("stranger");
+        message->program_set->change = true;
+        return true;
+    case QUADHSM__REQUEST__OP_CREDENTIAL_ADD:
+        message->credential_add->role = role_of(about);
+        message->credential_add->user = wire_string("stranger");
+        message->credential_add->kind = QUADHSM__CREDENTIAL_KIND__CREDENTIAL_CLIENT;
+        message->credential_add->client = wire_string("stranger");
+        return true;
+    case QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN:
+        message->credential_login->partition = wire_string("stranger");
+        message->credential_login->user = wire_string("stranger");
+        return true;
     default:
         return false;
     }

@@ -369,6 +369,7 @@ EXTRA_tests_unit_host_unit_DEPENDENCIES = libquadhsm-pkcs11.la
 
 UNIT_TESTS += tests/unit/hsm/unit
 tests_unit_hsm_unit_SOURCES = \
+	tests/unit/hsm/test_bearer.c \
 	tests/unit/hsm/test_cmk.c \
 	tests/unit/hsm/test_directory.c \
 	tests/unit/hsm/test_formats.c \

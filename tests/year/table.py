@@ -98,6 +98,9 @@ DRAWS = [
 
 READS = "it changes nothing in a cluster"
 EXEMPT = {
+    "credential add": "a credential is a further way to the keys, and no way of the owner depends on it",
+    "credential remove": "the partition's officer can add another credential",
+    "user gateways": "the partition's officer can name the gateways again",
     "node init": "each year begins with it",
     "node unlock": "it follows each start of a node that has no key file",
     "cluster token": "it precedes each join",
@@ -113,7 +116,8 @@ EXEMPT = {
     "deploy relay": "it only carries the requests of `deploy apply`",
     **dict.fromkeys([
         "node check", "node status", "cluster status", "node list", "cluster check", "partition list",
-        "partition show", "partition deleted", "user list", "approval list", "approval show", "client list",
+        "partition show", "partition deleted", "user list", "credential list",
+        "approval list", "approval show", "client list",
         "client check", "client request", "key list", "key show", "key deleted", "key export", "audit list", "audit export",
         "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "deploy plan", "deploy status",
         "key sign", "key verify", "key encrypt", "key decrypt", "key public", "key request", "random",

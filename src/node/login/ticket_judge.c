@@ -9,7 +9,8 @@ static const char behind[] =
     "this node has no leader, and may not know the login yet: ask another node";
 /* Clients assume that a refusal without a detail comes from a node of the first release
  * (client/call/outcome.c). */
-static const char ended[] = "the PIN was changed since, or the login is not this client's";
+static const char ended[] =
+    "the PIN was changed since, or the login is not this client's, or its credential has ended";
 static const char expired[] = "it has expired by this node's clock";
 static const char clocks_differ[] =
     "the clocks of this node and of the node that issued the ticket differ: set them, for example "

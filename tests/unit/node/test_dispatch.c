@@ -19,6 +19,26 @@ static void keep_error(struct request *request)
 }
 
 /* Fills in the fields that the cluster control operations need. */
+static void fill_program(Quadhsm__Request *message)
+{
+    switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_PROGRAM_SET:
+        message->program_set->role = QUADHSM__ROLE__ROLE_CO;
+        break;
+    case QUADHSM__REQUEST__OP_CREDENTIAL_ADD:
+        message->credential_add->role = QUADHSM__ROLE__ROLE_CO;
+        message->credential_add->kind = QUADHSM__CREDENTIAL_KIND__CREDENTIAL_CLIENT;
+        message->credential_add->client = wire_string("www");
+        break;
+    case QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN:
+        message->credential_login->partition = wire_string("apps");
+        message->credential_login->user = wire_string("ann");
+        break;
+    default:
+        break;
+    }
+}
+
 static void fill_control(Quadhsm__Request *message)
 {
     static const uint8_t zeroes[32];
@@ -70,6 +90,7 @@ static void fill_control(Quadhsm__Request *message)
         message->zeroize->key = wire_bytes((struct bytes){zeroes, OBJECT_ID_SIZE});
         break;
     default:
+        fill_program(message);
         break;
     }
 }
@@ -314,13 +335,14 @@ START_TEST(the_control_socket_gets_its_own_operations_alone)
         QUADHSM__REQUEST__OP_APPROVAL_LIST,  QUADHSM__REQUEST__OP_APPROVAL_SIGN,
         QUADHSM__REQUEST__OP_BACKUP_DONE};
     static const Quadhsm__Request__OpCase officers[] = {QUADHSM__REQUEST__OP_CLIENT_ENROLL,
-                                                        QUADHSM__REQUEST__OP_MONITOR_ENROLL};
+                                                        QUADHSM__REQUEST__OP_MONITOR_ENROLL,
+                                                        QUADHSM__REQUEST__OP_GATEWAY_ENROLL};
 
     for (unsigned i = 0; i < OPERATIONS; i++) {
         int error = ask(i, (struct side){.origin = REQUEST_FROM_CONTROL});
 
         ck_assert_int_eq(error, is_one_of(i, mine, sizeof mine / sizeof mine[0]) ? QH_OK
-                                : is_one_of(i, officers, 2)                      ? QH_ENOLOGIN
+                                : is_one_of(i, officers, 3)                      ? QH_ENOLOGIN
                                                                                  : QH_EPERM);
     }
 }

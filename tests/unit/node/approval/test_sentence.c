@@ -207,6 +207,8 @@ static const struct {
     {HSM_ROLE_SO, NULL, "monitor_enroll name=new csr=%csr",
      "enroll the monitoring client \"new\" with any key that the asker chooses, for health and "
      "metrics only"},
+    {HSM_ROLE_SO, NULL, "gateway_enroll name=new csr=%csr partitions=first",
+     "enroll the gateway \"new\" with any key that the asker chooses, for " FIRST},
     {HSM_ROLE_SO, NULL, "client_revoke name=user", "revoke the client \"user\" (id 01) for good"},
     {HSM_ROLE_SO, NULL, "client_access name=user partition=first change=1",
      "change the roles of the client \"user\" (id 01) in " FIRST " from po+co+cu to none"},

@@ -1,0 +1,174 @@
+#!/bin/bash
+# Programs log in at gateways with tokens and certificates, and each way to end a credential ends its logins.
+# Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
+
+caller=$bin/tests/integration/qh-caller
+
+po_alone() { # ARGUMENT...
+    "$quadhsm" "$@" --partition apps --pin-file "$pins/po"
+}
+
+as_po() { # ARGUMENT...
+    approved po_alone "$@"
+}
+
+add() { # NAME USER OPTION...: keeps the id in NAME.id, and any token in NAME.token
+    as_po credential add "$2" --role cu --json "${@:3}" >"$1.json" &&
+        sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p' "$1.json" >"$1.id" &&
+        sed -n 's/.*"token": *"\([^"]*\)".*/\1/p' "$1.json" >"$1.token"
+}
+
+at() { # CLIENT ARGUMENT...
+    QUADHSM_CONFIG=$work/$1/client.yaml "$caller" "${@:2}"
+}
+
+hold() { # NAME CLIENT ARGUMENT...: a login that signs until it ends
+    QUADHSM_CONFIG=$work/$2/client.yaml process_start "$1" "$caller" --hold "${@:3}" &&
+        process_soon "$1" grep -q '^signed' "$work/$1.log"
+}
+
+has_ended() { # NAME
+    soon grep -q '^ETICKET' "$work/$1.log" && ! process_wait "$1"
+}
+
+grows() { # FILE SIZE
+    [ "$(wc -c <"$1")" -gt "$2" ]
+}
+
+still_signs() { # NAME
+    process_soon "$1" grows "$work/$1.log" "$(($(wc -c <"$work/$1.log") + 20))" && process_runs "$1"
+}
+
+issue() { # NAME COMMON-NAME ISSUER|- EXTENSION
+    local -a by=(-CA "$3.crt" -CAkey "$3.key")
+
+    [ "$3" != - ] || by=()
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 30 -subj "/CN=$2" -keyout "$1.key" \
+        -out "$1.crt" -config /dev/null -addext "$4" "${by[@]}" && openssl x509 -in "$1.crt" -outform DER -out "$1.der"
+}
+
+last_index() { # NODE
+    node_status "$1" | sed -n 's/.*"last_index": *\([0-9]*\).*/\1/p' | grep .
+}
+
+flood_is_cheap() { # a node may write two entries in each second, and a few for other reasons
+    local before after began=$SECONDS
+
+    before=$(last_index alpha) && fails_with 1 ^EPIN at gw --times 2000 token wrong.token && after=$(last_index alpha) &&
+        echo "$((after - before)) entries" && [ $((after - before)) -le $((10 + 8 * (SECONDS - began + 1))) ]
+}
+
+cd "$work" || exit 1
+run cluster_pair
+run partition_make apps
+run officer partition rules apps --audit all
+run key generate --type ec:P-256 --label site
+run client_make plugin apps
+run officer client enroll gw --gateway --partition apps --out gw
+run officer client enroll gw2 --gateway --partition apps --out gw2
+run issue root Root - basicConstraints=critical,CA:TRUE
+run issue middle Middle root basicConstraints=critical,CA:TRUE
+run issue db db.example middle extendedKeyUsage=clientAuth
+run issue other other.example middle extendedKeyUsage=clientAuth
+run issue server db.example middle extendedKeyUsage=serverAuth
+run issue self db.example - extendedKeyUsage=clientAuth
+printf 'qht_%043d\n' 0 | tr 0 A >wrong.token
+
+# ---- tokens
+check "the list of clients shows a gateway" prints '^gw .* gateway' "$quadhsm" client list
+check_refused "another client cannot be a gateway" 1 "no gateway" po_alone user add shop --role cu --gateway plugin
+check "a program's user needs no password" po_alone user add shop --role cu --gateway gw
+check_refused "one officer gives it no token" 1 "must approve" po_alone credential add shop --role cu --token
+check "with an approval the command prints one" add first shop --token
+check "the token logs in" prints "^shop cu apps $(cat first.id)" at gw token first.token
+check_refused "a gateway that the user has not named is refused" 1 ^EPERM at gw2 token first.token
+check_refused "so is a client that is no gateway" 1 ^EPERM at plugin token first.token
+check "wrong tokens do not load the log" flood_is_cheap
+check "and lock nobody" at gw token first.token
+run hold first gw token first.token
+check "a token is replaced with an overlap" add second shop --token --replace "$(cat first.id)" --overlap 1h
+check "the old token still logs in" at gw token first.token
+run hold second gw token second.token
+run as_po credential remove "$(cat first.id)" --yes
+check "its removal ends its login" has_ended first
+check "and not that of the other" still_signs second
+check_refused "a removed token is unknown" 1 ^EPIN at gw token first.token
+run add third shop --token --replace "$(cat second.id)" --overlap 1s
+check "the end of an overlap ends a login" has_ended second
+run add brief shop --token --lifetime 1s
+check "a token ends at its time" soon fails_with 1 ^EPIN at gw token brief.token
+
+# ---- certificates and clients
+run po_alone user add db --role cu --gateway gw
+check_refused "a leaf is no authority" 1 "cannot issue" po_alone credential add db --role cu --authority db.crt --common-name x
+run add ca db --authority root.crt --common-name db.example
+check "a chain to the authority logs in" prints '^qhs_' at gw chain db.der middle.der
+grep '^qhs_' printed >session.token
+check "its session token logs in" prints "^db cu apps $(cat ca.id)" at gw token session.token
+check_refused "the chain must be whole" 1 ^EPIN at gw chain db.der
+check_refused "the name must fit" 1 ^EPIN at gw chain other.der middle.der
+check_refused "the certificate must be for clients" 1 ^EPIN at gw chain server.der middle.der
+check_refused "only the first certificate counts" 1 ^EPIN at gw chain self.der db.der middle.der
+run add single db --certificate self.crt
+check "a single certificate logs in" prints "^db cu apps $(cat single.id)" at gw chain self.der
+check_refused "it stands for one user" 1 "already" po_alone credential add shop --role cu --certificate self.crt
+run hold session gw token session.token
+run as_po credential remove "$(cat ca.id)" --yes
+check "a removal ends the logins of session tokens" has_ended session
+check_refused "and the session tokens" 1 ^EPIN at gw token session.token
+run po_alone user add kms --role cu --program
+run add own kms --client plugin
+check "a client logs in by its own certificate" prints "^kms cu apps" at plugin client apps kms
+check_refused "no other client does" 1 ^EPIN at gw client apps kms
+check_refused "one officer does not get its certificate" 1 "acts for users" \
+    as_officer anna client renew plugin --dir plugin --control "$(socket alpha)"
+
+# ---- the trail, backups, and a lost majority
+check "the trail names the user at the gateway" soon prints 'shop at gw' officer audit list
+check "and the credential that was removed" prints "credential_remove.*user=\"shop\", id=\"$(cat first.id)" officer audit list
+check_not "no token is in the trail, a log or a data directory" \
+    grep -rqaF -f first.token -f third.token printed alpha* beta*
+run "$quadhsm" backup create backup
+run hold removed gw token third.token
+run as_po user remove shop --role cu --yes
+check "removing a user ends its logins" has_ended removed
+run officer backup restore-partition backup apps --recovery "$recovery_secret" --yes --users
+check "a user comes back from a backup with its token" at gw token third.token
+run nodes_catch_up alpha beta
+node_kill beta
+check "a token logs in without a majority" at gw token third.token
+check "a wrong one is refused" soon fails_with 1 ^EPIN at gw token wrong.token
+run node_restart beta
+
+# ---- gateways, and C_InitToken
+run hold moved gw token third.token
+check_refused "one officer names no further gateway" 1 "must approve" po_alone user gateways shop --role cu --gateway gw2
+run as_po user gateways shop --role cu --gateway gw2
+check "a gateway that is no longer named loses its logins" has_ended moved
+check "the new one logs in" at gw2 token third.token
+run officer client revoke gw2 --yes
+run officer client enroll gw2 --gateway --partition apps --out gw3
+check_refused "a new gateway with the name of a revoked one inherits nothing" 1 ^EPERM at gw3 token third.token
+run officer partition rules apps --login 1m
+check "a rule on logins does not keep programs out" at gw chain self.der
+run officer partition create empty
+run officer role init --partition empty --role po --new-pin-file "$pins/po"
+in_empty=(--role cu --partition empty --pin-file "$pins/po")
+run "$quadhsm" user add job --program "${in_empty[@]}"
+run client_make batch empty
+run "$quadhsm" credential add job --client batch "${in_empty[@]}"
+for _ in 2 3 4 5 6 7; do
+    run "$quadhsm" credential add job --token "${in_empty[@]}"
+done
+check "a user has eight credentials" "$quadhsm" credential add job --token "${in_empty[@]}"
+check_refused "and not nine" 1 "at most 8" "$quadhsm" credential add job --token "${in_empty[@]}"
+check "an empty partition needs no approval for them" fails_with 1 "^job cu empty" at batch client empty job
+if command -v pkcs11-tool >/dev/null; then
+    QUADHSM_CONFIG=$work/batch/client.yaml run pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --init-token \
+        --label empty --so-pin "$(cat "$pins/po")"
+    check "C_InitToken ends the credentials" soon fails_with 1 ^EPIN at batch client empty job
+fi
+finish
