@@ -8,7 +8,7 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_srcdir) -isystem $(top_b
 # program with CFLAGS or LDFLAGS of its own begins them with $(AM_CFLAGS) or $(AM_LDFLAGS).
 AM_CFLAGS = -std=gnu11 $(QH_CFLAGS) $(QH_PROGRAM_CFLAGS) \
 	$(LIBUV_CFLAGS) $(SODIUM_CFLAGS) $(OPENSSL_CFLAGS) $(RAFT_CFLAGS) \
-	$(PROTOBUF_CFLAGS) $(YAML_CFLAGS) $(URCU_CFLAGS) $(JANSSON_CFLAGS)
+	$(PROTOBUF_CFLAGS) $(YAML_CFLAGS) $(URCU_CFLAGS) $(JANSSON_CFLAGS) $(NGHTTP2_CFLAGS)
 AM_LDFLAGS = $(QH_LDFLAGS) $(QH_PROGRAM_LDFLAGS)
 
 # Code that is part of a shared object is in libtool's convenience libraries. All other code is in plain
@@ -76,6 +76,7 @@ include tests/torture/Makefile.inc
 include tests/fuzz/Makefile.inc
 include tests/drill/Makefile.inc
 include tests/interop/Makefile.inc
+include tests/kubernetes/Makefile.inc
 include tests/integration/Makefile.inc
 include tests/operate/Makefile.inc
 include tests/year/Makefile.inc
@@ -91,17 +92,21 @@ endif
 include tests/checks/Makefile.inc
 
 if NODE
-# The service and the daily backup: their units, their user and their directories.
-nodist_systemdsystemunit_DATA = conf/quadhsmd.service conf/quadhsm-backup.service
+# The node, the gateway and the daily backup: their units, their users and their directories.
+nodist_systemdsystemunit_DATA = conf/quadhsmd.service conf/quadhsm-backup.service conf/quadhsm-gateway.service
 dist_systemdsystemunit_DATA = conf/quadhsm-backup.timer
 sysusersdir = $(prefix)/lib/sysusers.d
-sysusers_DATA = packaging/sysusers.d/quadhsm.conf
+sysusers_DATA = packaging/sysusers.d/quadhsm.conf packaging/sysusers.d/quadhsm-gateway.conf
 tmpfilesdir = $(prefix)/lib/tmpfiles.d
-tmpfiles_DATA = packaging/tmpfiles.d/quadhsm.conf
-CLEANFILES += conf/quadhsmd.service conf/quadhsm-backup.service quadhsmd-installed
+tmpfiles_DATA = packaging/tmpfiles.d/quadhsm.conf packaging/tmpfiles.d/quadhsm-gateway.conf
+CLEANFILES += conf/quadhsmd.service conf/quadhsm-backup.service conf/quadhsm-gateway.service quadhsmd-installed
 conf/quadhsmd.service: $(srcdir)/conf/quadhsmd.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) conf && \
 		sed 's|@sbindir[@]|$(sbindir)|' $(srcdir)/conf/quadhsmd.service.in >$@.new && mv $@.new $@
+
+conf/quadhsm-gateway.service: $(srcdir)/conf/quadhsm-gateway.service.in Makefile
+	$(AM_V_GEN)$(MKDIR_P) conf && \
+		sed 's|@sbindir[@]|$(sbindir)|' $(srcdir)/conf/quadhsm-gateway.service.in >$@.new && mv $@.new $@
 
 conf/quadhsm-backup.service: $(srcdir)/conf/quadhsm-backup.service.in Makefile
 	$(AM_V_GEN)$(MKDIR_P) conf && \

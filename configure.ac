@@ -49,6 +49,7 @@ AS_IF([test "x$enable_node" != xno],
    PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.75])
    AC_CHECK_LIB([http_parser], [http_parser_execute], [AC_SUBST([HTTP_PARSER_LIBS], [-lhttp_parser])],
      [AC_MSG_ERROR([http-parser is missing: install libhttp-parser-dev])])
+   PKG_CHECK_MODULES([NGHTTP2], [libnghttp2 >= 1.43])
    PKG_CHECK_MODULES([RAFT], [raft = 0.15.0], [],
      [AC_MSG_ERROR([libraft 0.15.0 is missing: install it with scripts/install-deps --build, or build only what applications need with --disable-node])])
    QH_RAFT_BUILD_ID

@@ -33,7 +33,8 @@ client_packages=( # for ./configure --disable-node
     libprotobuf-c-dev protobuf-c-compiler libyaml-dev
     libjansson-dev libnss3-dev
 )
-build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmicrohttpd-dev libhttp-parser-dev)
+build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmicrohttpd-dev libhttp-parser-dev
+    libnghttp2-dev)
 debian_packages=(build-essential debhelper dpkg-dev lintian)
 # For the parts of scripts/test; scripts/testing/parts.sh says which part needs which.
 unit_packages=(softhsm2)
@@ -50,6 +51,7 @@ arm64_packages=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross debian-archive-keyri
 windows_packages=(gcc-mingw-w64-x86-64-win32 debian-archive-keyring perl xz-utils zip) # scripts/package --windows
 wine_packages=(wine64 unzip opensc)
 emulator_packages=(qemu-user)
+grpc_packages=(python3-grpcio)
 monitoring_packages=(prometheus chromium)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl

@@ -41,7 +41,7 @@ listed = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/,$(subst _linux
 
 # ---- generated files ----
 
-PROTOCOLS := $(patsubst $(top)/%.proto,%.pb-c,$(wildcard $(top)/proto/*.proto))
+PROTOCOLS := $(patsubst $(top)/%.proto,%.pb-c,$(filter-out %/kms.proto,$(wildcard $(top)/proto/*.proto)))
 GENERATED = config.h $(PROTOCOLS:=.h)
 
 proto/%.pb-c.c proto/%.pb-c.h: $(top)/proto/%.proto

@@ -44,6 +44,10 @@ row security all wait scenarios cluster,released \
     'the claims of the threat model' 'tests/security/*'
 row interop all wait scenarios cluster,host,interop \
     "other people's programs on real nodes" 'tests/interop/*'
+row kms all wait scenarios cluster,grpc \
+    "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
+row kube long wait scenarios cluster \
+    'kube-apiserver and etcd on that socket' tests/kubernetes/run-apiserver.sh
 row monitoring all idle scenarios cluster,host,monitoring \
     'metrics, alerts and the status page' 'tests/monitoring/*'
 row rounds all,long idle scenarios cluster,host \

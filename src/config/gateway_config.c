@@ -2,7 +2,9 @@
 #include "config/gateway_config.h"
 
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/utf8.h"
 #include "config/values.h"
 
 static const char *const levels[] = {"error", "warning", "info", "debug", NULL};
@@ -31,6 +33,42 @@ static const struct config_key transit_keys[] = {
     {0},
 };
 
+static void check_socket(const struct config_value *value)
+{
+    char *const *path = value->field;
+
+    if (*path != NULL &&
+        (strlen(*path) > GATEWAY_SOCKET_LENGTH_MAX || !utf8_is_text(*path, strlen(*path)))) {
+        config_refuse(value, "is not a path for a socket; write at most %u bytes of text",
+                      GATEWAY_SOCKET_LENGTH_MAX);
+    }
+}
+
+/* Only the cluster knows whether the name exists. */
+static void read_name(const struct config_value *value)
+{
+    size_t length = strlen(value->text);
+
+    if (length == 0 || length >= value->key->size || !utf8_is_text(value->text, length)) {
+        config_refuse(value, "is not a name; write 1 to %zu bytes of text, such as %s",
+                      value->key->size - 1, config_example(value->key));
+        return;
+    }
+    value_store(value);
+}
+
+#define KUBERNETES(member) CONFIG_FIELD(struct gateway_config_kubernetes, member)
+
+const struct config_key gateway_config_kubernetes_keys[] = {
+    {"socket", value_absolute_path, KUBERNETES(socket), .required = true,
+     .example = "/run/quadhsm-gateway/kms.sock", .check = check_socket},
+    {"partition", read_name, KUBERNETES(partition), .required = true, .example = "k8s"},
+    {"user", read_name, KUBERNETES(user), .required = true, .example = "apiserver"},
+    {"key", read_name, KUBERNETES(key), .required = true, .example = "secrets"},
+    {"allow_group", value_bool, KUBERNETES(allow_group), .preset = "false"},
+    {0},
+};
+
 static const struct config_key metrics_keys[] = {
     {"listen", value_address, FIELD(metrics_listen), .required = true, .example = "127.0.0.1:8202",
      .check = check_listen},
@@ -41,6 +79,7 @@ static const struct config_key gateway_keys[] = {
     {"client", value_path, FIELD(client), .required = true, .example = "client.yaml"},
     {"deadline_ms", value_number, FIELD(deadline_ms), .min = 50, .max = 600000, .preset = "2000"},
     {"transit", .keys = transit_keys},
+    {"kubernetes", .keys = gateway_config_kubernetes_keys, FIELD(kubernetes)},
     {"metrics", .keys = metrics_keys},
     {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
     {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
@@ -84,5 +123,6 @@ void gateway_config_free(struct gateway_config *config)
     free(config->client);
     free(config->transit.certificate);
     free(config->transit.key);
+    free(config->kubernetes.socket);
     free(config);
 }

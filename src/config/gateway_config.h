@@ -10,6 +10,7 @@
 #include "config/keys.h"
 
 #define GATEWAY_CONFIG_PATH "/etc/quadhsm/gateway.yaml"
+#define GATEWAY_SOCKET_LENGTH_MAX 107u /* bytes of a path; Linux has no room for more */
 
 /* A port with TLS. */
 struct gateway_config_port {
@@ -18,10 +19,19 @@ struct gateway_config_port {
     unsigned connections_max;
 };
 
+struct gateway_config_kubernetes {
+    char *socket; /* NULL: the protocol is off */
+    char partition[PARTITION_NAME_LENGTH_MAX + 1];
+    char user[USER_NAME_LENGTH_MAX + 1];
+    char key[KEY_NAME_SIZE_MAX + 1];
+    bool allow_group;
+};
+
 struct gateway_config {
     char *client;
     unsigned deadline_ms;
     struct gateway_config_port transit;
+    struct gateway_config_kubernetes kubernetes;
     struct config_address metrics_listen; /* port 0: no metrics */
     enum log_level log_level;
     enum log_format log_format;
@@ -29,6 +39,8 @@ struct gateway_config {
 
 /* The table of keys. */
 extern const struct config_key gateway_config_root;
+/* The keys of struct gateway_config_kubernetes, which a deploy file also has. */
+extern const struct config_key gateway_config_kubernetes_keys[];
 
 /* Errors: those of config_read_file() and config_parse(), with *ret_error as there.
  * Owns: gateway_config_free(). */

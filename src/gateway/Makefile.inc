@@ -7,10 +7,28 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/core/stats.c src/gateway/core/stats.h \
 	src/gateway/core/wipe.c src/gateway/core/wipe.h \
 	src/gateway/core/work.c src/gateway/core/work.h \
+	src/gateway/kubernetes/grpc.c src/gateway/kubernetes/grpc.h \
+	src/gateway/kubernetes/key_id.c src/gateway/kubernetes/key_id.h \
+	src/gateway/kubernetes/kms.c src/gateway/kubernetes/kms.h \
+	src/gateway/kubernetes/kubernetes.c src/gateway/kubernetes/kubernetes.h \
+	src/gateway/kubernetes/listener.c src/gateway/kubernetes/listener.h \
 	src/gateway/protocols.c src/gateway/protocols.h
-GATEWAY_LIBS = libqh-gateway.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS) $(LIBUV_LIBS) \
-	$(HTTP_PARSER_LIBS)
+GATEWAY_LIBS = libqh-gateway.a libqh-kms.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS) $(LIBUV_LIBS) \
+	$(HTTP_PARSER_LIBS) $(NGHTTP2_LIBS)
 
 sbin_PROGRAMS += quadhsm-gateway
 quadhsm_gateway_SOURCES = src/gateway/main.c
 quadhsm_gateway_LDADD = $(GATEWAY_LIBS)
+
+# The messages of Kubernetes, with the flags of proto/Makefile.inc. No client needs them.
+noinst_LIBRARIES += libqh-kms.a
+nodist_libqh_kms_a_SOURCES = proto/kms.pb-c.c proto/kms.pb-c.h
+libqh_kms_a_CFLAGS = $(libqh_proto_la_CFLAGS)
+BUILT_SOURCES += $(nodist_libqh_kms_a_SOURCES)
+CLEANFILES += $(nodist_libqh_kms_a_SOURCES)
+EXTRA_DIST += proto/kms.proto
+proto/kms.pb-c.c: $(srcdir)/proto/kms.proto
+	$(AM_V_GEN)$(MKDIR_P) proto && $(PROTOC_C) -I$(srcdir)/proto --c_out=proto kms.proto
+proto/kms.pb-c.h: proto/kms.pb-c.c
+
+dist_man_MANS += doc/man/quadhsm-gateway.8

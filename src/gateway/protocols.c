@@ -1,6 +1,9 @@
 /* The table of protocols. Each has a folder of its own, and one row here. */
 #include "gateway/protocols.h"
 
+#include "gateway/kubernetes/kubernetes.h"
+
 const struct gateway_protocol *const protocols[PROTOCOLS_MAX + 1] = {
+    &kubernetes_protocol,
     NULL,
 };

@@ -21,7 +21,7 @@ in_no_part() {
         for row in "${!part_names[@]}"; do
             part_matches "$row" "$test" || continue
             part_in_size "$row" all && continue 2
-            [[ $test == tests/ports/* ]] && part_in_size "$row" long && continue 2
+            [[ $test == tests/ports/* || $test == tests/kubernetes/* ]] && part_in_size "$row" long && continue 2
         done
         echo "$test belongs to no part of scripts/test --all: add it to a row of scripts/testing/parts.sh"
     done

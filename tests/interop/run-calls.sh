@@ -1,6 +1,6 @@
 #!/bin/bash
-# Programs that are in no Debian package, on a pair of nodes: OpenBao's seal, step-ca, cosign, EJBCA and a KMS
-# plugin of Kubernetes. The program in tests/interop/calls makes the PKCS#11 calls of each, as their
+# Programs that are in no Debian package, on a pair of nodes: OpenBao's seal, step-ca, cosign and EJBCA.
+# The program in tests/interop/calls makes the PKCS#11 calls of each, as their
 # sources have them, and each goes on in one process while each node is killed once, and while both are.
 #
 # Reads top_builddir. Ends with "N passed, N failed".
@@ -10,7 +10,7 @@
 . "$(dirname "$0")/steady.sh"
 need go gcc
 [ -d "$gopath/src/github.com/ThalesIgnite/crypto11" ] || skip "crypto11 is not installed"
-programs=(openbao step-ca cosign kubernetes ejbca)
+programs=(openbao step-ca cosign ejbca)
 
 start_programs() {
     local name

@@ -109,7 +109,7 @@ install_packages() {
     inside_online apt-get -q -o Acquire::Languages=none update &&
         guide_in online_shell 'apt install ./build/package/quadhsm' "${quiet[@]}" &&
         guide_in online_shell 'apt install ./build/package/libquadhsm' "${quiet[@]}" &&
-        inside_online apt-get install "${quiet[@]}" $(files_in packages | grep -E '(-chaos|-dev)_') opensc gnutls-bin
+        inside_online apt-get install "${quiet[@]}" $(files_in packages | grep -E '(-chaos|-dev|-gateway)_') opensc gnutls-bin
 }
 
 # shellcheck disable=SC2046
@@ -118,7 +118,7 @@ install_offline() { # FOLDER
 }
 
 purge_packages() {
-    inside apt-get -q purge -y quadhsm-node quadhsm-chaos quadhsm libquadhsm0 libquadhsm-dev
+    inside apt-get -q purge -y quadhsm-gateway quadhsm-node quadhsm-chaos quadhsm libquadhsm0 libquadhsm-dev
 }
 
 configure_node() {
@@ -204,6 +204,9 @@ check_without_systemd() {
     run install_packages
     check "apt installs the packages with their dependencies" true
     check "systemd finds no fault in the unit" inside systemd-analyze verify --man=no /lib/systemd/system/quadhsmd.service
+    check "nor in that of the gateway" inside systemd-analyze verify --man=no /lib/systemd/system/quadhsm-gateway.service
+    check "the gateway has a user and a folder of its own" \
+        prints '^quadhsm-gateway 700$' inside stat -c '%U %a' /var/lib/quadhsm-gateway
     check "the node's data is private" owned_by_node /var/lib/quadhsm 700
     check "the node can write its unlock key" owned_by_node /etc/quadhsm 755
     check "only the daemon uses libraft" only_daemon_uses_libraft

@@ -15,9 +15,10 @@ built=$ports/node-aarch64
 # The libraries that these libraries need are not there, and the linker need not see them.
 build() (
     debian_libraries node aarch64 "${bundled_packages[@]}" "${other_packages[@]}" \
-        libraft-dev libraft2 libuv1-dev libuv1 liburcu-dev liburcu8 libmicrohttpd-dev libmicrohttpd12
+        libraft-dev libraft2 libuv1-dev libuv1 liburcu-dev liburcu8 libmicrohttpd-dev libmicrohttpd12 \
+        libhttp-parser-dev libhttp-parser2.9 libnghttp2-dev libnghttp2-14
     cross_configure aarch64 aarch64-linux-gnu-gcc CFLAGS=-O0 MICROHTTPD_CFLAGS=' ' MICROHTTPD_LIBS=-lmicrohttpd \
-        LDFLAGS="-L$libraries/usr/lib/aarch64-linux-gnu -Wl,--allow-shlib-undefined"
+        NGHTTP2_CFLAGS=' ' NGHTTP2_LIBS=-lnghttp2 LDFLAGS="-L$libraries/usr/lib/aarch64-linux-gnu -Wl,--allow-shlib-undefined"
     cross_make '-O0 -Werror' quadhsmd quadhsm libquadhsm-pkcs11.la
 )
 

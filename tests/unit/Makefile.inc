@@ -501,6 +501,13 @@ tests_unit_crypto_recovery_unit_SOURCES = \
 	tests/unit/crypto/recovery/test_shamir.c
 tests_unit_crypto_recovery_unit_LDADD = $(NODE_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/gateway/kubernetes/unit
+tests_unit_gateway_kubernetes_unit_SOURCES = \
+	tests/unit/gateway/kubernetes/test_grpc.c \
+	tests/unit/gateway/kubernetes/test_key_id.c \
+	tests/unit/gateway/kubernetes/test_listener.c
+tests_unit_gateway_kubernetes_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
+
 UNIT_TESTS += tests/unit/history/unit
 tests_unit_history_unit_SOURCES = \
 	tests/unit/history/test_check.c \

@@ -37,7 +37,6 @@ type settings struct {
 var programs = map[string]func(settings) (program, error){
 	"cosign":     newCosign,
 	"ejbca":      newEjbca,
-	"kubernetes": newKubernetes,
 	"openbao":    newOpenbao,
 	"step-ca":    newStepCA,
 }

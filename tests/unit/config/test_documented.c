@@ -7,6 +7,7 @@
 #include "chaos/plan.h"
 #include "config/client_config.h"
 #include "config/deploy_config.h"
+#include "config/gateway_config.h"
 #include "config/node_config.h"
 #include "tests/lib/test.h"
 
@@ -25,6 +26,7 @@ static const struct place {
     {&client_config_root, "conf/client.yaml", NULL, true},
     {&deploy_config_root, "doc/man/quadhsm.yaml.5", ".Sh DEPLOY FILES\n", false},
     {&deploy_config_root, "conf/deploy/quad.yaml", NULL, true},
+    {&gateway_config_root, "doc/man/quadhsm-gateway.8", ".Sh CONFIGURATION\n", false},
     {&plan_root, "doc/man/quadhsm-chaos.1", ".Sh THE FILE\n", true},
 };
 
