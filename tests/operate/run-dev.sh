@@ -8,7 +8,7 @@ set -u
 # shellcheck source=tests/lib/guide.sh
 . "$(dirname "$0")/../lib/guide.sh"
 
-need openssl pkcs11-tool
+need curl openssl pkcs11-tool
 
 # The user's own settings, which lead nowhere. The command must neither use nor change them.
 export HOME=$work/home XDG_RUNTIME_DIR=$work/home TMPDIR=$work/tmp
@@ -57,6 +57,16 @@ signal.pause()' "$1/quadhsm-dev/layout.json"
 
 has_site() { # DIR
     with "$1" "$quadhsm" key show site
+}
+
+transit() { # DIR PATH JSON
+    # shellcheck disable=SC2016
+    with "$1" sh -c 'curl -sS --fail-with-body --noproxy "*" --cacert "$VAULT_CACERT" -H "X-Vault-Token: $VAULT_TOKEN" \
+-d "$2" "$VAULT_ADDR/v1/transit/$1"' sh "$2" "$3"
+}
+
+decrypts() { # DIR
+    prints '"aGk="' transit "$1" decrypt/kubernetes "{\"ciphertext\": \"$sealed\"}"
 }
 
 # ---- refusals
@@ -111,7 +121,7 @@ guide_close
 
 # ---- without a folder: two at once, one with a command, as an ordinary user with little locked memory
 
-dev_start killed
+dev_start killed --gateway
 as_user=()
 [ "$(id -u)" != 0 ] || ! setpriv --reuid=65534 --regid=65534 --clear-groups test -x "$bin/quadhsmd" ||
     as_user=(setpriv --reuid=65534 --regid=65534 --clear-groups)
@@ -130,7 +140,7 @@ echo "$# words, $1"; exit 7' sh --json {2..20}
 run process_soon killed grep -q '^Ctrl-C' killed.log
 process_stop killed KILL
 # shellcheck disable=SC2046
-check "after SIGKILL the node ends" soon have_ended $(node_pids killed)
+check "after SIGKILL the node and the gateway end" soon have_ended $(sed -n 's/.*  process //p' killed.log)
 check "and nothing is left of either" soon is_empty "$TMPDIR"
 
 # ---- a folder that is relative, too long for a socket, has quotes, and has other files
@@ -149,9 +159,23 @@ check_refused "so the guide's script fails there" 1 'in use' guide_script "$dir"
 check "and does not disturb the first" has_site "$dir"
 process_stop dev KILL
 check "SIGKILL leaves no env" soon [ ! -e "$dir/env" ]
-dev_start dev --dir "$dir"
+printf '#!/bin/sh\necho "no room for a gateway" >&2\nexit 9\n' >alone/sbin/quadhsm-gateway && chmod +x alone/sbin/quadhsm-gateway
+check_refused "a gateway that cannot start ends the command, which shows its log" 1 'no room for a gateway' \
+    alone/bin/quadhsm dev --dir "$dir" --gateway --daemon "$bin/quadhsmd"
+run rm "$dir/quadhsm-dev/gateway/token" # as after an interrupted start
+dev_start dev --dir "$dir" --gateway
 run dev_await dev "$dir"
 check "the folder gives the same keys again" has_site "$dir"
+check "a gateway is added, and the environment is all that a Transit client needs" \
+    prints 'vault:v1:' transit "$dir" encrypt/kubernetes '{"plaintext": "aGk="}'
+sealed=$(grep -o 'vault:v1:[^"]*' printed)
+# shellcheck disable=SC2016
+check "it has a socket for Kubernetes" with "$dir" sh -c 'test -S "$QUADHSM_KMS_SOCKET"'
+gateway_env=$(grep -E 'VAULT_(ADDR|TOKEN)' "$dir/env")
+kill -KILL "$(cat "$dir/quadhsm-dev/gateway.pid")"
+check "the gateway can be killed" soon grep -q 'the gateway has ended' dev.log
+process_signal dev USR1
+check "SIGUSR1 starts it again" soon decrypts "$dir"
 check "SIGINT ends the command, although a script has started it" process_stop dev INT
 check "the guide's script starts the cluster and uses it" guide_script "$dir"
 on_terminal() { python3 -ISc 'import os, pty, sys; sys.exit(os.waitstatus_to_exitcode(pty.spawn(sys.argv[1:])))' "$@"; }
@@ -168,11 +192,13 @@ run mv "$dir" quad
 # shellcheck disable=SC2016
 printf '#!/bin/sh\n[ "$2" != beta/node.yaml ] || exit 9\nexec "%s" "$@"\n' "$bin/quadhsmd" >alone/sbin/quadhsmd
 check_refused "a start can end before the quad is complete" 1 'node beta' alone/bin/quadhsm dev --dir quad --quad -- true
-dev_start dev --dir quad --quad
+dev_start dev --dir quad --quad --gateway
 run dev_await dev quad
 check "a folder that was moved grows to a quad with the same keys" has_site quad
 check "it names four processes" [ "$(node_pids dev | wc -l)" = 4 ]
 kill -KILL "$(cat quad/quadhsm-dev/alpha.pid)"
+check "the gateway has its address and token again" [ "$(grep -E 'VAULT_(ADDR|TOKEN)' quad/env)" = "$gateway_env" ]
+check "and goes on without a node" decrypts quad
 check "a node can be killed" soon grep -q 'node alpha has ended' dev.log
 check "the others take a change" soon with quad "$quadhsm" key generate --type aes:256 --label late
 check "SIGTERM ends the command" process_stop dev TERM
@@ -196,10 +222,11 @@ check_refused "a start names a damaged certificate" 1 'client.crt.*restore it' "
 run mv aside quad/quadhsm-dev/client/client.crt
 
 run take_ports quad
-dev_start dev --dir quad --json
+dev_start dev --dir quad --json --gateway
 run dev_await dev quad
 check "when all its ports are taken, the quad moves, with the key that alpha has missed" \
     prints late with quad "$quadhsm" key list
+check "the gateway follows it" decrypts quad
 check "--json names the nodes" soon python3 -c 'import json, sys
 sys.exit([node["node"] for node in json.load(open("dev.log"))["nodes"]] != ["alpha", "beta", "gamma", "delta"])'
 process_stop squatter

@@ -1,4 +1,4 @@
-/* Finds quadhsmd and the PKCS#11 module. See installed.h. */
+/* Finds quadhsmd, the gateway and the PKCS#11 module. See installed.h. */
 #include "cli/core/installed.h"
 
 #include <stdio.h>
@@ -57,22 +57,33 @@ static bool is_in_path(const char *name, char ret_path[PATH_MAX])
     return false;
 }
 
-bool installed_daemon(const char *named, char ret_path[PATH_MAX])
+static bool find_service(const char *name, char ret_path[PATH_MAX])
 {
     /* The PATH of ordinary users lacks the sbin folders. */
-    static const char *const places[] = {"quadhsmd", "../sbin/quadhsmd", "/usr/sbin/quadhsmd",
-                                         "/usr/local/sbin/quadhsmd"};
+    static const char *const folders[] = {"", "../sbin/", "/usr/sbin/", "/usr/local/sbin/"};
+    char place[PATH_MAX];
 
+    for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++) {
+        (void)snprintf(place, sizeof place, "%s%s", folders[i], name);
+        if (is_at(place, X_OK, ret_path)) {
+            return true;
+        }
+    }
+    return is_in_path(name, ret_path);
+}
+
+bool installed_daemon(const char *named, char ret_path[PATH_MAX])
+{
     if (named != NULL) {
         return strchr(named, '/') != NULL ? is_file(named, X_OK, ret_path)
                                           : is_in_path(named, ret_path);
     }
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        if (is_at(places[i], X_OK, ret_path)) {
-            return true;
-        }
-    }
-    return is_in_path("quadhsmd", ret_path);
+    return find_service("quadhsmd", ret_path);
+}
+
+bool installed_gateway(char ret_path[PATH_MAX])
+{
+    return find_service("quadhsm-gateway", ret_path);
 }
 
 /* The folder of libraries differs between systems, but `make install` writes it into the module's

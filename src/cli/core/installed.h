@@ -11,6 +11,9 @@
  * look only for that program, as a shell would. */
 bool installed_daemon(const char *named, char ret_path[PATH_MAX]);
 
+/* Look for quadhsm-gateway in the same places. */
+bool installed_gateway(char ret_path[PATH_MAX]);
+
 /* Look for the PKCS#11 module. */
 bool installed_module(char ret_path[PATH_MAX]);
 

@@ -11,7 +11,6 @@
 #include "cli/dev/dev.h"
 
 #define STOP_MS 5000u /* for all nodes to end by themselves */
-#define STEP_LOG "step.log"
 #define LOG_TAIL_SIZE 1000u
 #define NOT_EXECUTABLE 126 /* as in a shell */
 
@@ -168,10 +167,21 @@ static int fail_with_log(const struct dev *dev, const char *log, const char *wha
 
 /* ---- nodes ---- */
 
+struct dev_title dev_title_of(const struct dev_node *node)
+{
+    struct dev_title title;
+
+    (void)snprintf(title.text, sizeof title.text, "%s %s", node->region != NULL ? "node" : "the",
+                   node->name);
+    return title;
+}
+
 int dev_start_node(struct dev *dev, struct dev_node *node)
 {
+    bool gateway = node == &dev->gateway;
     char config[DEV_NAME_ROOM], name[DEV_NAME_ROOM];
-    const char *words[] = {dev->daemon, "--config", config, NULL};
+    const char *words[] = {gateway ? dev->gateway_program : dev->daemon, "--config",
+                           gateway ? DEV_GATEWAY_CONFIG : config, NULL};
     int status;
 
     (void)snprintf(config, sizeof config, "%s/node.yaml", node->name);
@@ -196,10 +206,10 @@ bool dev_reap_node(const struct dev *dev, struct dev_node *node)
 
 int dev_fail_node(const struct dev *dev, const struct dev_node *node)
 {
-    char log[DEV_NAME_ROOM], what[DEV_NAME_ROOM], why[3 * DEV_NAME_ROOM];
+    char log[DEV_NAME_ROOM], what[2 * DEV_NAME_ROOM], why[3 * DEV_NAME_ROOM];
 
     (void)snprintf(log, sizeof log, "%s.log", node->name);
-    (void)snprintf(what, sizeof what, "running node %s", node->name);
+    (void)snprintf(what, sizeof what, "running %s", dev_title_of(node).text);
     if (node->process.state == PROCESS_DOWN) {
         (void)snprintf(why, sizeof why, "it has ended with status %d", node->process.status);
     } else {
@@ -216,6 +226,11 @@ void dev_stop_nodes(struct dev *dev)
 {
     uint64_t end_ms = clock_monotonic_ms() + STOP_MS;
 
+    /* The gateway stores nothing, and may have to wait for nodes that were killed. */
+    process_kill(&dev->gateway.process);
+    if (dev->has_gateway) {
+        (void)unlinkat(dev->home_fd, DEV_GATEWAY_SOCKET, 0);
+    }
     for (unsigned i = 0; i < dev->node_count; i++) {
         (void)process_signal(&dev->nodes[i].process, dev->temporary ? SIGKILL : SIGTERM);
         (void)process_signal(&dev->nodes[i].process, SIGCONT); /* the user may have frozen it */
@@ -230,14 +245,14 @@ void dev_stop_nodes(struct dev *dev)
 
 /* ---- steps ---- */
 
-int dev_run_step(struct dev *dev, const char *doing, const char *const *words)
+int dev_try_step(struct dev *dev, const char *const *words, bool *ret_failed)
 {
     struct arguments arguments = {.list = {"/proc/self/exe"}};
     struct process step = {0};
     int status;
 
     arguments_add_all(&arguments, words);
-    status = start_child(dev, arguments.list, DEV_STEP_OUT, STEP_LOG, O_TRUNC, &step);
+    status = start_child(dev, arguments.list, DEV_STEP_OUT, DEV_STEP_LOG, O_TRUNC, &step);
     while (status == EXIT_DONE && !process_wait(&step, 0)) {
         (void)dev_pause(dev, PROCESS_FOREVER);
         status = dev->stop_signal != 0 ? dev_interrupted(dev) : EXIT_DONE;
@@ -248,7 +263,19 @@ int dev_run_step(struct dev *dev, const char *doing, const char *const *words)
         }
     }
     process_kill(&step);
-    return status == EXIT_DONE && step.status != 0 && doing != NULL
-               ? fail_with_log(dev, STEP_LOG, doing, "a command has failed")
-               : status;
+    *ret_failed = step.status != 0;
+    return status;
+}
+
+int dev_fail_step(const struct dev *dev, const char *doing)
+{
+    return fail_with_log(dev, DEV_STEP_LOG, doing, "a command has failed");
+}
+
+int dev_run_step(struct dev *dev, const char *doing, const char *const *words)
+{
+    bool failed;
+    int status = dev_try_step(dev, words, &failed);
+
+    return status == EXIT_DONE && failed && doing != NULL ? dev_fail_step(dev, doing) : status;
 }

@@ -25,8 +25,6 @@
 #define READY_POLL_MS 25u
 #define SECRET_RANDOM_SIZE 12u
 
-#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
-#define AS_SO "--password-file", "so.password"
 #define SET_PIN(role) \
     "role", "init", "--partition", DEV_PARTITION, "--role", role, "--new-pin-file", role ".pin"
 
@@ -48,15 +46,6 @@ static struct name name_of(const struct dev_node *node, const char *file)
 
     (void)snprintf(name.text, sizeof name.text, "%s/%s", node->name, file);
     return name;
-}
-
-static json_t *read_json(const struct dev *dev, const char *name)
-{
-    int fd = openat(dev->home_fd, name, O_RDONLY | O_CLOEXEC);
-    json_t *value = fd >= 0 ? json_loadfd(fd, 0, NULL) : NULL;
-
-    (void)close(fd);
-    return value;
 }
 
 /* ---- the layout ---- */
@@ -82,7 +71,7 @@ static int write_layout(const struct dev *dev, int survivor)
 
 static int read_layout(struct dev *dev, int *ret_survivor)
 {
-    json_t *json = read_json(dev, LAYOUT);
+    json_t *json = dev_folder_json(dev, LAYOUT);
     struct layout layout;
     bool valid = layout_from_json(json, &layout);
 
@@ -103,9 +92,9 @@ static int read_layout(struct dev *dev, int *ret_survivor)
 
 /* ---- ports ---- */
 
-/* Bind *@port, or a free port if it is 0. The socket stays open for the life of the process, and
+/* The socket stays open for the life of the process, and
  * never listens. So the kernel gives the port to nobody else, but a node can listen on it. */
-static bool reserve_port(unsigned *port)
+bool dev_reserve_port(unsigned *port)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
                                   .sin_port = htons((uint16_t)*port),
@@ -135,14 +124,14 @@ static int reserve_ports(struct dev *dev, bool *ret_changed)
     for (unsigned i = 0; i < count; i++) {
         unsigned *port = &dev->nodes[i / DEV_PORTS].ports[i % DEV_PORTS];
 
-        *port = *port != 0 && reserve_port(port) ? *port : 0;
+        *port = *port != 0 && dev_reserve_port(port) ? *port : 0;
     }
     *ret_changed = false;
     for (unsigned i = 0; i < count; i++) {
         unsigned *port = &dev->nodes[i / DEV_PORTS].ports[i % DEV_PORTS];
 
         *ret_changed |= *port == 0;
-        if (*port == 0 && !reserve_port(port)) {
+        if (*port == 0 && !dev_reserve_port(port)) {
             return output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
                                "finding a free port on " DEV_HOST);
         }
@@ -180,25 +169,29 @@ static int configure_node(const struct dev *dev, const struct dev_node *node)
                             node->name);
 }
 
-/* There is no cache, which could hold the ports of an earlier start. The steps get more time than
- * applications, because hashing a PIN is slow on a busy machine. */
-static int configure_client(const struct dev *dev)
+/* There is no cache, which could hold the ports of an earlier start. */
+int dev_configure_client(const struct dev *dev, const char *name, const char *more)
 {
     char text[1024];
     size_t at = (size_t)snprintf(text, sizeof text,
                                  "# `quadhsm dev` writes this file at each start.\n"
                                  "ca: ca.crt\ncertificate: client.crt\nkey: client.key\n"
                                  "endpoints:\n");
-    int status;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
         at += (size_t)snprintf(text + at, sizeof text - at, "  - \"" DEV_HOST ":%u\"\n",
                                dev->nodes[i].ports[DEV_CLIENT_PORT]);
     }
-    status = dev_folder_write(dev, "client/client.yaml", "%s", text);
-    return status == EXIT_DONE
-               ? dev_folder_write(dev, DEV_STEP_CONFIG, "%stimeout_ms: 60000\n", text)
-               : status;
+    return dev_folder_write(dev, name, "%s%s", text, more);
+}
+
+/* The steps get more time than applications, because hashing a PIN is slow on a busy machine. */
+static int configure_client(const struct dev *dev)
+{
+    int status = dev_configure_client(dev, "client/client.yaml", "");
+
+    return status == EXIT_DONE ? dev_configure_client(dev, DEV_STEP_CONFIG, "timeout_ms: 60000\n")
+                               : status;
 }
 
 /* Write one random secret to each of the files @names, which end with NULL. */
@@ -384,6 +377,11 @@ static int await(struct dev *dev, enum goal goal)
     return dev_interrupted(dev);
 }
 
+int dev_cluster_await(struct dev *dev)
+{
+    return await(dev, GOAL_SERVES);
+}
+
 /* ---- the three ways ---- */
 
 /* Start a node without data, and wait until it takes commands. */
@@ -492,7 +490,7 @@ static int choose_survivor(struct dev *dev, unsigned count, int *ret_survivor)
         long long term, index;
 
         status = run_recover(dev, &dev->nodes[i], true);
-        found = status == EXIT_DONE ? read_json(dev, DEV_STEP_OUT) : NULL;
+        found = status == EXIT_DONE ? dev_folder_json(dev, DEV_STEP_OUT) : NULL;
         if (status == EXIT_DONE && found == NULL) {
             status = cli_malformed(dev->cli, "looking for the newest log");
         }

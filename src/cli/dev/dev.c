@@ -15,7 +15,7 @@ static void say_node(const struct dev *dev, const struct dev_node *node)
 
 static json_t *ready_json(const struct dev *dev, const char *env)
 {
-    json_t *nodes = json_array();
+    json_t *nodes = json_array(), *gateway = NULL;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
         const struct dev_node *node = &dev->nodes[i];
@@ -25,8 +25,13 @@ static json_t *ready_json(const struct dev *dev, const char *env)
                              "address", json_sprintf(DEV_HOST ":%u", node->ports[DEV_CLIENT_PORT]),
                              "pid", (int)node->process.pid));
     }
-    return json_pack("{s:o, s:s, s:i, s:o}", "env", cli_json_text(env), "partition", DEV_PARTITION,
-                     "pid", (int)getpid(), "nodes", nodes);
+    if (dev->has_gateway) {
+        gateway = json_pack("{s:o, s:i}", "address",
+                            json_sprintf(DEV_HOST ":%u", dev->gateway.ports[DEV_CLIENT_PORT]),
+                            "pid", (int)dev->gateway.process.pid);
+    }
+    return json_pack("{s:o, s:s, s:i, s:o, s:o*}", "env", cli_json_text(env), "partition",
+                     DEV_PARTITION, "pid", (int)getpid(), "nodes", nodes, "gateway", gateway);
 }
 
 /* The nodes are printed before DIR/env exists, and "ready" after it, so that a script can wait for
@@ -40,6 +45,10 @@ static int announce(const struct dev *dev)
 
     for (unsigned i = 0; i < dev->node_count; i++) {
         say_node(dev, &dev->nodes[i]);
+    }
+    if (dev->has_gateway) {
+        output_say(output, "gateway     https://" DEV_HOST ":%u  process %d",
+                   dev->gateway.ports[DEV_CLIENT_PORT], (int)dev->gateway.process.pid);
     }
     (void)fflush(output->out);
     status = dev_folder_publish(dev, false);
@@ -69,24 +78,30 @@ static int announce(const struct dev *dev)
     return EXIT_DONE;
 }
 
-/* Note the nodes that have ended, and with @restart start them again. Returns how many run. */
+static void tend(struct dev *dev, struct dev_node *node, bool restart)
+{
+    if (dev_reap_node(dev, node)) {
+        cli_notice(dev->cli, "%s has ended with status %d", dev_title_of(node).text,
+                   node->process.status);
+    }
+    if (restart && node->process.state == PROCESS_DOWN && dev_start_node(dev, node) == EXIT_DONE) {
+        cli_notice(dev->cli, "%s starts again as process %d", dev_title_of(node).text,
+                   (int)node->process.pid);
+    }
+}
+
+/* Note the children that have ended, and with @restart start them again. Returns how many nodes
+ * run. */
 static unsigned tend_nodes(struct dev *dev, bool restart)
 {
     unsigned running = 0;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
-        struct dev_node *node = &dev->nodes[i];
-
-        if (dev_reap_node(dev, node)) {
-            cli_notice(dev->cli, "node %s has ended with status %d", node->name,
-                       node->process.status);
-        }
-        if (restart && node->process.state == PROCESS_DOWN &&
-            dev_start_node(dev, node) == EXIT_DONE) {
-            cli_notice(dev->cli, "node %s starts again as process %d", node->name,
-                       (int)node->process.pid);
-        }
-        running += node->process.state != PROCESS_DOWN;
+        tend(dev, &dev->nodes[i], restart);
+        running += dev->nodes[i].process.state != PROCESS_DOWN;
+    }
+    if (dev->has_gateway) {
+        tend(dev, &dev->gateway, restart);
     }
     return running;
 }
@@ -131,7 +146,9 @@ static int serve_command(struct dev *dev, const char *const *words)
 
 static int run_dev(struct cli *cli)
 {
-    struct dev dev = {.cli = cli};
+    struct dev dev = {.cli = cli,
+                      .has_gateway = options_flag(&cli->options, "gateway"),
+                      .gateway.name = DEV_GATEWAY};
     const char *named = options_text(&cli->options, "daemon");
     const char *const *command = cli->options.rest;
     int status;
@@ -147,10 +164,19 @@ static int run_dev(struct cli *cli)
                            "quadhsmd with --daemon",
                            "looking for the program %s", named != NULL ? named : "quadhsmd");
     }
+    if (dev.has_gateway && !installed_gateway(dev.gateway_program)) {
+        return output_fail(&cli->output, QH_ENOTFOUND,
+                           "it was not found: install the package quadhsm-gateway, or put its "
+                           "folder into PATH",
+                           "looking for the program quadhsm-gateway");
+    }
     dev_catch_signals(&dev);
     status = dev_folder_open(&dev, options_text(&cli->options, "dir"));
     if (status == EXIT_DONE) {
         status = dev_cluster_start(&dev, options_flag(&cli->options, "quad"));
+    }
+    if (status == EXIT_DONE && dev.has_gateway) {
+        status = dev_gateway_start(&dev);
     }
     if (status == EXIT_DONE) {
         status = command != NULL ? serve_command(&dev, command) : serve(&dev);
@@ -163,6 +189,7 @@ static int run_dev(struct cli *cli)
 
 static const struct option_spec options[] = {
     OPT_FLAG("quad", "four nodes in two regions, instead of one"),
+    OPT_FLAG("gateway", "also run a gateway for the Transit API and for Kubernetes"),
     OPT_TEXT("dir", "DIR",
              "keep the cluster here, and write DIR/env (default: a temporary folder)"),
     OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not found"),
@@ -183,7 +210,8 @@ const struct command dev_commands[] = {
          "\n"
          "The shell file DIR/env exists while the cluster is ready. It sets QUADHSM_CONFIG,\n"
          "QUADHSM_PARTITION, QUADHSM_PIN_FILE and QUADHSM_PASSWORD_FILE for quadhsm, and\n"
-         "QUADHSM_MODULE and QUADHSM_PIN for PKCS#11 programs.\n"
+         "QUADHSM_MODULE and QUADHSM_PIN for PKCS#11 programs. With --gateway, it also sets\n"
+         "VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and QUADHSM_KMS_SOCKET.\n"
          "\n"
          "With COMMAND, runs that command with these variables, stops the cluster, and returns\n"
          "the command's exit status.",

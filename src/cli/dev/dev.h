@@ -8,6 +8,7 @@
  *       so.password, {po,co,cu}.pin
  *       client/
  *       NODE/, NODE.log, NODE.pid
+ *       gateway/, gateway.log, gateway.pid
  *
  * Functions that return an int return an exit status, and have reported what is wrong.
  * Thread: the process has only one, because it forks and takes signals synchronously. */
@@ -27,10 +28,22 @@
 #define DEV_NAME_ROOM 64u /* of a path below the home folder */
 #define DEV_WAIT_MS 120000u
 
+/* Paths below the home folder. */
+#define DEV_GATEWAY "gateway"
+#define DEV_GATEWAY_CONFIG DEV_GATEWAY "/gateway.yaml"
+#define DEV_GATEWAY_TOKEN DEV_GATEWAY "/token"
+#define DEV_GATEWAY_CA DEV_GATEWAY "/ca.crt"
+#define DEV_GATEWAY_SOCKET DEV_GATEWAY "/kms.sock"
+
+/* For the words of a step. */
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define AS_SO "--password-file", "so.password"
+
 extern const struct command dev_commands[];
 
 enum dev_port { DEV_CLIENT_PORT, DEV_PEER_PORT, DEV_PORTS };
 
+/* A node, or the gateway, which has no region and no port for peers. */
 struct dev_node {
     const char *name, *region;
     unsigned ports[DEV_PORTS];
@@ -40,6 +53,7 @@ struct dev_node {
 struct dev {
     struct cli *cli;
     char daemon[PATH_MAX];
+    char gateway_program[PATH_MAX];
 
     char *dir, *home; /* absolute; NULL until the folder is open */
     bool temporary;
@@ -52,6 +66,8 @@ struct dev {
 
     unsigned node_count;
     struct dev_node nodes[DEV_NODES_MAX];
+    bool has_gateway;
+    struct dev_node gateway;
 };
 
 /* ---- folder.c ---- */
@@ -69,6 +85,8 @@ void dev_folder_close(struct dev *dev);
 /* Replace the file @name of the home folder. Only its owner can read it. */
 int dev_folder_write(const struct dev *dev, const char *name, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Returns NULL unless the file @name has JSON. Owns: json_decref(). */
+json_t *dev_folder_json(const struct dev *dev, const char *name);
 /* Make @name an empty subfolder of the home folder. */
 int dev_folder_empty(const struct dev *dev, const char *name);
 
@@ -86,20 +104,31 @@ bool dev_is_stop_signal(int signal);
 /* The exit status of a start that a signal has interrupted. */
 int dev_interrupted(const struct dev *dev);
 
-/* Start a node. It is killed when this process ends. */
+/* Return "node alpha" or "the gateway". */
+struct dev_title {
+    char text[DEV_NAME_ROOM];
+};
+struct dev_title dev_title_of(const struct dev_node *node);
+
+/* Start a node or the gateway. It is killed when this process ends. */
 int dev_start_node(struct dev *dev, struct dev_node *node);
 /* Returns true, once, when the node has ended. */
 bool dev_reap_node(const struct dev *dev, struct dev_node *node);
 /* Report the end of a node, or that it does not get ready, with the last lines of its log. */
 int dev_fail_node(const struct dev *dev, const struct dev_node *node);
+/* Stop the gateway and all nodes. */
 void dev_stop_nodes(struct dev *dev);
 
 /* Run this program with @words, which end with NULL, in the home folder and without the user's
  * settings. Its output replaces DEV_STEP_OUT. If it fails, that is reported as a failure of @doing,
  * or is ignored if @doing is NULL. */
 #define DEV_STEP_OUT "step.out"
+#define DEV_STEP_LOG "step.log" /* its errors */
 #define DEV_STEP_CONFIG "client/step.yaml"
 int dev_run_step(struct dev *dev, const char *doing, const char *const *words);
+/* The two halves of dev_run_step(), for a caller that accepts some failures. */
+int dev_try_step(struct dev *dev, const char *const *words, bool *ret_failed);
+int dev_fail_step(const struct dev *dev, const char *doing);
 
 /* Start the user's command with this process's streams, folder and environment. */
 int dev_start_command(struct dev *dev, const char *const *words, struct process *ret_process);
@@ -109,5 +138,17 @@ int dev_start_command(struct dev *dev, const char *const *words, struct process 
 /* Make the cluster, or start the one that the folder has, and wait until it is ready. A folder that
  * has a quad starts it also without @quad. */
 int dev_cluster_start(struct dev *dev, bool quad);
+/* Wait until all nodes that run have applied the same log. */
+int dev_cluster_await(struct dev *dev);
+
+/* Keep *@port, or a free port if it is 0, for a child. Returns false with errno. */
+bool dev_reserve_port(unsigned *port);
+/* Write the client configuration @name with the nodes' ports, and with the lines @more. */
+int dev_configure_client(const struct dev *dev, const char *name, const char *more);
+
+/* ---- gateway.c ---- */
+
+/* Make what the folder lacks for a gateway, start the gateway, and wait until it listens. */
+int dev_gateway_start(struct dev *dev);
 
 #endif

@@ -16,6 +16,7 @@
 #include "base/os/system.h"
 #include "cli/core/installed.h"
 #include "cli/dev/dev.h"
+#include "client/api/credential.h"
 
 #define LOCK DEV_HOME ".lock"
 #define ENV "../env"
@@ -72,6 +73,15 @@ int dev_folder_write(const struct dev *dev, const char *name, const char *format
     return err == QH_OK
                ? EXIT_DONE
                : output_fail(&dev->cli->output, err, NULL, "writing %s/%s", dev->home, name);
+}
+
+json_t *dev_folder_json(const struct dev *dev, const char *name)
+{
+    int fd = openat(dev->home_fd, name, O_RDONLY | O_CLOEXEC);
+    json_t *value = fd >= 0 ? json_loadfd(fd, 0, NULL) : NULL;
+
+    (void)close(fd);
+    return value;
 }
 
 /* ---- DIR/env ---- */
@@ -152,6 +162,19 @@ static void extend_path(struct env *env)
     free(quoted);
 }
 
+static void set_gateway(const struct dev *dev, struct env *env)
+{
+    char text[PATH_MAX], token[CREDENTIAL_TOKEN_LENGTH_MAX + 2];
+
+    (void)snprintf(text, sizeof text, "%u", dev->gateway.ports[DEV_CLIENT_PORT]);
+    set(env, "VAULT_ADDR", "https://" DEV_HOST ":", text);
+    (void)snprintf(text, sizeof text, "%s/" DEV_GATEWAY_TOKEN, dev->home);
+    (void)file_read_line(text, token, sizeof token);
+    set(env, "VAULT_TOKEN", token, "");
+    set(env, "VAULT_CACERT", dev->home, "/" DEV_GATEWAY_CA);
+    set(env, "QUADHSM_KMS_SOCKET", dev->home, "/" DEV_GATEWAY_SOCKET);
+}
+
 /* The PIN leaves guarded memory on purpose, because PKCS#11 tools take no file. */
 static void set_all(const struct dev *dev, struct env *env)
 {
@@ -172,6 +195,9 @@ static void set_all(const struct dev *dev, struct env *env)
         set(env, "QUADHSM_MODULE", path, "");
     } else {
         cli_notice(dev->cli, "the PKCS#11 module was not found, so QUADHSM_MODULE is not set");
+    }
+    if (dev->has_gateway) {
+        set_gateway(dev, env);
     }
     extend_path(env);
 }

@@ -1,0 +1,232 @@
+/* Brings up the gateway of `quadhsm dev --gateway`, once the cluster serves. Its subfolder has:
+ *
+ *   client/                     the gateway's client
+ *   token                       written last; without it, the client and its users are made anew
+ *   tls.key, tls.crt, ca.crt    ca.crt is written last
+ *   gateway.yaml, port.json, kms.sock */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/os/folder.h"
+#include "base/os/socket.h"
+#include "cli/core/ask.h"
+#include "cli/dev/dev.h"
+#include "crypto/pki/pki.h"
+
+#define CLIENT "dev-gateway"
+#define TRANSIT_USER "transit"
+#define KUBERNETES "kubernetes" /* the user and the key */
+#define CLIENT_FOLDER DEV_GATEWAY "/client"
+#define POLL_MS 25u
+#define FORMAT_POLL_MS 250u
+#define FILE_SIZE_MAX 65536u
+#define RENEW_BEFORE_S (30u * 86400u)
+
+#define AS_PO(role) "--role", role, "--partition", DEV_PARTITION, "--pin-file", "po.pin"
+
+/* ---- the client, its users and the key ---- */
+
+static bool step_failed_with(const struct dev *dev, enum qh_err err)
+{
+    struct buffer log = {NULL, 0};
+    const char *name = err_name(err);
+    bool found = folder_read(dev->home, DEV_STEP_LOG, FILE_SIZE_MAX, &log) == QH_OK &&
+                 memmem(log.base, log.size, name, strlen(name)) != NULL;
+
+    buffer_free(&log);
+    return found;
+}
+
+/* The nodes of an older release's folder need a moment to agree on the format that has names. */
+static int make_key(struct dev *dev)
+{
+    const char *const *words =
+        WORDS("key", "generate", "--type", "aes:256", "--name", KUBERNETES, "--partition",
+              DEV_PARTITION, "--pin-file", "co.pin", "--json");
+    uint64_t end_ms = clock_monotonic_ms() + DEV_WAIT_MS;
+    bool failed;
+    int status = dev_try_step(dev, words, &failed);
+
+    while (status == EXIT_DONE && failed && step_failed_with(dev, QH_EUNSUPPORTED) &&
+           clock_monotonic_ms() < end_ms) {
+        (void)dev_pause(dev, FORMAT_POLL_MS);
+        status = dev->stop_signal == 0 ? dev_try_step(dev, words, &failed) : dev_interrupted(dev);
+    }
+    return status == EXIT_DONE && failed && !step_failed_with(dev, QH_EEXIST)
+               ? dev_fail_step(dev, "making the key " KUBERNETES)
+               : status;
+}
+
+static int keep_token(const struct dev *dev)
+{
+    json_t *answer = dev_folder_json(dev, DEV_STEP_OUT);
+    const char *token = json_string_value(json_object_get(answer, "token"));
+    int status = token != NULL ? dev_folder_write(dev, DEV_GATEWAY_TOKEN, "%s\n", token)
+                               : cli_malformed(dev->cli, "making the gateway's token");
+
+    json_decref(answer);
+    return status;
+}
+
+static int enroll(struct dev *dev)
+{
+    /* An interrupted start may have left these. Any other failure shows in the steps. */
+    const char *const *const leftovers[] = {
+        WORDS("user", "remove", TRANSIT_USER, AS_PO("co"), "--yes"),
+        WORDS("user", "remove", KUBERNETES, AS_PO("cu"), "--yes"),
+        WORDS("client", "revoke", CLIENT, AS_SO, "--yes"),
+    };
+    const char *const *const steps[] = {
+        WORDS("client", "enroll", CLIENT, "--gateway", "--out", (CLIENT_FOLDER), AS_SO),
+        WORDS("user", "add", KUBERNETES, AS_PO("cu"), "--gateway", CLIENT),
+        WORDS("credential", "add", KUBERNETES, AS_PO("cu"), "--client", CLIENT),
+        WORDS("user", "add", TRANSIT_USER, AS_PO("co"), "--gateway", CLIENT),
+        WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json"),
+    };
+    bool again = folder_has(dev->home, DEV_GATEWAY);
+    int status = make_key(dev);
+
+    status = status == EXIT_DONE && !again ? dev_folder_empty(dev, DEV_GATEWAY) : status;
+    status = status == EXIT_DONE ? dev_folder_empty(dev, CLIENT_FOLDER) : status;
+    for (size_t i = 0; i < sizeof leftovers / sizeof *leftovers && status == EXIT_DONE; i++) {
+        status = again ? dev_run_step(dev, NULL, leftovers[i]) : EXIT_DONE;
+    }
+    for (size_t i = 0; i < sizeof steps / sizeof *steps && status == EXIT_DONE; i++) {
+        status = dev_run_step(dev, "enrolling the gateway", steps[i]);
+    }
+    return status == EXIT_DONE ? keep_token(dev) : status;
+}
+
+/* ---- the certificate ---- */
+
+static bool has_certificate(const struct dev *dev)
+{
+    struct buffer pem = {NULL, 0}, cert = {NULL, 0};
+    uint64_t now_s = clock_unix_ms() / 1000;
+    struct pki_life life;
+    bool usable = folder_has(dev->home, DEV_GATEWAY_CA) &&
+                  folder_has(dev->home, DEV_GATEWAY "/tls.key") &&
+                  folder_read(dev->home, DEV_GATEWAY "/tls.crt", FILE_SIZE_MAX, &pem) == QH_OK &&
+                  pki_cert_from_pem(buffer_bytes(pem), &cert) == QH_OK &&
+                  pki_cert_life(buffer_bytes(cert), &life) == QH_OK && life.from_s <= now_s &&
+                  now_s + (uint64_t)RENEW_BEFORE_S < life.until_s;
+
+    buffer_free(&pem);
+    buffer_free(&cert);
+    return usable;
+}
+
+static int make_certificate(const struct dev *dev)
+{
+    struct pki_loopback made = {.key = NULL};
+    struct buffer cert = {NULL, 0}, ca = {NULL, 0};
+    SECRET_SCOPED struct secret *key = NULL;
+    enum qh_err err = pki_loopback_new(clock_unix_ms() / 1000, &made);
+    int status;
+
+    err = err == QH_OK ? pki_key_to_pem(made.key, &key) : err;
+    err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.cert), &cert) : err;
+    err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.ca_cert), &ca) : err;
+    (void)unlinkat(dev->home_fd, DEV_GATEWAY_CA, 0);
+    status = err == QH_OK
+                 ? dev_folder_write(dev, DEV_GATEWAY "/tls.key", "%s", secret_view(key))
+                 : output_fail(&dev->cli->output, err, NULL, "making the gateway's certificate");
+    if (status == EXIT_DONE) {
+        status = dev_folder_write(dev, DEV_GATEWAY "/tls.crt", "%s", cert.base);
+    }
+    status = status == EXIT_DONE ? dev_folder_write(dev, DEV_GATEWAY_CA, "%s", ca.base) : status;
+    pki_loopback_free(&made);
+    buffer_free(&cert);
+    buffer_free(&ca);
+    return status;
+}
+
+/* ---- the process ---- */
+
+/* The port stays the same while it is free, because sops writes VAULT_ADDR into its files. */
+static int choose_port(struct dev *dev)
+{
+    json_t *json = dev_folder_json(dev, DEV_GATEWAY "/port.json");
+    json_int_t old = json_integer_value(json_object_get(json, "port"));
+    unsigned *port = &dev->gateway.ports[DEV_CLIENT_PORT];
+
+    json_decref(json);
+    *port = old > 0 && old <= UINT16_MAX ? (unsigned)old : 0;
+    *port = *port != 0 && dev_reserve_port(port) ? *port : 0;
+    if (*port == 0 && !dev_reserve_port(port)) {
+        return output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
+                           "finding a free port on " DEV_HOST);
+    }
+    return dev_folder_write(dev, DEV_GATEWAY "/port.json", "{\"port\": %u}\n", *port);
+}
+
+/* The home folder is the gateway's working directory, so the path of the socket is always short. */
+static int configure(const struct dev *dev)
+{
+    int status = dev_configure_client(dev, CLIENT_FOLDER "/client.yaml", "");
+
+    return status == EXIT_DONE
+               ? dev_folder_write(dev, DEV_GATEWAY_CONFIG,
+                                  "# `quadhsm dev` writes this file at each start.\n"
+                                  "client: client/client.yaml\n"
+                                  "transit:\n  listen: " DEV_HOST ":%u\n"
+                                  "  certificate: tls.crt\n  key: tls.key\n"
+                                  "kubernetes:\n  socket: /proc/self/cwd/" DEV_GATEWAY_SOCKET "\n"
+                                  "  partition: " DEV_PARTITION "\n"
+                                  "  user: " KUBERNETES "\n  key: " KUBERNETES "\n",
+                                  dev->gateway.ports[DEV_CLIENT_PORT])
+               : status;
+}
+
+static bool listens(const struct dev *dev)
+{
+    const struct socket_address any = {.size = 0};
+    struct socket_address address;
+    char path[DEV_NAME_ROOM];
+    int local = -1, fd = -1;
+    bool both;
+
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d/" DEV_GATEWAY_SOCKET, dev->home_fd);
+    both =
+        socket_connect_local(path, false, &local) == QH_OK &&
+        socket_address_parse(DEV_HOST, (uint16_t)dev->gateway.ports[DEV_CLIENT_PORT], &address) &&
+        socket_connect(&address, &any, &fd) == QH_OK && socket_poll_one(fd, SOCKET_OUT, POLL_MS) &&
+        socket_connect_error(fd) == 0;
+    (void)close(local);
+    (void)close(fd);
+    return both;
+}
+
+static int await(struct dev *dev)
+{
+    uint64_t end_ms = clock_monotonic_ms() + DEV_WAIT_MS;
+
+    while (dev->stop_signal == 0) {
+        if (dev_reap_node(dev, &dev->gateway) || clock_monotonic_ms() >= end_ms) {
+            return dev_fail_node(dev, &dev->gateway);
+        }
+        if (listens(dev)) {
+            return EXIT_DONE;
+        }
+        (void)dev_pause(dev, POLL_MS);
+    }
+    return dev_interrupted(dev);
+}
+
+int dev_gateway_start(struct dev *dev)
+{
+    int status = folder_has(dev->home, DEV_GATEWAY_TOKEN) ? EXIT_DONE : enroll(dev);
+
+    status = status == EXIT_DONE && !has_certificate(dev) ? make_certificate(dev) : status;
+    status = status == EXIT_DONE ? choose_port(dev) : status;
+    status = status == EXIT_DONE ? configure(dev) : status;
+    /* The gateway may use any node, so each must know the new users. */
+    status = status == EXIT_DONE ? dev_cluster_await(dev) : status;
+    status = status == EXIT_DONE ? dev_start_node(dev, &dev->gateway) : status;
+    return status == EXIT_DONE ? await(dev) : status;
+}
