@@ -76,3 +76,29 @@ clients:
   - name: shop
     partitions: [web, payments]
     # admin: false
+
+# Hosts that serve the Transit API or Kubernetes; quadhsm-gateway(8) explains their sections. The certificate and its
+# key are copied from this machine.
+# gateways:
+#   - name: gateway1
+#     address: 10.0.0.9
+#     partitions: [web]
+#     transit:
+#       listen: 0.0.0.0:8200
+#       certificate: gateway1.crt
+#       key: gateway1.key
+#     kubernetes:
+#       socket: /run/quadhsm-gateway/kms.sock
+#       partition: web
+#       user: apiserver
+#       key: secrets
+#       allow_group: false
+#     metrics:
+#       listen: 127.0.0.1:8202
+#     ssh:
+#       host: gateway1.admin.example
+#       user: root
+#       sudo: false
+#       port: 2222
+#       identity: ~/.ssh/id_gateway1
+#       config: ssh_config.gateway1

@@ -305,6 +305,37 @@ static void check_client_name(const struct config_value *value)
     }
 }
 
+static void check_gateway(const struct config_value *section)
+{
+    const struct deploy_config *config = section->file->config;
+    const struct deploy_host *host = section->field;
+    bool twice = same_name(config->admin, host->name);
+
+    inherit_ssh(section, &config->ssh);
+    for (unsigned i = 0; i < config->client_count; i++) {
+        twice = twice || same_name(config->clients[i].name, host->name);
+    }
+    for (unsigned i = 0; i < section->index; i++) {
+        const struct deploy_host *other = &config->gateways[i].host;
+
+        twice = twice || same_name(other->name, host->name);
+        if (host_equal(other->address, host->address) && host->address[0] != '\0') {
+            config_complain(section, "address",
+                            "%s is also the address of %s; each gateway needs a machine of its own",
+                            host->address, other->name);
+        }
+    }
+    if (twice || strlen(host->name) > CLIENT_NAME_LENGTH_MAX) {
+        config_complain(section, "name",
+                        "also names the gateway's client; write at most %u characters that no "
+                        "other gateway or client has",
+                        CLIENT_NAME_LENGTH_MAX);
+    }
+    if (!config_has(section, "transit") && !config_has(section, "kubernetes")) {
+        config_complain(section, NULL, "has no protocol; add transit: or kubernetes:");
+    }
+}
+
 static void check_cluster(const struct config_value *root)
 {
     struct deploy_config *config = root->field;
@@ -373,6 +404,36 @@ static const struct config_key client_keys[] = {
     {0},
 };
 
+#define GATEWAY(member) CONFIG_FIELD(struct deploy_gateway, member)
+
+_Static_assert(offsetof(struct deploy_gateway, host) == 0, "a gateway's section is also a host's");
+
+static const struct config_key transit_keys[] = {
+    {"listen", value_address, GATEWAY(transit.listen), .required = true, .example = "0.0.0.0:8200"},
+    {"certificate", value_home_path, GATEWAY(transit.certificate), .required = true,
+     .example = "gateway.crt"},
+    {"key", value_home_path, GATEWAY(transit.key), .required = true, .example = "gateway.key"},
+    {0},
+};
+
+static const struct config_key metrics_keys[] = {
+    {"listen", value_address, GATEWAY(metrics_listen), .required = true,
+     .example = "127.0.0.1:8202"},
+    {0},
+};
+
+static const struct config_key gateway_keys[] = {
+    {"name", value_name, HOST(name), .required = true, .example = "gateway1"},
+    {"address", read_reachable_host, HOST(address), .required = true, .example = "10.0.0.9"},
+    {"ssh", .keys = ssh_keys, HOST(ssh)},
+    {"partitions", read_partition_index,
+     CONFIG_LIST(struct deploy_gateway, partitions, partition_count), .example = "web"},
+    {"transit", .keys = transit_keys},
+    {"kubernetes", .keys = gateway_config_kubernetes_keys, GATEWAY(kubernetes)},
+    {"metrics", .keys = metrics_keys},
+    {0},
+};
+
 static const struct config_key cluster_keys[] = {
     {"cluster", value_name, CLUSTER(cluster), .required = true, .example = "example"},
     {"admin", value_client_name, CLUSTER(admin), .preset = "admin"},
@@ -395,6 +456,8 @@ static const struct config_key cluster_keys[] = {
      CONFIG_LIST(struct deploy_config, partitions, partition_count)},
     {"clients", .keys = client_keys, CONFIG_LIST(struct deploy_config, clients, client_count),
      .advice = ", and enroll others with `quadhsm client enroll`"},
+    {"gateways", .keys = gateway_keys, CONFIG_LIST(struct deploy_config, gateways, gateway_count),
+     .check = check_gateway},
     {0},
 };
 
@@ -436,6 +499,15 @@ void deploy_config_free(struct deploy_config *config)
     for (unsigned i = 0; i < config->host_count; i++) {
         free(config->hosts[i].ssh.identity);
         free(config->hosts[i].ssh.config);
+    }
+    for (unsigned i = 0; i < config->gateway_count; i++) {
+        struct deploy_gateway *gateway = &config->gateways[i];
+
+        free(gateway->host.ssh.identity);
+        free(gateway->host.ssh.config);
+        free(gateway->transit.certificate);
+        free(gateway->transit.key);
+        free(gateway->kubernetes.socket);
     }
     free(config->ssh.identity);
     free(config->ssh.config);

@@ -12,9 +12,12 @@
 #include "base/limits.h"
 #include "base/node_kind.h"
 #include "config/address.h"
+#include "config/gateway_config.h"
 #include "config/keys.h"
 
 #define DEPLOY_CLIENTS_MAX 64u
+#define DEPLOY_GATEWAYS_MAX 32u
+#define DEPLOY_GATEWAY_HOME "/var/lib/quadhsm-gateway"
 #define DEPLOY_SSH_NAME_MAX 255u /* characters of a user or a host of ssh's configuration */
 
 struct deploy_ssh {
@@ -53,6 +56,16 @@ struct deploy_client {
     unsigned partitions[PARTITIONS_MAX]; /* indexes */
 };
 
+/* Its name is also that of its client. It may share a machine with a node. */
+struct deploy_gateway {
+    struct deploy_host host;             /* only the name, the address and ssh */
+    unsigned partition_count;            /* 0: all */
+    unsigned partitions[PARTITIONS_MAX]; /* indexes */
+    struct gateway_config_port transit;  /* with files of this machine */
+    struct gateway_config_kubernetes kubernetes;
+    struct config_address metrics_listen;
+};
+
 struct deploy_config {
     char cluster[64];
     char admin[CLIENT_NAME_LENGTH_MAX + 1];
@@ -71,6 +84,8 @@ struct deploy_config {
     uint32_t repair_after_s; /* 0: off */
     struct deploy_partition partitions[PARTITIONS_MAX];
     struct deploy_client clients[DEPLOY_CLIENTS_MAX];
+    unsigned gateway_count;
+    struct deploy_gateway gateways[DEPLOY_GATEWAYS_MAX];
 };
 
 /* The table of keys. */
@@ -102,5 +117,7 @@ void deploy_config_survives(const struct deploy_config *config,
 /* The node.yaml of a host. Owns: free(). Errors: QH_ENOMEM. */
 QH_RESULT deploy_config_node(const struct deploy_config *config, const struct deploy_host *host,
                              char **ret_text);
+/* The same for the gateway.yaml of a gateway. */
+QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret_text);
 
 #endif

@@ -63,6 +63,57 @@ QH_RESULT deploy_config_node(const struct deploy_config *config, const struct de
     return QH_OK;
 }
 
+/* @text has no control characters. */
+static void write_quoted(FILE *file, const char *key, const char *text)
+{
+    (void)fprintf(file, "  %s: '", key);
+    for (; *text != '\0'; text++) {
+        (void)fprintf(file, *text == '\'' ? "'%c" : "%c", *text);
+    }
+    (void)fputs("'\n", file);
+}
+
+QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret_text)
+{
+    const struct gateway_config_kubernetes *kubernetes = &gateway->kubernetes;
+    char *text = NULL, listen[ADDRESS_ROOM];
+    size_t size = 0;
+    FILE *file = open_memstream(&text, &size);
+    bool written;
+
+    if (file == NULL) {
+        return QH_ENOMEM;
+    }
+    (void)fputs(DEPLOY_NODE_MARK "\n# quadhsm-gateway(8) explains the keys.\n"
+                                 "client: " DEPLOY_GATEWAY_HOME "/client.yaml\n",
+                file);
+    if (gateway->transit.listen.port != 0) {
+        write_address(gateway->transit.listen.host, gateway->transit.listen.port, listen);
+        (void)fprintf(file,
+                      "transit:\n  listen: \"%s\"\n  certificate: %s/tls.crt\n  key: %s/tls.key\n",
+                      listen, DEPLOY_GATEWAY_HOME, DEPLOY_GATEWAY_HOME);
+    }
+    if (kubernetes->socket != NULL) {
+        (void)fprintf(file, "kubernetes:\n  allow_group: %s\n",
+                      kubernetes->allow_group ? "true" : "false");
+        write_quoted(file, "socket", kubernetes->socket);
+        write_quoted(file, "partition", kubernetes->partition);
+        write_quoted(file, "user", kubernetes->user);
+        write_quoted(file, "key", kubernetes->key);
+    }
+    if (gateway->metrics_listen.port != 0) {
+        write_address(gateway->metrics_listen.host, gateway->metrics_listen.port, listen);
+        (void)fprintf(file, "metrics:\n  listen: \"%s\"\n", listen);
+    }
+    written = ferror(file) == 0;
+    if (fclose(file) != 0 || !written) {
+        free(text);
+        return QH_ENOMEM;
+    }
+    *ret_text = text;
+    return QH_OK;
+}
+
 /* ---- what can be lost ---- */
 
 enum outcome { ALL_WORKS, CHANGES_WAIT, NOTHING_WORKS };

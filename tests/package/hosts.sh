@@ -119,7 +119,7 @@ packages_copy() { # FOLDER VERSION
     local package unpacked=$work/unpacked
 
     mkdir -p "$1"
-    for package in packages/quadhsm{,-node,-chaos}_*.deb; do
+    for package in packages/quadhsm{,-node,-chaos,-gateway}_*.deb; do
         rm -rf "$unpacked"
         dpkg-deb -R "$package" "$unpacked" &&
             grep -rlaF "$version" "$unpacked" | xargs sed -i "s/$version/$2/g" &&

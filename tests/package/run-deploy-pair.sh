@@ -1,7 +1,7 @@
 #!/bin/bash
 # `quadhsm deploy` with a pair, which has no majority while a node is down: a build that does not start, and the way
 # back from there, also when both nodes are down. Then the package quadhsm-chaos, and builds from before it existed.
-# Ends with "N passed, N failed".
+# At last a gateway beside a node. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/package/hosts.sh
 . "$(dirname "$0")/hosts.sh"
@@ -27,6 +27,15 @@ stop_both() {
     remote alpha 'systemctl stop quadhsmd' && remote beta 'systemctl stop quadhsmd'
 }
 
+certificate_make() {
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=gateway -days 1 \
+        -addext "subjectAltName=IP:${address[beta]}" -keyout gateway.key -out gateway.crt
+}
+
+gateway_is_healthy() { curl -sSf --noproxy '*' --cacert gateway.crt "https://${address[beta]}:8200/v1/sys/health"; }
+gateway_pid() { remote beta 'systemctl show --property=MainPID quadhsm-gateway'; }
+
+need curl openssl
 hosts_make
 describe
 run mv known_hosts.later known_hosts
@@ -61,4 +70,31 @@ check "and moves the program to its own package" chaos_is_from quadhsm-chaos
 run remote beta 'dpkg --purge quadhsm-chaos'
 check "an upgrade to the same build adds the missing package" deploy_officer upgrade
 check "so that all hosts have it again" chaos_is_from quadhsm-chaos
+
+run certificate_make
+cat >>pair.yaml <<END
+gateways:
+  - name: gateway1
+    address: ${address[beta]}
+    transit: {listen: "0.0.0.0:8200", certificate: gateway.crt, key: gateway.key}
+    kubernetes: {socket: /run/quadhsm-gateway/kms.sock, partition: "it's", user: apiserver, key: secrets}
+END
+check "a gateway is installed, enrolled and started" prints '^done: gateway1: write' deploy_officer apply
+check "it reaches the cluster" soon gateway_is_healthy
+check "it has its socket" remote beta 'test -S /run/quadhsm-gateway/kms.sock'
+check "its client's key is not here" test ! -e example/gateway1/client.key
+check "the status shows it" prints '^gateway1 .* active' deploy status
+pids=$(gateway_pid)
+run certificate_make
+run mv gateway.key right.key
+echo junk >gateway.key
+check_refused "a wrong key is refused" 1 'gateway1: starting the gateway failed' deploy apply
+run mv right.key gateway.key
+check "a new certificate needs no officer" prints '^done: gateway1: replace' deploy apply
+check "the gateway serves with it" soon gateway_is_healthy
+check "without a restart" test "$(gateway_pid)" = "$pids"
+run cp older/quadhsm-gateway_*.deb beta/root/root/older.deb
+run remote beta 'dpkg --install older.deb'
+check "an upgrade also takes gateways" prints '^done: gateway1 runs' deploy_officer upgrade
+check "nothing is left to do for it" prints '^nothing to do: everything is as the file says$' deploy plan
 finish

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "cli/core/outfile.h"
+#include "cli/deploy/gateway.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/ssh.h"
@@ -51,13 +52,15 @@ static int fail_conflicts(const struct deploy *deploy, const struct deploy_plan 
 static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret_plan)
 {
     struct deploy_seen seen[NODES_MAX] = {{.reached = false}};
-    struct deploy_cluster cluster = {.status = NULL};
+    struct deploy_seen gateways[DEPLOY_GATEWAYS_MAX];
+    struct deploy_cluster cluster = {.gateways = offline ? NULL : gateways};
     struct progress *progress;
     int status = EXIT_DONE;
 
     if (!offline) {
         progress = progress_begin(&deploy->cli->output, true, "looking at the hosts");
         status = deploy_look(deploy, seen);
+        status = status == EXIT_DONE ? deploy_gateway_look(deploy, true, gateways) : status;
         progress_end(progress);
         if (status == EXIT_DONE) {
             status = deploy_check_reached(deploy, seen);
@@ -309,18 +312,34 @@ static int do_step(struct deploy *deploy, const struct deploy_step *step)
         return make_partition(deploy, step->index, step->kind == STEP_POLICY);
     case STEP_CLIENT:
         return enroll(deploy, step->index);
+    case STEP_GATEWAY_INSTALL:
+        return deploy_install_gateway(deploy, step->index);
+    case STEP_GATEWAY_ENROLL:
+        (void)outfile_make_folder(deploy->config->output);
+        return deploy_gateway_enroll(deploy, step->index);
+    case STEP_GATEWAY_DELIVER:
+        return deploy_gateway_deliver(deploy, step->index);
+    case STEP_GATEWAY_CONFIGURE:
+        return deploy_gateway_start(deploy, step->index, GATEWAY_CONFIGURE);
+    case STEP_GATEWAY_RELOAD:
+        return deploy_gateway_start(deploy, step->index, GATEWAY_RELOAD);
+    case STEP_GATEWAY_START:
+        return deploy_gateway_start(deploy, step->index, GATEWAY_RESTART);
     }
     return EXIT_FAILED;
 }
 
-/* Only steps after the start of the nodes need the officer. */
+/* Only steps after the start of the nodes need the officer, and of a gateway only its enrolment. */
 static int ask_officer(struct deploy *deploy, const struct deploy_plan *plan)
 {
     bool needed = false;
     bool fresh = false;
 
     for (unsigned i = 0; i < plan->count; i++) {
-        needed = needed || plan->steps[i].kind >= STEP_INIT;
+        enum deploy_step_kind kind = plan->steps[i].kind;
+
+        needed =
+            needed || (kind >= STEP_INIT && kind <= STEP_CLIENT) || kind == STEP_GATEWAY_ENROLL;
         fresh = fresh || plan->steps[i].kind == STEP_INIT;
     }
     return needed ? deploy_ask_password(deploy, fresh) : EXIT_DONE;

@@ -45,7 +45,8 @@ const struct command deploy_commands[] = {
      "the security officer. For an existing one it logs in like other commands, and asks\n"
      "once. With chaos: true in the file, this command and `quadhsm deploy upgrade` also\n"
      "install quadhsm-chaos(1). A node whose role in the file has changed between hsm and\n"
-     "replica is promoted or demoted, unless repair is on.",
+     "replica is promoted or demoted, unless repair is on. Gateways are installed, enrolled\n"
+     "and started last, one after the other.",
      "quadhsm deploy apply quad.yaml --packages build/package", apply_options, officer_options,
      deploy_run_apply},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
@@ -54,7 +55,7 @@ const struct command deploy_commands[] = {
      "possible\n"
      "until all nodes have run the newer build (quadhsmd(8)).\n"
      "The node at which the command stops stays drained. A replica whose host is not reached\n"
-     "is passed over, and the exit status is then 3.",
+     "is passed over, and the exit status is then 3. Gateways follow the nodes.",
      "quadhsm deploy upgrade quad.yaml --packages build/package", upgrade_options, officer_options,
      deploy_run_upgrade},
     {"deploy", "status", "FILE", 1, 1, "Show each host's packages, service and node.",

@@ -37,8 +37,8 @@ struct round {
     unsigned count;
     struct deploy_remote remotes[NODES_MAX];
     struct process_run jobs[NODES_MAX];
-    unsigned hosts[NODES_MAX]; /* each job's host */
-    char *configs[NODES_MAX];  /* each job's configuration, or NULL */
+    const struct deploy_host *hosts[NODES_MAX]; /* each job's host */
+    char *configs[NODES_MAX];                   /* each job's configuration, or NULL */
 };
 
 static void round_close(struct round *round)
@@ -60,17 +60,16 @@ static void round_feed(struct round *round, struct process_input input)
     }
 }
 
-static void round_add(struct round *round, unsigned index, const char *script,
+static void round_add(struct round *round, const struct deploy_host *host, const char *script,
                       const struct deploy_variable *variables, bool with_config)
 {
     const struct deploy_config *config = round->deploy->config;
-    const struct deploy_host *host = &config->hosts[index];
     unsigned at = round->count;
 
     if (round->err != QH_OK) {
         return;
     }
-    round->hosts[round->count++] = index;
+    round->hosts[round->count++] = host;
     round->err =
         deploy_remote_prepare(host, script, variables, &round->remotes[at], &round->jobs[at]);
     if (round->err == QH_OK && with_config) {
@@ -158,8 +157,8 @@ static int failures_end(const struct deploy *deploy, struct failures *failures, 
     return status;
 }
 
-/* Run the jobs, report all that fail, and close the round. */
-static int round_finish(struct round *round, const char *doing)
+/* Run the jobs, and report all that fail. */
+static int round_check(struct round *round, const char *doing)
 {
     struct failures failures = {.count = 0};
     char detail[DEPLOY_DETAIL_ROOM];
@@ -170,12 +169,41 @@ static int round_finish(struct round *round, const char *doing)
 
         if (job->status != 0) {
             explain(job, detail);
-            failures_add(&failures, round->deploy->config->hosts[round->hosts[i]].name, detail,
+            failures_add(&failures, round->hosts[i]->name, detail,
                          job->status == SSH_FAILED ? EXIT_UNREACHABLE : EXIT_FAILED);
         }
     }
-    round_close(round);
     return status == EXIT_DONE ? failures_end(round->deploy, &failures, doing) : status;
+}
+
+static int round_finish(struct round *round, const char *doing)
+{
+    int status = round_check(round, doing);
+
+    round_close(round);
+    return status;
+}
+
+int deploy_script(const struct deploy *deploy, const struct deploy_host *host, const char *script,
+                  const struct deploy_variable *variables, const char *input, const char *doing,
+                  char **ret_output)
+{
+    struct round round = {.deploy = deploy};
+    int status;
+
+    round_add(&round, host, script, variables, false);
+    if (input[0] != '\0') {
+        round_feed(&round, (struct process_input){.base = input, .size = strlen(input)});
+    }
+    status = round_check(&round, doing);
+    if (status == EXIT_DONE && ret_output != NULL) {
+        *ret_output = strdup(round.jobs[0].out);
+        status = *ret_output != NULL
+                     ? EXIT_DONE
+                     : output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "%s", doing);
+    }
+    round_close(&round);
+    return status;
 }
 
 int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *seen)
@@ -258,6 +286,8 @@ static void read_seen(const struct process_run *job, struct deploy_seen *seen)
     find_line(text, "service", seen->service, sizeof(seen->service));
     seen->former_build = says(text, "former", "yes");
     seen->has_data = says(text, "data", "yes");
+    seen->has_request = says(text, "request", "yes");
+    seen->other_certificate = says(text, "certificate", "other");
     seen->has_chaos = says(text, "chaos", "yes");
     seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;
     read_node(text, seen);
@@ -272,7 +302,7 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
     int status;
 
     for (unsigned i = 0; i < count; i++) {
-        round_add(&round, first + i, DEPLOY_SCRIPT_LOOK, variables, true);
+        round_add(&round, &deploy->config->hosts[first + i], DEPLOY_SCRIPT_LOOK, variables, true);
     }
     status = round_run(&round, "looking at the hosts");
     for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
@@ -292,6 +322,22 @@ int deploy_look_at(const struct deploy *deploy, unsigned index, struct deploy_se
     return look(deploy, index, 1, ret_seen);
 }
 
+int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host,
+                     const char *script, const struct deploy_variable *variables,
+                     struct deploy_seen *ret_seen)
+{
+    struct round round = {.deploy = deploy};
+    int status;
+
+    round_add(&round, host, script, variables, false);
+    status = round_run(&round, "looking at the hosts");
+    if (status == EXIT_DONE) {
+        read_seen(&round.jobs[0], ret_seen);
+    }
+    round_close(&round);
+    return status;
+}
+
 /* ---- installing and starting ---- */
 
 /* Format the files as "NAME SIZE NAME SIZE". Names have no blanks. */
@@ -306,27 +352,48 @@ static void list_files(const struct deploy_packages *packages, char *ret_text, s
     }
 }
 
-int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX])
+static void round_add_install(struct round *round, const struct deploy_host *host, bool gateway)
 {
+    const struct deploy *deploy = round->deploy;
     const struct deploy_packages *packages = &deploy->packages;
     char files[DEPLOY_PACKAGES_MAX * (DEPLOY_PACKAGE_NAME_MAX + 32u)];
     const struct deploy_variable variables[] = {{"files", files},
                                                 {"back", deploy->back ? "yes" : "no"},
                                                 {"chaos", deploy->config->chaos ? "yes" : "no"},
+                                                {"gateway", gateway ? "yes" : "no"},
                                                 {NULL, NULL}};
-    struct round round = {.deploy = deploy};
 
     list_files(packages, files, sizeof(files));
+    round_add(round, host, DEPLOY_SCRIPT_INSTALL, variables, false);
+    for (unsigned k = 0; k < packages->count; k++) {
+        round_feed(round, (struct process_input){.fd = packages->files[k].fd,
+                                                 .size = packages->files[k].size});
+    }
+}
+
+int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX])
+{
+    struct round round = {.deploy = deploy};
+
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        if (!chosen[i]) {
-            continue;
-        }
-        round_add(&round, i, DEPLOY_SCRIPT_INSTALL, variables, false);
-        for (unsigned k = 0; k < packages->count; k++) {
-            round_feed(&round, (struct process_input){.fd = packages->files[k].fd,
-                                                      .size = packages->files[k].size});
+        if (chosen[i]) {
+            round_add_install(&round, &deploy->config->hosts[i], false);
         }
     }
+    return round_finish(&round, "installing the packages");
+}
+
+int deploy_install_gateway(const struct deploy *deploy, unsigned index)
+{
+    const struct deploy_host *host = &deploy->config->gateways[index].host;
+    struct round round = {.deploy = deploy};
+
+    if (!deploy_packages_has(&deploy->packages, "quadhsm-gateway")) {
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "make it with scripts/package, and name its folder with --packages",
+                           "%s: the package quadhsm-gateway is missing", host->name);
+    }
+    round_add_install(&round, host, true);
     return round_finish(&round, "installing the packages");
 }
 
@@ -340,7 +407,8 @@ int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
                                                     {NULL, NULL}};
 
         if (chosen[i]) {
-            round_add(&round, i, DEPLOY_SCRIPT_START, variables, configs[i]);
+            round_add(&round, &deploy->config->hosts[i], DEPLOY_SCRIPT_START, variables,
+                      configs[i]);
         }
     }
     return round_finish(&round, "starting the node");
@@ -464,7 +532,7 @@ int deploy_join(struct deploy *deploy, unsigned index)
                              "%s: making a token failed", host->name);
     }
     if (status == EXIT_DONE) {
-        round_add(&round, index, DEPLOY_SCRIPT_JOIN, NULL, false);
+        round_add(&round, host, DEPLOY_SCRIPT_JOIN, NULL, false);
         round_feed(&round, (struct process_input){.base = token.out, .size = token.out_size});
         status = round_finish(&round, "joining the cluster");
     }

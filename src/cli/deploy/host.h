@@ -4,6 +4,7 @@
 #define QH_CLI_DEPLOY_HOST_H
 
 #include "cli/deploy/session.h"
+#include "cli/deploy/ssh.h"
 
 #define DEPLOY_PARALLEL_MAX 16u /* ssh processes at the same time */
 
@@ -31,7 +32,9 @@ struct deploy_seen {
     enum node_kind kind;                /* reported by the node, if it answers */
     bool leading;
     bool has_chaos; /* the program quadhsm-chaos is installed */
-    bool has_data;  /* the node's data directory has data of a cluster */
+    bool has_data;  /* the node's data directory has data of a cluster; a gateway has its client */
+    bool has_request;       /* a gateway has made a key and a certificate request */
+    bool other_certificate; /* a gateway lacks the server's certificate that the file names */
 };
 
 /* Is the node part of a cluster, running or not? */
@@ -53,10 +56,22 @@ int deploy_check_reached(const struct deploy *deploy, const struct deploy_seen *
 
 /* Install the packages on each host with chosen[index]. */
 int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX]);
+/* Install quadhsm-gateway on the host of the gateway @index, and the command unless a node there
+ * determines its version. */
+int deploy_install_gateway(const struct deploy *deploy, unsigned index);
 /* Start the nodes of the @chosen hosts. Write the configuration where @configs is true, restart the
  * service, and wait until the node answers. */
 int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
                  const bool configs[NODES_MAX]);
+
+/* Inspect @host with another @script, which prints the same lines. */
+int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host,
+                     const char *script, const struct deploy_variable *variables,
+                     struct deploy_seen *ret_seen);
+/* Run @script on @host with the standard input @input. @ret_output may be NULL. Owns: free(). */
+int deploy_script(const struct deploy *deploy, const struct deploy_host *host, const char *script,
+                  const struct deploy_variable *variables, const char *input, const char *doing,
+                  char **ret_output);
 
 /* Found the cluster with this host's new node. The first client's key is made on this machine. */
 int deploy_init(struct deploy *deploy, unsigned index);

@@ -12,8 +12,8 @@
 
 #define CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-+._~%"
 
-static const char *const names[DEPLOY_PACKAGES_MAX] = {"quadhsm", "quadhsm-node", "quadhsm-chaos",
-                                                       "libquadhsm0", "libquadhsm-dev"};
+static const char *const names[DEPLOY_PACKAGES_MAX] = {
+    "quadhsm", "quadhsm-node", "quadhsm-chaos", "quadhsm-gateway", "libquadhsm0", "libquadhsm-dev"};
 
 /* A package's file name has the form NAME_VERSION_ARCHITECTURE.deb. */
 static bool is_package(const char *file, size_t *ret_name_length, size_t *ret_version_length)

@@ -8,7 +8,7 @@
 
 #include "base/err.h"
 
-#define DEPLOY_PACKAGES_MAX 5u
+#define DEPLOY_PACKAGES_MAX 6u
 #define DEPLOY_PACKAGE_NAME_MAX 255u
 #define DEPLOY_PACKAGES_ERROR_ROOM 600u
 

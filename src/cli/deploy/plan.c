@@ -297,6 +297,60 @@ static void note_others(const struct view *view, struct deploy_plan *plan)
     }
 }
 
+/* ---- gateways ---- */
+
+static void plan_gateway_client(const struct view *view, unsigned index,
+                                const struct deploy_seen *seen, struct deploy_plan *plan)
+{
+    const char *name = view->config->gateways[index].host.name;
+    bool enrolled = deploy_json_find(view->cluster->clients, "name", name) != NULL;
+
+    if (!enrolled && seen->has_data) {
+        CONFLICT(plan,
+                 "%s: has a client that the cluster does not know; empty " DEPLOY_GATEWAY_HOME
+                 " there, and remove %s/%s",
+                 name, view->config->output, name);
+    } else if (enrolled && !seen->has_data && !seen->has_request) {
+        CONFLICT(plan,
+                 "%s: is enrolled, but its host lacks the client's key; run `quadhsm client "
+                 "revoke %s`, and remove %s/%s",
+                 name, name, view->config->output, name);
+    } else if (!seen->has_data) {
+        if (!enrolled) {
+            add_step(plan, STEP_GATEWAY_ENROLL, index);
+        }
+        add_step(plan, STEP_GATEWAY_DELIVER, index);
+    }
+}
+
+static void plan_gateway(const struct view *view, unsigned index, struct deploy_plan *plan)
+{
+    static const struct deploy_seen empty = {.reached = false};
+    const struct deploy_seen *seen =
+        view->cluster->gateways != NULL ? &view->cluster->gateways[index] : &empty;
+    const char *name = view->config->gateways[index].host.name;
+    bool runs = strcmp(seen->service, "active") == 0 && seen->has_data;
+
+    if (seen->version[0] == '\0') {
+        add_step(plan, STEP_GATEWAY_INSTALL, index);
+    } else if (seen->compared != 0) {
+        NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
+             name, seen->version, view->version);
+    }
+    plan_gateway_client(view, index, seen, plan);
+    if (seen->config == SEEN_CONFIG_FOREIGN) {
+        NOTE(plan, "%s keeps its " GATEWAY_CONFIG_PATH ", which was written or changed by hand",
+             name);
+    }
+    if (seen->config == SEEN_CONFIG_NONE || seen->config == SEEN_CONFIG_OLD) {
+        add_step(plan, STEP_GATEWAY_CONFIGURE, index);
+    } else if (seen->config == SEEN_CONFIG_SAME && seen->other_certificate) {
+        add_step(plan, runs ? STEP_GATEWAY_RELOAD : STEP_GATEWAY_CONFIGURE, index);
+    } else if (!runs) {
+        add_step(plan, STEP_GATEWAY_START, index);
+    }
+}
+
 /* ---- the order ---- */
 
 /* Witnesses get their votes after the other nodes, because the cluster refuses more witnesses than
@@ -395,12 +449,18 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     note_others(&view, ret_plan);
     sort_steps(config, ret_plan);
     make_room_for_voters(&view, ret_plan);
+    for (unsigned i = 0; i < config->gateway_count && !ret_plan->partial; i++) {
+        plan_gateway(&view, i, ret_plan);
+    }
 }
 
 /* ---- showing ---- */
 
 const char *deploy_step_place(const struct deploy_config *config, const struct deploy_step *step)
 {
+    if (step->kind >= STEP_GATEWAY_INSTALL) {
+        return config->gateways[step->index].host.name;
+    }
     return step->kind < STEP_PREFER && step->kind != STEP_REPAIR_OFF
                ? config->hosts[step->index].name
                : "cluster";
@@ -440,6 +500,15 @@ static void repair_text(const struct deploy_config *config, char ret_text[DEPLOY
     (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,
                    "let a replica take the vote of a node that is dead for %s", after);
 }
+
+static const char *const gateway_texts[] = {
+    [STEP_GATEWAY_INSTALL] = "install quadhsm-gateway",
+    [STEP_GATEWAY_ENROLL] = "enroll the gateway's client, with a key that stays on its host",
+    [STEP_GATEWAY_DELIVER] = "copy the client's certificate to the host",
+    [STEP_GATEWAY_CONFIGURE] = ("write " GATEWAY_CONFIG_PATH ", start the gateway"),
+    [STEP_GATEWAY_RELOAD] = "replace the server's certificate, reload the gateway",
+    [STEP_GATEWAY_START] = "start the gateway",
+};
 
 void deploy_step_text(const struct deploy_config *config, const struct deploy_step *step,
                       const char *version, char ret_text[DEPLOY_NOTE_ROOM])
@@ -499,6 +568,14 @@ void deploy_step_text(const struct deploy_config *config, const struct deploy_st
                        config->clients[step->index].name, config->output,
                        config->clients[step->index].name);
         break;
+    case STEP_GATEWAY_INSTALL:
+    case STEP_GATEWAY_ENROLL:
+    case STEP_GATEWAY_DELIVER:
+    case STEP_GATEWAY_CONFIGURE:
+    case STEP_GATEWAY_RELOAD:
+    case STEP_GATEWAY_START:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "%s", gateway_texts[step->kind]);
+        break;
     }
 }
 
@@ -508,8 +585,10 @@ void deploy_plan_print(const struct deploy_config *config, const struct deploy_p
     char text[DEPLOY_NOTE_ROOM];
     int width = (int)strlen("cluster");
 
-    for (unsigned i = 0; i < config->host_count; i++) {
-        int length = (int)strlen(config->hosts[i].name);
+    for (unsigned i = 0; i < config->host_count + config->gateway_count; i++) {
+        int length = (int)strlen(i < config->host_count
+                                     ? config->hosts[i].name
+                                     : config->gateways[i - config->host_count].host.name);
 
         width = length > width ? length : width;
     }

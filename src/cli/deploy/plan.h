@@ -23,14 +23,21 @@ enum deploy_step_kind {
     STEP_PARTITION,
     STEP_POLICY,
     STEP_CLIENT,
+    STEP_GATEWAY_INSTALL, /* The steps of one gateway come before those of the next. */
+    STEP_GATEWAY_ENROLL,
+    STEP_GATEWAY_DELIVER,
+    STEP_GATEWAY_CONFIGURE,
+    STEP_GATEWAY_RELOAD,
+    STEP_GATEWAY_START,
 };
 
 struct deploy_step {
     enum deploy_step_kind kind;
-    unsigned index; /* of the host, partition or client */
+    unsigned index; /* of the host, partition, client or gateway */
 };
 
-#define DEPLOY_STEPS_MAX (4u * NODES_MAX + 2u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX)
+#define DEPLOY_STEPS_MAX \
+    (4u * NODES_MAX + 2u + PARTITIONS_MAX + DEPLOY_CLIENTS_MAX + 4u * DEPLOY_GATEWAYS_MAX)
 #define DEPLOY_NOTES_MAX (4u * NODES_MAX + DEPLOY_CLIENTS_MAX)
 #define DEPLOY_NOTE_ROOM 800u
 
@@ -48,6 +55,7 @@ struct deploy_plan {
  * cluster was not asked. */
 struct deploy_cluster {
     json_t *status, *partitions, *clients;
+    const struct deploy_seen *gateways; /* their hosts; NULL: all are empty */
 };
 
 /* @version is that of the packages, or "" if none are given. @has_client: the first client's

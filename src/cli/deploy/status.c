@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/deploy/gateway.h"
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
 
@@ -88,18 +89,56 @@ static json_t *hosts_json(const struct deploy *deploy, const struct deploy_seen 
     return hosts;
 }
 
-static int show(struct deploy *deploy, const struct deploy_seen *seen)
+static void print_gateways(const struct deploy *deploy, const struct deploy_seen *seen)
+{
+    static const char *const heads[] = {"gateway", "package", "service", "", NULL};
+    struct table table;
+
+    if (deploy->config->gateway_count == 0) {
+        return;
+    }
+    table_init(&table, heads);
+    for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
+        table_cell(&table, STYLE_BOLD, "%s", deploy->config->gateways[i].host.name);
+        table_cell(&table, STYLE_PLAIN, "%s", seen[i].version[0] != '\0' ? seen[i].version : "-");
+        table_cell(&table, strcmp(seen[i].service, "active") == 0 ? STYLE_GOOD : STYLE_WARN, "%s",
+                   seen[i].reached ? seen[i].service : "not reached");
+        table_cell(&table, STYLE_PLAIN, "%.*s", (int)strcspn(seen[i].error, "\n"), seen[i].error);
+    }
+    table_print(&table, &deploy->cli->output, 0, true);
+}
+
+static json_t *gateways_json(const struct deploy *deploy, const struct deploy_seen *seen)
+{
+    json_t *gateways = json_array();
+
+    for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
+        (void)json_array_append_new(gateways, json_pack("{s:s, s:b, s:o, s:o, s:o}", "gateway",
+                                                        deploy->config->gateways[i].host.name,
+                                                        "reached", (int)seen[i].reached, "package",
+                                                        cli_json_text(seen[i].version), "service",
+                                                        cli_json_text(seen[i].service), "error",
+                                                        cli_json_text(seen[i].error)));
+    }
+    return gateways;
+}
+
+static int show(struct deploy *deploy, const struct deploy_seen *seen,
+                const struct deploy_seen *gateways)
 {
     json_t *state = NULL;
     int status = deploy_can_ask(deploy, seen) ? deploy_ask_cluster(deploy, &state) : EXIT_DONE;
 
     if (deploy->cli->output.json) {
         output_json(&deploy->cli->output,
-                    json_pack("{s:o, s:o, s:o}", "cluster", cli_json_text(deploy->config->cluster),
-                              "hosts", hosts_json(deploy, seen, state), "status",
+                    json_pack("{s:o, s:o, s:o, s:o}", "cluster",
+                              cli_json_text(deploy->config->cluster), "hosts",
+                              hosts_json(deploy, seen, state), "gateways",
+                              gateways_json(deploy, gateways), "status",
                               state != NULL ? json_incref(state) : json_null()));
     } else {
         print_hosts(deploy, seen, state);
+        print_gateways(deploy, gateways);
         if (state != NULL) {
             output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
                        deploy_json_text(state, "verdict"));
@@ -109,12 +148,15 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen)
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
         status = seen[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
     }
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
+        status = gateways[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
+    }
     return status;
 }
 
 static int look(struct deploy *deploy)
 {
-    struct deploy_seen seen[NODES_MAX];
+    struct deploy_seen seen[NODES_MAX], gateways[DEPLOY_GATEWAYS_MAX];
     struct progress *progress;
     int status;
 
@@ -124,9 +166,10 @@ static int look(struct deploy *deploy)
     if (status == EXIT_DONE) {
         progress = progress_begin(&deploy->cli->output, true, "looking at the hosts");
         status = deploy_look(deploy, seen);
+        status = status == EXIT_DONE ? deploy_gateway_look(deploy, false, gateways) : status;
         progress_end(progress);
     }
-    return status == EXIT_DONE ? show(deploy, seen) : status;
+    return status == EXIT_DONE ? show(deploy, seen, gateways) : status;
 }
 
 int deploy_run_status(struct cli *cli)

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cli/deploy/gateway.h"
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
 
@@ -11,6 +12,7 @@ struct upgrade {
     struct deploy_seen seen[NODES_MAX];
     unsigned order[NODES_MAX]; /* the hosts that need work, in order */
     unsigned count;
+    bool gateways[DEPLOY_GATEWAYS_MAX]; /* those that were changed */
 };
 
 /* ---- which hosts, in which order ---- */
@@ -175,6 +177,36 @@ static int change_hosts(struct upgrade *upgrade)
     return status;
 }
 
+/* Gateways follow the nodes. The package restarts a gateway, but ignores a failure of that. */
+static int change_gateways(struct upgrade *upgrade)
+{
+    struct deploy *deploy = upgrade->deploy;
+    struct deploy_seen seen[DEPLOY_GATEWAYS_MAX];
+    int status = deploy_gateway_look(deploy, true, seen);
+
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
+        const char *name = deploy->config->gateways[i].host.name;
+
+        if (!seen[i].has_data || seen[i].config == SEEN_CONFIG_NONE ||
+            (seen[i].compared == 0 && strcmp(seen[i].service, "active") == 0)) {
+            continue;
+        }
+        if (seen[i].compared > 0 && !deploy->back) {
+            return deploy_fail(deploy, EXIT_FAILED,
+                               "name the folder of the newer packages, or go back with --back DIR",
+                               "%s has %s, which is newer than %s", name, seen[i].version,
+                               deploy->packages.version);
+        }
+        status = deploy_install_gateway(deploy, i);
+        status = status == EXIT_DONE ? deploy_gateway_start(deploy, i, GATEWAY_RESTART) : status;
+        if (status == EXIT_DONE) {
+            upgrade->gateways[i] = true;
+            output_say(&deploy->cli->output, "done: %s runs %s", name, deploy->packages.version);
+        }
+    }
+    return status;
+}
+
 /* ---- the command ---- */
 
 static void say_plan(const struct upgrade *upgrade)
@@ -225,6 +257,7 @@ static int finish(struct upgrade *upgrade)
     struct deploy *deploy = upgrade->deploy;
     json_t *state = NULL;
     json_t *hosts;
+    bool changed;
     int status = deploy_await_cluster(deploy, NULL, upgrade->count > 0, &state);
 
     if (status != EXIT_DONE) {
@@ -235,12 +268,18 @@ static int finish(struct upgrade *upgrade)
         (void)json_array_append_new(hosts,
                                     json_string(deploy->config->hosts[upgrade->order[i]].name));
     }
+    for (unsigned i = 0; i < deploy->config->gateway_count; i++) {
+        if (upgrade->gateways[i]) {
+            (void)json_array_append_new(hosts, json_string(deploy->config->gateways[i].host.name));
+        }
+    }
+    changed = json_array_size(hosts) > 0;
     output_json_only(
         &deploy->cli->output,
         json_pack("{s:o, s:s, s:o, s:O, s:O}", "cluster", cli_json_text(deploy->config->cluster),
                   "version", deploy->packages.version, "changed", hosts, "health",
                   json_object_get(state, "health"), "verdict", json_object_get(state, "verdict")));
-    if (upgrade->count == 0) {
+    if (!changed) {
         output_say(&deploy->cli->output, "nothing was changed: all nodes run %s",
                    deploy->packages.version);
     }
@@ -278,6 +317,9 @@ static int run(struct upgrade *upgrade)
     }
     if (status == EXIT_DONE) {
         status = deploy_end_cycles(deploy, &ended);
+    }
+    if (status == EXIT_DONE) {
+        status = change_gateways(upgrade);
     }
     if (status == EXIT_DONE) {
         status = check_complete(upgrade);

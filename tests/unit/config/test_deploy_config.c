@@ -278,6 +278,53 @@ START_TEST(preferred_regions_must_be_able_to_lead)
 }
 END_TEST
 
+#define TRANSIT "transit: {listen: '[::]:8200', certificate: g.crt, key: g.key}"
+
+START_TEST(gateway_gets_a_valid_configuration)
+{
+    struct deploy_config *config =
+        takes("/d/d.yaml", HEAD ALPHA
+              "ssh: {user: ops}\ngateways:\n"
+              "- {name: g, address: 10.0.0.1, " TRANSIT ", metrics: {listen: '127.0.0.1:1'},\n"
+              "   kubernetes: {socket: /run/s, partition: \"it's: #1\", user: u, key: k}}\n");
+    struct gateway_config *written = NULL;
+    char *text = NULL, *error = NULL;
+
+    ck_assert_str_eq(config->gateways[0].host.ssh.user, "ops");
+    ck_assert_str_eq(config->gateways[0].transit.key, "/d/g.key");
+    ck_assert_int_eq(deploy_config_gateway(&config->gateways[0], &text), QH_OK);
+    ck_assert_int_eq(gateway_config_parse("g.yaml", bytes_of(text), &written, &error), QH_OK);
+    ck_assert_str_eq(written->kubernetes.partition, "it's: #1");
+    ck_assert_str_eq(written->transit.key, DEPLOY_GATEWAY_HOME "/tls.key");
+    ck_assert_uint_eq(written->transit.listen.port, 8200);
+    ck_assert_uint_eq(written->metrics_listen.port, 1);
+    gateway_config_free(written);
+    free(text);
+    deploy_config_free(config);
+}
+END_TEST
+
+START_TEST(gateways_need_a_protocol_a_name_and_a_machine_and_have_a_limit)
+{
+    char text[8192] = HEAD ALPHA "gateways:\n";
+
+    REFUSES(HEAD ALPHA "gateways:\n- {name: admin, address: 10.0.0.9, " TRANSIT "}\n"
+                       "- {name: g, address: 10.0.0.9}\n",
+            "gateways[1].name: also names the gateway's client",
+            "gateways[2].address: 10.0.0.9 is also", "has no protocol");
+    for (unsigned i = 0; i <= DEPLOY_GATEWAYS_MAX; i++) {
+        size_t at = strlen(text);
+
+        if (i == DEPLOY_GATEWAYS_MAX) {
+            deploy_config_free(takes("d.yaml", text));
+        }
+        (void)snprintf(text + at, sizeof text - at,
+                       "- {name: g%u, address: 10.0.1.%u, " TRANSIT "}\n", i, i);
+    }
+    REFUSES(text, "gateways", "32");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("deploy_config");
@@ -295,6 +342,8 @@ TEST_MAIN()
     tcase_add_test(tcase, replicas_do_not_count_as_voters);
     tcase_add_test(tcase, far_replicas_change_the_timing_only_with_repair);
     tcase_add_test(tcase, preferred_regions_must_be_able_to_lead);
+    tcase_add_test(tcase, gateway_gets_a_valid_configuration);
+    tcase_add_test(tcase, gateways_need_a_protocol_a_name_and_a_machine_and_have_a_limit);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,0 +1,165 @@
+/* Inspects, enrolls and starts gateways over ssh. See gateway.h. */
+#include "cli/deploy/gateway.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/os/file.h"
+#include "base/os/folder.h"
+#include "cli/deploy/gateway_scripts.h"
+
+#define FILE_SIZE_MAX 32768u /* of a certificate, a key or a client.yaml */
+
+/* A NULL @path gives an empty text. Owns: free(), or free_secret(). */
+static int read_text(const struct deploy *deploy, const char *path, char **ret_text)
+{
+    struct buffer file = {NULL, 0};
+    enum qh_err err = path != NULL ? file_read(path, FILE_SIZE_MAX, &file) : QH_OK;
+
+    *ret_text = strndup(file.base != NULL ? (const char *)file.base : "", file.size);
+    if (file.base != NULL) {
+        explicit_bzero(file.base, file.size);
+    }
+    buffer_free(&file);
+    err = err == QH_OK && *ret_text == NULL ? QH_ENOMEM : err;
+    return err == QH_OK ? EXIT_DONE
+                        : output_fail(&deploy->cli->output, err, NULL, "reading %s",
+                                      path != NULL ? path : "a file");
+}
+
+static void free_secret(char *text)
+{
+    if (text != NULL) {
+        explicit_bzero(text, strlen(text));
+    }
+    free(text);
+}
+
+/* Read the configuration and the server's certificate that @gateway should have. */
+static int read_wanted(const struct deploy *deploy, const struct deploy_gateway *gateway,
+                       char **ret_config, char **ret_certificate)
+{
+    return deploy_config_gateway(gateway, ret_config) == QH_OK
+               ? read_text(deploy, gateway->transit.certificate, ret_certificate)
+               : output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "configuring a gateway");
+}
+
+int deploy_gateway_look(const struct deploy *deploy, bool needed,
+                        struct deploy_seen ret_seen[DEPLOY_GATEWAYS_MAX])
+{
+    int status = EXIT_DONE;
+
+    for (unsigned i = 0; i < deploy->config->gateway_count && status == EXIT_DONE; i++) {
+        const struct deploy_gateway *gateway = &deploy->config->gateways[i];
+        char *wanted = NULL, *certificate = NULL;
+
+        status = read_wanted(deploy, gateway, &wanted, &certificate);
+        if (status == EXIT_DONE) {
+            const struct deploy_variable variables[] = {{"version", deploy->packages.version},
+                                                        {"mark", DEPLOY_NODE_MARK},
+                                                        {"wanted", wanted},
+                                                        {"certificate", certificate},
+                                                        {NULL, NULL}};
+
+            status = deploy_look_with(deploy, &gateway->host, GATEWAY_SCRIPT_LOOK, variables,
+                                      &ret_seen[i]);
+        }
+        if (status == EXIT_DONE && needed && !ret_seen[i].reached) {
+            status = deploy_fail(deploy, EXIT_UNREACHABLE, ret_seen[i].error,
+                                 "%s: looking at the host failed", gateway->host.name);
+        }
+        free(wanted);
+        free(certificate);
+    }
+    return status;
+}
+
+/* The other arguments and the login have at most 23 words. */
+_Static_assert(2 * PARTITIONS_MAX + 23 <= ARGUMENTS_COUNT_MAX, "a gateway of all partitions fits");
+
+int deploy_gateway_enroll(struct deploy *deploy, unsigned index)
+{
+    const struct deploy_config *config = deploy->config;
+    const struct deploy_gateway *gateway = &config->gateways[index];
+    const char *name = gateway->host.name;
+    const struct deploy_variable variables[] = {{"name", name}, {NULL, NULL}};
+    char folder[PATH_MAX], file[PATH_MAX];
+    struct arguments arguments = {
+        .list = {"client", "enroll", "--json", "--gateway", "--csr", file, "--out", folder}};
+    char *request = NULL;
+    int status = deploy_script(deploy, &gateway->host, GATEWAY_SCRIPT_REQUEST, variables, "",
+                               "making a certificate request", &request);
+
+    (void)snprintf(folder, sizeof folder, "%s/%s", config->output, name);
+    (void)snprintf(file, sizeof file, "%s.csr", name);
+    if (status == EXIT_DONE) {
+        enum qh_err err = folder_replace(config->output, file,
+                                         (struct bytes){(uint8_t *)request, strlen(request)});
+
+        (void)snprintf(file, sizeof file, "%s/%s.csr", config->output, name);
+        status = err == QH_OK ? EXIT_DONE
+                              : output_fail(&deploy->cli->output, err, NULL, "writing %s", file);
+    }
+    for (unsigned i = 0; i < gateway->partition_count; i++) {
+        arguments_add_option(&arguments, "--partition",
+                             config->partitions[gateway->partitions[i]].name);
+    }
+    arguments_add_option(&arguments, "--", name);
+    free(request);
+    return status == EXIT_DONE
+               ? deploy_command(deploy, true, arguments.list, "enrolling the gateway", NULL)
+               : status;
+}
+
+int deploy_gateway_deliver(const struct deploy *deploy, unsigned index)
+{
+    static const char *const files[] = {"ca.crt", "client.crt", "client.yaml"};
+    const struct deploy_host *host = &deploy->config->gateways[index].host;
+    char *texts[] = {NULL, NULL, NULL};
+    char path[PATH_MAX];
+    int status = EXIT_DONE;
+
+    for (size_t i = 0; i < sizeof files / sizeof files[0] && status == EXIT_DONE; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s/%s", deploy->config->output, host->name, files[i]);
+        status = read_text(deploy, path, &texts[i]);
+    }
+    if (status == EXIT_DONE) {
+        const struct deploy_variable variables[] = {
+            {"ca", texts[0]}, {"certificate", texts[1]}, {"client", texts[2]}, {NULL, NULL}};
+
+        status = deploy_script(deploy, host, GATEWAY_SCRIPT_CLIENT, variables, "",
+                               "copying the client", NULL);
+    }
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        free(texts[i]);
+    }
+    return status;
+}
+
+int deploy_gateway_start(const struct deploy *deploy, unsigned index,
+                         enum deploy_gateway_change change)
+{
+    const struct deploy_gateway *gateway = &deploy->config->gateways[index];
+    char *wanted = NULL, *certificate = NULL, *key = NULL;
+    bool writes = change != GATEWAY_RESTART;
+    int status = read_wanted(deploy, gateway, &wanted, &certificate);
+
+    if (status == EXIT_DONE) {
+        status = read_text(deploy, writes ? gateway->transit.key : NULL, &key);
+    }
+    if (status == EXIT_DONE) {
+        const struct deploy_variable variables[] = {
+            {"wanted", writes ? wanted : ""},
+            {"certificate", writes ? certificate : ""},
+            {"action", change == GATEWAY_RELOAD ? "reload" : "restart"},
+            {NULL, NULL}};
+
+        status = deploy_script(deploy, &gateway->host, GATEWAY_SCRIPT_START, variables, key,
+                               "starting the gateway", NULL);
+    }
+    free(wanted);
+    free(certificate);
+    free_secret(key);
+    return status;
+}

@@ -1,0 +1,26 @@
+/* The work of `quadhsm deploy` on the hosts of gateways. It handles one gateway after the other, so
+ * that the other gateways serve meanwhile. Functions return an exit status. If it is not EXIT_DONE,
+ * they have reported what is wrong. Thread: one. */
+#ifndef QH_CLI_DEPLOY_GATEWAY_H
+#define QH_CLI_DEPLOY_GATEWAY_H
+
+#include "cli/deploy/host.h"
+
+/* Inspect the hosts of all gateways. With @needed, fail if one is not reached. */
+int deploy_gateway_look(const struct deploy *deploy, bool needed,
+                        struct deploy_seen ret_seen[DEPLOY_GATEWAYS_MAX]);
+
+/* Make a key on the host, and enroll a client for it. The answer stays in the output folder. */
+int deploy_gateway_enroll(struct deploy *deploy, unsigned index);
+/* Copy that answer to the host. */
+int deploy_gateway_deliver(const struct deploy *deploy, unsigned index);
+
+enum deploy_gateway_change {
+    GATEWAY_CONFIGURE, /* write the configuration and the server's certificate, and restart */
+    GATEWAY_RELOAD,    /* the same with a reload, because only the certificate differs */
+    GATEWAY_RESTART,   /* write nothing */
+};
+int deploy_gateway_start(const struct deploy *deploy, unsigned index,
+                         enum deploy_gateway_change change);
+
+#endif
