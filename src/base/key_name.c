@@ -23,3 +23,11 @@ bool key_name_valid(struct bytes name)
     }
     return true;
 }
+
+const char *key_name_state(uint64_t state)
+{
+    static const char *const words[] = {"unknown", "pre-active", "active", "deactivated",
+                                        "compromised"};
+
+    return words[state < sizeof words / sizeof words[0] ? state : 0];
+}

@@ -1,4 +1,5 @@
-/* The spelling of the names of keys, and the labels that follow from them. Pure. Thread: any. */
+/* The spelling of the names and states of keys, and the labels that follow from names. Pure.
+ * Thread: any. */
 #ifndef QH_BASE_KEY_NAME_H
 #define QH_BASE_KEY_NAME_H
 
@@ -31,5 +32,8 @@ enum key_name_part {
 bool key_name_valid(struct bytes name);
 /* What to tell a user whose name is not valid. */
 extern const char key_name_rule[];
+
+/* The word for a value of CKA_QUADHSM_STATE, such as "pre-active", or "unknown". */
+const char *key_name_state(uint64_t state);
 
 #endif

@@ -103,6 +103,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/key/export.c src/cli/key/export.h \
 	src/cli/key/import.c src/cli/key/import.h \
 	src/cli/key/key.c \
+	src/cli/key/names.c src/cli/key/names.h \
+	src/cli/key/state.c src/cli/key/state.h \
 	src/cli/key/present.c src/cli/key/present.h \
 	src/cli/key/report.c src/cli/key/report.h \
 	src/cli/key/wrapped.c src/cli/key/wrapped.h \

@@ -9,17 +9,16 @@
 #define ONLY_OPENS ", and only decrypts, unwraps and verifies: "
 
 static const struct {
-    const char *word;
     CK_ATTRIBUTE_TYPE since;
     bool opens, protects;
     const char *why_not;
 } states[] = {
-    [LIFECYCLE_PRE_ACTIVE] = {"pre-active", CKA_QUADHSM_CREATED_AT, false, false,
+    [LIFECYCLE_PRE_ACTIVE] = {CKA_QUADHSM_CREATED_AT, false, false,
                               "the key is not active yet: run quadhsm key state KEY active"},
-    [LIFECYCLE_ACTIVE] = {"active", CKA_QUADHSM_ACTIVATED_AT, true, true, NULL},
-    [LIFECYCLE_DEACTIVATED] = {"deactivated", CKA_QUADHSM_DEACTIVATED_AT, true, false,
+    [LIFECYCLE_ACTIVE] = {CKA_QUADHSM_ACTIVATED_AT, true, true, NULL},
+    [LIFECYCLE_DEACTIVATED] = {CKA_QUADHSM_DEACTIVATED_AT, true, false,
                                "the key is deactivated" ONLY_OPENS "use another key"},
-    [LIFECYCLE_COMPROMISED] = {"compromised", CKA_QUADHSM_COMPROMISED_AT, true, false,
+    [LIFECYCLE_COMPROMISED] = {CKA_QUADHSM_COMPROMISED_AT, true, false,
                                "the key is compromised" ONLY_OPENS "use another key"},
 };
 
@@ -30,12 +29,6 @@ CK_ULONG lifecycle_state(const struct object *object)
 
     return state >= LIFECYCLE_PRE_ACTIVE && state <= LIFECYCLE_COMPROMISED ? state
                                                                            : LIFECYCLE_COMPROMISED;
-}
-
-const char *lifecycle_state_word(CK_ULONG state)
-{
-    return state >= LIFECYCLE_PRE_ACTIVE && state <= LIFECYCLE_COMPROMISED ? states[state].word
-                                                                           : "unknown";
 }
 
 bool lifecycle_is_used(const struct object *object)

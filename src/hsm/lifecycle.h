@@ -18,8 +18,6 @@ enum lifecycle_state {
 };
 
 CK_ULONG lifecycle_state(const struct object *object);
-/* "pre-active" and so on, or "unknown". */
-const char *lifecycle_state_word(CK_ULONG state);
 /* Has the object an attribute of names, states or tags? It then needs FEATURE_LIFECYCLE. */
 bool lifecycle_is_used(const struct object *object);
 

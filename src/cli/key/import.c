@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "base/cryptoki.h"
+#include "cli/key/names.h"
 #include "cli/key/present.h"
 #include "cli/key/report.h"
 #include "cli/key/wrapped.h"
@@ -22,7 +23,10 @@
 #include "crypto/mech/mech.h"
 
 const struct option_spec keyimport_options[] = {
-    OPT_REQUIRED("label", "L", "the label by which applications find the key"),
+    OPT_TEXT("label", "L", "the label by which applications find the key (default: the name)"),
+    OPT_TEXT("name", "NAME", "a unique name, under which the key gets versions"),
+    OPT_NUMBER("version", "N", 1, KEY_VERSIONS_MAX,
+               "with --name: the version of a new or old name"),
     OPT_TEXT("id", "HEX", "CKA_ID (default: SHA-1 of the public key; random for a secret)"),
     OPT_TEXT("passphrase-file", "FILE", "the passphrase of the file (-: standard input)"),
     OPT_TEXT("secret", "aes|generic|des3", "the file is a secret key of this type"),
@@ -202,6 +206,7 @@ static void begin_template(const struct import *import, uint64_t object_class,
     attrlist_add(template, CKA_ID, import->id, import->id_size);
     keyplan_add_protection(template, object_class,
                            options_flag(&import->cli->options, "extractable"));
+    keynames_add_name(import->cli, template);
     if (import->trial) {
         attrlist_replace(template, CKA_TOKEN, "\0", 1);
     }
@@ -266,13 +271,16 @@ static int look_for(struct import *import, uint64_t object_class, const struct a
     int status;
 
     begin_template(import, object_class, &template);
-    status = object_class == CKO_SECRET_KEY && options_text(&cli->options, "id") == NULL
+    status = options_text(&cli->options, "name") != NULL
+                 ? keypresent_by_version(cli, import->token, &template, identity, &object)
+             : object_class == CKO_SECRET_KEY && options_text(&cli->options, "id") == NULL
                  ? keypresent_by_label(cli, import->token, &template, identity, &object)
                  : keypresent_by_id(cli, import->token, &template, identity, &object);
     *ret_there = object != NULL;
     if (object != NULL) {
         record(import, object, false);
-    } else if (status == EXIT_DONE && !import->trial && object_class == import->key->object_class) {
+    } else if (status == EXIT_DONE && !import->trial && object_class == import->key->object_class &&
+               options_text(&cli->options, "name") == NULL) {
         status = keypresent_warn_label(cli, import->token, &template);
     }
     return status;
@@ -476,7 +484,11 @@ static int import_file(struct cli *cli)
         return status;
     }
     import.key = import.file.key_count > 0 ? &import.file.keys[0] : NULL;
-    status = choose_id(&import);
+    status =
+        options_text(&cli->options, "name") != NULL &&
+                (import.file.key_count != 1 || import.key->object_class == CKO_PUBLIC_KEY)
+            ? output_misuse(&cli->output, "--name is for a file with one secret or private key")
+            : choose_id(&import);
     if (status == EXIT_DONE) {
         status = cli_open_logged_in(cli, QUADHSM_CO, &token);
         import.token = token;
@@ -498,7 +510,11 @@ int keyimport_run(struct cli *cli)
 {
     const struct options *options = &cli->options;
     bool wrapped = options_text(options, "wrapped") != NULL;
+    int status = keynames_choose_label(cli);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     if (wrapped == (options_argument(options, 0) != NULL)) {
         return output_misuse(&cli->output, "name one file with a key, or give --wrapped FILE");
     }

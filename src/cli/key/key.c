@@ -8,6 +8,8 @@
 #include "cli/core/unreached.h"
 #include "cli/key/export.h"
 #include "cli/key/import.h"
+#include "cli/key/names.h"
+#include "cli/key/state.h"
 #include "cli/key/wrapped.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/describe.h"
@@ -24,11 +26,9 @@
 static json_t *keys_json(struct quadhsm_object *const *objects, size_t count)
 {
     json_t *list = json_array();
-    struct keyinfo info;
 
     for (size_t i = 0; i < count; i++) {
-        keyinfo_of(objects[i], &info);
-        (void)json_array_append_new(list, keyinfo_json(&info));
+        (void)json_array_append_new(list, keyinfo_object_json(objects[i]));
     }
     return list;
 }
@@ -54,6 +54,7 @@ static void print_one(const struct cli *cli, const struct quadhsm_object *object
     if (attrlist_flag_of(object, CKA_QUADHSM_APPROVAL)) {
         table_pair(&table, "approval", STYLE_PLAIN, "officers approve each use");
     }
+    keyinfo_add_lifecycle(object, &table);
     table_print(&table, &cli->output, 0, false);
 }
 
@@ -117,8 +118,14 @@ static void show_chosen(const struct cli *cli, struct quadhsm_object *const *cho
 typedef int (*with_chosen)(struct cli *cli, struct quadhsm_token *token,
                            struct quadhsm_object *const *chosen, size_t count);
 
-static int run_chosen(struct cli *cli, with_chosen act)
+/* An action on a whole name, in place of its newest version. */
+typedef int (*with_name)(struct cli *cli, struct quadhsm_token *token,
+                         const struct quadhsm_object *head);
+
+/* @act_on_name may be NULL. */
+static int run_chosen(struct cli *cli, with_chosen act, with_name act_on_name)
 {
+    struct quadhsm_object *head = NULL;
     const char *name = options_argument(&cli->options, 0);
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keyfind found;
@@ -128,7 +135,13 @@ static int run_chosen(struct cli *cli, with_chosen act)
         return status;
     }
     status = keyfind_open(cli, token, name, &found);
-    if (status == EXIT_DONE && found.more) {
+    if (status == EXIT_DONE && act_on_name != NULL) {
+        status = keynames_head(cli, token, &found, name, &head);
+    }
+    if (head != NULL) {
+        status = act_on_name(cli, token, head);
+        quadhsm_object_free(head);
+    } else if (status == EXIT_DONE && found.more) {
         status = output_fail(&cli->output, QH_EINVAL,
                              explain_text("too many keys have this name; the limit is %u objects: "
                                           "give an object's id from `quadhsm key list --json`",
@@ -155,7 +168,7 @@ static int act_show(struct cli *cli, struct quadhsm_token *token,
 
 static int run_show(struct cli *cli)
 {
-    return run_chosen(cli, act_show);
+    return run_chosen(cli, act_show, NULL);
 }
 
 /* ---- destroy ---- */
@@ -282,7 +295,7 @@ static int act_destroy(struct cli *cli, struct quadhsm_token *token,
 
 static int run_destroy(struct cli *cli)
 {
-    return run_chosen(cli, act_destroy);
+    return run_chosen(cli, act_destroy, keynames_destroy);
 }
 
 /* ---- generate ---- */
@@ -351,8 +364,11 @@ static int run_generate(struct cli *cli)
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keyplan plan;
     const char *problem = NULL;
-    int status;
+    int status = keynames_choose_label(cli);
 
+    if (status != EXIT_DONE) {
+        return status;
+    }
     if (keyplan_generate(options_text(&cli->options, "type"), options_text(&cli->options, "label"),
                          options_text(&cli->options, "id"),
                          options_flag(&cli->options, "extractable"), &plan, &problem) != QH_OK) {
@@ -366,8 +382,12 @@ static int run_generate(struct cli *cli)
     if (options_flag(&cli->options, "approval")) {
         attrlist_add_flag(plan.pair ? &plan.private : &plan.first, CKA_QUADHSM_APPROVAL, true);
     }
-    status = usekey_login(cli, &token);
+    keynames_add_name(cli, plan.pair ? &plan.private : &plan.first);
+    status = keynames_add_settings(cli, plan.pair ? &plan.private : &plan.first);
     if (status == EXIT_DONE) {
+        status = usekey_login(cli, &token);
+    }
+    if (status == EXIT_DONE && options_text(&cli->options, "name") == NULL) {
         status = warn_of_twin(cli, token, &plan);
     }
     return status == EXIT_DONE ? generate(cli, token, &plan) : status;
@@ -387,7 +407,10 @@ static const struct option_spec generate_options[] = {
         "                              ed25519, ed448, x25519, x448, aes:256, hmac:256; with\n"
         "                              OpenSSL 3.5 on all nodes ml-dsa-65 (44, 87), ml-kem-768\n"
         "                              (512, 1024), slh-dsa-sha2-128s (shake, 192, 256, f)"),
-    OPT_REQUIRED("label", "L", "the label by which applications find the key"),
+    OPT_TEXT("label", "L", "the label by which applications find the key (default: the name)"),
+    OPT_TEXT("name", "NAME", "a unique name, under which the key gets versions"),
+    KEYNAMES_OPT_EVERY,
+    KEYNAMES_OPT_HMAC,
     OPT_TEXT("id", "HEX",
              "CKA_ID, the same for both halves of a pair (default: SHA-1 of the public key)"),
     OPT_FLAG("extractable", "allow the key to leave the cluster wrapped"),
@@ -470,9 +493,39 @@ const struct command key_commands[] = {
      "`quadhsm key undelete` restores the key within the period of `quadhsm backup keep`.\n"
      "Otherwise only a backup can restore it. Asks first, unless --yes is given.\n\n"
      "The command refuses a name that means several keys. The key's certificate stays, and\n"
-     "the command says how to remove it.",
+     "the command says how to remove it. The name of a key with versions means all of them,\n"
+     "and NAME:vN one.",
      "quadhsm key destroy signing --partition payments", destroy_options, common_options,
      run_destroy},
+    {"key", "rotate", "NAME|LABEL", 1, 1, "Make the next version of a key.",
+     "The new version has the type, the uses and the label of the last one, whose label becomes\n"
+     "NAME:vN. Older versions only decrypt and verify. A key without a name first gets its label\n"
+     "as its name.",
+     "quadhsm key rotate data --partition payments", NULL, common_options, keynames_run_rotate},
+    {"key", "name", "LABEL|ID [NAME]", 1, 2, "Give a key a name, so that it can have versions.",
+     "The key becomes version 1 and keeps its label, which is also the default of NAME. The\n"
+     "gateway serves only keys with a name.",
+     "quadhsm key name data --partition payments", NULL, common_options, keynames_run_name},
+    {"key", "versions", "[NAME]", 0, 1, "List the versions of a name, or all names.", NULL,
+     "quadhsm key versions data --partition payments", NULL, common_options, keynames_run_versions},
+    {"key", "set", "NAME", 1, 1, "Change a name's schedule and minimum versions.",
+     "Each setting can be changed back, because no version is destroyed.",
+     "quadhsm key set data --rotate-every 90d --min-decrypt-version 3", keynames_set_options,
+     common_options, keynames_run_set},
+    {"key", "disable", "NAME|LABEL|ID", 1, 1, "Stop all uses of a key until it is enabled.",
+     "A name means all its versions, and NAME:vN one. Copies of the key stop as well.",
+     "quadhsm key disable data --partition payments", NULL, common_options, keystate_run_disable},
+    {"key", "enable", "NAME|LABEL|ID", 1, 1, "Undo `quadhsm key disable`.", NULL,
+     "quadhsm key enable data --partition payments", NULL, common_options, keystate_run_enable},
+    {"key", "state", "LABEL|ID STATE", 2, 2, "Activate a key, or end its use for new data.",
+     "STATE is active, deactivated or compromised. In the last two a key only decrypts and\n"
+     "verifies, for ever. Asks first, unless --yes is given. A name means its newest version.",
+     "quadhsm key state data:v1 compromised --partition payments", destroy_options, common_options,
+     keystate_run_state},
+    {"key", "tag", "LABEL|ID", 1, 1, "Set or remove tags of a key.",
+     "`quadhsm key show` shows the tags. A new version gets those of the last one.",
+     "quadhsm key tag data --set owner=billing", keystate_tag_options, common_options,
+     keystate_run_tag},
     {"key", "import", "FILE", 0, 1, "Import a key and its certificates from a file.",
      "FILE is PKCS#12, a JSON Web Key or a set of them, a private or TSIG key of BIND, a secret\n"
      "(with --secret), or one of these in PEM or DER: PKCS#8 (encrypted or not), a traditional\n"

@@ -110,3 +110,23 @@ int keypresent_warn_label(struct cli *cli, struct quadhsm_token *token,
     keyfind_close(&found);
     return status;
 }
+
+int keypresent_by_version(struct cli *cli, struct quadhsm_token *token,
+                          const struct attrlist *template, const struct attrlist *identity,
+                          struct quadhsm_object **ret_object)
+{
+    struct attrlist query = {.count = 0};
+    struct keyfind found;
+    int status;
+
+    query.list[query.count++] = *attrlist_find(template, CKA_CLASS);
+    query.list[query.count++] = *attrlist_find(template, CKA_QUADHSM_NAME);
+    attrlist_add_number(&query, CKA_QUADHSM_VERSION, options_number(&cli->options, "version", 1));
+    for (size_t i = 0; i < identity->count; i++) {
+        query.list[query.count++] = identity->list[i];
+    }
+    status = keyfind_query(cli, token, &query, options_text(&cli->options, "name"), &found);
+    *ret_object = status == EXIT_DONE && found.count > 0 ? found.objects[--found.count] : NULL;
+    keyfind_close(&found);
+    return status;
+}

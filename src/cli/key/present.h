@@ -20,6 +20,10 @@ int keypresent_by_id(struct cli *cli, struct quadhsm_token *token, const struct 
 int keypresent_by_label(struct cli *cli, struct quadhsm_token *token,
                         const struct attrlist *template, const struct attrlist *identity,
                         struct quadhsm_object **ret_object);
+/* Look under the key's name and version. The node refuses the import if that is another key. */
+int keypresent_by_version(struct cli *cli, struct quadhsm_token *token,
+                          const struct attrlist *template, const struct attrlist *identity,
+                          struct quadhsm_object **ret_object);
 
 /* Warn if a key of the class of @template has its label. That is no error, because applications
  * that rotate keys give one label to several keys. Returns an exit status. */

@@ -7,6 +7,7 @@
 
 #include "base/cryptoki.h"
 #include "cli/core/outfile.h"
+#include "cli/key/names.h"
 #include "cli/key/present.h"
 #include "cli/key/report.h"
 #include "cli/keyfile/keyfile.h"
@@ -321,6 +322,7 @@ static void fill_template(const struct cli *cli, const struct incoming *incoming
     attrlist_add_number(template, CKA_KEY_TYPE, incoming->type->key_type);
     attrlist_add_text(template, CKA_LABEL, options_text(&cli->options, "label"));
     attrlist_add(template, CKA_ID, incoming->id, incoming->id_size);
+    keynames_add_name(cli, template);
     keyplan_add_protection(template, incoming->type->object_class,
                            options_flag(&cli->options, "extractable"));
     keyplan_add_uses(template, incoming->type->object_class, incoming->type->key_type,

@@ -6,6 +6,8 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/key_name.h"
+#include "cli/core/cli.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/template.h"
 #include "client/api/parameter_set.h"
@@ -161,6 +163,102 @@ json_t *keyinfo_json(const struct keyinfo *info)
                      (int)info->sensitive, "private", (int)info->is_private, "check_value",
                      info->check_value[0] != '\0' ? info->check_value : NULL);
 }
+
+/* ---- names, states and tags ---- */
+
+static const struct {
+    uint64_t type;
+    const char *word, *field;
+} times[] = {
+    {CKA_QUADHSM_CREATED_AT, "made", "created_unix_s"},
+    {CKA_QUADHSM_ACTIVATED_AT, "activated", "activated_unix_s"},
+    {CKA_QUADHSM_DEACTIVATED_AT, "deactivated", "deactivated_unix_s"},
+    {CKA_QUADHSM_COMPROMISED_AT, "compromised", "compromised_unix_s"},
+    {CKA_QUADHSM_DISABLED_AT, "disabled", "disabled_unix_s"},
+};
+
+/* A tag for people: a text as it is, and any other type in hexadecimal digits. */
+struct tag_words {
+    char name[4 * UINT8_MAX + 1];
+    char value[4 * QUADHSM_TAGS_SIZE_MAX + 1];
+};
+
+static void word_tag(const struct quadhsm_tag *tag, struct tag_words *words)
+{
+    output_safe(tag->name, strlen(tag->name), words->name, sizeof words->name);
+    if (tag->type == QUADHSM_TAG_TEXT) {
+        output_safe(tag->value, tag->size, words->value, sizeof words->value);
+    } else {
+        cli_hex(tag->value, tag->size, words->value, sizeof words->value);
+    }
+}
+
+json_t *keyinfo_object_json(const struct quadhsm_object *object)
+{
+    struct bytes name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
+    json_t *json, *tags = json_array();
+    struct tag_words words;
+    struct quadhsm_tag tag;
+    struct keyinfo info;
+    uint64_t number;
+
+    keyinfo_of(object, &info);
+    json = keyinfo_json(&info);
+    if (attrlist_number_of(object, CKA_QUADHSM_VERSION, &number)) {
+        (void)json_object_set_new(json, "name", json_stringn((const char *)name.base, name.size));
+        (void)json_object_set_new(json, "version", json_integer((json_int_t)number));
+    }
+    if (attrlist_number_of(object, CKA_QUADHSM_STATE, &number)) {
+        (void)json_object_set_new(json, "state", json_string(key_name_state(number)));
+    }
+    if (attrlist_flag_of(object, CKA_QUADHSM_DISABLED)) {
+        (void)json_object_set_new(json, "disabled", json_true());
+    }
+    for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
+        if (attrlist_number_of(object, times[i].type, &number)) {
+            (void)json_object_set_new(json, times[i].field, json_integer((json_int_t)number));
+        }
+    }
+    for (size_t i = 0; quadhsm_object_tag(object, i, &tag); i++) {
+        word_tag(&tag, &words);
+        (void)json_array_append_new(tags, json_pack("{s:s, s:i, s:s}", "name", words.name, "type",
+                                                    (int)tag.type, "value", words.value));
+    }
+    if (json_array_size(tags) > 0) {
+        (void)json_object_set(json, "tags", tags);
+    }
+    json_decref(tags);
+    return json;
+}
+
+void keyinfo_add_lifecycle(const struct quadhsm_object *object, struct table *table)
+{
+    struct bytes name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
+    char time[OUTPUT_TIME_ROOM];
+    struct tag_words words;
+    struct quadhsm_tag tag;
+    uint64_t number;
+
+    if (attrlist_number_of(object, CKA_QUADHSM_VERSION, &number)) {
+        table_pair(table, "name", STYLE_PLAIN, "%.*s, version %llu", (int)name.size,
+                   (const char *)name.base, (unsigned long long)number);
+    }
+    if (attrlist_number_of(object, CKA_QUADHSM_STATE, &number)) {
+        table_pair(table, "state", STYLE_PLAIN, "%s", key_name_state(number));
+    }
+    for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
+        if (attrlist_number_of(object, times[i].type, &number)) {
+            table_pair(table, times[i].word, STYLE_PLAIN, "%s UTC",
+                       output_time(number, TIME_SECOND, time));
+        }
+    }
+    for (size_t i = 0; quadhsm_object_tag(object, i, &tag); i++) {
+        word_tag(&tag, &words);
+        table_pair(table, "tag", STYLE_PLAIN, "%s=%s", words.name, words.value);
+    }
+}
+
+/* ---- lists ---- */
 
 void keyinfo_add_cells(const struct keyinfo *info, struct table *table)
 {

@@ -24,6 +24,10 @@ struct keyinfo {
 };
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info);
 json_t *keyinfo_json(const struct keyinfo *info);
+/* keyinfo_json(), and the name, version, state, times and tags that @object has. */
+json_t *keyinfo_object_json(const struct quadhsm_object *object);
+/* Add the same to a table of pairs. */
+void keyinfo_add_lifecycle(const struct quadhsm_object *object, struct table *table);
 /* Add the cells id, label, type, size and usage. */
 void keyinfo_add_cells(const struct keyinfo *info, struct table *table);
 

@@ -2,12 +2,14 @@
 #include "cli/object/find.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
 #include "base/distance.h"
 #include "base/explain.h"
+#include "base/key_name.h"
 #include "cli/object/describe.h"
 #include "cli/object/template.h"
 #include "client/api/client.h"
@@ -81,6 +83,48 @@ static int find_object(struct cli *cli, struct quadhsm_token *token, const uint8
                : cli_fail(cli, err, "looking for %s", name);
 }
 
+/* Find the halves of the version that NAME or NAME:vN means. A name without its newest version
+ * gives its name object. */
+static int find_version(struct cli *cli, struct quadhsm_token *token, const char *text,
+                        struct keyfind *found)
+{
+    struct bytes name = {(const uint8_t *)text, strcspn(text, ":")};
+    const char *rest = text + name.size;
+    uint8_t series[KEY_NAME_SERIES_SIZE + 1] = {0};
+    struct attrlist query = {.count = 0};
+    char label[KEY_NAME_LABEL_ROOM], *end = NULL;
+    uint64_t version = strncmp(rest, ":v", 2) == 0 ? strtoull(rest + 2, &end, 10) : 0;
+    struct keyfind head;
+    int status;
+
+    if (!key_name_valid(name) || (*rest != '\0' && (version == 0 || *end != '\0'))) {
+        return EXIT_DONE;
+    }
+    (void)snprintf(label, sizeof label, "%.*s" KEY_NAME_SUFFIX, (int)name.size, text);
+    attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
+    attrlist_add_text(&query, CKA_LABEL, label);
+    status = keyfind_query(cli, token, &query, text, &head);
+    if (status == EXIT_DONE && head.count > 0 &&
+        attrlist_bytes_of(head.objects[0], CKA_QUADHSM_SERIES).size > sizeof series) {
+        memcpy(series, attrlist_bytes_of(head.objects[0], CKA_QUADHSM_SERIES).base, sizeof series);
+        if (version == 0) {
+            (void)attrlist_number_of(head.objects[0], CKA_QUADHSM_VERSION, &version);
+        }
+        query.count = 1;
+        attrlist_add_number(&query, CKA_QUADHSM_VERSION, version);
+        attrlist_add(&query, CKA_QUADHSM_SERIES, series, sizeof series);
+        for (uint8_t part = KEY_NAME_KEY; status == EXIT_DONE && part <= KEY_NAME_PUBLIC; part++) {
+            series[KEY_NAME_SERIES_SIZE] = part;
+            status = add_all(cli, token, &query, text, found);
+        }
+        if (found->count == 0 && *rest == '\0') {
+            take(found, head.objects[--head.count]);
+        }
+    }
+    keyfind_close(&head);
+    return status;
+}
+
 static int find_named(struct cli *cli, struct quadhsm_token *token, const char *name,
                       struct keyfind *ret_found)
 {
@@ -95,6 +139,9 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
         return EXIT_DONE;
     }
     status = find_by(cli, token, CKA_LABEL, label, name, ret_found);
+    if (status == EXIT_DONE && ret_found->count == 0) {
+        status = find_version(cli, token, name, ret_found);
+    }
     /* A label such as "db 01" is taken for a pasted id only if no key has it. */
     if (keyplan_id(name, id, &size, &problem) != QH_OK ||
         (ret_found->count > 0 && label.size != 2 * size)) {

@@ -1,6 +1,6 @@
-/* Finds objects by the name that the user gave: a label, a CKA_ID in hexadecimal, or an object's
- * own id. Each search uses the cluster's index, so its cost does not depend on the number of
- * objects. */
+/* Finds objects by the name that the user gave: a label, the name of a key, NAME:vN for one of its
+ * versions, a CKA_ID in hexadecimal, or an object's own id. Each search uses the cluster's index,
+ * so its cost does not depend on the number of objects. */
 #ifndef QH_CLI_OBJECT_FIND_H
 #define QH_CLI_OBJECT_FIND_H
 

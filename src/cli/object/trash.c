@@ -10,6 +10,7 @@
 #include "base/cryptoki.h"
 #include "base/explain.h"
 #include "base/os/thread.h"
+#include "base/key_name.h"
 #include "cli/core/ask.h"
 #include "cli/term/progress.h"
 
@@ -500,6 +501,33 @@ static size_t add_companions(struct asking *asking, size_t count)
     return count;
 }
 
+/* If the name object of @name is in the trash, move it and its versions to the start of the list.
+ * Returns their count. */
+static size_t choose_name(struct asking *asking, const char *name)
+{
+    size_t length = strlen(name), count = 0;
+    bool is_name = false;
+
+    for (size_t i = 0; i < asking->count; i++) {
+        const char *label = asking->found[i]->label;
+
+        is_name = is_name || (asking->found[i]->object_class == CKO_DATA &&
+                              strncmp(label, name, length) == 0 &&
+                              strcmp(label + length, KEY_NAME_SUFFIX) == 0);
+    }
+    for (size_t i = 0; is_name && i < asking->count; i++) {
+        Quadhsm__KeptInfo *info = asking->found[i];
+
+        if (strncmp(info->label, name, length) == 0 &&
+            (info->label[length] == '\0' || strncmp(info->label + length, ":v", 2) == 0 ||
+             strncmp(info->label + length, ":hmac:v", 7) == 0)) {
+            asking->found[i] = asking->found[count];
+            asking->found[count++] = info;
+        }
+    }
+    return count;
+}
+
 /* Move the matching keys to the start of the list. The argument must match objects of one key. With
  * @whole, a label or id also stands for the rest of this key. --all matches every key. */
 static int choose_keys(struct asking *asking, bool whole, size_t *ret_count)
@@ -513,6 +541,10 @@ static int choose_keys(struct asking *asking, bool whole, size_t *ret_count)
     if (name == NULL || status != EXIT_DONE) {
         *ret_count = asking->count;
         return status;
+    }
+    *ret_count = choose_name(asking, name);
+    if (*ret_count > 0) {
+        return EXIT_DONE;
     }
     for (size_t i = 0; i < asking->count; i++) {
         Quadhsm__KeptInfo *info = asking->found[i];

@@ -355,7 +355,7 @@ void options_supply(struct options *options, const char *name, const char *text)
     const struct option_spec *spec = find_spec(options->command, name);
 
     QH_ASSERT(spec != NULL);
-    QH_ASSERT(options->value_count <= OPTIONS_VALUES_MAX);
+    QH_ASSERT(options->value_count < sizeof options->values / sizeof options->values[0]);
     options->values[options->value_count].spec = spec;
     options->values[options->value_count].text = text;
     options->value_count++;

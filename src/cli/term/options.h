@@ -70,7 +70,7 @@ struct options {
     struct {
         const struct option_spec *spec;
         const char *text;             /* NULL for a flag */
-    } values[OPTIONS_VALUES_MAX + 1]; /* the last is for options_supply() */
+    } values[OPTIONS_VALUES_MAX + 2]; /* the last two are for options_supply() */
     unsigned value_count;
     const char *arguments[OPTIONS_ARGUMENTS_MAX];
     unsigned argument_count;

@@ -236,6 +236,33 @@ static int status_of_reading(const struct message *message, enum qh_err err)
                                  : message->read_status;
 }
 
+/* An older version of the key's name may have encrypted the message. The key then owns it. */
+static int choose_version(struct message *message)
+{
+    struct usekey *key = message->key;
+    struct bytes name = attrlist_bytes_of(key->object, CKA_QUADHSM_NAME);
+    struct bytes wanted = {message->envelope.id, message->envelope.id_size};
+    struct quadhsm_object **versions = NULL;
+    char text[KEY_NAME_SIZE_MAX + 1];
+    size_t count = 0;
+    int err;
+
+    if (name.size == 0 || bytes_compare(id_of(key->object), wanted) == 0) {
+        return EXIT_DONE;
+    }
+    (void)snprintf(text, sizeof text, "%.*s", (int)name.size, (const char *)name.base);
+    err = quadhsm_find_versions(key->token, text, &versions, &count);
+    for (size_t i = 0; i < count && key->made == NULL; i++) {
+        if (bytes_compare(id_of(versions[i]), wanted) == 0) {
+            key->object = key->made = versions[i];
+            versions[i] = NULL;
+            keyinfo_of(key->object, &key->info);
+        }
+    }
+    quadhsm_objects_free(versions, count);
+    return err == QUADHSM_OK || err == QUADHSM_ENOTFOUND ? EXIT_DONE : usekey_fail(key, err, NULL);
+}
+
 /* The identifier is only a hint, because a key can get another id when it is imported again. */
 static int unwrap_content_key(struct message *message)
 {
@@ -324,6 +351,9 @@ static int decrypt_aes(struct message *message)
     status =
         status_of_reading(message, envelope_read_head(&message->reader, id_of(message->key->object),
                                                       &message->envelope));
+    if (status == EXIT_DONE) {
+        status = choose_version(message);
+    }
     if (status == EXIT_DONE) {
         status = unwrap_content_key(message);
     }

@@ -464,13 +464,16 @@ static int verify(struct usekey *key, const struct use_source *source, struct bu
 static int fail_signature(const struct usekey *key)
 {
     char detail[DETAIL_ROOM];
+    uint64_t version = 0;
 
-    (void)snprintf(detail, sizeof(detail), "it is not this key's signature of this data (%s)%s",
+    (void)attrlist_number_of(key->object, CKA_QUADHSM_VERSION, &version);
+    (void)snprintf(detail, sizeof(detail), "it is not this key's signature of this data (%s)%s%s",
                    key->algorithm,
                    key->scheme.hash == NULL ? ""
                    : key->scheme.key_type == CKK_RSA
                        ? "; if it was made in another way, give --hash or --pss"
-                       : "; if it was made with another hash, give --hash");
+                       : "; if it was made with another hash, give --hash",
+                   version > 1 ? "; if an older version made it, name that as NAME:vN" : "");
     return usekey_fail(key, QH_ESIGNATURE, detail);
 }
 

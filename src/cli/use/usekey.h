@@ -18,7 +18,8 @@ struct usekey { /* all zero at first */
     struct keyfind found;
     /* The private or secret key, and the public key. One of them may be NULL. */
     const struct quadhsm_object *hidden, *public;
-    struct quadhsm_object *made; /* a session object in place of a missing public half */
+    struct quadhsm_object
+        *made; /* a session object for a missing public half, or an older version */
     struct keyinfo info;
     /* If usekey_open() got a use: */
     CK_FLAGS use;

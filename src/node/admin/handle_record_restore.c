@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "hsm/named.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/admin/bring_back.h"
@@ -212,6 +213,10 @@ static bool is_asked_for(const Quadhsm__RecordRestore *restore, const struct obj
         return true;
     }
     if (wanted.size > 0 && label != NULL && bytes_compare(label->value, wanted) == 0) {
+        return true;
+    }
+    /* A name stands for all its versions, without which old data would stay closed. */
+    if (wanted.size > 0 && bytes_compare(named_name(object), wanted) == 0) {
         return true;
     }
     for (size_t i = 0; i < restore->n_ids; i++) {

@@ -6,7 +6,6 @@
 
 #include "base/cryptoki.h"
 #include "hsm/directory_credential.h"
-#include "hsm/object.h"
 #include "hsm/lifecycle.h"
 #include "hsm/record.h"
 #include "node/approval/record.h"

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/key_name.h"
 #include "hsm/lifecycle.h"
 #include "hsm/rules_text.h"
 #include "wire/effect.h"
@@ -319,7 +320,7 @@ const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type)
 
 const char *audit_state_word(struct bytes value)
 {
-    return lifecycle_state_word(value.size > 0 ? object_number_of(value) : LIFECYCLE_ACTIVE);
+    return key_name_state(value.size > 0 ? object_number_of(value) : LIFECYCLE_ACTIVE);
 }
 
 static struct bytes value_of(const struct object *object, const struct audit_attribute *attribute)
