@@ -52,6 +52,7 @@ windows_packages=(gcc-mingw-w64-x86-64-win32 debian-archive-keyring perl xz-util
 wine_packages=(wine64 unzip opensc)
 emulator_packages=(qemu-user)
 grpc_packages=(python3-grpcio)
+gateway_packages=(curl python3-hvac)
 monitoring_packages=(prometheus chromium)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl

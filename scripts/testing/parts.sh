@@ -48,6 +48,10 @@ row kms all wait scenarios cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row kube long wait scenarios cluster \
     'kube-apiserver and etcd on that socket' tests/kubernetes/run-apiserver.sh
+row transit long wait scenarios cluster,gateway \
+    "the gateway's Transit API beside Vault" tests/gateway/run-compare.sh
+row gateway all wait scenarios cluster,gateway \
+    'quadhsm-gateway with real clients, bad input and callers who take too much' tests/gateway/run-{limits,transit}.sh
 row monitoring all idle scenarios cluster,host,monitoring \
     'metrics, alerts and the status page' 'tests/monitoring/*'
 row rounds all,long idle scenarios cluster,host \

@@ -28,7 +28,7 @@ static const struct config_key transit_keys[] = {
     {"certificate", value_path, FIELD(transit.certificate), .required = true,
      .example = "gateway.crt"},
     {"key", value_path, FIELD(transit.key), .required = true, .example = "gateway.key"},
-    {"connections", value_number, FIELD(transit.connections_max), .min = 4, .max = 65536,
+    {"connections", value_number, FIELD(transit.connections_max), .min = 16, .max = 65536,
      .preset = "4096"},
     {0},
 };

@@ -4,6 +4,10 @@ noinst_LIBRARIES += libqh-gateway.a
 libqh_gateway_a_SOURCES = \
 	raft-glue/base/histogram.c src/node/metrics/promtext.c \
 	src/gateway/core/gateway.h \
+	src/gateway/core/identity.c src/gateway/core/identity.h \
+	src/gateway/core/logins.c src/gateway/core/logins.h \
+	src/gateway/core/port.c src/gateway/core/port.h \
+	src/gateway/core/share.c src/gateway/core/share.h \
 	src/gateway/core/stats.c src/gateway/core/stats.h \
 	src/gateway/core/wipe.c src/gateway/core/wipe.h \
 	src/gateway/core/work.c src/gateway/core/work.h \
@@ -12,6 +16,22 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/kubernetes/kms.c src/gateway/kubernetes/kms.h \
 	src/gateway/kubernetes/kubernetes.c src/gateway/kubernetes/kubernetes.h \
 	src/gateway/kubernetes/listener.c src/gateway/kubernetes/listener.h \
+	src/gateway/http/message.c src/gateway/http/message.h \
+	src/gateway/http/server.c src/gateway/http/server.h \
+	src/gateway/transit/auth.c src/gateway/transit/auth.h \
+	src/gateway/transit/batch.c src/gateway/transit/batch.h \
+	src/gateway/transit/call.c src/gateway/transit/call.h \
+	src/gateway/transit/cipher.c \
+	src/gateway/transit/ecdsa.c src/gateway/transit/ecdsa.h \
+	src/gateway/transit/field.c src/gateway/transit/field.h \
+	src/gateway/transit/keys.c \
+	src/gateway/transit/kind.c src/gateway/transit/kind.h \
+	src/gateway/transit/operations.h \
+	src/gateway/transit/route.c src/gateway/transit/route.h \
+	src/gateway/transit/signature.c \
+	src/gateway/transit/status.c \
+	src/gateway/transit/transit.c src/gateway/transit/transit.h \
+	src/gateway/monitor.c src/gateway/monitor.h \
 	src/gateway/protocols.c src/gateway/protocols.h
 GATEWAY_LIBS = libqh-gateway.a libqh-kms.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS) $(LIBUV_LIBS) \
 	$(HTTP_PARSER_LIBS) $(NGHTTP2_LIBS)

@@ -11,9 +11,11 @@
 #include "base/os/daemon.h"
 #include "base/secret.h"
 #include "base/version.h"
+#include "gateway/core/logins.h"
 #include "gateway/core/stats.h"
 #include "gateway/core/wipe.h"
 #include "gateway/core/work.h"
+#include "gateway/monitor.h"
 #include "gateway/protocols.h"
 
 static const char usage[] =
@@ -33,6 +35,8 @@ static void on_tick(uv_timer_t *timer)
     uint64_t now_ms = uv_now(timer->loop);
     unsigned open = 0;
 
+    monitor_tick(now_ms);
+    logins_tick(gateway.logins, now_ms);
     for (unsigned i = 0; i < PROTOCOLS_MAX; i++) {
         if (states[i] != NULL) {
             if (protocols[i]->tick != NULL) {
@@ -56,7 +60,7 @@ static void on_signal(uv_signal_t *handle, int number)
         log_info("stopping: signal=%d", number);
         daemon_notify("STOPPING=1");
         stop_by_ms = uv_now(handle->loop) + GATEWAY_STOP_MS;
-        gateway.healthy = false;
+        monitor_stop();
     }
     for (unsigned i = 0; i < PROTOCOLS_MAX; i++) {
         if (states[i] != NULL && number != SIGHUP) {
@@ -97,7 +101,9 @@ static QH_RESULT prepare_process(void)
         files.rlim_cur = files.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &files);
     }
-    json_set_alloc_funcs(malloc, wipe_free);
+    if (!wipe_libraries()) {
+        log_warning("OpenSSL will not wipe its memory, because a preloaded library has used it");
+    }
     json_object_seed(0);
     return QH_OK;
 }
@@ -147,6 +153,12 @@ static QH_RESULT serve(void)
     }
     if (err == QH_OK) {
         err = stats_new(&gateway.stats);
+    }
+    if (err == QH_OK) {
+        err = logins_new(&gateway, &gateway.logins);
+    }
+    if (err == QH_OK) {
+        err = monitor_start(&gateway, states);
     }
     for (unsigned i = 0; protocols[i] != NULL && err == QH_OK; i++) {
         if (protocols[i]->configured(gateway.config)) {

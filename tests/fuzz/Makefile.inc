@@ -100,3 +100,11 @@ tests_fuzz_fuzz_layout_LDADD = $(FUZZ_DRIVER) $(COMMAND_LIBS)
 FUZZ_TESTS += tests/fuzz/fuzz_ksp
 tests_fuzz_fuzz_ksp_SOURCES = tests/fuzz/fuzz_ksp.c
 tests_fuzz_fuzz_ksp_LDADD = $(FUZZ_DRIVER) libqh-ksp.la $(CLIENT_LIBS)
+FUZZ_TESTS += tests/fuzz/fuzz_http tests/fuzz/fuzz_transit
+tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c
+tests_fuzz_fuzz_http_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
+tests_fuzz_fuzz_transit_SOURCES = tests/fuzz/fuzz_transit.c
+tests_fuzz_fuzz_transit_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
+tests_fuzz_fuzz_transit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=quadhsm_use_name -Wl,--wrap=quadhsm_random -Wl,--wrap=quadhsm_find_name \
+	-Wl,--wrap=quadhsm_rotate -Wl,--wrap=kind_hint -Wl,--wrap=kind_ask

@@ -1,10 +1,11 @@
-/* Fuzzes the configurations of a node and of a client. An accepted input has every value in range.
- * A refusal consists of lines that each begin with the file's name. */
+/* Fuzzes the configurations of a node, a client and a gateway. An accepted input has every value in
+ * range. A refusal consists of lines that each begin with the file's name. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "config/client_config.h"
+#include "config/gateway_config.h"
 #include "config/node_config.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -75,11 +76,29 @@ static void try_client(struct bytes text)
     client_config_free(config);
 }
 
+static void try_gateway(struct bytes text)
+{
+    struct gateway_config *config = NULL;
+    char *error = NULL;
+    enum qh_err err = gateway_config_parse(NAME, text, &config, &error);
+
+    if (err != QH_OK) {
+        QH_ASSERT(config == NULL);
+        check_error(err, error);
+        return;
+    }
+    QH_ASSERT(config->client != NULL);
+    QH_ASSERT(config->deadline_ms >= 50);
+    QH_ASSERT((config->transit.listen.port != 0) == (config->transit.certificate != NULL));
+    gateway_config_free(config);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes text = {.base = data, .size = size};
 
     try_node(text);
     try_client(text);
+    try_gateway(text);
     return 0;
 }

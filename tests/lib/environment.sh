@@ -30,7 +30,7 @@ tests/integration/run-debian.sh | tests/integration/run-reasons.sh | tests/opera
 tests/operate/run-reboot.sh | tests/operate/run-restart.sh | tests/operate/run-system.sh) ;;
 tests/integration/*.sh | tests/operate/*.sh | tests/security/*.sh | tests/year/*.sh | tests/wan/*.sh | \
     tests/history/*.sh | tests/monitoring/*.sh | tests/chaos/run-chaos.sh | tests/chaos/run-hosts.sh | \
-    tests/ports/run-portable.sh | tests/ports/run-signers.sh)
+    tests/ports/run-portable.sh | tests/ports/run-signers.sh | tests/gateway/*.sh)
     if [ "${QH_BUSY_DISK:-no}" = yes ] && [ -z "${TMPDIR:-}" ] && [ -w /dev/shm ] &&
         findmnt --bytes --noheadings --output AVAIL,OPTIONS /dev/shm |
         awk '{ fits = $1 > 4e9 && $2 !~ /noexec/ } END { exit !fits }'; then

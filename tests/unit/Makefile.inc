@@ -818,6 +818,15 @@ tests_unit_raft_glue_net_unit_SOURCES = \
 tests_unit_raft_glue_net_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_raft_glue_net_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
 
+UNIT_TESTS += tests/unit/gateway/core/unit
+tests_unit_gateway_core_unit_SOURCES = \
+	tests/unit/gateway/core/test_logins.c \
+	tests/unit/gateway/core/test_share.c \
+	tests/unit/gateway/core/test_work.c
+tests_unit_gateway_core_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
+tests_unit_gateway_core_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=credential_login_token -Wl,--wrap=quadhsm_token_close
+
 UNIT_TESTS += tests/unit/wire/unit
 tests_unit_wire_unit_SOURCES = \
 	tests/unit/wire/test_buffer.c \

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "gateway/core/identity.h"
 #include "node/metrics/promtext.h"
 
 #define PROTOCOLS_MAX 8u
@@ -26,6 +27,11 @@ struct stats {
         const char *protocol;
         struct histogram histogram;
     } durations[PROTOCOLS_MAX];
+    struct {
+        const char *protocol;
+        const struct identity *identity;
+    } identities[PROTOCOLS_MAX];
+    unsigned identity_count;
 };
 
 QH_RESULT stats_new(struct stats **ret_stats)
@@ -72,8 +78,34 @@ void stats_dropped(struct stats *stats, const char *protocol, const char *reason
     count(&stats->dropped, protocol, reason, 0);
 }
 
+void stats_watch_identity(struct stats *stats, const char *protocol,
+                          const struct identity *identity)
+{
+    if (stats->identity_count < PROTOCOLS_MAX) {
+        stats->identities[stats->identity_count].protocol = protocol;
+        stats->identities[stats->identity_count++].identity = identity;
+    }
+}
+
+static void show_identities(const struct stats *stats, struct promtext *text)
+{
+    promtext_family(text, "quadhsm_gateway_certificate_expiry_timestamp_seconds", PROMTEXT_GAUGE,
+                    "When the server certificate in use ends.");
+    for (unsigned i = 0; i < stats->identity_count; i++) {
+        promtext_value(text, (double)stats->identities[i].identity->ends_unix_s, "protocol",
+                       stats->identities[i].protocol, NULL);
+    }
+    promtext_family(text, "quadhsm_gateway_certificate_reload_failed", PROMTEXT_GAUGE,
+                    "1 if the files of the certificate cannot be used, and an older one serves.");
+    for (unsigned i = 0; i < stats->identity_count; i++) {
+        promtext_value(text, stats->identities[i].identity->failed, "protocol",
+                       stats->identities[i].protocol, NULL);
+    }
+}
+
 void stats_show(const struct stats *stats, struct promtext *text)
 {
+    show_identities(stats, text);
     promtext_family(text, "quadhsm_gateway_requests_total", PROMTEXT_COUNTER,
                     "Answered requests, by the status code of their protocol.");
     for (unsigned i = 0; i < stats->requests.count; i++) {

@@ -8,6 +8,7 @@
 
 #define STATS_ROWS_MAX 512u /* combinations of labels; further ones are not counted */
 
+struct identity;
 struct promtext;
 struct stats;
 
@@ -20,6 +21,10 @@ void stats_request(struct stats *stats, const char *protocol, const char *operat
                    uint64_t duration_ns);
 /* Count a connection that the gateway has ended or refused. @reason is a static word. */
 void stats_dropped(struct stats *stats, const char *protocol, const char *reason);
+
+/* Show the end of this certificate. @identity must live as long as @stats. */
+void stats_watch_identity(struct stats *stats, const char *protocol,
+                          const struct identity *identity);
 
 void stats_show(const struct stats *stats, struct promtext *text);
 

@@ -1,7 +1,9 @@
 /* Releases memory after overwriting it. See wipe.h. */
 #include "gateway/core/wipe.h"
 
+#include <jansson.h>
 #include <malloc.h>
+#include <openssl/crypto.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,4 +27,59 @@ void *wipe_realloc(void *block, size_t size)
         wipe_free(block);
     }
     return moved;
+}
+
+static void *openssl_malloc(size_t size, const char *file, int line)
+{
+    (void)file;
+    (void)line;
+    return size > 0 ? malloc(size) : NULL;
+}
+
+static void openssl_free(void *block, const char *file, int line)
+{
+    (void)file;
+    (void)line;
+    wipe_free(block);
+}
+
+static void *openssl_realloc(void *block, size_t size, const char *file, int line)
+{
+    if (size == 0) {
+        openssl_free(block, file, line);
+        return NULL;
+    }
+    return wipe_realloc(block, size);
+}
+
+bool wipe_libraries(void)
+{
+    json_set_alloc_funcs(malloc, wipe_free);
+    return CRYPTO_set_mem_functions(openssl_malloc, openssl_realloc, openssl_free) == 1;
+}
+
+bool wipe_append(struct wipe_buffer *buffer, const void *base, size_t size)
+{
+    if (size >= buffer->room - buffer->size) {
+        size_t room = buffer->size + buffer->size / 2 + size + 512;
+        uint8_t *moved = wipe_realloc(buffer->base, room);
+
+        if (moved == NULL) {
+            return false;
+        }
+        buffer->base = moved;
+        buffer->room = room;
+    }
+    if (size > 0) {
+        memcpy(buffer->base + buffer->size, base, size);
+    }
+    buffer->size += size;
+    buffer->base[buffer->size] = '\0';
+    return true;
+}
+
+void wipe_clear(struct wipe_buffer *buffer)
+{
+    wipe_free(buffer->base);
+    *buffer = (struct wipe_buffer){0};
 }

@@ -3,10 +3,27 @@
 #ifndef QH_GATEWAY_CORE_WIPE_H
 #define QH_GATEWAY_CORE_WIPE_H
 
+#include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 void wipe_free(void *block); /* NULL is allowed */
 /* Like realloc(), but wipe the old block. */
 void *wipe_realloc(void *block, size_t size);
+
+/* Let jansson and OpenSSL wipe all that they release. Returns false if OpenSSL has already
+ * allocated memory. Thread: before any other. */
+bool wipe_libraries(void);
+
+/* Bytes that grow at their end. A zeroed struct is empty. */
+struct wipe_buffer {
+    uint8_t *base;
+    size_t size, room;
+};
+
+/* Returns false without memory. A NUL follows the bytes, and is not counted. */
+bool wipe_append(struct wipe_buffer *buffer, const void *base, size_t size);
+/* Wipe and release the bytes, and leave @buffer empty. */
+void wipe_clear(struct wipe_buffer *buffer);
 
 #endif

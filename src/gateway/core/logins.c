@@ -1,0 +1,223 @@
+/* The cache of the callers' logins. See logins.h. */
+#include "gateway/core/logins.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/queue.h>
+
+#include "base/clock.h"
+#include "gateway/core/wipe.h"
+#include "gateway/core/work.h"
+
+#define HASH_SIZE 32u
+#define DETAIL_ROOM 256u
+
+/* An entry is pending while a worker logs in, and is then cached or dropped. */
+struct entry {
+    struct login login;
+    struct logins *logins;
+    LIST_ENTRY(entry) in_bucket; /* while it is pending or cached */
+    TAILQ_ENTRY(entry) in_age;   /* while it is cached */
+    bool cached;
+    unsigned holders;
+    uint64_t used_ms;
+    uint8_t hash[HASH_SIZE];
+
+    struct work work;
+    struct logins_wait *waits;
+    uint8_t secret[CREDENTIAL_TOKEN_LENGTH_MAX];
+    size_t secret_size;
+    int err;
+    char detail[DETAIL_ROOM];
+};
+
+struct logins {
+    struct gateway *gateway;
+    uint8_t key[crypto_generichash_KEYBYTES];
+    LIST_HEAD(bucket, entry) buckets[LOGINS_MAX];
+    TAILQ_HEAD(, entry) ages; /* the one that was unused for longest first */
+    unsigned count;
+};
+
+QH_RESULT logins_new(struct gateway *gateway, struct logins **ret_logins)
+{
+    struct logins *logins = calloc(1, sizeof *logins);
+
+    if (logins == NULL) {
+        return QH_ENOMEM;
+    }
+    logins->gateway = gateway;
+    randombytes_buf(logins->key, sizeof logins->key);
+    TAILQ_INIT(&logins->ages);
+    *ret_logins = logins;
+    return QH_OK;
+}
+
+static struct bucket *bucket_of(struct logins *logins, const uint8_t hash[HASH_SIZE])
+{
+    return &logins->buckets[(hash[0] * 256u + hash[1]) % LOGINS_MAX];
+}
+
+static struct entry *look_up(struct logins *logins, struct bytes secret,
+                             uint8_t ret_hash[HASH_SIZE])
+{
+    struct entry *entry;
+
+    (void)crypto_generichash(ret_hash, HASH_SIZE, secret.base, secret.size, logins->key,
+                             sizeof logins->key);
+    entry = LIST_FIRST(bucket_of(logins, ret_hash));
+    while (entry != NULL && sodium_memcmp(entry->hash, ret_hash, HASH_SIZE) != 0) {
+        entry = LIST_NEXT(entry, in_bucket);
+    }
+    return entry;
+}
+
+static void free_if_unused(struct entry *entry)
+{
+    if (!entry->cached && entry->holders == 0) {
+        quadhsm_token_close(entry->login.token);
+        wipe_free(entry);
+    }
+}
+
+static void uncache(struct logins *logins, struct entry *entry)
+{
+    LIST_REMOVE(entry, in_bucket);
+    TAILQ_REMOVE(&logins->ages, entry, in_age);
+    logins->count--;
+    entry->cached = false;
+    free_if_unused(entry);
+}
+
+struct login *logins_find(struct logins *logins, struct bytes secret)
+{
+    uint8_t hash[HASH_SIZE];
+    struct entry *entry = look_up(logins, secret, hash);
+
+    if (entry == NULL || !entry->cached) {
+        return NULL;
+    }
+    if (entry->login.who.ends_unix_s != 0 &&
+        clock_unix_ms() / 1000 >= entry->login.who.ends_unix_s) {
+        uncache(logins, entry);
+        return NULL;
+    }
+    TAILQ_REMOVE(&logins->ages, entry, in_age);
+    TAILQ_INSERT_TAIL(&logins->ages, entry, in_age);
+    entry->used_ms = uv_now(logins->gateway->loop);
+    entry->holders++;
+    return &entry->login;
+}
+
+void logins_release(struct login *login, bool ended)
+{
+    struct entry *entry = (struct entry *)login;
+
+    entry->holders--;
+    if (ended && entry->cached) {
+        uncache(entry->logins, entry);
+    } else {
+        free_if_unused(entry);
+    }
+}
+
+static struct entry *entry_of(struct work *work)
+{
+    return (struct entry *)((char *)work - offsetof(struct entry, work));
+}
+
+static void log_in(struct work *work)
+{
+    struct entry *entry = entry_of(work);
+    const struct gateway *gateway = entry->logins->gateway;
+    struct credential_caller *who = &entry->login.who;
+    char name[sizeof who->partition + sizeof who->user + 16];
+
+    quadhsm_set_reference(NULL);
+    entry->err =
+        credential_login_token(gateway->handle, (struct bytes){entry->secret, entry->secret_size},
+                               &entry->login.token, who);
+    sodium_memzero(entry->secret, sizeof entry->secret);
+    if (entry->err != QUADHSM_OK) {
+        (void)snprintf(entry->detail, sizeof entry->detail, "%s", quadhsm_error_detail());
+        return;
+    }
+    (void)snprintf(name, sizeof name, "user %s %d %s", who->partition, (int)who->role, who->user);
+    entry->login.caller =
+        work_caller(gateway->pool, (struct bytes){(const uint8_t *)name, strlen(name)});
+}
+
+static void on_logged_in(struct work *work)
+{
+    struct entry *entry = entry_of(work);
+    struct logins *logins = entry->logins;
+
+    if (entry->err == QUADHSM_OK) {
+        if (logins->count == LOGINS_MAX) {
+            uncache(logins, TAILQ_FIRST(&logins->ages));
+        }
+        entry->cached = true;
+        entry->used_ms = uv_now(logins->gateway->loop);
+        TAILQ_INSERT_TAIL(&logins->ages, entry, in_age);
+        logins->count++;
+    } else {
+        LIST_REMOVE(entry, in_bucket);
+    }
+    entry->holders++;
+    while (entry->waits != NULL) {
+        struct logins_wait *wait = entry->waits;
+
+        entry->waits = wait->next;
+        entry->holders += entry->err == QUADHSM_OK;
+        wait->done(wait, entry->err == QUADHSM_OK ? &entry->login : NULL, entry->err,
+                   entry->detail);
+    }
+    logins_release(&entry->login, false);
+}
+
+QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
+                       struct logins_wait *wait)
+{
+    uint8_t hash[HASH_SIZE];
+    struct entry *entry = look_up(logins, secret, hash);
+
+    if (secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
+        return QH_EINVAL;
+    }
+    if (entry == NULL) {
+        entry = calloc(1, sizeof *entry);
+        if (entry == NULL) {
+            return QH_ENOMEM;
+        }
+        entry->logins = logins;
+        memcpy(entry->hash, hash, HASH_SIZE);
+        memcpy(entry->secret, secret.base, secret.size);
+        entry->secret_size = secret.size;
+        entry->work =
+            (struct work){.run = log_in, .done = on_logged_in, .caller = source, .stranger = true};
+        if (work_submit(logins->gateway->pool, &entry->work) != QH_OK) {
+            wipe_free(entry);
+            return QH_ENOMEM;
+        }
+        LIST_INSERT_HEAD(bucket_of(logins, hash), entry, in_bucket);
+    }
+    wait->next = entry->waits;
+    entry->waits = wait;
+    return QH_OK;
+}
+
+void logins_tick(struct logins *logins, uint64_t now_ms)
+{
+    for (struct entry *entry = TAILQ_FIRST(&logins->ages), *next;
+         entry != NULL && now_ms >= entry->used_ms + LOGINS_IDLE_MS; entry = next) {
+        next = TAILQ_NEXT(entry, in_age);
+        uncache(logins, entry);
+    }
+}
+
+unsigned logins_count(const struct logins *logins)
+{
+    return logins->count;
+}

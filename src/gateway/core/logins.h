@@ -1,0 +1,45 @@
+/* Keeps one login for each token that callers present, so that a request costs one call of the
+ * library. The cache decides nothing: a node checks the ticket with each call, and refuses it when
+ * the credential has ended. The cache keeps keyed hashes of the tokens, and not the tokens.
+ *
+ * Thread: the loop's. Workers may read a login that their request holds. */
+#ifndef QH_GATEWAY_CORE_LOGINS_H
+#define QH_GATEWAY_CORE_LOGINS_H
+
+#include "client/api/credential.h"
+#include "gateway/core/gateway.h"
+
+#define LOGINS_MAX 1024u       /* beyond this, the one that was unused for longest goes */
+#define LOGINS_IDLE_MS 600000u /* an unused login goes after this time */
+
+struct login {
+    struct quadhsm_token *token;
+    struct credential_caller who;
+    uint64_t caller; /* for work.h; all credentials of a user have the same */
+};
+
+/* Embed this in a request that waits for a login. */
+struct logins_wait {
+    /* Either @login is NULL and @err is a code of credential_login_token(), or the callback owns
+     * @login. @detail is valid during the call. */
+    void (*done)(struct logins_wait *wait, struct login *login, int err, const char *detail);
+    struct logins_wait *next; /* private */
+};
+
+/* Errors: QH_ENOMEM. Owns: the cache lives as long as the process. */
+QH_RESULT logins_new(struct gateway *gateway, struct logins **ret_logins);
+
+/* The cached login of the token @secret, or NULL. Owns: logins_release(). */
+struct login *logins_find(struct logins *logins, struct bytes secret);
+/* Log in, as work of the stranger @source. Call this only after logins_find() has failed. All
+ * requests with the same token wait for one login.
+ * Errors: QH_ENOMEM, QH_EINVAL (@secret is too long); the callback is not called then. */
+QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
+                       struct logins_wait *wait);
+/* With @ended, a node has refused the ticket, and the cache forgets the login. */
+void logins_release(struct login *login, bool ended);
+
+void logins_tick(struct logins *logins, uint64_t now_ms);
+unsigned logins_count(const struct logins *logins);
+
+#endif

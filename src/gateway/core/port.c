@@ -1,0 +1,412 @@
+/* The listener and the connections of one port. See port.h. */
+#include "gateway/core/port.h"
+
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "gateway/core/identity.h"
+#include "gateway/core/share.h"
+#include "gateway/core/stats.h"
+#include "gateway/core/work.h"
+
+#define WATCH_MS 1000u
+#define OTHER_FILES 512u /* descriptors for the connections to nodes, and for other ports */
+
+struct port {
+    struct gateway *gateway;
+    struct port_hooks hooks;
+    struct identity identity; /* its context is NULL without TLS */
+    uv_poll_t poll;
+    int listener; /* -1 after the stop */
+    bool resting; /* accept() has lacked descriptors or memory */
+    unsigned count, count_max, strangers;
+    TAILQ_HEAD(, port_link) links; /* the one that was quiet for longest first */
+    struct share owners;           /* only counts */
+    uint64_t watched_ms;
+};
+
+/* ---- links ---- */
+
+static void on_event(uv_poll_t *poll, int status, int events)
+{
+    struct port_link *link = poll->data;
+
+    (void)events;
+    if (status < 0) {
+        link->events = 0; /* libuv has stopped the handle */
+    }
+    TAILQ_REMOVE(&link->port->links, link, in_port);
+    TAILQ_INSERT_TAIL(&link->port->links, link, in_port);
+    link->port->hooks.ready(link);
+}
+
+static void watch(struct port_link *link, int events)
+{
+    if (events != link->events) {
+        link->events = events;
+        (void)uv_poll_start(&link->poll, events, on_event);
+    }
+}
+
+void port_await(struct port_link *link, bool more)
+{
+    more = more || (link->tls != NULL && !link->shut && SSL_has_pending(link->tls) == 1);
+    watch(link, more ? UV_READABLE | UV_WRITABLE : UV_READABLE);
+}
+
+void port_pause(struct port_link *link)
+{
+    watch(link, 0);
+}
+
+static ptrdiff_t after_plain(struct port_link *link, ptrdiff_t result, int event)
+{
+    if (result < 0 && (errno == EAGAIN || errno == EINTR)) {
+        watch(link, event);
+        return 0;
+    }
+    return result > 0 ? result : -1;
+}
+
+static ptrdiff_t after_tls(struct port_link *link, int result)
+{
+    int error = result > 0 ? SSL_ERROR_NONE : SSL_get_error(link->tls, result);
+    const struct port_hooks *hooks = &link->port->hooks;
+    int reason;
+
+    if (error == SSL_ERROR_NONE) {
+        return result;
+    }
+    if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) {
+        watch(link, error == SSL_ERROR_WANT_READ ? UV_READABLE : UV_WRITABLE);
+        return 0;
+    }
+    reason = ERR_GET_REASON(ERR_peek_error());
+    if (reason == SSL_R_HTTP_REQUEST && hooks->plain_answer != NULL) {
+        (void)!write(link->fd, hooks->plain_answer, strlen(hooks->plain_answer));
+    }
+    if (error == SSL_ERROR_SSL && reason != SSL_R_UNEXPECTED_EOF_WHILE_READING) {
+        const char *text = ERR_reason_error_string(ERR_peek_error());
+
+        log_debug("TLS failed: %s protocol=%s", text != NULL ? text : "", hooks->protocol);
+        stats_dropped(link->port->gateway->stats, hooks->protocol, "tls");
+    }
+    ERR_clear_error();
+    link->shut = true;
+    return -1;
+}
+
+ptrdiff_t port_read(struct port_link *link, void *base, size_t room)
+{
+    if (link->tls == NULL || link->shut) {
+        return after_plain(link, read(link->fd, base, room), UV_READABLE);
+    }
+    return after_tls(link, SSL_read(link->tls, base, room < INT_MAX ? (int)room : INT_MAX));
+}
+
+ptrdiff_t port_write(struct port_link *link, const void *base, size_t size)
+{
+    if (link->tls == NULL) {
+        return after_plain(link, write(link->fd, base, size), UV_WRITABLE);
+    }
+    return after_tls(link, SSL_write(link->tls, base, size < INT_MAX ? (int)size : INT_MAX));
+}
+
+void port_shut(struct port_link *link)
+{
+    if (link->tls != NULL && !link->shut && SSL_is_init_finished(link->tls) == 1) {
+        (void)SSL_shutdown(link->tls);
+        ERR_clear_error();
+    }
+    link->shut = true;
+    (void)shutdown(link->fd, SHUT_WR);
+}
+
+void port_assign(struct port_link *link, uint64_t caller)
+{
+    struct port *port = link->port;
+
+    if (caller != link->caller && share_take(&port->owners, caller, 1)) {
+        share_give(&port->owners, link->caller, 1);
+        port->strangers -= !link->known;
+        link->caller = caller;
+        link->known = true;
+    }
+}
+
+static void on_closed(uv_handle_t *handle)
+{
+    free(handle->data);
+}
+
+void port_close(struct port_link *link, const char *reason)
+{
+    struct port *port = link->port;
+
+    QH_ASSERT(!link->busy);
+    if (reason != NULL) {
+        stats_dropped(port->gateway->stats, port->hooks.protocol, reason);
+    }
+    port->hooks.closed(link);
+    TAILQ_REMOVE(&port->links, link, in_port);
+    share_give(&port->owners, link->caller, 1);
+    port->strangers -= !link->known;
+    port->count--;
+    port_shut(link);
+    SSL_free(link->tls);
+    uv_close((uv_handle_t *)&link->poll, on_closed);
+    (void)close(link->fd);
+}
+
+/* ---- accepting ---- */
+
+static bool make_room(struct port *port)
+{
+    bool of_strangers = port->strangers > port->count_max / 4;
+    struct port_link *link, *victim = NULL;
+    uint64_t best = 0;
+
+    for (link = TAILQ_FIRST(&port->links); link != NULL; link = TAILQ_NEXT(link, in_port)) {
+        uint64_t rank = share_held(&port->owners, link->caller);
+
+        rank += of_strangers && !link->known ? port->count_max : 0;
+        if (!link->busy && rank > best) {
+            best = rank;
+            victim = link;
+        }
+    }
+    if (victim != NULL) {
+        port_close(victim, "replaced");
+    }
+    return victim != NULL;
+}
+
+static uint64_t source_of(const struct port *port, const struct sockaddr_in6 *peer)
+{
+    struct bytes address = {peer->sin6_addr.s6_addr, 8};
+    struct sockaddr_in four;
+
+    if (peer->sin6_family == AF_INET) {
+        memcpy(&four, peer, sizeof four);
+        address = (struct bytes){(const uint8_t *)&four.sin_addr, sizeof four.sin_addr};
+    } else if (IN6_IS_ADDR_V4MAPPED(&peer->sin6_addr)) {
+        address = (struct bytes){peer->sin6_addr.s6_addr + 12, 4};
+    }
+    return work_caller(port->gateway->pool, address);
+}
+
+static bool begin_tls(const struct port *port, struct port_link *link)
+{
+    if (port->identity.context == NULL) {
+        return true;
+    }
+    link->tls = SSL_new(port->identity.context);
+    if (link->tls == NULL || SSL_set_fd(link->tls, link->fd) != 1) {
+        ERR_clear_error();
+        return false;
+    }
+    SSL_set_accept_state(link->tls);
+    return true;
+}
+
+static bool adopt(struct port *port, int fd, uint64_t source)
+{
+    struct port_link *link = calloc(1, port->hooks.link_size);
+    uv_loop_t *loop = port->gateway->loop;
+    const int on = 1;
+
+    if (link == NULL || !share_take(&port->owners, source, 1)) {
+        free(link);
+        return false;
+    }
+    link->fd = fd;
+    if (!begin_tls(port, link) || uv_poll_init(loop, &link->poll, fd) != 0) {
+        share_give(&port->owners, source, 1);
+        SSL_free(link->tls);
+        free(link);
+        return false;
+    }
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    link->poll.data = link;
+    link->port = port;
+    link->source = link->caller = source;
+    link->deadline_ms = uv_now(loop) + port->hooks.greeting_ms;
+    TAILQ_INSERT_TAIL(&port->links, link, in_port);
+    port->count++;
+    port->strangers++;
+    watch(link, UV_READABLE);
+    return true;
+}
+
+static void on_connection(uv_poll_t *poll, int status, int events)
+{
+    struct port *port = poll->data;
+
+    (void)status;
+    (void)events;
+    for (unsigned i = 0; i < PORT_ACCEPTS_MAX; i++) {
+        struct sockaddr_in6 peer = {0};
+        socklen_t size = sizeof peer;
+        int fd =
+            accept4(port->listener, (struct sockaddr *)&peer, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+        if (fd < 0) {
+            port->resting =
+                errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
+            if (port->resting) {
+                (void)uv_poll_stop(poll);
+            }
+            return;
+        }
+        if ((port->count >= port->count_max && !make_room(port)) ||
+            !adopt(port, fd, source_of(port, &peer))) {
+            stats_dropped(port->gateway->stats, port->hooks.protocol, "full");
+            (void)close(fd);
+        }
+    }
+}
+
+/* Returns the socket, or -1 with errno. */
+static int listen_at(const struct config_address *address)
+{
+    union {
+        struct sockaddr any;
+        struct sockaddr_in four;
+        struct sockaddr_in6 six;
+    } local;
+    bool four = uv_ip4_addr(address->host, address->port, &local.four) == 0;
+    const int on = 1;
+    int fd;
+
+    if (!four && uv_ip6_addr(address->host, address->port, &local.six) != 0) {
+        errno = EINVAL;
+        return -1;
+    }
+    fd = socket(local.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+                    bind(fd, &local.any, four ? sizeof local.four : sizeof local.six) != 0 ||
+                    listen(fd, SOMAXCONN) != 0)) {
+        int errnum = errno;
+
+        (void)close(fd);
+        errno = errnum;
+        return -1;
+    }
+    return fd;
+}
+
+/* Callers must not take the descriptors that the library needs for the nodes. */
+static unsigned connections_possible(const char *protocol, unsigned wanted)
+{
+    struct rlimit files;
+    unsigned possible;
+
+    if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= wanted + OTHER_FILES) {
+        return wanted;
+    }
+    possible = (unsigned)files.rlim_cur;
+    possible = possible > 2 * OTHER_FILES ? possible - OTHER_FILES : possible / 2;
+    if (possible >= wanted) {
+        return wanted;
+    }
+    log_warning("%s takes only %u connections; raise LimitNOFILE= (ulimit -n) to %u", protocol,
+                possible, wanted + OTHER_FILES);
+    return possible;
+}
+
+QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *config,
+                    const struct port_hooks *hooks, struct port **ret_port)
+{
+    struct port *port = calloc(1, sizeof *port);
+
+    if (port == NULL) {
+        return QH_ENOMEM;
+    }
+    if (config->certificate != NULL && identity_init(&port->identity, config) != QH_OK) {
+        free(port);
+        return QH_ETLS;
+    }
+    port->listener = listen_at(&config->listen);
+    if (port->listener < 0 || uv_poll_init(gateway->loop, &port->poll, port->listener) != 0) {
+        log_error("cannot listen at %s port %u: %s; change %s.listen", config->listen.host,
+                  config->listen.port, strerror(errno), hooks->protocol);
+        identity_close(&port->identity);
+        free(port);
+        return QH_ESYSTEM;
+    }
+    port->gateway = gateway;
+    port->hooks = *hooks;
+    port->count_max = connections_possible(hooks->protocol, config->connections_max);
+    port->owners.capacity = UINT32_MAX;
+    port->poll.data = port;
+    TAILQ_INIT(&port->links);
+    (void)uv_poll_start(&port->poll, UV_READABLE, on_connection);
+    if (port->identity.context != NULL) {
+        stats_watch_identity(gateway->stats, hooks->protocol, &port->identity);
+    }
+    log_info("listening: protocol=%s host=%s port=%u", hooks->protocol, config->listen.host,
+             config->listen.port);
+    *ret_port = port;
+    return QH_OK;
+}
+
+void *port_data(const struct port *port)
+{
+    return port->hooks.data;
+}
+
+unsigned port_connections(const struct port *port)
+{
+    return port->count;
+}
+
+unsigned port_connections_max(const struct port *port)
+{
+    return port->count_max;
+}
+
+void port_tick(struct port *port, uint64_t now_ms)
+{
+    for (struct port_link *link = TAILQ_FIRST(&port->links), *next; link != NULL; link = next) {
+        next = TAILQ_NEXT(link, in_port);
+        if (!link->busy && link->deadline_ms != 0 && now_ms >= link->deadline_ms) {
+            port_close(link, link->idle ? NULL : "slow");
+        }
+    }
+    if (port->resting && port->listener >= 0) {
+        port->resting = false;
+        (void)uv_poll_start(&port->poll, UV_READABLE, on_connection);
+    }
+    if (port->identity.context != NULL && now_ms >= port->watched_ms + WATCH_MS) {
+        port->watched_ms = now_ms;
+        identity_watch(&port->identity);
+    }
+}
+
+void port_reload(struct port *port)
+{
+    if (port->identity.context != NULL) {
+        identity_reload(&port->identity);
+    }
+}
+
+void port_stop(struct port *port, uint64_t grace_ms)
+{
+    uint64_t end_ms = uv_now(port->gateway->loop) + grace_ms;
+
+    uv_close((uv_handle_t *)&port->poll, NULL);
+    (void)close(port->listener);
+    port->listener = -1;
+    for (struct port_link *link = TAILQ_FIRST(&port->links); link != NULL;
+         link = TAILQ_NEXT(link, in_port)) {
+        if (link->idle && link->deadline_ms > end_ms) {
+            link->deadline_ms = end_ms;
+        }
+    }
+}

@@ -1,0 +1,366 @@
+/* The state of an HTTP connection. See server.h.
+ *
+ *      +--------------------------------+
+ *      v                                |
+ *   READING ----> HANDLING ----> ANSWERING ----> LINGERING
+ *                  |    ^
+ *                  v    |
+ *               READING_REST
+ *
+ * The connection can end in each state except HANDLING. */
+#include "gateway/http/server.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "gateway/core/share.h"
+#include "gateway/core/stats.h"
+
+#define READ_SIZE 16384u
+#define LINGER_MS 2000u /* closing with unread input would reset the connection, and the answer */
+#define STOP_GRACE_MS 250u
+
+enum phase { READING, HANDLING, READING_REST, ANSWERING, LINGERING };
+
+struct exchange {
+    struct port_link link;
+    enum phase phase;
+    struct message message;
+    struct wipe_buffer ahead; /* input that came after the request */
+    struct wipe_buffer output;
+    size_t written;
+    bool begun, last;
+    uint64_t begun_ns;
+    void *context;
+    /* What the request has taken from the server's shares. */
+    struct share *counted;
+    uint64_t caller, memory;
+};
+
+struct server {
+    struct gateway *gateway;
+    struct server_hooks hooks;
+    struct port *port;
+    struct share requests, strangers, memory;
+    bool stopping;
+};
+
+static struct server *server_of(const struct exchange *exchange)
+{
+    return port_data(exchange->link.port);
+}
+
+static void allow(struct exchange *exchange, unsigned time_ms)
+{
+    exchange->link.deadline_ms = uv_now(server_of(exchange)->gateway->loop) + time_ms;
+}
+
+static void move(struct exchange *exchange, enum phase next)
+{
+    static const unsigned allowed[] = {[READING] = 1u << HANDLING,
+                                       [HANDLING] = 1u << READING_REST | 1u << ANSWERING,
+                                       [READING_REST] = 1u << HANDLING,
+                                       [ANSWERING] = 1u << READING | 1u << LINGERING,
+                                       [LINGERING] = 0};
+
+    QH_ASSERT((allowed[exchange->phase] & 1u << next) != 0);
+    exchange->phase = next;
+    exchange->link.busy = next == HANDLING;
+    exchange->link.idle = next == READING || next == LINGERING;
+    allow(exchange, next == READING     ? SERVER_IDLE_MS
+                    : next == LINGERING ? LINGER_MS
+                                        : SERVER_BODY_MS);
+}
+
+static void uncount(struct exchange *exchange)
+{
+    if (exchange->counted != NULL) {
+        share_give(exchange->counted, exchange->caller, 1);
+        exchange->counted = NULL;
+    }
+}
+
+static bool count(struct exchange *exchange, struct share *share, uint64_t caller)
+{
+    uncount(exchange);
+    if (!share_take(share, caller, 1)) {
+        return false;
+    }
+    exchange->counted = share;
+    exchange->caller = caller;
+    return true;
+}
+
+/* The memory of a body stands for that of its answer too, so it counts until the answer is sent. */
+static void end_request(struct exchange *exchange)
+{
+    uncount(exchange);
+    share_give(&server_of(exchange)->memory, exchange->caller, exchange->memory);
+    exchange->memory = 0;
+    message_clear(&exchange->message);
+    wipe_clear(&exchange->output);
+    exchange->written = 0;
+    exchange->begun = false;
+}
+
+static void on_closed(struct port_link *link)
+{
+    struct exchange *exchange = (struct exchange *)link;
+
+    if (exchange->phase == READING_REST) {
+        server_of(exchange)->hooks.lost(exchange->context);
+    }
+    end_request(exchange);
+    wipe_clear(&exchange->ahead);
+}
+
+/* ---- answers ---- */
+
+static void write_answer(struct exchange *exchange)
+{
+    while (exchange->written < exchange->output.size) {
+        ptrdiff_t size = port_write(&exchange->link, exchange->output.base + exchange->written,
+                                    exchange->output.size - exchange->written);
+
+        if (size < 0) {
+            port_close(&exchange->link, NULL);
+        }
+        if (size <= 0) {
+            return;
+        }
+        exchange->written += (size_t)size;
+    }
+    end_request(exchange);
+    if (exchange->last || server_of(exchange)->stopping) {
+        move(exchange, LINGERING);
+        port_shut(&exchange->link);
+    } else {
+        move(exchange, READING);
+    }
+    port_await(&exchange->link, exchange->ahead.size > 0);
+}
+
+void server_answer(struct exchange *exchange, const struct server_answer *answer)
+{
+    struct server *server = server_of(exchange);
+    struct message *message = &exchange->message;
+    bool only_head = strcmp(message->method, "HEAD") == 0;
+    char head[320];
+    int length;
+
+    move(exchange, ANSWERING);
+    uncount(exchange);
+    if (answer->operation != NULL) {
+        stats_request(server->gateway->stats, server->hooks.protocol, answer->operation,
+                      answer->status, clock_monotonic_ns() - exchange->begun_ns);
+    }
+    exchange->last = message->state != MESSAGE_COMPLETE || !message->keep_alive || server->stopping;
+    length =
+        snprintf(head, sizeof head,
+                 "HTTP/1.1 %u %s\r\nCache-Control: no-store\r\nContent-Type: %s\r\n"
+                 "Content-Length: %zu\r\n%s%s\r\n",
+                 answer->status, http_status_str((enum http_status)answer->status), answer->type,
+                 answer->body.size, answer->status == 429 ? "Retry-After: 1\r\n" : "",
+                 exchange->last ? "Connection: close\r\n" : "");
+    QH_ASSERT(length > 0 && (size_t)length < sizeof head);
+    if (!wipe_append(&exchange->output, head, (size_t)length) ||
+        !wipe_append(&exchange->output, answer->body.base, only_head ? 0 : answer->body.size)) {
+        port_close(&exchange->link, "full");
+        return;
+    }
+    message_clear(message);
+    write_answer(exchange);
+}
+
+/* ---- requests ---- */
+
+/* Returns false if the connection cannot go on. */
+static bool begin_body(struct exchange *exchange)
+{
+    static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
+    const char *expect = message_header(&exchange->message, "Expect");
+
+    allow(exchange, SERVER_BODY_MS);
+    return expect == NULL || strcasecmp(expect, "100-continue") != 0 ||
+           port_write(&exchange->link, go_on, sizeof go_on - 1) == sizeof go_on - 1;
+}
+
+static void count_memory(struct exchange *exchange)
+{
+    struct message *message = &exchange->message;
+    uint64_t more = message->body.size - exchange->memory;
+
+    if (share_take(&server_of(exchange)->memory, exchange->caller, more)) {
+        exchange->memory += more;
+    } else if (message->state != MESSAGE_BAD) {
+        message->state = MESSAGE_BAD;
+        message->status = 429;
+        message->reason =
+            "this user has its share of 64 MiB for bodies; send fewer large ones at once";
+    }
+}
+
+/* Returns false if the connection cannot go on. */
+static bool take(struct exchange *exchange, struct bytes input)
+{
+    struct message *message = &exchange->message;
+    bool had_head = message->state >= MESSAGE_BODY;
+    size_t used;
+
+    if (!exchange->begun && exchange->link.idle) {
+        allow(exchange, SERVER_HEAD_MS);
+    }
+    exchange->link.idle = false;
+    exchange->begun = true;
+    used = message_feed(message, input);
+    if (!had_head) {
+        exchange->begun_ns = clock_monotonic_ns();
+    }
+    if (exchange->phase == READING_REST) {
+        count_memory(exchange);
+    }
+    if (message->state == MESSAGE_COMPLETE && used < input.size) {
+        return wipe_append(&exchange->ahead, input.base + used, input.size - used);
+    }
+    return had_head || message->state != MESSAGE_BODY || begin_body(exchange);
+}
+
+/* Read one piece in each turn of the loop, so that a fast sender does not hold up the others. */
+static void read_request(struct exchange *exchange)
+{
+    const struct server_hooks *hooks = &server_of(exchange)->hooks;
+    const struct message *message = &exchange->message;
+    struct wipe_buffer ahead = exchange->ahead;
+    uint8_t piece[READ_SIZE];
+    ptrdiff_t size = (ptrdiff_t)ahead.size;
+    bool alive;
+
+    exchange->ahead = (struct wipe_buffer){0};
+    if (size > 0) {
+        alive = take(exchange, (struct bytes){ahead.base, ahead.size});
+    } else if ((size = port_read(&exchange->link, piece, sizeof piece)) > 0) {
+        alive = exchange->phase == LINGERING || take(exchange, (struct bytes){piece, (size_t)size});
+        sodium_memzero(piece, (size_t)size);
+    } else {
+        alive = size == 0;
+    }
+    wipe_clear(&ahead);
+    if (!alive) {
+        port_close(&exchange->link, NULL);
+    } else if (exchange->phase == READING_REST && message->state >= MESSAGE_COMPLETE) {
+        move(exchange, HANDLING);
+        hooks->body(exchange->context);
+    } else if (exchange->phase == READING && (message->state >= MESSAGE_COMPLETE ||
+                                              message->body.size > SERVER_STRANGER_SIZE_MAX)) {
+        move(exchange, HANDLING);
+        hooks->request(hooks->data, exchange);
+    } else if (size > 0) {
+        port_await(&exchange->link, false);
+    }
+}
+
+static void on_ready(struct port_link *link)
+{
+    struct exchange *exchange = (struct exchange *)link;
+
+    switch (exchange->phase) {
+    case HANDLING:
+        /* Most clients send nothing now, so the link is only paused if one does. */
+        port_pause(link);
+        break;
+    case ANSWERING:
+        write_answer(exchange);
+        break;
+    case LINGERING:
+        wipe_clear(&exchange->ahead);
+        read_request(exchange);
+        break;
+    case READING:
+    case READING_REST:
+        read_request(exchange);
+        break;
+    }
+}
+
+bool server_admit_stranger(struct exchange *exchange)
+{
+    /* A request that logs in again keeps its place, and its memory keeps its owner. */
+    return exchange->counted != NULL ||
+           count(exchange, &server_of(exchange)->strangers, exchange->link.source);
+}
+
+bool server_admit(struct exchange *exchange, uint64_t caller, void *context)
+{
+    struct share *requests = &server_of(exchange)->requests;
+
+    if (exchange->counted == requests) {
+        return true;
+    }
+    port_assign(&exchange->link, caller);
+    if (!count(exchange, requests, caller)) {
+        return false;
+    }
+    exchange->context = context;
+    if (exchange->message.state == MESSAGE_BODY) {
+        move(exchange, READING_REST);
+        port_await(&exchange->link, false);
+    }
+    return true;
+}
+
+const struct message *server_message(const struct exchange *exchange)
+{
+    return &exchange->message;
+}
+
+const struct port_link *server_link(const struct exchange *exchange)
+{
+    return &exchange->link;
+}
+
+/* ---- the server ---- */
+
+QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port *config,
+                      const struct server_hooks *hooks, struct server **ret_server)
+{
+    struct server *server = calloc(1, sizeof *server);
+    const struct port_hooks port_hooks = {
+        .protocol = hooks->protocol,
+        .link_size = sizeof(struct exchange),
+        .greeting_ms = SERVER_HEAD_MS,
+        .data = server,
+        .ready = on_ready,
+        .closed = on_closed,
+        .plain_answer = "HTTP/1.0 400 Bad Request\r\n\r\nThis port needs TLS. Use https.\n"};
+    enum qh_err err =
+        server != NULL ? port_open(gateway, config, &port_hooks, &server->port) : QH_ENOMEM;
+
+    if (err != QH_OK) {
+        free(server);
+        return err;
+    }
+    server->gateway = gateway;
+    server->hooks = *hooks;
+    /* Together these stay below the connections, so a new connection can always replace one. */
+    server->requests.capacity = port_connections_max(server->port) / 2;
+    server->strangers.capacity = port_connections_max(server->port) / 2;
+    server->memory.capacity = SERVER_MEMORY_MAX;
+    *ret_server = server;
+    return QH_OK;
+}
+
+struct port *server_port(const struct server *server)
+{
+    return server->port;
+}
+
+void server_stop(struct server *server)
+{
+    server->stopping = true;
+    port_stop(server->port, STOP_GRACE_MS);
+}

@@ -1,0 +1,151 @@
+/* The login by a client certificate, and what a token can ask about itself. */
+#include "gateway/transit/auth.h"
+
+#include <sodium.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/clock.h"
+#include "gateway/transit/operations.h"
+
+struct bytes auth_token(const struct message *message)
+{
+    const char *token = message_header(message, "X-Vault-Token");
+
+    if (token == NULL || token[0] == '\0') {
+        token = message_header(message, "Authorization");
+        token = token != NULL && strncasecmp(token, "Bearer ", 7) == 0 ? token + 7 : "";
+    }
+    return (struct bytes){(const uint8_t *)token, strcspn(token, " \t")};
+}
+
+static const char *role_of(const struct credential_caller *who)
+{
+    return who->role == QUADHSM_CO ? "co" : "cu";
+}
+
+static json_t *metadata_of(const struct credential_caller *who)
+{
+    return json_pack("{s:s, s:s, s:s}", "partition", who->partition, "user", who->user, "role",
+                     role_of(who));
+}
+
+/* For Vault's clients, 0 means that the token never ends. */
+static json_int_t seconds_until(uint64_t end_s)
+{
+    uint64_t now_s = clock_unix_ms() / 1000;
+
+    return end_s == 0 ? 0 : end_s > now_s ? (json_int_t)(end_s - now_s) : 1;
+}
+
+static json_t *describe_token(const struct credential_caller *who, struct bytes token,
+                              uint64_t ends_unix_s)
+{
+    return json_pack("{s:s%, s:s, s:[s], s:[s], s:o, s:I, s:b, s:s, s:s, s:b, s:n, s:i}",
+                     "client_token", (const char *)token.base, token.size, "accessor", who->id,
+                     "policies", role_of(who), "token_policies", role_of(who), "metadata",
+                     metadata_of(who), "lease_duration", seconds_until(ends_unix_s), "renewable",
+                     false, "entity_id", "", "token_type", "service", "orphan", true,
+                     "mfa_requirement", "num_uses", 0);
+}
+
+/* Returns the number of certificates, or 0 without memory. */
+static size_t encode_chain(const SSL *tls, uint8_t *ret_der[CREDENTIAL_CHAIN_MAX],
+                           struct bytes ret_chain[CREDENTIAL_CHAIN_MAX])
+{
+    const STACK_OF(X509) *issuers = SSL_get_peer_cert_chain(tls);
+    size_t count = 0;
+
+    for (const X509 *next = SSL_get0_peer_certificate(tls);
+         next != NULL && count < CREDENTIAL_CHAIN_MAX;
+         next = sk_X509_value(issuers, (int)count++)) {
+        int size = i2d_X509(next, &ret_der[count]);
+
+        if (size <= 0) {
+            return 0;
+        }
+        ret_chain[count] = (struct bytes){ret_der[count], (size_t)size};
+    }
+    return count;
+}
+
+void auth_login(struct call *call)
+{
+    uint8_t *der[CREDENTIAL_CHAIN_MAX] = {0};
+    struct bytes chain[CREDENTIAL_CHAIN_MAX];
+    size_t count = encode_chain(server_link(call->exchange)->tls, der, chain);
+    struct credential_caller who;
+    struct quadhsm_token *token;
+    int err;
+
+    if (count == 0) {
+        (void)call_fail(call, 400, "client certificate must be supplied");
+    } else if ((err = credential_login_certificate(call->gateway->handle, chain, count, &token,
+                                                   &who)) != QUADHSM_OK) {
+        (void)call_fail_login(call, err, quadhsm_error_detail());
+    } else {
+        call->auth = describe_token(
+            &who, (struct bytes){(const uint8_t *)who.session_token, strlen(who.session_token)},
+            who.session_ends_unix_s);
+        sodium_memzero(&who, sizeof who);
+        quadhsm_token_close(token);
+    }
+    for (size_t i = 0; i < CREDENTIAL_CHAIN_MAX; i++) {
+        OPENSSL_free(der[i]);
+    }
+}
+
+/* Only a node knows whether the login still holds, and a search needs no majority. A search also
+ * succeeds if another request has just lost the login, so the role is checked afterwards. */
+static bool confirm_login(struct call *call)
+{
+    const struct quadhsm_attribute label = quadhsm_text(QUADHSM_CKA_LABEL, "-");
+    struct quadhsm_object **found;
+    size_t count;
+
+    if (!call_check(call, quadhsm_find(call->login->token, &label, 1, 1, &found, &count))) {
+        return false;
+    }
+    quadhsm_objects_free(found, count);
+    return quadhsm_token_role(call->login->token) != QUADHSM_ROLE_NONE ||
+           call_fail_with(call, QUADHSM_ETICKET, "");
+}
+
+void auth_lookup(struct call *call)
+{
+    const struct credential_caller *who = &call->login->who;
+    struct bytes token = auth_token(server_message(call->exchange));
+    json_int_t life_s = who->ends_unix_s > who->created_unix_s
+                            ? (json_int_t)(who->ends_unix_s - who->created_unix_s)
+                            : 0;
+    char issued[CALL_DATE_ROOM], ends[CALL_DATE_ROOM];
+
+    if (!confirm_login(call)) {
+        return;
+    }
+    call->data = json_pack(
+        "{s:s%, s:s, s:s, s:[s], s:o, s:I, s:s, s:s?, s:I, s:I, s:I, s:b, s:b, s:i, s:s, s:s, s:s}",
+        "id", (const char *)token.base, token.size, "accessor", who->id, "display_name", who->user,
+        "policies", role_of(who), "meta", metadata_of(who), "creation_time",
+        (json_int_t)who->created_unix_s, "issue_time", call_date(who->created_unix_s, issued),
+        "expire_time", who->ends_unix_s != 0 ? call_date(who->ends_unix_s, ends) : NULL, "ttl",
+        seconds_until(who->ends_unix_s), "creation_ttl", life_s, "explicit_max_ttl", life_s,
+        "renewable", false, "orphan", true, "num_uses", 0, "entity_id", "", "path",
+        "auth/token/create", "type", "service");
+}
+
+/* A caller cannot move the end of a token. The answers are those of Vault for a token without an
+ * end, and for one that has reached its maximum. */
+void auth_renew(struct call *call)
+{
+    const struct credential_caller *who = &call->login->who;
+
+    if (!confirm_login(call)) {
+        return;
+    }
+    if (who->ends_unix_s == 0) {
+        (void)call_fail(call, 400, "lease is not renewable");
+        return;
+    }
+    call->auth = describe_token(who, auth_token(server_message(call->exchange)), who->ends_unix_s);
+}

@@ -1,0 +1,173 @@
+/* Failures and answers of Transit. See call.h. */
+#include "gateway/transit/call.h"
+
+#include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+/* All other errors of the library are faults of the request, with the status 400. */
+static const struct {
+    int err;
+    unsigned status;
+} statuses[] = {
+    {QUADHSM_EPIN, 403},     {QUADHSM_EPINLOCKED, 403},  {QUADHSM_ETICKET, 403},
+    {QUADHSM_ENOLOGIN, 403}, {QUADHSM_EPERM, 403},       {QUADHSM_EREFUSED, 403},
+    {QUADHSM_EPOLICY, 403},  {QUADHSM_EAPPROVAL, 403},   {QUADHSM_ECONFLICT, 409},
+    {QUADHSM_EBUSY, 429},    {QUADHSM_ENOMEM, 500},      {QUADHSM_ESYSTEM, 500},
+    {QUADHSM_ECONFIG, 500},  {QUADHSM_EROOM, 500},       {QUADHSM_EUNSUPPORTED, 501},
+    {QUADHSM_ECONN, 503},    {QUADHSM_ETLS, 503},        {QUADHSM_ENOTENROLLED, 503},
+    {QUADHSM_ELOCKED, 503},  {QUADHSM_ESTALE, 503},      {QUADHSM_ENOQUORUM, 503},
+    {QUADHSM_ETIMEOUT, 503}, {QUADHSM_EUNRECORDED, 503}, {QUADHSM_EUNKNOWN, 504},
+};
+
+static unsigned status_of(int err)
+{
+    for (size_t i = 0; i < sizeof statuses / sizeof *statuses; i++) {
+        if (statuses[i].err == err) {
+            return statuses[i].status;
+        }
+    }
+    return 400;
+}
+
+bool call_fail(struct call *call, unsigned status, const char *format, ...)
+{
+    va_list arguments;
+
+    if (call->failed) {
+        return false;
+    }
+    call->failed = true;
+    call->status = status;
+    va_start(arguments, format);
+    (void)vsnprintf(call->error, sizeof call->error, format, arguments);
+    va_end(arguments);
+    /* The text may have been cut within a character, which JSON could not carry. */
+    for (char *at = call->error; *at != '\0'; at++) {
+        if (*at < ' ' || *at > '~') {
+            *at = '?';
+        }
+    }
+    return false;
+}
+
+bool call_fail_with(struct call *call, int err, const char *detail)
+{
+    unsigned status = status_of(err);
+
+    if (call->failed) {
+        return false;
+    }
+    call->err = err;
+    if (err == QUADHSM_ENOTFOUND) {
+        return call_fail(call, status, "encryption key not found: %s",
+                         detail[0] != '\0' ? detail : call->route->key);
+    }
+    return call_fail(call, status, "%s%s%s%s", status == 403 ? "permission denied: " : "",
+                     quadhsm_error_message(err), detail[0] != '\0' ? ": " : "", detail);
+}
+
+bool call_fail_login(struct call *call, int err, const char *detail)
+{
+    if (err == QUADHSM_EPIN || err == QUADHSM_ETICKET || status_of(err) == 400) {
+        return call_fail(call, 403, "permission denied: %s",
+                         call->route->access == ROUTE_CERTIFICATE ? "no user has this certificate"
+                                                                  : "invalid token");
+    }
+    return call_fail_with(call, err, status_of(err) < 500 ? detail : "");
+}
+
+bool call_check(struct call *call, int err)
+{
+    return err == QUADHSM_OK || call_fail_with(call, err, quadhsm_error_detail());
+}
+
+void call_recover(struct call *call)
+{
+    call->failed = false;
+    call->status = 0;
+    call->err = QUADHSM_OK;
+}
+
+void call_put(struct call *call, json_t *object, const char *name, json_t *value)
+{
+    if (json_object_set_new_nocheck(object, name, value) != 0) {
+        (void)call_fail_with(call, QUADHSM_ENOMEM, "");
+    }
+}
+
+void call_make_id(struct call *call)
+{
+    uint8_t random[16];
+    char hex[2 * sizeof random + 1];
+
+    randombytes_buf(random, sizeof random);
+    (void)sodium_bin2hex(hex, sizeof hex, random, sizeof random);
+    (void)snprintf(call->id, sizeof call->id, "%.8s-%.4s-%.4s-%.4s-%.12s", hex, hex + 8, hex + 12,
+                   hex + 16, hex + 20);
+}
+
+const char *call_date(uint64_t unix_s, char room[CALL_DATE_ROOM])
+{
+    time_t seconds = (time_t)unix_s;
+    struct tm parts;
+
+    if (gmtime_r(&seconds, &parts) == NULL ||
+        strftime(room, CALL_DATE_ROOM, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0) {
+        room[0] = '\0';
+    }
+    return room;
+}
+
+static int on_text(const char *text, size_t size, void *output)
+{
+    return wipe_append(output, text, size) ? 0 : -1;
+}
+
+static bool add_text(struct wipe_buffer *output, const char *text)
+{
+    return wipe_append(output, text, strlen(text));
+}
+
+static bool add_json(struct wipe_buffer *output, const json_t *value)
+{
+    return value == NULL ? add_text(output, "null")
+                         : json_dump_callback(value, on_text, output, JSON_COMPACT) == 0;
+}
+
+static bool add_answer(struct call *call, struct wipe_buffer *output)
+{
+    if (call->failed) {
+        json_decref(call->bare);
+        call->bare = json_pack("{s:[s]}", "errors", call->error);
+        return call->bare != NULL && add_json(output, call->bare);
+    }
+    if (call->bare != NULL) {
+        return add_json(output, call->bare);
+    }
+    return (call->data != NULL || call->auth != NULL) && add_text(output, "{\"request_id\":\"") &&
+           add_text(output, call->id) &&
+           add_text(output,
+                    "\",\"lease_id\":\"\",\"renewable\":false,\"lease_duration\":0,\"data\":") &&
+           add_json(output, call->data) &&
+           add_text(output, ",\"wrap_info\":null,\"warnings\":null,\"auth\":") &&
+           add_json(output, call->auth) && add_text(output, "}");
+}
+
+unsigned call_finish(struct call *call, struct wipe_buffer *output)
+{
+    bool complete = add_answer(call, output) && add_text(output, "\n");
+
+    json_decref(call->input);
+    json_decref(call->data);
+    json_decref(call->auth);
+    json_decref(call->bare);
+    call->input = call->data = call->auth = call->bare = NULL;
+    if (!complete) {
+        wipe_clear(output);
+        return 500;
+    }
+    return call->status != 0 ? call->status : 200;
+}

@@ -1,0 +1,54 @@
+/* One request of Transit while an operation works on it, and its answer in Vault's form.
+ *
+ * A call keeps its first failure, so an operation can read all fields and then check once.
+ * Thread: one at a time. */
+#ifndef QH_GATEWAY_TRANSIT_CALL_H
+#define QH_GATEWAY_TRANSIT_CALL_H
+
+#include <jansson.h>
+
+#include "gateway/core/logins.h"
+#include "gateway/http/server.h"
+#include "gateway/transit/route.h"
+
+#define CALL_ERROR_ROOM 640u
+#define CALL_ID_LENGTH 36u
+#define CALL_DATE_ROOM 32u
+
+struct call {
+    const struct gateway *gateway;
+    const struct exchange *exchange;
+    const struct route *route;
+    const struct login *login; /* NULL unless the route needs a token */
+    char id[CALL_ID_LENGTH + 1];
+    json_t *input; /* an object */
+
+    /* The result is @data or @auth in Vault's envelope, or @bare without it. The call owns them. */
+    json_t *data, *auth, *bare;
+    unsigned status; /* 0 means 200 */
+    bool failed;
+    int err; /* of the library, or 0 if the gateway itself has refused */
+    char error[CALL_ERROR_ROOM];
+};
+
+/* These return false, for the caller to return in turn. */
+bool call_fail(struct call *call, unsigned status, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+bool call_fail_with(struct call *call, int err, const char *detail);
+/* The same for a caller who has not logged in, and must not learn the addresses of nodes. */
+bool call_fail_login(struct call *call, int err, const char *detail);
+/* Fail unless @err, the result of this thread's last call of the library, is 0. */
+bool call_check(struct call *call, int err);
+void call_recover(struct call *call);
+
+/* Set a member of @object, and take @value. Either may be the NULL of a failed allocation. */
+void call_put(struct call *call, json_t *object, const char *name, json_t *value);
+
+void call_make_id(struct call *call);
+/* Write a time as RFC 3339 does, and return @room. */
+const char *call_date(uint64_t unix_s, char room[CALL_DATE_ROOM]);
+
+/* Append the body of the answer to @output, release the call's JSON, and return the status. */
+unsigned call_finish(struct call *call, struct wipe_buffer *output);
+
+#endif

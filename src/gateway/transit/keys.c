@@ -1,0 +1,378 @@
+/* Transit's operations on keys. A key of Transit is a name of quadhsm.h with its versions. */
+#include <openssl/pem.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "gateway/transit/field.h"
+#include "gateway/transit/kind.h"
+#include "gateway/transit/operations.h"
+
+#define CONFLICTS_MAX 8u /* attempts to change the settings of a name that others also change */
+#define HMAC_SIZE_MIN 32u
+#define HMAC_SIZE_MAX 512u
+
+static uint64_t number_of(const struct quadhsm_object *object, uint64_t type)
+{
+    uint64_t number = 0;
+
+    (void)quadhsm_object_number(object, type, &number);
+    return number;
+}
+
+static json_int_t integer_of(const struct quadhsm_object *object, uint64_t type)
+{
+    return (json_int_t)number_of(object, type);
+}
+
+/* ---- reading ---- */
+
+/* Vault gives the bare point of an Ed25519 key, and other keys as PEM. */
+static json_t *public_key_of(const struct quadhsm_object *key, const struct kind *kind)
+{
+    const struct quadhsm_attribute *info =
+        quadhsm_object_attribute(key, QUADHSM_CKA_PUBLIC_KEY_INFO);
+    json_t *value = NULL;
+    BIO *memory;
+    char *text;
+
+    if (info == NULL || info->size < kind->size) {
+        return json_string("");
+    }
+    if (kind->family == KIND_ED25519) {
+        const uint8_t *end = (const uint8_t *)info->value + info->size;
+
+        return field_encode((struct bytes){end - kind->size, kind->size}, 0, false);
+    }
+    memory = BIO_new(BIO_s_mem());
+    if (memory != NULL &&
+        PEM_write_bio(memory, "PUBLIC KEY", "", info->value, (long)info->size) > 0) {
+        size_t length = (size_t)BIO_get_mem_data(memory, &text);
+
+        value = json_stringn(text, length);
+    }
+    BIO_free(memory);
+    return value;
+}
+
+static json_t *describe_version(const struct quadhsm_object *key, const struct kind *kind)
+{
+    char created[CALL_DATE_ROOM];
+
+    if (kind->family == KIND_AES || kind->family == KIND_OTHER) {
+        return json_integer(integer_of(key, QUADHSM_CKA_CREATED_AT));
+    }
+    return json_pack("{s:s, s:s, s:s, s:o}", "certificate_chain", "", "creation_time",
+                     call_date(number_of(key, QUADHSM_CKA_CREATED_AT), created), "name",
+                     kind->curve != NULL ? kind->curve : kind->name, "public_key",
+                     public_key_of(key, kind));
+}
+
+static void describe(struct call *call, const struct quadhsm_object *name,
+                     struct quadhsm_object *const *versions, size_t count)
+{
+    const struct quadhsm_object *newest = versions[count - 1];
+    const struct kind *kind = kind_of_key(newest);
+    json_int_t lowest = integer_of(name, QUADHSM_CKA_MIN_DECRYPT_VERSION);
+    bool encrypts = kind->family == KIND_AES || kind->family == KIND_RSA;
+    bool signs = kind->curve != NULL || kind->family == KIND_RSA;
+    json_t *keys;
+
+    call->data = json_pack(
+        "{s:s, s:s, s:I, s:i, s:I, s:I, s:I, s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b, s:b}", "name",
+        call->route->key, "type", kind->name, "latest_version",
+        integer_of(name, QUADHSM_CKA_VERSION), "min_available_version", 0, "min_decryption_version",
+        lowest > 0 ? lowest : 1, "min_encryption_version",
+        integer_of(name, QUADHSM_CKA_MIN_ENCRYPT_VERSION), "auto_rotate_period",
+        integer_of(name, QUADHSM_CKA_ROTATE_EVERY), "imported_key",
+        !quadhsm_object_flag(newest, QUADHSM_CKA_LOCAL), "supports_encryption", encrypts,
+        "supports_decryption", encrypts, "supports_signing", signs, "supports_derivation", false,
+        "derived", false, "exportable", false, "allow_plaintext_backup", false, "deletion_allowed",
+        false);
+    if (kind->family == KIND_HMAC) {
+        call_put(call, call->data, "key_size",
+                 json_integer(integer_of(newest, QUADHSM_CKA_VALUE_LEN)));
+        return;
+    }
+    keys = json_object();
+    for (size_t i = 0; i < count; i++) {
+        json_int_t version = integer_of(versions[i], QUADHSM_CKA_VERSION);
+        char number[24];
+
+        if (version >= lowest) {
+            (void)snprintf(number, sizeof number, "%lld", (long long)version);
+            call_put(call, keys, number, describe_version(versions[i], kind));
+        }
+    }
+    call_put(call, call->data, "keys", keys);
+}
+
+/* Answer with the key whose name object is @name, and release this object. */
+static void answer_key(struct call *call, struct quadhsm_object *name)
+{
+    struct quadhsm_object **versions;
+    size_t count;
+
+    if (call_check(
+            call, quadhsm_find_versions(call->login->token, call->route->key, &versions, &count))) {
+        if (count > 0) {
+            describe(call, name, versions, count);
+        } else {
+            (void)call_fail_with(call, QUADHSM_ENOTFOUND, "all of its versions were destroyed");
+        }
+        quadhsm_objects_free(versions, count);
+    }
+    quadhsm_object_free(name);
+}
+
+/* Vault's clients take 404 without any error for "there is none". */
+static void answer_nothing(struct call *call)
+{
+    call_recover(call);
+    call->status = 404;
+    call->bare = json_pack("{s:[]}", "errors");
+}
+
+void keys_read(struct call *call)
+{
+    struct quadhsm_object *name;
+
+    if (call_check(call, quadhsm_find_name(call->login->token, call->route->key, &name))) {
+        answer_key(call, name);
+    }
+    if (call->err == QUADHSM_ENOTFOUND) {
+        answer_nothing(call);
+    }
+}
+
+static struct bytes name_of(const struct quadhsm_object *object)
+{
+    const struct quadhsm_attribute *name = quadhsm_object_attribute(object, QUADHSM_CKA_NAME);
+
+    return name != NULL ? (struct bytes){name->value, name->size} : (struct bytes){0};
+}
+
+static int by_name(const void *left, const void *right)
+{
+    return bytes_compare(name_of(*(struct quadhsm_object *const *)left),
+                         name_of(*(struct quadhsm_object *const *)right));
+}
+
+void keys_list(struct call *call)
+{
+    struct quadhsm_object **names;
+    json_t *keys;
+    size_t count;
+
+    if (!call_check(call, quadhsm_find_names(call->login->token, &names, &count))) {
+        return;
+    }
+    if (count == 0) {
+        answer_nothing(call);
+    } else {
+        qsort(names, count, sizeof(struct quadhsm_object *), by_name);
+        keys = json_array();
+        for (size_t i = 0; i < count; i++) {
+            struct bytes name = name_of(names[i]);
+
+            if (json_array_append_new(keys, json_stringn((const char *)name.base, name.size)) !=
+                0) {
+                (void)call_fail_with(call, QUADHSM_ENOMEM, "");
+            }
+        }
+        call->data = json_pack("{s:o}", "keys", keys);
+    }
+    quadhsm_objects_free(names, count);
+}
+
+/* ---- making ---- */
+
+static void refuse_options(struct call *call)
+{
+    static const char *const options[] = {"derived", "convergent_encryption", "exportable",
+                                          "allow_plaintext_backup", "deletion_allowed"};
+
+    for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
+        if (field_flag(call, call->input, options[i])) {
+            (void)call_fail(call, 400, "%s is not supported; leave it out", options[i]);
+        }
+    }
+}
+
+static int generate_secret(const struct call *call, const struct kind *kind, uint32_t size,
+                           uint32_t period_s)
+{
+    bool aes = kind->family == KIND_AES;
+    const struct quadhsm_mechanism mechanism =
+        quadhsm_mechanism_of(aes ? QUADHSM_CKM_AES_KEY_GEN : QUADHSM_CKM_GENERIC_SECRET_KEY_GEN);
+    const struct quadhsm_attribute attributes[] = {
+        quadhsm_text(QUADHSM_CKA_NAME, call->route->key),
+        quadhsm_text(QUADHSM_CKA_LABEL, call->route->key),
+        quadhsm_number(QUADHSM_CKA_VALUE_LEN, aes ? kind->size : size),
+        quadhsm_number(QUADHSM_CKA_ROTATE_EVERY, period_s),
+        quadhsm_flag(QUADHSM_CKA_WITH_HMAC, aes),
+        quadhsm_flag(QUADHSM_CKA_TOKEN, true),
+        quadhsm_flag(QUADHSM_CKA_PRIVATE, true),
+        quadhsm_flag(QUADHSM_CKA_SENSITIVE, true),
+        quadhsm_flag(QUADHSM_CKA_EXTRACTABLE, false),
+        quadhsm_flag(QUADHSM_CKA_ENCRYPT, aes),
+        quadhsm_flag(QUADHSM_CKA_DECRYPT, aes),
+        quadhsm_flag(QUADHSM_CKA_SIGN, !aes),
+        quadhsm_flag(QUADHSM_CKA_VERIFY, !aes),
+        quadhsm_flag(QUADHSM_CKA_WRAP, false),
+        quadhsm_flag(QUADHSM_CKA_UNWRAP, false),
+        quadhsm_flag(QUADHSM_CKA_DERIVE, false),
+    };
+    struct quadhsm_object *key;
+    int err = quadhsm_generate(call->login->token, &mechanism, attributes,
+                               sizeof attributes / sizeof *attributes, &key);
+
+    if (err == QUADHSM_OK) {
+        quadhsm_object_free(key);
+    }
+    return err;
+}
+
+static int generate_pair(const struct call *call, const struct kind *kind, uint32_t period_s)
+{
+    bool rsa = kind->family == KIND_RSA;
+    const struct quadhsm_mechanism mechanism =
+        quadhsm_mechanism_of(rsa                          ? QUADHSM_CKM_RSA_PKCS_KEY_PAIR_GEN
+                             : kind->family == KIND_ECDSA ? QUADHSM_CKM_EC_KEY_PAIR_GEN
+                                                          : QUADHSM_CKM_EC_EDWARDS_KEY_PAIR_GEN);
+    const struct quadhsm_attribute public[] = {
+        rsa ? quadhsm_number(QUADHSM_CKA_MODULUS_BITS, 8 * kind->size) : quadhsm_curve(kind->curve),
+        quadhsm_text(QUADHSM_CKA_LABEL, call->route->key),
+        quadhsm_flag(QUADHSM_CKA_TOKEN, true),
+        quadhsm_flag(QUADHSM_CKA_VERIFY, true),
+        quadhsm_flag(QUADHSM_CKA_ENCRYPT, rsa),
+        quadhsm_flag(QUADHSM_CKA_WRAP, false),
+    };
+    const struct quadhsm_attribute private[] = {
+        quadhsm_text(QUADHSM_CKA_NAME, call->route->key),
+        quadhsm_text(QUADHSM_CKA_LABEL, call->route->key),
+        quadhsm_number(QUADHSM_CKA_ROTATE_EVERY, period_s),
+        quadhsm_flag(QUADHSM_CKA_WITH_HMAC, true),
+        quadhsm_flag(QUADHSM_CKA_TOKEN, true),
+        quadhsm_flag(QUADHSM_CKA_PRIVATE, true),
+        quadhsm_flag(QUADHSM_CKA_SENSITIVE, true),
+        quadhsm_flag(QUADHSM_CKA_EXTRACTABLE, false),
+        quadhsm_flag(QUADHSM_CKA_SIGN, true),
+        quadhsm_flag(QUADHSM_CKA_DECRYPT, rsa),
+        quadhsm_flag(QUADHSM_CKA_UNWRAP, false),
+        quadhsm_flag(QUADHSM_CKA_DERIVE, false),
+    };
+    struct quadhsm_object *public_key, *private_key;
+    int err = quadhsm_generate_pair(call->login->token, &mechanism, public,
+                                    sizeof public / sizeof *public, private,
+                                    sizeof private / sizeof *private, &public_key, &private_key);
+
+    if (err == QUADHSM_OK) {
+        quadhsm_object_free(public_key);
+        quadhsm_object_free(private_key);
+    }
+    return err;
+}
+
+/* As in Vault, a key that exists is no error, whatever its type. */
+void keys_create(struct call *call)
+{
+    const char *type = field_text(call, call->input, "type", "");
+    const struct kind *kind = kind_named(type[0] != '\0' ? type : "aes256-gcm96");
+    uint32_t period_s = field_seconds(call, call->input, "auto_rotate_period");
+    uint32_t size = field_number(call, call->input, "key_size", 0);
+    struct quadhsm_object *name;
+    int err;
+
+    refuse_options(call);
+    if (kind == NULL) {
+        (void)call_fail(call, 400,
+                        "unknown key type; use aes256-gcm96, aes128-gcm96, ecdsa-p256, ecdsa-p384, "
+                        "ecdsa-p521, ed25519, rsa-2048, rsa-3072, rsa-4096 or hmac");
+        return;
+    }
+    if (size != 0 && (kind->family != KIND_HMAC || size < HMAC_SIZE_MIN || size > HMAC_SIZE_MAX)) {
+        (void)call_fail(call, 400, "key_size is only for the type hmac, and must be %u to %u",
+                        HMAC_SIZE_MIN, HMAC_SIZE_MAX);
+    }
+    if (call->failed) {
+        return;
+    }
+    err = quadhsm_find_name(call->login->token, call->route->key, &name);
+    if (err == QUADHSM_ENOTFOUND) {
+        err = kind->family == KIND_AES || kind->family == KIND_HMAC
+                  ? generate_secret(call, kind, size != 0 ? size : HMAC_SIZE_MIN, period_s)
+                  : generate_pair(call, kind, period_s);
+        if (err == QUADHSM_OK || err == QUADHSM_EEXIST) {
+            err = quadhsm_find_name(call->login->token, call->route->key, &name);
+        }
+    }
+    if (call_check(call, err)) {
+        answer_key(call, name);
+    }
+}
+
+/* ---- changing ---- */
+
+void keys_rotate(struct call *call)
+{
+    struct quadhsm_object *name;
+
+    if (call_check(call, quadhsm_rotate(call->login->token, call->route->key, 0, &name))) {
+        answer_key(call, name);
+    }
+}
+
+static uint32_t setting(struct call *call, const char *field, const struct quadhsm_object *name,
+                        uint64_t type)
+{
+    return field_number(call, call->input, field, (uint32_t)number_of(name, type));
+}
+
+/* Returns the changed name object, or NULL after it has failed the call. */
+static struct quadhsm_object *change_settings(struct call *call, const struct quadhsm_object *name)
+{
+    uint32_t decrypt =
+        setting(call, "min_decryption_version", name, QUADHSM_CKA_MIN_DECRYPT_VERSION);
+    uint32_t encrypt =
+        setting(call, "min_encryption_version", name, QUADHSM_CKA_MIN_ENCRYPT_VERSION);
+    uint64_t period_s = field_has(call->input, "auto_rotate_period")
+                            ? field_seconds(call, call->input, "auto_rotate_period")
+                            : number_of(name, QUADHSM_CKA_ROTATE_EVERY);
+    const struct quadhsm_attribute settings[] = {
+        quadhsm_number(QUADHSM_CKA_MIN_DECRYPT_VERSION, decrypt),
+        quadhsm_number(QUADHSM_CKA_MIN_ENCRYPT_VERSION, encrypt),
+        quadhsm_number(QUADHSM_CKA_ROTATE_EVERY, period_s),
+    };
+    struct quadhsm_object *changed = NULL;
+
+    if (encrypt > 0 && encrypt < decrypt) {
+        (void)call_fail(call, 400, "min_encryption_version %u is below min_decryption_version %u",
+                        encrypt, decrypt);
+    }
+    if (!call->failed) {
+        (void)call_check(call,
+                         quadhsm_set_attributes_if(call->login->token, name, settings,
+                                                   sizeof settings / sizeof *settings, &changed));
+    }
+    return changed;
+}
+
+void keys_configure(struct call *call)
+{
+    struct quadhsm_object *name, *changed = NULL;
+
+    refuse_options(call);
+    for (unsigned attempt = 1; !call->failed && changed == NULL; attempt++) {
+        if (call_check(call, quadhsm_find_name(call->login->token, call->route->key, &name))) {
+            changed = change_settings(call, name);
+            quadhsm_object_free(name);
+        }
+        if (call->err == QUADHSM_ECONFLICT && attempt < CONFLICTS_MAX) {
+            call_recover(call);
+        }
+    }
+    if (changed != NULL) {
+        answer_key(call, changed);
+    }
+}

@@ -1,0 +1,32 @@
+/* Finds the operation that the method and the target of a request ask for. Pure. Thread: any. */
+#ifndef QH_GATEWAY_TRANSIT_ROUTE_H
+#define QH_GATEWAY_TRANSIT_ROUTE_H
+
+#include <stdbool.h>
+
+#include "client/quadhsm.h"
+
+#define ROUTE_OPTION_LENGTH_MAX 31u
+
+struct call;
+
+enum route_access {
+    ROUTE_TOKEN,      /* in a worker, with the login of the caller's token */
+    ROUTE_OPEN,       /* at once, for anybody, without the library */
+    ROUTE_CERTIFICATE /* in a worker, for a stranger */
+};
+
+struct route {
+    const char *operation; /* for the metrics */
+    enum route_access access;
+    void (*run)(struct call *call);
+    char key[QUADHSM_NAME_SIZE_MAX + 1];      /* "" if the path has none */
+    char option[ROUTE_OPTION_LENGTH_MAX + 1]; /* a hash, or the kind of a data key; may be "" */
+    /* If @run is NULL, the answer is this status with this static text. */
+    unsigned status;
+    const char *reason;
+};
+
+void route_find(const char *method, const char *target, struct route *ret_route);
+
+#endif

@@ -1,0 +1,290 @@
+/* Takes each request of Transit from the server through its login and a worker to its answer. */
+#include "gateway/transit/transit.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "gateway/core/identity.h"
+#include "gateway/core/work.h"
+#include "gateway/transit/auth.h"
+#include "gateway/transit/field.h"
+
+#define STACK_WIPE_SIZE 32768u /* bytes of a worker's stack that an operation can have used */
+
+/* A worker owns the request while its work is queued or runs, and otherwise the loop's thread. */
+struct request {
+    struct work work;
+    struct logins_wait wait;
+    struct gateway *gateway;
+    struct exchange *exchange;
+    struct route route;
+    struct login *login;
+    bool fresh; /* the login was made for this request */
+    struct call call;
+    unsigned status;
+    struct wipe_buffer output;
+};
+
+static void authenticate(struct request *request);
+
+static void release(void *context)
+{
+    struct request *request = context;
+
+    if (request->login != NULL) {
+        logins_release(request->login, request->call.err == QUADHSM_ETICKET);
+    }
+    wipe_clear(&request->output);
+    free(request);
+}
+
+static void send_answer(struct request *request)
+{
+    const struct server_answer answer = {.status = request->status,
+                                         .type = "application/json",
+                                         .body = {request->output.base, request->output.size},
+                                         .operation = request->route.operation};
+
+    if (request->call.failed) {
+        log_debug("request refused: %s operation=%s status=%u user=%s", request->call.error,
+                  answer.operation, answer.status,
+                  request->login != NULL ? request->login->who.user : "-");
+    }
+    server_answer(request->exchange, &answer);
+    release(request);
+}
+
+/* Answer on the loop's thread. */
+static void finish(struct request *request)
+{
+    request->status = call_finish(&request->call, &request->output);
+    send_answer(request);
+}
+
+static void refuse(struct request *request, unsigned status, const char *reason)
+{
+    (void)call_fail(&request->call, status, "%s", reason);
+    finish(request);
+}
+
+static const char *reference_of(const struct message *message, const struct call *call)
+{
+    const char *given = message_header(message, "X-Correlation-Id");
+
+    if (given == NULL || given[0] == '\0') {
+        given = message_header(message, "X-Request-Id");
+    }
+    return given != NULL && given[0] != '\0' ? given : call->id;
+}
+
+static void run(struct work *work)
+{
+    struct request *request = (struct request *)work;
+    const struct message *message = server_message(request->exchange);
+    struct call *call = &request->call;
+
+    call->login = request->login;
+    call_make_id(call);
+    quadhsm_set_reference(reference_of(message, call));
+    if (field_parse(call, (struct bytes){message->body.base, message->body.size})) {
+        request->route.run(call);
+    }
+    quadhsm_set_reference(NULL);
+    request->status = call_finish(call, &request->output);
+    sodium_stackzero(STACK_WIPE_SIZE);
+}
+
+static void on_done(struct work *work)
+{
+    struct request *request = (struct request *)work;
+    int err = request->call.err;
+
+    /* A ticket can end while its credential holds. The library has then logged the token out, so
+     * other requests with it fail for the lack of a login. A new login decides. */
+    if (request->login != NULL && !request->fresh &&
+        (err == QUADHSM_ETICKET ||
+         (request->call.failed &&
+          quadhsm_token_role(request->login->token) == QUADHSM_ROLE_NONE))) {
+        logins_release(request->login, true);
+        request->login = NULL;
+        request->fresh = true;
+        wipe_clear(&request->output);
+        call_recover(&request->call);
+        authenticate(request);
+        return;
+    }
+    send_answer(request);
+}
+
+static void submit(void *context)
+{
+    struct request *request = context;
+    const struct message *message = server_message(request->exchange);
+
+    if (message->state == MESSAGE_BAD) {
+        refuse(request, message->status, message->reason);
+        return;
+    }
+    request->work = (struct work){.run = run, .done = on_done, .stranger = request->login == NULL};
+    request->work.caller =
+        request->login != NULL ? request->login->caller : server_link(request->exchange)->source;
+    if (work_submit(request->gateway->pool, &request->work) != QH_OK) {
+        refuse(request, 500, "out of memory");
+    }
+}
+
+static void admit(struct request *request)
+{
+    if (!server_admit(request->exchange, request->login->caller, request)) {
+        refuse(request, 429,
+               "this user has its share of the requests in progress; send fewer at once");
+    } else if (server_message(request->exchange)->state != MESSAGE_BODY) {
+        submit(request);
+    }
+}
+
+static bool admit_stranger(struct request *request)
+{
+    if (!server_admit_stranger(request->exchange)) {
+        refuse(request, 429, "this address has its share of the logins in progress; try again");
+        return false;
+    }
+    return true;
+}
+
+static void on_login(struct logins_wait *wait, struct login *login, int err, const char *detail)
+{
+    struct request *request = (struct request *)((char *)wait - offsetof(struct request, wait));
+
+    if (login == NULL) {
+        (void)call_fail_login(&request->call, err, detail);
+        finish(request);
+        return;
+    }
+    request->login = login;
+    request->fresh = true;
+    admit(request);
+}
+
+static void authenticate(struct request *request)
+{
+    struct bytes token = auth_token(server_message(request->exchange));
+    struct logins *logins = request->gateway->logins;
+    enum qh_err err;
+
+    if (token.size == 0) {
+        refuse(request, 403, "permission denied: missing client token");
+    } else if ((request->login = logins_find(logins, token)) != NULL) {
+        admit(request);
+    } else if (admit_stranger(request)) {
+        request->wait.done = on_login;
+        err = logins_begin(logins, token, server_link(request->exchange)->source, &request->wait);
+        if (err != QH_OK) {
+            on_login(&request->wait, NULL, (int)err, "");
+        }
+    }
+}
+
+static void dispatch(struct request *request, const struct message *message)
+{
+    const char *wrap = message_header(message, "X-Vault-Wrap-TTL");
+    struct route *route = &request->route;
+
+    route_find(message->method, message_target(message), route);
+    if (route->run == NULL) {
+        refuse(request, route->status, route->reason);
+    } else if (wrap != NULL && wrap[0] != '\0') {
+        refuse(request, 400, "response wrapping is not supported; leave out X-Vault-Wrap-TTL");
+    } else if (route->access == ROUTE_TOKEN) {
+        authenticate(request);
+    } else if (message->state != MESSAGE_COMPLETE) {
+        refuse(request, 413, "a body without a token has at most 16,384 bytes; send less");
+    } else if (route->access == ROUTE_OPEN) {
+        route->run(&request->call);
+        finish(request);
+    } else if (admit_stranger(request)) {
+        submit(request);
+    }
+}
+
+static void on_request(void *gateway, struct exchange *exchange)
+{
+    static const struct server_answer no_memory = {.status = 500, .type = "application/json"};
+    const struct message *message = server_message(exchange);
+    struct request *request = calloc(1, sizeof *request);
+
+    if (request == NULL) {
+        server_answer(exchange, &no_memory);
+        return;
+    }
+    request->call.gateway = request->gateway = gateway;
+    request->call.exchange = request->exchange = exchange;
+    request->call.route = &request->route;
+    if (message->state == MESSAGE_BAD) {
+        request->route.operation = "other";
+        refuse(request, message->status, message->reason);
+    } else {
+        dispatch(request, message);
+    }
+}
+
+/* ---- the row of the protocol ---- */
+
+static bool configured(const struct gateway_config *config)
+{
+    return config->transit.listen.port != 0;
+}
+
+static enum qh_err check(const struct gateway_config *config)
+{
+    struct identity identity;
+    enum qh_err err = identity_init(&identity, &config->transit);
+
+    identity_close(&identity);
+    return err;
+}
+
+static enum qh_err start(struct gateway *gateway, void **ret_state)
+{
+    const struct server_hooks hooks = {.protocol = "transit",
+                                       .data = gateway,
+                                       .request = on_request,
+                                       .body = submit,
+                                       .lost = release};
+    struct server *server;
+    enum qh_err err = server_open(gateway, &gateway->config->transit, &hooks, &server);
+
+    if (err == QH_OK) {
+        *ret_state = server;
+    }
+    return err;
+}
+
+static void reload(void *server)
+{
+    port_reload(server_port(server));
+}
+
+static void tick(void *server, uint64_t now_ms)
+{
+    port_tick(server_port(server), now_ms);
+}
+
+static void stop(void *server)
+{
+    server_stop(server);
+}
+
+static unsigned connections(const void *server)
+{
+    return port_connections(server_port(server));
+}
+
+const struct gateway_protocol transit_protocol = {.name = "transit",
+                                                  .configured = configured,
+                                                  .check = check,
+                                                  .start = start,
+                                                  .reload = reload,
+                                                  .tick = tick,
+                                                  .stop = stop,
+                                                  .connections = connections};

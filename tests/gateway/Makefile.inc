@@ -1,0 +1,19 @@
+# Scenarios of quadhsm-gateway on real clusters.
+GATEWAY_SCENARIOS = \
+	tests/gateway/run-compare.sh \
+	tests/gateway/run-limits.sh \
+	tests/gateway/run-transit.sh
+dist_check_SCRIPTS += $(GATEWAY_SCENARIOS)
+TESTS += $(GATEWAY_SCENARIOS)
+EXTRA_DIST += tests/gateway/lib.sh tests/gateway/compare.py tests/gateway/compare_cases.py \
+	tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
+
+# The gateway beside `vault server -dev`.
+EXTRA_PROGRAMS += tests/gateway/qh-https-load
+tests_gateway_qh_https_load_SOURCES = tests/gateway/https_load.c
+tests_gateway_qh_https_load_LDADD = libqh-base.la $(OPENSSL_LIBS) $(HTTP_PARSER_LIBS)
+dist_check_SCRIPTS += tests/bench/run-gateway.sh
+bench-gateway: quadhsm quadhsmd quadhsm-gateway tests/gateway/qh-https-load
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-gateway.sh $(BENCH_GATEWAY_FLAGS)
+.PHONY: bench-gateway

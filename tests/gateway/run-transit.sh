@@ -1,0 +1,95 @@
+#!/bin/bash
+# Transit on a pair of nodes, through hvac and curl: keys, roles, logins and their end, the refusals of the cluster, the
+# audit trail, and the loss of the node in use.
+# shellcheck source=tests/interop/network.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/interop/network.sh"
+# shellcheck source=tests/gateway/lib.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/gateway/lib.sh"
+need curl openssl
+python3 -c 'import hvac' 2>/dev/null || skip "python3-hvac is not installed"
+
+steps=$top_srcdir/tests/gateway/transit.py
+text='{"plaintext": "dGV4dA=="}'
+
+credential_remove() { # FILE with the JSON of `credential add`
+    gateway_credential remove --yes "$(sed -nE 's/.*"id": *"([^"]+)".*/\1/p' "$1")"
+}
+
+rounds_exceed() { # COUNT
+    [ "$(grep -c '^round' "$work/steady.log")" -gt "$1" ]
+}
+
+hvac_goes_on() {
+    process_soon steady rounds_exceed $(($(grep -c '^round' "$work/steady.log") + 5))
+}
+
+run cluster_pair
+run partition_make apps
+run gateway_make
+run gateway_user shop co
+run gateway_user reader cu
+
+check "hvac encrypts, rotates, rewraps and makes data keys" python3 "$steps" ciphers
+check "OpenSSL verifies the signatures of each type of key" python3 "$steps" signatures
+check "a user of cu uses keys and changes none" python3 "$steps" roles
+
+# ---- logins
+
+run gateway_certificate program
+run gateway_certificate unknown
+gateway_credential add reader --role cu --certificate "$work/program.crt" --json >"$work/program.json"
+check "a certificate gets a token" python3 "$steps" certificate program
+check "which encrypts" gateway_answers 200 vault:v2: program POST transit/encrypt/app "$text"
+check_refused "another certificate gets none" 1 'Forbidden.*no user has this' python3 "$steps" certificate unknown
+check "nor does a caller without one" gateway_answers 400 'certificate must be' shop POST auth/cert/login
+run credential_remove "$work/program.json"
+run nodes_catch_up alpha beta
+check "the token ends with the certificate's credential" \
+    gateway_answers 403 'invalid token' program POST transit/encrypt/app "$text"
+check "the user's other token holds" gateway_answers 200 vault:v2: reader POST transit/encrypt/app "$text"
+run credential_remove "$work/reader.json"
+run nodes_catch_up alpha beta
+check "a removed token fails at once, although its login was cached" \
+    gateway_answers 403 'invalid token' reader GET auth/token/lookup-self
+check "and the gateway has forgotten both logins" gateway_metric 'logins 1$'
+
+# ---- the cluster decides
+
+run key disable app
+run nodes_catch_up alpha beta
+check "a disabled key is refused with the reason" gateway_answers 400 disabled shop POST transit/encrypt/app "$text"
+run key enable app
+run key destroy ecdsa-p384 --yes
+run gateway_answers 200 ed25519 shop POST transit/keys/ecdsa-p384 '{"type": "ed25519"}'
+check "a name that comes back with another type signs" gateway_answers 200 vault:v1: shop POST transit/sign/ecdsa-p384
+run officer partition rules apps --operations 1
+run nodes_catch_up alpha beta
+check "the partition's rate limit gives 429" soon gateway_answers 429 errors shop POST transit/encrypt/app "$text"
+run officer partition rules apps --operations 100000 --fips on
+run nodes_catch_up alpha beta
+check "a partition with the rule fips encrypts" soon gateway_answers 200 vault:v2: shop POST transit/encrypt/app "$text"
+check "and signs with PSS" gateway_answers 200 vault:v1: shop POST transit/sign/rsa-2048 '{"input": ""}'
+check "what its rules forbid gets 403" gateway_answers 403 policy shop POST transit/sign/ecdsa-p256/sha1 '{"input": ""}'
+run nodes_catch_up alpha beta
+run curl -fsS --cacert "$VAULT_CACERT" -H "Authorization: Bearer $(cat "$work/shop.token")" -H 'X-Correlation-Id: order-17' \
+    -X POST "$VAULT_ADDR/v1/transit/keys/ed25519/rotate"
+check "the audit trail has the caller and its request id" soon prints 'shop.*order-17|order-17.*shop' officer audit list --json
+
+# ---- failures
+
+process_start steady python3 "$steps" steady
+check "hvac works" process_soon steady rounds_exceed 5
+node_kill alpha
+check "while alpha is dead" hvac_goes_on
+check "a rotation is refused without a majority" gateway_answers '50[34]' errors shop POST transit/keys/ed25519/rotate
+run node_restart alpha
+run nodes_catch_up alpha beta
+node_kill beta
+check "and while beta is dead" hvac_goes_on
+touch "$work/enough"
+check "none of its requests has failed" process_wait steady
+node_kill alpha
+check "without a node a use gets 503" gateway_answers 503 errors shop POST transit/encrypt/app "$text"
+check "and so does the health path" soon gateway_answers 503 '"sealed":true' shop GET sys/health
+check "the gateway stops cleanly" process_stop gateway
+finish
