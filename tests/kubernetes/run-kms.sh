@@ -25,7 +25,7 @@ run key generate --type aes:256 --name secrets
 check "the status has the id of the first version" has_version 1
 check "the log says that the key works" grep 'can be used again' "$work/gateway.log"
 check "64 idle connections stay, and the oldest makes room for a caller" kms crowd
-process_start stall python3 "$top_srcdir/tests/kubernetes/kms.py" "$kms_socket" stall
+process_start stall "$(type -P python3)" "$top_srcdir/tests/kubernetes/kms.py" "$kms_socket" stall
 
 run "$quadhsm" partition rules k8s --audit all --password-file "$so_password"
 run nodes_catch_up alpha beta
