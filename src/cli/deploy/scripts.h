@@ -58,7 +58,7 @@
     "    case $(dpkg-query -W -f '${db:Status-Abbrev}' \"$1\" 2>/dev/null) in ?i*) ;; *) false "  \
     ";; esac\n"                                                                                   \
     "}\n"                                                                                         \
-    "chosen= role=node\n"                                                                         \
+    "role=node chosen=\n"                                                                         \
     "[ \"$gateway\" = no ] || { is_installed quadhsm-node && role=guest || role=gateway; }\n"     \
     "set -- $files\n"                                                                             \
     "while [ $# -gt 0 ]; do\n"                                                                    \
