@@ -22,7 +22,7 @@ check "status codes and fields agree with Vault's" python3 "$steps" answers_agre
 run python3 "$steps" export
 for version in 1 2; do
     check "version $version of Vault's key is imported" \
-        key import "$work/moved.$version.key" --type aes --name moved --version "$version"
+        key import "$work/moved.$version.key" --secret aes --format raw --name moved --version "$version"
 done
 check "each server opens the ciphertexts of the other" python3 "$steps" imported
 finish

@@ -15,6 +15,16 @@ credential_remove() { # FILE with the JSON of `credential add`
     gateway_credential remove --yes "$(sed -nE 's/.*"id": *"([^"]+)".*/\1/p' "$1")"
 }
 
+# The library waits for a rate limit until its deadline, so only a burst meets the limit.
+burst() {
+    curl -sS --parallel --parallel-immediate --cacert "$VAULT_CACERT" -H "X-Vault-Token: $(cat "$work/shop.token")" \
+        --data "$text" -w '%{http_code}\n' "$VAULT_ADDR/v1/transit/encrypt/app?[1-16]"
+}
+
+audit_has_reference() {
+    officer audit list --json | tr -d ' \n' | grep -Eq '"user":"shop"[^{]*(\{[^{}]*\}[^{}]*)*"reference":"order-17"'
+}
+
 rounds_exceed() { # COUNT
     [ "$(grep -c '^round' "$work/steady.log")" -gt "$1" ]
 }
@@ -64,20 +74,20 @@ run gateway_answers 200 ed25519 shop POST transit/keys/ecdsa-p384 '{"type": "ed2
 check "a name that comes back with another type signs" gateway_answers 200 vault:v1: shop POST transit/sign/ecdsa-p384
 run officer partition rules apps --operations 1
 run nodes_catch_up alpha beta
-check "the partition's rate limit gives 429" soon gateway_answers 429 errors shop POST transit/encrypt/app "$text"
+check "the partition's rate limit gives 429" prints '^429' burst
 run officer partition rules apps --operations 100000 --fips on
 run nodes_catch_up alpha beta
 check "a partition with the rule fips encrypts" soon gateway_answers 200 vault:v2: shop POST transit/encrypt/app "$text"
 check "and signs with PSS" gateway_answers 200 vault:v1: shop POST transit/sign/rsa-2048 '{"input": ""}'
-check "what its rules forbid gets 403" gateway_answers 403 policy shop POST transit/sign/ecdsa-p256/sha1 '{"input": ""}'
+check "what its rules forbid gets 403" gateway_answers 403 fips shop POST transit/sign/ecdsa-p256/sha1 '{"input": ""}'
 run nodes_catch_up alpha beta
 run curl -fsS --cacert "$VAULT_CACERT" -H "Authorization: Bearer $(cat "$work/shop.token")" -H 'X-Correlation-Id: order-17' \
     -X POST "$VAULT_ADDR/v1/transit/keys/ed25519/rotate"
-check "the audit trail has the caller and its request id" soon prints 'shop.*order-17|order-17.*shop' officer audit list --json
+check "the audit trail has the caller and its request id" wait_for 5 audit_has_reference
 
 # ---- failures
 
-process_start steady python3 "$steps" steady
+process_start steady "$(type -p python3)" "$steps" steady
 check "hvac works" process_soon steady rounds_exceed 5
 node_kill alpha
 check "while alpha is dead" hvac_goes_on

@@ -3,6 +3,7 @@ import base64
 import hashlib
 import os
 import subprocess
+import time
 from typing import Any
 
 import hvac  # type: ignore
@@ -110,6 +111,7 @@ def steady() -> None:
         assert api.decrypt_data("app", sealed)["data"]["plaintext"] == b64(TEXT)
         api.sign_data("ecdsa-p256", b64(TEXT))
         print("round", flush=True)
+        time.sleep(0.1)
 
 
 main(globals())

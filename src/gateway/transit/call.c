@@ -7,19 +7,21 @@
 #include <string.h>
 #include <time.h>
 
-/* All other errors of the library are faults of the request, with the status 400. */
+/* All other errors of the library are faults of the request, with the status 400. The gateway
+ * sends only mechanisms that the nodes know, so EMECHANISM means that a rule forbids one. */
 static const struct {
     int err;
     unsigned status;
 } statuses[] = {
-    {QUADHSM_EPIN, 403},     {QUADHSM_EPINLOCKED, 403},  {QUADHSM_ETICKET, 403},
-    {QUADHSM_ENOLOGIN, 403}, {QUADHSM_EPERM, 403},       {QUADHSM_EREFUSED, 403},
-    {QUADHSM_EPOLICY, 403},  {QUADHSM_EAPPROVAL, 403},   {QUADHSM_ECONFLICT, 409},
-    {QUADHSM_EBUSY, 429},    {QUADHSM_ENOMEM, 500},      {QUADHSM_ESYSTEM, 500},
-    {QUADHSM_ECONFIG, 500},  {QUADHSM_EROOM, 500},       {QUADHSM_EUNSUPPORTED, 501},
-    {QUADHSM_ECONN, 503},    {QUADHSM_ETLS, 503},        {QUADHSM_ENOTENROLLED, 503},
-    {QUADHSM_ELOCKED, 503},  {QUADHSM_ESTALE, 503},      {QUADHSM_ENOQUORUM, 503},
-    {QUADHSM_ETIMEOUT, 503}, {QUADHSM_EUNRECORDED, 503}, {QUADHSM_EUNKNOWN, 504},
+    {QUADHSM_EPIN, 403},       {QUADHSM_EPINLOCKED, 403},  {QUADHSM_ETICKET, 403},
+    {QUADHSM_ENOLOGIN, 403},   {QUADHSM_EPERM, 403},       {QUADHSM_EREFUSED, 403},
+    {QUADHSM_EPOLICY, 403},    {QUADHSM_EAPPROVAL, 403},   {QUADHSM_ECONFLICT, 409},
+    {QUADHSM_EBUSY, 429},      {QUADHSM_ENOMEM, 500},      {QUADHSM_ESYSTEM, 500},
+    {QUADHSM_ECONFIG, 500},    {QUADHSM_EROOM, 500},       {QUADHSM_EUNSUPPORTED, 501},
+    {QUADHSM_ECONN, 503},      {QUADHSM_ETLS, 503},        {QUADHSM_ENOTENROLLED, 503},
+    {QUADHSM_ELOCKED, 503},    {QUADHSM_ESTALE, 503},      {QUADHSM_ENOQUORUM, 503},
+    {QUADHSM_ETIMEOUT, 503},   {QUADHSM_EUNRECORDED, 503}, {QUADHSM_EUNKNOWN, 504},
+    {QUADHSM_EMECHANISM, 403},
 };
 
 static unsigned status_of(int err)

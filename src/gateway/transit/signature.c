@@ -166,8 +166,7 @@ static int perform(const struct call *call, struct plan *plan, uint8_t out[SIGNA
 {
     int err = quadhsm_use_name(call->login->token, &plan->use, out, SIGNATURE_ROOM, ret_used);
 
-    if (plan->other_salt_size > 0 &&
-        (err == QUADHSM_ESIGNATURE || err == QUADHSM_EPOLICY || err == QUADHSM_EPARAMETER)) {
+    if (plan->other_salt_size > 0 && (err == QUADHSM_ESIGNATURE || err == QUADHSM_EMECHANISM)) {
         plan->mechanism.salt_size = plan->other_salt_size;
         err = quadhsm_use_name(call->login->token, &plan->use, out, SIGNATURE_ROOM, ret_used);
     }
