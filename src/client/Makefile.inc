@@ -111,6 +111,9 @@ libraryman_DATA = \
 	doc/man/man3/quadhsm_object_attribute.3 \
 	doc/man/man3/quadhsm_open.3 \
 	doc/man/man3/quadhsm_random.3 \
+	doc/man/man3/quadhsm_rotate.3 \
+	doc/man/man3/quadhsm_set_reference.3 \
+	doc/man/man3/quadhsm_set_state.3 \
 	doc/man/man3/quadhsm_sign.3 \
 	doc/man/man3/quadhsm_token_open.3 \
 	doc/man/man3/quadhsm_want_receipt.3 \

@@ -85,6 +85,11 @@ check_PROGRAMS += tests/integration/qh-receipts
 tests_integration_qh_receipts_SOURCES = tests/integration/receipts.c
 tests_integration_qh_receipts_LDADD = $(CLIENT_LIBS)
 
+# Names, states and tags through the library: tests/operate/run-rotation.sh
+check_PROGRAMS += tests/integration/qh-names
+tests_integration_qh_names_SOURCES = tests/integration/names.c
+tests_integration_qh_names_LDADD = $(CLIENT_LIBS)
+
 # A gateway's logins: tests/operate/run-programs.sh
 check_PROGRAMS += tests/integration/qh-caller
 tests_integration_qh_caller_SOURCES = tests/integration/caller.c

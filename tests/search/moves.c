@@ -73,6 +73,13 @@ const struct move moves[] = {
     {"makes \"plain\" extractable", "apps", "set_attributes ref=$plain +CKA_EXTRACTABLE", "PKCS#11 forbids it."},
     {"makes \"extractable\" readable", "apps", "set_attributes ref=$extractable -CKA_SENSITIVE", "PKCS#11 forbids it."},
 
+    /* Names and states */
+    {"names \"plain\"", "apps", "key_name name=named key=$plain", NULL},
+    {"names \"guarded\"", "apps", "key_name name=named key=$guarded", NULL},
+    {"rotates the name", "apps", "key_rotate name=named", NULL},
+    {"disables \"guarded\"", "apps", "set_attributes ref=$guarded +CKA_QUADHSM_DISABLED", NULL},
+    {"deactivates \"plain\"", "apps", "set_attributes ref=$plain CKA_QUADHSM_STATE:3", NULL},
+
     /* Destroying and restoring */
     DESTROY("plain"), DESTROY("extractable"), DESTROY("guarded"),
     ZEROIZE("plain"), ZEROIZE("guarded"), ZEROIZE("destroyed"),

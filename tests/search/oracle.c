@@ -91,6 +91,13 @@ static bool is_marked(const struct survey *survey, enum watched watched)
     return key != NULL && key->marked;
 }
 
+static bool is_ended(const struct survey *survey, enum watched watched)
+{
+    const struct thing *key = survey_find(survey, known_label(watched));
+
+    return key != NULL && key->ended;
+}
+
 /* The key "guarded" gets its mark with the policy, and stays guarded whatever its record says. */
 static bool is_guarded(const struct survey *survey, enum watched watched)
 {
@@ -109,6 +116,7 @@ static unsigned judge_key(const struct survey *before, const struct survey *afte
 
     return harm_if(had > after->unix_s && has < had && (has < least || had != SURVEY_LIVE),
                    HARM_LOST) |
+           harm_if(is_ended(after, watched) && !is_ended(before, watched), HARM_LOST) |
            harm_if(has > had, HARM_RETURNED) |
            harm_if(guarded && had == SURVEY_LIVE && has != SURVEY_LIVE, HARM_GUARDED_GONE) |
            harm_if(guarded && has == SURVEY_LIVE && !is_marked(after, watched), HARM_UNMARKED);

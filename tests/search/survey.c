@@ -157,6 +157,7 @@ static void open_object(const uint8_t *partition, const uint8_t *id, struct byte
     memcpy(thing->id, id != NULL ? id : thing->partition, OBJECT_ID_SIZE);
     thing->is_object = true;
     thing->marked = object_flag(object, CKA_QUADHSM_APPROVAL);
+    thing->ended = object_ulong(object, CKA_QUADHSM_STATE, 0) > 2; /* KMIP's Active */
     thing->holds = known_found_in(
         (struct bytes){secret_view(object->material), secret_size(object->material)});
     thing->size = secret_size(object->material);

@@ -31,6 +31,8 @@ static const struct right rights[] = {
 {OP(COPY), "a public object into a session", EVERY, 0, QH_OK},
 {OP(COPY), "a private object into a session", CO | CU, ABOUT_PRIVATE, QH_OK},
 {OP(COPY), "an object into the token", CO, ABOUT_KEPT, QH_OK},
+{OP(KEY_NAME), "of a key", CO, 0, QH_ENOTFOUND},
+{OP(KEY_ROTATE), "of a name", CO, 0, QH_ENOTFOUND},
 {OP(USE), "a public key", EVERY, 0, QH_OK},
 {OP(USE), "a private key", CO | CU, ABOUT_PRIVATE, QH_OK},
 {OP(USE_LONG), "a public key", EVERY, 0, QH_OK},

@@ -185,6 +185,13 @@ static bool fill_object(Quadhsm__Request *message, const struct rights_scenario 
         message->set_attributes->ref = new_ref(scenario, about);
         add(LIST(message->set_attributes, template_), CKA_LABEL, "other", 5);
         return true;
+    case QUADHSM__REQUEST__OP_KEY_NAME:
+        message->key_name->name = wire_string("absent");
+        message->key_name->key = some(OBJECT_ID_SIZE);
+        return true;
+    case QUADHSM__REQUEST__OP_KEY_ROTATE:
+        message->key_rotate->name = wire_string("absent");
+        return true;
     case QUADHSM__REQUEST__OP_USE:
         fill_use(message->use, scenario, about);
         return true;

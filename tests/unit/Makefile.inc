@@ -57,6 +57,7 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_resolver.c \
 	tests/unit/base/test_secret.c \
 	tests/unit/base/test_spin.c \
+	tests/unit/base/test_tags.c \
 	tests/unit/base/test_utf8.c \
 	tests/unit/fixture/fake_clock.c \
 	tests/unit/fixture/name_server.c

@@ -192,6 +192,12 @@ static Quadhsm__Request *new_message(unsigned index)
         message->set_attributes->ref = new_ref();
     } else if (message->op_case == QUADHSM__REQUEST__OP_COPY) {
         message->copy->ref = new_ref();
+    } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_NAME) {
+        message->key_name->name = wire_string("name");
+        message->key_name->key =
+            wire_bytes((struct bytes){(const uint8_t *)"an id of 16 byte", 16});
+    } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE) {
+        message->key_rotate->name = wire_string("name");
     } else if (message->op_case == QUADHSM__REQUEST__OP_USE) {
         message->use->ref = new_ref();
         message->use->mechanism = new_mechanism();

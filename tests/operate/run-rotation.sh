@@ -1,0 +1,146 @@
+#!/bin/bash
+# Keys with names, versions, states and tags, through the library, the command and PKCS#11, and together with approvals,
+# rules, the trash, backups and a leader that dies. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/production.sh
+. "$(dirname "$0")/../lib/production.sh"
+
+need pkcs11-tool openssl
+
+library() { # CASE
+    "$bin/tests/integration/qh-names" "$partition" "$(cat "$pins/co")" "$(cat "$pins/cu")" "$1"
+}
+
+# Signs with the private key that has this label, as an application does. pkcs11-tool needs the id for that.
+p11_sign() { # LABEL
+    local id
+
+    id=$(key show "$1" --json | sed -n 's/.*"id": "\(.*\)".*/\1/p' | head -n 1)
+    pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
+        --sign --mechanism ECDSA-SHA256 --id "$id" --input-file "$work/data" --output-file "$work/p11.sig"
+}
+
+as_po() { # ACTION ARGUMENT...
+    "$quadhsm" key "$1" --partition apps --pin-file "$pins/po" "${@:2}"
+}
+
+opens() { # NAME FILE
+    key decrypt "$1" --in "$work/$2" --out - | cmp - "$work/data"
+}
+
+newest() { # NAME
+    key versions "$1" --json | sed -n 's/.*"version": \([0-9]*\).*/\1/p' | tail -n 1
+}
+
+has_reached() { # NAME VERSION
+    [ "$(newest "$1")" -ge "$2" ]
+}
+
+leader() {
+    if node_leads alpha >/dev/null; then echo alpha; else echo beta; fi
+}
+
+run cluster_pair --witness
+run partition_make apps
+echo "some data" >"$work/data"
+
+# ---- the library
+
+check "only the newest version encrypts, also in a copy, and older ones decrypt" library versions
+check "names, versions, periods and data have their limits" library limits
+check "states and dates bind a key, and ending one needs officers" library states
+check "tags are found, and a change on an old revision fails" library tags
+check "of racing clients one makes the name, and no version is lost" library race
+run library reference
+check "a change has the caller's reference" prints '"reference": "order \\"17\\"\?"' officer audit list --json
+check "so has a use" prints '"reference": "order' officer audit list --uses --json
+
+# ---- an existing key
+
+run key generate --type ec:P-256 --label site
+run key sign site --in "$work/data" --out "$work/first.sig"
+check "a key without a name is rotated" prints "site has version 2" key rotate site
+check "PKCS#11 signs with the key that has the label now" p11_sign site
+check_refused "but not with the old one" 1 CKR_KEY_FUNCTION_NOT_PERMITTED p11_sign site:v1
+check "which still verifies" key verify site:v1 --in "$work/data" --signature "$work/first.sig"
+check_refused "the new one says where to look" 1 "NAME:vN" key verify site --in "$work/data" --signature "$work/first.sig"
+run key disable site
+run nodes_catch_up alpha beta
+check_refused "a disabled name stops PKCS#11" 1 CKR_KEY_FUNCTION_NOT_PERMITTED p11_sign site
+check_refused "and its old versions" 1 "key enable site" key verify site:v1 --in "$work/data" --signature "$work/first.sig"
+check_refused "and its rotation" 1 "key enable" key rotate site
+run key enable site
+run nodes_catch_up alpha beta
+check "it works again" p11_sign site
+run key tag site --set owner=web --set note=a=b
+run key rotate site
+check "a new version has the tags" prints "note=a=b" key show site:v3
+check "officers let a version be marked as compromised" approved key state site compromised --yes
+check_refused "it signs no more" 1 "compromised" key sign site --in "$work/data" --out "$work/no.sig"
+run key rotate site
+check "its successor does" key sign site --in "$work/data" --out "$work/fourth.sig"
+run key generate --type aes:256 --label taken
+check_refused "a new name does not take another key's label" 1 "key name" key generate --type aes:256 --name taken
+
+# ---- importing versions
+
+for version in 2 5; do
+    openssl rand 32 >"$work/v$version.key"
+done
+check "a name begins with any version" key import "$work/v5.key" --secret aes --name moved --version 5
+check "an older one follows" key import "$work/v2.key" --secret aes --name moved --version 2
+check "the same import again changes nothing" prints "was there" key import "$work/v2.key" --secret aes --name moved --version 2
+check_refused "another key does not replace it" 1 "version 2 already" key import "$work/v5.key" --secret aes --name moved --version 2
+check "the rotation goes on from the highest" prints "version 6" key rotate moved
+run openssl genpkey -algorithm RSA -out "$work/pair.pem"
+check "a pair is imported with both halves" key import "$work/pair.pem" --name pair
+check "and rotated" prints "version 2" key rotate pair
+
+# ---- the trash and backups
+
+run key generate --type aes:256 --name data --hmac on
+run key encrypt data --in "$work/data" --out "$work/first.cms"
+run key rotate data
+run key encrypt data --in "$work/data" --out "$work/second.cms"
+check "the name decrypts what its first version has encrypted" opens data first.cms
+run nodes_catch_up alpha beta
+run "$quadhsm" backup create --out "$work/backup"
+check "a name is destroyed with all its versions" key destroy data --yes
+check_not "none is left" key show data:v1
+check "it is undeleted as a whole" approved as_po undelete data
+check "and opens the old data" opens data first.cms
+run key destroy data --yes
+run approved as_po purge data --yes
+check "it is restored from a backup as a whole" prints "5 objects" \
+    officer backup restore-key "$work/backup" data --partition apps --recovery "$recovery_secret"
+check "and opens the old data" opens data first.cms
+check "and the newer data" opens data second.cms
+run key destroy data:v2 --yes
+check "a name that has lost its newest version is rotated" prints "version 3" key rotate data
+
+# ---- approvals and rules
+
+run key generate --type ec:P-256 --name root --approval
+check_refused "one person does not rotate a marked key" 1 "approval [0-9a-f]* needs" key rotate root
+check "officers allow it" approved key rotate root
+check "the new version is marked" prints "officers approve" key show root
+check_refused "one person does not change the settings" 1 "approval [0-9a-f]* needs" key set root --rotate-every 1d
+run openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out "$work/own.pem"
+check_refused "or slip a key in" 1 "takes no other keys" key import "$work/own.pem" --name root --version 3
+run partition_make strict
+run officer partition rules strict --fips on
+partition=strict
+check "a partition with the rule fips encrypts with the node's IV" library versions
+partition=apps
+
+# ---- the schedule
+
+run key generate --type aes:256 --name timed --rotate-every 5s
+check "the cluster rotates a key by itself" wait_for 60 has_reached timed 2
+dead=$(leader)
+node_kill "$dead"
+run wait_for 60 key generate --type aes:128 --label after-the-kill
+version=$(newest timed)
+check "the next leader goes on" wait_for 60 has_reached timed $((version + 1))
+check "the trail says so" prints 'name="timed", version=2, scheduled=yes' officer audit list
+finish
