@@ -14,6 +14,35 @@
 
 enum kind { BYTES, FLAG, NUMBER, NUMBERS, NESTED, UNKNOWN_ARRAY };
 
+/* Our own numbers have the bit CKF_ARRAY_ATTRIBUTE, although none is an array. */
+static enum kind other_kind_of(CK_ATTRIBUTE_TYPE type)
+{
+    switch (type) {
+    case CKA_QUADHSM_APPROVAL:
+    case CKA_QUADHSM_DISABLED:
+    case CKA_QUADHSM_WITH_HMAC:
+        return FLAG;
+    case CKA_QUADHSM_VERSION:
+    case CKA_QUADHSM_STATE:
+    case CKA_QUADHSM_MIN_DECRYPT_VERSION:
+    case CKA_QUADHSM_MIN_ENCRYPT_VERSION:
+    case CKA_QUADHSM_ROTATE_EVERY:
+    case CKA_QUADHSM_CREATED_AT:
+    case CKA_QUADHSM_ACTIVATED_AT:
+    case CKA_QUADHSM_DEACTIVATED_AT:
+    case CKA_QUADHSM_COMPROMISED_AT:
+    case CKA_QUADHSM_DISABLED_AT:
+    case CKA_QUADHSM_ROTATED_AT:
+        return NUMBER;
+    case CKA_QUADHSM_NAME:
+    case CKA_QUADHSM_TAGS:
+    case CKA_QUADHSM_SERIES:
+        return BYTES;
+    default:
+        return (type & CKF_ARRAY_ATTRIBUTE) != 0 ? UNKNOWN_ARRAY : BYTES;
+    }
+}
+
 static enum kind kind_of(CK_ATTRIBUTE_TYPE type)
 {
     switch (type) {
@@ -42,9 +71,6 @@ static enum kind kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_WRAP_WITH_TRUSTED:
     case CKA_ENCAPSULATE:
     case CKA_DECAPSULATE:
-    case CKA_QUADHSM_APPROVAL: /* although our own numbers have the bit CKF_ARRAY_ATTRIBUTE */
-    case CKA_QUADHSM_DISABLED:
-    case CKA_QUADHSM_WITH_HMAC:
         return FLAG;
     case CKA_CLASS:
     case CKA_CERTIFICATE_TYPE:
@@ -63,22 +89,7 @@ static enum kind kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_MECHANISM_TYPE:
     case CKA_PROFILE_ID:
     case CKA_PARAMETER_SET:
-    case CKA_QUADHSM_VERSION:
-    case CKA_QUADHSM_STATE:
-    case CKA_QUADHSM_MIN_DECRYPT_VERSION:
-    case CKA_QUADHSM_MIN_ENCRYPT_VERSION:
-    case CKA_QUADHSM_ROTATE_EVERY:
-    case CKA_QUADHSM_CREATED_AT:
-    case CKA_QUADHSM_ACTIVATED_AT:
-    case CKA_QUADHSM_DEACTIVATED_AT:
-    case CKA_QUADHSM_COMPROMISED_AT:
-    case CKA_QUADHSM_DISABLED_AT:
-    case CKA_QUADHSM_ROTATED_AT:
         return NUMBER;
-    case CKA_QUADHSM_NAME:
-    case CKA_QUADHSM_TAGS:
-    case CKA_QUADHSM_SERIES:
-        return BYTES;
     case CKA_ALLOWED_MECHANISMS:
         return NUMBERS;
     case CKA_WRAP_TEMPLATE:
@@ -88,7 +99,7 @@ static enum kind kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_DECAPSULATE_TEMPLATE:
         return NESTED;
     default:
-        return (type & CKF_ARRAY_ATTRIBUTE) != 0 ? UNKNOWN_ARRAY : BYTES;
+        return other_kind_of(type);
     }
 }
 

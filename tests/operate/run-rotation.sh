@@ -53,7 +53,7 @@ check "tags are found, and a change on an old revision fails" library tags
 check "of racing clients one makes the name, and no version is lost" library race
 run library reference
 check "a change has the caller's reference" prints '"reference": "order \\"17\\"\?"' officer audit list --json
-check "so has a use" prints '"reference": "order' officer audit list --uses --json
+check "so has a use" soon prints '"reference": "order' officer audit list --operation encrypt --json
 
 # ---- an existing key
 
@@ -104,7 +104,7 @@ run key rotate data
 run key encrypt data --in "$work/data" --out "$work/second.cms"
 check "the name decrypts what its first version has encrypted" opens data first.cms
 run nodes_catch_up alpha beta
-run "$quadhsm" backup create --out "$work/backup"
+run "$quadhsm" cluster backup "$work/backup"
 check "a name is destroyed with all its versions" key destroy data --yes
 check_not "none is left" key show data:v1
 check "it is undeleted as a whole" approved as_po undelete data

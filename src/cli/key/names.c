@@ -260,7 +260,7 @@ int keynames_head(struct cli *cli, struct quadhsm_token *token, const struct key
     struct bytes wanted = {(const uint8_t *)text, strlen(text)};
 
     *ret_head = NULL;
-    for (size_t i = 0; i < found->count; i++) {
+    for (size_t i = 0; wanted.size > 0 && i < found->count; i++) {
         if (bytes_compare(attrlist_bytes_of(found->objects[i], CKA_QUADHSM_NAME), wanted) == 0) {
             int err = quadhsm_find_name(token, text, ret_head);
 
