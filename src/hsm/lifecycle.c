@@ -1,9 +1,6 @@
 /* Judges and stamps the states of keys. */
 #include "hsm/lifecycle.h"
 
-#include <string.h>
-#include <time.h>
-
 #include "hsm/object_private.h"
 
 #define ONLY_OPENS ", and only decrypts, unwraps and verifies: "
@@ -44,19 +41,29 @@ bool lifecycle_is_used(const struct object *object)
     return false;
 }
 
-/* Compare today in UTC with a date of @key, like memcmp(). An empty date gives 0. */
-static int compare_today(const struct object *key, CK_ATTRIBUTE_TYPE type, uint64_t now_unix_s)
+/* The number of the day of a CK_DATE, counted from an epoch whose years begin in March. */
+static int64_t day_of(const uint8_t digits[sizeof(CK_DATE)])
+{
+    int64_t number = 0, year, month;
+
+    for (size_t i = 0; i < sizeof(CK_DATE); i++) {
+        number = number * 10 + (digits[i] - '0');
+    }
+    month = (number / 100 % 100 + 9) % 12;
+    year = number / 10000 - month / 10 + 400;
+    return 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + number % 100;
+}
+
+/* The days from a date of @key to today in UTC. An empty date gives 0. */
+static int64_t days_since(const struct object *key, CK_ATTRIBUTE_TYPE type, uint64_t now_unix_s)
 {
     const struct attribute *date = object_attribute(key, type);
-    time_t now = (time_t)now_unix_s;
-    char today[32];
-    struct tm parts;
 
-    if (date == NULL || date->value.size != sizeof(CK_DATE) || gmtime_r(&now, &parts) == NULL ||
-        strftime(today, sizeof today, "%Y%m%d", &parts) != sizeof(CK_DATE)) {
+    if (date == NULL || date->value.size != sizeof(CK_DATE)) {
         return 0;
     }
-    return memcmp(today, date->value.base, sizeof(CK_DATE));
+    return day_of((const uint8_t *)"19700101") + (int64_t)(now_unix_s / 86400u) -
+           day_of(date->value.base);
 }
 
 static const char *why_not(const struct object *key, enum object_use use, uint64_t now_unix_s)
@@ -74,10 +81,10 @@ static const char *why_not(const struct object *key, enum object_use use, uint64
     if (!(opens ? states[state].opens : states[state].protects)) {
         return states[state].why_not;
     }
-    if (!opens && compare_today(key, CKA_START_DATE, now_unix_s) < 0) {
+    if (!opens && days_since(key, CKA_START_DATE, now_unix_s) < 0) {
         return "the key's CKA_START_DATE has not come yet: wait, or change the date";
     }
-    if (!opens && compare_today(key, CKA_END_DATE, now_unix_s) > 0) {
+    if (!opens && days_since(key, CKA_END_DATE, now_unix_s) > 0) {
         return "the key is past its CKA_END_DATE" ONLY_OPENS "use another key, or change the date";
     }
     return NULL;

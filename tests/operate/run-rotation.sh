@@ -51,6 +51,7 @@ check "names, versions, periods and data have their limits" library limits
 check "states and dates bind a key, and ending one needs officers" library states
 check "tags are found, and a change on an old revision fails" library tags
 check "of racing clients one makes the name, and no version is lost" library race
+run officer partition rules apps --audit all
 run library reference
 check "a change has the caller's reference" prints '"reference": "order \\"17\\"\?"' officer audit list --json
 check "so has a use" soon prints '"reference": "order' officer audit list --operation encrypt --json

@@ -16,7 +16,7 @@ struct thing {
     uint8_t partition[PARTITION_ID_SIZE]; /* of a partition: its own id */
     bool is_object;
     bool marked;           /* CKA_QUADHSM_APPROVAL; an approval is for such a key */
-    bool ended; /* a key that never signs or encrypts again */
+    bool ended;            /* a key that never signs or encrypts again */
     unsigned holds;        /* the watched keys whose bytes it has */
     size_t size;           /* of the key, in bytes */
     uint64_t until_unix_s; /* SURVEY_LIVE, or the end of its time in the trash */

@@ -393,6 +393,7 @@ tests_unit_hsm_unit_SOURCES = \
 	tests/unit/hsm/test_record.c \
 	tests/unit/hsm/test_restored.c \
 	tests/unit/hsm/test_revision_proof.c \
+	tests/unit/hsm/test_lifecycle.c \
 	tests/unit/hsm/test_rules.c \
 	tests/unit/hsm/test_shortlist.c \
 	tests/unit/hsm/test_ticket.c

@@ -49,6 +49,7 @@ static bool is_any(struct search *search, const struct object *object, const uin
 static bool is_named(struct search *search, const struct object *object, const uint8_t *id)
 {
     return is_same(search->label, value_of(object, CKA_LABEL)) ||
+           is_same(search->label, value_of(object, CKA_QUADHSM_NAME)) ||
            is_same(search->id, value_of(object, CKA_ID)) ||
            is_same(search->id, (struct bytes){id, OBJECT_ID_SIZE});
 }

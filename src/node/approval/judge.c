@@ -155,13 +155,15 @@ static bool is_name_marked(const struct trial *trial, const struct view_object *
     return last != NULL && is_marked(trial, last->id);
 }
 
-/* A key that is deactivated or compromised never signs or encrypts again. */
+/* A key that is deactivated or compromised never signs or encrypts again. A public key is no loss,
+ * because anybody can make it again. */
 static bool ends_key(const Quadhsm__SetAttributes *set, const struct view_object *stored)
 {
     for (size_t i = 0; i < set->n_template_; i++) {
         if (set->template_[i]->type == CKA_QUADHSM_STATE &&
             object_number_of(wire_span(set->template_[i]->value)) >= LIFECYCLE_DEACTIVATED) {
-            return stored == NULL || lifecycle_state(stored->object) < LIFECYCLE_DEACTIVATED;
+            return stored == NULL || (stored->object->object_class != CKO_PUBLIC_KEY &&
+                                      lifecycle_state(stored->object) < LIFECYCLE_DEACTIVATED);
         }
     }
     return false;

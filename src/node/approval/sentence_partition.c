@@ -180,7 +180,8 @@ static void say_wanted(struct draft *draft, const Quadhsm__RecordRestore *restor
 {
     SAY(draft, "the objects with ");
     if (restore->label[0] != '\0') {
-        SAY(draft, "the label ");
+        SAY(draft, formats_allow(draft->directory, FEATURE_LIFECYCLE) ? "the label or name "
+                                                                      : "the label ");
         approval_text_name(draft->text, restore->label);
     }
     for (size_t i = 0; i < restore->n_ids; i++) {

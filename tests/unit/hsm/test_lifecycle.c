@@ -1,0 +1,81 @@
+/* Tests the dates of keys and the schedules of names, which depend on the time. */
+#include "hsm/lifecycle.h"
+
+#include "hsm/named.h"
+#include "tests/lib/test.h"
+
+#define LEAP_DAY_S 1709164800u /* 2024-02-29 00:00 UTC */
+#define DAY_S 86400u
+
+static const uint8_t size[8] = {16}, active[8] = {LIFECYCLE_ACTIVE}, minute[8] = {60};
+static const uint8_t date[] = "20240229";
+
+static struct object *generate(const struct attribute *list, unsigned count)
+{
+    const struct mech_params aes = {.type = CKM_AES_KEY_GEN};
+    struct object *key = NULL;
+
+    ck_assert_int_eq(object_generate(&aes, (struct attributes){list, count},
+                                     (struct attributes){NULL, 0}, &key, NULL),
+                     QH_OK);
+    return key;
+}
+
+static bool may(const struct object *key, enum object_use use, uint64_t now_unix_s)
+{
+    const char *why = NULL;
+
+    return lifecycle_may(key, use, now_unix_s, &why) == QH_OK;
+}
+
+START_TEST(a_key_with_a_state_encrypts_from_its_first_day_to_its_last)
+{
+    const struct attribute list[] = {{CKA_VALUE_LEN, {size, 8}},
+                                     {CKA_START_DATE, {date, 8}},
+                                     {CKA_END_DATE, {date, 8}},
+                                     {CKA_QUADHSM_STATE, {active, 8}}};
+    struct object *key = generate(list, 4), *older = generate(list, 3);
+
+    ck_assert(!may(key, OBJECT_ENCRYPT, LEAP_DAY_S - 1));
+    ck_assert(may(key, OBJECT_ENCRYPT, LEAP_DAY_S));
+    ck_assert(may(key, OBJECT_ENCRYPT, LEAP_DAY_S + DAY_S - 1));
+    ck_assert(!may(key, OBJECT_ENCRYPT, LEAP_DAY_S + DAY_S));
+    ck_assert(may(key, OBJECT_DECRYPT, LEAP_DAY_S + DAY_S));
+    ck_assert(may(older, OBJECT_ENCRYPT, LEAP_DAY_S + DAY_S));
+    object_free(key);
+    object_free(older);
+}
+END_TEST
+
+START_TEST(a_rotation_is_due_after_its_period_and_after_a_wrong_clock)
+{
+    static const uint8_t bytes[32] = {1};
+    const struct attribute list[] = {{CKA_VALUE_LEN, {size, 8}},
+                                     {CKA_QUADHSM_ROTATE_EVERY, {minute, 8}}};
+    struct object *key = generate(list, 2), *begun = NULL, *head = NULL;
+    SECRET_SCOPED struct secret *partition_key = NULL;
+
+    ck_assert_int_eq(secret_from(bytes, sizeof bytes, &partition_key), QH_OK);
+    ck_assert_int_eq(named_begin(partition_key, (struct bytes){date, 8}, key, NULL, 0, &begun),
+                     QH_OK);
+    ck_assert_int_eq(named_advance(begun, 1, LEAP_DAY_S, &head), QH_OK);
+    ck_assert(!named_is_due(head, LEAP_DAY_S + 59));
+    ck_assert(named_is_due(head, LEAP_DAY_S + 60));
+    ck_assert(!named_is_due(head, LEAP_DAY_S - 600));
+    ck_assert(named_is_due(head, LEAP_DAY_S - DAY_S));
+    object_free(key);
+    object_free(begun);
+    object_free(head);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("lifecycle");
+    TCase *tcase = tcase_create("lifecycle");
+
+    tcase_add_test(tcase, a_key_with_a_state_encrypts_from_its_first_day_to_its_last);
+    tcase_add_test(tcase, a_rotation_is_due_after_its_period_and_after_a_wrong_clock);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
