@@ -50,6 +50,9 @@ row kube long wait scenarios cluster \
     'kube-apiserver and etcd on that socket' tests/kubernetes/run-apiserver.sh
 row transit long wait scenarios cluster,gateway \
     "the gateway's Transit API beside Vault" tests/gateway/run-compare.sh
+row tools long wait scenarios cluster,gateway \
+    'the vault command, a Vault server, sops, cosign and OpenTofu on the gateway' \
+    tests/gateway/run-{vault,unseal,sops,cosign,opentofu}.sh
 row gateway all wait scenarios cluster,gateway \
     'quadhsm-gateway with real clients, bad input and callers who take too much' tests/gateway/run-{limits,transit}.sh
 row monitoring all idle scenarios cluster,host,monitoring \

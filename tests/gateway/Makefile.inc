@@ -1,11 +1,16 @@
 # Scenarios of quadhsm-gateway on real clusters.
 GATEWAY_SCENARIOS = \
 	tests/gateway/run-compare.sh \
+	tests/gateway/run-cosign.sh \
 	tests/gateway/run-limits.sh \
-	tests/gateway/run-transit.sh
+	tests/gateway/run-opentofu.sh \
+	tests/gateway/run-sops.sh \
+	tests/gateway/run-transit.sh \
+	tests/gateway/run-unseal.sh \
+	tests/gateway/run-vault.sh
 dist_check_SCRIPTS += $(GATEWAY_SCENARIOS)
 TESTS += $(GATEWAY_SCENARIOS)
-EXTRA_DIST += tests/gateway/lib.sh tests/gateway/compare.py tests/gateway/compare_cases.py \
+EXTRA_DIST += tests/gateway/lib.sh tests/gateway/client.sh tests/gateway/compare.py tests/gateway/compare_cases.py \
 	tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
 
 # The gateway beside `vault server -dev`.

@@ -1,0 +1,55 @@
+#!/bin/bash
+# OpenTofu with the configuration of doc/guides/opentofu.md: an encrypted state and plan, a rotation, and the loss of
+# the node in use.
+client_package=opentofu=1.11.5
+# shellcheck source=tests/gateway/client.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/gateway/client.sh"
+
+applies() { # TEXT
+    tofu apply -no-color -auto-approve -var "secret=$1" && has "$1"
+}
+
+has() { # TEXT
+    [ "$(tofu output -raw secret)" = "$1" ]
+}
+
+round() {
+    applies "text-$RANDOM"
+}
+
+# The state has the wrapped data key in Base64, within JSON in Base64.
+state_has_version() { # VERSION
+    python3 -c 'import base64, json
+for meta in json.load(open("terraform.tfstate"))["meta"].values():
+    print(base64.b64decode(json.loads(base64.b64decode(meta))["ciphertext"]).decode())' | grep "^vault:v$1:"
+}
+
+client_prepare doc/guides/opentofu.md tofu
+client_block hcl >encryption.tf
+cat >main.tf <<'END'
+variable "secret" { default = "open-sesame" }
+resource "terraform_data" "kept" { input = var.secret }
+output "secret" { value = terraform_data.kept.output }
+END
+run client_changes client_does 'key generate'
+
+check "OpenTofu accepts the configuration" client_does 'tofu init'
+check "a user of cu writes a plan" client_does 'tofu plan'
+check "which is encrypted" grep -q encrypted_data next.plan
+check "and applies it" client_does 'tofu apply next.plan'
+check "the state's data key is under the first version" state_has_version 1
+check_not "the state does not show the secret" grep -q open-sesame terraform.tfstate
+check "OpenTofu reads it" has open-sesame
+check_refused "but not with a wrong token" 1 'Code: 403' env VAULT_TOKEN=wrong tofu output -no-color
+
+cp terraform.tfstate old.tfstate
+run client_changes client_does 'key rotate'
+check "it reads the state after a rotation" has open-sesame
+check "and writes it again without a change of resources" client_does 'tofu apply -refresh-only' -auto-approve
+check "under the second version" state_has_version 2
+run client_changes gateway_answers 200 . keeper POST transit/keys/tofu/config '{"min_decryption_version": 2}'
+check "the state no longer needs the first version" has open-sesame
+check_refused "an old copy does" 1 'Code: 400' tofu output -no-color -state=old.tfstate
+
+check "OpenTofu goes on while the node in use is killed" client_outlives round
+client_finish
