@@ -27,6 +27,15 @@ static struct bytes value_of(const struct object *object, CK_ATTRIBUTE_TYPE type
     return attribute != NULL ? attribute->value : (struct bytes){NULL, 0};
 }
 
+static const uint8_t *series_of(const struct object *head)
+{
+    const struct attribute *series = object_attribute(head, CKA_QUADHSM_SERIES);
+
+    QH_ASSERT(series != NULL);
+    QH_ASSERT(series->value.size == HEAD_SERIES_SIZE);
+    return series->value.base;
+}
+
 /* ---- ids ---- */
 
 void named_id(const struct secret *partition_key, struct bytes name, uint8_t ret_id[OBJECT_ID_SIZE])
@@ -41,18 +50,17 @@ void named_id(const struct secret *partition_key, struct bytes name, uint8_t ret
 void named_version_id(const struct object *head, uint64_t version, enum key_name_part part,
                       uint8_t ret_id[OBJECT_ID_SIZE])
 {
-    struct bytes series = value_of(head, CKA_QUADHSM_SERIES);
+    const uint8_t *series = series_of(head);
     uint8_t data[KEY_NAME_SERIES_SIZE + sizeof version + 1];
     struct bytes_writer writer;
 
-    QH_ASSERT(series.size == HEAD_SERIES_SIZE);
     if (version == 1) {
-        memcpy(ret_id, series.base + KEY_NAME_SERIES_SIZE + (size_t)part * OBJECT_ID_SIZE,
+        memcpy(ret_id, series + KEY_NAME_SERIES_SIZE + (size_t)part * OBJECT_ID_SIZE,
                OBJECT_ID_SIZE);
         return;
     }
     bytes_writer_init(&writer, data, sizeof data);
-    bytes_write_span(&writer, series.base, KEY_NAME_SERIES_SIZE);
+    bytes_write_span(&writer, series, KEY_NAME_SERIES_SIZE);
     bytes_write_u64(&writer, version);
     bytes_write_u8(&writer, (uint8_t)part);
     QH_ASSERT(crypto_generichash(ret_id, OBJECT_ID_SIZE, data, sizeof data, NULL, 0) == 0);
@@ -81,7 +89,7 @@ bool named_has(const struct object *head, const struct object *key)
     struct bytes own = value_of(key, CKA_QUADHSM_SERIES);
 
     return own.size == KEY_NAME_SERIES_SIZE + 1 &&
-           memcmp(own.base, value_of(head, CKA_QUADHSM_SERIES).base, KEY_NAME_SERIES_SIZE) == 0;
+           memcmp(own.base, series_of(head), KEY_NAME_SERIES_SIZE) == 0;
 }
 
 QH_RESULT named_may(const struct object *head, const struct object *key, enum object_use use,
@@ -257,7 +265,7 @@ QH_RESULT named_join(const struct object *head, const struct object *key, uint64
 
     named_version_id(head, version, part, id);
     put_id(&draft, id);
-    memcpy(series, value_of(head, CKA_QUADHSM_SERIES).base, KEY_NAME_SERIES_SIZE);
+    memcpy(series, series_of(head), KEY_NAME_SERIES_SIZE);
     series[KEY_NAME_SERIES_SIZE] = (uint8_t)part;
     draft_put(&draft, CKA_QUADHSM_SERIES, (struct bytes){series, sizeof series});
     draft_put(&draft, CKA_QUADHSM_NAME, name);

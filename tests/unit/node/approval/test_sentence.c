@@ -391,7 +391,7 @@ START_TEST(a_restore_from_a_backup_names_the_partition_and_what_is_wanted)
     asking.role = HSM_ROLE_CO;
     asking_prepare("destroy in=3 id=@key");
     asking.role = HSM_ROLE_SO;
-    says(key, RESTORE "the objects with the label \"root\" or the id 6162 in " FIRST OLDER);
+    says(key, RESTORE "the objects with the label or name \"root\" or the id 6162 in " FIRST OLDER);
     asking_prepare("partition_delete name=first");
     ck_assert_int_eq(asking_send(mixed), QH_EINVAL);
     says(whole, RESTORE FIRST
