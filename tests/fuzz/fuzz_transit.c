@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "gateway/transit/field.h"
+#include "gateway/transit/flat.h"
 #include "gateway/transit/kind.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -93,6 +94,22 @@ static void try_call(const struct route *route, struct bytes body)
     wipe_clear(&output);
 }
 
+/* The short way for flat objects agrees with jansson in both directions. */
+static void try_flat(struct bytes body)
+{
+    json_t *slow = json_loadb((const char *)body.base, body.size, 0, NULL), *fast = flat_read(body);
+    char *text = json_dumps(slow, JSON_COMPACT);
+    struct wipe_buffer output = {0};
+
+    QH_ASSERT(fast == NULL || json_equal(fast, slow));
+    QH_ASSERT(text == NULL ||
+              (flat_write(slow, &output) && strcmp(text, (const char *)output.base) == 0));
+    wipe_clear(&output);
+    free(text);
+    json_decref(fast);
+    json_decref(slow);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const char *const names[] = {"aes256-gcm96", "ecdsa-p521", "ed25519", "rsa-2048"};
@@ -102,13 +119,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct route route;
 
     if (target != NULL) {
+        struct bytes body = {end + 1, size - (size_t)(end + 1 - data)};
+
+        try_flat(body);
         *target++ = '\0';
         route_find(method, target, &route);
         QH_ASSERT(route.run != NULL || route.reason != NULL);
         QH_ASSERT(strchr(route.key, '/') == NULL);
         for (size_t i = 0; i < 4 && route.run != NULL && route.key[0] != '\0'; i++) {
             current = kind_named(names[i]);
-            try_call(&route, (struct bytes){end + 1, size - (size_t)(end + 1 - data)});
+            try_call(&route, body);
         }
     }
     free(method);

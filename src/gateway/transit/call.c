@@ -7,6 +7,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "gateway/transit/flat.h"
+
 /* All other errors of the library are faults of the request, with the status 400. The gateway
  * sends only mechanisms that the nodes know, so EMECHANISM means that a rule forbids one. */
 static const struct {
@@ -123,20 +125,14 @@ const char *call_date(uint64_t unix_s, char room[CALL_DATE_ROOM])
     return room;
 }
 
-static int on_text(const char *text, size_t size, void *output)
-{
-    return wipe_append(output, text, size) ? 0 : -1;
-}
-
 static bool add_text(struct wipe_buffer *output, const char *text)
 {
     return wipe_append(output, text, strlen(text));
 }
 
-static bool add_json(struct wipe_buffer *output, const json_t *value)
+static bool add_json(struct wipe_buffer *output, json_t *value)
 {
-    return value == NULL ? add_text(output, "null")
-                         : json_dump_callback(value, on_text, output, JSON_COMPACT) == 0;
+    return value == NULL ? add_text(output, "null") : flat_write(value, output);
 }
 
 static bool add_answer(struct call *call, struct wipe_buffer *output)

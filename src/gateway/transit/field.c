@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/duration.h"
+#include "gateway/transit/flat.h"
 
 #define PREFIX "vault:v"
 #define PREFIX_ROOM 24u
@@ -55,6 +56,10 @@ bool field_parse(struct call *call, struct bytes body)
 {
     json_error_t error;
 
+    call->input = flat_read(body);
+    if (call->input != NULL) {
+        return true;
+    }
     if (!check_shape(call, body)) {
         return false;
     }
