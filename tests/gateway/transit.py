@@ -68,10 +68,9 @@ def openssl_verifies(public_key: str, signature: str, *options: str) -> None:
 def signatures() -> None:
     api = transit()
     pss = ["-pkeyopt", "rsa_padding_mode:pss", "-pkeyopt", "rsa_pss_saltlen:max"]
-    options: list[str]
-    for kind, bits, scheme, options in (("ecdsa-p256", 256, None, []), ("ecdsa-p384", 384, None, []),
-                                        ("ecdsa-p521", 512, None, []), ("ed25519", 0, None, []),
-                                        ("rsa-2048", 256, "pss", pss), ("rsa-2048", 384, "pkcs1v15", [])):
+    for kind, bits, scheme in (("ecdsa-p256", 256, None), ("ecdsa-p384", 384, None), ("ecdsa-p521", 512, None),
+                               ("ed25519", 0, None), ("rsa-2048", 256, "pss"), ("rsa-2048", 384, "pkcs1v15")):
+        options = pss if scheme == "pss" else []
         api.create_key(kind, key_type=kind)
         public_key = api.read_key(kind)["data"]["keys"]["1"]["public_key"]
         how = {"hash_algorithm": f"sha2-{bits or 256}", "signature_algorithm": scheme}
