@@ -149,6 +149,8 @@ check "the newer node answers wrong RSA padding as the older one does" substitut
 check "the older node starts with these records" node_restart alpha
 run soon healthy
 check "the mixed cluster has everything" is_whole
+check_not "it disables no key, because the older node would still use it" key disable aes
+check_not "and makes no name" key generate --type aes:256 --name early
 check "and its export verifies" export_verifies now now mixed 'does not prove that its parts belong together'
 for node in alpha beta; do
     for words in "cluster token --replica" "node demote beta --yes" "cluster prefer east" "cluster repair --after 1h --yes"; do
@@ -207,6 +209,10 @@ for name in released mixed; do
     check "which the release's command can also list" prints "cluster_restore" by 4bab16c as_so audit list
 done
 check "a key that was destroyed under the release comes back" as_po key undelete gone
+run key encrypt aes --in "$so_password" --out "$work/before.cms"
+check "a key of the release is rotated" prints "version 2" key rotate aes
+check "and its first version still decrypts" prints "the officer" key decrypt aes --in "$work/before.cms" --out -
+check "the release's command lists the versions" prints "aes:v1" by 4bab16c key list
 
 # ---- the limits of the audit trail, on events that the release has written
 
