@@ -14,9 +14,9 @@ static const struct {
                               "the key is not active yet: run quadhsm key state KEY active"},
     [LIFECYCLE_ACTIVE] = {CKA_QUADHSM_ACTIVATED_AT, true, true, NULL},
     [LIFECYCLE_DEACTIVATED] = {CKA_QUADHSM_DEACTIVATED_AT, true, false,
-                               "the key is deactivated" ONLY_OPENS "use another key"},
+                               "the key is deactivated" ONLY_OPENS "rotate it, or use another key"},
     [LIFECYCLE_COMPROMISED] = {CKA_QUADHSM_COMPROMISED_AT, true, false,
-                               "the key is compromised" ONLY_OPENS "use another key"},
+                               "the key is compromised" ONLY_OPENS "rotate it, or use another key"},
 };
 
 /* A state of a later version counts as the last one. */

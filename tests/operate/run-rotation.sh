@@ -94,6 +94,11 @@ check "the same import again changes nothing" prints "was there" key import "$wo
 check_refused "another key does not replace it" 1 "version 2 already" key import "$work/v5.key" --secret aes --name moved --version 2
 check "the rotation goes on from the highest" prints "version 6" key rotate moved
 run openssl genpkey -algorithm RSA -out "$work/pair.pem"
+run key generate --type aes:256 --name leaves --extractable
+run openssl pkey -in "$work/pair.pem" -pubout -out "$work/pair.pub"
+run key disable leaves
+check_refused "a disabled key is not exported" 1 "key is disabled" \
+    approved key export leaves --wrapped --wrapping-key "$work/pair.pub" --out "$work/no.wrapped"
 check "a pair is imported with both halves" key import "$work/pair.pem" --name pair
 check "and rotated" prints "version 2" key rotate pair
 
@@ -117,7 +122,18 @@ check "it is restored from a backup as a whole" prints "5 objects" \
 check "and opens the old data" opens data first.cms
 check "and the newer data" opens data second.cms
 run key destroy data:v2 --yes
-check "a name that has lost its newest version is rotated" prints "version 3" key rotate data
+check_refused "a name without its newest version says so" 1 "newest version" key encrypt data --in "$work/data" --out "$work/no.cms"
+check "it is rotated" prints "version 3" key rotate data
+run key encrypt data --in "$work/data" --out "$work/third.cms"
+third=$(key show data --json | sed -n 's/.*"object": "\(.*\)".*/\1/p')
+run key destroy data --yes
+run officer backup restore-key "$work/backup" data --partition apps --recovery "$recovery_secret"
+check "after a restore, a version in the trash keeps its number" prints "version 4" key rotate data
+check_refused "nobody is told to purge it" 1 "do not purge" approved as_po undelete data
+check "it is undeleted" approved as_po undelete "$third"
+check "and opens its data" opens data third.cms
+run key generate --type aes:128 --label data
+check "a name wins over another key's label" opens data third.cms
 
 # ---- approvals and rules
 
@@ -128,6 +144,7 @@ check "the new version is marked" prints "officers approve" key show root
 check_refused "one person does not change the settings" 1 "approval [0-9a-f]* needs" key set root --rotate-every 1d
 run openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out "$work/own.pem"
 check_refused "or slip a key in" 1 "takes no other keys" key import "$work/own.pem" --name root --version 3
+check "one round of officers destroys all its versions" approved key destroy root --yes
 run partition_make strict
 run officer partition rules strict --fips on
 partition=strict
@@ -136,8 +153,11 @@ partition=apps
 
 # ---- the schedule
 
+run key set pair --rotate-every 5s
+run officer partition rules apps --rsa-min 3072
+check "the leader says that a rule refuses a rotation" wait_for 60 grep -q "rotation has failed.*rsa-min" "$work"/{alpha,beta}.log
 run key generate --type aes:256 --name timed --rotate-every 5s
-check "the cluster rotates a key by itself" wait_for 60 has_reached timed 2
+check "it rotates another key all the same" wait_for 40 has_reached timed 2
 dead=$(leader)
 node_kill "$dead"
 run wait_for 60 key generate --type aes:128 --label after-the-kill

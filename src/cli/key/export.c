@@ -94,7 +94,10 @@ static const char *reason(int err)
     case QUADHSM_ENOTWRAPPABLE:
         return "its CKA_WRAP_WITH_TRUSTED asks for a wrapping key that is CKA_TRUSTED";
     case QUADHSM_EKEYUSE:
-        return "the wrapping key's CKA_WRAP is false: name another";
+        /* The node gives a reason only if a state or a version is the cause. */
+        return quadhsm_error_detail()[0] != '\0'
+                   ? quadhsm_error_detail()
+                   : "the wrapping key's CKA_WRAP is false: name another";
     default:
         return quadhsm_error_detail();
     }

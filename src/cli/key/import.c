@@ -484,11 +484,9 @@ static int import_file(struct cli *cli)
         return status;
     }
     import.key = import.file.key_count > 0 ? &import.file.keys[0] : NULL;
-    status =
-        options_text(&cli->options, "name") != NULL &&
-                (import.file.key_count != 1 || import.key->object_class == CKO_PUBLIC_KEY)
-            ? output_misuse(&cli->output, "--name is for a file with one secret or private key")
-            : choose_id(&import);
+    status = options_text(&cli->options, "name") != NULL && import.file.key_count != 1
+                 ? output_misuse(&cli->output, "--name is for a file with one key")
+                 : choose_id(&import);
     if (status == EXIT_DONE) {
         status = cli_open_logged_in(cli, QUADHSM_CO, &token);
         import.token = token;

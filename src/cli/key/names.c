@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/cryptoki.h"
 #include "base/duration.h"
 #include "base/key_name.h"
@@ -15,6 +16,7 @@
 #include "cli/use/usekey.h"
 
 #define NAME_ROOM (KEY_NAME_SIZE_MAX + 1)
+#define OVERDUE_S 120u /* two tries of the leader */
 
 const struct option_spec keynames_set_options[] = {
     OPT_NUMBER("min-decrypt-version", "N", 0, KEY_VERSIONS_MAX, "lower versions do nothing"),
@@ -97,7 +99,8 @@ int keynames_add_settings(struct cli *cli, struct attrlist *list)
     const char *hmac = options_maybe_text(&cli->options, "hmac");
     uint32_t every_s = 0;
 
-    if (every != NULL && strcmp(every, "off") != 0 && !duration_parse(every, &every_s)) {
+    if (every != NULL && strcmp(every, "off") != 0 && strcmp(every, "0") != 0 &&
+        !duration_parse(every, &every_s)) {
         return output_misuse(&cli->output, "--rotate-every is a time such as 12h or 90d, or off");
     }
     if (hmac != NULL && strcmp(hmac, "on") != 0 && strcmp(hmac, "off") != 0) {
@@ -170,6 +173,22 @@ static const struct column head_columns[] = {
     {NULL, NULL, STYLE_PLAIN, NULL},
 };
 
+/* Only the leader's log has the reason why a scheduled rotation fails. */
+static void warn_if_overdue(const struct cli *cli, const struct quadhsm_object *head)
+{
+    uint64_t every_s = number_of(head, CKA_QUADHSM_ROTATE_EVERY);
+    char name[NAME_ROOM];
+
+    if (every_s > 0 && !attrlist_flag_of(head, CKA_QUADHSM_DISABLED) &&
+        clock_unix_ms() / 1000u > number_of(head, CKA_QUADHSM_ROTATED_AT) + every_s + OVERDUE_S) {
+        name_of(head, name);
+        output_aside(&cli->output, "quadhsm: ",
+                     "the rotation of %s is overdue: `quadhsm key rotate %s` makes it now, or says "
+                     "why it fails",
+                     name, name);
+    }
+}
+
 static void print_head(const struct cli *cli, const struct quadhsm_object *head)
 {
     if (cli->output.json) {
@@ -192,6 +211,7 @@ static int list_names(struct cli *cli, struct quadhsm_token *token)
     rows = json_array();
     for (size_t i = 0; i < count; i++) {
         (void)json_array_append_new(rows, head_json(heads[i]));
+        warn_if_overdue(cli, heads[i]);
     }
     quadhsm_objects_free(heads, count);
     if (count == 0 && !cli->output.json) {
@@ -235,6 +255,7 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
         output_say(&cli->output, "%s", "");
     }
     output_rows(&cli->output, columns, rows);
+    warn_if_overdue(cli, head);
     quadhsm_objects_free(keys, count);
     quadhsm_object_free(head);
     return EXIT_DONE;
@@ -329,20 +350,52 @@ static int rotate(struct cli *cli, struct quadhsm_token *token, const char *name
     return status;
 }
 
-/* A key without a name first gets its label as its name. */
-int keynames_run_rotate(struct cli *cli)
+static int find_head(struct cli *cli, struct quadhsm_token *token, const char *text,
+                     struct quadhsm_object **ret_head)
 {
-    struct quadhsm_object *head = NULL;
-    char name[NAME_ROOM] = "";
-    struct usekey key;
-    int status = usekey_open(cli, 0, &key);
+    struct keyfind found;
+    int status = keyfind_open(cli, token, text, &found);
 
     if (status == EXIT_DONE) {
-        name_of(key.hidden != NULL ? key.hidden : key.public, name);
-        status = keynames_head(cli, key.token, &key.found, name, &head);
+        status = keynames_head(cli, token, &found, text, ret_head);
+    }
+    for (size_t i = 0; i < found.count; i++) {
+        if (attrlist_class_is(found.objects[i], CKO_CERTIFICATE)) {
+            cli_notice(cli,
+                       "a certificate with this label will not fit the new key: get another one "
+                       "with `quadhsm key request`");
+        }
+    }
+    keyfind_close(&found);
+    return status;
+}
+
+/* Find the name of the key with this label or id. A key without one gets its label as its name. */
+static int find_or_adopt(struct usekey *key, struct quadhsm_object **ret_head)
+{
+    char name[NAME_ROOM];
+    int status = usekey_find(key);
+
+    if (status == EXIT_DONE) {
+        name_of(key->hidden != NULL ? key->hidden : key->public, name);
+        status = keynames_head(key->cli, key->token, &key->found, name, ret_head);
+    }
+    return status == EXIT_DONE && *ret_head == NULL ? adopt(key, key->info.label, ret_head)
+                                                    : status;
+}
+
+int keynames_run_rotate(struct cli *cli)
+{
+    struct usekey key = {.cli = cli, .name = options_argument(&cli->options, 0)};
+    struct quadhsm_object *head = NULL;
+    char name[NAME_ROOM];
+    int status = usekey_login(cli, &key.token);
+
+    if (status == EXIT_DONE) {
+        status = find_head(cli, key.token, key.name, &head);
     }
     if (status == EXIT_DONE && head == NULL) {
-        status = adopt(&key, key.info.label, &head);
+        status = find_or_adopt(&key, &head);
     }
     if (status == EXIT_DONE) {
         name_of(head, name);
@@ -396,28 +449,45 @@ static bool is_version(const struct quadhsm_object *head, const struct quadhsm_o
            memcmp(own.base, series.base, KEY_NAME_SERIES_SIZE) == 0;
 }
 
-/* Public keys come last, because only the other keys can need an approval. */
+static int destroy_one(struct cli *cli, struct quadhsm_token *token,
+                       const struct quadhsm_object *object, json_t *destroyed, int *ret_err)
+{
+    struct keyinfo info;
+
+    keyinfo_of(object, &info);
+    *ret_err = quadhsm_destroy(token, object->id);
+    if (*ret_err != QUADHSM_OK) {
+        return cli_fail(cli, *ret_err, "destroying %s", info.label);
+    }
+    if (!attrlist_class_is(object, CKO_DATA)) {
+        output_say(&cli->output, "%s key %s is destroyed", info.type, info.label);
+    }
+    (void)json_array_append_new(destroyed, keyinfo_object_json(object));
+    return EXIT_DONE;
+}
+
+/* Each marked key needs an approval of its own. One run asks for all of them, except with --json,
+ * which has room for one error. Public keys and the name stay until the other keys are gone. */
 static int destroy_all(struct cli *cli, struct quadhsm_token *token,
                        const struct quadhsm_object *head, struct quadhsm_object *const *objects,
                        size_t count, json_t *destroyed)
 {
-    for (size_t i = 0; i <= 2 * count; i++) {
-        const struct quadhsm_object *object = i < 2 * count ? objects[i % count] : head;
-        struct keyinfo info;
-        int err;
+    int status = EXIT_DONE, err = QUADHSM_OK;
 
-        if (object != head && (!is_version(head, object) ||
-                               attrlist_class_is(object, CKO_PUBLIC_KEY) != (i >= count))) {
-            continue;
+    for (size_t i = 0;
+         i < count && (err == QUADHSM_OK || (err == QUADHSM_EAPPROVAL && !cli->output.json)); i++) {
+        if (is_version(head, objects[i]) && !attrlist_class_is(objects[i], CKO_PUBLIC_KEY)) {
+            int one = destroy_one(cli, token, objects[i], destroyed, &err);
+
+            status = one != EXIT_DONE ? one : status;
         }
-        keyinfo_of(object, &info);
-        err = quadhsm_destroy(token, object->id);
-        if (err != QUADHSM_OK) {
-            return cli_fail(cli, err, "destroying %s", info.label);
-        }
-        (void)json_array_append_new(destroyed, keyinfo_object_json(object));
     }
-    return EXIT_DONE;
+    for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
+        if (is_version(head, objects[i]) && attrlist_class_is(objects[i], CKO_PUBLIC_KEY)) {
+            status = destroy_one(cli, token, objects[i], destroyed, &err);
+        }
+    }
+    return status == EXIT_DONE ? destroy_one(cli, token, head, destroyed, &err) : status;
 }
 
 static void say_destroyed(struct cli *cli, const char *name, uint32_t period_s, json_t *destroyed)
@@ -449,7 +519,7 @@ int keynames_destroy(struct cli *cli, struct quadhsm_token *token,
 
     name_of(head, name);
     wanted = quadhsm_text(CKA_QUADHSM_NAME, name);
-    cli_notice(cli, "nothing that any version of %s has encrypted can be decrypted afterwards",
+    cli_notice(cli, "applications can then decrypt nothing that any version of %s has encrypted",
                name);
     status = cli_confirm(cli, "destroy all versions of %s, up to version %" PRIu64 "%s", name,
                          number_of(head, CKA_QUADHSM_VERSION), period_s > 0 ? "" : ", for ever");

@@ -125,6 +125,42 @@ static int find_version(struct cli *cli, struct quadhsm_token *token, const char
     return status;
 }
 
+/* The version that @object is of @name, or 0. */
+static uint64_t version_of(const struct quadhsm_object *object, struct bytes name)
+{
+    uint64_t version = 0;
+
+    if (bytes_compare(attrlist_bytes_of(object, CKA_QUADHSM_NAME), name) == 0) {
+        (void)attrlist_number_of(object, CKA_QUADHSM_VERSION, &version);
+    }
+    return version;
+}
+
+/* A name is unique, so its newest version wins over other keys that have the name as their label.
+ * One of them can be an older version that was destroyed while it was the newest. */
+static void prefer_name(struct keyfind *found, struct bytes name)
+{
+    uint64_t newest = 0;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < found->count; i++) {
+        uint64_t version = version_of(found->objects[i], name);
+
+        newest = version > newest ? version : newest;
+    }
+    for (size_t i = 0; i < found->count; i++) {
+        struct quadhsm_object *object = found->objects[i];
+
+        if (quadhsm_object_attribute(object, CKA_KEY_TYPE) != NULL &&
+            version_of(object, name) < newest) {
+            quadhsm_object_free(object);
+        } else {
+            found->objects[kept++] = object;
+        }
+    }
+    found->count = kept;
+}
+
 static int find_named(struct cli *cli, struct quadhsm_token *token, const char *name,
                       struct keyfind *ret_found)
 {
@@ -139,6 +175,7 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
         return EXIT_DONE;
     }
     status = find_by(cli, token, CKA_LABEL, label, name, ret_found);
+    prefer_name(ret_found, label);
     if (status == EXIT_DONE && ret_found->count == 0) {
         status = find_version(cli, token, name, ret_found);
     }
@@ -229,7 +266,12 @@ int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *
     const char *detail = "\n`quadhsm key list` shows which exist; write a label or an id";
     struct keyinfo info;
 
-    if (found->count > 0) {
+    if (found->count > 0 && attrlist_class_is(found->objects[0], CKO_DATA) &&
+        attrlist_bytes_of(found->objects[0], CKA_QUADHSM_NAME).size > 0) {
+        detail =
+            "the newest version of this name is destroyed: make the next one with `quadhsm key "
+            "rotate`, or restore it with `quadhsm key undelete`";
+    } else if (found->count > 0) {
         keyinfo_of(found->objects[0], &info);
         detail = explain_text("this name matches an object of the type \"%s\", but no key that the "
                               "command can use; `quadhsm key list` shows the keys",

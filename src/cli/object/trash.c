@@ -502,23 +502,26 @@ static size_t add_companions(struct asking *asking, size_t count)
 }
 
 /* If the name object of @name is in the trash, move it and its versions to the start of the list.
- * Returns their count. */
+ * Of several names with this spelling, the one that was destroyed first counts, so that destroying
+ * and undeleting in turn reaches each. Returns their count. */
 static size_t choose_name(struct asking *asking, const char *name)
 {
     size_t length = strlen(name), count = 0;
-    bool is_name = false;
+    uint64_t until_unix_s = UINT64_MAX;
 
     for (size_t i = 0; i < asking->count; i++) {
         const char *label = asking->found[i]->label;
 
-        is_name = is_name || (asking->found[i]->object_class == CKO_DATA &&
-                              strncmp(label, name, length) == 0 &&
-                              strcmp(label + length, KEY_NAME_SUFFIX) == 0);
+        if (asking->found[i]->object_class == CKO_DATA && strncmp(label, name, length) == 0 &&
+            strcmp(label + length, KEY_NAME_SUFFIX) == 0 &&
+            asking->found[i]->until_unix_s < until_unix_s) {
+            until_unix_s = asking->found[i]->until_unix_s;
+        }
     }
-    for (size_t i = 0; is_name && i < asking->count; i++) {
+    for (size_t i = 0; until_unix_s != UINT64_MAX && i < asking->count; i++) {
         Quadhsm__KeptInfo *info = asking->found[i];
 
-        if (strncmp(info->label, name, length) == 0 &&
+        if (info->until_unix_s <= until_unix_s && strncmp(info->label, name, length) == 0 &&
             (info->label[length] == '\0' || strncmp(info->label + length, ":v", 2) == 0 ||
              strncmp(info->label + length, ":hmac:v", 7) == 0)) {
             asking->found[i] = asking->found[count];

@@ -166,6 +166,13 @@ static int pick(struct usekey *key)
     return EXIT_DONE;
 }
 
+int usekey_find(struct usekey *key)
+{
+    int status = keyfind_open(key->cli, key->token, key->name, &key->found);
+
+    return status == EXIT_DONE ? pick(key) : status;
+}
+
 int usekey_public_info(const struct usekey *key, struct bytes *ret_der)
 {
     const struct quadhsm_object *object = key->public != NULL ? key->public : key->hidden;
@@ -300,10 +307,7 @@ int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
     }
     status = usekey_login(cli, &key->token);
     if (status == EXIT_DONE) {
-        status = keyfind_open(cli, key->token, key->name, &key->found);
-    }
-    if (status == EXIT_DONE) {
-        status = pick(key);
+        status = usekey_find(key);
     }
     return status == EXIT_DONE && use != 0 ? choose(key, hash) : status;
 }

@@ -35,6 +35,8 @@ int usekey_login(struct cli *cli, struct quadhsm_token **ret_token);
  * and --pss. Owns: usekey_close(), whatever was returned. */
 int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key);
 void usekey_close(struct usekey *key);
+/* The step of usekey_open() that finds the key, for a caller that has set cli, name and token. */
+int usekey_find(struct usekey *key);
 
 /* Open --in, --out with these @flags, and the key, and call @act with them. The files come first,
  * so that a wrong name costs neither a PIN nor an approved use. */

@@ -46,7 +46,7 @@ static bool depends_on_client(enum qh_err err, const char *detail)
 void handle_name_client(struct quadhsm *handle, enum qh_err err)
 {
     if (depends_on_client(err, quadhsm_error_detail())) {
-        error_add_detail("this is client %s, from %s", handle->name, handle->config->path);
+        error_add_detail(ERROR_CLIENT_CLAUSE "%s, from %s", handle->name, handle->config->path);
     }
 }
 

@@ -10,6 +10,8 @@ void error_clear(void);
 void error_set_detail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Append a clause to the detail. If both do not fit, the end of the old text gives way. */
 void error_add_detail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Begins the last clause of a refusal that depends on the client, which names its configuration. */
+#define ERROR_CLIENT_CLAUSE "this is client "
 void error_set_node(const char *node);
 /* Translate @err for applications. Internal errors become the public error that fits best. */
 int error_public(enum qh_err err);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "client/core/error.h"
 #include "gateway/transit/flat.h"
 
 /* All other errors of the library are faults of the request, with the status 400. The gateway
@@ -60,17 +61,21 @@ bool call_fail(struct call *call, unsigned status, const char *format, ...)
 bool call_fail_with(struct call *call, int err, const char *detail)
 {
     unsigned status = status_of(err);
+    /* The library names its configuration file there, which is not the caller's business. */
+    const char *private = strstr(detail, "; " ERROR_CLIENT_CLAUSE);
+    int length = (int)(private != NULL ? (size_t)(private - detail) : strlen(detail));
 
     if (call->failed) {
         return false;
     }
     call->err = err;
     if (err == QUADHSM_ENOTFOUND) {
-        return call_fail(call, status, "encryption key not found: %s",
-                         detail[0] != '\0' ? detail : call->route->key);
+        return call_fail(call, status, "encryption key not found: %.*s",
+                         length > 0 ? length : QUADHSM_NAME_SIZE_MAX,
+                         length > 0 ? detail : call->route->key);
     }
-    return call_fail(call, status, "%s%s%s%s", status == 403 ? "permission denied: " : "",
-                     quadhsm_error_message(err), detail[0] != '\0' ? ": " : "", detail);
+    return call_fail(call, status, "%s%s%s%.*s", status == 403 ? "permission denied: " : "",
+                     quadhsm_error_message(err), length > 0 ? ": " : "", length, detail);
 }
 
 bool call_fail_login(struct call *call, int err, const char *detail)

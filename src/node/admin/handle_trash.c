@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "crypto/recovery/recovery.h"
+#include "hsm/named.h"
 #include "node/admin/admin.h"
 #include "node/admin/bring_back.h"
 #include "node/admin/handlers.h"
@@ -187,14 +188,29 @@ static void forget(struct restoring *restoring)
     change_delete(restoring->list, record_key_bytes(&restoring->trash));
 }
 
+/* The id of a name or a version does not stand for one key for ever, so the destroyed object may be
+ * the only copy of another key. */
+static const char *explain_taken(const struct restoring *restoring, const uint8_t *id)
+{
+    const struct view_object *present = view_object(
+        restoring->request->node->view, restoring->request->message->partition.data, id);
+
+    return present != NULL && named_name(present->object).size > 0
+               ? "this name or version exists again, perhaps with another key, so do not purge the "
+                 "destroyed one: undelete missing versions by their ids from `quadhsm key "
+                 "deleted`, "
+                 "or destroy the present name first"
+               : "the key is there already, for example from a backup: remove its destroyed copy "
+                 "with `quadhsm key purge`";
+}
+
 static QH_RESULT restore_object(struct restoring *restoring, const uint8_t *id)
 {
     struct record_key key = record_key_object(restoring->request->message->partition.data, id);
     struct store_record found;
 
     if (store_get(restoring->store, record_key_bytes(&key), &found)) {
-        *restoring->ret_detail = "the key is there already, for example from a backup: remove its "
-                                 "destroyed copy with `quadhsm key purge`";
+        *restoring->ret_detail = explain_taken(restoring, id);
         return QH_EEXIST;
     }
     forget(restoring);

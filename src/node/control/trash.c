@@ -29,6 +29,7 @@ uint64_t trash_until_unix_s(const struct node *node)
 
 struct search {
     const uint8_t *id;
+    const uint8_t *object; /* NULL: any */
     bool found;
 };
 
@@ -37,15 +38,19 @@ static bool visit_deleted(void *data, const struct store_record *record)
     struct search *search = data;
     struct record_trash trash;
 
-    search->found = record_key_is_trash(record->key, &trash) &&
-                    memcmp(trash.partition, search->id, PARTITION_ID_SIZE) == 0;
+    search->found =
+        record_key_is_trash(record->key, &trash) &&
+        memcmp(trash.partition, search->id, PARTITION_ID_SIZE) == 0 &&
+        (search->object == NULL ||
+         (trash.object != NULL && memcmp(trash.object, search->object, OBJECT_ID_SIZE) == 0));
     return !search->found;
 }
 
-static bool has_record(const struct store *store, const char *letter, const uint8_t *id)
+static bool has_record(const struct store *store, const char *letter, const uint8_t *id,
+                       const uint8_t *object)
 {
     struct record_key prefix = record_prefix(letter);
-    struct search search = {id, false};
+    struct search search = {id, object, false};
 
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted, &search);
     return search.found;
@@ -53,10 +58,16 @@ static bool has_record(const struct store *store, const char *letter, const uint
 
 bool trash_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
 {
-    return has_record(store, "d", id);
+    return has_record(store, "d", id, NULL);
 }
 
 bool trash_has_objects(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
 {
-    return has_record(store, "k", id);
+    return has_record(store, "k", id, NULL);
+}
+
+bool trash_has_object(const struct store *store, const uint8_t partition[PARTITION_ID_SIZE],
+                      const uint8_t object[OBJECT_ID_SIZE])
+{
+    return has_record(store, "k", partition, object);
 }

@@ -38,5 +38,8 @@ uint64_t trash_until_unix_s(const struct node *node);
 bool trash_has_partition(const struct store *store, const uint8_t id[PARTITION_ID_SIZE]);
 /* Has the partition @id destroyed objects that can be restored? This reads the whole trash. */
 bool trash_has_objects(const struct store *store, const uint8_t id[PARTITION_ID_SIZE]);
+/* Is this object in the trash? This reads the keys of the whole trash. */
+bool trash_has_object(const struct store *store, const uint8_t partition[PARTITION_ID_SIZE],
+                      const uint8_t object[OBJECT_ID_SIZE]);
 
 #endif

@@ -12,15 +12,18 @@
 
 #define STEPS 1000u     /* data objects that one run examines */
 #define WORK_MS 600000u /* for the primes of the longest RSA key */
-#define PAUSE_MS 60000u /* after a walk in which a rotation was refused */
+#define PAUSE_MS 60000u /* before a refused rotation is tried again */
+#define REFUSED_MAX 64u /* names that pause by themselves; with more, the whole walk pauses */
 
 /* The place of the walk. */
 struct walk {
     unsigned index; /* of the partition */
     uint8_t partition[PARTITION_ID_SIZE];
     uint8_t after[OBJECT_ID_SIZE];
-    uint64_t after_created; /* 0: at the start of the partition */
-    bool refused;
+    uint64_t after_created;                       /* 0: at the start of the partition */
+    uint8_t refused[REFUSED_MAX][OBJECT_ID_SIZE]; /* name objects */
+    unsigned refused_count;
+    uint64_t forget_ms;               /* when they are tried again */
     char name[KEY_NAME_SIZE_MAX + 1]; /* that is being rotated */
     char partition_name[PARTITION_NAME_LENGTH_MAX + 1];
 };
@@ -29,6 +32,16 @@ static void pass(struct walk *walk, const struct view_object *object)
 {
     memcpy(walk->after, object->id, sizeof walk->after);
     walk->after_created = object->create_revision;
+}
+
+static bool was_refused(const struct walk *walk, const uint8_t id[OBJECT_ID_SIZE])
+{
+    for (unsigned i = 0; i < walk->refused_count; i++) {
+        if (memcmp(walk->refused[i], id, OBJECT_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Look at the next data objects of @partition. Returns the revision of a name object that is due,
@@ -55,7 +68,8 @@ static uint64_t find_due(struct job *job, const struct directory_partition *part
         struct bytes name = named_name(object);
 
         pass(walk, page.list[i]);
-        if (named_is_head(object) && named_is_due(object, now_unix_s)) {
+        if (named_is_head(object) && named_is_due(object, now_unix_s) &&
+            !was_refused(walk, walk->after)) {
             (void)snprintf(walk->name, sizeof walk->name, "%.*s", (int)name.size,
                            (const char *)name.base);
             revision = page.list[i]->mod_revision;
@@ -116,8 +130,11 @@ static void run(struct job *job)
     } else if (!ended) {
         job->next_ms = job->now_ms + 100;
     } else {
-        job->next_ms += walk->refused ? PAUSE_MS : 0;
-        *walk = (struct walk){.index = 0};
+        walk->index = 0;
+        job->next_ms += walk->refused_count == REFUSED_MAX ? PAUSE_MS : 0;
+        if (job->next_ms >= walk->forget_ms) {
+            walk->refused_count = 0;
+        }
     }
 }
 
@@ -136,7 +153,12 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
         log_warning("a scheduled rotation has failed: %s partition=%s name=%s",
                     detail != NULL && detail[0] != '\0' ? detail : err_message(err),
                     walk->partition_name, walk->name);
-        walk->refused = true;
+        if (walk->refused_count == 0) {
+            walk->forget_ms = job->now_ms + PAUSE_MS;
+        }
+        if (walk->refused_count < REFUSED_MAX) {
+            memcpy(walk->refused[walk->refused_count++], walk->after, OBJECT_ID_SIZE);
+        }
     }
     job->next_ms = 0;
 }

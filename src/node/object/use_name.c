@@ -27,7 +27,8 @@ static QH_RESULT explain_missing(const Quadhsm__Use *use, uint64_t version, enum
                                  const char **ret_detail)
 {
     static const char *const remedies[] = {
-        [KEY_NAME_PUBLIC] = "has no public key: import it with quadhsm key import --name",
+        [KEY_NAME_PUBLIC] =
+            "has no public key: import it with quadhsm key import --name NAME --version N",
         [KEY_NAME_HMAC] = "has no HMAC key: run quadhsm key set NAME --hmac on, and rotate the key",
     };
 

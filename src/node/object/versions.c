@@ -13,6 +13,7 @@
 #include "hsm/record.h"
 #include "node/audit/details.h"
 #include "node/change/room.h"
+#include "node/control/trash.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
@@ -175,7 +176,17 @@ static QH_RESULT check_against_last(const struct addition *addition)
     return QH_OK;
 }
 
-/* After a restore of the name object, versions above its newest one may exist. */
+static bool is_in_trash(const struct addition *addition)
+{
+    const struct versions *versions = addition->versions;
+    uint8_t id[OBJECT_ID_SIZE];
+
+    named_version_id(addition->old_head, addition->version, KEY_NAME_KEY, id);
+    return trash_has_object(versions->store, versions->context->partition->id, id);
+}
+
+/* After a restore of the name object, versions above its newest one may exist, also in the trash.
+ * Ciphertexts name them by their numbers, so these numbers are not used again. */
 static QH_RESULT choose_next(struct addition *addition)
 {
     uint64_t if_revision = addition->versions->request->message->key_rotate->if_revision;
@@ -195,7 +206,7 @@ static QH_RESULT choose_next(struct addition *addition)
     addition->version = named_version(addition->old_head) + 1;
     while (is_taken(addition, addition->version, KEY_NAME_KEY) ||
            is_taken(addition, addition->version, KEY_NAME_PUBLIC) ||
-           is_taken(addition, addition->version, KEY_NAME_HMAC)) {
+           is_taken(addition, addition->version, KEY_NAME_HMAC) || is_in_trash(addition)) {
         addition->version++;
     }
     return QH_OK;
@@ -215,7 +226,7 @@ static QH_RESULT choose_version(struct addition *addition)
     if (given == 0) {
         return refuse(addition, QH_EEXIST,
                       explain_text("the name %.*s is taken: choose another one, or make its next "
-                                   "version with quadhsm key rotate",
+                                   "version with quadhsm key rotate, or import one with --version",
                                    NAME_OF(addition->name)));
     }
     if (is_taken(addition, given, KEY_NAME_KEY) || is_taken(addition, given, KEY_NAME_PUBLIC)) {

@@ -1,6 +1,9 @@
 /* Looks up names and versions. */
 #include "node/view/view_named.h"
 
+#include <inttypes.h>
+
+#include "base/explain.h"
 #include "hsm/lifecycle.h"
 #include "hsm/object_origin.h"
 
@@ -58,6 +61,12 @@ static QH_RESULT judge_one(const struct view *view, const struct directory_parti
     const struct view_object *head = view_named_head_of(view, partition, key);
     enum qh_err err = head != NULL ? named_may(head->object, key, use, was_newest, ret_why) : QH_OK;
 
+    if (err == QH_OK && head != NULL && object_flag(key, CKA_QUADHSM_DISABLED)) {
+        *ret_why = explain_text("this version is disabled: run quadhsm key enable %.*s:v%" PRIu64,
+                                (int)named_name(key).size, (const char *)named_name(key).base,
+                                named_version(key));
+        return QH_EKEYUSE;
+    }
     return err == QH_OK ? lifecycle_may(key, use, now_unix_s, ret_why) : err;
 }
 
