@@ -28,7 +28,8 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/transit/keys.c \
 	src/gateway/transit/kind.c src/gateway/transit/kind.h \
 	src/gateway/transit/operations.h \
-	src/gateway/transit/route.c src/gateway/transit/route.h \
+	src/gateway/transit/route.h \
+	src/gateway/transit/router.c src/gateway/transit/router.h \
 	src/gateway/transit/signature.c \
 	src/gateway/transit/status.c \
 	src/gateway/transit/transit.c src/gateway/transit/transit.h \

@@ -9,6 +9,7 @@
 #include "gateway/transit/field.h"
 #include "gateway/transit/flat.h"
 #include "gateway/transit/kind.h"
+#include "gateway/transit/router.h"
 #include "tests/fuzz/fuzz.h"
 
 static const struct kind *current;
@@ -123,7 +124,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         try_flat(body);
         *target++ = '\0';
-        route_find(method, target, &route);
+        router_find(method, target, &route);
         QH_ASSERT(route.run != NULL || route.reason != NULL);
         QH_ASSERT(strchr(route.key, '/') == NULL);
         for (size_t i = 0; i < 4 && route.run != NULL && route.key[0] != '\0'; i++) {

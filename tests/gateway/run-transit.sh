@@ -101,5 +101,10 @@ check "none of its requests has failed" process_wait steady
 node_kill alpha
 check "without a node a use gets 503" gateway_answers 503 errors shop POST transit/encrypt/app "$text"
 check "and so does the health path" soon gateway_answers 503 '"sealed":true' shop GET sys/health
+node_start alpha
+node_start beta
+run soon officer client revoke gateway --yes
+check "a revoked gateway says so" soon gateway_answers 503 'not enrolled' shop POST transit/encrypt/app "$text"
+check_not "without the path of its configuration" grep client.yaml "$work/printed"
 check "the gateway stops cleanly" process_stop gateway
 finish

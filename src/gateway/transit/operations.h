@@ -1,4 +1,4 @@
-/* The operations of the table in route.c. Each reads the call's input, and either fails the call
+/* The operations of the table in router.c. Each reads the call's input, and either fails the call
  * or gives it a result. Thread: as the route's access says. */
 #ifndef QH_GATEWAY_TRANSIT_OPERATIONS_H
 #define QH_GATEWAY_TRANSIT_OPERATIONS_H

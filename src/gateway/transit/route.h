@@ -1,4 +1,4 @@
-/* Finds the operation that the method and the target of a request ask for. Pure. Thread: any. */
+/* The operation that a request asks for. router.h finds it. */
 #ifndef QH_GATEWAY_TRANSIT_ROUTE_H
 #define QH_GATEWAY_TRANSIT_ROUTE_H
 
@@ -26,7 +26,5 @@ struct route {
     unsigned status;
     const char *reason;
 };
-
-void route_find(const char *method, const char *target, struct route *ret_route);
 
 #endif

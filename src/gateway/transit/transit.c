@@ -8,6 +8,7 @@
 #include "gateway/core/work.h"
 #include "gateway/transit/auth.h"
 #include "gateway/transit/field.h"
+#include "gateway/transit/router.h"
 
 #define STACK_WIPE_SIZE 32768u /* bytes of a worker's stack that an operation can have used */
 
@@ -190,7 +191,7 @@ static void dispatch(struct request *request, const struct message *message)
     const char *wrap = message_header(message, "X-Vault-Wrap-TTL");
     struct route *route = &request->route;
 
-    route_find(message->method, message_target(message), route);
+    router_find(message->method, message_target(message), route);
     if (route->run == NULL) {
         refuse(request, route->status, route->reason);
     } else if (wrap != NULL && wrap[0] != '\0') {

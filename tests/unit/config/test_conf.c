@@ -33,7 +33,8 @@ static int is_node_file(const struct dirent *entry)
 {
     const char *dot = strrchr(entry->d_name, '.');
 
-    return dot != NULL && strcmp(dot, ".yaml") == 0 && strcmp(entry->d_name, "client.yaml") != 0;
+    return dot != NULL && strcmp(dot, ".yaml") == 0 && strcmp(entry->d_name, "client.yaml") != 0 &&
+           strcmp(entry->d_name, "gateway.yaml") != 0;
 }
 
 START_TEST(every_node_file_loads)

@@ -15,6 +15,7 @@ static struct object *generate(const struct attribute *list, unsigned count)
     const struct mech_params aes = {.type = CKM_AES_KEY_GEN};
     struct object *key = NULL;
 
+    ck_assert_int_eq(secret_setup(), QH_OK);
     ck_assert_int_eq(object_generate(&aes, (struct attributes){list, count},
                                      (struct attributes){NULL, 0}, &key, NULL),
                      QH_OK);

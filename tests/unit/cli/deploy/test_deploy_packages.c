@@ -62,6 +62,7 @@ START_TEST(chaos_package_is_needed_only_on_request)
     ck_assert_ptr_nonnull(strstr(error, "lacks the package quadhsm-chaos"));
     deploy_packages_close(&packages);
     add("quadhsm-chaos_1_amd64.deb");
+    add("quadhsm-gateway_1_amd64.deb");
     ck_assert_int_eq(deploy_packages_open(dir, true, &packages, error), QH_OK);
     ck_assert_uint_eq(packages.count, DEPLOY_PACKAGES_MAX);
     ck_assert(deploy_packages_has(&packages, "quadhsm-chaos"));

@@ -96,6 +96,18 @@ static uint32_t give_objects(Quadhsm__Response *response, unsigned first, unsign
     return 0;
 }
 
+/* An older node leaves out the revisions of the objects that a change has written. */
+static uint32_t give_written(Quadhsm__Response *response, unsigned first, unsigned count, bool more,
+                             bool session)
+{
+    uint32_t error = give_objects(response, first, count, more, session);
+
+    for (unsigned i = 0; i < count; i++) {
+        response->objects->objects[i]->revision = 0;
+    }
+    return error;
+}
+
 static uint32_t log_in(unsigned asked, const Quadhsm__Request *request, Quadhsm__Response *response)
 {
     const Quadhsm__Login *login = request->login;
@@ -141,7 +153,7 @@ static uint32_t answer(unsigned asked, const Quadhsm__Request *request, Quadhsm_
     case QUADHSM__REQUEST__OP_CREATE:
         return give_objects(response, 1, 1, false, true);
     case QUADHSM__REQUEST__OP_GENERATE:
-        return give_objects(response, 1, request->generate->n_private_template > 0 ? 2 : 1, false,
+        return give_written(response, 1, request->generate->n_private_template > 0 ? 2 : 1, false,
                             false);
     case QUADHSM__REQUEST__OP_ROLE_PASSWD:
         return 0;

@@ -1,5 +1,5 @@
-/* The table of Transit's paths. See route.h. */
-#include "gateway/transit/route.h"
+/* The table of Transit's paths. See router.h. */
+#include "gateway/transit/router.h"
 
 #include <string.h>
 
@@ -104,7 +104,7 @@ static const char *meant_method(const char *method, const char *query)
     return strcmp(method, "GET") == 0 && asks_for_list(query) ? "LIST" : method;
 }
 
-void route_find(const char *method, const char *target, struct route *ret_route)
+void router_find(const char *method, const char *target, struct route *ret_route)
 {
     const char *query = target + strcspn(target, "?"), *end = query;
 

@@ -1,0 +1,9 @@
+/* Finds the operation that the method and the target of a request ask for. Pure. Thread: any. */
+#ifndef QH_GATEWAY_TRANSIT_ROUTER_H
+#define QH_GATEWAY_TRANSIT_ROUTER_H
+
+#include "gateway/transit/route.h"
+
+void router_find(const char *method, const char *target, struct route *ret_route);
+
+#endif
