@@ -41,7 +41,7 @@ all_named() {
     for name in $(grep -ohE '\bCKM_[A-Z0-9_]+' "$top_srcdir/src/crypto/mech/table.c") \
         $(grep -ohE '^\{CKA_[A-Z0-9_]+' "$top_srcdir/src/hsm/object_table.c" | tr -d '{'); do
         name=${name/CKA_QUADHSM_/CKA_} # our own
-        grep -qE "QUADHSM_$name( = | 0x)" "$header" || {
+        grep -qE "QUADHSM_$name( = | +0x)" "$header" || {
             echo "quadhsm.h lacks QUADHSM_$name"
             missing=1
         }
