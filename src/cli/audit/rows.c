@@ -81,8 +81,8 @@ json_t *audit_event_json(const Quadhsm__AuditEvent *event)
         (void)json_object_set_new(json, "approval", hex_json(event->approval));
         (void)json_object_set_new(json, "officers", cli_json_text(event->officers));
     }
-    if (event->reference[0] != '\0') {
-        (void)json_object_set_new(json, "reference", cli_json_text(event->reference));
+    if (event->reference.len > 0) {
+        (void)json_object_set_new(json, "reference", label_json(event->reference));
     }
     if (is_use(event)) {
         add_use(json, event);

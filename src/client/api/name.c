@@ -287,7 +287,7 @@ int impl_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use 
     }
     token_take_context(token, &context);
     message.kind = (Quadhsm__UseKind)use->kind;
-    message.name = wire_borrow(use->name);
+    message.name = message_bytes(use->name, strlen(use->name));
     message.version = use->version;
     message.mechanism = &how;
     message.data = message_bytes(use->data, use->data_size);

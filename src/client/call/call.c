@@ -17,6 +17,7 @@
 #include "client/cluster/renewal.h"
 #include "client/core/error.h"
 #include "client/core/reference.h"
+#include "wire/frame.h"
 #include "client/core/guest.h"
 #include "client/core/notice.h"
 #include "client/core/reason.h"
@@ -482,7 +483,6 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
     uint8_t request_id[ONCE_ID_SIZE];
     ProtobufCBinaryData given_id = request->request_id;
     Quadhsm__Level given_level = request->level;
-    char *given_reference = request->reference;
     uint64_t traced_ns = notice_traces() ? clock_monotonic_ns() : 0;
     bool draw;
     struct call call = {
@@ -509,7 +509,7 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
     if (draw) {
         request->request_id = (ProtobufCBinaryData){.data = request_id, .len = sizeof request_id};
     }
-    request->reference = reference_of_thread();
+    request->reference = wire_lend(reference_of_thread());
     request->level = kind_level(request, (Quadhsm__Level)atomic_load(&handle->level));
     call.follows_distance = (call.once || request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE) &&
                             !atomic_load(&handle->timeout_given);
@@ -527,7 +527,7 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
     log_result(&call, traced_ns);
     request->request_id = given_id;
     request->level = given_level;
-    request->reference = given_reference;
+    request->reference = (ProtobufCBinaryData){0};
     if (call.result == QH_OK) {
         *ret_response = call.response;
     }

@@ -2,7 +2,9 @@
 #ifndef QH_CLIENT_CORE_REFERENCE_H
 #define QH_CLIENT_CORE_REFERENCE_H
 
-/* Never NULL; "" if there is none. Owns: valid until this thread sets another one. */
-char *reference_of_thread(void);
+#include "base/bytes.h"
+
+/* Empty if there is none. Owns: valid until this thread sets another one. */
+struct bytes reference_of_thread(void);
 
 #endif

@@ -146,7 +146,9 @@ size_t audit_json_line(const Quadhsm__AuditEvent *event, const char *node,
     put_string(&line, "partition", event->partition_name);
     put_string(&line, "details", event->details);
     put_string(&line, "officers", event->officers);
-    put_string(&line, "reference", event->reference);
+    if (event->reference.len > 0) {
+        put_text(&line, "reference", (const char *)event->reference.data, event->reference.len);
+    }
     put_use(&line, event);
     if (event->n_objects > 0) {
         put_objects(&line, event);

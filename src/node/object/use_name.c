@@ -23,7 +23,7 @@ static enum key_name_part part_for(const Quadhsm__Use *use, const struct object 
     return key->object_class == CKO_PRIVATE_KEY && is_public ? KEY_NAME_PUBLIC : KEY_NAME_KEY;
 }
 
-static QH_RESULT explain_missing(const Quadhsm__Use *use, uint64_t version, enum key_name_part part,
+static QH_RESULT explain_missing(const char *name, uint64_t version, enum key_name_part part,
                                  const char **ret_detail)
 {
     static const char *const remedies[] = {
@@ -32,7 +32,7 @@ static QH_RESULT explain_missing(const Quadhsm__Use *use, uint64_t version, enum
         [KEY_NAME_HMAC] = "has no HMAC key: run quadhsm key set NAME --hmac on, and rotate the key",
     };
 
-    *ret_detail = explain_text("version %" PRIu64 " of %s %s", version, use->name, remedies[part]);
+    *ret_detail = explain_text("version %" PRIu64 " of %s %s", version, name, remedies[part]);
     return QH_EKEYTYPE;
 }
 
@@ -41,14 +41,16 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
 {
     const Quadhsm__Use *use = request->message->use;
     const struct view *view = request->node->view;
-    const struct view_object *head = view_named_head(
-        view, context->partition, (struct bytes){(const uint8_t *)use->name, strlen(use->name)});
+    const struct view_object *head =
+        view_named_head(view, context->partition, wire_span(use->name));
     const struct view_object *key;
     enum key_name_part part;
     uint64_t version;
+    char name[KEY_NAME_SIZE_MAX + 1] = "";
 
+    memcpy(name, use->name.data, use->name.len); /* shape_check() has seen its size */
     if (head == NULL) {
-        *ret_detail = object_context_no_name(use->name);
+        *ret_detail = object_context_no_name(name);
         return QH_ENOTFOUND;
     }
     version = use->version > 0 ? use->version : named_version(head->object);
@@ -56,7 +58,7 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
     if (key == NULL) {
         *ret_detail = explain_text("%s has no version %" PRIu64 ": quadhsm key versions lists its "
                                    "versions, and quadhsm key deleted the destroyed ones",
-                                   use->name, version);
+                                   name, version);
         return QH_ENOTFOUND;
     }
     part = part_for(use, key->object);
@@ -64,7 +66,7 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
         key = view_named_version(view, context->partition, head->object, version, part);
     }
     *ret_key = key;
-    return key != NULL ? QH_OK : explain_missing(use, version, part, ret_detail);
+    return key != NULL ? QH_OK : explain_missing(name, version, part, ret_detail);
 }
 
 static QH_RESULT set_ref(Quadhsm__Use *use, const uint8_t id[OBJECT_ID_SIZE])

@@ -7,7 +7,7 @@
 
 static inline bool use_name_is_given(const Quadhsm__Use *use)
 {
-    return use->name != NULL && use->name[0] != '\0';
+    return use->name.len > 0;
 }
 
 /* Give the request's Use the ref of the key that it means. Approvals, batches and the audit trail

@@ -34,10 +34,10 @@ QH_RESULT shape_check_pin(ProtobufCBinaryData pin)
     return pin.len > PIN_SIZE_MAX ? QH_EPINRANGE : QH_OK;
 }
 
-static bool is_reference(const char *text)
+static bool is_reference(ProtobufCBinaryData text)
 {
-    for (size_t i = 0; text != NULL && text[i] != '\0'; i++) {
-        if (i == REFERENCE_SIZE_MAX || text[i] < ' ' || text[i] > '~') {
+    for (size_t i = 0; i < text.len; i++) {
+        if (i == REFERENCE_SIZE_MAX || text.data[i] < ' ' || text.data[i] > '~') {
             return false;
         }
     }

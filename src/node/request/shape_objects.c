@@ -79,11 +79,14 @@ static QH_RESULT check_mechanism(const Quadhsm__Mechanism *mechanism, const char
     return check_parameters(mechanism, ret_detail);
 }
 
+static QH_RESULT check_spelling(struct bytes name, const char **ret_detail)
+{
+    return key_name_valid(name) ? QH_OK : shape_fail(QH_EINVAL, key_name_rule, ret_detail);
+}
+
 static QH_RESULT check_key_name(const char *name, const char **ret_detail)
 {
-    return key_name_valid((struct bytes){(const uint8_t *)name, strlen(name)})
-               ? QH_OK
-               : shape_fail(QH_EINVAL, key_name_rule, ret_detail);
+    return check_spelling((struct bytes){(const uint8_t *)name, strlen(name)}, ret_detail);
 }
 
 static QH_RESULT check_naming(const Quadhsm__KeyName *naming, const char **ret_detail)
@@ -173,9 +176,10 @@ static QH_RESULT check_node_iv(const Quadhsm__Use *use, const char **ret_detail)
 /* With @whole the use is not a part of a longer one. */
 static QH_RESULT check_use(const Quadhsm__Use *use, bool whole, const char **ret_detail)
 {
-    bool by_name = use->name != NULL && use->name[0] != '\0';
+    bool by_name = use->name.len > 0;
     enum qh_err err =
-        by_name ? check_key_name(use->name, ret_detail) : check_ref(use->ref, ret_detail);
+        by_name ? check_spelling((struct bytes){use->name.data, use->name.len}, ret_detail)
+                : check_ref(use->ref, ret_detail);
 
     if (err == QH_OK && by_name && (use->ref != NULL || !whole)) {
         err =
