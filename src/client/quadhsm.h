@@ -854,10 +854,9 @@ enum quadhsm_attribute_type {
 #define QUADHSM_CKA_DEACTIVATED_AT 0xD1480012UL
 #define QUADHSM_CKA_COMPROMISED_AT 0xD1480013UL
 #define QUADHSM_CKA_DISABLED_AT 0xD1480014UL
-#define QUADHSM_CKA_ROTATED_AT                                                                \
-    0xD1480015UL                        /* of a name object: when the newest version was made \
-                                         */
-#define QUADHSM_CKA_SERIES 0xD1480020UL /* bytes by which the nodes tie versions to their name */
+#define QUADHSM_CKA_ROTATED_AT 0xD1480015UL /* of a name object */
+/* The bytes by which the nodes tie versions to their name. */
+#define QUADHSM_CKA_SERIES 0xD1480020UL
 /* Mechanisms and hashes, by number. */
 /* clang-format off */
 enum quadhsm_mechanism_type {

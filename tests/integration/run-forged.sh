@@ -7,7 +7,7 @@ set -u
 . "$(dirname "$0")/../lib/cluster.sh"
 forge=$bin/tests/torture/qh-forge
 
-stores_proofs() { prints 'format [2-9]' "$quadhsm" cluster status; }
+stores_proofs() { prints 'format ([2-9]|[1-9][0-9])' "$quadhsm" cluster status; }
 key_is_there() { key show "$1"; }
 log_says() { grep -E "$2" "$work/$1.log"; } # NODE PATTERN
 

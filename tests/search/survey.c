@@ -158,9 +158,11 @@ static void open_object(const uint8_t *partition, const uint8_t *id, struct byte
     thing->is_object = true;
     thing->marked = object_flag(object, CKA_QUADHSM_APPROVAL);
     thing->ended = object_ulong(object, CKA_QUADHSM_STATE, 0) > 2; /* KMIP's Active */
-    thing->holds = known_found_in(
-        (struct bytes){secret_view(object->material), secret_size(object->material)});
-    thing->size = secret_size(object->material);
+    if (object->material != NULL) {                                /* a name object has none */
+        thing->holds = known_found_in(
+            (struct bytes){secret_view(object->material), secret_size(object->material)});
+        thing->size = secret_size(object->material);
+    }
     thing->digest = thing->holds;
     for (unsigned i = 0; i < object->attribute_count; i++) {
         thing->digest = hash_attribute(thing->digest, &object->attributes[i]);
