@@ -29,5 +29,5 @@ tests_security_test_rights_LDADD = $(CLIENT_TEST_LIBS)
 # The daemon as a build that reads a later format version (src/hsm/formats.h), and looks at certificates more often.
 check_PROGRAMS += tests/security/quadhsmd-later
 tests_security_quadhsmd_later_SOURCES = src/node/main.c src/hsm/formats.c src/node/jobs/certificates.c
-tests_security_quadhsmd_later_CPPFLAGS = $(AM_CPPFLAGS) -DFORMAT_AHEAD=90u -DCERTIFICATES_INTERVAL_MS=500
+tests_security_quadhsmd_later_CPPFLAGS = $(AM_CPPFLAGS) -DFORMAT_AHEAD=50u -DCERTIFICATES_INTERVAL_MS=500
 tests_security_quadhsmd_later_LDADD = $(quadhsmd_LDADD)

@@ -43,7 +43,7 @@ run all_stop
 node_daemon[alpha]=$bin/tests/security/quadhsmd-later
 node_daemon[beta]=$bin/tests/security/quadhsmd-later
 run all_start
-later_format=$(($(format_current) + 90)) # quadhsmd-later
+later_format=$(($(format_current) + 50)) # quadhsmd-later
 check "a new build writes another format" soon are cluster_format "format=$later_format"
 check "the trail says which nodes read it" are node_format "node=(alpha|beta) format=$later_format" "node=(alpha|beta) format=$later_format"
 
