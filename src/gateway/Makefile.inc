@@ -3,6 +3,7 @@
 noinst_LIBRARIES += libqh-gateway.a
 libqh_gateway_a_SOURCES = \
 	raft-glue/base/histogram.c src/node/metrics/promtext.c \
+	src/gateway/core/chain.c src/gateway/core/chain.h \
 	src/gateway/core/gateway.h \
 	src/gateway/core/identity.c src/gateway/core/identity.h \
 	src/gateway/core/logins.c src/gateway/core/logins.h \

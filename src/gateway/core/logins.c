@@ -8,6 +8,7 @@
 #include <sys/queue.h>
 
 #include "base/clock.h"
+#include "gateway/core/chain.h"
 #include "gateway/core/wipe.h"
 #include "gateway/core/work.h"
 
@@ -29,6 +30,7 @@ struct entry {
     struct logins_wait *waits;
     uint8_t secret[CREDENTIAL_TOKEN_LENGTH_MAX];
     size_t secret_size;
+    struct chain chain; /* empty for a token */
     int err;
     char detail[DETAIL_ROOM];
 };
@@ -60,15 +62,26 @@ static struct bucket *bucket_of(struct logins *logins, const uint8_t hash[HASH_S
     return &logins->buckets[(hash[0] * 256u + hash[1]) % LOGINS_MAX];
 }
 
-static struct entry *look_up(struct logins *logins, struct bytes secret,
-                             uint8_t ret_hash[HASH_SIZE])
+/* The first byte keeps tokens and chains apart. DER delimits the certificates. */
+static void hash_parts(const struct logins *logins, uint8_t kind, const struct bytes *parts,
+                       size_t count, uint8_t ret_hash[HASH_SIZE])
 {
-    struct entry *entry;
+    crypto_generichash_state state;
 
-    (void)crypto_generichash(ret_hash, HASH_SIZE, secret.base, secret.size, logins->key,
-                             sizeof logins->key);
-    entry = LIST_FIRST(bucket_of(logins, ret_hash));
-    while (entry != NULL && sodium_memcmp(entry->hash, ret_hash, HASH_SIZE) != 0) {
+    (void)crypto_generichash_init(&state, logins->key, sizeof logins->key, HASH_SIZE);
+    (void)crypto_generichash_update(&state, &kind, 1);
+    for (size_t i = 0; i < count; i++) {
+        (void)crypto_generichash_update(&state, parts[i].base, parts[i].size);
+    }
+    (void)crypto_generichash_final(&state, ret_hash, HASH_SIZE);
+    sodium_memzero(&state, sizeof state);
+}
+
+static struct entry *look_up(struct logins *logins, const uint8_t hash[HASH_SIZE])
+{
+    struct entry *entry = LIST_FIRST(bucket_of(logins, hash));
+
+    while (entry != NULL && sodium_memcmp(entry->hash, hash, HASH_SIZE) != 0) {
         entry = LIST_NEXT(entry, in_bucket);
     }
     return entry;
@@ -91,10 +104,9 @@ static void uncache(struct logins *logins, struct entry *entry)
     free_if_unused(entry);
 }
 
-struct login *logins_find(struct logins *logins, struct bytes secret)
+static struct login *hold(struct logins *logins, const uint8_t hash[HASH_SIZE])
 {
-    uint8_t hash[HASH_SIZE];
-    struct entry *entry = look_up(logins, secret, hash);
+    struct entry *entry = look_up(logins, hash);
 
     if (entry == NULL || !entry->cached) {
         return NULL;
@@ -109,6 +121,27 @@ struct login *logins_find(struct logins *logins, struct bytes secret)
     entry->used_ms = uv_now(logins->gateway->loop);
     entry->holders++;
     return &entry->login;
+}
+
+struct login *logins_find(struct logins *logins, struct bytes secret)
+{
+    uint8_t hash[HASH_SIZE];
+
+    hash_parts(logins, 't', &secret, 1, hash);
+    return hold(logins, hash);
+}
+
+struct login *logins_find_certificate(struct logins *logins, const SSL *tls)
+{
+    uint8_t hash[HASH_SIZE];
+    struct chain chain;
+
+    if (chain_init(&chain, tls) != QH_OK) {
+        return NULL;
+    }
+    hash_parts(logins, 'c', chain.certificates, chain.count, hash);
+    chain_close(&chain);
+    return hold(logins, hash);
 }
 
 void logins_release(struct login *login, bool ended)
@@ -136,9 +169,16 @@ static void log_in(struct work *work)
     char name[sizeof who->partition + sizeof who->user + 16];
 
     quadhsm_set_reference(NULL);
-    entry->err =
-        credential_login_token(gateway->handle, (struct bytes){entry->secret, entry->secret_size},
-                               &entry->login.token, who);
+    if (entry->chain.count > 0) {
+        entry->err = credential_login_certificate(gateway->handle, entry->chain.certificates,
+                                                  entry->chain.count, &entry->login.token, who);
+    } else {
+        entry->err = credential_login_token(gateway->handle,
+                                            (struct bytes){entry->secret, entry->secret_size},
+                                            &entry->login.token, who);
+    }
+    chain_close(&entry->chain);
+    sodium_memzero(who->session_token, sizeof who->session_token);
     sodium_memzero(entry->secret, sizeof entry->secret);
     if (entry->err != QUADHSM_OK) {
         (void)snprintf(entry->detail, sizeof entry->detail, "%s", quadhsm_error_detail());
@@ -177,15 +217,12 @@ static void on_logged_in(struct work *work)
     logins_release(&entry->login, false);
 }
 
-QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
-                       struct logins_wait *wait)
+/* Let @wait wait for the login with @secret or @chain. A new entry takes the certificates. */
+static enum qh_err begin(struct logins *logins, const uint8_t hash[HASH_SIZE], struct bytes secret,
+                         struct chain *chain, uint64_t source, struct logins_wait *wait)
 {
-    uint8_t hash[HASH_SIZE];
-    struct entry *entry = look_up(logins, secret, hash);
+    struct entry *entry = look_up(logins, hash);
 
-    if (secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
-        return QH_EINVAL;
-    }
     if (entry == NULL) {
         entry = calloc(1, sizeof *entry);
         if (entry == NULL) {
@@ -193,19 +230,50 @@ QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t sour
         }
         entry->logins = logins;
         memcpy(entry->hash, hash, HASH_SIZE);
-        memcpy(entry->secret, secret.base, secret.size);
+        if (secret.size > 0) {
+            memcpy(entry->secret, secret.base, secret.size);
+        }
         entry->secret_size = secret.size;
+        entry->chain = *chain;
         entry->work =
             (struct work){.run = log_in, .done = on_logged_in, .caller = source, .stranger = true};
         if (work_submit(logins->gateway->pool, &entry->work) != QH_OK) {
             wipe_free(entry);
             return QH_ENOMEM;
         }
+        *chain = (struct chain){0};
         LIST_INSERT_HEAD(bucket_of(logins, hash), entry, in_bucket);
     }
     wait->next = entry->waits;
     entry->waits = wait;
     return QH_OK;
+}
+
+QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
+                       struct logins_wait *wait)
+{
+    uint8_t hash[HASH_SIZE];
+
+    if (secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
+        return QH_EINVAL;
+    }
+    hash_parts(logins, 't', &secret, 1, hash);
+    return begin(logins, hash, secret, &(struct chain){0}, source, wait);
+}
+
+QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64_t source,
+                                   struct logins_wait *wait)
+{
+    uint8_t hash[HASH_SIZE];
+    struct chain chain;
+    enum qh_err err = chain_init(&chain, tls);
+
+    if (err == QH_OK) {
+        hash_parts(logins, 'c', chain.certificates, chain.count, hash);
+        err = begin(logins, hash, (struct bytes){0}, &chain, source, wait);
+        chain_close(&chain);
+    }
+    return err;
 }
 
 void logins_tick(struct logins *logins, uint64_t now_ms)

@@ -1,10 +1,13 @@
-/* Keeps one login for each token that callers present, so that a request costs one call of the
- * library. The cache decides nothing: a node checks the ticket with each call, and refuses it when
- * the credential has ended. The cache keeps keyed hashes of the tokens, and not the tokens.
+/* Keeps one login for each token and each chain of certificates that callers present, so that a
+ * request costs one call of the library. The cache decides nothing: a node checks the ticket with
+ * each call, and refuses it when the credential has ended. The cache keeps keyed hashes of the
+ * tokens, and not the tokens.
  *
  * Thread: the loop's. Workers may read a login that their request holds. */
 #ifndef QH_GATEWAY_CORE_LOGINS_H
 #define QH_GATEWAY_CORE_LOGINS_H
+
+#include <openssl/ssl.h>
 
 #include "client/api/credential.h"
 #include "gateway/core/gateway.h"
@@ -20,7 +23,7 @@ struct login {
 
 /* Embed this in a request that waits for a login. */
 struct logins_wait {
-    /* Either @login is NULL and @err is a code of credential_login_token(), or the callback owns
+    /* Either @login is NULL and @err is a code of credential.h, or the callback owns
      * @login. @detail is valid during the call. */
     void (*done)(struct logins_wait *wait, struct login *login, int err, const char *detail);
     struct logins_wait *next; /* private */
@@ -36,6 +39,12 @@ struct login *logins_find(struct logins *logins, struct bytes secret);
  * Errors: QH_ENOMEM, QH_EINVAL (@secret is too long); the callback is not called then. */
 QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
                        struct logins_wait *wait);
+/* The same for the certificates that the client has sent on @tls, whose handshake is complete. The
+ * whole chain is the key of the cache. Ports never resume a session, so the chain is always there.
+ * Errors: QH_ENOMEM, QH_EPIN (the client has sent no certificate). */
+struct login *logins_find_certificate(struct logins *logins, const SSL *tls);
+QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64_t source,
+                                   struct logins_wait *wait);
 /* With @ended, a node has refused the ticket, and the cache forgets the login. */
 void logins_release(struct login *login, bool ended);
 

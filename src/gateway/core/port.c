@@ -207,9 +207,13 @@ static bool begin_tls(const struct port *port, struct port_link *link)
         return true;
     }
     link->tls = SSL_new(port->identity.context);
-    if (link->tls == NULL || SSL_set_fd(link->tls, link->fd) != 1) {
+    if (link->tls == NULL || SSL_set_fd(link->tls, link->fd) != 1 ||
+        (port->hooks.needs_tls_1_3 && SSL_set_min_proto_version(link->tls, TLS1_3_VERSION) != 1)) {
         ERR_clear_error();
         return false;
+    }
+    if (port->hooks.needs_certificate) {
+        SSL_set_verify(link->tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     }
     SSL_set_accept_state(link->tls);
     return true;

@@ -44,6 +44,8 @@ struct port_hooks {
     void (*ready)(struct port_link *link);  /* the event that the link waits for has come */
     void (*closed)(struct port_link *link); /* release what the protocol's struct owns */
     const char *plain_answer;               /* for HTTP that comes in place of a handshake */
+    bool needs_certificate;                 /* the handshake fails if the client sends none */
+    bool needs_tls_1_3;
 };
 
 /* The port has TLS if @config has a certificate.

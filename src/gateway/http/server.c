@@ -336,6 +336,8 @@ QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port 
         .data = server,
         .ready = on_ready,
         .closed = on_closed,
+        .needs_certificate = hooks->needs_certificate,
+        .needs_tls_1_3 = hooks->needs_tls_1_3,
         .plain_answer = "HTTP/1.0 400 Bad Request\r\n\r\nThis port needs TLS. Use https.\n"};
     enum qh_err err =
         server != NULL ? port_open(gateway, config, &port_hooks, &server->port) : QH_ENOMEM;

@@ -30,6 +30,7 @@ struct server_hooks {
      * message is complete or bad, and @lost when the connection has ended. */
     void (*body)(void *context);
     void (*lost)(void *context);
+    bool needs_certificate, needs_tls_1_3; /* as in port.h */
 };
 
 struct server_answer {

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "gateway/core/chain.h"
 #include "gateway/transit/operations.h"
 
 struct bytes auth_token(const struct message *message)
@@ -49,39 +50,17 @@ static json_t *describe_token(const struct credential_caller *who, struct bytes 
                      "mfa_requirement", "num_uses", 0);
 }
 
-/* Returns the number of certificates, or 0 without memory. */
-static size_t encode_chain(const SSL *tls, uint8_t *ret_der[CREDENTIAL_CHAIN_MAX],
-                           struct bytes ret_chain[CREDENTIAL_CHAIN_MAX])
-{
-    const STACK_OF(X509) *issuers = SSL_get_peer_cert_chain(tls);
-    size_t count = 0;
-
-    for (const X509 *next = SSL_get0_peer_certificate(tls);
-         next != NULL && count < CREDENTIAL_CHAIN_MAX;
-         next = sk_X509_value(issuers, (int)count++)) {
-        int size = i2d_X509(next, &ret_der[count]);
-
-        if (size <= 0) {
-            return 0;
-        }
-        ret_chain[count] = (struct bytes){ret_der[count], (size_t)size};
-    }
-    return count;
-}
-
 void auth_login(struct call *call)
 {
-    uint8_t *der[CREDENTIAL_CHAIN_MAX] = {0};
-    struct bytes chain[CREDENTIAL_CHAIN_MAX];
-    size_t count = encode_chain(server_link(call->exchange)->tls, der, chain);
+    struct chain chain;
     struct credential_caller who;
     struct quadhsm_token *token;
     int err;
 
-    if (count == 0) {
+    if (chain_init(&chain, server_link(call->exchange)->tls) != QH_OK) {
         (void)call_fail(call, 400, "client certificate must be supplied");
-    } else if ((err = credential_login_certificate(call->gateway->handle, chain, count, &token,
-                                                   &who)) != QUADHSM_OK) {
+    } else if ((err = credential_login_certificate(call->gateway->handle, chain.certificates,
+                                                   chain.count, &token, &who)) != QUADHSM_OK) {
         (void)call_fail_login(call, err, quadhsm_error_detail());
     } else {
         call->auth = describe_token(
@@ -90,9 +69,7 @@ void auth_login(struct call *call)
         sodium_memzero(&who, sizeof who);
         quadhsm_token_close(token);
     }
-    for (size_t i = 0; i < CREDENTIAL_CHAIN_MAX; i++) {
-        OPENSSL_free(der[i]);
-    }
+    chain_close(&chain);
 }
 
 /* Only a node knows whether the login still holds, and a search needs no majority. A search also
