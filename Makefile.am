@@ -17,7 +17,7 @@ CLIENT_LIBS = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh
 HSM_LIBS = libqh-hsm.a libqh-store.a libqh-batch.a libqh-split.a libqh-process.la \
 	libqh-config.la libqh-wire.la libqh-proto.la libqh-crypto.la libqh-base.la $(GFSHARE_LIBS)
 COMMAND_LIBS = libqh-cli.a libqh-health.a libqh-client.la $(HSM_LIBS) $(JANSSON_LIBS)
-GLUE_LIBS = libqh-glue.a $(HSM_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS)
+GLUE_LIBS = libqh-glue.a libqh-promtext.a $(HSM_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS)
 NODE_LIBS = libqh-metrics.a libqh-node.a libqh-health.a $(GLUE_LIBS) $(URCU_LIBS) $(MICROHTTPD_LIBS)
 CHAOS_LIBS = libqh-chaos.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)
 HISTORY_LIBS = libqh-history.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)

@@ -16,7 +16,6 @@ libqh_glue_a_SOURCES = \
 	raft-glue/base/condition.c raft-glue/base/condition.h \
 	raft-glue/base/crc32.c raft-glue/base/crc32.h \
 	raft-glue/base/heap.c raft-glue/base/heap.h \
-	raft-glue/base/histogram.c raft-glue/base/histogram.h \
 	raft-glue/base/report.c raft-glue/base/report.h \
 	raft-glue/disk/applied_index.c raft-glue/disk/applied_index.h \
 	raft-glue/disk/closed_index.c raft-glue/disk/closed_index.h \

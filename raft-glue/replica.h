@@ -15,7 +15,7 @@
 #include "base/node_kind.h"
 #include "base/secret.h"
 #include "raft-glue/base/condition.h"
-#include "raft-glue/base/histogram.h"
+#include "base/histogram.h"
 #include "raft-glue/log/propose.h"
 #include "raft-glue/net/transport.h"
 #include "store/store.h"

@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/secret.h"
-#include "raft-glue/base/histogram.h"
+#include "base/histogram.h"
 #include "raft-glue/guard/flow_types.h"
 
 /* Each rule has a bit, so that the simulator can show what happens without it. Production always

@@ -88,6 +88,12 @@ libqh_process_la_SOURCES = \
 	src/base/os/tail.c src/base/os/tail.h \
 	src/base/os/terminal.h src/base/os/terminal_linux.c
 
+# Only the daemon and the gateway have metrics.
+noinst_LIBRARIES += libqh-promtext.a
+libqh_promtext_a_SOURCES = \
+	src/base/histogram.c src/base/histogram.h \
+	src/base/promtext.c src/base/promtext.h
+
 # The version of the tree is asked for at each make, and version.c is compiled again only if it changed.
 src/base/version_text.h: version-always
 	$(AM_V_at)$(MKDIR_P) src/base && version=`$(SHELL) $(top_srcdir)/scripts/version` && \

@@ -1,8 +1,6 @@
-# All of the gateway but its main function, so that tests can link it. It shares the writer of metrics
-# with the daemon, and links nothing else of it.
+# All of the gateway but its main function, so that tests can link it.
 noinst_LIBRARIES += libqh-gateway.a
 libqh_gateway_a_SOURCES = \
-	raft-glue/base/histogram.c src/node/metrics/promtext.c \
 	src/gateway/core/chain.c src/gateway/core/chain.h \
 	src/gateway/core/gateway.h \
 	src/gateway/core/identity.c src/gateway/core/identity.h \
@@ -36,7 +34,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/transit/transit.c src/gateway/transit/transit.h \
 	src/gateway/monitor.c src/gateway/monitor.h \
 	src/gateway/protocols.c src/gateway/protocols.h
-GATEWAY_LIBS = libqh-gateway.a libqh-kms.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS) $(LIBUV_LIBS) \
+GATEWAY_LIBS = libqh-gateway.a libqh-kms.a libqh-promtext.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS) $(LIBUV_LIBS) \
 	$(HTTP_PARSER_LIBS) $(NGHTTP2_LIBS)
 
 sbin_PROGRAMS += quadhsm-gateway

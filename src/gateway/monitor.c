@@ -11,7 +11,7 @@
 #include "gateway/core/work.h"
 #include "gateway/http/server.h"
 #include "gateway/protocols.h"
-#include "node/metrics/promtext.h"
+#include "base/promtext.h"
 
 static struct {
     struct gateway *gateway;

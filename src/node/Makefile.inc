@@ -241,7 +241,6 @@ libqh_metrics_a_SOURCES = \
 	src/node/metrics/page.c src/node/metrics/page.h \
 	src/node/metrics/page_chart.c src/node/metrics/page_chart.h \
 	src/node/metrics/page_style.h \
-	src/node/metrics/promtext.c src/node/metrics/promtext.h \
 	src/node/metrics/recent.c src/node/metrics/recent.h \
 	src/node/metrics/relay.c src/node/metrics/relay.h \
 	src/node/metrics/sampler.c src/node/metrics/sampler.h \

@@ -49,11 +49,13 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_distance.c \
 	tests/unit/base/test_duration.c \
 	tests/unit/base/test_err.c \
+	tests/unit/base/test_histogram.c \
 	tests/unit/base/test_host.c \
 	tests/unit/base/test_html.c \
 	tests/unit/base/test_log.c \
 	tests/unit/base/test_node_kind.c \
 	tests/unit/base/test_paste.c \
+	tests/unit/base/test_promtext.c \
 	tests/unit/base/test_resolver.c \
 	tests/unit/base/test_secret.c \
 	tests/unit/base/test_spin.c \
@@ -61,7 +63,7 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_utf8.c \
 	tests/unit/fixture/fake_clock.c \
 	tests/unit/fixture/name_server.c
-tests_unit_base_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_base_unit_LDADD = libqh-promtext.a $(CLIENT_TEST_LIBS)
 tests_unit_base_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=clock_monotonic_ms \
 	-Wl,--wrap=socket_look_up
@@ -662,7 +664,6 @@ tests_unit_node_metrics_unit_SOURCES = \
 	tests/unit/node/metrics/test_endpoint.c \
 	tests/unit/node/metrics/test_opcount.c \
 	tests/unit/node/metrics/test_page.c \
-	tests/unit/node/metrics/test_promtext.c \
 	tests/unit/node/metrics/test_recent.c \
 	tests/unit/node/metrics/test_show_hardware.c \
 	tests/unit/node/metrics/test_trend.c \
@@ -739,8 +740,7 @@ UNIT_TESTS += tests/unit/raft-glue/base/unit
 tests_unit_raft_glue_base_unit_SOURCES = \
 	tests/unit/raft-glue/base/test_condition.c \
 	tests/unit/raft-glue/base/test_crc32.c \
-	tests/unit/raft-glue/base/test_heap.c \
-	tests/unit/raft-glue/base/test_histogram.c
+	tests/unit/raft-glue/base/test_heap.c
 tests_unit_raft_glue_base_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/disk/unit

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "gateway/core/identity.h"
-#include "node/metrics/promtext.h"
+#include "base/promtext.h"
 
 #define PROTOCOLS_MAX 8u
 

@@ -13,7 +13,7 @@
 
 #include "base/limits.h"
 #include "node/request/request.h"
-#include "raft-glue/base/histogram.h"
+#include "base/histogram.h"
 
 /* An operation's kind is its number in the protocol. The smaller numbers, which no operation has,
  * stand for the different ways of using a key. */

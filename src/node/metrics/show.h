@@ -6,7 +6,7 @@
 #ifndef QH_NODE_SHOW_H
 #define QH_NODE_SHOW_H
 
-#include "node/metrics/promtext.h"
+#include "base/promtext.h"
 #include "node/control/sample.h"
 #include "node/request/node.h"
 

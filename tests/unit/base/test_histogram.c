@@ -1,5 +1,5 @@
 /* Histograms of durations. */
-#include "raft-glue/base/histogram.h"
+#include "base/histogram.h"
 
 #include "tests/lib/test.h"
 

@@ -4,14 +4,14 @@
  * to check each call, because promtext_take() returns the first error.
  *
  * Thread: one for each text. */
-#ifndef QH_NODE_PROMTEXT_H
-#define QH_NODE_PROMTEXT_H
+#ifndef QH_BASE_PROMTEXT_H
+#define QH_BASE_PROMTEXT_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
 #include "base/err.h"
-#include "raft-glue/base/histogram.h"
+#include "base/histogram.h"
 
 #define PROMTEXT_TYPE "text/plain; version=0.0.4; charset=utf-8" /* for the HTTP header */
 #define PROMTEXT_SIZE_MAX (32u << 20) /* bytes; enough for a cluster at all its limits */

@@ -1,5 +1,5 @@
 /* Tests the text format of Prometheus, byte by byte. */
-#include "node/metrics/promtext.h"
+#include "base/promtext.h"
 
 #include <math.h>
 #include <stdlib.h>

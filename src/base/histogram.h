@@ -1,8 +1,8 @@
 /* A histogram of durations, which one thread fills and any thread reads without a lock.
  *
  * Thread: histogram_note() is called by one thread for each histogram, histogram_add() by any. */
-#ifndef QH_GLUE_BASE_HISTOGRAM_H
-#define QH_GLUE_BASE_HISTOGRAM_H
+#ifndef QH_BASE_HISTOGRAM_H
+#define QH_BASE_HISTOGRAM_H
 
 #include <stdatomic.h>
 #include <stdint.h>

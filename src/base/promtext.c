@@ -1,5 +1,5 @@
 /* Writes the text format of Prometheus. */
-#include "node/metrics/promtext.h"
+#include "base/promtext.h"
 
 #include <math.h>
 #include <stdarg.h>

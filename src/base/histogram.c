@@ -1,5 +1,5 @@
 /* Counts durations in ranges from 50 us to 10 s. */
-#include "raft-glue/base/histogram.h"
+#include "base/histogram.h"
 
 #define US 1000u
 #define MS 1000000u
