@@ -111,12 +111,15 @@ run key encrypt data --in "$work/data" --out "$work/second.cms"
 check "the name decrypts what its first version has encrypted" opens data first.cms
 run nodes_catch_up alpha beta
 run "$quadhsm" cluster backup "$work/backup"
+run key generate --type aes:128 --label data --id 5157
+run key destroy 5157 --yes
 check "a name is destroyed with all its versions" key destroy data --yes
 check_not "none is left" key show data:v1
 check "it is undeleted as a whole" approved as_po undelete data
 check "and opens the old data" opens data first.cms
 run key destroy data --yes
 run approved as_po purge data --yes
+check "another key with its label has stayed in the trash" prints '"id": "5157"' as_po deleted --json
 check "it is restored from a backup as a whole" prints "5 objects" \
     officer backup restore-key "$work/backup" data --partition apps --recovery "$recovery_secret"
 check "and opens the old data" opens data first.cms

@@ -155,6 +155,7 @@ tests_unit_cli_object_unit_SOURCES = \
 	tests/unit/cli/object/test_keyfind.c \
 	tests/unit/cli/object/test_keyinfo.c \
 	tests/unit/cli/object/test_keyplan.c \
+	tests/unit/cli/object/test_trash.c \
 	$(CLIENT_FIXTURE)
 tests_unit_cli_object_unit_LDADD = $(CLI_TEST_LIBS)
 tests_unit_cli_object_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)

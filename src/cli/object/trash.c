@@ -501,34 +501,63 @@ static size_t add_companions(struct asking *asking, size_t count)
     return count;
 }
 
-/* If the name object of @name is in the trash, move it and its versions to the start of the list.
- * Of several names with this spelling, the one that was destroyed first counts, so that destroying
- * and undeleting in turn reaches each. Returns their count. */
-static size_t choose_name(struct asking *asking, const char *name)
+/* Find the name object of @name. Of several names with this spelling, the one that was destroyed
+ * first counts, so that destroying and undeleting in turn reaches each. */
+static const Quadhsm__KeptInfo *find_name(const struct asking *asking, const char *name)
 {
-    size_t length = strlen(name), count = 0;
-    uint64_t until_unix_s = UINT64_MAX;
+    const struct bytes wanted = {(const uint8_t *)name, strlen(name)};
+    const Quadhsm__KeptInfo *head = NULL;
 
     for (size_t i = 0; i < asking->count; i++) {
-        const char *label = asking->found[i]->label;
+        const Quadhsm__KeptInfo *info = asking->found[i];
 
-        if (asking->found[i]->object_class == CKO_DATA && strncmp(label, name, length) == 0 &&
-            strcmp(label + length, KEY_NAME_SUFFIX) == 0 &&
-            asking->found[i]->until_unix_s < until_unix_s) {
-            until_unix_s = asking->found[i]->until_unix_s;
+        if (info->object_class == CKO_DATA && info->series.len == KEY_NAME_SERIES_SIZE &&
+            bytes_compare(wire_span(info->key_name), wanted) == 0 &&
+            (head == NULL || info->until_unix_s < head->until_unix_s)) {
+            head = info;
         }
     }
-    for (size_t i = 0; until_unix_s != UINT64_MAX && i < asking->count; i++) {
+    return head;
+}
+
+/* If the name object of @name is in the trash, move it and its versions to the start of the list.
+ * Versions that were destroyed after it belong to a copy from a backup. Returns their count. */
+static size_t choose_name(struct asking *asking, const char *name)
+{
+    const Quadhsm__KeptInfo *head = find_name(asking, name);
+    size_t count = 0;
+
+    for (size_t i = 0; head != NULL && i < asking->count; i++) {
         Quadhsm__KeptInfo *info = asking->found[i];
 
-        if (info->until_unix_s <= until_unix_s && strncmp(info->label, name, length) == 0 &&
-            (info->label[length] == '\0' || strncmp(info->label + length, ":v", 2) == 0 ||
-             strncmp(info->label + length, ":hmac:v", 7) == 0)) {
+        if (info->until_unix_s <= head->until_unix_s &&
+            bytes_compare(wire_span(info->series), wire_span(head->series)) == 0) {
             asking->found[i] = asking->found[count];
             asking->found[count++] = info;
         }
     }
     return count;
+}
+
+/* Does @name seem to be a name, although a node has not told which objects belong to names? Labels
+ * cannot tell this, because any key may have the label of a version. */
+static bool is_untold_name(const struct asking *asking, const char *name)
+{
+    size_t length = strlen(name);
+    bool told = true;
+
+    for (size_t i = 0; i < asking->response_count; i++) {
+        told = told && asking->responses[i]->kept->with_names;
+    }
+    for (size_t i = 0; !told && i < asking->count; i++) {
+        const char *label = asking->found[i]->label;
+
+        if (asking->found[i]->object_class == CKO_DATA && strncmp(label, name, length) == 0 &&
+            strcmp(label + length, KEY_NAME_SUFFIX) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Move the matching keys to the start of the list. The argument must match objects of one key. With
@@ -544,6 +573,12 @@ static int choose_keys(struct asking *asking, bool whole, size_t *ret_count)
     if (name == NULL || status != EXIT_DONE) {
         *ret_count = asking->count;
         return status;
+    }
+    if (is_untold_name(asking, name)) {
+        return output_fail(&asking->cli->output, QH_EVERSION,
+                           "the node does not tell which keys belong to this name: upgrade it, or "
+                           "give an object from `quadhsm key deleted`",
+                           "destroyed key %s", name);
     }
     *ret_count = choose_name(asking, name);
     if (*ret_count > 0) {

@@ -7,6 +7,7 @@
 
 #include "base/utf8.h"
 #include "crypto/pki/pki.h"
+#include "hsm/named.h"
 #include "node/control/control.h"
 #include "node/disk/boot_watch.h"
 #include "node/jobs/client_seen.h"
@@ -148,8 +149,16 @@ QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *obje
 {
     const struct attribute *label = object_attribute(object, CKA_LABEL);
     const struct attribute *id = object_attribute(object, CKA_ID);
+    const struct attribute *series = object_attribute(object, CKA_QUADHSM_SERIES);
 
     info->object_class = object->object_class;
+    if (series != NULL && series->value.size >= KEY_NAME_SERIES_SIZE) {
+        info->key_name = wire_bytes(named_name(object));
+        info->series = wire_bytes((struct bytes){series->value.base, KEY_NAME_SERIES_SIZE});
+        if (info->key_name.data == NULL || info->series.data == NULL) {
+            return QH_ENOMEM;
+        }
+    }
     if (id != NULL) {
         info->id = wire_bytes(id->value);
     }

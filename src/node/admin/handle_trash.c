@@ -136,6 +136,7 @@ static QH_RESULT fill_list(struct request *request)
     if (listing.list == NULL) {
         return QH_ENOMEM;
     }
+    listing.list->with_names = true;
     listing.list->keep_s = trash_keep_s(directory);
     if (directory->has_backup_key) {
         recovery_id(directory->backup_key, key_id);

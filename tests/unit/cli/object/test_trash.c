@@ -1,0 +1,128 @@
+/* Tests which destroyed objects the command takes for a name. */
+#include "cli/object/trash.h"
+
+#include "base/cryptoki.h"
+#include "tests/unit/fixture/client_fixture.h"
+#include "wire/frame.h"
+
+/* The bytes of an object's id are all its index, and those of its series are all @series. */
+static const struct row {
+    const char *label;
+    uint64_t object_class, until_unix_s;
+    uint8_t series; /* 0: the object belongs to no name */
+} rows[] = {
+    {"data", CKO_SECRET_KEY, 10, 0},    {"data:v1", CKO_SECRET_KEY, 10, 0},
+    {"data:versions", CKO_DATA, 10, 0}, {"data:v7", CKO_SECRET_KEY, 10, 2},
+    {"data:v1", CKO_SECRET_KEY, 11, 1}, {"data", CKO_SECRET_KEY, 20, 1},
+    {"data:versions", CKO_DATA, 20, 1}, {"data:v3", CKO_SECRET_KEY, 21, 1},
+    {"data:versions", CKO_DATA, 30, 2}, {"plain", CKO_SECRET_KEY, 10, 0},
+};
+#define ROWS (sizeof rows / sizeof rows[0])
+#define REFUSED 0u
+
+static ProtobufCBinaryData filled(size_t byte)
+{
+    uint8_t id[OBJECT_ID_SIZE];
+
+    memset(id, (int)byte, sizeof id);
+    return wire_bytes((struct bytes){id, sizeof id});
+}
+
+static uint32_t give_list(Quadhsm__Response *response, bool with_names)
+{
+    Quadhsm__KeptInfoList *list = wire_zalloc(sizeof *list);
+
+    quadhsm__kept_info_list__init(list);
+    list->kept = wire_zalloc(ROWS * sizeof list->kept[0]);
+    list->with_names = with_names;
+    for (size_t i = 0; i < ROWS; i++) {
+        Quadhsm__KeptInfo *info = wire_zalloc(sizeof *info);
+
+        quadhsm__kept_info__init(info);
+        info->object = filled(i);
+        info->label = wire_string(rows[i].label);
+        info->object_class = rows[i].object_class;
+        info->until_unix_s = rows[i].until_unix_s;
+        if (with_names && rows[i].series != 0) {
+            info->key_name = wire_bytes((struct bytes){(const uint8_t *)"data", 4});
+            info->series = filled(rows[i].series);
+        }
+        list->kept[list->n_kept++] = info;
+    }
+    response->result_case = QUADHSM__RESPONSE__RESULT_KEPT;
+    response->kept = list;
+    return 0;
+}
+
+static uint32_t tells_names(unsigned asked, const Quadhsm__Request *request,
+                            Quadhsm__Response *response)
+{
+    (void)asked;
+    (void)request;
+    return give_list(response, true);
+}
+
+static uint32_t tells_labels(unsigned asked, const Quadhsm__Request *request,
+                             Quadhsm__Response *response)
+{
+    (void)asked;
+    (void)request;
+    return give_list(response, false);
+}
+
+/* Returns a bit for each row that the argument stands for. */
+static unsigned chosen(const char *argument)
+{
+    static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
+    static const struct command command = {.arguments_max = 1};
+    struct cli cli = {
+        .handle = handle,
+        .output = {.out = stdout, .err = stderr},
+        .options = {.command = &command, .arguments = {argument}, .argument_count = 1}};
+    uint8_t ids[ROWS][OBJECT_ID_SIZE];
+    struct quadhsm_token *token;
+    unsigned bits = 0;
+    size_t count = 0;
+
+    ck_assert_int_eq(quadhsm_token_open(handle, partition, &token), QUADHSM_OK);
+    if (trash_find_keys(&cli, token, ids, ROWS, &count) == EXIT_DONE) {
+        ck_assert_uint_gt(count, 0);
+    }
+    for (size_t i = 0; i < count; i++) {
+        bits |= 1u << ids[i][0];
+    }
+    quadhsm_token_close(token);
+    return bits;
+}
+
+START_TEST(a_name_stands_for_its_own_versions_whatever_labels_other_keys_have)
+{
+    open_ready(1);
+    peer_set_answer(peers[0], tells_names);
+    ck_assert_uint_eq(chosen("data"), 1u << 4 | 1u << 5 | 1u << 6);
+    ck_assert_uint_eq(chosen("plain"), 1u << 9);
+}
+END_TEST
+
+START_TEST(a_node_that_tells_only_labels_serves_keys_and_objects_but_no_name)
+{
+    open_ready(1);
+    peer_set_answer(peers[0], tells_labels);
+    ck_assert_uint_eq(chosen("data"), REFUSED);
+    ck_assert_uint_eq(chosen("plain"), 1u << 9);
+    ck_assert_uint_eq(chosen("05050505050505050505050505050505"), 1u << 5);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("trash");
+    TCase *tcase = tcase_create("trash");
+
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_set_timeout(tcase, 60);
+    tcase_add_test(tcase, a_name_stands_for_its_own_versions_whatever_labels_other_keys_have);
+    tcase_add_test(tcase, a_node_that_tells_only_labels_serves_keys_and_objects_but_no_name);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
