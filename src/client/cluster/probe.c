@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/os/tcp.h"
 #include "base/shield.h"
 #include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
@@ -24,6 +25,9 @@
 #define THREAD_STACK_SIZE (512u * 1024u)
 #define IDLE_AFTER_MS 60000u /* time without a call */
 #define TURN_MAX_MS 1000u    /* the thread notices this late that the application has ended */
+/* A round trip is no sample if nobody was probing for more than this time and this part of it. */
+#define AWAY_MIN_MS 10.0
+#define AWAY_PART 0.25
 
 /* ---- one probe ---- */
 
@@ -76,7 +80,6 @@ static void send_request(struct quadhsm *handle, struct probe *probe, Quadhsm__R
         return;
     }
     probe_channel_submit(probe->channel, frame, request->id);
-    probe->sent_ns = clock_monotonic_ns();
     /* Sending waits for poll(), because the answer may arrive at once and only the poll loop looks
      * for it. */
 }
@@ -198,16 +201,26 @@ static unsigned interval_ms(const struct quadhsm *handle, uint64_t now_ms)
     return idle || !handle->prober.running ? HEALTH_PROBE_IDLE_MS : HEALTH_PROBE_MS;
 }
 
-/* Without a probing thread, an answer may lie unread until the next call. Ignore such a sample. */
-static double round_trip_ms(const struct probe *probe)
+/* Without a probing thread, an answer may lie unread until the next call. Such a sample only shows
+ * how long the application was away. Calls wait for a silent node in proportion to its round trip,
+ * so the node keeps its last value, or stays unmeasured. The caller holds the lock. */
+static double round_trip_ms(const struct prober *prober, const struct probe *probe)
 {
-    const struct health *health = &probe->endpoint->health;
+    struct health *health = &probe->endpoint->health;
     uint64_t now_ns = clock_monotonic_ns();
+    double sample_ms = (double)(now_ns - probe->sent_ns) / 1e6;
+    double away_ms = (double)prober->away_ns / 1e6;
+    bool unread = away_ms > AWAY_MIN_MS && away_ms > AWAY_PART * sample_ms;
 
-    if (health->measured && now_ns / 1000000u >= probe->deadline_ms) {
-        return health->round_trip_ms;
+    if (health->measured) {
+        return unread || now_ns / 1000000u >= probe->deadline_ms ? health->round_trip_ms
+                                                                 : sample_ms;
     }
-    return (double)(now_ns - probe->sent_ns) / 1e6;
+    if (unread) {
+        (void)tcp_round_trip(channel_fd(probe_channel_channel(probe->channel)),
+                             &health->connect_ms);
+    }
+    return unread ? HEALTH_NO_SAMPLE : sample_ms;
 }
 
 /* Returns true if the cluster's list of nodes must be fetched. The caller holds the lock. */
@@ -233,8 +246,8 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     if (!handle->served && told.leader_age_ms < HEALTH_ELECTION_MS) {
         told.leader_age_ms = HEALTH_ELECTION_MS;
     }
-    health_pong(&endpoint->health, now_ms, round_trip_ms(probe), &told, interval_ms(handle, now_ms),
-                some_number());
+    health_pong(&endpoint->health, now_ms, round_trip_ms(&handle->prober, probe), &told,
+                interval_ms(handle, now_ms), some_number());
     ranking_take_pong(&handle->endpoints, endpoint);
     client_revision_proof_take(&handle->revision_proof, pong->receipt);
     greeting_take(handle, endpoint, response);
@@ -256,7 +269,7 @@ static void take_refusal(struct quadhsm *handle, struct probe *probe)
     struct health_pong told = {.readiness = QUADHSM_UNINITIALIZED};
     uint64_t now_ms = clock_monotonic_ms();
 
-    health_pong(&probe->endpoint->health, now_ms, round_trip_ms(probe), &told,
+    health_pong(&probe->endpoint->health, now_ms, round_trip_ms(&handle->prober, probe), &told,
                 interval_ms(handle, now_ms), some_number());
     probe->endpoint->answered_ms = now_ms;
     scout_end(probe->endpoint, now_ms);
@@ -411,6 +424,9 @@ static void time_out(struct quadhsm *handle, struct probe *probe)
 
 static void advance(struct quadhsm *handle, struct probe *probe)
 {
+    if (probe_channel_state(probe->channel) == PROBE_CHANNEL_SENDING) {
+        probe->sent_ns = clock_monotonic_ns(); /* an earlier call may have submitted the request */
+    }
     switch (probe_channel_step(probe->channel)) {
     case PROBE_CHANNEL_IDLE:
         if (probe->stage == PROBE_WARM) {
@@ -566,6 +582,7 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
     bool settled = false;
     size_t count = 1;
 
+    prober->away_ns = prober->left_ns != 0 ? clock_monotonic_ns() - prober->left_ns : 0;
     until_ms = begin_due(handle, until_ms);
     for (size_t i = 0; i < prober->count; i++) {
         const struct probe *probe = &prober->probes[i];
@@ -598,6 +615,7 @@ void probe_turn(struct quadhsm *handle, uint64_t until_ms)
         }
     }
     count_accepted(handle);
+    prober->left_ns = clock_monotonic_ns();
 }
 
 /* ---- the thread ---- */

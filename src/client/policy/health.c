@@ -44,7 +44,9 @@ void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
 {
     uint32_t workers = pong->workers > 0 ? pong->workers : 1u;
 
-    measure(health, round_trip_ms);
+    if (round_trip_ms >= 0.0) {
+        measure(health, round_trip_ms);
+    }
     health->state = HEALTH_UP;
     health->failures = 0;
     health->readiness = pong->readiness;

@@ -22,6 +22,7 @@
 #define HEALTH_BACKOFF_MIN_MS 100u  /* after the first failure; each further failure doubles it */
 #define HEALTH_BACKOFF_MAX_MS 5000u /* the maximum */
 #define HEALTH_UNMEASURED_MS 1000.0 /* assumed for a node that was never measured */
+#define HEALTH_NO_SAMPLE (-1.0)     /* a round trip that could not be measured */
 #define HEALTH_QUEUED_COST_MS 1.0   /* for each request that waits for a worker */
 #define HEALTH_PING_MIN_MS 250u     /* how long an answer to a ping may take */
 #define HEALTH_PING_MAX_MS 5000u
@@ -49,7 +50,7 @@ struct health {
     double jitter_ms;     /* mean deviation */
     bool outdated;        /* the next Pong replaces both, because the last one is old */
     bool connected;       /* @connect_ms is known; only in a large cluster */
-    double connect_ms;    /* the round trip of the last TCP handshake */
+    double connect_ms;    /* the round trip that TCP has last measured */
     double queue_ms;      /* expected wait for a worker */
     bool has_leader;      /* false: it cannot commit changes now */
     uint64_t revision;    /* of its store; the highest since it started */
@@ -79,7 +80,8 @@ struct health_pong {
 };
 
 void health_init(struct health *health, uint64_t now_ms);
-/* @random is any number. It spreads the probes of many clients over time. */
+/* @random is any number. It spreads the probes of many clients over time. @round_trip_ms may be
+ * HEALTH_NO_SAMPLE. */
 void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
                  const struct health_pong *pong, unsigned interval_ms, uint32_t random);
 /* Connecting failed, the connection broke, or a ping was not answered in time. */

@@ -10,6 +10,8 @@
 #include "tests/unit/fixture/steady_clock.h"
 
 #define COUNT 14u
+#define STEP_MS 5u
+#define PAUSE_MS 1000u
 #define WATCHED_MAX (FOCUS_NODES + SCOUT_HOME_NODES + 1u) /* with the node in use */
 
 static struct peer *nodes[COUNT];
@@ -148,10 +150,9 @@ START_TEST(the_nearest_node_is_found_although_proxies_accept_all_connections_at_
 }
 END_TEST
 
-START_TEST(one_call_gets_past_dead_and_frozen_nodes_to_a_resting_one)
+/* Freeze the other nodes that the handle has pinged, and kill the rest. */
+static void leave_only(unsigned last)
 {
-    unsigned last = open_and_find_stranger(_i == 0);
-
     for (unsigned i = 0; i < COUNT; i++) {
         if (i != last && peer_pings(nodes[i]) > 0) {
             peer_set_mode(nodes[i], PEER_FROZEN);
@@ -159,7 +160,40 @@ START_TEST(one_call_gets_past_dead_and_frozen_nodes_to_a_resting_one)
             peer_kill(nodes[i]);
         }
     }
+}
+
+START_TEST(one_call_gets_past_dead_and_frozen_nodes_to_a_resting_one)
+{
+    unsigned last = open_and_find_stranger(_i == 0);
+
+    leave_only(last);
     ck_assert(is_used(last));
+}
+END_TEST
+
+/* Without a thread, the answers to the first pings lie unread while the application does other
+ * work. The nodes must not count as far for that, or each frozen one would hold a call for long. */
+START_TEST(a_pause_between_calls_does_not_count_as_distance)
+{
+    struct quadhsm_endpoint *list;
+    size_t count;
+    unsigned last;
+
+    for (unsigned i = 0; i < COUNT; i++) {
+        peer_set_delay(nodes[i], STEP_MS * (i + 1)); /* the first answer comes alone */
+    }
+    last = open_and_find_stranger(false);
+    for (unsigned i = 0; i < COUNT; i++) {
+        peer_set_delay(nodes[i], 0);
+    }
+    nap(PAUSE_MS);
+    leave_only(last);
+    ck_assert(is_used(last));
+    ck_assert_int_eq(quadhsm_endpoints(handle, false, &list, &count), QUADHSM_OK);
+    for (size_t i = 0; i < count; i++) {
+        ck_assert_double_lt(list[i].round_trip_ms, PAUSE_MS);
+    }
+    free(list);
 }
 END_TEST
 
@@ -197,6 +231,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase,
                    the_nearest_node_is_found_although_proxies_accept_all_connections_at_once);
     tcase_add_loop_test(tcase, one_call_gets_past_dead_and_frozen_nodes_to_a_resting_one, 0, 2);
+    tcase_add_test(tcase, a_pause_between_calls_does_not_count_as_distance);
     tcase_add_test(tcase, a_resting_node_with_a_leader_replaces_nodes_that_are_cut_off);
     tcase_add_test(tcase, all_nodes_are_watched_again_when_the_cluster_has_become_small);
     suite_add_tcase(suite, tcase);
