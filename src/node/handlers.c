@@ -20,6 +20,7 @@ const request_handler handlers[DISPATCH_OPERATIONS] = {
     [QUADHSM__REQUEST__OP_COPY] = handle_copy,
     [QUADHSM__REQUEST__OP_KEY_NAME] = handle_key_name,
     [QUADHSM__REQUEST__OP_KEY_ROTATE] = handle_key_rotate,
+    [QUADHSM__REQUEST__OP_KEY_ROTATE_DUE] = handle_key_rotate_due,
     [QUADHSM__REQUEST__OP_USE] = handle_use,
     [QUADHSM__REQUEST__OP_USE_LONG] = handle_use_stream,
     [QUADHSM__REQUEST__OP_WRAP] = handle_wrap,

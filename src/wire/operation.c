@@ -82,11 +82,10 @@ OP(COPY)             = {"copy",             CLIENT,  MUST, 0,       CHANGES, COM
                 "copy has the same attributes."},
 OP(KEY_NAME)         = {"key_name",         CLIENT,  MUST, CO,      CHANGES, COMMIT, .waits = true,
     LEADS_TO(USE, OFFICERS), .harmless = "The key is not marked, and keeps all its uses."},
-OP(KEY_ROTATE)       = {"key_rotate",       CLIENT | CONTROL, MUST, CO, CHANGES, COMMIT, .waits = true,
+OP(KEY_ROTATE)       = {"key_rotate",       CLIENT,  MUST, CO,      CHANGES, COMMIT, .waits = true,
     LEADS_TO(USE, OFFICERS),
     .harmless = "The key is not marked, and a setting of the name lets older versions sign and "
-                "encrypt again. Or the node follows the schedule, which is all that the control "
-                "socket can ask for."},
+                "encrypt again."},
 OP(USE)              = {"use",              CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
     LEADS_TO(USE, USE), .harmless = by_key},
 OP(USE_LONG)         = {"use_long",         CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
@@ -240,6 +239,8 @@ OP(CLIENT_REISSUE)   = {"client_reissue",   LOCAL,   NONE, 0,       CHANGES, ARG
 OP(NODE_REKEY)       = {"node_rekey",       CONTROL, NONE, 0,       READS,   ARGON2, .locked = true},
 OP(PASSWORD_RESET)   = {"password_reset",   CONTROL, NONE, 0,       CHANGES, ARGON2, .waits = false,
     LEADS_TO(TAKE, RECOVER)},
+OP(KEY_ROTATE_DUE)   = {"key_rotate_due",   CONTROL, NONE, 0,       CHANGES, COMMIT, .waits = false,
+    .harmless = "It rotates a name only if its schedule is due, which the leader does by itself."},
 OP(ANNOUNCE)         = {"announce",         JOINER,  NONE, 0,       CHANGES, COMMIT, .waits = false,
     .harmless = own_address},
 OP(JOIN)             = {"join",             JOINER,  NONE, 0,       CHANGES, COMMIT, .waits = false,

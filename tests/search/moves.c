@@ -200,6 +200,7 @@ static const struct {
     {OP(JOIN), "It is a free step after each token."},
     {OP(ANNOUNCE), "It needs the master key, or the key of a member's certificate."},
     {OP(CLIENT_REISSUE), of_root},
+    {OP(KEY_ROTATE_DUE), of_root},
     {OP(NODE_ANNOUNCE), of_root},
     {OP(NODE_INIT), of_root},
     {OP(NODE_JOIN), of_root},

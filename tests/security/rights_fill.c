@@ -355,6 +355,9 @@ static void fill_cluster(Quadhsm__Request *message)
         message->client_reissue->name = wire_string("app");
         message->client_reissue->csr = some(1);
         break;
+    case QUADHSM__REQUEST__OP_KEY_ROTATE_DUE:
+        message->key_rotate_due->name = wire_string("absent");
+        break;
     case QUADHSM__REQUEST__OP_PASSWORD_RESET:
         message->password_reset->recovery = some(32);
         message->password_reset->new_password = some(12);

@@ -629,6 +629,7 @@ tests_unit_node_disk_unit_LDFLAGS = $(AM_LDFLAGS) \
 
 UNIT_TESTS += tests/unit/node/jobs/unit
 tests_unit_node_jobs_unit_SOURCES = \
+	tests/unit/node/jobs/test_rotation.c \
 	tests/unit/node/jobs/test_sweep.c \
 	tests/unit/node/jobs/test_votes.c \
 	tests/unit/fixture/admin_fixture.c

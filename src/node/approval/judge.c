@@ -188,7 +188,6 @@ static struct verdict judge_key_name(const struct trial *trial)
     return harmless_if(trial, !is_marked(trial, trial->message->key_name->key.data));
 }
 
-/* The handler lets the control socket do only what the schedule says. */
 static struct verdict judge_key_rotate(const struct trial *trial)
 {
     const char *name = trial->message->key_rotate->name;
@@ -197,8 +196,7 @@ static struct verdict judge_key_rotate(const struct trial *trial)
                         directory_partition(trial->directory, trial->message->partition.data),
                         (struct bytes){(const uint8_t *)name, strlen(name)});
 
-    return harmless_if(trial, trial->request->origin == REQUEST_FROM_CONTROL ||
-                                  (head != NULL && !is_name_marked(trial, head)));
+    return harmless_if(trial, head != NULL && !is_name_marked(trial, head));
 }
 
 static bool changes_attribute(const Quadhsm__CopyObject *copy, const struct object *source)

@@ -96,8 +96,8 @@ static void ask(struct job *job, uint64_t revision)
     message.id = 1;
     message.partition = wire_lend((struct bytes){walk->partition, sizeof walk->partition});
     message.work_ms = WORK_MS;
-    message.op_case = QUADHSM__REQUEST__OP_KEY_ROTATE;
-    message.key_rotate = &rotate;
+    message.op_case = QUADHSM__REQUEST__OP_KEY_ROTATE_DUE;
+    message.key_rotate_due = &rotate;
     job_ask(job, &message);
 }
 

@@ -130,13 +130,13 @@ static QH_RESULT judge_rules(const struct object_context *context, const struct 
     return err == QH_OK ? rules_judge_made(&context->partition->rules, key, ret_detail) : err;
 }
 
-/* The node's own requests come like those of the control socket. No login stands behind them, so
- * they may only do what the schedule says. Inside view_enter(). */
+/* No login stands behind a scheduled rotation, so it may only do what the schedule says. Inside
+ * view_enter(). */
 static QH_RESULT find_model(const struct request *request, struct model *model,
                             const char **ret_detail)
 {
     const struct view *view = request->node->view;
-    const char *name = request->message->key_rotate->name;
+    const char *name = versions_rotation(request)->name;
     const struct view_object *head, *key, *public;
     struct object_context context;
     enum qh_err err = object_context_open(request, &context);
@@ -145,8 +145,8 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
         return err;
     }
     head = view_named_head(view, context.partition, bytes_of(name));
-    if (request->origin == REQUEST_FROM_CONTROL &&
-        (head == NULL || head->mod_revision != request->message->key_rotate->if_revision ||
+    if (versions_is_scheduled(request) &&
+        (head == NULL || head->mod_revision != versions_rotation(request)->if_revision ||
          !named_is_due(head->object, node_unix_ms(request->node) / 1000u))) {
         *ret_detail = "no rotation of this name is due: log in as co with a client";
         return QH_EPERM;
@@ -185,8 +185,8 @@ static enum qh_err build_rotate(struct request *request, const struct store *sto
         err = object_answer_begin(&answer, request->response, 3);
     }
     return err == QH_OK ? versions_add(&versions, VERSIONS_ROTATED,
-                                       bytes_of(request->message->key_rotate->name),
-                                       made->objects[0], made->objects[1])
+                                       bytes_of(versions_rotation(request)->name), made->objects[0],
+                                       made->objects[1])
                         : err;
 }
 
@@ -244,8 +244,7 @@ static bool is_slow(const struct request *request)
 
     view_enter();
     if (object_context_open(request, &context) == QH_OK) {
-        head =
-            view_named_head(view, context.partition, bytes_of(request->message->key_rotate->name));
+        head = view_named_head(view, context.partition, bytes_of(versions_rotation(request)->name));
     }
     if (head != NULL) {
         key = view_named_last(view, context.partition, head->object);
@@ -269,12 +268,20 @@ void handle_key_rotate(struct request *request)
                           ? view_require(request->node->view, FEATURE_LIFECYCLE, &detail)
                           : QH_ELOCKED;
 
-    if (err == QH_OK && request->origin == REQUEST_FROM_CONTROL) {
-        err = change_begin_local(request);
-    }
     if (err != QH_OK) {
         request_answer(request, err, detail);
     } else {
         change_precheck(request, begin_rotate);
+    }
+}
+
+void handle_key_rotate_due(struct request *request)
+{
+    enum qh_err err = change_begin_local(request);
+
+    if (err != QH_OK) {
+        request_answer(request, err, NULL);
+    } else {
+        handle_key_rotate(request);
     }
 }

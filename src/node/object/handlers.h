@@ -28,6 +28,7 @@ void handle_copy(struct request *request);
 /* handle_name.c */
 void handle_key_name(struct request *request);
 void handle_key_rotate(struct request *request);
+void handle_key_rotate_due(struct request *request);
 /* handle_object.c */
 void handle_destroy(struct request *request);
 void handle_set_attributes(struct request *request);

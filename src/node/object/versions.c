@@ -185,11 +185,22 @@ static bool is_in_trash(const struct addition *addition)
     return trash_has_object(versions->store, versions->context->partition->id, id);
 }
 
+bool versions_is_scheduled(const struct request *request)
+{
+    return request->message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE_DUE;
+}
+
+const Quadhsm__KeyRotate *versions_rotation(const struct request *request)
+{
+    return versions_is_scheduled(request) ? request->message->key_rotate_due
+                                          : request->message->key_rotate;
+}
+
 /* After a restore of the name object, versions above its newest one may exist, also in the trash.
  * Ciphertexts name them by their numbers, so these numbers are not used again. */
 static QH_RESULT choose_next(struct addition *addition)
 {
-    uint64_t if_revision = addition->versions->request->message->key_rotate->if_revision;
+    uint64_t if_revision = versions_rotation(addition->versions->request)->if_revision;
     struct store_record record;
     uint8_t id[OBJECT_ID_SIZE];
 
@@ -390,7 +401,7 @@ static QH_RESULT describe(const struct addition *addition)
 
     (void)snprintf(details, sizeof details, "name=\"%.*s\", version=%" PRIu64 "%s",
                    NAME_OF(addition->name), addition->version,
-                   request->origin == REQUEST_FROM_CONTROL ? ", scheduled=yes" : "");
+                   versions_is_scheduled(request) ? ", scheduled=yes" : "");
     return audit_details_replace(request, details);
 }
 

@@ -45,4 +45,9 @@ QH_RESULT versions_check_empty(const struct request *request,
                                const struct directory_partition *partition,
                                const struct object *head, const char **ret_detail);
 
+/* Is @request a rotation by the schedule, and not by a client? */
+bool versions_is_scheduled(const struct request *request);
+/* The message of a rotation of either kind. */
+const Quadhsm__KeyRotate *versions_rotation(const struct request *request);
+
 #endif

@@ -335,6 +335,8 @@ QH_RESULT shape_check_objects(const Quadhsm__Request *message, const char **ret_
         return check_naming(message->key_name, ret_detail);
     case QUADHSM__REQUEST__OP_KEY_ROTATE:
         return check_key_name(message->key_rotate->name, ret_detail);
+    case QUADHSM__REQUEST__OP_KEY_ROTATE_DUE:
+        return check_key_name(message->key_rotate_due->name, ret_detail);
     case QUADHSM__REQUEST__OP_PING:
     case QUADHSM__REQUEST__OP_ENDPOINTS:
     case QUADHSM__REQUEST__OP_SLOTS:

@@ -59,6 +59,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_CLIENT_ACCESS, &quadhsm__client_access__descriptor},
     {QUADHSM__REQUEST__OP_NODE_REKEY, &quadhsm__node_rekey__descriptor},
     {QUADHSM__REQUEST__OP_PASSWORD_RESET, &quadhsm__password_reset__descriptor},
+    {QUADHSM__REQUEST__OP_KEY_ROTATE_DUE, &quadhsm__key_rotate__descriptor},
     {QUADHSM__REQUEST__OP_CLIENT_RENEW, &quadhsm__client_renew__descriptor},
     {QUADHSM__REQUEST__OP_CLIENT_REISSUE, &quadhsm__client_reissue__descriptor},
     {QUADHSM__REQUEST__OP_NODE_RENEW, &quadhsm__node_renew__descriptor},

@@ -198,6 +198,8 @@ static Quadhsm__Request *new_message(unsigned index)
             wire_bytes((struct bytes){(const uint8_t *)"an id of 16 byte", 16});
     } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE) {
         message->key_rotate->name = wire_string("name");
+    } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE_DUE) {
+        message->key_rotate_due->name = wire_string("name");
     } else if (message->op_case == QUADHSM__REQUEST__OP_USE) {
         message->use->ref = new_ref();
         message->use->mechanism = new_mechanism();
@@ -339,7 +341,7 @@ START_TEST(the_control_socket_gets_its_own_operations_alone)
         QUADHSM__REQUEST__OP_LOGIN,          QUADHSM__REQUEST__OP_USER_CHALLENGE,
         QUADHSM__REQUEST__OP_USER_LOGIN,     QUADHSM__REQUEST__OP_CLIENT_LIST,
         QUADHSM__REQUEST__OP_APPROVAL_LIST,  QUADHSM__REQUEST__OP_APPROVAL_SIGN,
-        QUADHSM__REQUEST__OP_BACKUP_DONE,    QUADHSM__REQUEST__OP_KEY_ROTATE};
+        QUADHSM__REQUEST__OP_BACKUP_DONE,    QUADHSM__REQUEST__OP_KEY_ROTATE_DUE};
     static const Quadhsm__Request__OpCase officers[] = {QUADHSM__REQUEST__OP_CLIENT_ENROLL,
                                                         QUADHSM__REQUEST__OP_MONITOR_ENROLL,
                                                         QUADHSM__REQUEST__OP_GATEWAY_ENROLL};

@@ -69,14 +69,10 @@ static void check_who(const struct operation *operation)
     const char *name = operation->name;
     bool asks_who = operation->partition != OPERATION_PARTITION_IGNORED || operation->roles != 0 ||
                     operation->admin || operation->waits;
-    /* Without a login, the handler of a rotation does only what the schedule says. */
-    unsigned scheduled = operation == operation_find(QUADHSM__REQUEST__OP_KEY_ROTATE)
-                             ? (unsigned)OPERATION_FROM_CONTROL
-                             : 0;
 
     ck_assert_msg(operation->from != 0 && (operation->from & ~(unsigned)ORIGINS) == 0, "%s", name);
     ck_assert_msg((operation->roles & ~ROLES) == 0, "%s", name);
-    ck_assert_msg(!asks_who || (operation->from & ~(AUTHORIZED | scheduled)) == 0, "%s", name);
+    ck_assert_msg(!asks_who || (operation->from & ~AUTHORIZED) == 0, "%s", name);
     ck_assert_msg(!operation->ticket_optional || (operation->from & AUTHORIZED) != 0, "%s", name);
     ck_assert_msg(operation->roles == 0 || !operation->ticket_optional, "%s: needed or not?", name);
     ck_assert_msg(!operation->locked || (operation->from & OPERATION_FROM_CONTROL) != 0, "%s",
