@@ -33,6 +33,7 @@ cp -a %{qh_stage}/. %{buildroot}
 %defattr(-,root,root,-)
 /usr/bin/quadhsm
 /usr/include/quadhsm.h
+/usr/include/quadhsm_constants.h
 /usr/lib64/libquadhsm.so*
 /usr/lib64/pkcs11/libquadhsm-pkcs11.so
 /usr/lib64/pkgconfig/quadhsm.pc

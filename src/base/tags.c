@@ -46,6 +46,19 @@ bool tags_read(struct bytes_reader *reader, struct tag *ret_tag)
     return true;
 }
 
+bool tags_read_name(struct bytes_reader *reader, struct bytes *ret_name)
+{
+    struct tag tag;
+
+    while (tags_read(reader, &tag)) {
+        if (tag.type == TAGS_NAME_TYPE && strcmp(tag.name, TAGS_NAME) == 0) {
+            *ret_name = tag.value;
+            return true;
+        }
+    }
+    return false;
+}
+
 bool tags_valid(struct bytes tags)
 {
     struct bytes_reader reader;
@@ -73,6 +86,11 @@ static bool has(struct bytes tags, const struct tag *wanted)
         }
     }
     return false;
+}
+
+bool tags_have_name(struct bytes tags, struct bytes name)
+{
+    return has(tags, &(struct tag){TAGS_NAME_TYPE, TAGS_NAME, name});
 }
 
 bool tags_contain(struct bytes tags, struct bytes wanted)

@@ -10,6 +10,10 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 
+#define TAGS_NAME "Name"
+#define TAGS_NAME_TYPE 7u  /* a text */
+#define TAGS_NAMES_MAX 16u /* of one object */
+
 struct tag {
     unsigned type;
     const char *name;
@@ -23,6 +27,10 @@ void tags_write(struct bytes_writer *writer, const struct tag *tag);
 /* Read the next tag, which points into the reader's bytes. Returns false at the end, and for a
  * malformed tag; the reader has then failed. */
 bool tags_read(struct bytes_reader *reader, struct tag *ret_tag);
+
+/* Read on to the next name (QUADHSM_TAG_NAME). Returns false if there is no more. */
+bool tags_read_name(struct bytes_reader *reader, struct bytes *ret_name);
+bool tags_have_name(struct bytes tags, struct bytes name);
 
 /* Is @tags a list of tags within TAGS_SIZE_MAX? */
 bool tags_valid(struct bytes tags);

@@ -1,12 +1,15 @@
 # The library's parts: linked into libquadhsm.so, into the PKCS#11 module and into the command.
 noinst_LTLIBRARIES += libqh-client.la
 libqh_client_la_SOURCES = \
-	src/client/quadhsm.h \
+	src/client/quadhsm.h src/client/quadhsm_constants.h \
 	src/client/api/attribute.c \
 	src/client/api/client.c src/client/api/client.h \
+	src/client/api/conditional.c src/client/api/conditional.h \
 	src/client/api/credential.c src/client/api/credential.h \
 	src/client/api/encapsulate.c \
 	src/client/api/entry.c src/client/api/functions.h \
+	src/client/api/hand_out.c \
+	src/client/api/latest.c src/client/api/latest.h \
 	src/client/api/lifecycle.c \
 	src/client/api/login_user.c src/client/api/login_user.h \
 	src/client/api/mechanism.c \
@@ -72,7 +75,7 @@ libqh_client_la_SOURCES = \
 	src/client/policy/refusal.c src/client/policy/refusal.h \
 	src/client/policy/report.c src/client/policy/report.h
 libqh_client_la_LIBADD = $(OPENSSL_LIBS) $(SODIUM_LIBS)
-include_HEADERS += src/client/quadhsm.h
+include_HEADERS += src/client/quadhsm.h src/client/quadhsm_constants.h
 
 # For applications. -version-info CURRENT:REVISION:AGE is libtool's, not the product's version. A release
 # with new functions raises CURRENT and AGE, so the soname stays libquadhsm.so.0.

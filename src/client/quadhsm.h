@@ -31,6 +31,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "quadhsm_constants.h"
+
 #ifdef __cplusplus
 extern "C" {
 #endif
@@ -640,8 +642,14 @@ struct quadhsm_tag {
     const void *value;
     size_t size;
 };
-#define QUADHSM_TAGS_SIZE_MAX \
-    8192 /* all tags of an object; each takes 5 bytes more than its parts */
+/* All tags of an object have at most this size. Each takes 5 bytes more than its parts. */
+#define QUADHSM_TAGS_SIZE_MAX 8192
+/* A text with this name is a name of the object, as in KMIP. Searches for it are quick, and a
+ * change fails with EEXIST if another object of the partition has the same text. An object has at
+ * most QUADHSM_TAG_NAMES_MAX of them, and none if it has versions. */
+#define QUADHSM_TAG_NAME "Name"
+#define QUADHSM_TAG_NAMES_MAX 16
+#define QUADHSM_TAG_GROUP "Object Group" /* as in KMIP; the nodes treat it like any other tag */
 /* Make the attribute QUADHSM_CKA_TAGS, which replaces all tags of an object. In a search it matches
  * the objects that have at least these tags.
  * Errors: EINVAL, ELIMIT.
@@ -653,6 +661,20 @@ QUADHSM_API int quadhsm_tags(const struct quadhsm_tag *tags, size_t count,
  * Owns: the object owns the name and the value. */
 QUADHSM_API bool quadhsm_object_tag(const struct quadhsm_object *object, size_t index,
                                     struct quadhsm_tag *ret_tag);
+
+/* ---- handing out a key (doc/guides/hand-out.md) ---- */
+
+/* Get the bytes of the secret key @id, for a program that encrypts by itself. The key must have
+ * been created or generated with QUADHSM_CKA_HAND_OUT, and its partition must have the rule
+ * hand-out. No other key can get this flag. The node records each call before it answers. @room
+ * and *ret_size are as in quadhsm_sign(). Before the call fails with ENOTFOUND, it asks a majority
+ * of the nodes, if there is one.
+ * Errors: ENOTFOUND, EUNEXTRACTABLE (the key lacks the flag), EPOLICY, EKEYUSE (disabled), EROOM,
+ *   ENOLOGIN, EAPPROVAL (the key has QUADHSM_CKA_APPROVAL), EUNRECORDED.
+ * Owns: release *ret_object with quadhsm_object_free(); @ret_object may be NULL. Wipe @out. */
+QUADHSM_API int quadhsm_hand_out(struct quadhsm_token *token,
+                                 const uint8_t id[QUADHSM_OBJECT_ID_SIZE], void *out, size_t room,
+                                 size_t *ret_size, struct quadhsm_object **ret_object);
 
 /* ---- wrapping, unwrapping and deriving keys ---- */
 
@@ -704,244 +726,6 @@ QUADHSM_API int quadhsm_decapsulate(struct quadhsm_token *token, const struct qu
 /* Get 1 to 65,536 random bytes from a node.
  * Errors: EINVAL. */
 QUADHSM_API int quadhsm_random(struct quadhsm *handle, void *out, size_t size);
-
-/* ---- constants of PKCS#11 ---- */
-
-/* The constants of PKCS#11 3.2 that a cluster supports, under the standard's names with the prefix
- * QUADHSM_. They can be used together with any PKCS#11 header, or without one. */
-
-/* Object classes, CKA_CLASS. */
-enum quadhsm_class {
-    QUADHSM_CKO_DATA = 0x0,
-    QUADHSM_CKO_CERTIFICATE = 0x1,
-    QUADHSM_CKO_PUBLIC_KEY = 0x2,
-    QUADHSM_CKO_PRIVATE_KEY = 0x3,
-    QUADHSM_CKO_SECRET_KEY = 0x4
-};
-/* Types of keys, CKA_KEY_TYPE. */
-enum quadhsm_key_type {
-    QUADHSM_CKK_RSA = 0x0,
-    QUADHSM_CKK_EC = 0x3,
-    QUADHSM_CKK_GENERIC_SECRET = 0x10,
-    QUADHSM_CKK_DES3 = 0x15,
-    QUADHSM_CKK_AES = 0x1f,
-    QUADHSM_CKK_SHA_1_HMAC = 0x28,
-    QUADHSM_CKK_SHA256_HMAC = 0x2b,
-    QUADHSM_CKK_SHA384_HMAC = 0x2c,
-    QUADHSM_CKK_SHA512_HMAC = 0x2d,
-    QUADHSM_CKK_SHA224_HMAC = 0x2e,
-    QUADHSM_CKK_SHA3_224_HMAC = 0x36,
-    QUADHSM_CKK_SHA3_256_HMAC = 0x37,
-    QUADHSM_CKK_SHA3_384_HMAC = 0x38,
-    QUADHSM_CKK_SHA3_512_HMAC = 0x39,
-    QUADHSM_CKK_EC_EDWARDS = 0x40,
-    QUADHSM_CKK_EC_MONTGOMERY = 0x41,
-    QUADHSM_CKK_HKDF = 0x42,
-    QUADHSM_CKK_ML_KEM = 0x49,
-    QUADHSM_CKK_ML_DSA = 0x4a,
-    QUADHSM_CKK_SLH_DSA = 0x4b
-};
-/* Parameter sets, CKA_PARAMETER_SET. */
-enum quadhsm_parameter_set {
-    QUADHSM_CKP_ML_DSA_44 = 0x1,
-    QUADHSM_CKP_ML_DSA_65 = 0x2,
-    QUADHSM_CKP_ML_DSA_87 = 0x3,
-    QUADHSM_CKP_ML_KEM_512 = 0x1,
-    QUADHSM_CKP_ML_KEM_768 = 0x2,
-    QUADHSM_CKP_ML_KEM_1024 = 0x3,
-    QUADHSM_CKP_SLH_DSA_SHA2_128S = 0x1,
-    QUADHSM_CKP_SLH_DSA_SHAKE_128S = 0x2,
-    QUADHSM_CKP_SLH_DSA_SHA2_128F = 0x3,
-    QUADHSM_CKP_SLH_DSA_SHAKE_128F = 0x4,
-    QUADHSM_CKP_SLH_DSA_SHA2_192S = 0x5,
-    QUADHSM_CKP_SLH_DSA_SHAKE_192S = 0x6,
-    QUADHSM_CKP_SLH_DSA_SHA2_192F = 0x7,
-    QUADHSM_CKP_SLH_DSA_SHAKE_192F = 0x8,
-    QUADHSM_CKP_SLH_DSA_SHA2_256S = 0x9,
-    QUADHSM_CKP_SLH_DSA_SHAKE_256S = 0xa,
-    QUADHSM_CKP_SLH_DSA_SHA2_256F = 0xb,
-    QUADHSM_CKP_SLH_DSA_SHAKE_256F = 0xc
-};
-/* Types of certificates, CKA_CERTIFICATE_TYPE. */
-enum quadhsm_certificate_type { QUADHSM_CKC_X_509 = 0x0 };
-/* Attributes. */
-enum quadhsm_attribute_type {
-    QUADHSM_CKA_CLASS = 0x0,
-    QUADHSM_CKA_TOKEN = 0x1,
-    QUADHSM_CKA_PRIVATE = 0x2,
-    QUADHSM_CKA_LABEL = 0x3,
-    QUADHSM_CKA_UNIQUE_ID = 0x4,
-    QUADHSM_CKA_APPLICATION = 0x10,
-    QUADHSM_CKA_VALUE = 0x11,
-    QUADHSM_CKA_OBJECT_ID = 0x12,
-    QUADHSM_CKA_CERTIFICATE_TYPE = 0x80,
-    QUADHSM_CKA_ISSUER = 0x81,
-    QUADHSM_CKA_SERIAL_NUMBER = 0x82,
-    QUADHSM_CKA_TRUSTED = 0x86,
-    QUADHSM_CKA_CERTIFICATE_CATEGORY = 0x87,
-    QUADHSM_CKA_JAVA_MIDP_SECURITY_DOMAIN = 0x88,
-    QUADHSM_CKA_URL = 0x89,
-    QUADHSM_CKA_HASH_OF_SUBJECT_PUBLIC_KEY = 0x8a,
-    QUADHSM_CKA_HASH_OF_ISSUER_PUBLIC_KEY = 0x8b,
-    QUADHSM_CKA_NAME_HASH_ALGORITHM = 0x8c,
-    QUADHSM_CKA_CHECK_VALUE = 0x90,
-    QUADHSM_CKA_KEY_TYPE = 0x100,
-    QUADHSM_CKA_SUBJECT = 0x101,
-    QUADHSM_CKA_ID = 0x102,
-    QUADHSM_CKA_SENSITIVE = 0x103,
-    QUADHSM_CKA_ENCRYPT = 0x104,
-    QUADHSM_CKA_DECRYPT = 0x105,
-    QUADHSM_CKA_WRAP = 0x106,
-    QUADHSM_CKA_UNWRAP = 0x107,
-    QUADHSM_CKA_SIGN = 0x108,
-    QUADHSM_CKA_SIGN_RECOVER = 0x109,
-    QUADHSM_CKA_VERIFY = 0x10a,
-    QUADHSM_CKA_VERIFY_RECOVER = 0x10b,
-    QUADHSM_CKA_DERIVE = 0x10c,
-    QUADHSM_CKA_START_DATE = 0x110,
-    QUADHSM_CKA_END_DATE = 0x111,
-    QUADHSM_CKA_MODULUS = 0x120,
-    QUADHSM_CKA_MODULUS_BITS = 0x121,
-    QUADHSM_CKA_PUBLIC_EXPONENT = 0x122,
-    QUADHSM_CKA_PRIVATE_EXPONENT = 0x123,
-    QUADHSM_CKA_PRIME_1 = 0x124,
-    QUADHSM_CKA_PRIME_2 = 0x125,
-    QUADHSM_CKA_EXPONENT_1 = 0x126,
-    QUADHSM_CKA_EXPONENT_2 = 0x127,
-    QUADHSM_CKA_COEFFICIENT = 0x128,
-    QUADHSM_CKA_PUBLIC_KEY_INFO = 0x129,
-    QUADHSM_CKA_VALUE_LEN = 0x161,
-    QUADHSM_CKA_EXTRACTABLE = 0x162,
-    QUADHSM_CKA_LOCAL = 0x163,
-    QUADHSM_CKA_NEVER_EXTRACTABLE = 0x164,
-    QUADHSM_CKA_ALWAYS_SENSITIVE = 0x165,
-    QUADHSM_CKA_KEY_GEN_MECHANISM = 0x166,
-    QUADHSM_CKA_MODIFIABLE = 0x170,
-    QUADHSM_CKA_COPYABLE = 0x171,
-    QUADHSM_CKA_DESTROYABLE = 0x172,
-    QUADHSM_CKA_EC_PARAMS = 0x180,
-    QUADHSM_CKA_EC_POINT = 0x181,
-    QUADHSM_CKA_ALWAYS_AUTHENTICATE = 0x202,
-    QUADHSM_CKA_WRAP_WITH_TRUSTED = 0x210,
-    QUADHSM_CKA_PARAMETER_SET = 0x61d,
-    QUADHSM_CKA_ENCAPSULATE_TEMPLATE = 0x62a,
-    QUADHSM_CKA_DECAPSULATE_TEMPLATE = 0x62b,
-    QUADHSM_CKA_ENCAPSULATE = 0x633,
-    QUADHSM_CKA_DECAPSULATE = 0x634,
-    QUADHSM_CKA_SEED = 0x637,
-    QUADHSM_CKA_WRAP_TEMPLATE = 0x40000211,
-    QUADHSM_CKA_UNWRAP_TEMPLATE = 0x40000212,
-    QUADHSM_CKA_DERIVE_TEMPLATE = 0x40000213,
-    QUADHSM_CKA_ALLOWED_MECHANISMS = 0x40000600
-};
-/* The attributes of Quadhsm. They are macros because their numbers are too large for enumeration
- * constants in C. A missing number counts as 0, and a missing flag as false. */
-#define QUADHSM_CKA_APPROVAL 0xD1480002UL /* flag: each use needs the approval of officers */
-#define QUADHSM_CKA_NAME 0xD1480003UL     /* text */
-#define QUADHSM_CKA_VERSION 0xD1480004UL  /* number; of a name object: the newest version */
-#define QUADHSM_CKA_STATE 0xD1480005UL    /* number: enum quadhsm_state */
-#define QUADHSM_CKA_DISABLED 0xD1480006UL /* flag */
-#define QUADHSM_CKA_TAGS 0xD1480007UL     /* see quadhsm_tags() */
-/* The settings of a name. They belong to its name object. The attributes of its first key may also
- * have them. */
-#define QUADHSM_CKA_MIN_DECRYPT_VERSION 0xD1480008UL /* number: lower versions do nothing */
-#define QUADHSM_CKA_MIN_ENCRYPT_VERSION 0xD1480009UL /* number; 0: only the newest version */
-#define QUADHSM_CKA_ROTATE_EVERY 0xD148000AUL        /* number of seconds; 0: never */
-#define QUADHSM_CKA_WITH_HMAC 0xD148000BUL           /* flag: each new version gets an HMAC key */
-/* The nodes set these numbers, which are times in Unix seconds. */
-#define QUADHSM_CKA_CREATED_AT 0xD1480010UL
-#define QUADHSM_CKA_ACTIVATED_AT 0xD1480011UL
-#define QUADHSM_CKA_DEACTIVATED_AT 0xD1480012UL
-#define QUADHSM_CKA_COMPROMISED_AT 0xD1480013UL
-#define QUADHSM_CKA_DISABLED_AT 0xD1480014UL
-#define QUADHSM_CKA_ROTATED_AT 0xD1480015UL /* of a name object */
-/* The bytes by which the nodes tie versions to their name. */
-#define QUADHSM_CKA_SERIES 0xD1480020UL
-/* Mechanisms and hashes, by number. */
-/* clang-format off */
-enum quadhsm_mechanism_type {
-    QUADHSM_CKM_RSA_PKCS_KEY_PAIR_GEN = 0x0, QUADHSM_CKM_RSA_PKCS = 0x1,
-    QUADHSM_CKM_RSA_X_509 = 0x3, QUADHSM_CKM_SHA1_RSA_PKCS = 0x6, QUADHSM_CKM_RSA_PKCS_OAEP = 0x9,
-    QUADHSM_CKM_RSA_PKCS_PSS = 0xd, QUADHSM_CKM_SHA1_RSA_PKCS_PSS = 0xe,
-    QUADHSM_CKM_ML_KEM_KEY_PAIR_GEN = 0xf, QUADHSM_CKM_ML_KEM = 0x17,
-    QUADHSM_CKM_ML_DSA_KEY_PAIR_GEN = 0x1c, QUADHSM_CKM_ML_DSA = 0x1d,
-    QUADHSM_CKM_HASH_ML_DSA = 0x1f, QUADHSM_CKM_HASH_ML_DSA_SHA224 = 0x23,
-    QUADHSM_CKM_HASH_ML_DSA_SHA256 = 0x24, QUADHSM_CKM_HASH_ML_DSA_SHA384 = 0x25,
-    QUADHSM_CKM_HASH_ML_DSA_SHA512 = 0x26, QUADHSM_CKM_HASH_ML_DSA_SHA3_224 = 0x27,
-    QUADHSM_CKM_HASH_ML_DSA_SHA3_256 = 0x28, QUADHSM_CKM_HASH_ML_DSA_SHA3_384 = 0x29,
-    QUADHSM_CKM_HASH_ML_DSA_SHA3_512 = 0x2a, QUADHSM_CKM_HASH_ML_DSA_SHAKE128 = 0x2b,
-    QUADHSM_CKM_HASH_ML_DSA_SHAKE256 = 0x2c, QUADHSM_CKM_SLH_DSA_KEY_PAIR_GEN = 0x2d,
-    QUADHSM_CKM_SLH_DSA = 0x2e, QUADHSM_CKM_HASH_SLH_DSA = 0x34,
-    QUADHSM_CKM_HASH_SLH_DSA_SHA224 = 0x36, QUADHSM_CKM_HASH_SLH_DSA_SHA256 = 0x37,
-    QUADHSM_CKM_HASH_SLH_DSA_SHA384 = 0x38, QUADHSM_CKM_HASH_SLH_DSA_SHA512 = 0x39,
-    QUADHSM_CKM_HASH_SLH_DSA_SHA3_224 = 0x3a, QUADHSM_CKM_HASH_SLH_DSA_SHA3_256 = 0x3b,
-    QUADHSM_CKM_HASH_SLH_DSA_SHA3_384 = 0x3c, QUADHSM_CKM_HASH_SLH_DSA_SHA3_512 = 0x3d,
-    QUADHSM_CKM_HASH_SLH_DSA_SHAKE128 = 0x3e, QUADHSM_CKM_HASH_SLH_DSA_SHAKE256 = 0x3f,
-    QUADHSM_CKM_SHA256_RSA_PKCS = 0x40, QUADHSM_CKM_SHA384_RSA_PKCS = 0x41,
-    QUADHSM_CKM_SHA512_RSA_PKCS = 0x42, QUADHSM_CKM_SHA256_RSA_PKCS_PSS = 0x43,
-    QUADHSM_CKM_SHA384_RSA_PKCS_PSS = 0x44, QUADHSM_CKM_SHA512_RSA_PKCS_PSS = 0x45,
-    QUADHSM_CKM_SHA224_RSA_PKCS = 0x46, QUADHSM_CKM_SHA224_RSA_PKCS_PSS = 0x47,
-    QUADHSM_CKM_SHA3_256_RSA_PKCS = 0x60, QUADHSM_CKM_SHA3_384_RSA_PKCS = 0x61,
-    QUADHSM_CKM_SHA3_512_RSA_PKCS = 0x62, QUADHSM_CKM_SHA3_256_RSA_PKCS_PSS = 0x63,
-    QUADHSM_CKM_SHA3_384_RSA_PKCS_PSS = 0x64, QUADHSM_CKM_SHA3_512_RSA_PKCS_PSS = 0x65,
-    QUADHSM_CKM_SHA3_224_RSA_PKCS = 0x66, QUADHSM_CKM_SHA3_224_RSA_PKCS_PSS = 0x67,
-    QUADHSM_CKM_DES3_ECB = 0x132, QUADHSM_CKM_DES3_CBC = 0x133, QUADHSM_CKM_DES3_CBC_PAD = 0x136,
-    QUADHSM_CKM_DES3_CMAC = 0x138, QUADHSM_CKM_SHA_1 = 0x220, QUADHSM_CKM_SHA_1_HMAC = 0x221,
-    QUADHSM_CKM_SHA256 = 0x250, QUADHSM_CKM_SHA256_HMAC = 0x251, QUADHSM_CKM_SHA224 = 0x255,
-    QUADHSM_CKM_SHA224_HMAC = 0x256, QUADHSM_CKM_SHA384 = 0x260, QUADHSM_CKM_SHA384_HMAC = 0x261,
-    QUADHSM_CKM_SHA512 = 0x270, QUADHSM_CKM_SHA512_HMAC = 0x271, QUADHSM_CKM_SHA3_256 = 0x2b0,
-    QUADHSM_CKM_SHA3_256_HMAC = 0x2b1, QUADHSM_CKM_SHA3_224 = 0x2b5,
-    QUADHSM_CKM_SHA3_224_HMAC = 0x2b6, QUADHSM_CKM_SHA3_384 = 0x2c0,
-    QUADHSM_CKM_SHA3_384_HMAC = 0x2c1, QUADHSM_CKM_SHA3_512 = 0x2d0,
-    QUADHSM_CKM_SHA3_512_HMAC = 0x2d1, QUADHSM_CKM_GENERIC_SECRET_KEY_GEN = 0x350,
-    QUADHSM_CKM_CONCATENATE_BASE_AND_KEY = 0x360, QUADHSM_CKM_CONCATENATE_BASE_AND_DATA = 0x362,
-    QUADHSM_CKM_CONCATENATE_DATA_AND_BASE = 0x363, QUADHSM_CKM_XOR_BASE_AND_DATA = 0x364,
-    QUADHSM_CKM_EXTRACT_KEY_FROM_KEY = 0x365, QUADHSM_CKM_SP800_108_COUNTER_KDF = 0x3ac,
-    QUADHSM_CKM_SP800_108_FEEDBACK_KDF = 0x3ad, QUADHSM_CKM_SP800_108_DOUBLE_PIPELINE_KDF = 0x3ae,
-    QUADHSM_CKM_EC_KEY_PAIR_GEN = 0x1040, QUADHSM_CKM_ECDSA = 0x1041,
-    QUADHSM_CKM_ECDSA_SHA1 = 0x1042, QUADHSM_CKM_ECDSA_SHA224 = 0x1043,
-    QUADHSM_CKM_ECDSA_SHA256 = 0x1044, QUADHSM_CKM_ECDSA_SHA384 = 0x1045,
-    QUADHSM_CKM_ECDSA_SHA512 = 0x1046, QUADHSM_CKM_ECDSA_SHA3_224 = 0x1047,
-    QUADHSM_CKM_ECDSA_SHA3_256 = 0x1048, QUADHSM_CKM_ECDSA_SHA3_384 = 0x1049,
-    QUADHSM_CKM_ECDSA_SHA3_512 = 0x104a, QUADHSM_CKM_ECDH1_DERIVE = 0x1050,
-    QUADHSM_CKM_ECDH1_COFACTOR_DERIVE = 0x1051, QUADHSM_CKM_RSA_AES_KEY_WRAP = 0x1054,
-    QUADHSM_CKM_EC_EDWARDS_KEY_PAIR_GEN = 0x1055, QUADHSM_CKM_EC_MONTGOMERY_KEY_PAIR_GEN = 0x1056,
-    QUADHSM_CKM_EDDSA = 0x1057, QUADHSM_CKM_AES_KEY_GEN = 0x1080, QUADHSM_CKM_AES_ECB = 0x1081,
-    QUADHSM_CKM_AES_CBC = 0x1082, QUADHSM_CKM_AES_CBC_PAD = 0x1085, QUADHSM_CKM_AES_CTR = 0x1086,
-    QUADHSM_CKM_AES_GCM = 0x1087, QUADHSM_CKM_AES_CCM = 0x1088, QUADHSM_CKM_AES_CMAC = 0x108a,
-    QUADHSM_CKM_AES_ECB_ENCRYPT_DATA = 0x1104, QUADHSM_CKM_AES_CBC_ENCRYPT_DATA = 0x1105,
-    QUADHSM_CKM_AES_KEY_WRAP = 0x2109, QUADHSM_CKM_AES_KEY_WRAP_PAD = 0x210a,
-    QUADHSM_CKM_AES_KEY_WRAP_KWP = 0x210b, QUADHSM_CKM_HKDF_DERIVE = 0x402a,
-    QUADHSM_CKM_HKDF_KEY_GEN = 0x402c
-};
-/* clang-format on */
-/* Mask generation functions of PSS and OAEP, for quadhsm_mechanism.mgf. */
-enum quadhsm_mask {
-    QUADHSM_CKG_MGF1_SHA1 = 0x1,
-    QUADHSM_CKG_MGF1_SHA256 = 0x2,
-    QUADHSM_CKG_MGF1_SHA384 = 0x3,
-    QUADHSM_CKG_MGF1_SHA512 = 0x4,
-    QUADHSM_CKG_MGF1_SHA224 = 0x5,
-    QUADHSM_CKG_MGF1_SHA3_224 = 0x6,
-    QUADHSM_CKG_MGF1_SHA3_256 = 0x7,
-    QUADHSM_CKG_MGF1_SHA3_384 = 0x8,
-    QUADHSM_CKG_MGF1_SHA3_512 = 0x9
-};
-/* The random part of ML-DSA and SLH-DSA signatures, for quadhsm_mechanism.hedge. */
-enum quadhsm_hedge {
-    QUADHSM_CKH_HEDGE_PREFERRED = 0x0,
-    QUADHSM_CKH_HEDGE_REQUIRED = 0x1,
-    QUADHSM_CKH_DETERMINISTIC_REQUIRED = 0x2
-};
-/* Key derivation functions of ECDH, for quadhsm_mechanism.kdf. */
-enum quadhsm_kdf {
-    QUADHSM_CKD_NULL = 0x1,
-    QUADHSM_CKD_SHA1_KDF = 0x2,
-    QUADHSM_CKD_SHA224_KDF = 0x5,
-    QUADHSM_CKD_SHA256_KDF = 0x6,
-    QUADHSM_CKD_SHA384_KDF = 0x7,
-    QUADHSM_CKD_SHA512_KDF = 0x8
-};
 
 #ifdef __cplusplus
 }

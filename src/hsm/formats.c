@@ -71,6 +71,13 @@ static const struct {
     [FEATURE_LIFECYCLE] = {10, UPGRADE_BEFORE("keys can have names, states or tags")},
     /* Older builds would drop the credentials when they write a user or a client. */
     [FEATURE_CREDENTIALS] = {10, UPGRADE_BEFORE("there can be gateways, tokens or certificates")},
+
+    /* Older builds would drop the rule, and let such a key wrap others. */
+    [FEATURE_HAND_OUT] = {11, UPGRADE_BEFORE("a partition can hand out keys")},
+    /* An older node would give a name to a second object. */
+    [FEATURE_TAG_NAMES] = {11, UPGRADE_BEFORE("objects can have the tag Name, or be replaced")},
+    /* Older builds would not know this kind of credential. */
+    [FEATURE_ACCESS_KEYS] = {11, UPGRADE_BEFORE("users can have access keys")},
 };
 
 unsigned formats_version(enum feature feature)

@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (10u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (11u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -53,6 +53,9 @@ enum feature {
     FEATURE_PLACEMENT,         /* the preferred regions, and the repair of voters */
     FEATURE_LIFECYCLE,         /* names, versions, states and tags of keys */
     FEATURE_CREDENTIALS,       /* gateways, and the tokens and certificates of users */
+    FEATURE_HAND_OUT,          /* the rule hand-out, and its keys */
+    FEATURE_TAG_NAMES,         /* unique tags, and keys that replace others */
+    FEATURE_ACCESS_KEYS,       /* credentials for SigV4 */
     FEATURE_COUNT
 };
 

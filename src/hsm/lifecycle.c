@@ -41,6 +41,14 @@ bool lifecycle_is_used(const struct object *object)
     return false;
 }
 
+struct bytes lifecycle_tags(const struct object *object)
+{
+    const struct attribute *tags =
+        object != NULL ? object_attribute(object, CKA_QUADHSM_TAGS) : NULL;
+
+    return tags != NULL ? tags->value : (struct bytes){NULL, 0};
+}
+
 /* The number of the day of a CK_DATE, counted from an epoch whose years begin in March. */
 static int64_t day_of(const uint8_t digits[sizeof(CK_DATE)])
 {
@@ -74,7 +82,8 @@ static const char *why_not(const struct object *key, enum object_use use, uint64
     if (object_flag(key, CKA_QUADHSM_DISABLED)) {
         return "the key is disabled: run quadhsm key enable";
     }
-    if (object_attribute(key, CKA_QUADHSM_STATE) == NULL) {
+    /* KMIP clients fetch keys that they never activate. */
+    if (use == OBJECT_HAND_OUT || object_attribute(key, CKA_QUADHSM_STATE) == NULL) {
         return NULL;
     }
     state = lifecycle_state(key);
@@ -102,6 +111,32 @@ QH_RESULT lifecycle_may(const struct object *key, enum object_use use, uint64_t 
     return QH_EKEYUSE;
 }
 
+/* Put the object of @draft in place of *object, unless @err is an error. */
+static QH_RESULT finish(struct draft *draft, enum qh_err err, struct object **object)
+{
+    struct object *changed;
+
+    if (err == QH_OK) {
+        err = draft_finish(draft, &changed);
+    }
+    draft_close(draft);
+    if (err == QH_OK) {
+        object_free(*object);
+        *object = changed;
+    }
+    return err;
+}
+
+QH_RESULT lifecycle_link(struct object **object, CK_ATTRIBUTE_TYPE type,
+                         const uint8_t id[OBJECT_ID_SIZE])
+{
+    struct draft draft;
+    enum qh_err err = draft_init_from(&draft, *object);
+
+    draft_put(&draft, type, (struct bytes){id, OBJECT_ID_SIZE});
+    return finish(&draft, err, object);
+}
+
 static void put_once(struct draft *draft, CK_ATTRIBUTE_TYPE type, uint64_t now_unix_s)
 {
     if (draft_find(draft, type) == NULL) {
@@ -111,7 +146,6 @@ static void put_once(struct draft *draft, CK_ATTRIBUTE_TYPE type, uint64_t now_u
 
 QH_RESULT lifecycle_stamp(struct object **object, bool is_new, uint64_t now_unix_s)
 {
-    struct object *stamped;
     struct draft draft;
     enum qh_err err;
 
@@ -130,13 +164,5 @@ QH_RESULT lifecycle_stamp(struct object **object, bool is_new, uint64_t now_unix
     } else {
         draft_remove(&draft, CKA_QUADHSM_DISABLED_AT);
     }
-    if (err == QH_OK) {
-        err = draft_finish(&draft, &stamped);
-    }
-    draft_close(&draft);
-    if (err == QH_OK) {
-        object_free(*object);
-        *object = stamped;
-    }
-    return err;
+    return finish(&draft, err, object);
 }

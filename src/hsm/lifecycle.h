@@ -21,9 +21,17 @@ CK_ULONG lifecycle_state(const struct object *object);
 /* Has the object an attribute of names, states or tags? It then needs FEATURE_LIFECYCLE. */
 bool lifecycle_is_used(const struct object *object);
 
+/* The value of CKA_QUADHSM_TAGS. It is empty if there is none, or if @object is NULL. */
+struct bytes lifecycle_tags(const struct object *object);
+
 /* May @key do this now? Errors: QH_EKEYUSE, with *ret_why. */
 QH_RESULT lifecycle_may(const struct object *key, enum object_use use, uint64_t now_unix_s,
                         const char **ret_why);
+
+/* Set CKA_QUADHSM_REPLACES or CKA_QUADHSM_REPLACED_BY (@type) to @id. *object is replaced.
+ * Errors: as below. */
+QH_RESULT lifecycle_link(struct object **object, CK_ATTRIBUTE_TYPE type,
+                         const uint8_t id[OBJECT_ID_SIZE]);
 
 /* Note the times of the steps that *object has taken since it was last stamped. *object is replaced
  * if it changes. Errors: QH_ELIMIT, QH_ENOMEM, QH_ESYSTEM; *object then stays. */

@@ -128,7 +128,8 @@ enum object_use {
     OBJECT_UNWRAP,
     OBJECT_DERIVE,
     OBJECT_ENCAPSULATE,
-    OBJECT_DECAPSULATE
+    OBJECT_DECAPSULATE,
+    OBJECT_HAND_OUT /* only states judge it; it has no mechanism */
 };
 /* Does this use only open or check data that exists already? */
 bool object_use_opens(enum object_use use);

@@ -143,6 +143,8 @@ static QH_RESULT make_copy(struct draft *draft, const struct object *object,
     draft_remove(draft, CKA_QUADHSM_NAME);
     draft_remove(draft, CKA_QUADHSM_VERSION);
     draft_remove(draft, CKA_QUADHSM_SERIES);
+    draft_remove(draft, CKA_QUADHSM_REPLACES);
+    draft_remove(draft, CKA_QUADHSM_REPLACED_BY);
     if (origins.base != NULL) {
         draft_put(draft, OBJECT_WAS_TOKEN, origins);
     }

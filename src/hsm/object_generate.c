@@ -50,8 +50,10 @@ static void put_origin(struct draft *draft, CK_MECHANISM_TYPE mechanism)
     draft_put_flag(draft, CKA_LOCAL, true);
     draft_put_ulong(draft, CKA_KEY_GEN_MECHANISM, mechanism);
     if (draft->object_class != CKO_PUBLIC_KEY) {
-        draft_put_flag(draft, CKA_ALWAYS_SENSITIVE, draft_is_sensitive(draft));
-        draft_put_flag(draft, CKA_NEVER_EXTRACTABLE, !draft_flag(draft, CKA_EXTRACTABLE));
+        bool stays = !draft_flag(draft, CKA_QUADHSM_HAND_OUT);
+
+        draft_put_flag(draft, CKA_ALWAYS_SENSITIVE, stays && draft_is_sensitive(draft));
+        draft_put_flag(draft, CKA_NEVER_EXTRACTABLE, stays && !draft_flag(draft, CKA_EXTRACTABLE));
     }
 }
 

@@ -130,6 +130,7 @@ struct draft {
     struct attribute list[DRAFT_ATTRIBUTES_MAX]; /* sorted by type */
     uint8_t numbers[DRAFT_ATTRIBUTES_MAX][sizeof(uint64_t)];
     char unique_id[2 * OBJECT_ID_SIZE + 1];
+    uint8_t digest[32];      /* CKA_QUADHSM_DIGEST */
     struct secret *material; /* owned by the draft */
 };
 

@@ -26,7 +26,7 @@ static bool names_object(CK_ATTRIBUTE_TYPE type)
     case CKA_QUADHSM_TAGS:
         return true;
     default:
-        return type >= CKA_QUADHSM_CREATED_AT && type <= CKA_QUADHSM_SERIES;
+        return type >= CKA_QUADHSM_CREATED_AT && type <= CKA_QUADHSM_REPLACED_BY;
     }
 }
 

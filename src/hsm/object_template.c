@@ -283,6 +283,10 @@ static enum attribute_given given_of(const struct attribute_rule *rule, enum mak
     if (making == MAKING_GENERATED) {
         return rule->generated;
     }
+    /* The bytes of an unwrapped or derived key come from a key that exists. */
+    if (rule->type == CKA_QUADHSM_HAND_OUT) {
+        return GIVEN_NEVER;
+    }
     if (rule->type == CKA_VALUE_LEN || rule->type == CKA_PUBLIC_KEY_INFO) {
         return GIVEN_SAME;
     }
@@ -383,6 +387,18 @@ QH_RESULT template_class(struct attributes template, CK_OBJECT_CLASS *ret_class,
     return object_key_type_fits(*ret_class, *ret_key_type) ? QH_OK : QH_EATTRVALUE;
 }
 
+/* KMIP shows the digest of a key. A generic secret may be a password, which anybody who sees the
+ * object could guess from a digest or a check value, and without an event in the audit trail. */
+static void describe_handed_out(struct draft *draft, struct bytes value)
+{
+    if (draft->key_type != CKK_AES) {
+        draft_remove(draft, CKA_CHECK_VALUE);
+        return;
+    }
+    (void)crypto_hash_sha256(draft->digest, value.base, value.size);
+    draft_put(draft, CKA_QUADHSM_DIGEST, (struct bytes){draft->digest, sizeof draft->digest});
+}
+
 QH_RESULT draft_put_secret(struct draft *draft, struct bytes value)
 {
     uint8_t check_value[3];
@@ -398,7 +414,11 @@ QH_RESULT draft_put_secret(struct draft *draft, struct bytes value)
     if (err != QH_OK) {
         return err;
     }
-    return draft_check_value(draft, (struct bytes){check_value, sizeof check_value});
+    err = draft_check_value(draft, (struct bytes){check_value, sizeof check_value});
+    if (err == QH_OK && draft_flag(draft, CKA_QUADHSM_HAND_OUT)) {
+        describe_handed_out(draft, value);
+    }
+    return err;
 }
 
 QH_RESULT draft_put_public(struct draft *draft, const struct key_public *public)
@@ -467,6 +487,14 @@ static void put_defaults(struct draft *draft)
     }
 }
 
+/* Programs know a key that is handed out, so it must not protect or make other keys. */
+static bool may_be_handed_out(const struct draft *draft)
+{
+    return draft_flag(draft, CKA_TOKEN) && draft_flag(draft, CKA_PRIVATE) &&
+           !draft_flag(draft, CKA_WRAP) && !draft_flag(draft, CKA_UNWRAP) &&
+           !draft_flag(draft, CKA_DERIVE);
+}
+
 QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
 {
     struct bytes_writer writer;
@@ -484,6 +512,9 @@ QH_RESULT draft_finish(struct draft *draft, struct object **ret_object)
      * extractable, because a copy could be used without an approval. */
     if (draft_flag(draft, CKA_QUADHSM_APPROVAL) &&
         (draft_flag(draft, CKA_EXTRACTABLE) || !draft_flag(draft, CKA_TOKEN))) {
+        return QH_ETEMPLATE;
+    }
+    if (draft_flag(draft, CKA_QUADHSM_HAND_OUT) && !may_be_handed_out(draft)) {
         return QH_ETEMPLATE;
     }
     if (draft->count > ATTRIBUTES_MAX) {

@@ -180,6 +180,11 @@ struct record_key record_key_returning(const uint8_t partition[PARTITION_ID_SIZE
     return key_make("u/", partition, PARTITION_ID_SIZE);
 }
 
+struct record_key record_key_name_guard(const uint8_t hash[2])
+{
+    return key_make("s/name/", hash, 2);
+}
+
 struct record_key record_key_protected(const uint8_t partition[PARTITION_ID_SIZE])
 {
     return key_make("y/", partition, PARTITION_ID_SIZE);

@@ -34,6 +34,8 @@
  *   s/state                            a hash of all other records (raft-glue/entry/store_digest.h)
  *   s/compact                          empty; a write makes all nodes remove old data from their
  *                                      disks (raft-glue/replica.h)
+ *   s/name/<2 bytes>                   empty; written when an object gets a name with this hash
+ *                                      (node/object/tag_names.h)
  *   s/zeroize                          the order to destroy the cluster, signed by its authority
  *                                      (node/life/zeroize.h)
  *   e/<revision>/<random>              events of the audit trail (node/audit/event.h);
@@ -102,6 +104,7 @@ struct record_key record_key_destroyed(uint64_t until_unix_s,
                                        const uint8_t partition[PARTITION_ID_SIZE],
                                        const uint8_t object[OBJECT_ID_SIZE]);
 struct record_key record_key_returning(const uint8_t partition[PARTITION_ID_SIZE]);
+struct record_key record_key_name_guard(const uint8_t hash[2]);
 struct record_key record_key_protected(const uint8_t partition[PARTITION_ID_SIZE]);
 struct record_key record_key_user(const uint8_t id[USER_ID_SIZE]);
 struct record_key record_key_approval(const uint8_t id[16]);

@@ -89,6 +89,11 @@ const struct rule rule_table[RULE_COUNT] = {
      .syntax = "allow or deny",
      .refusal = "this node does not know the value of the rule so-reset"},
 
+    {.option = "hand-out", .json = "hand_out", FIELD(hand_out),
+     .kind = RULE_SWITCH,
+     .argument = "on|off",
+     .help = "whether new keys can be made that programs fetch, as KMIP clients do"},
+
     {.option = "export", .json = "export", FIELD(export),
      .kind = RULE_CHOICE, .choices = export_choices,
      .argument = "wrapped|never|clear",

@@ -17,7 +17,7 @@
 
 #define RULES_MECHANISMS_MAX 128u
 #define RULES_LOGIN_MAX_S 604800u /* a week; logins last as long without the rule */
-#define RULE_COUNT 13u
+#define RULE_COUNT 14u
 
 /* The rules of one partition. Each value has 32 bits, and a new partition has only zeros. */
 struct rules {
@@ -34,6 +34,7 @@ struct rules {
     uint32_t max_staleness_s;
     uint32_t legacy; /* the partition may have and use keys for which object_is_weak() is true */
     Quadhsm__SoReset so_reset; /* node/change/duties.h */
+    uint32_t hand_out;
 };
 
 enum rule_kind {

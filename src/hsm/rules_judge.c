@@ -147,6 +147,21 @@ QH_RESULT rules_judge_generate(const struct rules *rules, CK_MECHANISM_TYPE type
     return QH_OK;
 }
 
+QH_RESULT rules_judge_hand_out(const struct rules *rules, const char **ret_why)
+{
+    if (!rules->hand_out) {
+        *ret_why = "this partition hands out no keys: the security officer allows that with "
+                   "quadhsm partition rules NAME --hand-out on";
+        return QH_EPOLICY;
+    }
+    if (rules->export == OBJECT_EXPORT_NEVER) {
+        *ret_why = "no key leaves this partition, also with the rule hand-out: use another "
+                   "partition, or let the security officer change its rule export";
+        return QH_EPOLICY;
+    }
+    return QH_OK;
+}
+
 QH_RESULT rules_judge_made(const struct rules *rules, const struct object *object,
                            const char **ret_why)
 {

@@ -23,6 +23,9 @@ QH_RESULT rules_judge_generate(const struct rules *rules, CK_MECHANISM_TYPE type
 QH_RESULT rules_judge_made(const struct rules *rules, const struct object *object,
                            const char **ret_why);
 
+/* May the partition make and hand out keys with CKA_QUADHSM_HAND_OUT? Errors: QH_EPOLICY. */
+QH_RESULT rules_judge_hand_out(const struct rules *rules, const char **ret_why);
+
 /* May @key be used like this? @data: the data to sign, verify, encrypt or decrypt, if all of it is
  * available; empty otherwise. */
 QH_RESULT rules_judge_use(const struct rules *rules, const struct object *key, enum object_use use,

@@ -158,6 +158,7 @@ libqh_node_a_SOURCES = \
 	src/node/login/ticket_judge.c src/node/login/ticket_judge.h \
 	src/node/login/user_list.c src/node/login/user_list.h \
 	src/node/object/handle_find.c \
+	src/node/object/handle_hand_out.c \
 	src/node/object/handle_make.c \
 	src/node/object/handle_object.c \
 	src/node/object/handle_use.c \
@@ -173,7 +174,9 @@ libqh_node_a_SOURCES = \
 	src/node/object/object_answer.c src/node/object/object_answer.h \
 	src/node/object/object_context.c src/node/object/object_context.h \
 	src/node/object/object_pack.c src/node/object/object_pack.h \
+	src/node/object/replaced.c src/node/object/replaced.h \
 	src/node/object/slot_list.c src/node/object/slot_list.h \
+	src/node/object/tag_names.c src/node/object/tag_names.h \
 	src/node/object/use_batch.c src/node/object/use_batch.h \
 	src/node/object/use_kind.h \
 	src/node/port/busy_poll.c src/node/port/busy_poll.h \
@@ -230,6 +233,7 @@ libqh_node_a_SOURCES = \
 	src/node/view/view_named.c src/node/view/view_named.h \
 	src/node/view/view_origin.c src/node/view/view_origin.h \
 	src/node/view/view_rcu.c src/node/view/view_rcu.h \
+	src/node/view/view_tags.c src/node/view/view_tags.h \
 	src/node/view/view_table.c src/node/view/view_table.h
 
 # What only the daemon needs, with its HTTP server.

@@ -21,6 +21,7 @@ static enum kind other_kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_QUADHSM_APPROVAL:
     case CKA_QUADHSM_DISABLED:
     case CKA_QUADHSM_WITH_HMAC:
+    case CKA_QUADHSM_HAND_OUT:
         return FLAG;
     case CKA_QUADHSM_VERSION:
     case CKA_QUADHSM_STATE:
@@ -37,6 +38,9 @@ static enum kind other_kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_QUADHSM_NAME:
     case CKA_QUADHSM_TAGS:
     case CKA_QUADHSM_SERIES:
+    case CKA_QUADHSM_DIGEST:
+    case CKA_QUADHSM_REPLACES:
+    case CKA_QUADHSM_REPLACED_BY:
         return BYTES;
     default:
         return (type & CKF_ARRAY_ATTRIBUTE) != 0 ? UNKNOWN_ARRAY : BYTES;

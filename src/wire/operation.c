@@ -86,6 +86,13 @@ OP(KEY_ROTATE)       = {"key_rotate",       CLIENT,  MUST, CO,      CHANGES, COM
     LEADS_TO(USE, OFFICERS),
     .harmless = "The key is not marked, and a setting of the name lets older versions sign and "
                 "encrypt again."},
+OP(REPLACE)          = {"replace",          CLIENT,  MUST, CO,      CHANGES, COMMIT, .waits = true,
+    .harmless = "It makes a new key, and changes only the label and the tags of one that is not "
+                "marked."},
+OP(HAND_OUT)         = {"hand_out",         CLIENT,  MUST, CO | CU, USES,    QUICK,  .waits = true,
+    LEADS_TO(LEAVE | USE, EXPORT),
+    .harmless = "The key was made for it, after the rule hand-out was approved, and is not marked. "
+                "The node asks for an approval each time before a marked key leaves."},
 OP(USE)              = {"use",              CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
     LEADS_TO(USE, USE), .harmless = by_key},
 OP(USE_LONG)         = {"use_long",         CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,

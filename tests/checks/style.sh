@@ -12,7 +12,6 @@ cd "$top_srcdir" || exit 1
 
 function_lines_max=70
 file_lines_max=800
-public_lines_max=1100 # of quadhsm.h, which stays one file because released programs copy only that file
 folder_files_max=45 # .c files
 # Whole words that announce unfinished work; written in halves, for this file is read too.
 unfinished='TO''DO|FIX''ME|XX''X|HA''CK'
@@ -32,8 +31,7 @@ else
     echo "clang-format 14 is not installed: the layout was not checked"
 fi
 
-xargs awk -v others="$file_lines_max" -v public="$public_lines_max" '
-    FNR == 1 { max = FILENAME == "src/client/quadhsm.h" ? public : others }
+xargs awk -v max="$file_lines_max" '
     FNR == 1 && !/^\/\*/ {
         print FILENAME ":1: the file does not open with a comment that says what it is"
     }

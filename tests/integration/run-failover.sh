@@ -122,7 +122,7 @@ check "the node comes back" wait_for 20 node_is_ready alpha
 # --- the example, as an application's author builds it
 mkdir -p "$work/prefix/lib/pkgconfig" "$work/prefix/include"
 cp "$bin"/.libs/libquadhsm.so* "$work/prefix/lib/"
-cp "$top_srcdir/src/client/quadhsm.h" "$work/prefix/include/"
+cp "$top_srcdir"/src/client/quadhsm*.h "$work/prefix/include/"
 # shellcheck disable=SC2016 # pkg-config expands it
 sed -e "s|^prefix=.*|prefix=$work/prefix|" -e 's|^libdir=.*|libdir=${prefix}/lib|' \
     -e 's|^includedir=.*|includedir=${prefix}/include|' \

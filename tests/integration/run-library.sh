@@ -7,7 +7,7 @@ set -u
 . "$(dirname "$0")/../lib/cluster.sh"
 [ "${QH_SANITIZE:-no}" = no ] || skip "a sanitized build"
 need pkg-config
-header=$top_srcdir/src/client/quadhsm.h
+header=$top_srcdir/src/client/quadhsm_constants.h
 warnings="-Wall -Wextra -Wconversion -pedantic -Werror"
 
 compile() { # COMPILER FILE ARGUMENT...
@@ -42,7 +42,7 @@ all_named() {
         $(grep -ohE '^\{CKA_[A-Z0-9_]+' "$top_srcdir/src/hsm/object_table.c" | tr -d '{'); do
         name=${name/CKA_QUADHSM_/CKA_} # our own
         grep -qE "QUADHSM_$name( = | +0x)" "$header" || {
-            echo "quadhsm.h lacks QUADHSM_$name"
+            echo "${header##*/} lacks QUADHSM_$name"
             missing=1
         }
     done

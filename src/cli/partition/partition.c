@@ -465,6 +465,7 @@ const struct command partition_commands[] = {
      "majority. A node counts from up to 3 seconds before it lost contact. With timing:\n"
      "cross-region, or with nodes more than 60 ms apart, this is up to 6 seconds, so\n"
      "choose a minute or more there. Nodes whose build does not know the limit ignore it.\n\n"
+     "--hand-out on never concerns keys that exist, and --export never overrides it.\n\n"
      "With --so-reset deny, the security officer needs the recovery secret to set the\n"
      "partition's PINs and users, to lift this rule, and to replace that secret.",
      "quadhsm partition rules payments --fips on --rsa-min 3072", partition_rules_options,

@@ -88,6 +88,14 @@ static int say_rules(const struct cli *cli, const Quadhsm__PartitionInfo *info)
     return EXIT_DONE;
 }
 
+/* An older node ignores the rules that it does not know. */
+static bool is_ignored(const Quadhsm__Rules *wanted, const Quadhsm__PartitionInfo *info)
+{
+    struct rules got = partition_rules_of(info);
+
+    return got.so_reset != wanted->so_reset || (got.hand_out != 0) != (wanted->hand_out != 0);
+}
+
 /* Rules that are not given stay as they are in @info, also those of a later version. @token is NULL
  * for the security officer. */
 static int change_rules(struct cli *cli, struct quadhsm_token *token,
@@ -114,12 +122,11 @@ static int change_rules(struct cli *cli, struct quadhsm_token *token,
     if (status != EXIT_DONE) {
         return status;
     }
-    if (partition_rules_of(answer->partitions->partitions[0]).so_reset != rules.so_reset &&
-        change.rules != NULL) {
+    if (change.rules != NULL && is_ignored(&rules, answer->partitions->partitions[0])) {
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "the node that answered runs an older build: upgrade all nodes, then "
-                           "run `quadhsm partition rules --so-reset`",
-                           "changing the rule so-reset of partition %s", info->name);
+                           "run the command again",
+                           "changing the rule so-reset or hand-out of partition %s", info->name);
     }
     return say_rules(cli, answer->partitions->partitions[0]);
 }

@@ -52,6 +52,8 @@ typedef const uint8_t functions_object_id[QUADHSM_OBJECT_ID_SIZE];
     X(quadhsm_login_context, 3, struct quadhsm_token *, const void *, size_t) \
     X(quadhsm_login_user, 5, struct quadhsm_token *, enum quadhsm_role, const char *, \
       const void *, size_t) \
+    X(quadhsm_hand_out, 6, struct quadhsm_token *, functions_object_id, void *, size_t, size_t *, \
+      struct quadhsm_object **) \
     X(quadhsm_name_key, 5, struct quadhsm_token *, const struct quadhsm_object *, \
       const struct quadhsm_object *, const char *, struct quadhsm_object **) \
     X(quadhsm_partitions, 3, struct quadhsm *, struct quadhsm_partition **, size_t *) \

@@ -7,6 +7,7 @@
 #include "client/api/functions.h"
 #include "client/core/error.h"
 
+_Static_assert(QUADHSM_TAG_NAMES_MAX == TAGS_NAMES_MAX, "the public header has its own copy");
 _Static_assert(QUADHSM_TAGS_SIZE_MAX == TAGS_SIZE_MAX, "the public header has its own copy");
 
 int impl_quadhsm_set_attributes_if(struct quadhsm_token *token, const struct quadhsm_object *object,

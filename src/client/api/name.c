@@ -7,6 +7,7 @@
 #include "base/cryptoki.h"
 #include "base/key_name.h"
 #include "client/api/functions.h"
+#include "client/api/latest.h"
 #include "client/api/object.h"
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
@@ -40,40 +41,7 @@ static QH_RESULT check_login(struct quadhsm_token *token)
     return QH_ENOLOGIN;
 }
 
-/* Another client may just have made the name or the version, so a majority confirms its absence.
- * Without a majority, the first answer stands. */
-static QH_RESULT call_until_sure(struct quadhsm_token *token, Quadhsm__Request *request,
-                                 bool (*is_absent)(enum qh_err, const Quadhsm__Response *),
-                                 Quadhsm__Response **ret_response)
-{
-    Quadhsm__Response *first = NULL, *second = NULL;
-    enum qh_err again, err = token_call(token, request, &first);
-    char detail[512];
-
-    if (!is_absent(err, first)) {
-        *ret_response = first;
-        return err;
-    }
-    (void)snprintf(detail, sizeof detail, "%s", quadhsm_error_detail());
-    request->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    again = token_call(token, request, &second);
-    if (again == QH_ENOQUORUM || again == QH_ETIMEOUT) {
-        error_set_detail("%s", detail);
-        *ret_response = first;
-        return err;
-    }
-    wire_message_free(first != NULL ? &first->base : NULL);
-    *ret_response = second;
-    return again;
-}
-
 /* ---- finding ---- */
-
-static bool found_nothing(enum qh_err err, const Quadhsm__Response *response)
-{
-    return err == QH_OK && response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS &&
-           response->objects->n_objects == 0;
-}
 
 static QH_RESULT find_name(struct quadhsm_token *token, const char *name,
                            Quadhsm__Response **ret_response)
@@ -95,7 +63,7 @@ static QH_RESULT find_name(struct quadhsm_token *token, const char *name,
     find.n_template_ = template.count;
     request.op_case = QUADHSM__REQUEST__OP_FIND;
     request.find = &find;
-    return err == QH_OK ? call_until_sure(token, &request, found_nothing, ret_response) : err;
+    return err == QH_OK ? latest_call_if_absent(token, &request, ret_response) : err;
 }
 
 int impl_quadhsm_find_name(struct quadhsm_token *token, const char *name,
@@ -113,7 +81,7 @@ int impl_quadhsm_find_name(struct quadhsm_token *token, const char *name,
     if (err != QH_OK) {
         return error_public(err);
     }
-    if (found_nothing(err, response)) {
+    if (latest_is_absent(err, response)) {
         error_set_detail(KEY_NAME_ABSENT, name);
         err = QH_ENOTFOUND;
     } else {
@@ -236,12 +204,6 @@ int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t 
 
 /* ---- use ---- */
 
-static bool was_not_found(enum qh_err err, const Quadhsm__Response *response)
-{
-    (void)response;
-    return err == QH_ENOTFOUND;
-}
-
 static QH_RESULT take_use(const Quadhsm__Response *response, void *out, size_t room,
                           struct quadhsm_used *ret_used)
 {
@@ -298,7 +260,7 @@ int impl_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use 
     request.use = &message;
     /* The use follows this handle's own rotations and settings, but waits for no other change. */
     request.min_revision = atomic_load(&token_handle(token)->objects_revision);
-    err = call_until_sure(token, &request, was_not_found, &response);
+    err = latest_call_if_absent(token, &request, &response);
     sodium_memzero(&context, sizeof context);
     if (err == QH_OK) {
         err = take_use(response, out, room, ret_used);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/api/functions.h"
+#include "client/api/latest.h"
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
@@ -127,7 +128,7 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
     }
     request.op_case = QUADHSM__REQUEST__OP_FIND;
     request.find = &find;
-    err = token_call(token, &request, &response);
+    err = latest_call(token, &request, &response);
     if (err != QH_OK) {
         return err;
     }

@@ -100,6 +100,9 @@ static QH_RESULT change_record(struct request *request, const struct role_record
     if (rules_count(&after) > 0 && view_require(view, FEATURE_RULES, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
+    if (after.hand_out && view_require(view, FEATURE_HAND_OUT, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
     if (!rules_write(&after, record->message)) {
         return QH_ENOMEM;
     }

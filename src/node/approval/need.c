@@ -88,6 +88,9 @@ static bool marks_key(const Quadhsm__Request *message)
         return names_mark(message->generate->template_, message->generate->n_template_) ||
                names_mark(message->generate->private_template,
                           message->generate->n_private_template);
+    case QUADHSM__REQUEST__OP_REPLACE:
+        return names_mark(message->replace->generate->template_,
+                          message->replace->generate->n_template_);
     case QUADHSM__REQUEST__OP_SET_ATTRIBUTES:
         return names_mark(message->set_attributes->template_, message->set_attributes->n_template_);
     case QUADHSM__REQUEST__OP_COPY:
@@ -117,26 +120,31 @@ QH_RESULT approval_mark_check(const struct request *request, const char **ret_de
 
 /* ---- exports ---- */
 
+static bool can_be_named(const struct object *wrapping)
+{
+    return wrapping->token || (wrapping->object_class == CKO_PUBLIC_KEY &&
+                               object_attribute(wrapping, CKA_PUBLIC_KEY_INFO) != NULL);
+}
+
 QH_RESULT approval_export_describe(const struct request *request, const struct object *key,
                                    const struct object *wrapping,
                                    struct approval_export **ret_export)
 {
     const struct attribute *unique = object_attribute(key, CKA_UNIQUE_ID);
-    bool is_public = wrapping->object_class == CKO_PUBLIC_KEY &&
-                     object_attribute(wrapping, CKA_PUBLIC_KEY_INFO) != NULL;
     struct approval_export *export;
     enum qh_err err;
 
-    if (!key->token || unique == NULL || (!is_public && !wrapping->token)) {
+    if (!key->token || unique == NULL || (wrapping != NULL && !can_be_named(wrapping))) {
         return QH_EAPPROVAL;
     }
     export = calloc(1, sizeof *export);
     if (export == NULL) {
         return QH_ENOMEM;
     }
-    err = object_unique_id(unique->value, export->key)
-              ? approval_legacy_export(request, key, wrapping, export->legacy)
-              : QH_EAPPROVAL;
+    err = object_unique_id(unique->value, export->key) ? QH_OK : QH_EAPPROVAL;
+    if (err == QH_OK && wrapping != NULL) {
+        err = approval_legacy_export(request, key, wrapping, export->legacy);
+    }
     if (err == QH_OK) {
         err = sentence_of_export(request, key, wrapping, &export->sentence);
     }

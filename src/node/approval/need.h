@@ -30,8 +30,9 @@ struct approval_export {
     struct sentence sentence;
     uint8_t legacy[SEAL_MAC_SIZE]; /* the subject for older nodes (legacy.h) */
 };
-/* Inside view_enter(). Errors: QH_EAPPROVAL (a session key has no name that officers could sign),
- * and those of sentence_of_export(). Owns: free(). */
+/* @wrapping is NULL for a key that is handed out. Inside view_enter().
+ * Errors: QH_EAPPROVAL (a session key has no name that officers could sign), and those
+ * of sentence_of_export(). Owns: free(). */
 QH_RESULT approval_export_describe(const struct request *request, const struct object *key,
                                    const struct object *wrapping,
                                    struct approval_export **ret_export);

@@ -24,12 +24,13 @@ struct row {
 
 /* clang-format off */
 static const struct row rows[] = {
-OP(DESTROY)          = {sentence_destroy,          .fields = "id"},
+OP(DESTROY)          = {sentence_destroy,          .fields = "id", .varying = "if_revision"},
 OP(SET_ATTRIBUTES)   = {sentence_set_attributes,   .fields = "ref template"},
 OP(COPY)             = {sentence_copy,             .fields = "ref template"},
 OP(KEY_NAME)         = {sentence_key_name,         .fields = "name key public_key"},
 OP(KEY_ROTATE)       = {sentence_key_rotate,       .fields = "name if_revision"},
 OP(WRAP)             = {sentence_wrap,             .varying = "wrapping key mechanism context_ticket room"},
+OP(HAND_OUT)         = {sentence_hand_out,         .varying = "key room"},
 OP(APPROVAL_ASK)     = {sentence_approval_ask,     .fields = "key uses within_s client"},
 OP(ZEROIZE)          = {sentence_zeroize,          .fields = "key pair cluster"},
 OP(KEPT_RESTORE)     = {sentence_kept_restore,     .fields = "discard rename", .varying = "items"},

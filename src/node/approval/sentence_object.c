@@ -71,6 +71,14 @@ static void say_by_unique_id(struct draft *draft, const struct object *object)
 
 /* The hash of a public key does not depend on where the key is stored. Applications choose a new IV
  * for each call, so the parameters of the mechanism are free. */
+void sentence_hand_out(struct draft *draft)
+{
+    SAY(draft, "hand out ");
+    say_by_unique_id(draft, draft->key);
+    say_place(draft);
+    SAY(draft, " in the clear, to the client that asks, which can then keep it");
+}
+
 void sentence_wrap(struct draft *draft)
 {
     const struct attribute *info = object_attribute(draft->wrapping, CKA_PUBLIC_KEY_INFO);

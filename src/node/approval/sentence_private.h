@@ -108,6 +108,7 @@ void sentence_destroy(struct draft *draft);
 void sentence_kept_restore(struct draft *draft);
 void sentence_set_attributes(struct draft *draft);
 void sentence_wrap(struct draft *draft);
+void sentence_hand_out(struct draft *draft);
 void sentence_zeroize(struct draft *draft);
 
 #endif

@@ -1,8 +1,10 @@
-/* Creates, generates and copies objects. Unwrap and derive are in handle_wrap_derive.c. */
+/* Creates, generates, replaces and copies objects. Unwrap and derive are in
+ * handle_wrap_derive.c. */
 #include <string.h>
 
 #include "base/bytes.h"
 #include "crypto/key/curve.h"
+#include "hsm/lifecycle.h"
 #include "hsm/rules_judge.h"
 #include "node/change/change.h"
 #include "node/object/handlers.h"
@@ -58,9 +60,8 @@ void handle_create(struct request *request)
 
 /* ---- generate ---- */
 
-static enum qh_err generate(struct request *request, struct new_objects *new_objects)
+static enum qh_err generate(const Quadhsm__Generate *generate, struct new_objects *new_objects)
 {
-    const Quadhsm__Generate *generate = request->message->generate;
     struct mech_params mechanism = mech_message_params(generate->mechanism);
     struct attribute room[ATTRIBUTES_MAX], private_room[ATTRIBUTES_MAX];
     struct attributes template, private_template;
@@ -85,13 +86,16 @@ static void run_generate(struct request *request)
 {
     struct new_objects *new_objects = new_objects_new(request);
 
-    new_objects_finish(request, new_objects != NULL ? generate(request, new_objects) : QH_ENOMEM);
+    new_objects_finish(request, new_objects != NULL
+                                    ? generate(request->message->generate, new_objects)
+                                    : QH_ENOMEM);
 }
 
 static void run_slow(struct request *request)
 {
     struct new_objects *new_objects = new_objects_new(request);
-    enum qh_err err = new_objects != NULL ? generate(request, new_objects) : QH_ENOMEM;
+    enum qh_err err =
+        new_objects != NULL ? generate(request->message->generate, new_objects) : QH_ENOMEM;
 
     request_end_work(request);
     new_objects_finish(request, err);
@@ -224,6 +228,32 @@ void handle_generate(struct request *request)
     } else {
         run_generate(request);
     }
+}
+
+/* ---- replace ---- */
+
+/* new_objects_finish() changes the old key. */
+void handle_replace(struct request *request)
+{
+    const Quadhsm__Replace *replace = request->message->replace;
+    const Quadhsm__Generate *wanted = replace->generate;
+    const struct mech_info *info = mech_find(wanted->mechanism->type);
+    struct new_objects *new_objects;
+    enum qh_err err;
+
+    if (info == NULL || (info->flags & CKF_GENERATE) == 0 ||
+        !object_answer_flag(wanted->template_, wanted->n_template_, CKA_TOKEN, false) ||
+        names(wanted->template_, wanted->n_template_, CKA_QUADHSM_NAME)) {
+        request_answer(request, QH_ETEMPLATE,
+                       "the new key must be a secret token key without versions");
+        return;
+    }
+    new_objects = new_objects_new(request);
+    err = new_objects != NULL ? generate(wanted, new_objects) : QH_ENOMEM;
+    if (err == QH_OK) {
+        err = lifecycle_link(&new_objects->objects[0], CKA_QUADHSM_REPLACES, replace->id.data);
+    }
+    new_objects_finish(request, err);
 }
 
 /* ---- copy ---- */

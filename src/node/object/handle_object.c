@@ -8,6 +8,7 @@
 #include "node/audit/details.h"
 #include "node/control/trash.h"
 #include "node/object/handlers.h"
+#include "node/object/tag_names.h"
 #include "node/object/versions.h"
 #include "node/request/node.h"
 #include "node/view/view_origin.h"
@@ -19,6 +20,7 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
                                  struct change_list *changes, const char **ret_detail)
 {
     const uint8_t *id = request->message->destroy->id.data;
+    uint64_t if_revision = request->message->destroy->if_revision;
     uint64_t until_unix_s = trash_until_unix_s(request->node);
     struct object *object = NULL;
     struct store_record record;
@@ -39,6 +41,9 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
                       record.value, false, &object);
     if (object_context_is_officer(request) && (err != QH_OK || object->is_private)) {
         err = QH_EPERM;
+    } else if (if_revision != 0 && if_revision != record.mod_revision) {
+        *ret_detail = object_context_changed;
+        err = QH_ECONFLICT;
     } else if (err == QH_OK && !object_flag(object, CKA_DESTROYABLE)) {
         *ret_detail = "its CKA_DESTROYABLE is false";
         err = QH_EREADONLY;
@@ -225,6 +230,11 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
     }
     if (err == QH_OK) {
         err = change_object(request, &object, record.mod_revision, &changed, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = tag_names_claim(request, store,
+                              &(struct tag_names_claim){.before = object, .after = changed},
+                              changes, ret_detail);
     }
     if (err == QH_OK &&
         (object_marks(changed) & ~object_marks(object) & OBJECT_MARK_APPROVAL) != 0) {

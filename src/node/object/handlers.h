@@ -14,6 +14,8 @@ void handle_use(struct request *request);
 /* handle_use_stream.c */
 void handle_use_stream(struct request *request);
 /* handle_wrap_derive.c */
+void handle_replace(struct request *request);
+void handle_hand_out(struct request *request);
 void handle_wrap(struct request *request);
 void handle_unwrap(struct request *request);
 void handle_derive(struct request *request);

@@ -315,8 +315,8 @@ static QH_RESULT open_material(const struct request *request, const Quadhsm__Obj
                        target.stored->id, target.stored->sealed, true, ret_object);
 }
 
-QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *ref,
-                           struct object **ret_object)
+static QH_RESULT open_traced(struct request *request, const Quadhsm__ObjectRef *ref,
+                             enum object_use use, struct object **ret_object)
 {
     const struct directory_partition *partition =
         directory_partition(view_directory(request->node->view), request->message->partition.data);
@@ -326,9 +326,11 @@ QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *re
     if (err == QH_OK) {
         err = object_context_trace(request, ref, &object);
     }
-    /* The bytes of a key can decrypt, so they stay inside while the key may not. */
+    if (err == QH_OK && use == OBJECT_HAND_OUT && !object_flag(object, CKA_QUADHSM_HAND_OUT)) {
+        err = QH_EUNEXTRACTABLE;
+    }
     if (err == QH_OK) {
-        err = check_state(request, partition, object, OBJECT_DECRYPT);
+        err = check_state(request, partition, object, use);
     }
     if (err != QH_OK) {
         object_free(object);
@@ -336,6 +338,19 @@ QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *re
     }
     *ret_object = object;
     return QH_OK;
+}
+
+/* The bytes of a key can decrypt, so they stay inside while the key may not. */
+QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *ref,
+                           struct object **ret_object)
+{
+    return open_traced(request, ref, OBJECT_DECRYPT, ret_object);
+}
+
+QH_RESULT key_use_to_hand_out(struct request *request, const Quadhsm__ObjectRef *ref,
+                              struct object **ret_object)
+{
+    return open_traced(request, ref, OBJECT_HAND_OUT, ret_object);
 }
 
 /* OpenSSL has a fast implementation of P-256. The other curves take ten times as long. */

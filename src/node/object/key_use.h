@@ -32,6 +32,10 @@ void key_use_choose_rejection(const struct request *request, struct mech_params 
 QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *ref,
                            struct object **ret_object);
 
+/* The same for a key with CKA_QUADHSM_HAND_OUT. Errors: also QH_EUNEXTRACTABLE. */
+QH_RESULT key_use_to_hand_out(struct request *request, const Quadhsm__ObjectRef *ref,
+                              struct object **ret_object);
+
 /* Is the mechanism slow with this key, although it is quick with others? Enters the view. */
 bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *ref,
                      const struct mech_info *info);

@@ -10,6 +10,8 @@
 #include "hsm/record.h"
 #include "hsm/rules_judge.h"
 #include "node/change/room.h"
+#include "node/object/replaced.h"
+#include "node/object/tag_names.h"
 #include "node/object/versions.h"
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
@@ -48,6 +50,9 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
         enum qh_err err =
             rules_judge_made(&context->partition->rules, new_objects->objects[i], ret_detail);
 
+        if (err == QH_OK && object_flag(new_objects->objects[i], CKA_QUADHSM_HAND_OUT)) {
+            err = rules_judge_hand_out(&context->partition->rules, ret_detail);
+        }
         if (err != QH_OK) {
             return err;
         }
@@ -182,6 +187,28 @@ static QH_RESULT put_named(const struct versions *versions, const struct new_obj
                         new_objects->count > 1 ? new_objects->objects[0] : NULL);
 }
 
+/* A replaced key is written first. Readers of the view then never find a name twice, and those that
+ * do not find it ask again. */
+static QH_RESULT put_unnamed(const struct versions *work, const struct new_objects *new_objects)
+{
+    struct object *old = NULL;
+    enum qh_err err = work->request->message->op_case == QUADHSM__REQUEST__OP_REPLACE
+                          ? replaced_put(work, new_objects->objects[0], &old)
+                          : QH_OK;
+    struct tag_names_claim claim = {.giver = old};
+
+    /* The halves of a pair may share a name. */
+    for (unsigned i = 0; err == QH_OK && i < new_objects->count; i++) {
+        if (new_objects->objects[i]->token) {
+            claim.after = new_objects->objects[i];
+            err = tag_names_claim(work->request, work->store, &claim, work->changes, work->detail);
+            claim.before = claim.after;
+        }
+    }
+    object_free(old);
+    return err == QH_OK ? put_made(new_objects, work->context, work->changes, work->answer) : err;
+}
+
 static enum qh_err build_made(struct request *request, const struct store *store,
                               struct change_list *changes, const char **ret_detail)
 {
@@ -204,11 +231,10 @@ static enum qh_err build_made(struct request *request, const struct store *store
         err = compare_source(&context, store, new_objects, changes);
     }
     if (err == QH_OK) {
-        err = object_answer_begin(&list, request->response, new_objects->count);
+        err = object_answer_begin(&list, request->response, NEW_OBJECTS_MAX);
     }
     if (err == QH_OK) {
-        err = is_named ? put_named(&versions, new_objects)
-                       : put_made(new_objects, &context, changes, &list);
+        err = is_named ? put_named(&versions, new_objects) : put_unnamed(&versions, new_objects);
     }
     if (err == QH_OK) {
         err = add_ciphertext(new_objects, request->response);

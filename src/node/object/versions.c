@@ -14,6 +14,7 @@
 #include "node/audit/details.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
+#include "node/object/tag_names.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
@@ -424,6 +425,12 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
         err = QH_ECORRUPT;
     }
     if (err == QH_OK || err == QH_ENOTFOUND) {
+        err = tag_names_check_version(key, versions->detail);
+    }
+    if (err == QH_OK) {
+        err = tag_names_check_version(public, versions->detail);
+    }
+    if (err == QH_OK) {
         err = key != NULL ? add_version(&addition) : add_public(&addition);
     }
     if (err == QH_OK) {

@@ -138,6 +138,27 @@ static QH_RESULT check_destroy(const Quadhsm__Destroy *destroy, const char **ret
     return QH_OK;
 }
 
+static QH_RESULT check_replace(const Quadhsm__Replace *replace, const char **ret_detail)
+{
+    enum qh_err err = check_template(replace->changes, replace->n_changes, ret_detail);
+
+    if (replace->id.len != OBJECT_ID_SIZE || replace->generate == NULL) {
+        return shape_fail(QH_EINVAL, "a replacement has the id of a key, and describes a new one",
+                          ret_detail);
+    }
+    return err == QH_OK ? check_generate(replace->generate, ret_detail) : err;
+}
+
+static QH_RESULT check_hand_out(const Quadhsm__HandOut *hand_out, const char **ret_detail)
+{
+    enum qh_err err = check_ref(hand_out->key, ret_detail);
+
+    if (err == QH_OK && hand_out->key->session.len > 0) {
+        return shape_fail(QH_EINVAL, "only token keys are handed out: give an id", ret_detail);
+    }
+    return err;
+}
+
 static QH_RESULT check_set(const Quadhsm__SetAttributes *set, const char **ret_detail)
 {
     enum qh_err err = check_ref(set->ref, ret_detail);
@@ -321,6 +342,10 @@ QH_RESULT shape_check_objects(const Quadhsm__Request *message, const char **ret_
         return check_set(message->set_attributes, ret_detail);
     case QUADHSM__REQUEST__OP_COPY:
         return check_copy(message->copy, ret_detail);
+    case QUADHSM__REQUEST__OP_REPLACE:
+        return check_replace(message->replace, ret_detail);
+    case QUADHSM__REQUEST__OP_HAND_OUT:
+        return check_hand_out(message->hand_out, ret_detail);
     case QUADHSM__REQUEST__OP_WRAP:
         return check_wrap(message->wrap, ret_detail);
     case QUADHSM__REQUEST__OP_UNWRAP:

@@ -151,6 +151,9 @@ bool usage_event_describe(const struct request *request, struct use *ret_use)
     case QUADHSM__REQUEST__OP_WRAP:
         describe_wrap(request, &use);
         break;
+    case QUADHSM__REQUEST__OP_HAND_OUT:
+        use = (struct use){.operation = "hand_out", .key = message->hand_out->key};
+        break;
     case QUADHSM__REQUEST__OP_UNWRAP:
         use = (struct use){.operation = "unwrap",
                            .key = message->unwrap->unwrapping,

@@ -34,6 +34,24 @@ struct usage {
 
 /* ---- any thread ---- */
 
+/* No rule of a partition lets a key be handed out without an event, or hides a refusal. */
+static const struct rules *rules_for(const struct request *request,
+                                     const struct directory_partition *partition)
+{
+    static const struct rules handed_out = {.uses = QUADHSM__USE_DETAIL__USE_DETAIL_ALL,
+                                            .uses_required = true};
+    static const struct rules refused = {.uses = QUADHSM__USE_DETAIL__USE_DETAIL_FAILURES};
+
+    if (request->message->op_case != QUADHSM__REQUEST__OP_HAND_OUT) {
+        return &partition->rules;
+    }
+    if (request->response->error == QH_OK) {
+        return &handed_out;
+    }
+    return partition->rules.uses == QUADHSM__USE_DETAIL__USE_DETAIL_NONE ? &refused
+                                                                         : &partition->rules;
+}
+
 /* How the use in an answer is recorded. */
 enum fate { FATE_NONE, FATE_COUNT, FATE_WRITE };
 
@@ -85,6 +103,7 @@ static bool has_result(const struct request *request, const struct rules *rules)
 static bool write_down(struct usage *usage, struct request *request, const struct use *use,
                        const struct directory_partition *partition)
 {
+    const struct rules *rules = rules_for(request, partition);
     uint8_t event[USAGE_BODY_SIZE_MAX];
     struct usage_entry *entry;
     size_t size;
@@ -97,8 +116,8 @@ static bool write_down(struct usage *usage, struct request *request, const struc
         return false;
     }
     entry->request = request;
-    entry->has_result = has_result(request, &partition->rules);
-    entry->required = partition->rules.uses_required;
+    entry->has_result = has_result(request, rules);
+    entry->required = rules->uses_required;
     entry->count = 1;
     entry->size = size;
     memcpy(entry->event, event, size);
@@ -160,7 +179,7 @@ static void miss(struct usage *usage, struct request *request, const struct rule
 static bool record(struct usage *usage, struct request *request, const struct use *use,
                    const struct directory_partition *partition)
 {
-    const struct rules *rules = &partition->rules;
+    const struct rules *rules = rules_for(request, partition);
     enum fate fate = choose(usage, request, use, rules);
 
     if (fate == FATE_NONE) {

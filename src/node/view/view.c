@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/tags.h"
 #include "hsm/object_split.h"
 #include "hsm/record.h"
 #include "node/view/view_bulk.h"
@@ -446,6 +447,16 @@ static const struct view_line *line_of_all(const struct view *view, const uint8_
     return state != NULL ? view_index_line(state->index, partition, VIEW_LINE_ALL, no_bytes) : NULL;
 }
 
+QH_RESULT view_name_holders(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
+                            struct bytes name, view_tags_visit visit, void *data)
+{
+    const struct view_state *state = state_of(view);
+
+    return state != NULL
+               ? view_tags_find(view_index_tags(state->index), partition, name, visit, data)
+               : QH_OK;
+}
+
 uint64_t view_object_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE])
 {
     const struct view_line *line = line_of_all(view, partition);
@@ -588,6 +599,59 @@ static QH_RESULT find_unique(const struct view *view, const struct view_query *q
     return add_found(found, object);
 }
 
+/* Get the first name in the tags that the query asks for. */
+static bool name_of(const struct view_query *query, struct bytes *ret_name)
+{
+    const struct attribute *tags = named(query->template, CKA_QUADHSM_TAGS);
+    struct bytes_reader reader;
+
+    if (tags == NULL) {
+        return false;
+    }
+    bytes_reader_init(&reader, tags->value.base, tags->value.size);
+    return tags_read_name(&reader, ret_name);
+}
+
+/* The search for the one object that has a name. */
+struct holders {
+    const struct view_index *index;
+    const struct view_query *query;
+    const struct view_object *match;
+};
+
+static enum qh_err visit_holder(void *data, const uint8_t id[OBJECT_ID_SIZE])
+{
+    struct holders *holders = data;
+    const struct view_object *object =
+        view_index_object(holders->index, holders->query->partition, id);
+
+    if (object == NULL || !wanted(object, holders->query)) {
+        return QH_OK;
+    }
+    if (holders->match != NULL && memcmp(holders->match->id, id, OBJECT_ID_SIZE) != 0) {
+        return QH_EEXIST;
+    }
+    holders->match = object;
+    return QH_OK;
+}
+
+/* Returns false if a line must be searched instead. Only an object that returns from the trash or
+ * from a backup can share a name, so several matches and further pages are rare. */
+static bool find_by_name(const struct view_state *state, const struct view_query *query,
+                         const struct view_object **ret_match)
+{
+    struct holders holders = {.index = state->index, .query = query};
+    struct bytes name;
+
+    if (query->after != NULL || !name_of(query, &name) ||
+        view_tags_find(view_index_tags(state->index), query->partition, name, visit_holder,
+                       &holders) != QH_OK) {
+        return false;
+    }
+    *ret_match = holders.match;
+    return true;
+}
+
 /* Find the next page of matches in one line. */
 static QH_RESULT find_in_line(const struct view_state *state, const struct view_line *line,
                               const struct view_query *query, struct found *found,
@@ -623,6 +687,7 @@ QH_RESULT view_find(const struct view *view, const struct view_query *query,
 {
     const struct view_state *state = state_of(view);
     const struct attribute *unique = named(query->template, CKA_UNIQUE_ID);
+    const struct view_object *match;
     const struct view_line *line = NULL;
     struct view_page page = {.list = NULL};
     struct found found = {NULL, 0, 0};
@@ -632,6 +697,8 @@ QH_RESULT view_find(const struct view *view, const struct view_query *query,
     QH_ASSERT(query->steps > 0);
     if (unique != NULL) {
         err = find_unique(view, query, unique->value, &found);
+    } else if (state != NULL && find_by_name(state, query, &match)) {
+        err = match != NULL ? add_found(&found, match) : QH_OK;
     } else if (state != NULL && !excluded(query)) {
         line = shortest_line(state->index, query);
     }

@@ -14,6 +14,7 @@
 #include "hsm/directory.h"
 #include "hsm/formats.h"
 #include "node/view/view_object.h"
+#include "node/view/view_tags.h"
 #include "store/store.h"
 
 struct view;
@@ -86,10 +87,13 @@ struct view_page {
 };
 /* Find matching objects, ordered by create_revision, then id. If the template has indexed
  * attributes (CKA_UNIQUE_ID, CKA_ID, CKA_LABEL, CKA_QUADHSM_NAME, CKA_CLASS, CKA_CLASS with
- * CKA_KEY_TYPE), only the objects with the rarest of them are examined, else all. Errors:
- * QH_ENOMEM. */
+ * CKA_KEY_TYPE, a name in CKA_QUADHSM_TAGS), only the objects with the rarest of them are examined,
+ * else all. Errors: QH_ENOMEM. */
 QH_RESULT view_find(const struct view *view, const struct view_query *query,
                     struct view_page *ret_page);
+/* As view_tags_find(). */
+QH_RESULT view_name_holders(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
+                            struct bytes name, view_tags_visit visit, void *data);
 uint64_t view_object_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE]);
 /* Count the secret, private and public keys. A private and a public key with the same CKA_ID count
  * as one key. The cost does not depend on the number of objects. */

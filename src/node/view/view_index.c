@@ -63,6 +63,7 @@ struct grave {
 struct view_index {
     struct view_table entries, lines, graves;
     struct view_commons commons;
+    struct view_tags tags;
     struct view_line *recent[VIEW_LINES]; /* the most recently used line of each kind, or NULL */
     uint8_t hash_key[VIEW_TABLE_KEY_SIZE];
     struct grave *oldest[VIEW_GRAVES_MAX]; /* a ring */
@@ -491,6 +492,9 @@ QH_RESULT view_index_new(size_t object_count, struct view_index **ret_index)
     if (err == QH_OK) {
         err = view_commons_open(&index->commons);
     }
+    if (err == QH_OK) {
+        err = view_tags_open(&index->tags);
+    }
     if (err != QH_OK) {
         view_index_free(index);
         return err;
@@ -511,6 +515,7 @@ void view_index_free(struct view_index *index)
     view_table_close(&index->graves, release_grave,
                      offsetof(struct grave, rcu) - offsetof(struct grave, node));
     view_commons_close(&index->commons);
+    view_tags_close(&index->tags);
     free(index);
 }
 
@@ -540,6 +545,9 @@ QH_RESULT view_index_add(struct view_index *index, struct view_entry *entry)
     struct line_set lines;
     enum qh_err err = find_lines(index, entry, &lines);
 
+    if (err == QH_OK) {
+        err = view_tags_add(&index->tags, key.partition, &entry->object);
+    }
     if (err != QH_OK) {
         return err;
     }
@@ -596,6 +604,9 @@ QH_RESULT view_index_put(struct view_index *index, struct view_entry *entry)
     if (err == QH_OK) {
         err = find_lines(index, entry, &lines);
     }
+    if (err == QH_OK) {
+        err = view_tags_add(&index->tags, key.partition, &entry->object);
+    }
     if (err != QH_OK) {
         return err;
     }
@@ -609,6 +620,7 @@ QH_RESULT view_index_put(struct view_index *index, struct view_entry *entry)
                                    &entry->node) == &old->node);
     urcu_memb_read_unlock();
     unlink_all(index, &old_lines, old);
+    view_tags_remove(&index->tags, key.partition, &old->object);
     retire_entry(index, old);
     return QH_OK;
 }
@@ -622,6 +634,7 @@ static void remove_entry(struct view_index *index, struct view_entry *entry)
     bury(index, entry);
     view_table_remove(&index->entries, &entry->node);
     unlink_all(index, &lines, entry);
+    view_tags_remove(&index->tags, partition_of(entry), &entry->object);
     retire_entry(index, entry);
 }
 
@@ -673,6 +686,11 @@ const struct view_line *view_index_line(const struct view_index *index,
         view_table_find(&index->lines, line_hash(index, &key), match_line, &key);
 
     return node != NULL ? LINE_OF(node) : NULL;
+}
+
+const struct view_tags *view_index_tags(const struct view_index *index)
+{
+    return &index->tags;
 }
 
 uint64_t view_line_count(const struct view_line *line)

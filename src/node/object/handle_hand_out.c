@@ -1,0 +1,86 @@
+/* Hands out the value of a key that was made for it. The usage log has each such answer before the
+ * client does (usage/usage.h). */
+#include "hsm/rules_judge.h"
+#include "node/change/approval_use.h"
+#include "node/object/handlers.h"
+#include "node/object/key_use.h"
+#include "node/object/object_context.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+/* Call this inside view_enter(). Owns: the caller frees *ret_key, also after an error. */
+static QH_RESULT open_key(struct request *request, const struct object_context *context,
+                          struct object **ret_key, const char **ret_detail)
+{
+    enum qh_err err = key_use_to_hand_out(request, request->message->hand_out->key, ret_key);
+
+    if (err == QH_EUNEXTRACTABLE) {
+        *ret_detail = "this key was not made to be handed out, and cannot become such a key: use "
+                      "it in the cluster, or make a new one in a partition with the rule hand-out";
+    }
+    return err == QH_OK ? rules_judge_hand_out(&context->partition->rules, ret_detail) : err;
+}
+
+/* Call this inside view_enter(). */
+static QH_RESULT put_answer(struct request *request, const struct object_context *context,
+                            const struct object *key)
+{
+    const uint8_t *id = request->message->hand_out->key->id.data;
+    const struct view_object *found = view_object(request->node->view, context->partition->id, id);
+    Quadhsm__Response *response = request->response;
+    Quadhsm__HandedOut *answer;
+    struct object_answer list;
+    enum qh_err err = found != NULL ? object_answer_begin(&list, response, 1) : QH_ENOTFOUND;
+
+    /* The attributes and the revision are of one moment, even if the key has changed just now. */
+    if (err == QH_OK) {
+        err = object_answer_add(&list, found->object, OBJECT_EXPORT_NEVER, id,
+                                (struct bytes){NULL, 0}, found->mod_revision);
+    }
+    answer = err == QH_OK ? wire_message_new(&quadhsm__handed_out__descriptor) : NULL;
+    if (answer == NULL) {
+        return err != QH_OK ? err : QH_ENOMEM;
+    }
+    answer->object = list.list->objects[0];
+    list.list->n_objects = 0;
+    wire_message_free(&list.list->base);
+    response->result_case = QUADHSM__RESPONSE__RESULT_HANDED_OUT;
+    response->handed_out = answer;
+    answer->value =
+        wire_bytes((struct bytes){secret_view(key->material), secret_size(key->material)});
+    return answer->value.len > 0 ? QH_OK : QH_ENOMEM;
+}
+
+/* An approval of uses does not cover this, because the value outlasts it. Officers approve each
+ * time that a marked key leaves, like an export. */
+void handle_hand_out(struct request *request)
+{
+    struct approval_export *export = NULL;
+    struct object_context context;
+    struct object *key = NULL;
+    const char *detail = NULL;
+    size_t lacking = 0; /* the room that the caller needs, if it has less */
+    enum qh_err err;
+
+    view_enter();
+    err = object_context_open(request, &context);
+    if (err == QH_OK) {
+        err = open_key(request, &context, &key, &detail);
+    }
+    if (err == QH_OK && secret_size(key->material) > request->message->hand_out->room) {
+        lacking = secret_size(key->material);
+    } else if (err == QH_OK && approval_use_needed(request, key)) {
+        err = approval_export_describe(request, key, NULL, &export);
+    } else if (err == QH_OK) {
+        err = put_answer(request, &context, key);
+    }
+    view_leave();
+    object_free(key);
+    if (export != NULL) {
+        approval_export_take(request, export, handle_hand_out);
+    } else if (lacking > 0) {
+        object_context_answer_size(request, lacking);
+    } else {
+        request_answer(request, err, detail);
+    }
+}

@@ -1,0 +1,146 @@
+/* Gives the names in tags to objects. */
+#include "node/object/tag_names.h"
+
+#include <string.h>
+
+#include "base/explain.h"
+#include "base/tags.h"
+#include "crypto/core/seal.h"
+#include "hsm/lifecycle.h"
+#include "hsm/named.h"
+#include "hsm/record.h"
+#include "node/request/node.h"
+
+static unsigned count_names(const struct object *object)
+{
+    struct bytes name, tags = lifecycle_tags(object);
+    struct bytes_reader reader;
+    unsigned count = 0;
+
+    bytes_reader_init(&reader, tags.base, tags.size);
+    while (tags_read_name(&reader, &name)) {
+        count++;
+    }
+    return count;
+}
+
+bool tag_names_are_among(const struct object *object, const struct object *other)
+{
+    struct bytes name, tags = lifecycle_tags(object);
+    struct bytes_reader reader;
+    bool among = count_names(object) <= count_names(other);
+
+    bytes_reader_init(&reader, tags.base, tags.size);
+    while (among && tags_read_name(&reader, &name)) {
+        among = tags_have_name(lifecycle_tags(other), name);
+    }
+    return among;
+}
+
+QH_RESULT tag_names_check_version(const struct object *key, const char **ret_detail)
+{
+    if (count_names(key) == 0) {
+        return QH_OK;
+    }
+    *ret_detail = "a key with versions cannot have the tag Name, which is unique: remove the tag, "
+                  "or use a key without versions";
+    return QH_ETEMPLATE;
+}
+
+/* The search for another object with a name. */
+struct search {
+    const struct request *request;
+    const struct tag_names_claim *claim;
+    struct bytes name;
+};
+
+static bool has_id(const struct object *object, const uint8_t id[OBJECT_ID_SIZE])
+{
+    const struct attribute *unique =
+        object != NULL ? object_attribute(object, CKA_UNIQUE_ID) : NULL;
+    uint8_t own[OBJECT_ID_SIZE];
+
+    return unique != NULL && object_unique_id(unique->value, own) &&
+           memcmp(own, id, sizeof own) == 0;
+}
+
+static enum qh_err refuse_holder(void *data, const uint8_t id[OBJECT_ID_SIZE])
+{
+    const struct search *search = data;
+    const struct view_object *found =
+        view_object(search->request->node->view, search->request->message->partition.data, id);
+    const struct object *holder = found != NULL ? found->object : NULL;
+
+    if (has_id(search->claim->giver, id)) {
+        holder = search->claim->giver;
+    }
+    return tags_have_name(lifecycle_tags(holder), search->name) ? QH_EEXIST : QH_OK;
+}
+
+/* The hash has a key, so that the record tells nothing about the name. */
+static unsigned guard_of(const struct request *request, struct bytes name)
+{
+    uint8_t mac[SEAL_MAC_SIZE];
+
+    seal_mac(keyring_once_key(view_keyring(request->node->view)), name, mac);
+    return (mac[0] * 256u + mac[1]) % TAG_NAMES_GUARDS;
+}
+
+static void write_guards(const bool wanted[TAG_NAMES_GUARDS], const struct store *store,
+                         struct change_list *changes)
+{
+    for (unsigned guard = 0; guard < TAG_NAMES_GUARDS; guard++) {
+        if (wanted[guard]) {
+            struct record_key key =
+                record_key_name_guard((const uint8_t[]){(uint8_t)(guard >> 8), (uint8_t)guard});
+
+            change_compare_unchanged(changes, store, &key);
+            change_put(changes, record_key_bytes(&key), (struct bytes){NULL, 0});
+        }
+    }
+}
+
+static QH_RESULT check_object(const struct request *request, const struct object *object,
+                              const char **ret_detail)
+{
+    if (count_names(object) > TAGS_NAMES_MAX) {
+        return explain_limit(ret_detail, "an object has at most %u tags Name: remove some",
+                             TAGS_NAMES_MAX);
+    }
+    if (named_name(object).size > 0) {
+        return tag_names_check_version(object, ret_detail);
+    }
+    return view_require(request->node->view, FEATURE_TAG_NAMES, ret_detail);
+}
+
+QH_RESULT tag_names_claim(const struct request *request, const struct store *store,
+                          const struct tag_names_claim *claim, struct change_list *changes,
+                          const char **ret_detail)
+{
+    struct search search = {.request = request, .claim = claim};
+    struct bytes tags = lifecycle_tags(claim->after);
+    bool guards[TAG_NAMES_GUARDS] = {false};
+    struct bytes_reader reader;
+    enum qh_err err;
+
+    if (tag_names_are_among(claim->after, claim->before)) {
+        return QH_OK;
+    }
+    err = check_object(request, claim->after, ret_detail);
+    bytes_reader_init(&reader, tags.base, tags.size);
+    while (err == QH_OK && tags_read_name(&reader, &search.name)) {
+        if (!tags_have_name(lifecycle_tags(claim->before), search.name)) {
+            guards[guard_of(request, search.name)] = true;
+            err = view_name_holders(request->node->view, request->message->partition.data,
+                                    search.name, refuse_holder, &search);
+        }
+    }
+    if (err == QH_EEXIST) {
+        *ret_detail = "another object of the partition has this name: choose another one, or "
+                      "rename or destroy that object";
+    }
+    if (err == QH_OK) {
+        write_guards(guards, store, changes);
+    }
+    return err;
+}
