@@ -2,6 +2,7 @@ noinst_LIBRARIES += libqh-hsm.a
 libqh_hsm_a_SOURCES = \
 	src/hsm/audit_jump.c src/hsm/audit_jump.h \
 	src/hsm/backup_origin.c src/hsm/backup_origin.h \
+	src/hsm/access_key.c src/hsm/access_key.h \
 	src/hsm/bearer.c src/hsm/bearer.h \
 	src/hsm/cmk.c src/hsm/cmk.h \
 	src/hsm/directory.c src/hsm/directory.h \

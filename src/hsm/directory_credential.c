@@ -19,6 +19,7 @@ static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_cre
     if (!directory_copy_bytes(credential->id, CREDENTIAL_ID_SIZE, message->id) ||
         !copy_if_set(credential->hash, FINGERPRINT_SIZE, message->hash) ||
         !copy_if_set(credential->client, CLIENT_ID_SIZE, message->client) ||
+        !copy_if_set(credential->sealed_secret, ACCESS_KEY_SEALED_SIZE, message->sealed_secret) ||
         !directory_copy_text(credential->common_name, sizeof credential->common_name,
                              message->common_name)) {
         return QH_ECORRUPT;

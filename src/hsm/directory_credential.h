@@ -3,6 +3,7 @@
 #ifndef QH_HSM_DIRECTORY_CREDENTIAL_H
 #define QH_HSM_DIRECTORY_CREDENTIAL_H
 
+#include "hsm/access_key.h"
 #include "hsm/directory.h"
 #include "proto/credentials.pb-c.h"
 
@@ -17,6 +18,7 @@ struct directory_credential {
     struct buffer authority;
     char common_name[CREDENTIAL_COMMON_NAME_SIZE_MAX + 1];
     uint8_t client[CLIENT_ID_SIZE];
+    uint8_t sealed_secret[ACCESS_KEY_SEALED_SIZE];
     uint64_t created_unix_ms;
     uint64_t ends_unix_ms; /* 0: never */
 };

@@ -1,5 +1,5 @@
-/* `quadhsm credential`: the tokens and certificates with which programs log in as named users. The
- * folder of a new client is made in credentials.c. */
+/* `quadhsm credential`: the tokens, certificates and access keys with which programs log in as
+ * named users. The folder of a new client is made in credentials.c. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +8,7 @@
 #include "cli/core/pemfile.h"
 #include "cli/core/unreached.h"
 #include "cli/login/manager.h"
+#include "hsm/access_key.h"
 #include "hsm/bearer.h"
 
 #define KIND(kind) QUADHSM__CREDENTIAL_KIND__CREDENTIAL_##kind
@@ -16,16 +17,17 @@
 static const char *const kinds[] = {[KIND(TOKEN)] = "token",
                                     [KIND(CERTIFICATE)] = "certificate",
                                     [KIND(AUTHORITY)] = "authority",
-                                    [KIND(CLIENT)] = "client"};
+                                    [KIND(CLIENT)] = "client",
+                                    [KIND(ACCESS_KEY)] = "access-key"};
 
 static const char *kind_word(Quadhsm__CredentialKind kind)
 {
-    return kind >= KIND(TOKEN) && kind <= KIND(CLIENT) ? kinds[kind] : "unknown";
+    return kind >= KIND(TOKEN) && kind <= KIND(ACCESS_KEY) ? kinds[kind] : "unknown";
 }
 
 static json_t *credential_json(const struct cli *cli, const Quadhsm__CredentialInfo *info)
 {
-    return json_pack("{s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:I, s:o, s:b}", "id",
+    return json_pack("{s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:b}", "id",
                      cli_json_text(info->id), "user", cli_json_text(info->user), "role",
                      cli_role_word((int)info->role), "partition",
                      cli_json_text(options_text(&cli->options, "partition")), "kind",
@@ -34,7 +36,8 @@ static json_t *credential_json(const struct cli *cli, const Quadhsm__CredentialI
                          ? cli_json_hex(info->fingerprint.data, info->fingerprint.len)
                          : json_null(),
                      "common_name", cli_json_maybe_text(info->common_name), "client",
-                     cli_json_maybe_text(info->client), "gateways",
+                     cli_json_maybe_text(info->client), "access_key_id",
+                     cli_json_maybe_text(info->access_key_id), "gateways",
                      cli_json_texts(info->gateways, info->n_gateways), "created_unix_s",
                      (json_int_t)info->created_unix_s, "ends_unix_s",
                      cli_json_nonzero(info->ends_unix_s), "ended", (int)info->ended);
@@ -71,20 +74,26 @@ static int read_duration(struct cli *cli, const char *option, uint32_t *ret_seco
     return EXIT_DONE;
 }
 
+static bool has_secret(unsigned kind)
+{
+    return kind == KIND(TOKEN) || kind == KIND(ACCESS_KEY);
+}
+
 static int read_kind(struct cli *cli, Quadhsm__CredentialAdd *add)
 {
-    unsigned given = options_flag(&cli->options, "token");
+    unsigned given = 0;
 
-    add->kind = KIND(TOKEN);
-    for (unsigned kind = KIND(CERTIFICATE); kind <= KIND(CLIENT); kind++) {
-        if (options_text(&cli->options, kinds[kind]) != NULL) {
+    for (unsigned kind = KIND(TOKEN); kind <= KIND(ACCESS_KEY); kind++) {
+        if (has_secret(kind) ? options_flag(&cli->options, kinds[kind])
+                             : options_text(&cli->options, kinds[kind]) != NULL) {
             add->kind = (Quadhsm__CredentialKind)kind;
             given++;
         }
     }
     if (given != 1) {
-        return output_misuse(&cli->output,
-                             "give one of --token, --certificate, --authority and --client");
+        return output_misuse(
+            &cli->output,
+            "give one of --token, --certificate, --authority, --client and --access-key");
     }
     if ((add->kind == KIND(AUTHORITY)) != (options_text(&cli->options, "common-name") != NULL)) {
         return output_misuse(&cli->output, "give --authority and --common-name together");
@@ -117,19 +126,21 @@ static int read_add(struct cli *cli, Quadhsm__CredentialAdd *add)
 
 static int make_token(struct cli *cli, Quadhsm__CredentialAdd *add, struct secret **ret_token)
 {
-    enum qh_err err = bearer_token_new(ret_token);
+    enum qh_err err =
+        add->kind == KIND(TOKEN) ? bearer_token_new(ret_token) : access_key_secret_new(ret_token);
 
     if (err != QH_OK) {
         return output_fail(
             &cli->output, err,
             "memory cannot be locked: the limit of locked memory may be too low (ulimit -l)",
-            "making the token");
+            "making the secret");
     }
-    add->token = (ProtobufCBinaryData){BEARER_TOKEN_LENGTH, secret_bytes(*ret_token)};
+    add->token = (ProtobufCBinaryData){secret_size(*ret_token) - 1, secret_bytes(*ret_token)};
     return EXIT_DONE;
 }
 
-/* Only the token goes to standard output, so that a script can redirect it into a file. */
+/* Only the token or the access key goes to standard output, so that a script can redirect it into a
+ * file. */
 static int say_added(struct cli *cli, const Quadhsm__CredentialInfo *info,
                      const struct secret *token)
 {
@@ -143,8 +154,14 @@ static int say_added(struct cli *cli, const Quadhsm__CredentialInfo *info,
         return output_result(&cli->output, json, "credential %s of %s is added", info->id,
                              info->user);
     }
-    cli_notice(cli, "credential %s of %s is added; its token is shown only this once", info->id,
-               info->user);
+    cli_notice(cli, "credential %s of %s is added; its %s is shown only this once", info->id,
+               info->user, info->kind == KIND(TOKEN) ? "token" : "secret");
+    if (info->kind == KIND(ACCESS_KEY)) {
+        (void)json_object_set_new(json, "secret_access_key",
+                                  json_string((const char *)secret_view(token)));
+        return output_result(&cli->output, json, "%s:%s", info->access_key_id,
+                             (const char *)secret_view(token));
+    }
     (void)json_object_set_new(json, "token", json_string((const char *)secret_view(token)));
     return output_result(&cli->output, json, "%s", (const char *)secret_view(token));
 }
@@ -152,8 +169,8 @@ static int say_added(struct cli *cli, const Quadhsm__CredentialInfo *info,
 static int run_add(struct cli *cli)
 {
     static const struct cli_advice advice[] = {
-        {QH_EUNKNOWN, "see `quadhsm credential list`; if it has a new token, remove that one, "
-                      "because nobody knows it"},
+        {QH_EUNKNOWN, "see `quadhsm credential list`; if it has a new token or access key, remove "
+                      "that one, because nobody knows it"},
         {QH_OK, NULL},
     };
     SECRET_SCOPED struct secret *token = NULL;
@@ -162,7 +179,7 @@ static int run_add(struct cli *cli)
     struct buffer certificate = {NULL, 0};
     int status = read_add(cli, &add);
 
-    if (status == EXIT_DONE && add.kind == KIND(TOKEN)) {
+    if (status == EXIT_DONE && has_secret(add.kind)) {
         status = make_token(cli, &add, &token);
     } else if (status == EXIT_DONE && add.kind != KIND(CLIENT)) {
         status = pemfile_read_certificate(cli, options_text(&cli->options, kind_word(add.kind)),
@@ -244,8 +261,11 @@ static void cell_subject(struct table *table, const json_t *row)
     const char *fingerprint = json_string_value(json_object_get(row, "fingerprint"));
     const char *name = json_string_value(json_object_get(row, "common_name"));
     const char *client = json_string_value(json_object_get(row, "client"));
+    const char *access_key = json_string_value(json_object_get(row, "access_key_id"));
 
-    if (fingerprint != NULL) {
+    if (access_key != NULL) {
+        table_cell(table, STYLE_PLAIN, "%s", access_key);
+    } else if (fingerprint != NULL) {
         table_cell(table, STYLE_PLAIN, "%s%sSHA-256 %.16s...", name != NULL ? name : "",
                    name != NULL ? " from " : "", fingerprint);
     } else {
@@ -320,6 +340,7 @@ static const struct option_spec add_options[] = {
     OPT_REQUIRED("role", "co|cu", "the user's role"),
     OPT_PARTITION,
     OPT_FLAG("token", "make a token, and print it once"),
+    OPT_FLAG("access-key", "make an access key for AWS, and print it once as ID:SECRET"),
     OPT_TEXT("certificate", "FILE", "accept exactly this certificate (PEM)"),
     OPT_TEXT("authority", "FILE", "accept this authority's certificates for --common-name"),
     OPT_TEXT("common-name", "CN", "the common name in the program's certificates"),
@@ -334,12 +355,14 @@ static const struct option_spec list_options[] = {OPT_PARTITION, OPT_PO_PIN, OPT
 static const struct option_spec remove_options[] = {OPT_PARTITION, OPT_PO_PIN, OPT_YES, OPT_END};
 
 const struct command credential_commands[] = {
-    {"credential", "add", "USER", 1, 1, "Give a program's user a token or a certificate.",
+    {"credential", "add", "USER", 1, 1, "Give a program's user a credential.",
      "A program shows its token or certificate to a gateway that the user names. With --client,\n"
      "an enrolled client logs in as the user without a gateway. Wrong credentials never lock the\n"
      "user. The partition's officer runs this command.\n\n"
      "Standard output has only the token. The cluster keeps a keyed hash of it, and cannot show\n"
-     "it again. To change a credential without an outage, give --replace and --overlap.",
+     "it again. To change a credential without an outage, give --replace and --overlap.\n\n"
+     "AWS signs its requests to an external key store with an access key. The cluster keeps the\n"
+     "secret, never shows it again, and gives a gateway only the signing key of one day.",
      "quadhsm credential add shop --role cu --partition payments --token", add_options,
      cli_so_options, run_add},
     {"credential", "list", "[USER]", 0, 1, "List the credentials of a partition's users.",

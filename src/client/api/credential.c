@@ -13,13 +13,14 @@
 _Static_assert(CREDENTIAL_TOKEN_LENGTH_MAX == CREDENTIAL_TEXT_SIZE_MAX, "the same everywhere");
 _Static_assert(CREDENTIAL_CHAIN_MAX == CREDENTIAL_CERTIFICATES_MAX, "the same everywhere");
 
-static bool is_complete(const Quadhsm__Response *response)
+static bool is_complete(const Quadhsm__Response *response, bool signs)
 {
     const Quadhsm__CredentialLoginDone *done = response->credential_login;
 
     return response->result_case == QUADHSM__RESPONSE__RESULT_CREDENTIAL_LOGIN &&
            done->partition.len == PARTITION_ID_SIZE &&
            (done->role == QUADHSM__ROLE__ROLE_CO || done->role == QUADHSM__ROLE__ROLE_CU) &&
+           done->signing_key.len == (signs ? CREDENTIAL_SIGNING_KEY_SIZE : 0) &&
            done->session_token.len <= CREDENTIAL_TOKEN_LENGTH_MAX;
 }
 
@@ -34,19 +35,23 @@ static void describe(const Quadhsm__CredentialLoginDone *done, struct credential
     ret_caller->created_unix_s = done->created_unix_s;
     ret_caller->ends_unix_s = done->ends_unix_s;
     ret_caller->session_ends_unix_s = done->session_ends_unix_s;
+    if (done->signing_key.len > 0) {
+        memcpy(ret_caller->signing_key, done->signing_key.data, CREDENTIAL_SIGNING_KEY_SIZE);
+    }
     if (done->session_token.len > 0) {
         memcpy(ret_caller->session_token, done->session_token.data, done->session_token.len);
     }
 }
 
-static int open_token(struct quadhsm *handle, const Quadhsm__Response *response,
+static int open_token(struct quadhsm *handle, const Quadhsm__Response *response, bool signs,
                       struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
     const Quadhsm__CredentialLoginDone *done = response->credential_login;
     struct client_ticket ticket;
     int error;
 
-    if (!is_complete(response) || tickets_take(done->ticket, done->lifetime_ms, &ticket) != QH_OK) {
+    if (!is_complete(response, signs) ||
+        tickets_take(done->ticket, done->lifetime_ms, &ticket) != QH_OK) {
         return error_public(QH_EMALFORMED);
     }
     error = quadhsm_token_open(handle, done->partition.data, ret_token);
@@ -75,7 +80,7 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
     if (err != QH_OK) {
         return error_public(err);
     }
-    error = open_token(handle, response, ret_token, ret_caller);
+    error = open_token(handle, response, login->access_key_id.len > 0, ret_token, ret_caller);
     wire_message_free(&response->base);
     return error;
 }
@@ -113,6 +118,20 @@ int credential_login_certificate(struct quadhsm *handle, const struct bytes *cha
     quadhsm__credential_login__init(&login);
     login.chain = certificates;
     login.n_chain = count;
+    return log_in(handle, &login, ret_token, ret_caller);
+}
+
+int credential_login_access_key(struct quadhsm *handle, const struct credential_scope *scope,
+                                struct quadhsm_token **ret_token,
+                                struct credential_caller *ret_caller)
+{
+    Quadhsm__CredentialLogin login;
+
+    error_clear();
+    quadhsm__credential_login__init(&login);
+    login.access_key_id = message_bytes(scope->access_key_id, strlen(scope->access_key_id));
+    login.region = message_bytes(scope->region, strlen(scope->region));
+    login.day = scope->day;
     return log_in(handle, &login, ret_token, ret_caller);
 }
 

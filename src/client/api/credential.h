@@ -1,6 +1,6 @@
-/* Logs a gateway in for one of its callers, who is a named user of co or cu with a token or a
- * certificate. The credential determines the partition, the role and the user. Wrong credentials
- * are not counted, so these logins need no majority and never lock a user.
+/* Logs a gateway in for one of its callers, who is a named user of co or cu with a token, a
+ * certificate or an access key. The credential determines the partition, the role and the user.
+ * Wrong credentials are not counted, so these logins need no majority and never lock a user.
  *
  * Each function returns a code of quadhsm.h:
  *
@@ -20,6 +20,9 @@
 #define CREDENTIAL_TOKEN_LENGTH_MAX 200u /* characters, also of a session token */
 #define CREDENTIAL_ID_LENGTH_MAX 32u
 #define CREDENTIAL_CHAIN_MAX 8u /* certificates */
+#define CREDENTIAL_ACCESS_KEY_LENGTH_MAX 30u
+#define CREDENTIAL_REGION_LENGTH_MAX 32u
+#define CREDENTIAL_SIGNING_KEY_SIZE 32u
 
 /* The caller that a credential stands for. */
 struct credential_caller {
@@ -34,6 +37,15 @@ struct credential_caller {
      * the user accepts until @session_ends_unix_s, or until the credential ends. Wipe it. */
     char session_token[CREDENTIAL_TOKEN_LENGTH_MAX + 1];
     uint64_t session_ends_unix_s;
+    /* Only after credential_login_access_key(). Wipe it. */
+    uint8_t signing_key[CREDENTIAL_SIGNING_KEY_SIZE];
+};
+
+/* What a signature of AWS's Signature Version 4 says about its key. */
+struct credential_scope {
+    char access_key_id[CREDENTIAL_ACCESS_KEY_LENGTH_MAX + 1];
+    char region[CREDENTIAL_REGION_LENGTH_MAX + 1];
+    uint32_t day; /* since 1970, in UTC */
 };
 
 /* @secret is a token or a session token, as the caller has sent it. */
@@ -46,6 +58,13 @@ int credential_login_token(struct quadhsm *handle, struct bytes secret,
 int credential_login_certificate(struct quadhsm *handle, const struct bytes *chain, size_t count,
                                  struct quadhsm_token **ret_token,
                                  struct credential_caller *ret_caller);
+
+/* The id of an access key is public, so this login proves nothing about the caller. The gateway
+ * must check each request with the signing key, which is that of @scope for the service
+ * kms-xks-proxy. Errors: also QUADHSM_EREFUSED (the day is more than an hour away). */
+int credential_login_access_key(struct quadhsm *handle, const struct credential_scope *scope,
+                                struct quadhsm_token **ret_token,
+                                struct credential_caller *ret_caller);
 
 /* Log in by the client's own certificate, as a user that has this client as a credential.
  * @partition and @user choose the user. */

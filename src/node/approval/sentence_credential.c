@@ -69,6 +69,8 @@ static void say_credential(struct draft *draft, const Quadhsm__CredentialAdd *ad
 {
     if (add->kind == DIRECTORY_CREDENTIAL_KIND(TOKEN)) {
         SAY(draft, "a token that the asker chooses");
+    } else if (add->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
+        SAY(draft, "an access key whose secret the asker chooses");
     } else if (add->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
         phrase_client(draft, add->client);
         SAY(draft, ", without a password,");

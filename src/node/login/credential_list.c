@@ -42,12 +42,13 @@ static Quadhsm__CredentialInfoList *begin_list(struct request *request, size_t r
     return list != NULL && list->credentials != NULL ? list : NULL;
 }
 
-/* The hash of a token stays in the cluster. */
+/* The hash of a token and the secret of an access key stay in the cluster. */
 static QH_RESULT describe_kind(const struct directory *directory,
                                const struct directory_credential *credential,
                                Quadhsm__CredentialInfo *info)
 {
     const struct directory_client *client;
+    char id[ACCESS_KEY_ID_LENGTH + 1];
 
     switch (credential->kind) {
     case DIRECTORY_CREDENTIAL_KIND(CERTIFICATE):
@@ -60,6 +61,10 @@ static QH_RESULT describe_kind(const struct directory *directory,
         info->client = wire_string(client != NULL ? client->name : "");
         info->ended = info->ended || client == NULL;
         return info->client != NULL ? QH_OK : QH_ENOMEM;
+    case DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY):
+        access_key_id(credential->id, id);
+        info->access_key_id = wire_string(id);
+        return info->access_key_id != NULL ? QH_OK : QH_ENOMEM;
     default:
         return QH_OK;
     }

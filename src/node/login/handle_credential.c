@@ -191,6 +191,14 @@ static QH_RESULT read_new(const struct request *request, struct directory_creden
                           credential->hash);
         return QH_OK;
     }
+    if (add->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
+        const struct view *view = request->node->view;
+
+        err = formats_require(view_directory(view), FEATURE_ACCESS_KEYS, ret_detail);
+        return err == QH_OK ? access_key_seal(view_keyring(view), credential->id,
+                                              wire_span(add->token), credential->sealed_secret)
+                            : err;
+    }
     if (add->kind != DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
         return read_certificate(add, now_unix_ms, credential, ret_detail);
     }
@@ -207,13 +215,15 @@ struct addition {
     const struct directory_credential *replaced; /* NULL: none */
 };
 
-/* A client can be several users, because its login names the user. */
+/* A client can be several users, because its login names the user. An access key is found by its
+ * random id. */
 static bool is_twin(struct directory_credential_match match, void *data)
 {
     const struct addition *addition = data;
     const struct directory_credential *fresh = &addition->fresh, *other = match.credential;
 
-    if (other == addition->replaced || other->kind != fresh->kind) {
+    if (other == addition->replaced || other->kind != fresh->kind ||
+        fresh->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
         return false;
     }
     if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
@@ -294,6 +304,9 @@ static void write_new(const Quadhsm__CredentialAdd *add, const struct directory_
     ret_message->ends_unix_ms = fresh->ends_unix_ms;
     if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
         ret_message->client = wire_lend((struct bytes){fresh->client, sizeof fresh->client});
+    } else if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
+        ret_message->sealed_secret =
+            wire_lend((struct bytes){fresh->sealed_secret, sizeof fresh->sealed_secret});
     } else {
         ret_message->hash = wire_lend((struct bytes){fresh->hash, sizeof fresh->hash});
     }

@@ -156,6 +156,37 @@ static bool fits_client(struct directory_credential_match match, void *data)
                   login->partition) == 0;
 }
 
+/* ---- access keys ---- */
+
+static bool fits_access_key(struct directory_credential_match match, void *data)
+{
+    const struct search *search = data;
+    ProtobufCBinaryData wanted = search->request->message->credential_login->access_key_id;
+    char id[ACCESS_KEY_ID_LENGTH + 1];
+
+    access_key_id(match.credential->id, id);
+    return match.credential->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY) &&
+           wanted.len == ACCESS_KEY_ID_LENGTH && sodium_memcmp(wanted.data, id, wanted.len) == 0;
+}
+
+static QH_RESULT add_signing_key(const struct search *search, Quadhsm__CredentialLoginDone *done)
+{
+    const Quadhsm__CredentialLogin *login = search->request->message->credential_login;
+    const struct directory_credential *credential = search->found.credential;
+    uint8_t key[ACCESS_KEY_SIGNING_SIZE];
+    enum qh_err err = access_key_derive(
+        search->keyring, credential->id,
+        (struct bytes){credential->sealed_secret, sizeof credential->sealed_secret}, login->day,
+        wire_span(login->region), key);
+
+    if (err == QH_OK) {
+        done->signing_key = wire_bytes((struct bytes){key, sizeof key});
+        err = done->signing_key.data != NULL ? QH_OK : QH_ENOMEM;
+    }
+    sodium_memzero(key, sizeof key);
+    return err;
+}
+
 /* ---- the answer ---- */
 
 static QH_RESULT add_ticket(const struct search *search, Quadhsm__CredentialLoginDone *done)
@@ -231,6 +262,9 @@ static QH_RESULT fill_answer(struct request *request, const struct search *searc
         return QH_ENOMEM;
     }
     err = add_ticket(search, done);
+    if (err == QH_OK && credential->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
+        err = add_signing_key(search, done);
+    }
     return err == QH_OK && search->chain != NULL ? add_session(search, ends_unix_ms, done) : err;
 }
 
@@ -250,6 +284,14 @@ static QH_RESULT find(struct search *search, const char **ret_detail)
         return QH_EPERM;
     } else if (login->n_chain > 0) {
         err = find_chain(search, login);
+    } else if (login->access_key_id.len > 0) {
+        if (!access_key_is_current(login->day, search->now_unix_ms / 1000)) {
+            *ret_detail = "the gateway has asked for the signing key of another day: correct the "
+                          "clocks of the gateway and the nodes";
+            return QH_EREFUSED;
+        }
+        search->found = directory_credential_find(search->directory, search->now_unix_ms,
+                                                  fits_access_key, search);
     } else {
         find_token(search, wire_span(login->token));
     }

@@ -38,9 +38,12 @@ static bool has_fields_of_kind(const Quadhsm__CredentialAdd *add)
     bool certificate = add->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE);
     bool authority = add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY);
     bool client = add->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT);
+    bool access_key = add->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY);
 
-    return (token || certificate || authority || client) &&
-           (token ? bearer_is_token(wire_span(add->token)) : add->token.len == 0) &&
+    return (token || certificate || authority || client || access_key) &&
+           (token        ? bearer_is_token(wire_span(add->token))
+            : access_key ? access_key_is_secret(wire_span(add->token))
+                         : add->token.len == 0) &&
            (certificate || authority) == (add->certificate.len > 0) &&
            authority == (add->common_name[0] != '\0') && client == (add->client[0] != '\0');
 }
@@ -74,7 +77,7 @@ static QH_RESULT check_add(const Quadhsm__CredentialAdd *add, const char **ret_d
     if (!has_fields_of_kind(add)) {
         return shape_fail(QH_EINVAL,
                           "a credential is a token, a certificate, an authority with a common "
-                          "name, or a client",
+                          "name, a client, or an access key",
                           ret_detail);
     }
     if (add->overlap_s > 0 && add->replaces[0] == '\0') {
@@ -96,13 +99,20 @@ static QH_RESULT check_add(const Quadhsm__CredentialAdd *add, const char **ret_d
 /* A credential that is too large is as wrong as any other. */
 static QH_RESULT check_login(const Quadhsm__CredentialLogin *login, const char **ret_detail)
 {
-    bool too_large =
-        login->token.len > CREDENTIAL_TEXT_SIZE_MAX || login->n_chain > CREDENTIAL_CERTIFICATES_MAX;
+    bool too_large = login->token.len > CREDENTIAL_TEXT_SIZE_MAX ||
+                     login->n_chain > CREDENTIAL_CERTIFICATES_MAX ||
+                     login->region.len > ACCESS_KEY_REGION_LENGTH_MAX;
+    bool access_key = login->access_key_id.len > 0;
 
-    if ((login->token.len > 0) + (login->n_chain > 0) + (login->user[0] != '\0') != 1 ||
+    if ((login->token.len > 0) + (login->n_chain > 0) + (login->user[0] != '\0') + access_key !=
+            1 ||
+        access_key != (login->region.len > 0) ||
         (login->user[0] != '\0') != (login->partition[0] != '\0')) {
-        return shape_fail(QH_EINVAL, "a login has a token, certificates, or a partition and a user",
-                          ret_detail);
+        return shape_fail(
+            QH_EINVAL,
+            "a login has a token, certificates, a partition and a user, or an access key "
+            "and a region",
+            ret_detail);
     }
     for (size_t i = 0; i < login->n_chain; i++) {
         too_large = too_large || login->chain[i].len > PKI_DER_SIZE_MAX;
