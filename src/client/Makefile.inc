@@ -46,6 +46,7 @@ libqh_client_la_SOURCES = \
 	src/client/core/allowed.c src/client/core/allowed.h \
 	src/client/core/error.c src/client/core/error.h \
 	src/client/core/guest.c src/client/core/guest.h \
+	src/client/core/haste.c src/client/core/haste.h \
 	src/client/core/message.c src/client/core/message.h \
 	src/client/core/notice.c src/client/core/notice.h \
 	src/client/core/notice_limit.c src/client/core/notice_limit.h \

@@ -19,6 +19,7 @@
 #include "client/core/reference.h"
 #include "wire/frame.h"
 #include "client/core/guest.h"
+#include "client/core/haste.h"
 #include "client/core/notice.h"
 #include "client/core/reason.h"
 #include "client/policy/classify.h"
@@ -424,10 +425,19 @@ static void log_result(const struct call *call, uint64_t traced_ns)
  * first call of a process either, because that call must connect. The caller holds the lock. */
 static void apply_deadline(struct call *call, uint64_t begun_ms)
 {
-    unsigned deadline_ms = atomic_load(&call->handle->deadline_ms);
+    struct haste haste = haste_of_thread();
+    unsigned deadline_ms =
+        haste.deadline_ms != 0 ? haste.deadline_ms : atomic_load(&call->handle->deadline_ms);
 
-    if (deadline_ms != 0 && deadline_ms < call->limit_ms && call_is_quick(call) &&
-        !kind_is_bulky(call->request)) {
+    if (haste.end_ms != 0 && !call->once && haste.end_ms < call->deadline_ms) {
+        deadline_ms = haste.end_ms > begun_ms + HASTE_LEAST_MS ? (unsigned)(haste.end_ms - begun_ms)
+                                                               : HASTE_LEAST_MS;
+        call->limit_ms = deadline_ms;
+        call->deadline_ms = begun_ms + deadline_ms;
+        call->follows_distance = false;
+        call->urgent = call_is_quick(call);
+    } else if (deadline_ms != 0 && deadline_ms < call->limit_ms && call_is_quick(call) &&
+               !kind_is_bulky(call->request)) {
         call->limit_ms = deadline_ms;
         call->urgent = call->kind != HEDGE_READ && call->handle->served;
     }

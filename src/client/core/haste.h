@@ -1,0 +1,22 @@
+/* Gives the calls of one thread less time than their handle does. A gateway needs this, because its
+ * protocols share one handle and have different deadlines. */
+#ifndef QH_CLIENT_CORE_HASTE_H
+#define QH_CLIENT_CORE_HASTE_H
+
+#include <stdint.h>
+
+#define HASTE_LEAST_MS 50u /* a call that begins near or after the end still gets this time */
+
+/* Zero leaves the handle's settings. Changes of the cluster always have only the timeout. */
+struct haste {
+    /* Replaces the deadline of the handle. A read goes to a second node this early, as there, and
+     * fails only at the timeout. */
+    unsigned deadline_ms;
+    /* Uses and reads fail at this time of clock_monotonic_ms(), also reads that need a majority. */
+    uint64_t end_ms;
+};
+
+void haste_set(struct haste wanted);
+struct haste haste_of_thread(void);
+
+#endif
