@@ -69,6 +69,39 @@ const struct config_key gateway_config_kubernetes_keys[] = {
     {0},
 };
 
+#define CLOUD(member) CONFIG_FIELD(struct gateway_config_cloud, member)
+/* clang-format off */
+#define CLOUD_KEYS(address)                                                                     \
+    {"listen", value_address, CLOUD(port.listen), .required = true, .example = (address),       \
+     .check = check_listen},                                                                    \
+    {"certificate", value_path, CLOUD(port.certificate), .required = true,                      \
+     .example = "gateway.crt"},                                                                 \
+    {"key", value_path, CLOUD(port.key), .required = true, .example = "gateway.key"},           \
+    {"connections", value_number, CLOUD(port.connections_max), .min = 16, .max = 65536,         \
+     .preset = "4096"},                                                                         \
+    {"deadline_ms", value_number, CLOUD(deadline_ms), .min = 50, .max = 600000, .preset = "200"}
+/* clang-format on */
+
+static const struct config_key xks_keys[] = {
+    CLOUD_KEYS("0.0.0.0:8443"),
+    {"client_authority", value_path, CLOUD(port.client_authority), .example = "amazon-roots.pem"},
+    {"client_names", value_name,
+     CONFIG_LIST(struct gateway_config_cloud, port.client_names, port.client_name_count),
+     .entries_min = 1, .example = "cks.kms.eu-west-1.amazonaws.com"},
+    {0},
+};
+
+void gateway_config_check_clients(const struct config_value *section)
+{
+    if (config_has(section, "client_authority")) {
+        config_require(section, "client_names");
+    } else if (config_has(section, "client_names")) {
+        config_require(section, "client_authority");
+    }
+}
+
+static const struct config_key azure_keys[] = {CLOUD_KEYS("0.0.0.0:8444"), {0}};
+
 static const struct config_key metrics_keys[] = {
     {"listen", value_address, FIELD(metrics_listen), .required = true, .example = "127.0.0.1:8202",
      .check = check_listen},
@@ -80,6 +113,8 @@ static const struct config_key gateway_keys[] = {
     {"deadline_ms", value_number, FIELD(deadline_ms), .min = 50, .max = 600000, .preset = "2000"},
     {"transit", .keys = transit_keys},
     {"kubernetes", .keys = gateway_config_kubernetes_keys, FIELD(kubernetes)},
+    {"xks", .keys = xks_keys, FIELD(xks), .check = gateway_config_check_clients},
+    {"azure", .keys = azure_keys, FIELD(azure)},
     {"metrics", .keys = metrics_keys},
     {"log", value_choice, FIELD(log_level), .choices = levels, .preset = "info"},
     {"log_format", value_choice, FIELD(log_format), .choices = formats, .preset = "text"},
@@ -124,5 +159,10 @@ void gateway_config_free(struct gateway_config *config)
     free(config->transit.certificate);
     free(config->transit.key);
     free(config->kubernetes.socket);
+    free(config->xks.port.certificate);
+    free(config->xks.port.key);
+    free(config->xks.port.client_authority);
+    free(config->azure.port.certificate);
+    free(config->azure.port.key);
     free(config);
 }

@@ -11,12 +11,23 @@
 
 #define GATEWAY_CONFIG_PATH "/etc/quadhsm/gateway.yaml"
 #define GATEWAY_SOCKET_LENGTH_MAX 107u /* bytes of a path; Linux has no room for more */
+#define GATEWAY_CLIENT_NAMES_MAX 8u
+#define GATEWAY_CLIENT_NAME_LENGTH_MAX 64u
 
 /* A port with TLS. */
 struct gateway_config_port {
     struct config_address listen; /* port 0: the protocol is off */
     char *certificate, *key;
     unsigned connections_max;
+    char *client_authority; /* NULL: the handshake does not judge the client */
+    char client_names[GATEWAY_CLIENT_NAMES_MAX][GATEWAY_CLIENT_NAME_LENGTH_MAX + 1];
+    unsigned client_name_count;
+};
+
+/* The external key store of a cloud. */
+struct gateway_config_cloud {
+    struct gateway_config_port port;
+    unsigned deadline_ms; /* of a whole request */
 };
 
 struct gateway_config_kubernetes {
@@ -32,6 +43,7 @@ struct gateway_config {
     unsigned deadline_ms;
     struct gateway_config_port transit;
     struct gateway_config_kubernetes kubernetes;
+    struct gateway_config_cloud xks, azure;
     struct config_address metrics_listen; /* port 0: no metrics */
     enum log_level log_level;
     enum log_format log_format;
@@ -41,6 +53,8 @@ struct gateway_config {
 extern const struct config_key gateway_config_root;
 /* The keys of struct gateway_config_kubernetes, which a deploy file also has. */
 extern const struct config_key gateway_config_kubernetes_keys[];
+/* The check of a section with client_authority and client_names, also in a deploy file. */
+void gateway_config_check_clients(const struct config_value *section);
 
 /* Errors: those of config_read_file() and config_parse(), with *ret_error as there.
  * Owns: gateway_config_free(). */

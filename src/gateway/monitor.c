@@ -90,6 +90,12 @@ static void show(struct promtext *text)
     const struct gateway *gateway = monitor.gateway;
     struct work_load load = work_pool_load(gateway->pool);
 
+    if (gateway->prompt_pool != NULL) {
+        struct work_load prompt = work_pool_load(gateway->prompt_pool);
+
+        load.running += prompt.running;
+        load.waiting += prompt.waiting;
+    }
     promtext_family(text, "quadhsm_gateway_info", PROMTEXT_GAUGE, "The version of the gateway.");
     promtext_value(text, 1, "version", version_text(), NULL);
     promtext_single(text, "quadhsm_gateway_healthy", PROMTEXT_GAUGE,

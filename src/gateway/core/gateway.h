@@ -21,6 +21,7 @@ struct gateway {
     struct quadhsm *handle; /* it has the deadline of the configuration */
     uv_loop_t *loop;
     struct work_pool *pool;
+    struct work_pool *prompt_pool; /* NULL unless a protocol has a short deadline */
     struct logins *logins;
     struct stats *stats;
     bool healthy; /* a node has answered the last check, and the gateway is not stopping */

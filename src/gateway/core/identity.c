@@ -14,6 +14,59 @@ static int accept_any(X509_STORE_CTX *store, void *unused)
     return 1;
 }
 
+static bool has_name(const X509 *certificate, const struct gateway_config_port *config)
+{
+    const X509_NAME *subject = X509_get_subject_name(certificate);
+    int index = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    uint8_t *name = NULL;
+    bool found = false;
+    int length;
+
+    if (index < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, index) >= 0) {
+        return false;
+    }
+    length =
+        ASN1_STRING_to_UTF8(&name, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, index)));
+    for (unsigned i = 0; length > 0 && i < config->client_name_count; i++) {
+        found = found || (strlen(config->client_names[i]) == (size_t)length &&
+                          strcmp(config->client_names[i], (const char *)name) == 0);
+    }
+    OPENSSL_free(name);
+    return found;
+}
+
+/* Each refusal has the same alert, so that a stranger does not learn what was wrong. */
+static int accept_named(X509_STORE_CTX *store, void *data)
+{
+    const struct identity *identity = data;
+
+    if (X509_verify_cert(store) != 1) {
+        log_debug("client certificate refused: %s",
+                  X509_verify_cert_error_string(X509_STORE_CTX_get_error(store)));
+    } else if (!has_name(X509_STORE_CTX_get0_cert(store), identity->config)) {
+        log_debug("client certificate refused: its common name is not in client_names");
+    } else {
+        return 1;
+    }
+    X509_STORE_CTX_set_error(store, X509_V_ERR_APPLICATION_VERIFICATION);
+    return 0;
+}
+
+/* The store is only for verifying, so that the authority never becomes part of the own chain. */
+static bool demand_client(SSL_CTX *context, struct identity *identity)
+{
+    X509_STORE *store = X509_STORE_new();
+    bool done = store != NULL &&
+                X509_STORE_load_file(store, identity->config->client_authority) == 1 &&
+                X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN) == 1 &&
+                SSL_CTX_set1_verify_cert_store(context, store) == 1;
+
+    X509_STORE_free(store);
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+    SSL_CTX_set_cert_verify_callback(context, accept_named, identity);
+    return done;
+}
+
 /* Without this, OpenSSL would ask at the terminal and stop the event loop. */
 static int no_passphrase(char *text, int room, int writing, void *unused)
 {
@@ -51,8 +104,9 @@ static const char *openssl_reason(void)
     return reason != NULL ? reason : "unknown reason";
 }
 
-static SSL_CTX *load(const struct gateway_config_port *config)
+static SSL_CTX *load(struct identity *identity)
 {
+    const struct gateway_config_port *config = identity->config;
     SSL_CTX *context;
 
     ERR_clear_error();
@@ -70,6 +124,9 @@ static SSL_CTX *load(const struct gateway_config_port *config)
     } else if (SSL_CTX_check_private_key(context) != 1) {
         log_error("cannot use the key %s: it is not the key of %s", config->key,
                   config->certificate);
+    } else if (config->client_authority != NULL && !demand_client(context, identity)) {
+        log_error("cannot use the authority %s: %s; give a readable PEM file with certificates",
+                  config->client_authority, openssl_reason());
     } else {
         return context;
     }
@@ -91,15 +148,17 @@ static uint64_t end_of(SSL_CTX *context)
 static bool files_changed(struct identity *identity)
 {
     bool certificate = file_has_changed(identity->config->certificate, &identity->certificate);
+    bool authority = identity->config->client_authority != NULL &&
+                     file_has_changed(identity->config->client_authority, &identity->authority);
 
-    return file_has_changed(identity->config->key, &identity->key) || certificate;
+    return file_has_changed(identity->config->key, &identity->key) || certificate || authority;
 }
 
 QH_RESULT identity_init(struct identity *identity, const struct gateway_config_port *config)
 {
     *identity = (struct identity){.config = config};
     (void)files_changed(identity);
-    identity->context = load(config);
+    identity->context = load(identity);
     if (identity->context == NULL) {
         return QH_ETLS;
     }
@@ -123,7 +182,7 @@ void identity_reload(struct identity *identity)
 
     (void)files_changed(identity);
     identity->changed = false;
-    context = load(identity->config);
+    context = load(identity);
     if (context != NULL && end_of(context) < now_s && identity->ends_unix_s >= now_s) {
         log_error("cannot use the certificate %s: it has expired", identity->config->certificate);
         SSL_CTX_free(context);

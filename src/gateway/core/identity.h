@@ -1,7 +1,9 @@
 /* The certificate and key of a port, from files that may be replaced at any time.
  *
  * The port offers TLS 1.2 and 1.3. It asks for a client certificate and accepts any or none,
- * because the nodes judge certificates. Thread: the loop's. */
+ * because the nodes judge certificates. If the configuration has an authority for clients, the
+ * handshake needs a certificate from this authority with one of the configured names.
+ * Thread: the loop's. */
 #ifndef QH_GATEWAY_CORE_IDENTITY_H
 #define QH_GATEWAY_CORE_IDENTITY_H
 
@@ -18,7 +20,7 @@ struct identity {
     uint64_t ends_unix_s; /* of the certificate in use */
     bool failed;          /* the files are not those in use, because they could not be loaded */
     bool changed;         /* at the last look */
-    struct file_stamp certificate, key;
+    struct file_stamp certificate, key, authority;
 };
 
 /* Errors: QH_ETLS, logged. Owns: identity_close(). */

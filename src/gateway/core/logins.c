@@ -8,12 +8,15 @@
 #include <sys/queue.h>
 
 #include "base/clock.h"
+#include "client/core/haste.h"
 #include "gateway/core/chain.h"
 #include "gateway/core/wipe.h"
 #include "gateway/core/work.h"
 
 #define HASH_SIZE 32u
 #define DETAIL_ROOM 256u
+#define DAY_S UINT64_C(86400)
+#define HEDGE_DEADLINE_MS 200u /* a login asks a second node in time for the shortest deadline */
 
 /* An entry is pending while a worker logs in, and is then cached or dropped. */
 struct entry {
@@ -21,7 +24,7 @@ struct entry {
     struct logins *logins;
     LIST_ENTRY(entry) in_bucket; /* while it is pending or cached */
     TAILQ_ENTRY(entry) in_age;   /* while it is cached */
-    bool cached;
+    bool pending, cached;
     unsigned holders;
     uint64_t used_ms;
     uint8_t hash[HASH_SIZE];
@@ -30,7 +33,9 @@ struct entry {
     struct logins_wait *waits;
     uint8_t secret[CREDENTIAL_TOKEN_LENGTH_MAX];
     size_t secret_size;
-    struct chain chain; /* empty for a token */
+    struct chain chain;            /* empty for other credentials */
+    struct credential_scope scope; /* the same */
+    uint64_t ahead_ms;             /* when the next day's login may be tried again */
     int err;
     char detail[DETAIL_ROOM];
 };
@@ -62,7 +67,7 @@ static struct bucket *bucket_of(struct logins *logins, const uint8_t hash[HASH_S
     return &logins->buckets[(hash[0] * 256u + hash[1]) % LOGINS_MAX];
 }
 
-/* The first byte keeps tokens and chains apart. DER delimits the certificates. */
+/* The first byte keeps the kinds of credentials apart. DER delimits the certificates. */
 static void hash_parts(const struct logins *logins, uint8_t kind, const struct bytes *parts,
                        size_t count, uint8_t ret_hash[HASH_SIZE])
 {
@@ -75,6 +80,22 @@ static void hash_parts(const struct logins *logins, uint8_t kind, const struct b
     }
     (void)crypto_generichash_final(&state, ret_hash, HASH_SIZE);
     sodium_memzero(&state, sizeof state);
+}
+
+static void hash_scope(const struct logins *logins, const struct credential_scope *scope,
+                       uint8_t ret_hash[HASH_SIZE])
+{
+    const struct bytes parts[] = {
+        {(const uint8_t *)scope->access_key_id, strlen(scope->access_key_id) + 1},
+        {(const uint8_t *)scope->region, strlen(scope->region) + 1},
+        {(const uint8_t *)&scope->day, sizeof scope->day}};
+
+    hash_parts(logins, 's', parts, 3, ret_hash);
+}
+
+static bool has_scope(const struct entry *entry)
+{
+    return entry->scope.access_key_id[0] != '\0';
 }
 
 static struct entry *look_up(struct logins *logins, const uint8_t hash[HASH_SIZE])
@@ -144,6 +165,14 @@ struct login *logins_find_certificate(struct logins *logins, const SSL *tls)
     return hold(logins, hash);
 }
 
+struct login *logins_find_scope(struct logins *logins, const struct credential_scope *scope)
+{
+    uint8_t hash[HASH_SIZE];
+
+    hash_scope(logins, scope, hash);
+    return hold(logins, hash);
+}
+
 void logins_release(struct login *login, bool ended)
 {
     struct entry *entry = (struct entry *)login;
@@ -169,7 +198,11 @@ static void log_in(struct work *work)
     char name[sizeof who->partition + sizeof who->user + 16];
 
     quadhsm_set_reference(NULL);
-    if (entry->chain.count > 0) {
+    haste_set((struct haste){.deadline_ms = HEDGE_DEADLINE_MS});
+    if (has_scope(entry)) {
+        entry->err =
+            credential_login_access_key(gateway->handle, &entry->scope, &entry->login.token, who);
+    } else if (entry->chain.count > 0) {
         entry->err = credential_login_certificate(gateway->handle, entry->chain.certificates,
                                                   entry->chain.count, &entry->login.token, who);
     } else {
@@ -177,6 +210,7 @@ static void log_in(struct work *work)
                                             (struct bytes){entry->secret, entry->secret_size},
                                             &entry->login.token, who);
     }
+    haste_set((struct haste){0});
     chain_close(&entry->chain);
     sodium_memzero(who->session_token, sizeof who->session_token);
     sodium_memzero(entry->secret, sizeof entry->secret);
@@ -189,99 +223,153 @@ static void log_in(struct work *work)
         work_caller(gateway->pool, (struct bytes){(const uint8_t *)name, strlen(name)});
 }
 
+static void cache_if_proven(struct logins *logins, struct entry *entry)
+{
+    if (!entry->pending || !entry->login.proven) {
+        return;
+    }
+    if (logins->count == LOGINS_MAX) {
+        uncache(logins, TAILQ_FIRST(&logins->ages));
+    }
+    entry->pending = false;
+    entry->cached = true;
+    TAILQ_INSERT_TAIL(&logins->ages, entry, in_age);
+    logins->count++;
+}
+
+static void drop_if_pending(struct entry *entry)
+{
+    if (entry->pending) {
+        entry->pending = false;
+        LIST_REMOVE(entry, in_bucket);
+    }
+}
+
 static void on_logged_in(struct work *work)
 {
     struct entry *entry = entry_of(work);
-    struct logins *logins = entry->logins;
 
-    if (entry->err == QUADHSM_OK) {
-        if (logins->count == LOGINS_MAX) {
-            uncache(logins, TAILQ_FIRST(&logins->ages));
-        }
-        entry->cached = true;
-        entry->used_ms = uv_now(logins->gateway->loop);
-        TAILQ_INSERT_TAIL(&logins->ages, entry, in_age);
-        logins->count++;
-    } else {
-        LIST_REMOVE(entry, in_bucket);
+    if (entry->err != QUADHSM_OK) {
+        drop_if_pending(entry);
     }
+    cache_if_proven(entry->logins, entry);
     entry->holders++;
     while (entry->waits != NULL) {
         struct logins_wait *wait = entry->waits;
 
         entry->waits = wait->next;
         entry->holders += entry->err == QUADHSM_OK;
+        entry->used_ms = uv_now(entry->logins->gateway->loop);
         wait->done(wait, entry->err == QUADHSM_OK ? &entry->login : NULL, entry->err,
                    entry->detail);
+        cache_if_proven(entry->logins, entry);
     }
+    drop_if_pending(entry);
     logins_release(&entry->login, false);
 }
 
-/* Let @wait wait for the login with @secret or @chain. A new entry takes the certificates. */
-static enum qh_err begin(struct logins *logins, const uint8_t hash[HASH_SIZE], struct bytes secret,
-                         struct chain *chain, uint64_t source, struct logins_wait *wait)
+/* Let @wait, unless it is NULL, wait for the login that @wanted describes with its hash, its
+ * credential and its work's caller. A new entry takes the certificates. */
+static enum qh_err begin(struct logins *logins, struct entry *wanted, struct logins_wait *wait)
 {
-    struct entry *entry = look_up(logins, hash);
+    struct entry *entry = look_up(logins, wanted->hash);
 
     if (entry == NULL) {
-        entry = calloc(1, sizeof *entry);
+        entry = malloc(sizeof *entry);
         if (entry == NULL) {
             return QH_ENOMEM;
         }
+        *entry = *wanted;
         entry->logins = logins;
-        memcpy(entry->hash, hash, HASH_SIZE);
-        if (secret.size > 0) {
-            memcpy(entry->secret, secret.base, secret.size);
-        }
-        entry->secret_size = secret.size;
-        entry->chain = *chain;
-        entry->work =
-            (struct work){.run = log_in, .done = on_logged_in, .caller = source, .stranger = true};
+        entry->pending = true;
+        entry->work.run = log_in;
+        entry->work.done = on_logged_in;
         if (work_submit(logins->gateway->pool, &entry->work) != QH_OK) {
             wipe_free(entry);
             return QH_ENOMEM;
         }
-        *chain = (struct chain){0};
-        LIST_INSERT_HEAD(bucket_of(logins, hash), entry, in_bucket);
+        wanted->chain = (struct chain){0};
+        LIST_INSERT_HEAD(bucket_of(logins, entry->hash), entry, in_bucket);
     }
-    wait->next = entry->waits;
-    entry->waits = wait;
+    if (wait != NULL) {
+        wait->next = entry->waits;
+        entry->waits = wait;
+    }
     return QH_OK;
 }
 
 QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
                        struct logins_wait *wait)
 {
-    uint8_t hash[HASH_SIZE];
+    struct entry wanted = {.login.proven = true, .work = {.caller = source, .stranger = true}};
+    enum qh_err err;
 
     if (secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
         return QH_EINVAL;
     }
-    hash_parts(logins, 't', &secret, 1, hash);
-    return begin(logins, hash, secret, &(struct chain){0}, source, wait);
+    memcpy(wanted.secret, secret.base, secret.size);
+    wanted.secret_size = secret.size;
+    hash_parts(logins, 't', &secret, 1, wanted.hash);
+    err = begin(logins, &wanted, wait);
+    sodium_memzero(wanted.secret, sizeof wanted.secret);
+    return err;
 }
 
 QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64_t source,
                                    struct logins_wait *wait)
 {
-    uint8_t hash[HASH_SIZE];
-    struct chain chain;
-    enum qh_err err = chain_init(&chain, tls);
+    struct entry wanted = {.login.proven = true, .work = {.caller = source, .stranger = true}};
+    enum qh_err err = chain_init(&wanted.chain, tls);
 
     if (err == QH_OK) {
-        hash_parts(logins, 'c', chain.certificates, chain.count, hash);
-        err = begin(logins, hash, (struct bytes){0}, &chain, source, wait);
-        chain_close(&chain);
+        hash_parts(logins, 'c', wanted.chain.certificates, wanted.chain.count, wanted.hash);
+        err = begin(logins, &wanted, wait);
+        chain_close(&wanted.chain);
     }
     return err;
 }
 
+QH_RESULT logins_begin_scope(struct logins *logins, const struct credential_scope *scope,
+                             uint64_t source, struct logins_wait *wait)
+{
+    struct entry wanted = {.scope = *scope, .work = {.caller = source, .stranger = true}};
+
+    hash_scope(logins, scope, wanted.hash);
+    return begin(logins, &wanted, wait);
+}
+
+/* This is work of the user, so that a flood of strangers does not delay it. The next login inherits
+ * the time of the last use, so an access key is no longer followed after a day without requests. */
+static void look_ahead(struct logins *logins, struct entry *entry, uint64_t now_ms)
+{
+    struct entry wanted = {.login.proven = true,
+                           .used_ms = entry->used_ms,
+                           .scope = entry->scope,
+                           .work.caller = entry->login.caller};
+
+    if (now_ms < entry->ahead_ms || now_ms >= entry->used_ms + DAY_S * 1000) {
+        return;
+    }
+    entry->ahead_ms = now_ms + LOGINS_RETRY_MS;
+    wanted.scope.day++;
+    hash_scope(logins, &wanted.scope, wanted.hash);
+    (void)begin(logins, &wanted, NULL);
+}
+
 void logins_tick(struct logins *logins, uint64_t now_ms)
 {
-    for (struct entry *entry = TAILQ_FIRST(&logins->ages), *next;
-         entry != NULL && now_ms >= entry->used_ms + LOGINS_IDLE_MS; entry = next) {
+    uint64_t now_s = clock_unix_ms() / 1000;
+
+    for (struct entry *entry = TAILQ_FIRST(&logins->ages), *next; entry != NULL; entry = next) {
+        uint64_t midnight_s = (entry->scope.day + UINT64_C(1)) * DAY_S;
+
         next = TAILQ_NEXT(entry, in_age);
-        uncache(logins, entry);
+        if (has_scope(entry) ? now_s >= midnight_s + LOGINS_LATE_S
+                             : now_ms >= entry->used_ms + LOGINS_IDLE_MS) {
+            uncache(logins, entry);
+        } else if (has_scope(entry) && now_s + LOGINS_AHEAD_S >= midnight_s) {
+            look_ahead(logins, entry, now_ms);
+        }
     }
 }
 

@@ -1,4 +1,4 @@
-/* Keeps one login for each token and each chain of certificates that callers present, so that a
+/* Keeps one login for each token, chain of certificates or signing key that callers use, so that a
  * request costs one call of the library. The cache decides nothing: a node checks the ticket with
  * each call, and refuses it when the credential has ended. The cache keeps keyed hashes of the
  * tokens, and not the tokens.
@@ -14,11 +14,15 @@
 
 #define LOGINS_MAX 1024u       /* beyond this, the one that was unused for longest goes */
 #define LOGINS_IDLE_MS 600000u /* an unused login goes after this time */
+#define LOGINS_AHEAD_S 1800u   /* the next day's signing key is fetched this long before midnight */
+#define LOGINS_LATE_S 600u     /* a signing key stays this long after its day */
+#define LOGINS_RETRY_MS 10000u /* between two attempts to fetch the next day's key */
 
 struct login {
     struct quadhsm_token *token;
     struct credential_caller who;
     uint64_t caller; /* for work.h; all credentials of a user have the same */
+    bool proven;     /* see logins_begin_scope() */
 };
 
 /* Embed this in a request that waits for a login. */
@@ -45,6 +49,13 @@ QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t sour
 struct login *logins_find_certificate(struct logins *logins, const SSL *tls);
 QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64_t source,
                                    struct logins_wait *wait);
+/* The same for an access key, whose login has the signing key of @scope. Anybody can name a scope,
+ * so the cache keeps the login only if a callback has found a right signature and has set @proven.
+ * The login then stays for its day, and the cache fetches the next day's before it is needed.
+ * Errors: QH_ENOMEM. */
+struct login *logins_find_scope(struct logins *logins, const struct credential_scope *scope);
+QH_RESULT logins_begin_scope(struct logins *logins, const struct credential_scope *scope,
+                             uint64_t source, struct logins_wait *wait);
 /* With @ended, a node has refused the ticket, and the cache forgets the login. */
 void logins_release(struct login *login, bool ended);
 

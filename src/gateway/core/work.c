@@ -12,6 +12,8 @@
 #define STACK_SIZE (1u << 20)
 #define BUCKETS 256u
 
+_Static_assert(WORK_THREADS <= WORK_PROMPT_THREADS, "the arrays fit both kinds of pool");
+
 /* The work of one caller. It exists while some of this work waits or runs. */
 struct lane {
     LIST_ENTRY(lane) in_bucket;
@@ -32,15 +34,15 @@ struct worker {
 struct work_pool {
     uint8_t key[crypto_shorthash_KEYBYTES];
     uv_async_t finished;
-    struct worker workers[WORK_THREADS];
-    unsigned worker_count;
+    struct worker workers[WORK_PROMPT_THREADS];
+    unsigned worker_count, caller_threads_max;
 
     struct mutex lock; /* for the rest */
     LIST_HEAD(, lane) buckets[BUCKETS];
     struct turns known, strangers;
     unsigned strangers_running;
     struct work_load load;
-    struct worker *idle[WORK_THREADS]; /* a stack, so that a light load uses few threads */
+    struct worker *idle[WORK_PROMPT_THREADS]; /* a stack, so that a light load uses few threads */
     unsigned idle_count;
     struct work *done_first, *done_last;
     bool closing;
@@ -51,8 +53,8 @@ static struct turns *turns_of(struct work_pool *pool, const struct lane *lane)
     return lane->stranger ? &pool->strangers : &pool->known;
 }
 
-/* At most WORK_THREADS lanes occupy a thread, which bounds the search. */
-static struct lane *least_served(struct turns *turns)
+/* The number of threads bounds the lanes that occupy one, and so the search. */
+static struct lane *least_served(const struct work_pool *pool, struct turns *turns)
 {
     struct lane *best = NULL;
 
@@ -60,7 +62,7 @@ static struct lane *least_served(struct turns *turns)
         if (lane->running == 0) {
             return lane;
         }
-        if (lane->running < (best != NULL ? best->running : WORK_CALLER_THREADS_MAX)) {
+        if (lane->running < (best != NULL ? best->running : pool->caller_threads_max)) {
             best = lane;
         }
     }
@@ -69,10 +71,10 @@ static struct lane *least_served(struct turns *turns)
 
 static struct lane *choose(struct work_pool *pool)
 {
-    struct lane *known = least_served(&pool->known);
+    struct lane *known = least_served(pool, &pool->known);
     bool strangers_may = pool->strangers_running < WORK_STRANGER_THREADS_MAX &&
                          (known == NULL || pool->strangers_running <= known->running);
-    struct lane *stranger = strangers_may ? least_served(&pool->strangers) : NULL;
+    struct lane *stranger = strangers_may ? least_served(pool, &pool->strangers) : NULL;
 
     return stranger != NULL ? stranger : known;
 }
@@ -156,7 +158,8 @@ static void on_finished(uv_async_t *async)
     }
 }
 
-QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool)
+static QH_RESULT make_pool(uv_loop_t *loop, unsigned threads, unsigned caller_threads_max,
+                           struct work_pool **ret_pool)
 {
     struct work_pool *pool = calloc(1, sizeof *pool);
 
@@ -168,11 +171,12 @@ QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool)
         return QH_ESYSTEM;
     }
     pool->finished.data = pool;
+    pool->caller_threads_max = caller_threads_max;
     randombytes_buf(pool->key, sizeof pool->key);
     mutex_init(&pool->lock);
     TAILQ_INIT(&pool->known);
     TAILQ_INIT(&pool->strangers);
-    for (; pool->worker_count < WORK_THREADS; pool->worker_count++) {
+    for (; pool->worker_count < threads; pool->worker_count++) {
         struct worker *worker = &pool->workers[pool->worker_count];
 
         worker->pool = pool;
@@ -184,6 +188,16 @@ QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool)
     }
     *ret_pool = pool;
     return QH_OK;
+}
+
+QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool)
+{
+    return make_pool(loop, WORK_THREADS, WORK_CALLER_THREADS_MAX, ret_pool);
+}
+
+QH_RESULT work_pool_new_prompt(uv_loop_t *loop, struct work_pool **ret_pool)
+{
+    return make_pool(loop, WORK_PROMPT_THREADS, WORK_PROMPT_CALLER_THREADS_MAX, ret_pool);
 }
 
 static void on_closed(uv_handle_t *handle)

@@ -18,6 +18,10 @@
 #define WORK_THREADS 64u
 #define WORK_CALLER_THREADS_MAX 40u
 #define WORK_STRANGER_THREADS_MAX 8u
+/* A thread waits for a node, so 1,800 requests a second with two uses each occupy 108 threads if
+ * the nodes are 30 ms away. */
+#define WORK_PROMPT_THREADS 144u
+#define WORK_PROMPT_CALLER_THREADS_MAX 128u
 
 /* Embed this in a request. The pool owns it from work_submit() until it calls @done. */
 struct work {
@@ -32,6 +36,8 @@ struct work_pool;
 
 /* Errors: QH_ENOMEM, QH_ESYSTEM. Owns: the pool lives until work_pool_close(). */
 QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool);
+/* The same with more threads, for requests that have a short deadline. */
+QH_RESULT work_pool_new_prompt(uv_loop_t *loop, struct work_pool **ret_pool);
 /* Call this only when all work is done. The memory goes in the next turn of the loop. */
 void work_pool_close(struct work_pool *pool);
 

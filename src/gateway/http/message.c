@@ -159,7 +159,13 @@ const char *message_target(const struct message *message)
 
 const char *message_header(const struct message *message, const char *name)
 {
-    const char *at = message_target(message), *end = at + message->head.size;
+    return message_header_after(message, name, message_target(message));
+}
+
+const char *message_header_after(const struct message *message, const char *name,
+                                 const char *previous)
+{
+    const char *at = previous, *end = message_target(message) + message->head.size;
 
     for (at += strlen(at) + 1; at < end;) {
         const char *value = at + strlen(at) + 1;

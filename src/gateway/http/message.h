@@ -39,5 +39,8 @@ void message_clear(struct message *message);
 const char *message_target(const struct message *message);
 /* The value of the first header with this name in any case, or NULL. */
 const char *message_header(const struct message *message, const char *name);
+/* The value of the next such header after the value @previous, or NULL. */
+const char *message_header_after(const struct message *message, const char *name,
+                                 const char *previous);
 
 #endif

@@ -256,7 +256,7 @@ static void read_request(struct exchange *exchange)
         move(exchange, HANDLING);
         hooks->body(exchange->context);
     } else if (exchange->phase == READING && (message->state >= MESSAGE_COMPLETE ||
-                                              message->body.size > SERVER_STRANGER_SIZE_MAX)) {
+                                              message->body.size > hooks->stranger_size_max)) {
         move(exchange, HANDLING);
         hooks->request(hooks->data, exchange);
     } else if (size > 0) {
@@ -348,6 +348,9 @@ QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port 
     }
     server->gateway = gateway;
     server->hooks = *hooks;
+    if (hooks->stranger_size_max == 0) {
+        server->hooks.stranger_size_max = SERVER_STRANGER_SIZE_MAX;
+    }
     /* Together these stay below the connections, so a new connection can always replace one. */
     server->requests.capacity = port_connections_max(server->port) / 2;
     server->strangers.capacity = port_connections_max(server->port) / 2;

@@ -31,6 +31,7 @@ struct server_hooks {
     void (*body)(void *context);
     void (*lost)(void *context);
     bool needs_certificate, needs_tls_1_3; /* as in port.h */
+    size_t stranger_size_max;              /* 0: SERVER_STRANGER_SIZE_MAX */
 };
 
 struct server_answer {

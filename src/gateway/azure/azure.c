@@ -1,0 +1,117 @@
+/* The paths and the errors of Azure's proxy API. */
+#include "gateway/azure/azure.h"
+
+#include <string.h>
+
+#include "gateway/azure/azure_operations.h"
+#include "gateway/cloud/proxy_key.h"
+
+#define PARAMETER "api-version="
+#define VERSION_DIGITS_MAX 9u
+
+/* A wrapped key has no room for a version, so the identifier NAME-vN names one. */
+static bool read_key(struct proxy_call *call, struct bytes part)
+{
+    const uint8_t *dash = memrchr(part.base, '-', part.size), *end = part.base + part.size;
+    uint32_t version = 0;
+
+    if (dash == NULL || end - dash < 3 || end - dash > 2 + VERSION_DIGITS_MAX || dash[1] != 'v' ||
+        dash[2] == '0') {
+        return false;
+    }
+    for (const uint8_t *at = dash + 2; at < end; at++) {
+        if (*at < '0' || *at > '9') {
+            return false;
+        }
+        version = version * 10 + (uint32_t)(*at - '0');
+    }
+    call->version = version;
+    return proxy_key_name(call, (struct bytes){part.base, (size_t)(dash - part.base)});
+}
+
+/* @query begins with its question mark, or is empty. The result is empty if there is none. */
+static struct bytes api_version_in(const char *query)
+{
+    for (; *query != '\0'; query += 1 + strcspn(query + 1, "&")) {
+        if (strncmp(query + 1, PARAMETER, strlen(PARAMETER)) == 0) {
+            query += 1 + strlen(PARAMETER);
+            break;
+        }
+    }
+    return (struct bytes){(const uint8_t *)query, strcspn(query, "&")};
+}
+
+static bool route(struct proxy_call *call, const char *target)
+{
+    struct bytes path = {(const uint8_t *)target, strcspn(target, "?")};
+    struct bytes version = api_version_in(target + path.size);
+
+    call->operation = proxy_operation(azure_operations, proxy_take_part(&path));
+    if (call->operation == NULL) {
+        return proxy_call_fail(call, PROXY_PATH,
+                               "the path must be /PARTITION/info, or /PARTITION/NAME-vN/ with "
+                               "metadata, wrapkey or unwrapkey");
+    }
+    if (call->operation->has_key && !read_key(call, proxy_take_part(&path))) {
+        return proxy_call_fail(call, PROXY_NO_KEY,
+                               "an external key is a name with a version; write it like data-v1");
+    }
+    call->prefix = path;
+    /* With info, a newer client asks which version the proxy has. */
+    if (call->operation->has_key ? !proxy_part_is(version, AZURE_API_VERSION) : version.size == 0) {
+        return proxy_call_fail(call, PROXY_INVALID,
+                               "the query must have " PARAMETER AZURE_API_VERSION);
+    }
+    return true;
+}
+
+/* The specification fixes the statuses, and leaves the names to the proxy. */
+const struct proxy_cloud azure_cloud = {
+    .name = "azure",
+    .faults =
+        {
+            [PROXY_INVALID] = {400, "BadParameter"},
+            [PROXY_TOO_LARGE] = {400, "RequestTooLarge"},
+            [PROXY_PATH] = {404, "PathNotFound"},
+            [PROXY_METHOD] = {405, "MethodNotAllowed"},
+            [PROXY_STRANGER] = {401, "Unauthorized"},
+            [PROXY_DENIED] = {403, "Forbidden"},
+            [PROXY_NO_KEY] = {404, "KeyNotFound"},
+            [PROXY_KEY_STATE] = {403, "KeyDisabled"},
+            [PROXY_KEY_USAGE] = {403, "OperationNotSupported"},
+            [PROXY_CIPHERTEXT] = {400, "InvalidCiphertext"},
+            [PROXY_THROTTLED] = {429, "TooManyRequests"},
+            [PROXY_UNAVAILABLE] = {503, "ServiceUnavailable"},
+            [PROXY_INTERNAL] = {500, "InternalError"},
+        },
+    .name_member = "code",
+    .message_member = "message",
+    .needs_tls_1_3 = true,
+    .route = route,
+};
+
+/* ---- the row of the protocol ---- */
+
+static bool configured(const struct gateway_config *config)
+{
+    return config->azure.port.listen.port != 0;
+}
+
+static enum qh_err check(const struct gateway_config *config)
+{
+    return proxy_check(&config->azure);
+}
+
+static enum qh_err start(struct gateway *gateway, void **ret_state)
+{
+    return proxy_start(gateway, &gateway->config->azure, &azure_cloud, ret_state);
+}
+
+const struct gateway_protocol azure_protocol = {.name = "azure",
+                                                .configured = configured,
+                                                .check = check,
+                                                .start = start,
+                                                .reload = proxy_reload,
+                                                .tick = proxy_tick,
+                                                .stop = proxy_stop,
+                                                .connections = proxy_connections};

@@ -1,0 +1,380 @@
+/* The way of a cloud's request through the gateway. See proxy.h. */
+#include "gateway/cloud/proxy.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "client/core/haste.h"
+#include "gateway/core/identity.h"
+#include "gateway/core/work.h"
+#include "gateway/http/server.h"
+
+#define STACK_WIPE_SIZE 32768u /* bytes of a worker's stack that an operation can have used */
+
+struct proxy {
+    struct gateway *gateway;
+    const struct proxy_cloud *cloud;
+    unsigned deadline_ms;
+    struct server *server;
+};
+
+/* A worker owns the request while its work is queued or runs, and otherwise the loop's thread. */
+struct request {
+    struct work work;
+    struct logins_wait wait;
+    const struct proxy *proxy;
+    struct exchange *exchange;
+    uint64_t end_ms; /* of clock_monotonic_ms() */
+    struct credential_scope scope;
+    struct login *login;
+    bool fresh; /* the login was made for this request */
+    struct proxy_call call;
+    struct wipe_buffer output;
+};
+
+/* ---- paths ---- */
+
+struct bytes proxy_take_part(struct bytes *path)
+{
+    const uint8_t *slash = memrchr(path->base, '/', path->size);
+    struct bytes part = {path->base, 0};
+
+    if (slash != NULL) {
+        part = (struct bytes){slash + 1, path->size - (size_t)(slash + 1 - path->base)};
+        path->size = (size_t)(slash - path->base);
+    }
+    return part;
+}
+
+bool proxy_part_is(struct bytes part, const char *text)
+{
+    return bytes_compare(part, (struct bytes){(const uint8_t *)text, strlen(text)}) == 0;
+}
+
+const struct proxy_operation *proxy_operation(const struct proxy_operation *table,
+                                              struct bytes part)
+{
+    while (table->name != NULL && !proxy_part_is(part, table->name)) {
+        table++;
+    }
+    return table->name != NULL ? table : NULL;
+}
+
+/* The credential decides the partition. The prefix only guards against a mix-up. */
+static bool prefix_fits(const struct proxy_call *call)
+{
+    struct bytes prefix = call->prefix;
+
+    return prefix.size == 0 ||
+           (proxy_part_is(proxy_take_part(&prefix), call->login->who.partition) &&
+            prefix.size == 0);
+}
+
+/* ---- answers ---- */
+
+static int on_text(const char *text, size_t size, void *output)
+{
+    return wipe_append(output, text, size) ? 0 : -1;
+}
+
+static void write_output(struct request *request)
+{
+    const struct proxy_cloud *cloud = request->proxy->cloud;
+    struct proxy_call *call = &request->call;
+
+    if (call->fault != PROXY_NO_FAULT) {
+        proxy_call_answer(call, json_pack("{s:s, s:s}", cloud->name_member,
+                                          cloud->faults[call->fault].name, cloud->message_member,
+                                          call->message));
+    }
+    if (json_dump_callback(call->output, on_text, &request->output, JSON_COMPACT) != 0) {
+        wipe_clear(&request->output);
+        call->fault = PROXY_INTERNAL;
+    }
+    proxy_call_release(call);
+}
+
+static void send_answer(struct request *request)
+{
+    const struct proxy_cloud *cloud = request->proxy->cloud;
+    const struct proxy_call *call = &request->call;
+    const struct server_answer answer = {
+        .status = call->fault == PROXY_NO_FAULT ? 200 : cloud->faults[call->fault].status,
+        .type = "application/json",
+        .body = {request->output.base, request->output.size},
+        .operation = call->operation != NULL ? call->operation->name : "other"};
+
+    if (call->fault != PROXY_NO_FAULT) {
+        log_debug("request refused: %s%s%s protocol=%s operation=%s status=%u user=%s id=%s",
+                  call->message, call->cause[0] != '\0' ? ": " : "", call->cause, cloud->name,
+                  answer.operation, answer.status,
+                  call->login != NULL ? call->login->who.user : "-", call->reference);
+    }
+    server_answer(request->exchange, &answer);
+    if (request->login != NULL) {
+        logins_release(request->login, call->err == QUADHSM_ETICKET);
+    }
+    wipe_clear(&request->output);
+    free(request);
+}
+
+/* Answer on the loop's thread. */
+static void finish(struct request *request)
+{
+    write_output(request);
+    send_answer(request);
+}
+
+static void refuse(struct request *request, enum proxy_fault fault, const char *reason)
+{
+    (void)proxy_call_fail(&request->call, fault, "%s", reason);
+    finish(request);
+}
+
+/* ---- the work ---- */
+
+static void authenticate(struct request *request);
+
+static void run(struct work *work)
+{
+    struct request *request = (struct request *)work;
+    const struct message *message = server_message(request->exchange);
+    struct proxy_call *call = &request->call;
+
+    /* The cloud has given up on a late request, so its work would only delay the next ones. */
+    if (clock_monotonic_ms() >= request->end_ms) {
+        (void)proxy_call_fail(call, PROXY_UNAVAILABLE,
+                              "the deadline of %u ms has passed before the request could begin",
+                              request->proxy->deadline_ms);
+    } else if (proxy_call_parse(call, (struct bytes){message->body.base, message->body.size})) {
+        haste_set(
+            (struct haste){.deadline_ms = request->proxy->deadline_ms, .end_ms = request->end_ms});
+        call->operation->run(call);
+        quadhsm_set_reference(NULL);
+    }
+    write_output(request);
+    sodium_stackzero(STACK_WIPE_SIZE);
+}
+
+static void on_done(struct work *work)
+{
+    struct request *request = (struct request *)work;
+    struct proxy_call *call = &request->call;
+
+    /* A ticket can end while its credential holds. The library has then logged the token out, so
+     * other requests with it fail for the lack of a login. A new login decides. */
+    if (request->fresh || call->fault == PROXY_NO_FAULT ||
+        (call->err != QUADHSM_ETICKET &&
+         quadhsm_token_role(request->login->token) != QUADHSM_ROLE_NONE)) {
+        send_answer(request);
+        return;
+    }
+    logins_release(request->login, true);
+    call->login = request->login = NULL;
+    call->fault = PROXY_NO_FAULT;
+    call->err = QUADHSM_OK;
+    call->cause[0] = '\0';
+    request->fresh = true;
+    wipe_clear(&request->output);
+    authenticate(request);
+}
+
+/* Nothing of the user is spent before the signature is known to be right. */
+static void admit(struct request *request)
+{
+    const struct proxy *proxy = request->proxy;
+    struct login *login = request->login;
+
+    if (proxy->cloud->verify != NULL &&
+        !proxy->cloud->verify(server_message(request->exchange), login->who.signing_key)) {
+        (void)proxy_call_fail_login(&request->call, QUADHSM_EPIN, "the signature is wrong");
+        finish(request);
+        return;
+    }
+    login->proven = true;
+    request->call.login = login;
+    request->work = (struct work){.run = run, .done = on_done, .caller = login->caller};
+    if (!prefix_fits(&request->call)) {
+        refuse(request, PROXY_PATH,
+               "the prefix of the path is not the partition of this credential; give its name");
+    } else if (!server_admit(request->exchange, login->caller, request)) {
+        refuse(request, PROXY_THROTTLED,
+               "this user has its share of the requests in progress; send fewer at once");
+    } else if (work_submit(proxy->gateway->prompt_pool, &request->work) != QH_OK) {
+        refuse(request, PROXY_INTERNAL, "out of memory");
+    }
+}
+
+static void on_login(struct logins_wait *wait, struct login *login, int err, const char *detail)
+{
+    struct request *request = (struct request *)((char *)wait - offsetof(struct request, wait));
+
+    if (login == NULL) {
+        (void)proxy_call_fail_login(&request->call, err, detail);
+        finish(request);
+        return;
+    }
+    request->login = login;
+    request->fresh = true;
+    admit(request);
+}
+
+static void authenticate(struct request *request)
+{
+    const struct port_link *link = server_link(request->exchange);
+    struct logins *logins = request->proxy->gateway->logins;
+    bool signs = request->proxy->cloud->verify != NULL;
+    enum qh_err err;
+
+    request->login = signs ? logins_find_scope(logins, &request->scope)
+                           : logins_find_certificate(logins, link->tls);
+    if (request->login != NULL) {
+        admit(request);
+        return;
+    }
+    if (!server_admit_stranger(request->exchange)) {
+        refuse(request, PROXY_THROTTLED,
+               "this address has its share of the logins in progress; try again");
+        return;
+    }
+    request->wait.done = on_login;
+    err = signs ? logins_begin_scope(logins, &request->scope, link->source, &request->wait)
+                : logins_begin_certificate(logins, link->tls, link->source, &request->wait);
+    if (err != QH_OK) {
+        on_login(&request->wait, NULL, (int)err, "");
+    }
+}
+
+/* Check all that needs no login. */
+static bool inspect(struct request *request, const struct message *message)
+{
+    const struct proxy_cloud *cloud = request->proxy->cloud;
+    struct proxy_call *call = &request->call;
+    const char *wrong;
+
+    if (message->state == MESSAGE_BAD && message->status != 413) {
+        return proxy_call_fail(call, PROXY_INVALID, "%s", message->reason);
+    }
+    if (message->state != MESSAGE_COMPLETE || message->body.size > PROXY_BODY_SIZE_MAX) {
+        return proxy_call_fail(call, PROXY_TOO_LARGE, "the body has more than %u bytes; send less",
+                               PROXY_BODY_SIZE_MAX);
+    }
+    if (!cloud->route(call, message_target(message))) {
+        return false;
+    }
+    if (strcmp(message->method, "POST") != 0) {
+        return proxy_call_fail(call, PROXY_METHOD, "this path takes only POST");
+    }
+    wrong = cloud->read_scope != NULL
+                ? cloud->read_scope(message, clock_unix_ms() / 1000, &request->scope)
+                : NULL;
+    return wrong == NULL || proxy_call_fail(call, PROXY_STRANGER, "%s", wrong);
+}
+
+/* A load balancer can neither sign nor log in. */
+static bool answer_health(const struct proxy *proxy, struct exchange *exchange)
+{
+    const struct message *message = server_message(exchange);
+    const char *text = proxy->gateway->healthy ? "ok\n" : "unavailable\n";
+    const struct server_answer answer = {.status = proxy->gateway->healthy ? 200 : 503,
+                                         .type = "text/plain",
+                                         .body = {(const uint8_t *)text, strlen(text)}};
+
+    if (message->state != MESSAGE_COMPLETE || strcmp(message->method, "GET") != 0 ||
+        strcmp(message_target(message), "/health") != 0) {
+        return false;
+    }
+    server_answer(exchange, &answer);
+    return true;
+}
+
+static void on_request(void *data, struct exchange *exchange)
+{
+    static const struct server_answer no_memory = {.status = 500, .type = "application/json"};
+    const struct proxy *proxy = data;
+    struct request *request;
+
+    if (answer_health(proxy, exchange)) {
+        return;
+    }
+    request = calloc(1, sizeof *request);
+    if (request == NULL) {
+        server_answer(exchange, &no_memory);
+        return;
+    }
+    request->proxy = proxy;
+    request->exchange = exchange;
+    request->end_ms = clock_monotonic_ms() + proxy->deadline_ms;
+    request->call.gateway = proxy->gateway;
+    if (inspect(request, server_message(exchange))) {
+        authenticate(request);
+    } else {
+        finish(request);
+    }
+}
+
+/* ---- the row of the protocol ---- */
+
+enum qh_err proxy_check(const struct gateway_config_cloud *config)
+{
+    struct identity identity;
+    enum qh_err err = identity_init(&identity, &config->port);
+
+    identity_close(&identity);
+    return err;
+}
+
+enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_cloud *config,
+                        const struct proxy_cloud *cloud, void **ret_state)
+{
+    struct proxy *proxy = calloc(1, sizeof *proxy);
+    /* A signature covers the body, so the server reads all of it before the login. */
+    const struct server_hooks hooks = {.protocol = cloud->name,
+                                       .data = proxy,
+                                       .request = on_request,
+                                       .needs_certificate = cloud->verify == NULL,
+                                       .needs_tls_1_3 = cloud->needs_tls_1_3,
+                                       .stranger_size_max = PROXY_BODY_SIZE_MAX};
+    enum qh_err err = proxy != NULL ? QH_OK : QH_ENOMEM;
+
+    if (err == QH_OK && gateway->prompt_pool == NULL) {
+        err = work_pool_new_prompt(gateway->loop, &gateway->prompt_pool);
+    }
+    if (err == QH_OK) {
+        *proxy = (struct proxy){gateway, cloud, config->deadline_ms, NULL};
+        err = server_open(gateway, &config->port, &hooks, &proxy->server);
+    }
+    if (err != QH_OK) {
+        free(proxy);
+        return err;
+    }
+    *ret_state = proxy;
+    return QH_OK;
+}
+
+static struct port *port_of(const void *state)
+{
+    return server_port(((const struct proxy *)state)->server);
+}
+
+void proxy_reload(void *state)
+{
+    port_reload(port_of(state));
+}
+
+void proxy_tick(void *state, uint64_t now_ms)
+{
+    port_tick(port_of(state), now_ms);
+}
+
+void proxy_stop(void *state)
+{
+    server_stop(((struct proxy *)state)->server);
+}
+
+unsigned proxy_connections(const void *state)
+{
+    return port_connections(port_of(state));
+}
