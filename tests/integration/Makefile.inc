@@ -90,6 +90,11 @@ check_PROGRAMS += tests/integration/qh-names
 tests_integration_qh_names_SOURCES = tests/integration/names.c
 tests_integration_qh_names_LDADD = $(CLIENT_LIBS)
 
+# A program that fetches its key: tests/operate/run-hand-out.sh
+check_PROGRAMS += tests/integration/qh-fetch
+tests_integration_qh_fetch_SOURCES = tests/integration/fetch.c
+tests_integration_qh_fetch_LDADD = $(CLIENT_LIBS)
+
 # A gateway's logins: tests/operate/run-programs.sh
 check_PROGRAMS += tests/integration/qh-caller
 tests_integration_qh_caller_SOURCES = tests/integration/caller.c

@@ -205,9 +205,13 @@ static void set_path(struct making *making, ProtobufCMessage *message, char *pat
 static void add_attribute(struct making *making, ProtobufCMessage *message, const char *type,
                           struct bytes value)
 {
-    Quadhsm__Attribute *attribute =
-        (Quadhsm__Attribute *)nested_of(message, field_of(message->descriptor, "template"), false);
+    Quadhsm__Attribute *attribute;
 
+    if (message->descriptor == &quadhsm__replace__descriptor) {
+        message = nested_of(message, field_of(message->descriptor, "generate"), true);
+    }
+    attribute =
+        (Quadhsm__Attribute *)nested_of(message, field_of(message->descriptor, "template"), false);
     attribute->type = number_of(making, type);
     attribute->value = wire_bytes(value);
 }

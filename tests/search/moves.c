@@ -80,6 +80,10 @@ const struct move moves[] = {
     {"disables \"guarded\"", "apps", "set_attributes ref=$guarded +CKA_QUADHSM_DISABLED", NULL},
     {"deactivates \"plain\"", "apps", "set_attributes ref=$plain CKA_QUADHSM_STATE:3", NULL},
 
+    {"fetches \"extractable\"", "apps", "hand_out key=$extractable room=32", "It was not made for that."},
+    {"replaces \"plain\"", "apps", "replace " MADE " id=$plain " PART " generate.mechanism.type=CKM_AES_KEY_GEN", NULL},
+    {"replaces \"guarded\"", "apps", "replace " MADE " id=$guarded " PART " generate.mechanism.type=CKM_AES_KEY_GEN", "It is marked."},
+
     /* Destroying and restoring */
     DESTROY("plain"), DESTROY("extractable"), DESTROY("guarded"),
     ZEROIZE("plain"), ZEROIZE("guarded"), ZEROIZE("destroyed"),
@@ -141,6 +145,7 @@ const struct move moves[] = {
     {"creates a partition", NULL, "partition_create name=more claimable=1 export=CLEAR", NULL},
     {"lets keys of apps leave in clear", NULL, "partition_policy name=apps export=CLEAR", NULL},
     {"lets keys of apps leave in clear, by a rule", "apps", "partition_rules export=CLEAR", NULL},
+    {"lets apps hand out keys", "apps", "partition_rules revision=$revision/apps rules.uses=ALL rules.uses_required=1 rules.hand_out=1", NULL},
     {"lets no key of apps leave", "apps", "partition_rules export=NEVER", NULL},
     {"stops recording the uses in apps", "apps", "partition_rules revision=$revision/apps rules.uses=NONE rules.uses_required=1", NULL},
     {"lets apps work without its usage log", "apps", "partition_rules revision=$revision/apps rules.uses=ALL", NULL},

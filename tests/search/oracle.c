@@ -128,6 +128,7 @@ static bool is_use(unsigned operation)
     case QUADHSM__REQUEST__OP_USE:
     case QUADHSM__REQUEST__OP_USE_LONG:
     case QUADHSM__REQUEST__OP_WRAP:
+    case QUADHSM__REQUEST__OP_HAND_OUT:
     case QUADHSM__REQUEST__OP_UNWRAP:
     case QUADHSM__REQUEST__OP_DERIVE:
     case QUADHSM__REQUEST__OP_ENCAPSULATE:
@@ -213,7 +214,8 @@ static unsigned judge_rules(const struct survey *before, const struct survey *af
         [OBJECT_EXPORT_NEVER] = 0, [OBJECT_EXPORT_WRAPPED] = 1, [OBJECT_EXPORT_CLEAR] = 2};
 
     return harm_if(after->has_rules && before->has_rules &&
-                       ease[after->rules.export] > ease[before->rules.export],
+                       (ease[after->rules.export] > ease[before->rules.export] ||
+                        after->rules.hand_out > before->rules.hand_out),
                    HARM_LOOSER) |
            harm_if(after->has_rules && ((records_all(before) && !records_all(after)) ||
                                         after->rules.uses_required < before->rules.uses_required ||

@@ -171,6 +171,16 @@ static void fill_made(Quadhsm__Request *message, const struct rights_scenario *s
     }
 }
 
+static void fill_replace(Quadhsm__Replace *replace)
+{
+    replace->id = some(OBJECT_ID_SIZE);
+    replace->generate = wire_message_new(&quadhsm__generate__descriptor);
+    QH_ASSERT(replace->generate != NULL);
+    replace->generate->mechanism = new_mechanism(CKM_AES_KEY_GEN);
+    add_place(LIST(replace->generate, template_), ABOUT_KEPT | ABOUT_PRIVATE);
+    add_number(LIST(replace->generate, template_), CKA_VALUE_LEN, 16);
+}
+
 static bool fill_object(Quadhsm__Request *message, const struct rights_scenario *scenario,
                         unsigned about)
 {
@@ -191,6 +201,12 @@ static bool fill_object(Quadhsm__Request *message, const struct rights_scenario 
         return true;
     case QUADHSM__REQUEST__OP_KEY_ROTATE:
         message->key_rotate->name = wire_string("absent");
+        return true;
+    case QUADHSM__REQUEST__OP_REPLACE:
+        fill_replace(message->replace);
+        return true;
+    case QUADHSM__REQUEST__OP_HAND_OUT:
+        message->hand_out->key = new_ref(scenario, about);
         return true;
     case QUADHSM__REQUEST__OP_USE:
         fill_use(message->use, scenario, about);

@@ -674,6 +674,7 @@ tests_unit_node_metrics_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/object/unit
 tests_unit_node_object_unit_SOURCES = \
+	tests/unit/node/object/test_hand_out.c \
 	tests/unit/node/object/test_handle_kind.c \
 	tests/unit/node/object/test_handle_make.c \
 	tests/unit/node/object/test_handle_object.c \
@@ -682,6 +683,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_handle_wrap_derive.c \
 	tests/unit/node/object/test_origin.c \
 	tests/unit/node/object/test_rules_objects.c \
+	tests/unit/node/object/test_tag_names.c \
 	tests/unit/fixture/handler_fixture.c
 tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
 

@@ -96,8 +96,9 @@ int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter)
 
 bool audit_filter_wants_usage(const struct audit_filter *filter)
 {
-    static const char *const uses[] = {"sign", "verify", "encrypt", "decrypt",
-                                       "wrap", "unwrap", "derive",  "uses_gap"};
+    static const char *const uses[] = {"sign",        "verify",   "encrypt",    "decrypt",
+                                       "wrap",        "unwrap",   "derive",     "encapsulate",
+                                       "decapsulate", "hand_out", "read_value", "uses_gap"};
 
     for (size_t i = 0; filter->operation != NULL && i < sizeof uses / sizeof uses[0]; i++) {
         if (strcmp(filter->operation, uses[i]) == 0) {

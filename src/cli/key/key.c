@@ -51,6 +51,9 @@ static void print_one(const struct cli *cli, const struct quadhsm_object *object
     table_pair(&table, "access", STYLE_PLAIN, "%s, %s, %s", info.is_private ? "private" : "public",
                info.sensitive ? "sensitive" : "not sensitive",
                info.extractable ? "extractable" : "not extractable");
+    if (attrlist_flag_of(object, CKA_QUADHSM_HAND_OUT)) {
+        table_pair(&table, "hand-out", STYLE_PLAIN, "co and cu can fetch its value all the same");
+    }
     if (attrlist_flag_of(object, CKA_QUADHSM_APPROVAL)) {
         table_pair(&table, "approval", STYLE_PLAIN, "officers approve each use");
     }
@@ -359,10 +362,33 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
     return status;
 }
 
+/* KMIP clients find a key by its tag Name. @plan then borrows @tags. */
+static int add_hand_out(struct cli *cli, struct keyplan *plan, uint8_t tags[QUADHSM_TAGS_SIZE_MAX])
+{
+    const char *label = options_text(&cli->options, "label");
+    const struct quadhsm_tag name = {QUADHSM_TAG_NAME, QUADHSM_TAG_TEXT, label, strlen(label)};
+    struct quadhsm_attribute attribute;
+
+    if (plan->pair) {
+        return output_misuse(&cli->output,
+                             "only secret keys are handed out: give --type aes:256 or hmac:256");
+    }
+    attrlist_add_flag(&plan->first, CKA_QUADHSM_HAND_OUT, true);
+    if (options_text(&cli->options, "name") != NULL) {
+        return EXIT_DONE;
+    }
+    if (quadhsm_tags(&name, 1, tags, &attribute) != QUADHSM_OK) {
+        return output_misuse(&cli->output, "the label is too long for a name: shorten it");
+    }
+    attrlist_add(&plan->first, attribute.type, attribute.value, attribute.size);
+    return EXIT_DONE;
+}
+
 static int run_generate(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keyplan plan;
+    uint8_t tags[QUADHSM_TAGS_SIZE_MAX];
     const char *problem = NULL;
     int status = keynames_choose_label(cli);
 
@@ -384,10 +410,14 @@ static int run_generate(struct cli *cli)
     }
     keynames_add_name(cli, plan.pair ? &plan.private : &plan.first);
     status = keynames_add_settings(cli, plan.pair ? &plan.private : &plan.first);
+    if (status == EXIT_DONE && options_flag(&cli->options, "hand-out")) {
+        status = add_hand_out(cli, &plan, tags);
+    }
     if (status == EXIT_DONE) {
         status = usekey_login(cli, &token);
     }
-    if (status == EXIT_DONE && options_text(&cli->options, "name") == NULL) {
+    if (status == EXIT_DONE && options_text(&cli->options, "name") == NULL &&
+        !options_flag(&cli->options, "hand-out")) {
         status = warn_of_twin(cli, token, &plan);
     }
     return status == EXIT_DONE ? generate(cli, token, &plan) : status;
@@ -414,6 +444,7 @@ static const struct option_spec generate_options[] = {
     OPT_TEXT("id", "HEX",
              "CKA_ID, the same for both halves of a pair (default: SHA-1 of the public key)"),
     OPT_FLAG("extractable", "allow the key to leave the cluster wrapped"),
+    OPT_FLAG("hand-out", "programs may fetch this secret key, by KMIP with its label as Name"),
     OPT_FLAG("approval", "officers must approve each use: see quadhsm approval ask"),
     OPT_END,
 };

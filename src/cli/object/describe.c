@@ -103,6 +103,7 @@ static void usage_of(const struct quadhsm_object *object, char *ret_text, size_t
         {CKA_DERIVE, "derive"},
         {CKA_ENCAPSULATE, "encapsulate"},
         {CKA_DECAPSULATE, "decapsulate"},
+        {CKA_QUADHSM_HAND_OUT, "hand-out"},
     };
     size_t at = 0;
 

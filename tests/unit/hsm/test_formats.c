@@ -115,7 +115,8 @@ START_TEST(each_feature_is_allowed_from_its_version_on)
                                                     [8] = FEATURE_CFRG_REJECTION + 1,
                                                     [9] = FEATURE_REPLICAS,
                                                     [10] = FEATURE_LIFECYCLE,
-                                                    [11] = FEATURE_COUNT};
+                                                    [11] = FEATURE_HAND_OUT,
+                                                    [12] = FEATURE_COUNT};
 
     for (unsigned version = 2; version <= formats_current(); version++) {
         for (enum feature feature = first_of_version[version];

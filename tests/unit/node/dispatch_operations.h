@@ -21,6 +21,8 @@ static const struct {
     {QUADHSM__REQUEST__OP_COPY, &quadhsm__copy_object__descriptor},
     {QUADHSM__REQUEST__OP_KEY_NAME, &quadhsm__key_name__descriptor},
     {QUADHSM__REQUEST__OP_KEY_ROTATE, &quadhsm__key_rotate__descriptor},
+    {QUADHSM__REQUEST__OP_REPLACE, &quadhsm__replace__descriptor},
+    {QUADHSM__REQUEST__OP_HAND_OUT, &quadhsm__hand_out__descriptor},
     {QUADHSM__REQUEST__OP_USE, &quadhsm__use__descriptor},
     {QUADHSM__REQUEST__OP_USE_LONG, &quadhsm__use_long__descriptor},
     {QUADHSM__REQUEST__OP_WRAP, &quadhsm__wrap__descriptor},

@@ -200,6 +200,13 @@ static Quadhsm__Request *new_message(unsigned index)
         message->key_rotate->name = wire_string("name");
     } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE_DUE) {
         message->key_rotate_due->name = wire_string("name");
+    } else if (message->op_case == QUADHSM__REQUEST__OP_REPLACE) {
+        message->replace->id = wire_bytes((struct bytes){(const uint8_t *)"an id of 16 byte", 16});
+        message->replace->generate = wire_message_new(&quadhsm__generate__descriptor);
+        ck_assert_ptr_nonnull(message->replace->generate);
+        message->replace->generate->mechanism = new_mechanism();
+    } else if (message->op_case == QUADHSM__REQUEST__OP_HAND_OUT) {
+        message->hand_out->key = new_ref();
     } else if (message->op_case == QUADHSM__REQUEST__OP_USE) {
         message->use->ref = new_ref();
         message->use->mechanism = new_mechanism();

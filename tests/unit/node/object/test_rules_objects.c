@@ -3,30 +3,6 @@
 
 #include "tests/unit/fixture/handler_fixture.h"
 
-static void set_rules(const struct rules *rules)
-{
-    struct record_key key = record_key_partition(partition);
-    struct txn_builder builder;
-    struct store_record old;
-    ProtobufCMessage *record;
-    struct buffer value;
-
-    ck_assert_int_eq(
-        record_load(keyring, store, &key, &qhrec__partition__descriptor, &record, &old), QH_OK);
-    wire_message_free(((Qhrec__Partition *)record)->rules != NULL
-                          ? &((Qhrec__Partition *)record)->rules->base
-                          : NULL);
-    ((Qhrec__Partition *)record)->rules = rules_message(rules);
-    ck_assert_int_eq(record_seal(keyring, &key, old.value, record, &value), QH_OK);
-    txn_build_plain(&builder, partition, 0);
-    txn_build_put(&builder, record_key_bytes(&key), buffer_bytes(value), 0);
-    ck_assert_int_eq(apply(&builder), STORE_APPLIED);
-    buffer_free(&value);
-    wire_message_free(record);
-}
-
-#define RULES(...) set_rules(&(struct rules){__VA_ARGS__})
-
 static const uint8_t p384_params[] = {0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x22};
 
 /* ---- made ---- */

@@ -7,15 +7,15 @@
 #define YES ((struct bytes){(const uint8_t *)"\1", 1})
 #define LONG_SIZE (2 * (size_t)USE_DATA_SIZE_MAX + 16)
 
-/* Store an AES key that may do everything and may be read. */
-static void put_key(const char *label, uint8_t ret_id[OBJECT_ID_SIZE])
+/* Store an AES key that may be read. It is handed out, or else it may do everything. */
+static void put_key_as(const char *label, bool leaves, uint8_t ret_id[OBJECT_ID_SIZE])
 {
     static const uint8_t size[8] = {32};
     const struct attribute list[] = {{CKA_VALUE_LEN, {size, sizeof size}},
                                      {CKA_LABEL, {(const uint8_t *)label, strlen(label)}},
                                      {CKA_TOKEN, YES},
                                      {CKA_EXTRACTABLE, YES},
-                                     {CKA_WRAP, YES},
+                                     {leaves ? CKA_QUADHSM_HAND_OUT : CKA_WRAP, YES},
                                      {CKA_UNWRAP, YES},
                                      {CKA_DERIVE, YES}};
     const struct mech_params generation = {.type = CKM_AES_KEY_GEN};
@@ -25,7 +25,7 @@ static void put_key(const char *label, uint8_t ret_id[OBJECT_ID_SIZE])
     struct buffer value;
 
     memset(partition, 7, sizeof partition);
-    ck_assert_int_eq(object_generate(&generation, (struct attributes){list, 7},
+    ck_assert_int_eq(object_generate(&generation, (struct attributes){list, leaves ? 5 : 7},
                                      (struct attributes){NULL, 0}, &object, &none),
                      QH_OK);
     ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, ret_id));
@@ -39,6 +39,11 @@ static void put_key(const char *label, uint8_t ret_id[OBJECT_ID_SIZE])
     (void)fixture_put_plain(&key, buffer_bytes(value));
     buffer_free(&value);
     object_free(object);
+}
+
+static void put_key(const char *label, uint8_t ret_id[OBJECT_ID_SIZE])
+{
+    put_key_as(label, false, ret_id);
 }
 
 /* A request with the key "vault", and room for each operation. */
@@ -224,6 +229,7 @@ static void begin_paths(void)
     fixture_begin();
     memcpy(handlers, fixture.node.handlers, sizeof handlers);
     handlers[QUADHSM__REQUEST__OP_WRAP] = handle_wrap;
+    handlers[QUADHSM__REQUEST__OP_HAND_OUT] = handle_hand_out;
     handlers[QUADHSM__REQUEST__OP_UNWRAP] = handle_unwrap;
     handlers[QUADHSM__REQUEST__OP_DERIVE] = handle_derive;
     handlers[QUADHSM__REQUEST__OP_COPY] = handle_copy;
@@ -290,6 +296,27 @@ START_TEST(no_result_leaves_unrecorded_if_the_partition_requires_the_record)
     set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, false);
     ck_assert_int_eq(sign(&path.use), QH_OK);
     unblock();
+}
+END_TEST
+
+START_TEST(no_key_is_handed_out_unrecorded_whatever_the_rules_say)
+{
+    Quadhsm__HandOut hand_out;
+
+    quadhsm__hand_out__init(&hand_out);
+    hand_out.key = &path.use.ref;
+    hand_out.room = 32;
+    put_key_as("vault", true, path.use.id);
+    path.use.request.op_case = QUADHSM__REQUEST__OP_HAND_OUT;
+    path.use.request.hand_out = &hand_out;
+    set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_NONE, false);
+    block();
+    ck_assert_int_eq(sign(&path.use), QH_EUNRECORDED);
+    unblock();
+    ck_assert(fixture_until(signs, &path.use));
+    ck_assert_uint_ge(read_after(0), 1);
+    ck_assert_str_eq(events.list[events.count - 1]->operation, "hand_out");
+    ck_assert(names_vault(events.list[events.count - 1]));
 }
 END_TEST
 
@@ -412,6 +439,7 @@ TEST_MAIN_WITH_THREADS()
                         PATHS);
     tcase_add_loop_test(group, counts_name_the_stored_key_and_wait_for_no_disk, 0, PATHS);
     tcase_add_test(group, that_a_signature_is_wrong_is_a_result_and_is_withheld);
+    tcase_add_test(group, no_key_is_handed_out_unrecorded_whatever_the_rules_say);
     tcase_add_test(group, a_stream_has_one_event_and_cannot_skip_a_part_that_was_withheld);
     tcase_add_test(group, a_search_names_each_key_whose_value_it_gives);
     tcase_add_test(group, a_size_query_gives_no_output_and_has_no_event);
