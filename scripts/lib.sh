@@ -53,6 +53,7 @@ wine_packages=(wine64 unzip opensc)
 emulator_packages=(qemu-user)
 grpc_packages=(python3-grpcio)
 gateway_packages=(curl python3-hvac)
+clouds_packages=(curl python3-botocore python3-cryptography)
 monitoring_packages=(prometheus chromium)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl

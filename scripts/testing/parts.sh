@@ -55,6 +55,8 @@ row tools long wait scenarios cluster,gateway \
     tests/gateway/run-{vault,unseal,sops,cosign,opentofu}.sh
 row gateway all wait scenarios cluster,gateway \
     'quadhsm-gateway with real clients, bad input and callers who take too much' tests/gateway/run-{limits,transit}.sh
+row clouds all wait scenarios cluster,clouds \
+    'the external key stores of AWS and Azure' tests/gateway/run-clouds.sh
 row monitoring all idle scenarios cluster,host,monitoring \
     'metrics, alerts and the status page' 'tests/monitoring/*'
 row rounds all,long idle scenarios cluster,host \

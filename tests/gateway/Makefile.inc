@@ -1,5 +1,6 @@
 # Scenarios of quadhsm-gateway on real clusters.
 GATEWAY_SCENARIOS = \
+	tests/gateway/run-clouds.sh \
 	tests/gateway/run-compare.sh \
 	tests/gateway/run-cosign.sh \
 	tests/gateway/run-limits.sh \
@@ -12,6 +13,7 @@ dist_check_SCRIPTS += $(GATEWAY_SCENARIOS)
 TESTS += $(GATEWAY_SCENARIOS)
 EXTRA_DIST += tests/gateway/lib.sh tests/gateway/client.sh tests/gateway/compare.py tests/gateway/compare_cases.py \
 	tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
+EXTRA_DIST += tests/gateway/clouds.sh tests/gateway/clouds.py
 
 # The gateway beside `vault server -dev`.
 EXTRA_PROGRAMS += tests/gateway/qh-https-load
@@ -22,3 +24,13 @@ bench-gateway: quadhsm quadhsmd quadhsm-gateway tests/gateway/qh-https-load
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-gateway.sh $(BENCH_GATEWAY_FLAGS)
 .PHONY: bench-gateway
+
+# XKS at a fixed rate while nodes and regions fail.
+EXTRA_PROGRAMS += tests/gateway/qh-xks-load
+tests_gateway_qh_xks_load_SOURCES = tests/gateway/xks_load.c
+tests_gateway_qh_xks_load_LDADD = libqh-base.la $(OPENSSL_LIBS) $(HTTP_PARSER_LIBS)
+dist_check_SCRIPTS += tests/bench/run-xks.sh
+bench-xks: quadhsm quadhsmd quadhsm-gateway tests/gateway/qh-xks-load tests/wan/qh-router tests/wan/stall.la
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-xks.sh $(BENCH_XKS_FLAGS)
+.PHONY: bench-xks

@@ -1,0 +1,136 @@
+#!/bin/bash
+# The external key stores of AWS and Azure, on a cluster as the guides advise. curl and botocore sign the requests, and
+# python3-cryptography checks the results with the bytes of imported keys.
+# shellcheck source=tests/interop/network.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/interop/network.sh"
+# shellcheck source=tests/lib/production.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/lib/production.sh"
+# shellcheck source=tests/gateway/clouds.sh
+. "$top_srcdir/tests/gateway/clouds.sh"
+need curl openssl
+python3 -c 'import botocore, cryptography' 2>/dev/null || skip "python3-botocore or python3-cryptography is not installed"
+
+text='"encryptionAlgorithm": "AES_GCM", "plaintext": "dGV4dA=="'
+sections=("$(cloud_section azure 8444 9000)" "$(cloud_section xks 8443 9000)") # a busy machine must not fail a request
+
+steps() { # FUNCTION [ARGUMENT...]
+    python3 "$top_srcdir/tests/gateway/clouds.py" "$@"
+}
+
+id_of() { # ACCESS-KEY
+    gateway_credential list | awk -v key="$(cut -d: -f1 "$1.access")" '$NF == key { print $1 }'
+}
+
+rounds_exceed() { # COUNT
+    [ "$(grep -c '^round' steady.log)" -gt "$1" ]
+}
+
+clouds_go_on() {
+    process_soon steady rounds_exceed $(($(grep -c '^round' steady.log) + 5))
+}
+
+secret_is_stored() { # ACCESS-KEY FILE...
+    grep -rqaF -- "$(cut -d: -f2 "$1.access")" "${@:2}"
+}
+
+cd "$work" || exit 1
+run cluster_pair
+run partition_make apps
+run gateway_make "${sections[@]}"
+run openssl rand -out known.bin 32
+run openssl genrsa -out rsa.pem 2048
+run key import known.bin --secret aes --format raw --name known
+run key import rsa.pem --name rsa
+run key generate --type aes:128 --name short
+run key generate --type aes:256 --name turning
+run steps make_keys "$bin/.libs/libquadhsm.so" "$pins/co"
+run gateway_certificate azure
+run gateway_certificate other
+run cloud_user aws
+run cloud_user azure
+run approved gateway_credential add azure --role cu --authority web.crt --common-name azure
+run officer partition rules apps --fips on --audit all
+
+# ---- access keys
+
+check_refused "one officer makes no access key" 1 "must approve" cloud_access_key first aws
+check "with an approval the command prints one" approved cloud_access_key first aws
+check "in the form that AWS takes" grep -Eqx '[A-Z2-7]{20}:[A-Za-z0-9+/]{47}' first.access
+run nodes_catch_up alpha beta
+check "curl's signature is accepted" xks_answers 200 '"healthStatus":"ACTIVE"' first health
+check "and encrypts under the rule fips" xks_answers 200 '"ciphertextMetadata":"AQAAAAE="' first keys/known/encrypt "$text"
+check "a load balancer needs no signature" prints '^ok' curl -fsS --cacert web.crt "https://$host:8443/health"
+
+# ---- both APIs
+
+check "XKS agrees with another AES-GCM, and refuses what was changed" steps xks_ciphers
+check "wrong signatures reach no key and leave no login" steps xks_signatures
+check "bad requests to XKS get the errors of the specification" steps xks_bad_input
+check "Azure's four algorithms agree with another implementation" steps azure_ciphers
+check "Azure gets no key that wraps the cluster's keys, and bad requests get errors" steps azure_bad_input
+check "the trail has the user and AWS's id of the request" soon prints 'aws at gateway.*by-botocore' officer audit list
+check "and Azure's" soon prints 'azure at gateway.*by-azure' officer audit list
+check "the metrics count both" gateway_metric 'requests_total\{protocol="azure",operation="unwrapkey",code="200"'
+
+# ---- versions and states
+
+run steps keep
+run key rotate turning
+run nodes_catch_up alpha beta
+check "after a rotation the new version encrypts, and the old one decrypts" steps rotated
+run key generate --type aes:256 --name xks-health
+run key disable turning
+run key disable xks-health
+run nodes_catch_up alpha beta
+check "a disabled key is refused as such" steps disabled
+check "the health check uses its key" xks_answers 400 InvalidStateException first health
+run approved key enable xks-health
+check "and passes with it" soon xks_answers 200 ACTIVE first health
+
+# ---- replacement, removal and backups
+
+check "an access key is replaced with an overlap" approved cloud_access_key second aws --replace "$(id_of first)" --overlap 1h
+check "the new one works" xks_answers 200 ciphertext second keys/known/encrypt "$text"
+check "and so does the old one" xks_answers 200 ciphertext first keys/known/encrypt "$text"
+run "$quadhsm" backup create backup
+run gateway_credential remove "$(id_of first)" --yes
+run nodes_catch_up alpha beta
+check "a removed one fails at once, although its signing key was cached" \
+    xks_answers 401 AuthenticationFailed first keys/known/encrypt "$text"
+check "the trail names the kind" prints 'credential_add.*kind=access_key' officer audit list
+check_not "no secret is in the trail, a log, a backup or a data directory" \
+    secret_is_stored first printed gateway.log backup alpha* beta*
+run approved "$quadhsm" user remove aws --role cu --partition apps --pin-file "$pins/po" --yes
+run nodes_catch_up alpha beta
+check "the access keys of a removed user fail the health check" xks_answers 401 AuthenticationFailed second health
+run officer backup restore-partition backup apps --recovery "$recovery_secret" --yes --users
+run nodes_catch_up alpha beta
+check "they come back from a backup" xks_answers 200 ciphertext first keys/known/encrypt "$text"
+
+# ---- failures
+
+process_start steady "$(type -p python3)" "$top_srcdir/tests/gateway/clouds.py" steady
+check "both clouds are served" process_soon steady rounds_exceed 5
+node_kill alpha
+check "while alpha is dead" clouds_go_on
+run node_restart alpha
+run nodes_catch_up alpha beta
+node_kill beta
+check "and while beta is dead" clouds_go_on
+touch enough
+check "none of their requests has failed" process_wait steady
+
+# ---- client certificates for XKS, and the deadline
+
+check "the gateway stops cleanly" process_stop gateway
+run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=azure -keyout self.key -out self.crt
+gateway_config "$(cloud_section azure 8444 50)" "${sections[1]}" '  client_authority: web.crt'
+check_refused "an authority needs names" 1 client_names "$bin/quadhsm-gateway" --config gateway.yaml --check
+echo '  client_names: [kms, azure]' >>gateway.yaml
+run gateway_start
+check "a new gateway gets a signing key without a majority" xks_answers 200 ACTIVE first health '' --cert azure.crt --key azure.key
+check_not "the handshake fails without a client certificate" xks_ask first health
+check_not "with another name" xks_ask first health '' --cert other.crt --key other.key
+check_not "and with another authority" xks_ask first health '' --cert self.crt --key self.key
+check "a request ends at its deadline while the last node is frozen" steps late "${node_pid[alpha]}"
+finish
