@@ -68,8 +68,9 @@ check "wrong signatures reach no key and leave no login" steps xks_signatures
 check "bad requests to XKS get the errors of the specification" steps xks_bad_input
 check "Azure's four algorithms agree with another implementation" steps azure_ciphers
 check "Azure gets no key that wraps the cluster's keys, and bad requests get errors" steps azure_bad_input
-check "the trail has the user and AWS's id of the request" soon prints 'aws at gateway.*by-botocore' officer audit list
-check "and Azure's" soon prints 'azure at gateway.*by-azure' officer audit list
+check "the trail has the user and AWS's id of the request" \
+    wait_for 5 prints '"reference": *"by-botocore"' officer audit list --by-user aws --json
+check "and Azure's" wait_for 5 prints '"reference": *"by-azure"' officer audit list --by-user azure --json
 check "the metrics count both" gateway_metric 'requests_total\{protocol="azure",operation="unwrapkey",code="200"'
 
 # ---- versions and states

@@ -373,6 +373,7 @@ EXTRA_tests_unit_host_unit_DEPENDENCIES = libquadhsm-pkcs11.la
 
 UNIT_TESTS += tests/unit/hsm/unit
 tests_unit_hsm_unit_SOURCES = \
+	tests/unit/hsm/test_access_key.c \
 	tests/unit/hsm/test_bearer.c \
 	tests/unit/hsm/test_cmk.c \
 	tests/unit/hsm/test_directory.c \
@@ -831,7 +832,12 @@ tests_unit_gateway_core_unit_SOURCES = \
 	tests/unit/gateway/core/test_work.c
 tests_unit_gateway_core_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
 tests_unit_gateway_core_unit_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=credential_login_token -Wl,--wrap=quadhsm_token_close
+	-Wl,--wrap=credential_login_token -Wl,--wrap=quadhsm_token_close \
+	-Wl,--wrap=credential_login_access_key -Wl,--wrap=clock_unix_ms
+
+UNIT_TESTS += tests/unit/gateway/xks/unit
+tests_unit_gateway_xks_unit_SOURCES = tests/unit/gateway/xks/test_sigv4.c
+tests_unit_gateway_xks_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
 
 UNIT_TESTS += tests/unit/wire/unit
 tests_unit_wire_unit_SOURCES = \

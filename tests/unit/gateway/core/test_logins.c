@@ -1,20 +1,33 @@
-/* Tests the bounds of the cache of logins. Each token logs in, except the number 0. */
+/* Tests the bounds of the cache of logins. Each credential logs in, except the token 0. */
 #include "gateway/core/logins.h"
 
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "gateway/core/work.h"
 #include "tests/lib/test.h"
 
+#define DAY 20000u
+#define MIDNIGHT_S ((DAY + 1) * UINT64_C(86400))
+
+static uint64_t now_unix_s;
+static bool signed_rightly;
 static atomic_uint attempts, open_tokens;
 static unsigned answers, refusals;
 static struct gateway gateway;
 static uv_loop_t loop;
 
 TEST_WRAPS(credential_login_token);
+TEST_WRAPS(credential_login_access_key);
 TEST_WRAPS(quadhsm_token_close);
+TEST_WRAPS(clock_unix_ms);
+
+uint64_t __wrap_clock_unix_ms(void)
+{
+    return now_unix_s * 1000;
+}
 
 int __wrap_credential_login_token(struct quadhsm *handle, struct bytes secret,
                                   struct quadhsm_token **ret_token,
@@ -31,6 +44,14 @@ int __wrap_credential_login_token(struct quadhsm *handle, struct bytes secret,
     return QUADHSM_OK;
 }
 
+int __wrap_credential_login_access_key(struct quadhsm *handle, const struct credential_scope *scope,
+                                       struct quadhsm_token **ret_token,
+                                       struct credential_caller *ret_caller)
+{
+    return __wrap_credential_login_token(
+        handle, (struct bytes){(const uint8_t *)scope->access_key_id, 2}, ret_token, ret_caller);
+}
+
 void __wrap_quadhsm_token_close(struct quadhsm_token *token)
 {
     open_tokens -= token != NULL;
@@ -44,6 +65,7 @@ static void on_login(struct logins_wait *wait, struct login *login, int err, con
     answers++;
     refusals += err != QUADHSM_OK;
     if (login != NULL) {
+        login->proven = login->proven || signed_rightly;
         logins_release(login, false);
     }
 }
@@ -67,8 +89,46 @@ static struct login *find(uint16_t number)
     return logins_find(gateway.logins, (struct bytes){(const uint8_t *)&number, sizeof number});
 }
 
+static void sign(bool rightly)
+{
+    const struct credential_scope scope = {"ID", "region", DAY};
+    struct logins_wait wait = {.done = on_login};
+
+    answers = 0;
+    signed_rightly = rightly;
+    ck_assert_int_eq(logins_begin_scope(gateway.logins, &scope, 1, &wait), QH_OK);
+    while (answers == 0) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+}
+
+static bool has_day(uint32_t day)
+{
+    const struct credential_scope scope = {"ID", "region", day};
+    struct login *login = logins_find_scope(gateway.logins, &scope);
+
+    if (login != NULL) {
+        logins_release(login, false);
+    }
+    return login != NULL;
+}
+
+/* Returns true if the tick has begun a login. */
+static bool tick_at(uint64_t unix_s, uint64_t idle_ms)
+{
+    unsigned before = attempts;
+    struct work_load load;
+
+    now_unix_s = unix_s;
+    logins_tick(gateway.logins, uv_now(&loop) + idle_ms);
+    load = work_pool_load(gateway.pool);
+    return load.running + load.waiting > 0 || attempts > before;
+}
+
 static void set_up(void)
 {
+    now_unix_s = MIDNIGHT_S - 80000;
+    signed_rightly = false;
     attempts = refusals = 0;
     gateway.loop = &loop;
     ck_assert_int_eq(uv_loop_init(&loop), 0);
@@ -78,6 +138,7 @@ static void set_up(void)
 
 static void tear_down(void)
 {
+    now_unix_s = 2 * MIDNIGHT_S;
     logins_tick(gateway.logins, UINT64_MAX);
     ck_assert_uint_eq(open_tokens, 0);
     free(gateway.logins);
@@ -136,6 +197,33 @@ START_TEST(an_unused_login_goes_after_its_time)
 }
 END_TEST
 
+START_TEST(a_signing_key_is_kept_only_after_a_right_signature)
+{
+    sign(false);
+    ck_assert(!has_day(DAY));
+    ck_assert_uint_eq(open_tokens, 0);
+    sign(true);
+    ck_assert(has_day(DAY));
+}
+END_TEST
+
+START_TEST(the_next_signing_key_comes_before_midnight_and_the_last_one_goes_after)
+{
+    sign(true);
+    ck_assert(!tick_at(MIDNIGHT_S - LOGINS_AHEAD_S - 1, LOGINS_IDLE_MS));
+    ck_assert(!tick_at(MIDNIGHT_S - LOGINS_AHEAD_S, 86400000)); /* it was not used for a day */
+    ck_assert(tick_at(MIDNIGHT_S - LOGINS_AHEAD_S, LOGINS_IDLE_MS));
+    while (!has_day(DAY + 1)) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+    ck_assert(!tick_at(MIDNIGHT_S + LOGINS_LATE_S - 1, LOGINS_IDLE_MS + LOGINS_RETRY_MS));
+    ck_assert(has_day(DAY));
+    ck_assert(!tick_at(MIDNIGHT_S + LOGINS_LATE_S, 0));
+    ck_assert(!has_day(DAY));
+    ck_assert(has_day(DAY + 1));
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("logins");
@@ -147,6 +235,8 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, a_full_cache_drops_the_least_used_login);
     tcase_add_test(tcase, an_ended_login_lives_until_its_last_request_ends);
     tcase_add_test(tcase, an_unused_login_goes_after_its_time);
+    tcase_add_test(tcase, a_signing_key_is_kept_only_after_a_right_signature);
+    tcase_add_test(tcase, the_next_signing_key_comes_before_midnight_and_the_last_one_goes_after);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
