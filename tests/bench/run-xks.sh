@@ -100,7 +100,7 @@ process_start load "$bin/tests/gateway/qh-xks-load" "$host" 8443 "$rate" "$work/
     "{$common,\"plaintext\":\"$plaintext\",\"ciphertextDataIntegrityValueAlgorithm\":\"SHA_256\"}" ciphertextDataIntegrityValue \
     /apps/kms/xks/v1/keys/data/decrypt "{$common,$sealed}" "$plaintext"
 exec 3<>"$work/phases"
-run process_soon load gateway_metric 'connections\{protocol="xks"\} 512'
+run process_soon load grep -q '^phase' "$work/load.log"
 end=$((SECONDS + seconds))
 sleep "$fault_s"
 for ((i = 0; SECONDS < end; i++)); do

@@ -185,8 +185,10 @@ static void receive(struct link *link)
     } while (SSL_has_pending(link->tls) == 1);
 }
 
+/* The gateway waits only briefly for a first request, so each connection makes one at once. */
 static void open_link(struct link *link, SSL_CTX *context, char **argv, int poller)
 {
+    static const char greeting[] = "GET /health HTTP/1.1\r\nHost: xks\r\n\r\n";
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = link};
     BIO *socket = BIO_new_connect(argv[1]);
 
@@ -195,7 +197,10 @@ static void open_link(struct link *link, SSL_CTX *context, char **argv, int poll
     (void)BIO_set_conn_port(socket, argv[2]);
     (void)BIO_set_conn_mode(socket, BIO_SOCK_NODELAY);
     SSL_set_bio(link->tls, socket, socket);
-    require(SSL_connect(link->tls) == 1, "cannot connect");
+    require(SSL_connect(link->tls) == 1 &&
+                SSL_write(link->tls, greeting, sizeof greeting - 1) > 0 &&
+                SSL_read(link->tls, link->answer, sizeof link->answer) > 0,
+            "cannot connect");
     (void)SSL_clear_mode(link->tls, SSL_MODE_AUTO_RETRY);
     http_parser_init(&link->parser, HTTP_RESPONSE);
     link->parser.data = link;
@@ -283,7 +288,7 @@ int main(int argc, char **argv)
             "give ADDRESS PORT RATE ACCESS-KEY-FILE PHASES (PATH BODY EXPECTED)...");
     rate = strtoul(argv[3], NULL, 10);
     require(rate >= 100 && rate <= 100000, "give a rate from 100 to 100000");
-    require(file_read_line(argv[4], access_key, sizeof access_key) == QH_OK &&
+    require(file_read_line(argv[4], access_key, sizeof access_key) &&
                 (secret = strchr(access_key, ':')) != NULL,
             "cannot read ID:SECRET");
     *secret++ = '\0';
@@ -302,6 +307,7 @@ int main(int argc, char **argv)
             "cannot read the phases");
     (void)printf("%-44s %9s %7s %9s %10s %9s\n", "phase", "requests", "failed", "> 150 ms",
                  "slowest ms", "pause ms");
+    (void)fflush(stdout);
     run(poller, phases, rate);
     return total.failed + total.late > 0;
 }
