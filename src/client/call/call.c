@@ -430,14 +430,18 @@ static void apply_deadline(struct call *call, uint64_t begun_ms)
         haste.deadline_ms != 0 ? haste.deadline_ms : atomic_load(&call->handle->deadline_ms);
 
     if (haste.end_ms != 0 && !call->once && haste.end_ms < call->deadline_ms) {
-        deadline_ms = haste.end_ms > begun_ms + HASTE_LEAST_MS ? (unsigned)(haste.end_ms - begun_ms)
-                                                               : HASTE_LEAST_MS;
-        call->limit_ms = deadline_ms;
-        call->deadline_ms = begun_ms + deadline_ms;
+        unsigned left_ms = haste.end_ms > begun_ms + HASTE_LEAST_MS
+                               ? (unsigned)(haste.end_ms - begun_ms)
+                               : HASTE_LEAST_MS;
+
+        call->limit_ms = deadline_ms != 0 && deadline_ms < left_ms ? deadline_ms : left_ms;
+        call->deadline_ms = begun_ms + left_ms;
         call->follows_distance = false;
         call->urgent = call_is_quick(call);
-    } else if (deadline_ms != 0 && deadline_ms < call->limit_ms && call_is_quick(call) &&
-               !kind_is_bulky(call->request)) {
+        return;
+    }
+    if (deadline_ms != 0 && deadline_ms < call->limit_ms && call_is_quick(call) &&
+        !kind_is_bulky(call->request)) {
         call->limit_ms = deadline_ms;
         call->urgent = call->kind != HEDGE_READ && call->handle->served;
     }

@@ -12,7 +12,8 @@ struct haste {
     /* Replaces the deadline of the handle. A read goes to a second node this early, as there, and
      * fails only at the timeout. */
     unsigned deadline_ms;
-    /* Uses and reads fail at this time of clock_monotonic_ms(), also reads that need a majority. */
+    /* Uses and reads fail at this time of clock_monotonic_ms(), also reads that need a majority.
+     * The deadline then only says how early further nodes are asked. */
     uint64_t end_ms;
 };
 

@@ -149,8 +149,9 @@ static void run(struct work *work)
                               "the deadline of %u ms has passed before the request could begin",
                               request->proxy->deadline_ms);
     } else if (proxy_call_parse(call, (struct bytes){message->body.base, message->body.size})) {
-        haste_set(
-            (struct haste){.deadline_ms = request->proxy->deadline_ms, .end_ms = request->end_ms});
+        /* A request can have two uses, so the library plans each for half of the time. */
+        haste_set((struct haste){.deadline_ms = request->proxy->deadline_ms / 2,
+                                 .end_ms = request->end_ms});
         call->operation->run(call);
         quadhsm_set_reference(NULL);
     }

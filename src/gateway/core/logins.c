@@ -16,7 +16,7 @@
 #define HASH_SIZE 32u
 #define DETAIL_ROOM 256u
 #define DAY_S UINT64_C(86400)
-#define HEDGE_DEADLINE_MS 200u /* a login asks a second node in time for the shortest deadline */
+#define HEDGE_DEADLINE_MS 100u /* a login asks a second node in time for a request of a cloud */
 
 /* An entry is pending while a worker logs in, and is then cached or dropped. */
 struct entry {
