@@ -15,6 +15,25 @@ transit:
   key: gateway/transit.key
   # connections: 4096
 
+# The external key store for AWS KMS, which needs a certificate from a public authority. deadline_ms limits a whole
+# request. With the last two keys, the handshake also demands AWS's client certificate.
+# xks:
+#   listen: 0.0.0.0:8443
+#   certificate: gateway/xks.crt
+#   key: gateway/xks.key
+#   connections: 4096
+#   deadline_ms: 200
+#   client_authority: gateway/amazon-roots.pem
+#   client_names: [cks.kms.eu-west-1.amazonaws.com]
+
+# The proxy for the external keys of Azure Managed HSM.
+# azure:
+#   listen: 0.0.0.0:8444
+#   certificate: gateway/azure.crt
+#   key: gateway/azure.key
+#   connections: 4096
+#   deadline_ms: 200
+
 # /metrics for Prometheus and /health, without TLS and without a login.
 metrics:
   listen: 127.0.0.1:8202

@@ -90,6 +90,8 @@ static void try_gateway(struct bytes text)
     QH_ASSERT(config->client != NULL);
     QH_ASSERT(config->deadline_ms >= 50);
     QH_ASSERT((config->transit.listen.port != 0) == (config->transit.certificate != NULL));
+    QH_ASSERT((config->xks.port.client_authority != NULL) ==
+              (config->xks.port.client_name_count > 0));
     gateway_config_free(config);
 }
 

@@ -251,6 +251,10 @@ def rotated() -> None:
     expect(azure("turning-v1/wrapkey", alg="A256KWP", value="AAAA"), 403)
 
 
+def wraps(key: str) -> None:
+    assert azure_use(f"{key}/unwrapkey", "A256KWP", azure_use(f"{key}/wrapkey", "A256KWP", b"text")) == b"text"
+
+
 def disabled() -> None:
     expect(xks("keys/turning/metadata"), 200, "DISABLED")
     expect(xks("keys/turning/encrypt", plaintext=""), 400, "InvalidStateException")
@@ -262,7 +266,7 @@ def disabled() -> None:
 def steady() -> None:
     while not os.path.exists("enough"):
         xks_round("known")
-        assert azure_use("known-v1/unwrapkey", "A256KWP", azure_use("known-v1/wrapkey", "A256KWP", b"text")) == b"text"
+        wraps("known-v1")
         print("round", flush=True)
         time.sleep(0.1)
 

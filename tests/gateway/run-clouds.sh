@@ -79,6 +79,9 @@ run steps keep
 run key rotate turning
 run nodes_catch_up alpha beta
 check "after a rotation the new version encrypts, and the old one decrypts" steps rotated
+run key set turning --min-encrypt-version 1
+run nodes_catch_up alpha beta
+check "the old one wraps for Azure again if the name allows it" steps wraps turning-v1
 run key generate --type aes:256 --name xks-health
 run key disable turning
 run key disable xks-health
