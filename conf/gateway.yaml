@@ -34,6 +34,13 @@ transit:
 #   connections: 4096
 #   deadline_ms: 200
 
+# KMIP for databases and storage systems. Each client needs a certificate.
+# kmip:
+#   listen: 0.0.0.0:5696
+#   certificate: gateway/kmip.crt
+#   key: gateway/kmip.key
+#   connections: 4096
+
 # /metrics for Prometheus and /health, without TLS and without a login.
 metrics:
   listen: 127.0.0.1:8202

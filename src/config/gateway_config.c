@@ -33,6 +33,16 @@ static const struct config_key transit_keys[] = {
     {0},
 };
 
+static const struct config_key kmip_keys[] = {
+    {"listen", value_address, FIELD(kmip.listen), .required = true, .example = "0.0.0.0:5696",
+     .check = check_listen},
+    {"certificate", value_path, FIELD(kmip.certificate), .required = true, .example = "kmip.crt"},
+    {"key", value_path, FIELD(kmip.key), .required = true, .example = "kmip.key"},
+    {"connections", value_number, FIELD(kmip.connections_max), .min = 16, .max = 65536,
+     .preset = "4096"},
+    {0},
+};
+
 static void check_socket(const struct config_value *value)
 {
     char *const *path = value->field;
@@ -112,6 +122,7 @@ static const struct config_key gateway_keys[] = {
     {"client", value_path, FIELD(client), .required = true, .example = "client.yaml"},
     {"deadline_ms", value_number, FIELD(deadline_ms), .min = 50, .max = 600000, .preset = "2000"},
     {"transit", .keys = transit_keys},
+    {"kmip", .keys = kmip_keys},
     {"kubernetes", .keys = gateway_config_kubernetes_keys, FIELD(kubernetes)},
     {"xks", .keys = xks_keys, FIELD(xks), .check = gateway_config_check_clients},
     {"azure", .keys = azure_keys, FIELD(azure)},
@@ -158,6 +169,8 @@ void gateway_config_free(struct gateway_config *config)
     free(config->client);
     free(config->transit.certificate);
     free(config->transit.key);
+    free(config->kmip.certificate);
+    free(config->kmip.key);
     free(config->kubernetes.socket);
     free(config->xks.port.certificate);
     free(config->xks.port.key);

@@ -41,7 +41,7 @@ struct gateway_config_kubernetes {
 struct gateway_config {
     char *client;
     unsigned deadline_ms;
-    struct gateway_config_port transit;
+    struct gateway_config_port transit, kmip;
     struct gateway_config_kubernetes kubernetes;
     struct gateway_config_cloud xks, azure;
     struct config_address metrics_listen; /* port 0: no metrics */

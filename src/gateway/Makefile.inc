@@ -10,6 +10,22 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/core/stats.c src/gateway/core/stats.h \
 	src/gateway/core/wipe.c src/gateway/core/wipe.h \
 	src/gateway/core/work.c src/gateway/core/work.h \
+	src/gateway/kmip/attrs.c src/gateway/kmip/attrs.h \
+	src/gateway/kmip/data.c \
+	src/gateway/kmip/edit.c \
+	src/gateway/kmip/envelope.c src/gateway/kmip/envelope.h \
+	src/gateway/kmip/fault.c src/gateway/kmip/fault.h \
+	src/gateway/kmip/get.c \
+	src/gateway/kmip/item.c src/gateway/kmip/item.h \
+	src/gateway/kmip/kmip.c src/gateway/kmip/kmip.h \
+	src/gateway/kmip/locate.c \
+	src/gateway/kmip/make.c \
+	src/gateway/kmip/managed.c src/gateway/kmip/managed.h \
+	src/gateway/kmip/schema.c src/gateway/kmip/schema.h \
+	src/gateway/kmip/state.c \
+	src/gateway/kmip/ttlv.c src/gateway/kmip/ttlv.h \
+	src/gateway/kmip/verbs.c src/gateway/kmip/verbs.h \
+	src/gateway/kmip/words.c src/gateway/kmip/words.h \
 	src/gateway/kubernetes/grpc.c src/gateway/kubernetes/grpc.h \
 	src/gateway/kubernetes/key_id.c src/gateway/kubernetes/key_id.h \
 	src/gateway/kubernetes/kms.c src/gateway/kubernetes/kms.h \

@@ -114,3 +114,12 @@ tests_fuzz_fuzz_transit_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
 tests_fuzz_fuzz_transit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=quadhsm_use_name -Wl,--wrap=quadhsm_random -Wl,--wrap=quadhsm_find_name \
 	-Wl,--wrap=quadhsm_rotate -Wl,--wrap=kind_hint -Wl,--wrap=kind_ask
+
+FUZZ_TESTS += tests/fuzz/fuzz_kmip
+tests_fuzz_fuzz_kmip_SOURCES = tests/fuzz/fuzz_kmip.c
+tests_fuzz_fuzz_kmip_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
+tests_fuzz_fuzz_kmip_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=quadhsm_token_role -Wl,--wrap=quadhsm_object_free -Wl,--wrap=quadhsm_objects_free \
+	-Wl,--wrap=quadhsm_read -Wl,--wrap=quadhsm_find_page -Wl,--wrap=quadhsm_create -Wl,--wrap=quadhsm_generate \
+	-Wl,--wrap=conditional_replace -Wl,--wrap=quadhsm_set_attributes_if -Wl,--wrap=conditional_destroy \
+	-Wl,--wrap=quadhsm_hand_out -Wl,--wrap=quadhsm_encrypt -Wl,--wrap=quadhsm_decrypt

@@ -507,6 +507,15 @@ tests_unit_crypto_recovery_unit_SOURCES = \
 	tests/unit/crypto/recovery/test_shamir.c
 tests_unit_crypto_recovery_unit_LDADD = $(NODE_TEST_LIBS)
 
+UNIT_TESTS += tests/unit/gateway/kmip/unit
+tests_unit_gateway_kmip_unit_SOURCES = \
+	tests/unit/gateway/kmip/test_envelope.c \
+	tests/unit/gateway/kmip/test_ttlv.c
+tests_unit_gateway_kmip_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
+tests_unit_gateway_kmip_unit_LDFLAGS = $(AM_LDFLAGS) \
+	-Wl,--wrap=quadhsm_token_role -Wl,--wrap=latest_for_thread -Wl,--wrap=quadhsm_object_free \
+	-Wl,--wrap=quadhsm_objects_free -Wl,--wrap=quadhsm_read -Wl,--wrap=quadhsm_find_page -Wl,--wrap=conditional_destroy
+
 UNIT_TESTS += tests/unit/gateway/kubernetes/unit
 tests_unit_gateway_kubernetes_unit_SOURCES = \
 	tests/unit/gateway/kubernetes/test_grpc.c \

@@ -1,0 +1,138 @@
+/* Translates failures for KMIP's clients. See fault.h. */
+#include "gateway/kmip/fault.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "client/core/error.h"
+#include "client/quadhsm.h"
+
+#define AGAIN "try again, or use another gateway"
+
+/* All other errors are a General Failure with the advice AGAIN. The gateway sends only mechanisms
+ * that the nodes know, so EMECHANISM means that a rule forbids one. */
+static const struct {
+    int err;
+    enum fault_reason reason;
+    const char *advice; /* NULL: the node's detail has it */
+} errors[] = {
+    {QUADHSM_ENOTFOUND, FAULT_OBJECT_NOT_FOUND, "check the Unique Identifier and the partition"},
+    {QUADHSM_EEXIST, FAULT_NAME_TAKEN, NULL},
+    {QUADHSM_ETICKET, FAULT_AUTHENTICATION, "check quadhsm credential list"},
+    {QUADHSM_ENOLOGIN, FAULT_PERMISSION_DENIED, "changes need a user of the role co"},
+    {QUADHSM_EPERM, FAULT_PERMISSION_DENIED, "changes need a user of the role co"},
+    {QUADHSM_EREFUSED, FAULT_PERMISSION_DENIED, NULL},
+    {QUADHSM_EPOLICY, FAULT_PERMISSION_DENIED, NULL},
+    {QUADHSM_EAPPROVAL, FAULT_PERMISSION_DENIED, NULL},
+    {QUADHSM_EMECHANISM, FAULT_PERMISSION_DENIED, NULL},
+    {QUADHSM_EREADONLY, FAULT_PERMISSION_DENIED, NULL},
+    {QUADHSM_EKEYUSE, FAULT_PERMISSION_DENIED, NULL},
+    {QUADHSM_EUNEXTRACTABLE, FAULT_NOT_EXTRACTABLE, NULL},
+    {QUADHSM_ELIMIT, FAULT_LIMIT, NULL},
+    {QUADHSM_EKEYSIZE, FAULT_ATTRIBUTE_VALUE, NULL},
+    {QUADHSM_EATTRVALUE, FAULT_ATTRIBUTE_VALUE, NULL},
+    {QUADHSM_EKEYTYPE, FAULT_OBJECT_TYPE, "use an AES key"},
+    {QUADHSM_EPARAMETER, FAULT_BAD_PARAMETERS, "check the sizes of the IV and the tag"},
+    {QUADHSM_EDATASIZE, FAULT_CRYPTOGRAPHIC, "send whole blocks, or name a Padding Method"},
+    {QUADHSM_ECIPHERTEXT, FAULT_CRYPTOGRAPHIC, "use the key and the parameters of Encrypt"},
+    {QUADHSM_ECIPHERTEXTSIZE, FAULT_CRYPTOGRAPHIC, "send all that Encrypt has returned"},
+    {QUADHSM_EUNSUPPORTED, FAULT_FEATURE_NOT_SUPPORTED, "upgrade all nodes"},
+    {QUADHSM_EUNKNOWN, FAULT_GENERAL, "look whether the change has happened before you repeat it"},
+};
+
+static const struct {
+    enum fault_reason reason;
+    unsigned since;
+    enum fault_reason before;
+} younger[] = {
+    {FAULT_NOT_EXTRACTABLE, 14, FAULT_PERMISSION_DENIED},
+    {FAULT_MULTI_VALUED, 20, FAULT_INVALID_FIELD},
+    {FAULT_UNSUPPORTED_ATTRIBUTE, 20, FAULT_INVALID_FIELD},
+    {FAULT_INSTANCE_NOT_FOUND, 20, FAULT_ITEM_NOT_FOUND},
+    {FAULT_ATTRIBUTE_NOT_FOUND, 20, FAULT_ITEM_NOT_FOUND},
+    {FAULT_READ_ONLY, 20, FAULT_PERMISSION_DENIED},
+    {FAULT_SINGLE_VALUED, 20, FAULT_ILLEGAL_OPERATION},
+    {FAULT_BAD_PARAMETERS, 20, FAULT_INVALID_FIELD},
+    {FAULT_USAGE_MASK, 20, FAULT_PERMISSION_DENIED},
+    {FAULT_ATTRIBUTE_VALUE, 20, FAULT_INVALID_FIELD},
+    {FAULT_OBJECT_TYPE, 20, FAULT_INVALID_FIELD},
+    {FAULT_NAME_TAKEN, 20, FAULT_INVALID_FIELD},
+    {FAULT_OBJECT_NOT_FOUND, 20, FAULT_ITEM_NOT_FOUND},
+    {FAULT_LIMIT, 20, FAULT_GENERAL},
+    {FAULT_UNSUPPORTED_PARAMETERS, 20, FAULT_FEATURE_NOT_SUPPORTED},
+    {FAULT_VERSION, 20, FAULT_INVALID_MESSAGE},
+    {FAULT_WRONG_STATE, 20, FAULT_PERMISSION_DENIED},
+};
+
+bool fault_set(struct fault *fault, enum fault_reason reason, const char *format, ...)
+{
+    va_list arguments;
+
+    if (fault->reason != FAULT_NONE) {
+        return false;
+    }
+    fault->reason = reason;
+    va_start(arguments, format);
+    (void)vsnprintf(fault->message, sizeof fault->message, format, arguments);
+    va_end(arguments);
+    /* The text quotes the caller, goes into the log, and may have been cut within a character. */
+    for (char *at = fault->message; *at != '\0'; at++) {
+        if (*at < ' ' || *at > '~') {
+            *at = '?';
+        }
+    }
+    return false;
+}
+
+bool fault_of_call(struct fault *fault, int err, const char *detail)
+{
+    /* The library names its configuration file there, which is not the caller's business. */
+    const char *private = strstr(detail, "; " ERROR_CLIENT_CLAUSE);
+    int length = (int)(private != NULL ? (size_t)(private - detail) : strlen(detail));
+    enum fault_reason reason = FAULT_GENERAL;
+    const char *advice = AGAIN;
+
+    if (fault->reason != FAULT_NONE) {
+        return false;
+    }
+    for (size_t i = 0; i < sizeof errors / sizeof *errors; i++) {
+        if (errors[i].err == err) {
+            reason = errors[i].reason;
+            advice = errors[i].advice;
+        }
+    }
+    fault->err = err;
+    return fault_set(fault, reason, "%s%s%.*s%s%s", quadhsm_error_message(err),
+                     length > 0 ? ": " : "", length, detail, advice != NULL ? "; " : "",
+                     advice != NULL ? advice : "");
+}
+
+bool fault_of_login(struct fault *fault, int err, const char *detail)
+{
+    if (err == QUADHSM_EPERM) {
+        return fault_set(fault, FAULT_AUTHENTICATION, "%s", detail);
+    }
+    if (err == QUADHSM_EPIN || err == QUADHSM_ETICKET || err == QUADHSM_EINVAL ||
+        err == QUADHSM_ELIMIT) {
+        return fault_set(fault, FAULT_AUTHENTICATION,
+                         "no user has this certificate; add it with quadhsm credential add");
+    }
+    /* The detail names nodes, and the caller is still a stranger. */
+    return fault_of_call(fault, err, "");
+}
+
+bool fault_check(struct fault *fault, int err)
+{
+    return err == QUADHSM_OK || fault_of_call(fault, err, quadhsm_error_detail());
+}
+
+enum fault_reason fault_reason_in(enum fault_reason reason, unsigned version)
+{
+    for (size_t i = 0; i < sizeof younger / sizeof *younger; i++) {
+        if (younger[i].reason == reason && version < younger[i].since) {
+            return younger[i].before;
+        }
+    }
+    return reason;
+}

@@ -1,0 +1,506 @@
+/* Takes each message of KMIP from its connection through the login and a worker to its response.
+ *
+ *      +--------------------------------+
+ *      v                                |
+ *   READING ----> HANDLING ----> ANSWERING ----> LINGERING
+ *                  |    ^
+ *                  v    |
+ *               READING_REST
+ *
+ * The connection can end in each state except HANDLING. */
+#include "gateway/kmip/kmip.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "gateway/core/identity.h"
+#include "gateway/core/logins.h"
+#include "gateway/core/port.h"
+#include "gateway/core/share.h"
+#include "gateway/core/stats.h"
+#include "gateway/core/work.h"
+#include "gateway/kmip/envelope.h"
+
+#define NAME "kmip"
+#define READ_SIZE 16384u
+#define LINGER_MS 2000u /* closing with unread input would reset the connection, and the answer */
+#define STOP_GRACE_MS 250u
+#define STACK_WIPE_SIZE 65536u /* bytes of a worker's stack that an operation can have used */
+
+enum phase { READING, HANDLING, READING_REST, ANSWERING, LINGERING };
+
+/* A worker owns @input, @envelope and @complete while the work is queued or runs. */
+struct connection {
+    struct port_link link;
+    enum phase phase;
+    struct wipe_buffer input;
+    size_t size; /* of the whole request, once its head is read */
+    struct envelope *envelope;
+    size_t written;
+    uint64_t begun_ns;
+    struct work work;
+    struct logins_wait wait;
+    struct login *login;
+    bool fresh; /* the login was made for this request */
+    bool complete;
+    /* What the request has taken from the server's shares. */
+    struct share *counted;
+    uint64_t counted_for, caller, memory;
+};
+
+struct server {
+    struct gateway *gateway;
+    struct port *port;
+    struct share requests, strangers, memory;
+    bool stopping;
+};
+
+static void authenticate(struct connection *connection);
+
+static struct server *server_of(const struct connection *connection)
+{
+    return port_data(connection->link.port);
+}
+
+static struct bytes request_of(const struct connection *connection)
+{
+    return (struct bytes){connection->input.base, connection->input.size};
+}
+
+static void allow(struct connection *connection, unsigned time_ms, bool idle)
+{
+    connection->link.deadline_ms = uv_now(server_of(connection)->gateway->loop) + time_ms;
+    connection->link.idle = idle;
+}
+
+static void move(struct connection *connection, enum phase next)
+{
+    static const unsigned allowed[] = {[READING] = 1u << HANDLING,
+                                       [HANDLING] = 1u << READING_REST | 1u << ANSWERING,
+                                       [READING_REST] = 1u << HANDLING,
+                                       [ANSWERING] = 1u << READING | 1u << LINGERING,
+                                       [LINGERING] = 0};
+
+    QH_ASSERT((allowed[connection->phase] & 1u << next) != 0);
+    connection->phase = next;
+    connection->link.busy = next == HANDLING;
+    allow(connection,
+          next == READING     ? KMIP_IDLE_MS
+          : next == LINGERING ? LINGER_MS
+                              : KMIP_MESSAGE_MS,
+          next == READING || next == LINGERING);
+}
+
+/* ---- shares ---- */
+
+static void uncount(struct connection *connection)
+{
+    if (connection->counted != NULL) {
+        share_give(connection->counted, connection->counted_for, 1);
+        connection->counted = NULL;
+    }
+}
+
+static bool count(struct connection *connection, struct share *share, uint64_t caller)
+{
+    uncount(connection);
+    if (!share_take(share, caller, 1)) {
+        return false;
+    }
+    connection->counted = share;
+    connection->counted_for = caller;
+    return true;
+}
+
+/* Let the request hold @size bytes in all. */
+static bool hold(struct connection *connection, size_t size)
+{
+    if (size <= KMIP_STRANGER_SIZE_MAX || size <= connection->memory) {
+        return true;
+    }
+    if (!share_take(&server_of(connection)->memory, connection->caller,
+                    size - connection->memory)) {
+        return false;
+    }
+    connection->memory = size;
+    return true;
+}
+
+static void release_login(struct connection *connection)
+{
+    struct login *login = connection->login;
+
+    if (login != NULL) {
+        connection->login = NULL;
+        logins_release(login, quadhsm_token_role(login->token) == QUADHSM_ROLE_NONE);
+    }
+}
+
+static void end_request(struct port_link *link)
+{
+    struct connection *connection = (struct connection *)link;
+
+    uncount(connection);
+    release_login(connection);
+    share_give(&server_of(connection)->memory, connection->caller, connection->memory);
+    if (connection->envelope != NULL) {
+        envelope_clear(connection->envelope);
+        free(connection->envelope);
+    }
+    wipe_clear(&connection->input);
+    connection->envelope = NULL;
+    connection->memory = connection->size = connection->written = 0;
+    connection->fresh = false;
+}
+
+/* ---- responses ---- */
+
+static void write_response(struct connection *connection)
+{
+    const struct wipe_buffer *output = &connection->envelope->response.buffer;
+    /* After a request that was not read to its end, the next one could not be found. */
+    bool last = connection->input.size != connection->size || server_of(connection)->stopping;
+
+    while (connection->written < output->size) {
+        ptrdiff_t size = port_write(&connection->link, output->base + connection->written,
+                                    output->size - connection->written);
+
+        if (size < 0) {
+            port_close(&connection->link, NULL);
+        }
+        if (size <= 0) {
+            return;
+        }
+        connection->written += (size_t)size;
+    }
+    end_request(&connection->link);
+    move(connection, last ? LINGERING : READING);
+    if (last) {
+        port_shut(&connection->link);
+    }
+    port_await(&connection->link, false);
+}
+
+static void respond(struct connection *connection)
+{
+    const struct envelope *envelope = connection->envelope;
+    uint64_t duration_ns = clock_monotonic_ns() - connection->begun_ns;
+
+    for (unsigned i = 0; i < envelope->count; i++) {
+        stats_request(server_of(connection)->gateway->stats, NAME, envelope->results[i].operation,
+                      envelope->results[i].reason, duration_ns);
+    }
+    if (envelope->fault.reason != FAULT_NONE) {
+        log_debug("request refused: %s protocol=" NAME " user=%s", envelope->fault.message,
+                  connection->login != NULL ? connection->login->who.user : "-");
+    }
+    move(connection, ANSWERING);
+    uncount(connection);
+    release_login(connection);
+    /* The batch may have changed something, so a refusal in place of its response would lie. */
+    if (envelope->response.failed || !hold(connection, envelope->response.buffer.size)) {
+        port_close(&connection->link, "full");
+    } else {
+        write_response(connection);
+    }
+}
+
+static void refuse_with(struct connection *connection, const struct fault *fault)
+{
+    envelope_refuse(connection->envelope, request_of(connection), fault);
+    respond(connection);
+}
+
+static void refuse(struct connection *connection, enum fault_reason reason, const char *message)
+{
+    struct fault fault = {.reason = FAULT_NONE};
+
+    (void)fault_set(&fault, reason, "%s", message);
+    refuse_with(connection, &fault);
+}
+
+/* ---- the login and the work ---- */
+
+static struct connection *connection_of(struct work *work)
+{
+    return (struct connection *)((char *)work - offsetof(struct connection, work));
+}
+
+static void run(struct work *work)
+{
+    struct connection *connection = connection_of(work);
+
+    connection->complete = envelope_serve(connection->envelope, request_of(connection),
+                                          connection->login->token, !connection->fresh);
+    sodium_stackzero(STACK_WIPE_SIZE);
+}
+
+/* A ticket can end while its credential holds, so a new login decides. */
+static void on_done(struct work *work)
+{
+    struct connection *connection = connection_of(work);
+
+    if (connection->complete) {
+        respond(connection);
+    } else {
+        release_login(connection);
+        authenticate(connection);
+    }
+}
+
+static void submit(struct connection *connection)
+{
+    connection->work =
+        (struct work){.run = run, .done = on_done, .caller = connection->login->caller};
+    if (work_submit(server_of(connection)->gateway->pool, &connection->work) != QH_OK) {
+        refuse(connection, FAULT_GENERAL, "the gateway has no memory; try again");
+    }
+}
+
+static void admit(struct connection *connection)
+{
+    uint64_t caller = connection->login->caller;
+
+    port_assign(&connection->link, caller);
+    connection->caller = connection->memory == 0 ? caller : connection->caller;
+    if (!count(connection, &server_of(connection)->requests, caller)) {
+        refuse(connection, FAULT_LIMIT,
+               "this user has its share of the requests in progress; send fewer at once");
+    } else if (!hold(connection, connection->size)) {
+        refuse(connection, FAULT_LIMIT,
+               "this user has its share of 64 MiB for messages; send fewer large ones at once");
+    } else if (connection->input.size < connection->size) {
+        move(connection, READING_REST);
+        port_await(&connection->link, false);
+    } else {
+        submit(connection);
+    }
+}
+
+static void on_login(struct logins_wait *wait, struct login *login, int err, const char *detail)
+{
+    struct connection *connection =
+        (struct connection *)((char *)wait - offsetof(struct connection, wait));
+    struct fault fault = {.reason = FAULT_NONE};
+
+    if (login == NULL) {
+        (void)fault_of_login(&fault, err, detail);
+        refuse_with(connection, &fault);
+        return;
+    }
+    connection->login = login;
+    connection->fresh = true;
+    admit(connection);
+}
+
+static void authenticate(struct connection *connection)
+{
+    struct server *server = server_of(connection);
+    struct port_link *link = &connection->link;
+    enum qh_err err;
+
+    connection->login = logins_find_certificate(server->gateway->logins, link->tls);
+    if (connection->login != NULL) {
+        admit(connection);
+    } else if (!count(connection, &server->strangers, link->source)) {
+        refuse(connection, FAULT_LIMIT,
+               "this address has its share of the logins in progress; try again");
+    } else {
+        connection->wait.done = on_login;
+        err = logins_begin_certificate(server->gateway->logins, link->tls, link->source,
+                                       &connection->wait);
+        if (err != QH_OK) {
+            on_login(&connection->wait, NULL, (int)err, "");
+        }
+    }
+}
+
+/* ---- requests ---- */
+
+static bool is_request(const struct connection *connection)
+{
+    struct ttlv head = ttlv_head(connection->input.base);
+
+    return head.tag == KMIP_REQUEST_MESSAGE && head.type == TTLV_STRUCTURE;
+}
+
+/* The number of bytes that the input must have before the next step. */
+static size_t wanted(struct connection *connection)
+{
+    if (connection->input.size < TTLV_HEAD_SIZE || !is_request(connection)) {
+        return TTLV_HEAD_SIZE;
+    }
+    connection->size = ttlv_head(connection->input.base).value.size;
+    connection->size = connection->size <= ENVELOPE_REQUEST_SIZE_MAX - TTLV_HEAD_SIZE
+                           ? connection->size + TTLV_HEAD_SIZE
+                           : SIZE_MAX;
+    return connection->phase == READING && connection->size > KMIP_STRANGER_SIZE_MAX
+               ? KMIP_STRANGER_SIZE_MAX
+               : connection->size;
+}
+
+static void begin_request(struct connection *connection)
+{
+    connection->envelope = calloc(1, sizeof *connection->envelope);
+    if (connection->envelope == NULL) {
+        port_close(&connection->link, "full");
+        return;
+    }
+    move(connection, HANDLING);
+    connection->begun_ns = clock_monotonic_ns();
+    if (!is_request(connection)) {
+        refuse(connection, FAULT_INVALID_MESSAGE,
+               "this is no Request Message; send KMIP as TTLV, without HTTP");
+    } else if (connection->size == SIZE_MAX) {
+        refuse(connection, FAULT_LIMIT, "a message has at most 1,048,576 bytes; send less");
+    } else {
+        authenticate(connection);
+    }
+}
+
+/* Returns the number of bytes, 0 if the link waits, or -1 if the connection has ended. */
+static ptrdiff_t read_piece(struct connection *connection, size_t room)
+{
+    uint8_t piece[READ_SIZE];
+    ptrdiff_t size = port_read(&connection->link, piece, room < READ_SIZE ? room : READ_SIZE);
+    bool kept;
+
+    if (size <= 0) {
+        return size;
+    }
+    kept = connection->phase == LINGERING || wipe_append(&connection->input, piece, (size_t)size);
+    sodium_memzero(piece, (size_t)size);
+    return kept ? size : -1;
+}
+
+/* Read the head and one piece in a turn of the loop, so that a fast sender holds up nobody. */
+static void read_request(struct connection *connection)
+{
+    bool had_nothing = connection->input.size == 0;
+    ptrdiff_t size = 1;
+
+    for (unsigned i = 0; i < 2 && size > 0 && connection->input.size < wanted(connection); i++) {
+        size = read_piece(connection, wanted(connection) - connection->input.size);
+    }
+    if (size < 0) {
+        port_close(&connection->link, NULL);
+        return;
+    }
+    if (had_nothing && connection->input.size > 0) {
+        allow(connection, KMIP_MESSAGE_MS, false);
+    } else if (had_nothing && !connection->link.idle && !server_of(connection)->stopping &&
+               SSL_is_init_finished(connection->link.tls) == 1) {
+        allow(connection, KMIP_IDLE_MS, true);
+    }
+    if (connection->input.size < wanted(connection)) {
+        if (size > 0) {
+            port_await(&connection->link, false);
+        }
+    } else if (connection->phase == READING) {
+        begin_request(connection);
+    } else {
+        move(connection, HANDLING);
+        submit(connection);
+    }
+}
+
+static void on_ready(struct port_link *link)
+{
+    struct connection *connection = (struct connection *)link;
+
+    switch (connection->phase) {
+    case HANDLING:
+        /* Most clients send nothing now, so the link is only paused if one does. */
+        port_pause(link);
+        break;
+    case ANSWERING:
+        write_response(connection);
+        break;
+    case LINGERING:
+        if (read_piece(connection, READ_SIZE) < 0) {
+            port_close(link, NULL);
+        }
+        break;
+    case READING:
+    case READING_REST:
+        read_request(connection);
+        break;
+    }
+}
+
+/* ---- the row of the protocol ---- */
+
+static bool configured(const struct gateway_config *config)
+{
+    return config->kmip.listen.port != 0;
+}
+
+static enum qh_err check(const struct gateway_config *config)
+{
+    struct identity identity;
+    enum qh_err err = identity_init(&identity, &config->kmip);
+
+    identity_close(&identity);
+    return err;
+}
+
+static enum qh_err start(struct gateway *gateway, void **ret_state)
+{
+    struct server *server = calloc(1, sizeof *server);
+    const struct port_hooks hooks = {.protocol = NAME,
+                                     .link_size = sizeof(struct connection),
+                                     .greeting_ms = KMIP_GREETING_MS,
+                                     .data = server,
+                                     .ready = on_ready,
+                                     .closed = end_request,
+                                     .needs_certificate = true};
+    enum qh_err err = server != NULL
+                          ? port_open(gateway, &gateway->config->kmip, &hooks, &server->port)
+                          : QH_ENOMEM;
+
+    if (err != QH_OK) {
+        free(server);
+        return err;
+    }
+    server->gateway = gateway;
+    /* Together these stay below the connections, so a new connection can always replace one. */
+    server->requests.capacity = port_connections_max(server->port) / 2;
+    server->strangers.capacity = port_connections_max(server->port) / 2;
+    server->memory.capacity = KMIP_MEMORY_MAX;
+    *ret_state = server;
+    return QH_OK;
+}
+
+static void reload(void *state)
+{
+    port_reload(((struct server *)state)->port);
+}
+
+static void tick(void *state, uint64_t now_ms)
+{
+    port_tick(((struct server *)state)->port, now_ms);
+}
+
+static void stop(void *state)
+{
+    struct server *server = state;
+
+    server->stopping = true;
+    port_stop(server->port, STOP_GRACE_MS);
+}
+
+static unsigned connections(const void *state)
+{
+    return port_connections(((const struct server *)state)->port);
+}
+
+const struct gateway_protocol kmip_protocol = {.name = NAME,
+                                               .configured = configured,
+                                               .check = check,
+                                               .start = start,
+                                               .reload = reload,
+                                               .tick = tick,
+                                               .stop = stop,
+                                               .connections = connections};
