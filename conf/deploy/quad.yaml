@@ -77,7 +77,7 @@ clients:
     partitions: [web, payments]
     # admin: false
 
-# Hosts that serve the Transit API or Kubernetes; quadhsm-gateway(8) explains their sections. The certificate and its
+# Hosts that serve the Transit API, KMIP or Kubernetes; quadhsm-gateway(8) explains their sections. The certificate and its
 # key are copied from this machine.
 # gateways:
 #   - name: gateway1
@@ -85,6 +85,10 @@ clients:
 #     partitions: [web]
 #     transit:
 #       listen: 0.0.0.0:8200
+#       certificate: gateway1.crt
+#       key: gateway1.key
+#     kmip:
+#       listen: 0.0.0.0:5696
 #       certificate: gateway1.crt
 #       key: gateway1.key
 #     kubernetes:

@@ -331,8 +331,9 @@ static void check_gateway(const struct config_value *section)
                         "other gateway or client has",
                         CLIENT_NAME_LENGTH_MAX);
     }
-    if (!config_has(section, "transit") && !config_has(section, "kubernetes")) {
-        config_complain(section, NULL, "has no protocol; add transit: or kubernetes:");
+    if (!config_has(section, "transit") && !config_has(section, "kmip") &&
+        !config_has(section, "kubernetes")) {
+        config_complain(section, NULL, "has no protocol; add transit:, kmip: or kubernetes:");
     }
 }
 
@@ -416,6 +417,14 @@ static const struct config_key transit_keys[] = {
     {0},
 };
 
+static const struct config_key kmip_keys[] = {
+    {"listen", value_address, GATEWAY(kmip.listen), .required = true, .example = "0.0.0.0:5696"},
+    {"certificate", value_home_path, GATEWAY(kmip.certificate), .required = true,
+     .example = "gateway.crt"},
+    {"key", value_home_path, GATEWAY(kmip.key), .required = true, .example = "gateway.key"},
+    {0},
+};
+
 static const struct config_key metrics_keys[] = {
     {"listen", value_address, GATEWAY(metrics_listen), .required = true,
      .example = "127.0.0.1:8202"},
@@ -429,6 +438,7 @@ static const struct config_key gateway_keys[] = {
     {"partitions", read_partition_index,
      CONFIG_LIST(struct deploy_gateway, partitions, partition_count), .example = "web"},
     {"transit", .keys = transit_keys},
+    {"kmip", .keys = kmip_keys},
     {"kubernetes", .keys = gateway_config_kubernetes_keys, GATEWAY(kubernetes)},
     {"metrics", .keys = metrics_keys},
     {0},
@@ -507,6 +517,8 @@ void deploy_config_free(struct deploy_config *config)
         free(gateway->host.ssh.config);
         free(gateway->transit.certificate);
         free(gateway->transit.key);
+        free(gateway->kmip.certificate);
+        free(gateway->kmip.key);
         free(gateway->kubernetes.socket);
     }
     free(config->ssh.identity);

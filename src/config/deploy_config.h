@@ -58,10 +58,10 @@ struct deploy_client {
 
 /* Its name is also that of its client. It may share a machine with a node. */
 struct deploy_gateway {
-    struct deploy_host host;             /* only the name, the address and ssh */
-    unsigned partition_count;            /* 0: all */
-    unsigned partitions[PARTITIONS_MAX]; /* indexes */
-    struct gateway_config_port transit;  /* with files of this machine */
+    struct deploy_host host;                  /* only the name, the address and ssh */
+    unsigned partition_count;                 /* 0: all */
+    unsigned partitions[PARTITIONS_MAX];      /* indexes */
+    struct gateway_config_port transit, kmip; /* with files of this machine */
     struct gateway_config_kubernetes kubernetes;
     struct config_address metrics_listen;
 };
@@ -119,5 +119,15 @@ QH_RESULT deploy_config_node(const struct deploy_config *config, const struct de
                              char **ret_text);
 /* The same for the gateway.yaml of a gateway. */
 QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret_text);
+
+/* A section of a gateway that has a port with TLS. On the host, its certificate and key are the
+ * files @stem.crt and @stem.key of DEPLOY_GATEWAY_HOME. */
+struct deploy_config_port {
+    const char *section, *stem;
+    const struct gateway_config_port *config; /* its port is 0 if the gateway lacks the section */
+};
+/* Returns false if @index is past the last such section. */
+bool deploy_config_port(const struct deploy_gateway *gateway, unsigned index,
+                        struct deploy_config_port *ret_port);
 
 #endif

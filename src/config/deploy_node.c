@@ -73,9 +73,25 @@ static void write_quoted(FILE *file, const char *key, const char *text)
     (void)fputs("'\n", file);
 }
 
+bool deploy_config_port(const struct deploy_gateway *gateway, unsigned index,
+                        struct deploy_config_port *ret_port)
+{
+    const struct deploy_config_port ports[] = {
+        {"transit", "tls", &gateway->transit},
+        {"kmip", "kmip", &gateway->kmip},
+    };
+
+    if (index >= sizeof ports / sizeof *ports) {
+        return false;
+    }
+    *ret_port = ports[index];
+    return true;
+}
+
 QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret_text)
 {
     const struct gateway_config_kubernetes *kubernetes = &gateway->kubernetes;
+    struct deploy_config_port port;
     char *text = NULL, listen[ADDRESS_ROOM];
     size_t size = 0;
     FILE *file = open_memstream(&text, &size);
@@ -87,11 +103,14 @@ QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret
     (void)fputs(DEPLOY_NODE_MARK "\n# quadhsm-gateway(8) explains the keys.\n"
                                  "client: " DEPLOY_GATEWAY_HOME "/client.yaml\n",
                 file);
-    if (gateway->transit.listen.port != 0) {
-        write_address(gateway->transit.listen.host, gateway->transit.listen.port, listen);
-        (void)fprintf(file,
-                      "transit:\n  listen: \"%s\"\n  certificate: %s/tls.crt\n  key: %s/tls.key\n",
-                      listen, DEPLOY_GATEWAY_HOME, DEPLOY_GATEWAY_HOME);
+    for (unsigned i = 0; deploy_config_port(gateway, i, &port); i++) {
+        if (port.config->listen.port != 0) {
+            write_address(port.config->listen.host, port.config->listen.port, listen);
+            (void)fprintf(file,
+                          "%s:\n  listen: \"%s\"\n  certificate: %s/%s.crt\n  key: %s/%s.key\n",
+                          port.section, listen, DEPLOY_GATEWAY_HOME, port.stem, DEPLOY_GATEWAY_HOME,
+                          port.stem);
+        }
     }
     if (kubernetes->socket != NULL) {
         (void)fprintf(file, "kubernetes:\n  allow_group: %s\n",

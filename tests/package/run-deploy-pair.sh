@@ -33,6 +33,9 @@ certificate_make() {
 }
 
 gateway_is_healthy() { curl -sSf --noproxy '*' --cacert gateway.crt "https://${address[beta]}:8200/v1/sys/health"; }
+kmip_has_certificate() {
+    openssl s_client -connect "${address[beta]}:5696" </dev/null 2>/dev/null | openssl x509 | cmp - kmip.crt
+}
 gateway_pid() { remote beta 'systemctl show --property=MainPID quadhsm-gateway'; }
 
 need curl openssl
@@ -72,15 +75,20 @@ check "an upgrade to the same build adds the missing package" deploy_officer upg
 check "so that all hosts have it again" chaos_is_from quadhsm-chaos
 
 run certificate_make
+run mv gateway.crt kmip.crt
+run mv gateway.key kmip.key
+run certificate_make
 cat >>pair.yaml <<END
 gateways:
   - name: gateway1
     address: ${address[beta]}
     transit: {listen: "0.0.0.0:8200", certificate: gateway.crt, key: gateway.key}
+    kmip: {listen: "0.0.0.0:5696", certificate: kmip.crt, key: kmip.key}
     kubernetes: {socket: /run/quadhsm-gateway/kms.sock, partition: "it's", user: apiserver, key: secrets}
 END
 check "a gateway is installed, enrolled and started" prints '^done: gateway1: write' deploy_officer apply
 check "it reaches the cluster" soon gateway_is_healthy
+check "its KMIP port has a certificate of its own" kmip_has_certificate
 check "it has its socket" remote beta 'test -S /run/quadhsm-gateway/kms.sock'
 check "its client's key is not here" test ! -e example/gateway1/client.key
 check "the status shows it" prints '^gateway1 .* active' deploy status

@@ -36,12 +36,51 @@ static void free_secret(char *text)
     free(text);
 }
 
-/* Read the configuration and the server's certificate that @gateway should have. */
+/* Append one file, between the lines that gateway_scripts.h looks for. */
+static int append_file(const struct deploy *deploy, const char *stem, const char *path, char **all)
+{
+    char *text = NULL, *longer = NULL;
+    int status = read_text(deploy, path, &text);
+
+    if (status == EXIT_DONE && *all != NULL) {
+        size_t length = strlen(text), room = strlen(*all) + strlen(stem) + length + 32;
+
+        if ((longer = malloc(room)) != NULL) {
+            (void)snprintf(longer, room, "%s#port %s\n%s%s#port\n", *all, stem, text,
+                           length > 0 && text[length - 1] == '\n' ? "" : "\n");
+        }
+    }
+    free_secret(text);
+    free_secret(*all);
+    *all = longer;
+    return status;
+}
+
+/* Read the certificates or the keys of all ports into one text. Owns: free_secret(). */
+static int read_ports(const struct deploy *deploy, const struct deploy_gateway *gateway, bool keys,
+                      char **ret_text)
+{
+    struct deploy_config_port port;
+    int status = EXIT_DONE;
+
+    *ret_text = strdup("");
+    for (unsigned i = 0; status == EXIT_DONE && deploy_config_port(gateway, i, &port); i++) {
+        if (port.config->listen.port != 0) {
+            status = append_file(deploy, port.stem,
+                                 keys ? port.config->key : port.config->certificate, ret_text);
+        }
+    }
+    return status == EXIT_DONE && *ret_text == NULL
+               ? output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "configuring a gateway")
+               : status;
+}
+
+/* Read the configuration and the servers' certificates that @gateway should have. */
 static int read_wanted(const struct deploy *deploy, const struct deploy_gateway *gateway,
                        char **ret_config, char **ret_certificate)
 {
     return deploy_config_gateway(gateway, ret_config) == QH_OK
-               ? read_text(deploy, gateway->transit.certificate, ret_certificate)
+               ? read_ports(deploy, gateway, false, ret_certificate)
                : output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "configuring a gateway");
 }
 
@@ -146,7 +185,7 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
     int status = read_wanted(deploy, gateway, &wanted, &certificate);
 
     if (status == EXIT_DONE) {
-        status = read_text(deploy, writes ? gateway->transit.key : NULL, &key);
+        status = writes ? read_ports(deploy, gateway, true, &key) : read_text(deploy, NULL, &key);
     }
     if (status == EXIT_DONE) {
         const struct deploy_variable variables[] = {

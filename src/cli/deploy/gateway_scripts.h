@@ -15,28 +15,34 @@
     "own() { runuser -u quadhsm-gateway -- \"$@\"; }\n"                                       \
     "put() { own sh -c 'cat >\"$1.new\" && mv -f \"$1.new\" \"$1\"' sh \"$home/$1\" || exit; }\n"
 
-/* It prints the lines of DEPLOY_SCRIPT_LOOK. $wanted is the configuration, and $certificate the
- * server's certificate, or empty. */
-#define GATEWAY_SCRIPT_LOOK                                                                   \
-    GATEWAY_SCRIPT_BEGIN                                                                      \
-    "command -v dpkg-query >/dev/null && command -v systemctl >/dev/null ||\n"                \
-    "    fail 'this is no Debian with systemd'\n"                                             \
-    "if [ ! -e $file ]; then echo config=none\n"                                              \
-    "elif printf %s \"$wanted\" | cmp -s - $file; then echo config=same\n"                    \
-    "elif head -n 1 $file | grep -qxF -- \"$mark\"; then echo config=old\n"                   \
-    "else echo config=foreign; fi\n"                                                          \
-    "installed=$(dpkg-query -W -f '${db:Status-Abbrev} ${Version}' quadhsm-gateway |\n"       \
-    "    sed -n 's/^.i[^ ]* *//p')\n"                                                         \
-    "echo \"version=$installed\"\n"                                                           \
-    "if [ -n \"$version\" ] && [ -n \"$installed\" ]; then\n"                                 \
-    "    ! dpkg --compare-versions \"$installed\" lt \"$version\" || echo compared=-1\n"      \
-    "    ! dpkg --compare-versions \"$installed\" gt \"$version\" || echo compared=1\n"       \
-    "fi\n"                                                                                    \
-    "echo \"service=$(systemctl is-active quadhsm-gateway)\"\n"                               \
-    "[ ! -e $home/client.yaml ] || echo data=yes\n"                                           \
-    "[ ! -e $home/request.csr ] || echo request=yes\n"                                        \
-    "[ -z \"$certificate\" ] || printf %s \"$certificate\" | own cmp -s - $home/tls.crt ||\n" \
-    "    echo certificate=other\n"
+/* $certificate has a file for each port, between the lines "#port STEM" and "#port". */
+#define GATEWAY_SCRIPT_PORTS                                                        \
+    "stems=$(printf %s \"$certificate\" | sed -n 's/^#port \\([a-z]*\\)$/\\1/p')\n" \
+    "part() { printf '%s\\n' \"$2\" | sed -n \"/^#port $1\\$/,/^#port\\$/{/^#port/!p}\"; }\n"
+
+/* It prints the lines of DEPLOY_SCRIPT_LOOK. $wanted is the configuration. */
+#define GATEWAY_SCRIPT_LOOK                                                                  \
+    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS                                                \
+        "command -v dpkg-query >/dev/null && command -v systemctl >/dev/null ||\n"           \
+        "    fail 'this is no Debian with systemd'\n"                                        \
+        "if [ ! -e $file ]; then echo config=none\n"                                         \
+        "elif printf %s \"$wanted\" | cmp -s - $file; then echo config=same\n"               \
+        "elif head -n 1 $file | grep -qxF -- \"$mark\"; then echo config=old\n"              \
+        "else echo config=foreign; fi\n"                                                     \
+        "installed=$(dpkg-query -W -f '${db:Status-Abbrev} ${Version}' quadhsm-gateway |\n"  \
+        "    sed -n 's/^.i[^ ]* *//p')\n"                                                    \
+        "echo \"version=$installed\"\n"                                                      \
+        "if [ -n \"$version\" ] && [ -n \"$installed\" ]; then\n"                            \
+        "    ! dpkg --compare-versions \"$installed\" lt \"$version\" || echo compared=-1\n" \
+        "    ! dpkg --compare-versions \"$installed\" gt \"$version\" || echo compared=1\n"  \
+        "fi\n"                                                                               \
+        "echo \"service=$(systemctl is-active quadhsm-gateway)\"\n"                          \
+        "[ ! -e $home/client.yaml ] || echo data=yes\n"                                      \
+        "[ ! -e $home/request.csr ] || echo request=yes\n"                                   \
+        "for stem in $stems; do\n"                                                           \
+        "    part $stem \"$certificate\" | own cmp -s - $home/$stem.crt ||\n"                \
+        "        { echo certificate=other; break; }\n"                                       \
+        "done\n"
 
 /* Print a request for the client $name. It stays the same, because officers approve its hash. */
 #define GATEWAY_SCRIPT_REQUEST                                                                    \
@@ -54,27 +60,31 @@
     "    printf %s \"$certificate\" | put client.crt &&\n" \
     "    printf %s \"$client\" | put client.yaml\n"
 
-/* $wanted is empty if the configuration stays. The key of $certificate comes on standard input.
- * $action is restart or reload. A gateway that runs goes on if the new files are wrong. */
-#define GATEWAY_SCRIPT_START                                                                     \
-    GATEWAY_SCRIPT_BEGIN                                                                         \
-    "if [ -n \"$certificate\" ]; then\n"                                                         \
-    "    put next.key && printf %s \"$certificate\" | put next.crt || exit\n"                    \
-    "fi\n"                                                                                       \
-    "[ -d ${file%/*} ] || mkdir -m 755 ${file%/*} || exit\n"                                     \
-    "new=$(mktemp $file.XXXXXX) && chmod 644 \"$new\" || exit\n"                                 \
-    "trap 'rm -f \"$new\" $home/next.key $home/next.crt' EXIT\n"                                 \
-    "if [ -n \"$wanted\" ]; then\n"                                                              \
-    "    printf %s \"$wanted\" | sed \"s|$home/tls[.]|$home/next.|\" >\"$new\"\n"                \
-    "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"                     \
-    "    printf %s \"$wanted\" >\"$new\" && mv -fT \"$new\" $file || exit\n"                     \
-    "fi\n"                                                                                       \
-    "[ -z \"$certificate\" ] ||\n"                                                               \
-    "    { own mv -f $home/next.key $home/tls.key && own mv -f $home/next.crt $home/tls.crt; } " \
-    "||\n"                                                                                       \
-    "    exit\n"                                                                                 \
-    "systemctl \"$action\" quadhsm-gateway </dev/null 2>/dev/null ||\n"                          \
-    "    fail \"its log ends with\n"                                                             \
-    "$(journalctl --identifier=quadhsm-gateway --lines=4 --output=cat --no-pager)\"\n"
+/* $wanted is empty if the configuration stays. The keys of $certificate come on standard input, in
+ * the same form. $action is restart or reload. A gateway that runs goes on if the new files are
+ * wrong. */
+#define GATEWAY_SCRIPT_START                                                             \
+    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS                                            \
+        "keys=$(cat)\n"                                                                  \
+        "[ -d ${file%/*} ] || mkdir -m 755 ${file%/*} || exit\n"                         \
+        "new=$(mktemp $file.XXXXXX) && chmod 644 \"$new\" || exit\n"                     \
+        "trap 'rm -f \"$new\" $home/next-*' EXIT\n"                                      \
+        "for stem in $stems; do\n"                                                       \
+        "    part $stem \"$keys\" | put next-$stem.key || exit\n"                        \
+        "    part $stem \"$certificate\" | put next-$stem.crt || exit\n"                 \
+        "done\n"                                                                         \
+        "if [ -n \"$wanted\" ]; then\n"                                                  \
+        "    printf %s \"$wanted\" | sed -E \"s#^  (certificate|key): $home/#&next-#\" " \
+        ">\"$new\"\n"                                                                    \
+        "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"         \
+        "    printf %s \"$wanted\" >\"$new\" && mv -fT \"$new\" $file || exit\n"         \
+        "fi\n"                                                                           \
+        "for stem in $stems; do\n"                                                       \
+        "    own mv -f $home/next-$stem.key $home/$stem.key || exit\n"                   \
+        "    own mv -f $home/next-$stem.crt $home/$stem.crt || exit\n"                   \
+        "done\n"                                                                         \
+        "systemctl \"$action\" quadhsm-gateway </dev/null 2>/dev/null ||\n"              \
+        "    fail \"its log ends with\n"                                                 \
+        "$(journalctl --identifier=quadhsm-gateway --lines=4 --output=cat --no-pager)\"\n"
 
 #endif

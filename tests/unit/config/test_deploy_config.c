@@ -286,6 +286,7 @@ START_TEST(gateway_gets_a_valid_configuration)
         takes("/d/d.yaml", HEAD ALPHA
               "ssh: {user: ops}\ngateways:\n"
               "- {name: g, address: 10.0.0.1, " TRANSIT ", metrics: {listen: '127.0.0.1:1'},\n"
+              "   kmip: {listen: '0.0.0.0:5696', certificate: k.crt, key: k.key},\n"
               "   kubernetes: {socket: /run/s, partition: \"it's: #1\", user: u, key: k}}\n");
     struct gateway_config *written = NULL;
     char *text = NULL, *error = NULL;
@@ -297,6 +298,9 @@ START_TEST(gateway_gets_a_valid_configuration)
     ck_assert_str_eq(written->kubernetes.partition, "it's: #1");
     ck_assert_str_eq(written->transit.key, DEPLOY_GATEWAY_HOME "/tls.key");
     ck_assert_uint_eq(written->transit.listen.port, 8200);
+    ck_assert_str_eq(config->gateways[0].kmip.certificate, "/d/k.crt");
+    ck_assert_str_eq(written->kmip.certificate, DEPLOY_GATEWAY_HOME "/kmip.crt");
+    ck_assert_uint_eq(written->kmip.listen.port, 5696);
     ck_assert_uint_eq(written->metrics_listen.port, 1);
     gateway_config_free(written);
     free(text);
