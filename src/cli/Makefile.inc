@@ -96,6 +96,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/dev/dev.c src/cli/dev/dev.h \
 	src/cli/dev/folder.c \
 	src/cli/dev/gateway.c \
+	src/cli/dev/kmip.c \
 	src/cli/dev/layout.c src/cli/dev/layout.h \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \

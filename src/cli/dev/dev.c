@@ -26,7 +26,8 @@ static json_t *ready_json(const struct dev *dev, const char *env)
                              "pid", (int)node->process.pid));
     }
     if (dev->has_gateway) {
-        gateway = json_pack("{s:o, s:i}", "address",
+        gateway = json_pack("{s:o, s:o, s:i}", "kmip_address",
+                            json_sprintf(DEV_HOST ":%u", dev->kmip_port), "address",
                             json_sprintf(DEV_HOST ":%u", dev->gateway.ports[DEV_CLIENT_PORT]),
                             "pid", (int)dev->gateway.process.pid);
     }
@@ -49,6 +50,7 @@ static int announce(const struct dev *dev)
     if (dev->has_gateway) {
         output_say(output, "gateway     https://" DEV_HOST ":%u  process %d",
                    dev->gateway.ports[DEV_CLIENT_PORT], (int)dev->gateway.process.pid);
+        output_say(output, "KMIP        " DEV_HOST ":%u", dev->kmip_port);
     }
     (void)fflush(output->out);
     status = dev_folder_publish(dev, false);
@@ -189,7 +191,7 @@ static int run_dev(struct cli *cli)
 
 static const struct option_spec options[] = {
     OPT_FLAG("quad", "four nodes in two regions, instead of one"),
-    OPT_FLAG("gateway", "also run a gateway for the Transit API and for Kubernetes"),
+    OPT_FLAG("gateway", "also run a gateway for the protocols of other products"),
     OPT_TEXT("dir", "DIR",
              "keep the cluster here, and write DIR/env (default: a temporary folder)"),
     OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not found"),
@@ -211,7 +213,8 @@ const struct command dev_commands[] = {
          "The shell file DIR/env exists while the cluster is ready. It sets QUADHSM_CONFIG,\n"
          "QUADHSM_PARTITION, QUADHSM_PIN_FILE and QUADHSM_PASSWORD_FILE for quadhsm, and\n"
          "QUADHSM_MODULE and QUADHSM_PIN for PKCS#11 programs. With --gateway, it also sets\n"
-         "VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and QUADHSM_KMS_SOCKET.\n"
+         "VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and QUADHSM_KMS_SOCKET, and QUADHSM_PYKMIP_CONF\n"
+         "to a file for the client of PyKMIP.\n"
          "\n"
          "With COMMAND, runs that command with these variables, stops the cluster, and returns\n"
          "the command's exit status.",

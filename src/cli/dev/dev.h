@@ -27,6 +27,7 @@
 #define DEV_HOST "127.0.0.1"
 #define DEV_NAME_ROOM 64u /* of a path below the home folder */
 #define DEV_WAIT_MS 120000u
+#define DEV_GATEWAY_CLIENT "dev-gateway"
 
 /* Paths below the home folder. */
 #define DEV_GATEWAY "gateway"
@@ -34,10 +35,12 @@
 #define DEV_GATEWAY_TOKEN DEV_GATEWAY "/token"
 #define DEV_GATEWAY_CA DEV_GATEWAY "/ca.crt"
 #define DEV_GATEWAY_SOCKET DEV_GATEWAY "/kms.sock"
+#define DEV_KMIP_CONF DEV_GATEWAY "/pykmip.conf"
 
 /* For the words of a step. */
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 #define AS_SO "--password-file", "so.password"
+#define AS_PO(role) "--role", role, "--partition", DEV_PARTITION, "--pin-file", "po.pin"
 
 extern const struct command dev_commands[];
 
@@ -68,6 +71,7 @@ struct dev {
     struct dev_node nodes[DEV_NODES_MAX];
     bool has_gateway;
     struct dev_node gateway;
+    unsigned kmip_port;
 };
 
 /* ---- folder.c ---- */
@@ -150,5 +154,20 @@ int dev_configure_client(const struct dev *dev, const char *name, const char *mo
 
 /* Make what the folder lacks for a gateway, start the gateway, and wait until it listens. */
 int dev_gateway_start(struct dev *dev);
+
+/* Like dev_run_step(), for a step that needs a new format version. The nodes of an older release's
+ * folder need a moment to agree on it. The step may fail because its result exists already. */
+int dev_run_new_step(struct dev *dev, const char *doing, const char *const *words);
+/* Have @stem.crt and @stem.key time left, and does the file @last exist? */
+bool dev_has_certificate(const struct dev *dev, const char *stem, const char *last);
+/* Write these two files, and then their authority to @ca_name unless it is NULL. */
+int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name);
+/* Reserve the port that the file @name remembers, or else a free one. */
+int dev_choose_port(struct dev *dev, const char *name, unsigned *port);
+
+/* ---- kmip.c ---- */
+
+/* Make what the folder lacks for KMIP, and choose its port. @anew: the gateway's client is new. */
+int dev_kmip_prepare(struct dev *dev, bool anew);
 
 #endif

@@ -172,6 +172,7 @@ static void set_gateway(const struct dev *dev, struct env *env)
     (void)file_read_line(text, token, sizeof token);
     set(env, "VAULT_TOKEN", token, "");
     set(env, "VAULT_CACERT", dev->home, "/" DEV_GATEWAY_CA);
+    set(env, "QUADHSM_PYKMIP_CONF", dev->home, "/" DEV_KMIP_CONF);
     set(env, "QUADHSM_KMS_SOCKET", dev->home, "/" DEV_GATEWAY_SOCKET);
 }
 

@@ -18,7 +18,7 @@
 #include "cli/dev/dev.h"
 #include "crypto/pki/pki.h"
 
-#define CLIENT "dev-gateway"
+#define CLIENT DEV_GATEWAY_CLIENT
 #define TRANSIT_USER "transit"
 #define KUBERNETES "kubernetes" /* the user and the key */
 #define CLIENT_FOLDER DEV_GATEWAY "/client"
@@ -26,8 +26,6 @@
 #define FORMAT_POLL_MS 250u
 #define FILE_SIZE_MAX 65536u
 #define RENEW_BEFORE_S (30u * 86400u)
-
-#define AS_PO(role) "--role", role, "--partition", DEV_PARTITION, "--pin-file", "po.pin"
 
 /* ---- the client, its users and the key ---- */
 
@@ -42,12 +40,8 @@ static bool step_failed_with(const struct dev *dev, enum qh_err err)
     return found;
 }
 
-/* The nodes of an older release's folder need a moment to agree on the format that has names. */
-static int make_key(struct dev *dev)
+int dev_run_new_step(struct dev *dev, const char *doing, const char *const *words)
 {
-    const char *const *words =
-        WORDS("key", "generate", "--type", "aes:256", "--name", KUBERNETES, "--partition",
-              DEV_PARTITION, "--pin-file", "co.pin", "--json");
     uint64_t end_ms = clock_monotonic_ms() + DEV_WAIT_MS;
     bool failed;
     int status = dev_try_step(dev, words, &failed);
@@ -58,7 +52,7 @@ static int make_key(struct dev *dev)
         status = dev->stop_signal == 0 ? dev_try_step(dev, words, &failed) : dev_interrupted(dev);
     }
     return status == EXIT_DONE && failed && !step_failed_with(dev, QH_EEXIST)
-               ? dev_fail_step(dev, "making the key " KUBERNETES)
+               ? dev_fail_step(dev, doing)
                : status;
 }
 
@@ -89,7 +83,10 @@ static int enroll(struct dev *dev)
         WORDS("credential", "add", TRANSIT_USER, AS_PO("co"), "--token", "--json"),
     };
     bool again = folder_has(dev->home, DEV_GATEWAY);
-    int status = make_key(dev);
+    int status =
+        dev_run_new_step(dev, "making the key " KUBERNETES,
+                         WORDS("key", "generate", "--type", "aes:256", "--name", KUBERNETES,
+                               "--partition", DEV_PARTITION, "--pin-file", "co.pin", "--json"));
 
     status = status == EXIT_DONE && !again ? dev_folder_empty(dev, DEV_GATEWAY) : status;
     status = status == EXIT_DONE ? dev_folder_empty(dev, CLIENT_FOLDER) : status;
@@ -104,14 +101,25 @@ static int enroll(struct dev *dev)
 
 /* ---- the certificate ---- */
 
-static bool has_certificate(const struct dev *dev)
+struct file_name {
+    char text[DEV_NAME_ROOM];
+};
+
+static struct file_name name_of(const char *stem, const char *suffix)
+{
+    struct file_name name;
+
+    (void)snprintf(name.text, sizeof name.text, "%s.%s", stem, suffix);
+    return name;
+}
+
+bool dev_has_certificate(const struct dev *dev, const char *stem, const char *last)
 {
     struct buffer pem = {NULL, 0}, cert = {NULL, 0};
     uint64_t now_s = clock_unix_ms() / 1000;
     struct pki_life life;
-    bool usable = folder_has(dev->home, DEV_GATEWAY_CA) &&
-                  folder_has(dev->home, DEV_GATEWAY "/tls.key") &&
-                  folder_read(dev->home, DEV_GATEWAY "/tls.crt", FILE_SIZE_MAX, &pem) == QH_OK &&
+    bool usable = folder_has(dev->home, last) && folder_has(dev->home, name_of(stem, "key").text) &&
+                  folder_read(dev->home, name_of(stem, "crt").text, FILE_SIZE_MAX, &pem) == QH_OK &&
                   pki_cert_from_pem(buffer_bytes(pem), &cert) == QH_OK &&
                   pki_cert_life(buffer_bytes(cert), &life) == QH_OK && life.from_s <= now_s &&
                   now_s + (uint64_t)RENEW_BEFORE_S < life.until_s;
@@ -121,7 +129,7 @@ static bool has_certificate(const struct dev *dev)
     return usable;
 }
 
-static int make_certificate(const struct dev *dev)
+int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name)
 {
     struct pki_loopback made = {.key = NULL};
     struct buffer cert = {NULL, 0}, ca = {NULL, 0};
@@ -132,14 +140,18 @@ static int make_certificate(const struct dev *dev)
     err = err == QH_OK ? pki_key_to_pem(made.key, &key) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.cert), &cert) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.ca_cert), &ca) : err;
-    (void)unlinkat(dev->home_fd, DEV_GATEWAY_CA, 0);
+    if (ca_name != NULL) {
+        (void)unlinkat(dev->home_fd, ca_name, 0);
+    }
     status = err == QH_OK
-                 ? dev_folder_write(dev, DEV_GATEWAY "/tls.key", "%s", secret_view(key))
+                 ? dev_folder_write(dev, name_of(stem, "key").text, "%s", secret_view(key))
                  : output_fail(&dev->cli->output, err, NULL, "making the gateway's certificate");
     if (status == EXIT_DONE) {
-        status = dev_folder_write(dev, DEV_GATEWAY "/tls.crt", "%s", cert.base);
+        status = dev_folder_write(dev, name_of(stem, "crt").text, "%s", cert.base);
     }
-    status = status == EXIT_DONE ? dev_folder_write(dev, DEV_GATEWAY_CA, "%s", ca.base) : status;
+    if (status == EXIT_DONE && ca_name != NULL) {
+        status = dev_folder_write(dev, ca_name, "%s", ca.base);
+    }
     pki_loopback_free(&made);
     buffer_free(&cert);
     buffer_free(&ca);
@@ -149,11 +161,10 @@ static int make_certificate(const struct dev *dev)
 /* ---- the process ---- */
 
 /* The port stays the same while it is free, because sops writes VAULT_ADDR into its files. */
-static int choose_port(struct dev *dev)
+int dev_choose_port(struct dev *dev, const char *name, unsigned *port)
 {
-    json_t *json = dev_folder_json(dev, DEV_GATEWAY "/port.json");
+    json_t *json = dev_folder_json(dev, name);
     json_int_t old = json_integer_value(json_object_get(json, "port"));
-    unsigned *port = &dev->gateway.ports[DEV_CLIENT_PORT];
 
     json_decref(json);
     *port = old > 0 && old <= UINT16_MAX ? (unsigned)old : 0;
@@ -162,7 +173,7 @@ static int choose_port(struct dev *dev)
         return output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
                            "finding a free port on " DEV_HOST);
     }
-    return dev_folder_write(dev, DEV_GATEWAY "/port.json", "{\"port\": %u}\n", *port);
+    return dev_folder_write(dev, name, "{\"port\": %u}\n", *port);
 }
 
 /* The home folder is the gateway's working directory, so the path of the socket is always short. */
@@ -176,10 +187,12 @@ static int configure(const struct dev *dev)
                                   "client: client/client.yaml\n"
                                   "transit:\n  listen: " DEV_HOST ":%u\n"
                                   "  certificate: tls.crt\n  key: tls.key\n"
+                                  "kmip:\n  listen: " DEV_HOST ":%u\n"
+                                  "  certificate: tls.crt\n  key: tls.key\n"
                                   "kubernetes:\n  socket: /proc/self/cwd/" DEV_GATEWAY_SOCKET "\n"
                                   "  partition: " DEV_PARTITION "\n"
                                   "  user: " KUBERNETES "\n  key: " KUBERNETES "\n",
-                                  dev->gateway.ports[DEV_CLIENT_PORT])
+                                  dev->gateway.ports[DEV_CLIENT_PORT], dev->kmip_port)
                : status;
 }
 
@@ -220,10 +233,17 @@ static int await(struct dev *dev)
 
 int dev_gateway_start(struct dev *dev)
 {
-    int status = folder_has(dev->home, DEV_GATEWAY_TOKEN) ? EXIT_DONE : enroll(dev);
+    bool anew = !folder_has(dev->home, DEV_GATEWAY_TOKEN);
+    int status = anew ? enroll(dev) : EXIT_DONE;
 
-    status = status == EXIT_DONE && !has_certificate(dev) ? make_certificate(dev) : status;
-    status = status == EXIT_DONE ? choose_port(dev) : status;
+    if (status == EXIT_DONE && !dev_has_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA)) {
+        status = dev_make_certificate(dev, DEV_GATEWAY "/tls", DEV_GATEWAY_CA);
+    }
+    if (status == EXIT_DONE) {
+        status =
+            dev_choose_port(dev, DEV_GATEWAY "/port.json", &dev->gateway.ports[DEV_CLIENT_PORT]);
+    }
+    status = status == EXIT_DONE ? dev_kmip_prepare(dev, anew) : status;
     status = status == EXIT_DONE ? configure(dev) : status;
     /* The gateway may use any node, so each must know the new users. */
     status = status == EXIT_DONE ? dev_cluster_await(dev) : status;
