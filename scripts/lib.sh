@@ -54,6 +54,8 @@ emulator_packages=(qemu-user)
 grpc_packages=(python3-grpcio)
 gateway_packages=(curl python3-hvac)
 clouds_packages=(curl python3-botocore python3-cryptography)
+kmip_packages=(curl python3-pykmip libmongocrypt0)
+ceph_packages=(ceph-common ceph-mon ceph-osd radosgw python3-boto3)
 monitoring_packages=(prometheus chromium)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl

@@ -57,6 +57,10 @@ row gateway all wait scenarios cluster,gateway \
     'quadhsm-gateway with real clients, bad input and callers who take too much' tests/gateway/run-{limits,transit}.sh
 row clouds all wait scenarios cluster,clouds \
     'the external key stores of AWS and Azure' tests/gateway/run-clouds.sh
+row kmip all wait scenarios cluster,kmip \
+    'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-kmip.sh
+row ceph long wait scenarios cluster,kmip,ceph \
+    "Ceph's object gateway on KMIP" tests/gateway/run-ceph.sh
 row monitoring all idle scenarios cluster,host,monitoring \
     'metrics, alerts and the status page' 'tests/monitoring/*'
 row rounds all,long idle scenarios cluster,host \

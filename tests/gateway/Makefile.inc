@@ -34,3 +34,19 @@ bench-xks: quadhsm quadhsmd quadhsm-gateway tests/gateway/qh-xks-load tests/wan/
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-xks.sh $(BENCH_XKS_FLAGS)
 .PHONY: bench-xks
+
+# KMIP. `make kmip-cases KMIP_CASES=FOLDER` plays the test cases of OASIS, and `make bench-kmip` runs beside pykmip-server.
+GATEWAY_SCENARIOS += tests/gateway/run-ceph.sh tests/gateway/run-kmip.sh
+EXTRA_DIST += tests/gateway/kmip.sh tests/gateway/kmip_clients.py tests/gateway/kmip_player.py tests/gateway/kmip_s3.py \
+	tests/gateway/kmip_steps.py tests/gateway/kmip_wire.py
+KMIP_CASES_FAILING = SKFF-M-4-14 SKFF-M-8-14 SKFF-M-12-14
+kmip-cases: quadhsm quadhsmd quadhsm-gateway
+	./quadhsm dev --gateway -- python3 -B $(srcdir)/tests/gateway/kmip_player.py '$(KMIP_CASES)' $(KMIP_CASES_FAILING)
+EXTRA_PROGRAMS += tests/gateway/qh-kmip-load
+tests_gateway_qh_kmip_load_SOURCES = tests/gateway/kmip_load.c
+tests_gateway_qh_kmip_load_LDADD = libqh-base.la $(OPENSSL_LIBS)
+dist_check_SCRIPTS += tests/bench/run-kmip.sh
+bench-kmip: quadhsm quadhsmd quadhsm-gateway tests/gateway/qh-kmip-load
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-kmip.sh $(BENCH_KMIP_FLAGS)
+.PHONY: kmip-cases bench-kmip
