@@ -3,8 +3,10 @@
 
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "client/api/token.h"
 #include "client/core/error.h"
+#include "client/core/haste.h"
 #include "wire/frame.h"
 
 static _Thread_local bool wanted;
@@ -42,8 +44,13 @@ QH_RESULT latest_call(struct quadhsm_token *token, Quadhsm__Request *request,
                       Quadhsm__Response **ret_response)
 {
     if (wanted) {
-        enum qh_err err = call_majority(token, request, ret_response);
+        struct haste usual = haste_of_thread(), brief = usual;
+        enum qh_err err;
 
+        brief.end_ms = usual.end_ms != 0 ? usual.end_ms : clock_monotonic_ms() + LATEST_WAIT_MS;
+        haste_set(brief);
+        err = call_majority(token, request, ret_response);
+        haste_set(usual);
         if (!lacks_majority(err)) {
             return err;
         }

@@ -8,6 +8,8 @@
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
 
+#define LATEST_WAIT_MS 2000u /* for the majority, in the reads of latest_for_thread() */
+
 /* While this is on, this thread's quadhsm_find(), quadhsm_find_page() and quadhsm_read() are such
  * reads. It is for the gateway, whose threads share a handle and so its level. */
 void latest_for_thread(bool on);

@@ -109,6 +109,8 @@ static bool scan(struct search *search, const struct quadhsm_attribute *wanted, 
 
         done = fault_check(&item->fault, quadhsm_find_page(item->token, wanted, count, after, 0,
                                                            &page, &size, &more));
+        /* The handle's later reads are never older than this one. */
+        latest_for_thread(false);
         for (size_t i = 0; done && i < size; i++) {
             done = consider(search, page[i]);
             memcpy(place.id, page[i]->id, sizeof place.id);
