@@ -91,7 +91,7 @@ row sim default,all,long compute one_by_one build \
     'the simulator of the replicated log' 'tests/sim/*'
 row search all,long compute one_by_one build \
     'the search for what one person can do without approvals' 'tests/search/*'
-row debian13 all compute build_debian13 cluster,system \
+row debian13 all,long compute build_debian13 cluster,system \
     'build, unit tests, conformance and drill on Debian 13; needs root'
 row ports all compute one_by_one cluster,portable,arm64,windows \
     'the ports compile, warnings are errors; a short run of the portable module' \
@@ -106,7 +106,7 @@ row asan all sanitize address_tests clang \
 row hostile long sanitize hostile_hosts clang \
     '1,000 hosts that fork, cancel and exit around the module, under each sanitizer'
 
-row debian13 all foreign test_debian13 cluster,system ''
+row debian13 all,long foreign test_debian13 cluster,system ''
 row ports all foreign one_by_one cluster,portable '' tests/ports/run-{portable,signers}.sh
 row portable long foreign one_by_one cluster,portable,arm64,emulator \
     'the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' tests/ports/run-{rpm,arm64}.sh

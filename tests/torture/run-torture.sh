@@ -23,6 +23,7 @@ campaign() { # WHAT ARGUMENT...
 }
 
 campaign "three nodes, $rounds rounds" --nodes 3 --rounds "$rounds"
-campaign "four nodes and a witness, 15 rounds" --nodes 5 --witness --rounds 15
+rounds=$((rounds < 15 ? rounds : 15))
+campaign "four nodes and a witness, $rounds rounds" --nodes 5 --witness --rounds "$rounds"
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]
