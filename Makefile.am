@@ -20,7 +20,7 @@ COMMAND_LIBS = libqh-cli.a libqh-health.a libqh-client.la $(HSM_LIBS) $(JANSSON_
 GLUE_LIBS = libqh-glue.a libqh-promtext.a $(HSM_LIBS) $(RAFT_LIBS) $(LIBUV_LIBS)
 NODE_LIBS = libqh-metrics.a libqh-node.a libqh-health.a $(GLUE_LIBS) $(URCU_LIBS) $(MICROHTTPD_LIBS)
 CHAOS_LIBS = libqh-chaos.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)
-HISTORY_LIBS = libqh-history.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)
+HISTORY_LIBS = libqh-history.a libqh-gateway.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS)
 ARFLAGS = cr
 
 noinst_LIBRARIES =

@@ -268,6 +268,24 @@ static void read_client_path(const struct config_value *value)
     }
 }
 
+static void check_gateway(const struct config_value *section)
+{
+    bool kmip = config_has(section, "kmip"), transit = config_has(section, "transit");
+
+    if (kmip + transit + config_has(section, "module") > 1) {
+        config_complain(section, kmip ? "kmip" : "transit",
+                        "is one of module:, kmip: and transit:; write a client for each");
+    } else if (config_has(section, "tls_certificate") != kmip ||
+               config_has(section, "tls_key") != kmip) {
+        config_complain(section, "kmip",
+                        "goes with tls_certificate: and tls_key:; write all three or none");
+    } else if (config_has(section, "token_file") != transit) {
+        config_complain(section, "transit", "and token_file: go together; write both or neither");
+    } else if (config_has(section, "tls_ca") != (kmip || transit)) {
+        config_complain(section, "tls_ca", "goes with kmip: or transit:; write both or neither");
+    }
+}
+
 static void check_client(const struct config_value *section)
 {
     const struct plan_workload *workload = section->section->field;
@@ -291,6 +309,7 @@ static void check_client(const struct config_value *section)
         config_complain(section, "po_pin_file",
                         "is for one client only, because two could lock the role cu; remove it");
     }
+    check_gateway(section);
 }
 
 static void read_staleness(const struct config_value *value)
@@ -386,6 +405,12 @@ static const struct config_key client_keys[] = {
      .example = "/etc/load/co.pin"},
     {"po_pin_file", read_client_path, CLIENT(po_pin_file), .example = "/etc/load/po.pin"},
     {"cu_pin_file", read_client_path, CLIENT(cu_pin_file), .example = "/etc/load/cu.pin"},
+    {"kmip", value_text, CLIENT(kmip), .example = "gw1.example:5696,gw2.example:5696"},
+    {"transit", value_text, CLIENT(transit), .example = "gw1.example:8200,gw2.example:8200"},
+    {"tls_ca", read_client_path, CLIENT(tls_ca), .example = "/etc/load/web.crt"},
+    {"tls_certificate", read_client_path, CLIENT(tls_certificate), .example = "/etc/load/kmip.crt"},
+    {"tls_key", read_client_path, CLIENT(tls_key), .example = "/etc/load/kmip.key"},
+    {"token_file", read_client_path, CLIENT(token_file), .example = "/etc/load/load.token"},
     {"processes", value_number, CLIENT(processes), .min = 1, .max = RUN_PROCESSES_MAX,
      .preset = "2"},
     {"threads", value_number, CLIENT(threads), .min = 1, .max = RUN_THREADS_MAX, .preset = "4"},
@@ -464,6 +489,12 @@ void plan_workload_close(struct plan_workload *workload)
         free(workload->clients[i].pin_file);
         free(workload->clients[i].po_pin_file);
         free(workload->clients[i].cu_pin_file);
+        free(workload->clients[i].kmip);
+        free(workload->clients[i].transit);
+        free(workload->clients[i].tls_ca);
+        free(workload->clients[i].tls_certificate);
+        free(workload->clients[i].tls_key);
+        free(workload->clients[i].token_file);
     }
     free(workload->partition);
 }

@@ -54,6 +54,8 @@ struct plan_client {
     char *config, *pin_file;
     char *module;                    /* NULL: the client library */
     char *po_pin_file, *cu_pin_file; /* NULL: the client changes no PIN */
+    char *kmip, *transit;            /* the gateways; NULL: none */
+    char *tls_ca, *tls_certificate, *tls_key, *token_file;
     unsigned processes, threads, rate;
 };
 

@@ -207,6 +207,12 @@ static QH_RESULT start_program(const struct workload_options *options, unsigned 
     arguments_add_option(&words, "--partition", options->plan->partition);
     arguments_add_option(&words, "--config", client->config);
     arguments_add_option(&words, "--module", client->module);
+    arguments_add_option(&words, "--kmip", client->kmip);
+    arguments_add_option(&words, "--transit", client->transit);
+    arguments_add_option(&words, "--tls-ca", client->tls_ca);
+    arguments_add_option(&words, "--tls-certificate", client->tls_certificate);
+    arguments_add_option(&words, "--tls-key", client->tls_key);
+    arguments_add_option(&words, "--token-file", client->token_file);
     arguments_add_option(&words, "--pin-file", client->pin_file);
     arguments_add_option(&words, "--po-pin-file", client->po_pin_file);
     arguments_add_option(&words, "--cu-pin-file", client->cu_pin_file);

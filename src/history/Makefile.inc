@@ -3,7 +3,9 @@
 noinst_LIBRARIES += libqh-history.a
 libqh_history_a_SOURCES = \
 	src/history/access.c src/history/access.h \
+	src/history/access_kmip.c \
 	src/history/access_module.c \
+	src/history/access_transit.c \
 	src/history/check.c src/history/check.h \
 	src/history/faults.c src/history/faults.h \
 	src/history/finding.c src/history/finding.h \
@@ -16,6 +18,8 @@ libqh_history_a_SOURCES = \
 	src/history/pauses.c src/history/pauses.h \
 	src/history/pins.c src/history/pins.h \
 	src/history/record.c src/history/record.h \
+	src/history/remote.c src/history/remote.h \
+	src/history/reply.c src/history/reply.h \
 	src/history/report.c src/history/report.h src/history/report_private.h \
 	src/history/report_style.c \
 	src/history/report_time.c \

@@ -32,6 +32,26 @@ bool access_label_parse(const void *label, size_t size, struct tag *ret_value)
            tag_parse((const char *)label + length, size - length, ret_value);
 }
 
+bool access_name_parse(const void *name, size_t size, struct tag *ret_key)
+{
+    const size_t length = sizeof ACCESS_NAME - 1;
+
+    return size > length && strncmp(name, ACCESS_NAME, length) == 0 &&
+           tag_parse((const char *)name + length, size - length, ret_key);
+}
+
+void access_end_list(const struct access *access, struct line_call *call,
+                     const union access_object *objects)
+{
+    if (call->outcome == LINE_ABSENT) {
+        call->outcome = LINE_OK;
+        call->error = 0;
+    }
+    while (call->outcome != LINE_OK && call->found_count > 0) {
+        access->methods->forget(objects[--call->found_count]);
+    }
+}
+
 bool access_needs_login(const struct line_call *call)
 {
     return call->outcome == LINE_REFUSED &&

@@ -1,5 +1,6 @@
-/* Gives the workload access to a partition, either through the client library or through a PKCS#11
- * module that is loaded as in an application. Both ways describe a call in a struct line_call. */
+/* Gives the workload access to a partition, through the client library, through a PKCS#11 module
+ * that is loaded as in an application, or through a gateway. All ways describe a call in a struct
+ * line_call. */
 #ifndef QH_HISTORY_ACCESS_H
 #define QH_HISTORY_ACCESS_H
 
@@ -11,18 +12,22 @@
  * tag. */
 #define ACCESS_LABEL "quadhsm-history "
 #define ACCESS_LABEL_ROOM (sizeof ACCESS_LABEL + TAG_TEXT_ROOM)
+/* Through a gateway, the name of a key is this prefix and its tag. */
+#define ACCESS_NAME "quadhsm-history."
 
 /* A reference to a key that was found or created, for later calls. */
 union access_object {
     struct quadhsm_object *found; /* the object in the client library */
     unsigned long module;         /* the handle in a PKCS#11 module */
+    char *id;                     /* the Unique Identifier of KMIP */
 };
 
 struct access;
+struct record;
 
 /* Each function makes the call that @call describes, and fills in the outcome, error, node and
- * results. The forget method releases objects. Thread: one for a module's session, any for the
- * client library. */
+ * results. The forget method releases objects. The methods login and destroy are NULL where a
+ * protocol has no such call. Thread: any for the client library, otherwise one. */
 struct access_methods {
     void (*login)(struct access *access, const struct secret *pin, struct line_call *call);
     void (*create)(struct access *access, struct line_call *call, union access_object *ret_object);
@@ -38,7 +43,7 @@ struct access_methods {
     void (*close)(struct access *access);
 };
 
-/* The first member of both struct library and struct module. */
+/* The first member of the struct of each way. */
 struct access {
     const struct access_methods *methods;
     struct tag client;
@@ -46,9 +51,11 @@ struct access {
 };
 
 struct access_options {
-    const char *config;    /* the client's configuration; NULL: the library's default */
-    const char *partition; /* the partition's name */
-    const char *module;    /* the file of the PKCS#11 module */
+    const char *config;         /* the client's configuration; NULL: the library's default */
+    const char *partition;      /* the partition's name */
+    const char *module;         /* the file of the PKCS#11 module */
+    const char *kmip, *transit; /* the gateways, as "HOST:PORT,..." */
+    const char *tls_ca, *tls_certificate, *tls_key, *token_file;
 };
 
 /* Open a separate instance of the client library. Failures are explained on standard error.
@@ -58,12 +65,24 @@ QH_RESULT access_open_library(const struct access_options *options, bool lineari
 /* Open a session of the module, which is loaded once per process. Errors and ownership are as for
  * access_open_library(). */
 QH_RESULT access_open_module(const struct access_options *options, struct access **ret_access);
+/* Open a connection to a gateway for the thread with this @number in the run (remote.h). The access
+ * takes its own client tags from @record. Errors and ownership are as for access_open_library(). */
+QH_RESULT access_open_kmip(const struct access_options *options, struct record *record,
+                           unsigned number, struct access **ret_access);
+QH_RESULT access_open_transit(const struct access_options *options, struct record *record,
+                              unsigned number, struct access **ret_access);
 
 /* Did the call fail because the login has ended? */
 bool access_needs_login(const struct line_call *call);
 /* Write the label "quadhsm-history TAG" for @value. */
 void access_label(struct tag value, char ret_label[ACCESS_LABEL_ROOM]);
 bool access_label_parse(const void *label, size_t size, struct tag *ret_value);
+/* Read the tag from the name "quadhsm-history.TAG". */
+bool access_name_parse(const void *name, size_t size, struct tag *ret_key);
+/* End a list that has taken several requests. A key that has gone meanwhile is no failure, and a
+ * list that has failed keeps none of its @objects. */
+void access_end_list(const struct access *access, struct line_call *call,
+                     const union access_object *objects);
 /* Read the value from the label of @object. Returns false for an object of somebody else. */
 bool access_value_of(const struct quadhsm_object *object, struct tag *ret_value);
 /* Fill in outcome, error and node after a call of the client library. */

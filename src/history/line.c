@@ -18,6 +18,7 @@ static const char *const outcomes[LINE_OUTCOMES] = {
     [LINE_WRONG_PIN] = "wrong-pin", [LINE_REFUSED] = "refused", [LINE_UNKNOWN] = "unknown"};
 static const char *const roles[] = {[QUADHSM_CO] = "co", [QUADHSM_CU] = "cu"};
 #define ROLES (sizeof roles / sizeof roles[0])
+static const char *const throughs[LINE_THROUGHS] = {"library", "pkcs11", "kmip", "transit"};
 
 const char *line_operation_name(enum line_operation operation)
 {
@@ -132,7 +133,7 @@ static void put_run(json_t *object, const struct line_run *run)
     put_text(object, "host", run->host);
     put_text(object, "boot", run->boot);
     put_bytes(object, "partition", run->partition, PARTITION_ID_SIZE);
-    put_text(object, "through", run->module ? "pkcs11" : "library");
+    put_text(object, "through", throughs[run->through]);
     (void)json_object_set_new(object, "clock_offset_us", json_integer(run->clock_offset_us));
     put_number(object, "clock_error_us", run->clock_error_us);
 }
@@ -345,7 +346,6 @@ static void get_call(struct reader *reader, struct line_call *call)
 
 static void get_run(struct reader *reader, struct line_run *run)
 {
-    static const char *const through[] = {"library", "pkcs11"};
     const json_t *id = json_object_get(reader->object, "run");
     const json_t *offset = json_object_get(reader->object, "clock_offset_us");
 
@@ -359,8 +359,9 @@ static void get_run(struct reader *reader, struct line_run *run)
                   PARTITION_ID_SIZE) != PARTITION_ID_SIZE) {
         complain(reader, "\"partition\" is not 16 bytes in digits");
     }
-    run->module = get_choice(reader, "through", through, 2, true,
-                             "\"through\" is not library or pkcs11") == 1;
+    run->through =
+        (enum line_through)get_choice(reader, "through", throughs, LINE_THROUGHS, true,
+                                      "\"through\" is not library, pkcs11, kmip or transit");
     if (!json_is_integer(offset)) {
         complain(reader, "\"clock_offset_us\" is no number");
     }

@@ -66,13 +66,15 @@ struct line_call {
     struct line_pair found[LINE_FOUND_MAX];
 };
 
+enum line_through { LINE_LIBRARY, LINE_PKCS11, LINE_KMIP, LINE_TRANSIT, LINE_THROUGHS };
+
 /* The first line of a run, which says where its calls were made. */
 struct line_run {
     uint64_t run;
     char host[LINE_HOST_ROOM];
     char boot[LINE_BOOT_ROOM]; /* runs with the same boot id have the same clock */
     uint8_t partition[PARTITION_ID_SIZE];
-    bool module; /* the calls went through the PKCS#11 module */
+    enum line_through through;
     /* The offset that the run added to the host's monotonic clock, and the maximum error of the
      * sum. */
     int64_t clock_offset_us;

@@ -11,6 +11,7 @@
 #include "base/version.h"
 #include "client/core/notice.h"
 #include "history/judge.h"
+#include "history/remote.h"
 #include "history/run.h"
 #include "history/trace.h"
 
@@ -36,6 +37,9 @@ static const char usage[] =
     "  --out FILE          the history; runs add to a file that exists\n"
     "  --attached          instead of --out: print the history, and end when the input ends\n"
     "  --module FILE       work through this PKCS#11 module, not the client library\n"
+    "  --kmip HOST:PORT,...     work through these gateways, with --tls-ca FILE,\n"
+    "                           --tls-certificate FILE and --tls-key FILE\n"
+    "  --transit HOST:PORT,...  or through these, with --tls-ca FILE and --token-file FILE\n"
     "  --seconds N         end after this time (default: 60); 0: at SIGTERM\n"
     "  --processes N       (default: 2), each with\n"
     "  --threads N         threads (default: 4), each with\n"
@@ -53,7 +57,18 @@ static const char usage[] =
     "\n"
     "quadhsm-history(1) has examples.\n";
 
-enum option_id { OPTION_CONFIG = 256, OPTION_PO, OPTION_CU, OPTION_SEED };
+enum option_id {
+    OPTION_CONFIG = 256,
+    OPTION_PO,
+    OPTION_CU,
+    OPTION_SEED,
+    OPTION_KMIP,
+    OPTION_TRANSIT,
+    OPTION_CA,
+    OPTION_CERTIFICATE,
+    OPTION_KEY,
+    OPTION_TOKEN
+};
 
 static const struct option run_table[] = {
     {"partition", required_argument, NULL, 'p'},
@@ -65,6 +80,12 @@ static const struct option run_table[] = {
     {"out", required_argument, NULL, 'o'},
     {"attached", no_argument, NULL, 'a'},
     {"module", required_argument, NULL, 'm'},
+    {"kmip", required_argument, NULL, OPTION_KMIP},
+    {"transit", required_argument, NULL, OPTION_TRANSIT},
+    {"tls-ca", required_argument, NULL, OPTION_CA},
+    {"tls-certificate", required_argument, NULL, OPTION_CERTIFICATE},
+    {"tls-key", required_argument, NULL, OPTION_KEY},
+    {"token-file", required_argument, NULL, OPTION_TOKEN},
     {"seconds", required_argument, NULL, 's'},
     {"processes", required_argument, NULL, 'n'},
     {"threads", required_argument, NULL, 't'},
@@ -117,6 +138,21 @@ static bool take_number(struct run_options *options, int option)
     }
 }
 
+static bool take_gateways(const char **ret_list)
+{
+    struct remote remote;
+
+    if (!remote_parse(optarg, &remote)) {
+        (void)fprintf(stderr,
+                      "quadhsm-history: %s: write 1 to %u gateways as HOST:PORT, with commas "
+                      "between them\n",
+                      optarg, RUN_GATEWAYS_MAX);
+        return false;
+    }
+    *ret_list = optarg;
+    return true;
+}
+
 static bool take_option(struct run_options *options, int option)
 {
     switch (option) {
@@ -138,6 +174,22 @@ static bool take_option(struct run_options *options, int option)
     case OPTION_CONFIG:
         options->access.config = optarg;
         return true;
+    case OPTION_KMIP:
+        return take_gateways(&options->access.kmip);
+    case OPTION_TRANSIT:
+        return take_gateways(&options->access.transit);
+    case OPTION_CA:
+        options->access.tls_ca = optarg;
+        return true;
+    case OPTION_CERTIFICATE:
+        options->access.tls_certificate = optarg;
+        return true;
+    case OPTION_KEY:
+        options->access.tls_key = optarg;
+        return true;
+    case OPTION_TOKEN:
+        options->access.token_file = optarg;
+        return true;
     case OPTION_PO:
         options->po_pin_file = optarg;
         return true;
@@ -147,6 +199,23 @@ static bool take_option(struct run_options *options, int option)
     default:
         return take_number(options, option);
     }
+}
+
+static const char *find_wrong_way(const struct access_options *access)
+{
+    bool kmip = access->kmip != NULL, transit = access->transit != NULL;
+
+    if (kmip + transit + (access->module != NULL) > 1) {
+        return "give only one of --module, --kmip and --transit; start a run for each";
+    }
+    if ((access->tls_ca != NULL) != (kmip || transit)) {
+        return "--tls-ca FILE goes with --kmip or --transit: it has the authority of the gateways";
+    }
+    if ((access->tls_certificate != NULL) != kmip || (access->tls_key != NULL) != kmip) {
+        return "--kmip, --tls-certificate and --tls-key go together";
+    }
+    return (access->token_file != NULL) != transit ? "--transit and --token-file go together"
+                                                   : NULL;
 }
 
 /* Return a message about a missing or conflicting option, or NULL. */
@@ -167,7 +236,7 @@ static const char *find_missing(const struct run_options *options, bool clean)
     if ((options->po_pin_file == NULL) != (options->cu_pin_file == NULL)) {
         return "--po-pin-file and --cu-pin-file go together";
     }
-    return NULL;
+    return find_wrong_way(&options->access);
 }
 
 static int run_with_options(int argc, char **argv, bool clean)

@@ -51,11 +51,29 @@ static QH_RESULT place_open(const struct access_options *options, const struct s
     return QH_OK;
 }
 
+/* The labels of a name's objects are the name, perhaps with a colon and more. */
 static bool is_own(const struct quadhsm_object *object)
 {
-    struct tag value;
+    const struct quadhsm_attribute *label = quadhsm_object_attribute(object, QUADHSM_CKA_LABEL);
+    const char *colon;
+    struct tag tag;
 
-    return access_value_of(object, &value);
+    if (label == NULL || label->size == 0) {
+        return false;
+    }
+    colon = memchr(label->value, ':', label->size);
+    return access_value_of(object, &tag) ||
+           access_name_parse(
+               label->value,
+               colon != NULL ? (size_t)(colon - (const char *)label->value) : label->size, &tag);
+}
+
+static bool is_data(const struct quadhsm_object *object)
+{
+    uint64_t object_class = QUADHSM_CKO_SECRET_KEY;
+
+    (void)quadhsm_object_number(object, QUADHSM_CKA_CLASS, &object_class);
+    return object_class == QUADHSM_CKO_DATA;
 }
 
 /* The label is text from outside, so unprintable bytes are replaced for the terminal. */
@@ -127,9 +145,12 @@ QH_RESULT own_clean(const struct access_options *options, const struct secret *p
     if (err != QH_OK) {
         return err;
     }
-    for (size_t i = 0; i < place.count; i++) {
-        int error = is_own(place.list[i]) ? quadhsm_destroy(place.token, place.list[i]->id)
-                                          : QUADHSM_ENOTFOUND;
+    /* A name is a data object, which can only go in a second pass, after its versions. */
+    for (size_t i = 0; i < 2 * place.count; i++) {
+        const struct quadhsm_object *object = place.list[i % place.count];
+        int error = is_own(object) && is_data(object) == (i >= place.count)
+                        ? quadhsm_destroy(place.token, object->id)
+                        : QUADHSM_ENOTFOUND;
 
         if (error != QUADHSM_OK && error != QUADHSM_ENOTFOUND) {
             return place_fail(&place, options, error);

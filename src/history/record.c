@@ -15,8 +15,6 @@
 
 #define US_PER_S 1000000
 #define BOOT_FILE "/proc/sys/kernel/random/boot_id"
-/* This many tags and call numbers last one process a day at 10,000 a second. */
-#define NAMES_PER_PROCESS UINT64_C(1000000000)
 
 /* Read the wall clock between two readings of the monotonic clock, and keep the attempt with the
  * shortest gap. This discards attempts in which the process was paused. */
@@ -101,8 +99,8 @@ void record_close(struct record *record)
 
 void record_enter_process(struct record *record, unsigned process)
 {
-    atomic_store(&record->calls, process * NAMES_PER_PROCESS);
-    atomic_store(&record->names, process * NAMES_PER_PROCESS);
+    atomic_store(&record->calls, process * RECORD_NAMES_PER_PROCESS);
+    atomic_store(&record->names, process * RECORD_NAMES_PER_PROCESS);
 }
 
 struct tag record_new_tag(struct record *record)

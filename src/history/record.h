@@ -10,6 +10,9 @@
 
 #include "history/line.h"
 
+/* This many tags and call numbers last one process a day at 10,000 a second. */
+#define RECORD_NAMES_PER_PROCESS UINT64_C(1000000000)
+
 struct record {
     int file;
     int64_t clock_offset_us; /* from the monotonic clock to the time in the file */
@@ -19,7 +22,7 @@ struct record {
 };
 
 /* Open or create the file at @path, and write the first line of a new run. The caller sets
- * partition and module in @run. Failures are explained on standard error.
+ * partition and through in @run. Failures are explained on standard error.
  * Errors: QH_EIO, QH_ESYSTEM, QH_ENOMEM. */
 QH_RESULT record_open(const char *path, struct line_run *run, struct record *ret_record);
 void record_close(struct record *record);

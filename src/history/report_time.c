@@ -292,6 +292,7 @@ static void print_track(const struct stats *stats, const struct stats_client *cl
 
 static void print_client(const struct report *report, const struct stats_client *client, FILE *file)
 {
+    static const char *const ways[LINE_THROUGHS] = {"library", "PKCS#11", "KMIP", "Transit"};
     const struct trace *trace = report->trace;
     const struct line_run *run = &trace->runs[trace->client_list[client->client].run];
     char tag[TAG_TEXT_ROOM], calls[REPORT_NUMBER_ROOM], failures[REPORT_NUMBER_ROOM];
@@ -307,7 +308,7 @@ static void print_client(const struct report *report, const struct stats_client 
                   ", %s</b><span>%s calls, %s failed</span><span>median %s</span>"
                   "<span>99 %% within %s</span><span>slowest %s</span>"
                   "<span>longest pause %s, at %s</span></div>",
-                  run->module ? "PKCS#11" : "library", report_number(client->calls, calls),
+                  ways[run->through], report_number(client->calls, calls),
                   report_number(client->failures, failures), report_time(client->median_us, median),
                   report_time(client->p99_us, p99), report_time(client->longest_us, longest),
                   report_time(client->pause.length_us, pause),

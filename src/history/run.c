@@ -139,6 +139,32 @@ static void *work_on_pin(void *data)
     return NULL;
 }
 
+static enum line_through through_of(const struct access_options *options)
+{
+    if (options->kmip != NULL || options->transit != NULL) {
+        return options->kmip != NULL ? LINE_KMIP : LINE_TRANSIT;
+    }
+    return options->module != NULL ? LINE_PKCS11 : LINE_LIBRARY;
+}
+
+/* Each thread of the process @number has its own connection. */
+static QH_RESULT open_gateways(struct recorder *recorder, unsigned number)
+{
+    const struct run_options *options = recorder->options;
+
+    for (unsigned i = 0; i < options->threads; i++) {
+        enum qh_err err = (options->access.kmip != NULL ? access_open_kmip : access_open_transit)(
+            &options->access, recorder->record, number * options->threads + i,
+            &recorder->accesses[i]);
+
+        if (err != QH_OK) {
+            return err;
+        }
+        recorder->access_count++;
+    }
+    return QH_OK;
+}
+
 /* Threads share one client library, as in an application. A second library instance reads
  * linearizably. With the PKCS#11 module, each thread has a session, and all sessions count as one
  * client. */
@@ -169,7 +195,7 @@ static struct access *access_of_thread(const struct recorder *recorder, unsigned
 {
     unsigned threads = recorder->options->threads;
 
-    if (recorder->options->access.module != NULL) {
+    if (through_of(&recorder->options->access) != LINE_LIBRARY) {
         return recorder->accesses[thread];
     }
     return recorder->accesses[threads > 1 && thread >= threads - (threads + 3) / 4];
@@ -241,7 +267,8 @@ static int run_process(struct recorder *recorder, unsigned number, const sigset_
         err = QH_ESYSTEM;
     }
     if (err == QH_OK) {
-        err = open_accesses(recorder);
+        err = through_of(&recorder->options->access) >= LINE_KMIP ? open_gateways(recorder, number)
+                                                                  : open_accesses(recorder);
     }
     if (err == QH_OK) {
         err = start_threads(recorder, number);
@@ -323,7 +350,7 @@ static int run_processes(struct recorder *recorder)
 static int record_to(const struct run_options *options, const char *path, struct stream *stream)
 {
     struct recorder *recorder = calloc(1, sizeof *recorder);
-    struct line_run run = {.module = options->access.module != NULL};
+    struct line_run run = {.through = through_of(&options->access)};
     struct record record;
     int status = EXIT_FAILURE;
 

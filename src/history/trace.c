@@ -443,5 +443,5 @@ bool trace_has_run(const struct trace *trace, struct tag tag)
 
 bool trace_through_module(const struct trace *trace, const struct trace_call *call)
 {
-    return trace->runs[trace->client_list[call->client].run].module;
+    return trace->runs[trace->client_list[call->client].run].through == LINE_PKCS11;
 }

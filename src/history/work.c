@@ -60,6 +60,9 @@ static void log_in(struct work *work)
 {
     struct line_call call;
 
+    if (work->access->methods->login == NULL) {
+        return;
+    }
     begin(work, &call, LINE_LOGIN, (struct tag){0});
     work->access->methods->login(work->access, work->pin, &call);
     record_end(work->record, &call);
@@ -223,8 +226,8 @@ static void step(struct work *work)
         return;
     }
     known = &work->keys[below(work, work->count)];
-    if (choice < 7) { /* the partition has enough keys, or almost enough */
-        destroy(work, known);
+    if (choice < 7 && work->access->methods->destroy != NULL) {
+        destroy(work, known); /* the partition has enough keys, or almost enough */
     } else if (choice < CHANGES_PERCENT) {
         change(work, known);
     } else if (choice < 50) {

@@ -1,10 +1,11 @@
-/* Fuzzes a line of a history, and a fault. A parsed line must survive a round trip through writing
- * and reading. */
+/* Fuzzes a line of a history, a fault, and an answer of a gateway. A parsed line must survive a
+ * round trip through writing and reading. */
 #include <string.h>
 
 #include "base/assert.h"
 #include "history/faults.h"
 #include "history/line.h"
+#include "history/reply.h"
 #include "tests/fuzz/fuzz.h"
 
 static void read_fault(const uint8_t *data, size_t size)
@@ -20,6 +21,16 @@ static void read_fault(const uint8_t *data, size_t size)
     }
 }
 
+static void read_reply(const uint8_t *data, size_t size)
+{
+    struct reply reply;
+
+    if (reply_read((struct bytes){data, size}, &reply) == REPLY_WHOLE) {
+        QH_ASSERT(reply.body.base > data && reply.body.base + reply.body.size == data + size);
+        QH_ASSERT(reply_read((struct bytes){data, size - 1}, &reply) == REPLY_PARTIAL);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     char text[LINE_SIZE_MAX];
@@ -28,6 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t text_size;
 
     read_fault(data, size);
+    read_reply(data, size);
     if (line_read((const char *)data, size, &line, &why) != QH_OK) {
         QH_ASSERT(why != NULL);
         return 0;

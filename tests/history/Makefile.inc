@@ -1,5 +1,5 @@
 # Scenarios of recorded histories.
-HISTORY = tests/history/run-history.sh
+HISTORY = tests/history/run-gateways.sh tests/history/run-history.sh
 dist_check_SCRIPTS += $(HISTORY)
 TESTS += $(HISTORY)
 

@@ -531,6 +531,7 @@ tests_unit_history_unit_SOURCES = \
 	tests/unit/history/test_linear.c \
 	tests/unit/history/test_random.c \
 	tests/unit/history/test_record.c \
+	tests/unit/history/test_remote.c \
 	tests/unit/history/test_report.c \
 	tests/unit/history/test_tag.c \
 	tests/unit/history/test_trace.c \

@@ -311,10 +311,11 @@ END_TEST
 #define CLIENTS HEAD ALPHA "workload:\n partition: load\n clients:\n" /* 6 lines */
 #define CLIENT(name, more) " - {name: " name ", config: /c.yaml, pin_file: /co" more "}\n"
 #define PINS ", po_pin_file: po, cu_pin_file: cu"
+#define TRANSIT ", transit: 'g:1,h:2', tls_ca: ca, token_file: t"
 
 START_TEST(workload_has_clients_here_and_on_other_hosts)
 {
-    struct plan *plan = takes(CLIENTS CLIENT("a", PINS) CLIENT(
+    struct plan *plan = takes(CLIENTS CLIENT("a", PINS TRANSIT) CLIENT(
         "b", ", ssh: www, module: /m.so, rate: 5") " max_staleness: 1m\n clock_error_ms: 0\n");
     const struct plan_client *clients = plan->workload.clients;
 
@@ -324,6 +325,8 @@ START_TEST(workload_has_clients_here_and_on_other_hosts)
     ck_assert_uint_eq(plan->workload.client_count, 2);
     ck_assert_str_eq(clients[0].po_pin_file, "/there/po");
     ck_assert_ptr_null(clients[0].module);
+    ck_assert_str_eq(clients[0].transit, "g:1,h:2");
+    ck_assert_str_eq(clients[0].token_file, "/there/t");
     ck_assert_uint_eq(clients[0].rate, 50);
     ck_assert_str_eq(clients[1].ssh, "www");
     ck_assert_str_eq(clients[1].module, "/m.so");
@@ -343,6 +346,10 @@ START_TEST(wrong_workloads_are_refused_with_what_to_write)
     refuses(CLIENTS CLIENT("a", ", ssh: www, module: ~/m.so"), "absolute path");
     refuses(CLIENTS CLIENT("a", ", po_pin_file: po"), "both or neither");
     refuses(CLIENTS CLIENT("a", PINS) CLIENT("b", PINS), "one client only");
+    refuses(CLIENTS CLIENT("a", TRANSIT ", module: /m.so"), "a client for each");
+    refuses(CLIENTS CLIENT("a", ", kmip: 'g:1', tls_ca: ca, tls_key: k"), "all three or none");
+    refuses(CLIENTS CLIENT("a", ", transit: 'g:1', tls_ca: ca"), "token_file: go together");
+    refuses(CLIENTS CLIENT("a", ", transit: 'g:1', token_file: t"), "tls_ca");
     refuses(CLIENTS CLIENT("a", ", rate: 4"), "out of range");
     refuses(CLIENTS CLIENT("a", "") " max_staleness: 10\n", "not a duration");
 }

@@ -71,7 +71,7 @@ START_TEST(a_run_is_read_as_it_was_written)
                         .run = {.run = 5,
                                 .host = "www\"1\"",
                                 .boot = "b",
-                                .module = true,
+                                .through = LINE_TRANSIT,
                                 .clock_offset_us = -3,
                                 .clock_error_us = 4}};
     struct line read;

@@ -1,0 +1,266 @@
+/* Connects to gateways with TLS. See remote.h. */
+#include "history/remote.h"
+
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/host.h"
+
+#define CONNECT_S 2    /* for each step of TCP and TLS */
+#define ANSWER_S 20    /* longer than a gateway waits for a change by default */
+#define AWAY_MS 10000u /* at another gateway than the thread's own */
+
+/* ---- addresses ---- */
+
+static bool parse_address(const char *text, size_t length, struct remote_address *ret_address)
+{
+    const char *colon = memrchr(text, ':', length);
+    size_t host_length = colon != NULL ? (size_t)(colon - text) : 0;
+    size_t port_length = length - host_length - 1;
+    unsigned long port;
+
+    if (host_length == 0 || port_length >= sizeof ret_address->port ||
+        strspn(colon + 1, "0123456789") != port_length) {
+        return false;
+    }
+    if (host_length > 2 && text[0] == '[' && text[host_length - 1] == ']') {
+        text++;
+        host_length -= 2;
+    } else if (memchr(text, ':', host_length) != NULL) {
+        return false;
+    }
+    port = strtoul(colon + 1, NULL, 10);
+    if (host_length >= sizeof ret_address->host || port == 0 || port > UINT16_MAX) {
+        return false;
+    }
+    *ret_address = (struct remote_address){.host = ""};
+    memcpy(ret_address->host, text, host_length);
+    memcpy(ret_address->port, colon + 1, port_length);
+    return true;
+}
+
+bool remote_parse(const char *list, struct remote *remote)
+{
+    for (remote->count = 0; remote->count < RUN_GATEWAYS_MAX; list++) {
+        size_t length = strcspn(list, ",");
+
+        if (!parse_address(list, length, &remote->addresses[remote->count++])) {
+            return false;
+        }
+        list += length;
+        if (*list == '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* ---- the connection ---- */
+
+static const char *tls_reason(const SSL *ssl)
+{
+    unsigned long first = ERR_peek_error();
+    const char *reason =
+        ERR_SYSTEM_ERROR(first) ? strerror(ERR_GET_REASON(first)) : ERR_reason_error_string(first);
+
+    if (ssl != NULL && SSL_get_verify_result(ssl) != X509_V_OK) {
+        reason = X509_verify_cert_error_string(SSL_get_verify_result(ssl));
+    }
+    ERR_clear_error();
+    return reason != NULL ? reason : "no answer";
+}
+
+static void set_patience(int fd, time_t seconds)
+{
+    const struct timeval time = {.tv_sec = seconds};
+
+    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &time, sizeof time); /* also limits connect() */
+    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &time, sizeof time);
+}
+
+/* Returns a socket, or -1 with *ret_why. */
+static int dial(const struct remote_address *address, const char **ret_why)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
+    struct addrinfo *list = NULL;
+    int fd = -1, error = getaddrinfo(address->host, address->port, &hints, &list);
+
+    if (error != 0) {
+        *ret_why = gai_strerror(error);
+        return -1;
+    }
+    for (const struct addrinfo *at = list; at != NULL && fd < 0; at = at->ai_next) {
+        fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        if (fd >= 0) {
+            set_patience(fd, CONNECT_S);
+            (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+        }
+        if (fd < 0 || connect(fd, at->ai_addr, at->ai_addrlen) != 0) {
+            *ret_why = strerror(errno == EINPROGRESS ? ETIMEDOUT : errno);
+            if (fd >= 0) {
+                (void)close(fd);
+            }
+            fd = -1;
+        }
+    }
+    freeaddrinfo(list);
+    return fd;
+}
+
+static void move_on(struct remote *remote, const char *why)
+{
+    const struct remote_address *address = &remote->addresses[remote->at];
+    char text[sizeof remote->why];
+
+    (void)snprintf(text, sizeof text, "%s, port %s: %.200s", address->host, address->port, why);
+    memcpy(remote->why, text, sizeof text);
+    remote->at = (remote->at + 1) % remote->count;
+}
+
+static void try_gateway(struct remote *remote)
+{
+    struct remote_address *address = &remote->addresses[remote->at];
+    const char *why = "it has no address";
+    int fd = dial(address, &why);
+    SSL *ssl = fd >= 0 ? SSL_new(remote->tls) : NULL;
+
+    if (ssl != NULL && SSL_set_fd(ssl, fd) == 1 && SSL_set1_host(ssl, address->host) == 1 &&
+        (!host_is_name(address->host) || SSL_set_tlsext_host_name(ssl, address->host) == 1) &&
+        SSL_connect(ssl) == 1) {
+        set_patience(fd, ANSWER_S);
+        remote->ssl = ssl;
+        remote->connected_ms = clock_monotonic_ms();
+        return;
+    }
+    move_on(remote, fd >= 0 ? tls_reason(ssl) : why);
+    SSL_free(ssl);
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+}
+
+static void hang_up(struct remote *remote)
+{
+    int fd = SSL_get_fd(remote->ssl);
+
+    SSL_free(remote->ssl);
+    (void)close(fd);
+    remote->ssl = NULL;
+    remote->access.client = record_new_tag(remote->record);
+}
+
+void remote_drop(struct remote *remote, const char *why)
+{
+    if (remote->ssl != NULL) {
+        move_on(remote, why);
+        hang_up(remote);
+    }
+}
+
+void remote_return(struct remote *remote)
+{
+    if (remote->ssl != NULL && remote->at != remote->home &&
+        clock_monotonic_ms() - remote->connected_ms >= AWAY_MS) {
+        hang_up(remote);
+        remote->at = remote->home;
+    }
+}
+
+bool remote_send(struct remote *remote, struct line_call *call, const void *base, size_t size)
+{
+    bool first = tag_equal(call->client, remote->access.client);
+    size_t sent;
+
+    call->outcome = LINE_REFUSED;
+    call->error = 0;
+    for (unsigned i = 0; first && remote->ssl == NULL && i < remote->count; i++) {
+        try_gateway(remote);
+    }
+    if (remote->ssl == NULL) {
+        return false;
+    }
+    if (line_is_change(call->operation)) {
+        call->outcome = LINE_UNKNOWN;
+    }
+    if (SSL_write_ex(remote->ssl, base, size, &sent) != 1) {
+        remote_drop(remote, tls_reason(remote->ssl));
+        return false;
+    }
+    return true;
+}
+
+size_t remote_receive(struct remote *remote, void *base, size_t room)
+{
+    size_t size = 0;
+
+    if (SSL_read_ex(remote->ssl, base, room, &size) != 1) {
+        remote_drop(remote, tls_reason(remote->ssl));
+        return 0;
+    }
+    return size;
+}
+
+/* ---- opening ---- */
+
+static bool is_loaded(int result, const char *option, const char *path)
+{
+    if (result != 1) {
+        (void)fprintf(stderr, "quadhsm-history: %s %s: %s: give a file in PEM\n", option, path,
+                      tls_reason(NULL));
+    }
+    return result == 1;
+}
+
+static bool load_files(SSL_CTX *tls, const struct access_options *options)
+{
+    const char *certificate = options->tls_certificate, *key = options->tls_key;
+
+    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, NULL);
+    return is_loaded(SSL_CTX_load_verify_file(tls, options->tls_ca), "--tls-ca", options->tls_ca) &&
+           (certificate == NULL ||
+            (is_loaded(SSL_CTX_use_certificate_chain_file(tls, certificate), "--tls-certificate",
+                       certificate) &&
+             is_loaded(SSL_CTX_use_PrivateKey_file(tls, key, SSL_FILETYPE_PEM), "--tls-key", key)));
+}
+
+QH_RESULT remote_open(struct remote *remote, const char *list, const struct access_options *options,
+                      struct record *record, unsigned number)
+{
+    struct line_call call = {.operation = LINE_LIST, .client = record_new_tag(record)};
+    union access_object objects[LINE_FOUND_MAX];
+
+    remote->record = record;
+    remote->access.client = call.client;
+    remote->tls = SSL_CTX_new(TLS_client_method());
+    if (remote->tls == NULL || !remote_parse(list, remote) || !load_files(remote->tls, options)) {
+        return QH_ESYSTEM;
+    }
+    remote->at = remote->home = number % remote->count;
+    remote->access.methods->list(&remote->access, &call, objects);
+    for (unsigned i = 0; i < call.found_count; i++) {
+        remote->access.methods->forget(objects[i]);
+    }
+    if (call.outcome != LINE_OK) {
+        (void)fprintf(stderr,
+                      "quadhsm-history: listing keys through the gateway: %s: check its address, "
+                      "the authority and the credential\n",
+                      remote->why);
+        return QH_ESYSTEM;
+    }
+    return QH_OK;
+}
+
+void remote_close(struct remote *remote)
+{
+    remote_drop(remote, "");
+    SSL_CTX_free(remote->tls);
+}
