@@ -32,7 +32,7 @@ WITHOUT_TEXT = {
     "src/node/resources.c": "writes the values and the setting into ret_why",
     "src/cli/use/usekey.c": "writes the limit of the key's mechanism into the detail",
     "src/node/audit/blocks.c": "begins the next block",
-    "src/node/metrics/promtext.c": "the page has a bounded size",
+    "src/base/promtext.c": "the page has a bounded size",
     "src/client/cluster/endpoints_file.c": "the list has a bounded size",
     "src/store/store_snapshot.c": "raft-glue/log/fsm.c logs the limit",
 }
