@@ -63,6 +63,7 @@ include src/ksp/Makefile.inc
 include src/cli/Makefile.inc
 include tools/conform/Makefile.inc
 include tests/lib/Makefile.inc
+include tests/emulated/Makefile.inc
 include tests/unit/Makefile.inc
 if NODE
 include raft-glue/Makefile.inc

@@ -13,6 +13,7 @@ quick_shell=(CONFIG_SHELL=/bin/dash _G_HAVE_XSI_OPS=yes)
 
 # The folders in which tests spend most of their time.
 busy_folders='raft-glue src/base src/crypto src/history src/hsm src/store src/wire'
+busy_folders+=' tests/emulated tests/unit/crypto/emulated'
 
 # Print a word for CFLAGS on the command line of make, which gives the objects of some folders other flags.
 flags_in() { # FOLDERS THEIR-FLAGS OTHER-FLAGS

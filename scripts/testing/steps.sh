@@ -51,14 +51,15 @@ make_sanitized() { # NAME WHAT FOLDERS FLAGS TARGET... [VARIABLE=VALUE]...
 
 # One build for three parts: warnings, sanitized unit tests, fuzzing.
 make_with_clang() { # TARGET...
-    local unfuzzed='tests/unit tests/bench tests/drill tests/search tests/sim tests/torture tools src/crypto/avx512'
+    local unfuzzed='tests/unit tests/bench tests/drill tests/search tests/sim tests/torture tools'
+
+    unfuzzed+=' tests/emulated src/crypto/lanes src/crypto/avx2 src/crypto/avx512'
 
     # With all checks of UBSan, clang needs minutes for the files of unrolled vector code. ASan
     # finds what the omitted ones would.
     make_sanitized clang "clang, warnings are errors" "$busy_folders" \
         "$(flags_in "$unfuzzed" -fno-sanitize=fuzzer-no-link '')" "$@" \
-        RSA8_CFLAGS="$(make_words clang RSA8_CFLAGS | tr '\n' ' ')\
--fno-sanitize=alignment,null,object-size,pointer-overflow,array-bounds"
+        KERNEL_CFLAGS=-fno-sanitize=alignment,null,object-size,pointer-overflow,array-bounds
 }
 
 configure_clang() {

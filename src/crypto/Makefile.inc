@@ -82,30 +82,44 @@ noinst_LIBRARIES += libqh-batch.a
 libqh_batch_a_SOURCES = \
 	src/crypto/avx512/p256x8.c src/crypto/avx512/p256x8.h \
 	src/crypto/avx512/p256x8_private.h \
-	src/crypto/avx512/rsa8.c src/crypto/avx512/rsa8.h \
-	src/crypto/avx512/rsa8_number.c src/crypto/avx512/rsa8_number.h \
-	src/crypto/avx512/rsa8_private.h \
 	src/crypto/batch/p256.c src/crypto/batch/p256.h \
 	src/crypto/batch/rsa.c src/crypto/batch/rsa.h \
 	src/crypto/batch/rsa_cache.c src/crypto/batch/rsa_cache.h \
+	src/crypto/lanes/kernel.c src/crypto/lanes/kernel.h \
+	src/crypto/lanes/rsa8.c src/crypto/lanes/rsa8.h \
+	src/crypto/lanes/rsa8_moduli.h \
+	src/crypto/lanes/rsa8_number.c src/crypto/lanes/rsa8_number.h \
+	src/crypto/lanes/rsa8_power.h \
+	src/crypto/lanes/rsa8_private.h \
+	src/crypto/lanes/rsa8_size.h \
+	src/crypto/lanes/unroll.h \
 	src/crypto/mech/rsa_encode.c src/crypto/mech/rsa_encode.h
 libqh_batch_a_CPPFLAGS = $(AM_CPPFLAGS)
 
-# Code for AVX-512 IFMA is apart, because it has the compiler's flags for it. rsa8.c asks the processor
-# before it calls it.
+# Each kernel is apart, because it has the compiler's flags for its instructions. lanes/kernel.c asks
+# the processor before a kernel is called. KERNEL_CFLAGS is for further flags of all vector code.
+EXTRA_LIBRARIES =
 if RSA8
-EXTRA_LIBRARIES = libqh-rsa8.a
+EXTRA_LIBRARIES += libqh-avx2.a libqh-rsa8.a
+libqh_avx2_a_SOURCES = \
+	src/crypto/avx2/lanes.h \
+	src/crypto/avx2/products.c src/crypto/avx2/products.h \
+	src/crypto/avx2/rsa8_2048.c \
+	src/crypto/avx2/rsa8_3072.c \
+	src/crypto/avx2/rsa8_4096.c \
+	src/crypto/avx2/rsa8_math.h
+libqh_avx2_a_CFLAGS = $(AM_CFLAGS) -mavx2 $(KERNEL_CFLAGS)
 libqh_rsa8_a_SOURCES = \
+	src/crypto/avx512/instructions.h \
 	src/crypto/avx512/lanes.h \
 	src/crypto/avx512/p256x8_math.h \
 	src/crypto/avx512/p256x8_sign.c \
 	src/crypto/avx512/rsa8_2048.c \
 	src/crypto/avx512/rsa8_3072.c \
 	src/crypto/avx512/rsa8_4096.c \
-	src/crypto/avx512/rsa8_math.h \
-	src/crypto/avx512/rsa8_size.h
-libqh_rsa8_a_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS)
+	src/crypto/avx512/rsa8_math.h
+libqh_rsa8_a_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS) $(KERNEL_CFLAGS)
 libqh_batch_a_CPPFLAGS += -DQH_RSA8=1
-libqh_batch_a_LIBADD = $(libqh_rsa8_a_OBJECTS)
-libqh_batch_a_DEPENDENCIES = $(libqh_rsa8_a_OBJECTS)
+libqh_batch_a_LIBADD = $(libqh_avx2_a_OBJECTS) $(libqh_rsa8_a_OBJECTS)
+libqh_batch_a_DEPENDENCIES = $(libqh_batch_a_LIBADD)
 endif

@@ -98,7 +98,6 @@ BATCH_BENCH_LIBS = $(HSM_LIBS) -lm
 tests_bench_qh_bench_p256x8_SOURCES = tests/bench/p256x8_bench.c tests/bench/timing.c tests/bench/timing.h
 tests_bench_qh_bench_p256x8_LDADD = $(BATCH_BENCH_LIBS)
 tests_bench_qh_bench_rsa8_SOURCES = tests/bench/rsa8_bench.c tests/bench/timing.c tests/bench/timing.h
-tests_bench_qh_bench_rsa8_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS)
 tests_bench_qh_bench_rsa8_LDADD = $(BATCH_BENCH_LIBS)
 bench-p256x8: tests/bench/qh-bench-p256x8
 	tests/bench/qh-bench-p256x8 $(BENCH_P256X8_FLAGS)

@@ -1,8 +1,6 @@
 /* qh-bench-rsa8 [ROUNDS] compares batched RSA operations with OpenSSL's, in turns in the same run.
- * It also tests whether their timing leaks the exponent. */
-#define RSA8_BITS 2048
-#include "crypto/avx512/rsa8_math.h"
-
+ * It also tests whether their timing leaks the exponent. It measures the kernel that a node would
+ * use on this processor. */
 #include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/rsa.h>
@@ -12,11 +10,13 @@
 
 #include "base/assert.h"
 #include "base/secret.h"
-#include "crypto/avx512/rsa8.h"
+#include "crypto/lanes/kernel.h"
+#include "crypto/lanes/rsa8_private.h"
 #include "tests/bench/timing.h"
 
 #define ROUNDS_DEFAULT 301u
 #define ROUNDS_MAX 10001u
+#define COUNTS 5u /* sizes of batches */
 #define KEYS 16u
 #define SIZE_MOST 512u
 
@@ -79,21 +79,21 @@ static double time_batch(struct subject *subject, unsigned round, unsigned count
 
 static void compare_speed(unsigned bits, unsigned rounds)
 {
-    static const unsigned counts[] = {1, 2, 4, 8};
-    static double times[5][ROUNDS_MAX];
+    static const unsigned counts[COUNTS] = {1, 2, 3, 4, 8};
+    static double times[COUNTS + 1][ROUNDS_MAX];
     static struct subject subject;
     double openssl;
 
     open_subject(&subject, bits);
     for (unsigned round = 0; round < rounds; round++) {
-        times[4][round] = time_openssl(&subject, round);
-        for (unsigned i = 0; i < 4; i++) {
+        times[COUNTS][round] = time_openssl(&subject, round);
+        for (unsigned i = 0; i < COUNTS; i++) {
             times[i][round] = time_batch(&subject, round, counts[i]);
         }
     }
-    openssl = timing_median(times[4], rounds);
+    openssl = timing_median(times[COUNTS], rounds);
     (void)printf("RSA-%u  %8.0f", bits, openssl);
-    for (unsigned i = 0; i < 4; i++) {
+    for (unsigned i = 0; i < COUNTS; i++) {
         double us = timing_median(times[i], rounds);
 
         (void)printf("  %6.0f (%.2f)", us, openssl / us);
@@ -104,43 +104,25 @@ static void compare_speed(unsigned bits, unsigned rounds)
 
 /* ---- leaks ---- */
 
-static struct moduli leak_moduli;
+static struct subject leak_subject;
 
-static void choose_exponent(__m512i exponent[EXPONENT], bool random)
-{
-    const __m512i mask = _mm512_set1_epi64(random ? -1 : 0);
-
-    QH_ASSERT(RAND_bytes((uint8_t *)exponent, (int)(EXPONENT * sizeof *exponent)) == 1);
-    for (int i = 0; i < EXPONENT; i++) {
-        exponent[i] = _mm512_and_si512(exponent[i], mask);
-    }
-}
-
-/* Any odd numbers are good enough for timing. */
-static void choose_moduli(struct moduli *moduli)
-{
-    for (int i = 0; i < HALF; i++) {
-        uint64_t digits[LANES];
-
-        QH_ASSERT(RAND_bytes((uint8_t *)digits, sizeof digits) == 1);
-        for (int lane = 0; lane < LANES; lane++) {
-            digits[lane] &= RSA8_DIGIT_MASK;
-            digits[lane] |= i == 0;
-        }
-        moduli->value[i] = moduli->square[i] = _mm512_loadu_si512(digits);
-    }
-    moduli->inverse = moduli->value[0];
-}
-
+/* Time a whole operation whose two private exponents are 0, or random. In both cases the result
+ * fails its check. The exponents are written without a branch that the processor could predict. */
 static double raise_once(bool random)
 {
-    __m512i exponent[EXPONENT], base[HALF], result[HALF];
+    struct rsa8_key *key = leak_subject.keys[0];
+    const struct rsa8_job job = {key, leak_subject.input, leak_subject.output[0]};
+    uint64_t *exponents = (uint64_t *)rsa8_key_numbers(key) + rsa8_key_size(key)->exponent_place;
+    const uint64_t mask = 0 - (uint64_t)random;
     uint64_t from;
 
-    memcpy(base, leak_moduli.square, sizeof base);
-    choose_exponent(exponent, random);
+    QH_ASSERT(rsa8_key_renew(key));
+    QH_ASSERT(RAND_bytes((uint8_t *)exponents, (int)leak_subject.size) == 1);
+    for (size_t i = 0; i < leak_subject.size / sizeof *exponents; i++) {
+        exponents[i] &= mask;
+    }
     from = __rdtsc();
-    raise(result, base, exponent, &leak_moduli);
+    QH_ASSERT(rsa8_run(&job, 1) == 0);
     return (double)(__rdtsc() - from);
 }
 
@@ -149,17 +131,19 @@ int main(int argc, char **argv)
     unsigned rounds = argc > 1 ? (unsigned)strtoul(argv[1], NULL, 10) : ROUNDS_DEFAULT;
 
     if (!rsa8_available()) {
-        (void)puts("the processor has no AVX-512 IFMA");
+        (void)puts("this processor or this build has no batches");
         return 0;
     }
     QH_ASSERT(rounds > 0 && rounds <= ROUNDS_MAX && secret_setup() == QH_OK &&
               secret_lock_stack() == QH_OK);
-    (void)puts("us each, medians (times as fast as OpenSSL)");
-    (void)puts("           OpenSSL    1 waits        2 wait         4 wait         8 wait");
+    (void)printf("%s: us each, medians (times as fast as OpenSSL)\n", kernel_usable(0)->name);
+    (void)puts(
+        "           OpenSSL    1 waits        2 wait         3 wait         4 wait         8 wait");
     compare_speed(2048, rounds);
     compare_speed(3072, rounds / 3 + 1);
     compare_speed(4096, rounds / 10 + 1);
-    choose_moduli(&leak_moduli);
+    open_subject(&leak_subject, 2048);
     timing_look_for_leaks("exponent 0", raise_once);
+    close_subject(&leak_subject);
     return 0;
 }

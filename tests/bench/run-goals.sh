@@ -53,11 +53,16 @@ part clients "$here/run-clients.sh"
 read -r stolen all < <(ticks)
 echo "The machine's host took $((100 * (stolen - stolen_before) / (all - all_before))) % of the processors' time (steal)."
 printf '%-66s %9s %9s\n' '' measured goal
-rsa_rate=10000 rsa_ratio=0.50
-grep -qw avx512ifma /proc/cpuinfo || rsa_rate=- rsa_ratio=1.05
+if grep -qw avx512ifma /proc/cpuinfo; then
+    rsa=RSA-2048 rsa_rate=10000 rsa_ratio=0.50
+elif grep -qw avx2 /proc/cpuinfo; then
+    rsa='RSA-2048, AVX2 only' rsa_rate=- rsa_ratio=0.95
+else
+    rsa='RSA-2048, no AVX2' rsa_rate=- rsa_ratio=1.05
+fi
 goal 'RSA-2048 signatures a second, PKCS#11 module, 32 threads' \
     "$(figure rsa 'RSA-2048 sign' 4)" "$rsa_rate" more
-goal "RSA-2048, 8 threads: node's processor time to OpenSSL's" "$(figure service 'RSA-2048 sign +8 ' -1)" "$rsa_ratio"
+goal "$rsa, 8 threads: node's processor time to OpenSSL's" "$(figure service 'RSA-2048 sign +8 ' -1)" "$rsa_ratio"
 goal "P-256, 8 threads: the same" "$(figure service 'P-256 sign +8 ' -1)" 1.40
 goal 'AES-GCM of 1 KiB, 8 threads: us of processor time, client and node' \
     "$(sum "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 6)" "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 7)")" 25

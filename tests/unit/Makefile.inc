@@ -274,24 +274,47 @@ tests_unit_config_unit_LDADD = $(CLIENT_TEST_LIBS)
 endif
 
 if RSA8
+UNIT_TESTS += tests/unit/crypto/avx2/unit
+tests_unit_crypto_avx2_unit_SOURCES = tests/unit/crypto/avx2/test_rsa8_math.c
+tests_unit_crypto_avx2_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_crypto_avx2_unit_CFLAGS = $(AM_CFLAGS) -mavx2 $(KERNEL_CFLAGS)
+
 UNIT_TESTS += tests/unit/crypto/avx512/unit
 tests_unit_crypto_avx512_unit_SOURCES = \
-	tests/unit/crypto/avx512/rsa8_math_cases.h \
 	tests/unit/crypto/avx512/test_p256x8_math.c \
 	tests/unit/crypto/avx512/test_rsa8_2048.c \
 	tests/unit/crypto/avx512/test_rsa8_3072.c \
 	tests/unit/crypto/avx512/test_rsa8_4096.c
 tests_unit_crypto_avx512_unit_LDADD = $(CLIENT_TEST_LIBS)
-tests_unit_crypto_avx512_unit_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS)
+tests_unit_crypto_avx512_unit_CFLAGS = $(AM_CFLAGS) $(RSA8_CFLAGS) $(KERNEL_CFLAGS)
 endif
 
 UNIT_TESTS += tests/unit/crypto/batch/unit
 tests_unit_crypto_batch_unit_SOURCES = \
+	tests/unit/crypto/batch/test_kernel.c \
 	tests/unit/crypto/batch/test_mech_batch.c \
 	tests/unit/crypto/batch/test_mech_p256.c \
 	tests/unit/crypto/batch/test_p256x8.c \
 	tests/unit/crypto/batch/test_rsa8.c
-tests_unit_crypto_batch_unit_LDADD = $(CLIENT_TEST_LIBS)
+tests_unit_crypto_batch_unit_LDADD = $(KERNEL_COPIES) libqh-emulated.a $(CLIENT_TEST_LIBS)
+tests_unit_crypto_batch_unit_LDFLAGS = $(AM_LDFLAGS) $(EMULATED_WRAPS)
+
+# The choice of a kernel without and with optimisation, whatever CFLAGS says.
+KERNEL_COPIES = kernel-O0.o kernel-O1.o
+CLEANFILES += $(KERNEL_COPIES)
+$(KERNEL_COPIES): src/crypto/lanes/kernel.c src/crypto/lanes/kernel.h
+	$(AM_V_CC)level=$@; level=$${level#kernel-}; level=$${level%.o}; \
+	$(COMPILE) $(libqh_batch_a_CPPFLAGS) -U_FORTIFY_SOURCE -$$level -Dkernel_usable=kernel_usable_$$level \
+		-c -o $@ $(srcdir)/src/crypto/lanes/kernel.c
+
+UNIT_TESTS += tests/unit/crypto/emulated/unit
+tests_unit_crypto_emulated_unit_SOURCES = \
+	tests/unit/crypto/emulated/test_p256x8_math.c \
+	tests/unit/crypto/emulated/test_rsa8_2048.c \
+	tests/unit/crypto/emulated/test_rsa8_3072.c
+tests_unit_crypto_emulated_unit_LDADD = libqh-emulated.a $(CLIENT_TEST_LIBS)
+tests_unit_crypto_emulated_unit_LDFLAGS = $(AM_LDFLAGS) $(EMULATED_WRAPS)
+tests_unit_crypto_emulated_unit_CFLAGS = $(EMULATED_CFLAGS)
 
 UNIT_TESTS += tests/unit/crypto/core/unit
 tests_unit_crypto_core_unit_SOURCES = \
@@ -550,7 +573,8 @@ tests_unit_node_unit_SOURCES = \
 	tests/unit/node/test_use.c \
 	tests/unit/node/test_use_stream.c \
 	$(NODE_FIXTURE)
-tests_unit_node_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_unit_LDADD = libqh-emulated.a $(NODE_TEST_LIBS)
+tests_unit_node_unit_LDFLAGS = $(AM_LDFLAGS) $(EMULATED_WRAPS)
 
 UNIT_TESTS += tests/unit/node/admin/unit
 tests_unit_node_admin_unit_SOURCES = \

@@ -59,7 +59,8 @@ static const char *rsa_batches_text(Quadhsm__RsaBatches batches)
     case QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF:
         return "one operation at a time, because threads.rsa_batches is false";
     default:
-        return "one operation at a time, because the processor has no AVX-512 IFMA";
+        return "one operation at a time, because the processor or the build has no fast vector "
+               "code";
     }
 }
 
@@ -242,7 +243,7 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     add_links(&table, state);
     table_pair(&table, "unlock", STYLE_PLAIN, "%s", state->unlock);
     if (rsa_batches_name(state->rsa_batches) != NULL) {
-        table_pair(&table, "RSA, P-256", STYLE_PLAIN, "%s", rsa_batches_text(state->rsa_batches));
+        table_pair(&table, "batches", STYLE_PLAIN, "%s", rsa_batches_text(state->rsa_batches));
     }
     table_pair(&table, "version", STYLE_PLAIN, "%s, up %" PRIu64 " s", state->version,
                state->uptime_ms / 1000);

@@ -7,36 +7,46 @@
 #ifndef QH_CRYPTO_AVX512_LANES_H
 #define QH_CRYPTO_AVX512_LANES_H
 
-#include <immintrin.h>
+#include <stdint.h>
 
-#include "crypto/avx512/rsa8_number.h"
+#ifndef QH_EMULATED_AVX512
+#include "crypto/avx512/instructions.h"
+#endif
 
 #define LANES 8
+#define DIGIT_BITS 52u
+#define DIGIT_MASK ((UINT64_C(1) << DIGIT_BITS) - 1)
 
-#define INLINE static inline __attribute__((always_inline))
-/* The compiler keeps columns in registers only if the loops over them are unrolled. The outer loops
- * must not be unrolled, because the code would not fit into the cache. */
-#ifdef __clang__
-#define UNROLLED _Pragma("clang loop unroll(full)")
-#define ROLLED _Pragma("clang loop unroll(disable)")
-#else
-#define UNROLLED _Pragma("GCC unroll 40")
-#define ROLLED _Pragma("GCC unroll 1")
-#endif
+typedef __m512i vector;
 
 INLINE __m512i zero(void)
 {
     return _mm512_setzero_si512();
 }
 
+INLINE __m512i all(uint64_t value)
+{
+    return _mm512_set1_epi64((long long)value);
+}
+
 INLINE __m512i digit_mask(void)
 {
-    return _mm512_set1_epi64((long long)RSA8_DIGIT_MASK);
+    return all(DIGIT_MASK);
 }
 
 INLINE __m512i add(__m512i left, __m512i right)
 {
     return _mm512_add_epi64(left, right);
+}
+
+INLINE __m512i subtract(__m512i left, __m512i right)
+{
+    return _mm512_sub_epi64(left, right);
+}
+
+INLINE __m512i shift_right(__m512i value, unsigned bits)
+{
+    return _mm512_srlv_epi64(value, all(bits));
 }
 
 /* @sum plus the lower or the upper digit of a product. */
@@ -53,7 +63,12 @@ INLINE __m512i add_high(__m512i sum, __m512i left, __m512i right)
 /* The carry of a column to the next one, after a multiple of the modulus has made its digit 0. */
 INLINE __m512i carry_of_cleared(__m512i column)
 {
-    return _mm512_srli_epi64(add(column, digit_mask()), RSA8_DIGIT_BITS);
+    return _mm512_srli_epi64(add(column, digit_mask()), DIGIT_BITS);
+}
+
+INLINE __m512i signed_carry_of(__m512i column)
+{
+    return _mm512_srai_epi64(column, DIGIT_BITS);
 }
 
 /* Convert columns to digits. A column may be negative. */
@@ -65,25 +80,36 @@ INLINE void carry_all(__m512i *result, const __m512i *columns, int count)
     for (int i = 0; i < count; i++) {
         column = add(column, columns[i]);
         result[i] = _mm512_and_si512(column, digit_mask());
-        column = _mm512_srai_epi64(column, RSA8_DIGIT_BITS);
+        column = signed_carry_of(column);
     }
 }
 
-/* Clear all vector and mask registers, because they contain parts of keys after a batch. */
-INLINE void wipe_registers(void)
+/* 0xB8 is the truth table of "second ? third : first". */
+INLINE __m512i either(__m512i bit, __m512i if_clear, __m512i if_set)
 {
-    __asm__ volatile("vzeroall\n\t"
-                     ".irp i,16,17,18,19,20,21,22,23,24,25,26,27,28,29,30,31\n\t"
-                     "vpxorq %%zmm\\i, %%zmm\\i, %%zmm\\i\n\t"
-                     ".endr\n\t"
-                     ".irp i,0,1,2,3,4,5,6,7\n\t"
-                     "kxorq %%k\\i, %%k\\i, %%k\\i\n\t"
-                     ".endr" ::
-                         : "xmm0", "xmm1", "xmm2", "xmm3", "xmm4", "xmm5", "xmm6", "xmm7", "xmm8",
-                           "xmm9", "xmm10", "xmm11", "xmm12", "xmm13", "xmm14", "xmm15", "xmm16",
-                           "xmm17", "xmm18", "xmm19", "xmm20", "xmm21", "xmm22", "xmm23", "xmm24",
-                           "xmm25", "xmm26", "xmm27", "xmm28", "xmm29", "xmm30", "xmm31", "k0",
-                           "k1", "k2", "k3", "k4", "k5", "k6", "k7");
+    return _mm512_ternarylogic_epi64(if_clear, bit, if_set, 0xB8);
+}
+
+/* The lower four lanes of @low, and the upper four of @high. */
+INLINE __m512i join_halves(__m512i low, __m512i high)
+{
+    return _mm512_mask_mov_epi64(low, 0xF0, high);
+}
+
+INLINE __m512i lower_half_twice(__m512i value)
+{
+    return _mm512_shuffle_i64x2(value, value, 0x44);
+}
+
+INLINE __m512i upper_half_twice(__m512i value)
+{
+    return _mm512_shuffle_i64x2(value, value, 0xEE);
+}
+
+/* A bit for each lane that is 0. */
+INLINE unsigned zero_lanes(__m512i value)
+{
+    return _mm512_testn_epi64_mask(value, value);
 }
 
 #endif

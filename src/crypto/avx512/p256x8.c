@@ -11,37 +11,19 @@
 #include "base/assert.h"
 #include "base/os/memory.h"
 #include "crypto/avx512/p256x8_private.h"
-#include "crypto/avx512/rsa8.h"
-#include "crypto/avx512/rsa8_number.h"
+#include "crypto/lanes/kernel.h"
+#include "crypto/lanes/rsa8_number.h"
 #include "crypto/core/library.h"
 
 #define PAGE 4096u /* bytes: the code is for one kind of processor */
 
 _Alignas(64) uint64_t p256x8_table[P256X8_ROWS][2 * P256X8_DIGITS][P256X8_ENTRIES];
 
-#ifdef QH_RSA8
-/* Without optimisation each intermediate result has a place on the stack. */
-#ifdef __OPTIMIZE__
-#define IS_BUILT true
-#else
-#define IS_BUILT false
-#endif
-#else
-#define IS_BUILT false
-
-unsigned p256x8_sign(const struct p256x8_job *jobs, const uint8_t (*seeds)[P256X8_SEED_SIZE],
-                     unsigned count)
-{
-    (void)jobs;
-    (void)seeds;
-    (void)count;
-    return 0;
-}
-#endif
-
 bool p256x8_available(void)
 {
-    return IS_BUILT && rsa8_available();
+    const struct kernel *kernel = kernel_usable(0);
+
+    return kernel != NULL && kernel->sign_p256 != NULL;
 }
 
 /* ---- the table ---- */
@@ -56,13 +38,14 @@ struct maker {
 
 static bool write_entry(const struct maker *maker, unsigned row, unsigned entry)
 {
+    const struct rsa8_digits form = {.count = P256X8_DIGITS, .bits = 52};
     uint64_t digits[2 * P256X8_DIGITS];
-    bool done = EC_POINT_get_affine_coordinates(maker->group, maker->point, maker->x, maker->y,
-                                                maker->ctx) == 1 &&
-                rsa8_number_shifted(maker->x, RSA8_DIGIT_BITS * P256X8_DIGITS, maker->p, maker->ctx,
-                                    digits, P256X8_DIGITS) &&
-                rsa8_number_shifted(maker->y, RSA8_DIGIT_BITS * P256X8_DIGITS, maker->p, maker->ctx,
-                                    digits + P256X8_DIGITS, P256X8_DIGITS);
+    bool done =
+        EC_POINT_get_affine_coordinates(maker->group, maker->point, maker->x, maker->y,
+                                        maker->ctx) == 1 &&
+        rsa8_number_shifted(maker->x, form.bits * form.count, maker->p, maker->ctx, digits, form) &&
+        rsa8_number_shifted(maker->y, form.bits * form.count, maker->p, maker->ctx,
+                            digits + P256X8_DIGITS, form);
 
     for (unsigned i = 0; done && i < 2 * P256X8_DIGITS; i++) {
         p256x8_table[row][i][entry] = digits[i];
@@ -175,6 +158,12 @@ QH_RESULT p256x8_begin(void)
 }
 
 /* ---- signatures ---- */
+
+unsigned p256x8_sign(const struct p256x8_job *jobs, const uint8_t (*seeds)[P256X8_SEED_SIZE],
+                     unsigned count)
+{
+    return kernel_usable(0)->sign_p256(jobs, seeds, count);
+}
 
 static __attribute__((noinline)) unsigned run(const struct p256x8_job *jobs, unsigned count)
 {

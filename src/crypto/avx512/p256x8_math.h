@@ -48,19 +48,9 @@ static const struct constant n_square_high = {
     {0xf6c1c86aa7ab0, 0xc7cdf4402064a, 0x5e93f2616fa57, 0x64d543b9246ba, 0x03a54e7b407be}};
 static const struct constant plain_one = {{1}};
 
-INLINE __m512i all(uint64_t value)
-{
-    return _mm512_set1_epi64((long long)value);
-}
-
 INLINE __m512i shift_left(__m512i value, unsigned bits)
 {
     return _mm512_sllv_epi64(value, all(bits));
-}
-
-INLINE __m512i shift_right(__m512i value, unsigned bits)
-{
-    return _mm512_srlv_epi64(value, all(bits));
 }
 
 INLINE struct number spread(const struct constant *constant)
@@ -146,7 +136,7 @@ INLINE void reduce_p(struct number *result, __m512i *columns)
     UNROLLED
     for (int i = 0; i < DIGITS; i++) {
         __m512i factor = columns[i], *next = &columns[i + 1];
-        __m512i carry = _mm512_srli_epi64(factor, RSA8_DIGIT_BITS);
+        __m512i carry = _mm512_srli_epi64(factor, DIGIT_BITS);
 
         next[0] =
             add(add(next[0], carry), _mm512_and_si512(_mm512_slli_epi64(factor, 44), digit_mask()));
@@ -289,7 +279,7 @@ INLINE void subtract_once(struct number *number, const struct constant *modulus)
         __m512i digit = add(_mm512_sub_epi64(number->digits[i], all(modulus->digits[i])), borrow);
 
         difference[i] = _mm512_and_si512(digit, digit_mask());
-        borrow = _mm512_srai_epi64(digit, RSA8_DIGIT_BITS); /* 0, or all ones */
+        borrow = _mm512_srai_epi64(digit, DIGIT_BITS); /* 0, or all ones */
     }
     UNROLLED
     for (int i = 0; i < DIGITS; i++) {
@@ -450,11 +440,11 @@ static void add_lanes(struct point *point, int distance)
 INLINE __m512i window_of(const struct number *odd, int row)
 {
     unsigned position = (unsigned)(row * WINDOW + 1);
-    unsigned digit = position / RSA8_DIGIT_BITS, shift = position % RSA8_DIGIT_BITS;
+    unsigned digit = position / DIGIT_BITS, shift = position % DIGIT_BITS;
     __m512i bits = shift_right(odd->digits[digit], shift);
 
     if (digit + 1 < DIGITS) {
-        bits = _mm512_or_si512(bits, shift_left(odd->digits[digit + 1], RSA8_DIGIT_BITS - shift));
+        bits = _mm512_or_si512(bits, shift_left(odd->digits[digit + 1], DIGIT_BITS - shift));
     }
     return _mm512_and_si512(bits, all(2 * ENTRIES - 1));
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "crypto/avx512/p256x8_math.h"
+#include "crypto/lanes/kernel.h"
 
 #define WORDS 4 /* of 64 bits, in P256X8_SIZE bytes */
 
@@ -149,8 +150,8 @@ static void sign(struct batch *batch, unsigned places)
         is_signature(batch) & (__mmask8)~is_zero(&batch->r) & (__mmask8)~is_zero(&batch->s);
 }
 
-unsigned p256x8_sign(const struct p256x8_job *jobs, const uint8_t (*seeds)[P256X8_SEED_SIZE],
-                     unsigned count)
+unsigned p256x8_sign_avx512(const struct p256x8_job *jobs, const uint8_t (*seeds)[P256X8_SEED_SIZE],
+                            unsigned count)
 {
     unsigned places = 1, good;
     struct batch batch;

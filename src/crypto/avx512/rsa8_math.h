@@ -1,7 +1,5 @@
-/* Arithmetic for RSA on eight numbers at once (lanes.h).
- *
- * Reduction is Montgomery's, with R = 2^(52 * digits), and "almost" complete: a result is below
- * twice the modulus, and factors may be up to four times as large as it.
+/* Products for RSA on eight numbers at once (lanes.h). lanes/rsa8_power.h describes what a kernel
+ * provides, and builds on it.
  *
  * Define RSA8_BITS as 2048, 3072 or 4096 before including this file. */
 #include <stdbool.h>
@@ -11,37 +9,15 @@
 #include "crypto/avx512/lanes.h"
 
 #define HALF ((RSA8_BITS / 2 + 2 + 51) / 52) /* digits of four times a prime: 20, 30 or 40 */
-#define WHOLE (2 * HALF)                     /* digits of the modulus */
 #define STRIP (HALF % 20 != 0 ? 15 : 20)     /* digits whose columns fit into the registers */
-#define EXPONENT (RSA8_BITS / 128 + 1)       /* 64-bit words of an exponent, one to spare */
-#define WINDOW 4                             /* bits of an exponent that are looked up together */
-#define TABLE (1 << WINDOW)
 
-/* Keep the compiler from loading a whole array before a loop, because there are not enough
- * registers.
- */
-#define RELOAD(pointer) __asm__("" : "+r"(pointer))
-
-/* Eight moduli, with what Montgomery's reduction needs. */
-struct moduli {
-    __m512i inverse; /* -1 / modulus mod 2^52 */
-    __m512i value[WHOLE];
-    __m512i square[WHOLE]; /* R^2 mod modulus */
-    __m512i cube[HALF];    /* R^3 mod modulus, of primes */
-};
+#include "crypto/lanes/rsa8_moduli.h"
 
 /* One row of a table for each lane. */
 struct choice {
     const __m512i (*table)[HALF];
     __m512i bits[WINDOW]; /* of the row's number, the lowest first: 0 or all ones */
 };
-
-/* Have @value in a register, and hide from the compiler where it came from. */
-INLINE __m512i held(__m512i value)
-{
-    __asm__("" : "+v"(value));
-    return value;
-}
 
 /* ---- tables ---- */
 
@@ -57,12 +33,6 @@ INLINE struct choice choose(const __m512i table[TABLE][HALF], __m512i rows)
         choice.bits[i] = held(_mm512_srai_epi64(bit, 63));
     }
     return choice;
-}
-
-/* 0xB8 is the truth table of "second ? third : first". */
-INLINE __m512i either(__m512i bit, __m512i if_clear, __m512i if_set)
-{
-    return _mm512_ternarylogic_epi64(if_clear, bit, if_set, 0xB8);
 }
 
 /* Digit @j of the chosen rows. This digit of all rows is read, independent of the choice. */
@@ -342,24 +312,6 @@ static void montgomery_square(__m512i *result, const __m512i *digits, const stru
     reduce(result, columns, moduli, count);
 }
 
-/* Subtract the modulus from numbers that are not below it. */
-static void reduce_once(__m512i *digits, const __m512i *modulus, int count)
-{
-    __m512i difference[WHOLE], borrow = zero();
-
-    for (int i = 0; i < count; i++) {
-        __m512i digit = add(_mm512_sub_epi64(digits[i], modulus[i]), borrow);
-
-        difference[i] = _mm512_and_si512(digit, digit_mask());
-        borrow = _mm512_srai_epi64(digit, RSA8_DIGIT_BITS); /* 0, or all ones */
-    }
-    for (int i = 0; i < count; i++) {
-        digits[i] = _mm512_ternarylogic_epi64(borrow, digits[i], difference[i], 0xCA);
-    }
-}
-
-/* ---- powers ---- */
-
 /* power = power * each lane's row of @table / R, for primes. */
 static void multiply_by_row(__m512i *power, const __m512i table[TABLE][HALF], __m512i rows,
                             const struct moduli *primes)
@@ -374,52 +326,4 @@ static void multiply_by_row(__m512i *power, const __m512i table[TABLE][HALF], __
         pick(factor, table, rows);
         montgomery_multiply(power, power, factor, primes, HALF);
     }
-}
-
-/* WINDOW bits of each exponent from bit @position on. */
-static __m512i exponent_bits(const __m512i *exponent, int position)
-{
-    __m512i low = _mm512_srl_epi64(exponent[position / 64], _mm_cvtsi32_si128(position % 64));
-    __m512i high =
-        _mm512_sll_epi64(exponent[position / 64 + 1], _mm_cvtsi32_si128(64 - position % 64));
-
-    return _mm512_and_si512(_mm512_or_si512(low, high), _mm512_set1_epi64(TABLE - 1));
-}
-
-/* result = base^exponent, for primes. @base is in Montgomery form (times R), and @result is not. It
- * is below the modulus. */
-static void raise(__m512i *result, const __m512i *base, const __m512i *exponent,
-                  const struct moduli *primes)
-{
-    __m512i table[TABLE][HALF], power[HALF], one[HALF] = {_mm512_set1_epi64(1)};
-    const __m512i(*powers)[HALF] = (const __m512i(*)[HALF])table;
-    int position = (RSA8_BITS / 2 - 1) / WINDOW * WINDOW;
-
-    montgomery_multiply(table[0], one, primes->square, primes, HALF);
-    memcpy(table[1], base, sizeof table[1]);
-    for (int i = 2; i < TABLE; i += 2) {
-        montgomery_square(table[i], table[i / 2], primes, HALF);
-        montgomery_multiply(table[i + 1], table[i], base, primes, HALF);
-    }
-    pick(power, powers, exponent_bits(exponent, position));
-    while ((position -= WINDOW) >= 0) {
-        for (int i = 0; i < WINDOW; i++) {
-            montgomery_square(power, power, primes, HALF);
-        }
-        multiply_by_row(power, powers, exponent_bits(exponent, position), primes);
-    }
-    montgomery_multiply(result, power, one, primes, HALF);
-    reduce_once(result, primes->value, HALF);
-}
-
-/* result = base^65537, both in Montgomery form. */
-static inline void raise_65537(__m512i *result, const __m512i *base, const struct moduli *moduli)
-{
-    __m512i power[WHOLE];
-
-    memcpy(power, base, sizeof power);
-    for (int i = 0; i < 16; i++) {
-        montgomery_square(power, power, moduli, WHOLE);
-    }
-    montgomery_multiply(result, power, base, moduli, WHOLE);
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/avx512/rsa8_private.h"
+#include "crypto/lanes/rsa8_private.h"
 #include "crypto/batch/rsa_cache.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
@@ -20,6 +20,8 @@
 
 _Static_assert(RSA8_STACK_SIZE(4096) + (8u << 10) <= SECRET_STACK_SIZE,
                "the tables of rsa8_run() are in locked memory");
+_Static_assert(RSA8_NUMBERS_SIZE_MAX + 4096 <= KEY_READY_SIZE_MAX,
+               "the pages of a prepared key are counted as locked");
 
 struct entry {
     struct mech_batch_job job;
@@ -187,13 +189,9 @@ bool mech_batch_add(struct mech_batch *batch, struct key *key, const struct mech
     return true;
 }
 
-/* A batch takes as long for one operation as for four. OpenSSL itself uses AVX-512 IFMA: for 2048
- * bits since 3.0, for larger keys since 3.1. */
 bool mech_batch_pays(const struct key *key, unsigned count)
 {
-    bool openssl_is_quick = key->bits <= 2048 || OpenSSL_version_num() >= 0x30100000L;
-
-    return count >= 1u + openssl_is_quick;
+    return rsa8_pays(key->bits, count);
 }
 
 /* ---- the operations ---- */

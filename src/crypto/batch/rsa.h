@@ -6,7 +6,7 @@
 #ifndef QH_CRYPTO_BATCH_RSA_H
 #define QH_CRYPTO_BATCH_RSA_H
 
-#include "crypto/avx512/rsa8.h"
+#include "crypto/lanes/rsa8.h"
 #include "crypto/mech/mech.h"
 
 #define MECH_BATCH_MAX RSA8_JOBS_MAX

@@ -4,7 +4,7 @@
 #ifndef QH_CRYPTO_BATCH_RSA_CACHE_H
 #define QH_CRYPTO_BATCH_RSA_CACHE_H
 
-#include "crypto/avx512/rsa8.h"
+#include "crypto/lanes/rsa8.h"
 #include "crypto/key/key.h"
 
 struct key_ready;

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 #include "base/version.h"
-#include "crypto/avx512/rsa8.h"
+#include "crypto/lanes/rsa8.h"
 #include "crypto/core/seal.h"
 #include "node/admin/admin.h"
 #include "node/admin/candidates.h"

@@ -33,10 +33,11 @@ static unsigned keys_max(unsigned cached)
 uint64_t use_batch_locked_size(const struct node_config *config, unsigned cached)
 {
     uint64_t worker_size = MECH_BATCH_LOCKED_SIZE + keys_max(cached) * KEY_READY_SIZE_MAX;
+    uint64_t service_size = p256x8_available() ? MECH_P256_LOCKED_SIZE : 0;
 
-    return use_batch_used(config) ? config->worker_threads * worker_size +
-                                        (uint64_t)config->service_threads * MECH_P256_LOCKED_SIZE
-                                  : 0;
+    return use_batch_used(config)
+               ? config->worker_threads * worker_size + config->service_threads * service_size
+               : 0;
 }
 
 void use_batch_set_keys_max(unsigned cached)

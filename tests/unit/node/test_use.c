@@ -4,9 +4,10 @@
 
 #include "base/clock.h"
 #include "crypto/avx512/p256x8_private.h"
-#include "crypto/avx512/rsa8.h"
+#include "crypto/lanes/rsa8.h"
 #include "node/object/use_batch.h"
 #include "node/request/workers.h"
+#include "tests/emulated/kernels.h"
 #include "tests/unit/fixture/node_fixture.h"
 
 #define KEY 20 /* private or secret; the public half is the next */
@@ -478,9 +479,10 @@ START_TEST(p256_signatures_that_arrive_together_are_made_together)
     const unsigned count = 12, wrong = 4;
     struct fixture_client client;
 
-    if (!p256x8_available()) {
+    if (kernels_with_p256() == NULL) {
         return;
     }
+    kernels_use(kernels_with_p256());
     fixture.config.rsa_batches = _i == 0;
     fixture_generate_ec(fixture_p256, sizeof fixture_p256, KEY);
     fixture_connect(&client, "app");

@@ -1,8 +1,10 @@
-/* Tests the arithmetic for keys of 4096 bits. */
+/* Tests the arithmetic of the AVX-512 IFMA kernel for keys of 4096 bits. */
 #define RSA8_BITS 4096
-#include "tests/unit/crypto/avx512/rsa8_math_cases.h"
+#include "crypto/avx512/rsa8_math.h"
+#include "tests/unit/fixture/rsa8_math_cases.h"
 
 TEST_MAIN()
 {
-    return run_cases();
+    return __builtin_cpu_supports("avx512ifma") ? test_main(make_suite(ALL_ROUNDS))
+                                                : skip_cases("AVX-512 IFMA");
 }

@@ -3,11 +3,11 @@
 #include "crypto/batch/rsa.h"
 
 #include <sodium.h>
-#include <stdio.h>
 
-#include "crypto/avx512/rsa8_private.h"
+#include "crypto/lanes/rsa8_private.h"
 #include "crypto/batch/rsa_cache.h"
 #include "crypto/key/key_private.h"
+#include "tests/emulated/kernels.h"
 #include "tests/unit/fixture/crypto_fixture.h"
 
 #define SIZE 256u
@@ -326,7 +326,7 @@ START_TEST(a_result_that_fails_its_check_is_made_again)
     ready = key_ready_take(rsa.private_key);
     ck_assert_ptr_nonnull(ready);
     numbers = rsa8_key_numbers(key_ready_numbers(ready));
-    numbers[105] ^= 1; /* a digit of a prime: see test_rsa8.c */
+    numbers[rsa8_key_size(key_ready_numbers(ready))->prime_place] ^= 1;
     ck_assert(add(rsa.private_key, &params, false, data, &results[0]));
     ck_assert(add(rsa.private_key, &params, false, data, &results[1]));
     ck_assert_uint_eq(mech_batch_run(batch), 2);
@@ -344,10 +344,10 @@ TEST_MAIN()
     Suite *suite;
     TCase *tcase;
 
-    if (!rsa8_available()) {
-        (void)puts("skipped: the processor has no AVX-512 IFMA");
-        return TEST_SKIPPED;
+    if (kernels_tested(0) == NULL) {
+        return kernels_skip();
     }
+    kernels_use(kernels_tested(0));
     suite = suite_create("mech_batch");
     tcase = tcase_create("mech_batch");
     tcase_add_unchecked_fixture(tcase, setup, teardown);

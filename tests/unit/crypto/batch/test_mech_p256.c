@@ -2,10 +2,10 @@
 #include "crypto/batch/p256.h"
 
 #include <openssl/crypto.h>
-#include <stdio.h>
 
 #include "crypto/avx512/p256x8_private.h"
 #include "crypto/key/key_private.h"
+#include "tests/emulated/kernels.h"
 #include "tests/unit/fixture/crypto_fixture.h"
 
 #define SIZE 64u
@@ -219,10 +219,10 @@ TEST_MAIN()
     Suite *suite;
     TCase *tcase;
 
-    if (!p256x8_available()) {
-        (void)puts("skipped: the processor has no AVX-512 IFMA, or the build is not optimised");
-        return TEST_SKIPPED;
+    if (kernels_with_p256() == NULL) {
+        return kernels_skip();
     }
+    kernels_use(kernels_with_p256());
     suite = suite_create("mech_p256");
     tcase = tcase_create("mech_p256");
     tcase_add_checked_fixture(tcase, setup, teardown);

@@ -5,9 +5,9 @@
 #include <openssl/ec.h>
 #include <openssl/obj_mac.h>
 #include <sodium.h>
-#include <stdio.h>
 
 #include "crypto/avx512/p256x8_private.h"
+#include "tests/emulated/kernels.h"
 #include "tests/unit/fixture/crypto_fixture.h"
 
 #define SIZE P256X8_SIZE
@@ -314,12 +314,12 @@ static __attribute__((noinline)) void leave_on_stack(uint64_t word)
     }
 }
 
-/* AddressSanitizer makes frames larger than those that the product wipes. */
+/* AddressSanitizer and the emulation make frames larger than those that the product wipes. */
 static bool has_large_frames(void)
 {
     const char *kinds = getenv("QH_SANITIZE");
 
-    return kinds != NULL && strstr(kinds, "address") != NULL;
+    return kernels_are_emulated() || (kinds != NULL && strstr(kinds, "address") != NULL);
 }
 
 /* The test searches for the private value as the job holds it, and for its lowest digit in the
@@ -349,10 +349,10 @@ TEST_MAIN()
     Suite *suite;
     TCase *tcase;
 
-    if (!p256x8_available()) {
-        (void)puts("skipped: the processor has no AVX-512 IFMA, or the build is not optimised");
-        return TEST_SKIPPED;
+    if (kernels_with_p256() == NULL) {
+        return kernels_skip();
     }
+    kernels_use(kernels_with_p256());
     suite = suite_create("p256x8");
     tcase = tcase_create("p256x8");
     tcase_add_checked_fixture(tcase, setup, teardown);

@@ -1,13 +1,13 @@
 /* RSA private-key operations that are computed together: up to eight, each with a key of its own,
- * in the lanes of the processor's 512-bit registers. Eight together take about as long as two to
- * four in OpenSSL. For processors with AVX-512 IFMA, and keys of 2048, 3072 and 4096 bits.
+ * in the lanes of the processor's vector registers. For processors with AVX2 or AVX-512 IFMA
+ * (kernel.h), and keys of 2048, 3072 and 4096 bits.
  *
  * The time and the memory accesses do not depend on keys or data. Inputs are blinded, and each
  * result is checked with the public exponent before it leaves.
  *
  * Thread: a key belongs to one thread, because its blinding changes with each use. */
-#ifndef QH_CRYPTO_AVX512_RSA8_H
-#define QH_CRYPTO_AVX512_RSA8_H
+#ifndef QH_CRYPTO_LANES_RSA8_H
+#define QH_CRYPTO_LANES_RSA8_H
 
 #include <openssl/evp.h>
 #include <stdbool.h>
@@ -22,6 +22,8 @@ struct rsa8_key;
 
 /* Do this processor and this build support it? A build without optimisation does not. */
 bool rsa8_available(void);
+/* Is a batch of @count operations with keys of @bits faster than OpenSSL for each? */
+bool rsa8_pays(unsigned bits, unsigned count);
 
 /* Prepare a key. This takes about half as long as an operation, so keep it.
  * Errors: QH_EKEYTYPE (this key is not supported: another size, a public exponent other than 65537,

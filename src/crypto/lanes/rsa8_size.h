@@ -1,13 +1,16 @@
-/* RSA private-key operations for keys of one size, up to eight at a time. Included once for each
- * size by a file that defines RSA8_BITS and RSA8_SIZE, the name of the struct rsa8_size. */
+/* RSA private-key operations for keys of one size, on any kernel: blinding, the Chinese remainder
+ * theorem, and the check of results. Included once for each size and kernel, after the kernel's
+ * rsa8_math.h, by a file that defines RSA8_BITS and RSA8_SIZE, the name of the struct rsa8_size. */
 #include <openssl/crypto.h>
 #include <stddef.h>
 
-#include "crypto/avx512/rsa8_math.h"
-#include "crypto/avx512/rsa8_private.h"
+#include "crypto/lanes/rsa8_number.h"
+#include "crypto/lanes/rsa8_power.h"
+#include "crypto/lanes/rsa8_private.h"
 
 #define MODULUS_SIZE (RSA8_BITS / 8)
 #define BLINDING_USES 32 /* of each blinding, as in OpenSSL */
+#define FORM(digits) ((struct rsa8_digits){.count = (unsigned)(digits), .bits = DIGIT_BITS})
 
 /* One modulus, as in struct moduli. */
 struct modulus {
@@ -24,12 +27,12 @@ struct numbers {
     struct modulus n, p, q;
     uint64_t dp[EXPONENT], dq[EXPONENT];
     uint64_t q_inverse[HALF]; /* R/q mod p */
-    /* Used in turn, so that each operation of a batch has another blinding, and squared after each
-     * use.
-     */
+    /* Used in turn, so that each lane has another blinding, and squared after each use. */
     uint64_t uses_left;
     struct blinding blindings[LANES];
 };
+
+_Static_assert(sizeof(struct numbers) <= RSA8_NUMBERS_SIZE_MAX, "a key fits its locked memory");
 
 /* The place of a number in struct numbers, which is read as an array. */
 #define PLACE(name) (offsetof(struct numbers, name) / sizeof(uint64_t))
@@ -39,13 +42,13 @@ struct numbers {
 static bool prepare_modulus(struct modulus *modulus, const BIGNUM *value, int count, BN_CTX *ctx)
 {
     uint64_t inverse;
-    bool done = rsa8_number_of(value, modulus->value, (unsigned)count) &&
-                rsa8_number_shifted(BN_value_one(), 2 * RSA8_DIGIT_BITS * (unsigned)count, value,
-                                    ctx, modulus->square, (unsigned)count);
+    bool done = rsa8_number_of(value, modulus->value, FORM(count)) &&
+                rsa8_number_shifted(BN_value_one(), 2 * DIGIT_BITS * (unsigned)count, value, ctx,
+                                    modulus->square, FORM(count));
 
     if (done && count == HALF) {
-        done = rsa8_number_shifted(BN_value_one(), 3 * RSA8_DIGIT_BITS * HALF, value, ctx,
-                                   modulus->cube, HALF);
+        done = rsa8_number_shifted(BN_value_one(), 3 * DIGIT_BITS * HALF, value, ctx, modulus->cube,
+                                   FORM(HALF));
     }
     /* Newton's method: the first value is right modulo 8, and each step doubles the number of right
      * bits. */
@@ -53,7 +56,7 @@ static bool prepare_modulus(struct modulus *modulus, const BIGNUM *value, int co
     for (int i = 0; i < 5; i++) {
         inverse *= 2 - inverse * modulus->value[0];
     }
-    modulus->inverse = (0 - inverse) & RSA8_DIGIT_MASK;
+    modulus->inverse = (0 - inverse) & DIGIT_MASK;
     return done;
 }
 
@@ -64,23 +67,23 @@ static bool prepare(const struct rsa8_parts *parts, void *ret_numbers, BN_CTX *c
     return prepare_modulus(&numbers->n, parts->n, WHOLE, ctx) &&
            prepare_modulus(&numbers->p, parts->p, HALF, ctx) &&
            prepare_modulus(&numbers->q, parts->q, HALF, ctx) &&
-           BN_bn2lebinpad(parts->dp, (uint8_t *)numbers->dp, 8 * (EXPONENT - 1)) > 0 &&
-           BN_bn2lebinpad(parts->dq, (uint8_t *)numbers->dq, 8 * (EXPONENT - 1)) > 0 &&
-           rsa8_number_shifted(parts->q_inverse, RSA8_DIGIT_BITS * HALF, parts->p, ctx,
-                               numbers->q_inverse, HALF);
+           BN_bn2lebinpad(parts->dp, (uint8_t *)numbers->dp, 8 * EXPONENT) > 0 &&
+           BN_bn2lebinpad(parts->dq, (uint8_t *)numbers->dq, 8 * EXPONENT) > 0 &&
+           rsa8_number_shifted(parts->q_inverse, DIGIT_BITS * HALF, parts->p, ctx,
+                               numbers->q_inverse, FORM(HALF));
 }
 
-/* ---- eight numbers to and from vectors ---- */
+/* ---- numbers to and from vectors ---- */
 
-static void load(__m512i *vectors, const uint64_t *const numbers[LANES], size_t place, int count)
+static void load(vector *vectors, const uint64_t *const numbers[LANES], size_t place, int count)
 {
     for (int i = 0; i < count; i++) {
-        size_t at = place + (size_t)i;
+        uint64_t digits[LANES];
 
-        vectors[i] = _mm512_set_epi64((long long)numbers[7][at], (long long)numbers[6][at],
-                                      (long long)numbers[5][at], (long long)numbers[4][at],
-                                      (long long)numbers[3][at], (long long)numbers[2][at],
-                                      (long long)numbers[1][at], (long long)numbers[0][at]);
+        for (int lane = 0; lane < LANES; lane++) {
+            digits[lane] = numbers[lane][place + (size_t)i];
+        }
+        memcpy(&vectors[i], digits, sizeof digits);
     }
 }
 
@@ -98,20 +101,17 @@ static void load_moduli(struct moduli *moduli, const uint64_t *const numbers[LAN
     }
 }
 
-static void store(uint64_t *number, const __m512i *vectors, unsigned lane, int count)
+static void store(uint64_t *number, const vector *vectors, unsigned lane, int count)
 {
     for (int i = 0; i < count; i++) {
-        uint64_t digits[LANES];
-
-        _mm512_storeu_si512(digits, vectors[i]);
-        number[i] = digits[lane];
+        number[i] = (uint64_t)vectors[i][lane];
     }
 }
 
 /* ---- blinding ---- */
 
-/* Make eight new blindings with one inversion. First compute 1/(r0 ... r7). Then, from the last one
- * down, 1/ri is 1/(r0 ... ri) times r0 ... r(i-1). */
+/* Make a new blinding for each lane with one inversion. First compute 1/(r0 r1 ...). Then, from the
+ * last one down, 1/ri is 1/(r0 ... ri) times r0 ... r(i-1). */
 static bool fill_blindings(struct numbers *numbers, const BIGNUM *n, BN_CTX *ctx,
                            uint64_t factors[LANES][WHOLE])
 {
@@ -121,10 +121,11 @@ static bool fill_blindings(struct numbers *numbers, const BIGNUM *n, BN_CTX *ctx
     for (int i = 0; done && i < LANES; i++) {
         random[i] = BN_CTX_get(ctx);
         product[i] = BN_CTX_get(ctx);
-        done = product[i] != NULL && BN_priv_rand_range(random[i], n) == 1 &&
-               rsa8_number_shifted(random[i], RSA8_DIGIT_BITS * WHOLE, n, ctx, factors[i], WHOLE) &&
-               (i > 0 ? BN_mod_mul(product[i], product[i - 1], random[i], n, ctx) == 1
-                      : BN_copy(product[0], random[0]) != NULL);
+        done =
+            product[i] != NULL && BN_priv_rand_range(random[i], n) == 1 &&
+            rsa8_number_shifted(random[i], DIGIT_BITS * WHOLE, n, ctx, factors[i], FORM(WHOLE)) &&
+            (i > 0 ? BN_mod_mul(product[i], product[i - 1], random[i], n, ctx) == 1
+                   : BN_copy(product[0], random[0]) != NULL);
     }
     if (done) {
         BN_set_flags(product[LANES - 1], BN_FLG_CONSTTIME);
@@ -133,8 +134,8 @@ static bool fill_blindings(struct numbers *numbers, const BIGNUM *n, BN_CTX *ctx
     for (int i = LANES - 1; done && i >= 0; i--) {
         done = (i > 0 ? BN_mod_mul(one, inverse, product[i - 1], n, ctx) == 1
                       : BN_copy(one, inverse) != NULL) &&
-               rsa8_number_shifted(one, RSA8_DIGIT_BITS * WHOLE, n, ctx,
-                                   numbers->blindings[i].inverse, WHOLE) &&
+               rsa8_number_shifted(one, DIGIT_BITS * WHOLE, n, ctx, numbers->blindings[i].inverse,
+                                   FORM(WHOLE)) &&
                BN_mod_mul(inverse, inverse, random[i], n, ctx) == 1;
     }
     return done;
@@ -146,7 +147,7 @@ static bool renew(void *data, const BIGNUM *n, BN_CTX *ctx)
     const uint64_t *same[LANES], *factor[LANES];
     uint64_t factors[LANES][WHOLE];
     struct moduli moduli;
-    __m512i power[WHOLE];
+    vector power[WHOLE];
     bool done;
 
     BN_CTX_start(ctx);
@@ -169,10 +170,10 @@ static bool renew(void *data, const BIGNUM *n, BN_CTX *ctx)
     return done;
 }
 
-/* A batch may have the same key in all lanes. */
+/* A batch may have the same key in all jobs. */
 static bool is_worn(const void *numbers)
 {
-    return ((const struct numbers *)numbers)->uses_left < LANES;
+    return ((const struct numbers *)numbers)->uses_left < RSA8_JOBS_MAX;
 }
 
 /* ---- the operation ---- */
@@ -182,14 +183,14 @@ struct batch {
     const uint64_t *key[LANES];
     struct blinding *blinding[LANES];
     struct moduli n, p, q;
-    __m512i input[WHOLE], result[WHOLE];
+    vector input[WHOLE], result[WHOLE];
 };
 
 /* result = input^exponent mod primes. An @input of two halves h and l is h * R + l. */
-static void raise_half(__m512i *result, const __m512i *input, const __m512i *exponent,
+static void raise_half(vector *result, const vector *input, const vector *exponent,
                        const struct moduli *primes)
 {
-    __m512i low[HALF], high[HALF];
+    vector low[HALF], high[HALF];
 
     montgomery_multiply(low, input, primes->square, primes, HALF);
     montgomery_multiply(high, input + HALF, primes->cube, primes, HALF);
@@ -200,21 +201,20 @@ static void raise_half(__m512i *result, const __m512i *input, const __m512i *exp
     raise(result, low, exponent, primes);
 }
 
-/* The lower four lanes of @low, and the upper four of @high. */
-static void join_lanes(__m512i *result, const __m512i *low, const __m512i *high, int count)
+static void join_lanes(vector *result, const vector *low, const vector *high, int count)
 {
     for (int i = 0; i < count; i++) {
-        result[i] = _mm512_mask_mov_epi64(low[i], 0xF0, high[i]);
+        result[i] = join_halves(low[i], high[i]);
     }
 }
 
-/* For at most four operations: the lower lanes compute modulo p and the upper ones modulo q, so one
- * power is enough for both. */
-static void raise_four(__m512i *result_p, __m512i *result_q, const struct batch *batch,
-                       const __m512i *dp, const __m512i *dq)
+/* If the operations fill at most half of the lanes, the lower lanes compute modulo p and the upper
+ * ones modulo q, so one power is enough for both. */
+static void raise_both(vector *result_p, vector *result_q, const struct batch *batch,
+                       const vector *dp, const vector *dq)
 {
     struct moduli primes;
-    __m512i exponent[EXPONENT], result[HALF];
+    vector exponent[EXPONENT], result[HALF];
 
     join_lanes(&primes.inverse, &batch->p.inverse, &batch->q.inverse, 1);
     join_lanes(primes.value, batch->p.value, batch->q.value, HALF);
@@ -223,30 +223,30 @@ static void raise_four(__m512i *result_p, __m512i *result_q, const struct batch 
     join_lanes(exponent, dp, dq, EXPONENT);
     raise_half(result, batch->result, exponent, &primes);
     for (int i = 0; i < HALF; i++) {
-        result_p[i] = _mm512_shuffle_i64x2(result[i], result[i], 0x44);
-        result_q[i] = _mm512_shuffle_i64x2(result[i], result[i], 0xEE);
+        result_p[i] = lower_half_twice(result[i]);
+        result_q[i] = upper_half_twice(result[i]);
     }
 }
 
 /* batch->result becomes its power with the private exponent: q's part plus q times
  * (p's part - q's part) / q mod p. */
-static void raise_private(struct batch *batch, bool four)
+static void raise_private(struct batch *batch, bool halves)
 {
-    __m512i dp[EXPONENT], dq[EXPONENT], q_inverse[HALF], part_p[HALF], part_q[HALF];
+    vector dp[EXPONENT], dq[EXPONENT], q_inverse[HALF], part_p[HALF], part_q[HALF];
 
     load(dp, batch->key, PLACE(dp), EXPONENT);
     load(dq, batch->key, PLACE(dq), EXPONENT);
     load(q_inverse, batch->key, PLACE(q_inverse), HALF);
-    if (four) {
-        raise_four(part_p, part_q, batch, dp, dq);
+    if (halves) {
+        raise_both(part_p, part_q, batch, dp, dq);
     } else {
         raise_half(part_p, batch->result, dp, &batch->p);
         raise_half(part_q, batch->result, dq, &batch->q);
     }
     for (int i = 0; i < HALF; i++) { /* 2p more, so that it is not negative */
-        __m512i prime = batch->p.value[i];
+        vector prime = batch->p.value[i];
 
-        part_p[i] = add(_mm512_sub_epi64(part_p[i], part_q[i]), add(prime, prime));
+        part_p[i] = add(subtract(part_p[i], part_q[i]), add(prime, prime));
     }
     carry_all(part_p, part_p, HALF);
     montgomery_multiply(part_p, part_p, q_inverse, &batch->p, HALF);
@@ -261,29 +261,30 @@ static void raise_private(struct batch *batch, bool four)
 /* A bit for each lane whose result is right. A wrong result in one half would reveal the key. */
 static unsigned check(const struct batch *batch)
 {
-    __m512i power[WHOLE], one[WHOLE] = {_mm512_set1_epi64(1)}, difference = zero();
+    vector power[WHOLE], one[WHOLE] = {all(1)}, difference = zero();
 
     montgomery_multiply(power, batch->result, batch->n.square, &batch->n, WHOLE);
     raise_65537(power, power, &batch->n);
     montgomery_multiply(power, power, one, &batch->n, WHOLE);
     reduce_once(power, batch->n.value, WHOLE);
     for (int i = 0; i < WHOLE; i++) {
-        difference = _mm512_or_si512(difference, _mm512_xor_si512(power[i], batch->input[i]));
+        difference |= power[i] ^ batch->input[i];
     }
-    return _mm512_testn_epi64_mask(difference, difference);
+    return zero_lanes(difference);
 }
 
-static void load_batch(struct batch *batch, const struct rsa8_job *jobs, unsigned count, bool four)
+static void load_batch(struct batch *batch, const struct rsa8_job *jobs, unsigned count,
+                       bool halves)
 {
     uint64_t digits[LANES][WHOLE];
     const uint64_t *inputs[LANES];
 
     for (unsigned lane = 0; lane < LANES; lane++) {
-        unsigned job = four ? lane % 4 : lane;
+        unsigned job = halves ? lane % (LANES / 2) : lane;
 
         job = job < count ? job : 0; /* a lane without a job repeats the first one */
         batch->key[lane] = rsa8_key_numbers(jobs[job].key);
-        rsa8_number_read(jobs[job].input, MODULUS_SIZE, digits[lane], WHOLE);
+        rsa8_number_read(jobs[job].input, MODULUS_SIZE, digits[lane], FORM(WHOLE));
         inputs[lane] = digits[lane];
         if (lane < count) {
             struct numbers *numbers = rsa8_key_numbers(jobs[lane].key);
@@ -299,22 +300,23 @@ static void load_batch(struct batch *batch, const struct rsa8_job *jobs, unsigne
     load_moduli(&batch->q, batch->key, PLACE(q), HALF);
 }
 
-static unsigned compute(const struct rsa8_job *jobs, unsigned count)
+/* At most LANES jobs. This is not inlined, so that its frame is in the part that run() wipes. */
+static __attribute__((noinline)) unsigned compute(const struct rsa8_job *jobs, unsigned count)
 {
-    const bool four = count <= 4;
+    const bool halves = count <= LANES / 2;
     const uint64_t *blindings[LANES];
-    __m512i factor[WHOLE], inverse[WHOLE];
+    vector factor[WHOLE], inverse[WHOLE];
     struct batch batch;
     unsigned good;
 
-    load_batch(&batch, jobs, count, four);
+    load_batch(&batch, jobs, count, halves);
     for (int i = 0; i < LANES; i++) {
         blindings[i] = (const uint64_t *)batch.blinding[i];
     }
     load(factor, blindings, 0, WHOLE);
     load(inverse, blindings, WHOLE, WHOLE);
     montgomery_multiply(batch.result, batch.input, factor, &batch.n, WHOLE);
-    raise_private(&batch, four);
+    raise_private(&batch, halves);
     montgomery_multiply(batch.result, batch.result, inverse, &batch.n, WHOLE);
     reduce_once(batch.result, batch.n.value, WHOLE);
     good = check(&batch);
@@ -327,7 +329,7 @@ static unsigned compute(const struct rsa8_job *jobs, unsigned count)
         store(batch.blinding[i]->inverse, inverse, i, WHOLE);
         store(digits, batch.result, i, WHOLE);
         if ((good >> i & 1) != 0) {
-            rsa8_number_write(digits, WHOLE, jobs[i].output, MODULUS_SIZE);
+            rsa8_number_write(digits, FORM(WHOLE), jobs[i].output, MODULUS_SIZE);
         }
     }
     return good & ((1u << count) - 1);
@@ -343,8 +345,11 @@ static __attribute__((noinline)) void wipe_stack(void)
 
 static unsigned run(const struct rsa8_job *jobs, unsigned count)
 {
-    unsigned good = compute(jobs, count);
+    unsigned good = 0;
 
+    for (unsigned first = 0; first < count; first += LANES) {
+        good |= compute(jobs + first, count - first < LANES ? count - first : LANES) << first;
+    }
     wipe_stack();
     wipe_registers();
     return good;
@@ -353,6 +358,8 @@ static unsigned run(const struct rsa8_job *jobs, unsigned count)
 const struct rsa8_size RSA8_SIZE = {
     .bits = RSA8_BITS,
     .numbers_size = sizeof(struct numbers),
+    .prime_place = PLACE(p.value),
+    .exponent_place = PLACE(dp),
     .prepare = prepare,
     .is_worn = is_worn,
     .renew = renew,

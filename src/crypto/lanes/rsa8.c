@@ -1,13 +1,14 @@
 /* RSA private-key operations that are computed together: keys, blinding, and the choice of a size.
  */
-#include "crypto/avx512/rsa8.h"
+#include "crypto/lanes/rsa8.h"
 
 #include <openssl/core_names.h>
 #include <stdlib.h>
 
 #include "base/assert.h"
 #include "base/secret.h"
-#include "crypto/avx512/rsa8_private.h"
+#include "crypto/lanes/kernel.h"
+#include "crypto/lanes/rsa8_private.h"
 
 struct rsa8_key {
     const struct rsa8_size *size;
@@ -15,45 +16,32 @@ struct rsa8_key {
     BIGNUM *n;
 };
 
-#ifdef QH_RSA8
-static const struct rsa8_size *const sizes[] = {&rsa8_2048, &rsa8_3072, &rsa8_4096};
-
-/* Without optimisation, the arithmetic needs more stack than is locked and wiped. */
-#ifdef __OPTIMIZE__
-#define FITS_STACK true
-#else
-#define FITS_STACK false
-#endif
-
 bool rsa8_available(void)
 {
-    /* These also check that the kernel saves the registers. */
-    return FITS_STACK && __builtin_cpu_supports("avx512f") && __builtin_cpu_supports("avx512bw") &&
-           __builtin_cpu_supports("avx512dq") && __builtin_cpu_supports("avx512vl") &&
-           __builtin_cpu_supports("avx512ifma");
+    return kernel_usable(0) != NULL;
+}
+
+/* A batch takes as long for one operation as for half of its lanes. If the processor has AVX-512
+ * IFMA, OpenSSL also uses it: for 2048 bits since 3.0, and for larger keys since 3.1. */
+bool rsa8_pays(unsigned bits, unsigned count)
+{
+    const struct kernel *kernel = kernel_usable(0);
+    bool openssl_is_scalar = bits > 2048 && OpenSSL_version_num() < 0x30100000L;
+
+    return kernel != NULL && count >= (kernel->rsa_pays_alone && openssl_is_scalar ? 1u : 2u);
 }
 
 static const struct rsa8_size *size_of(unsigned bits)
 {
-    for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
-        if (sizes[i]->bits == bits) {
-            return sizes[i];
+    const struct kernel *kernel = kernel_usable(0);
+
+    for (size_t i = 0; kernel != NULL && i < KERNEL_RSA_SIZES; i++) {
+        if (kernel->rsa[i]->bits == bits) {
+            return kernel->rsa[i];
         }
     }
     return NULL;
 }
-#else
-bool rsa8_available(void)
-{
-    return false;
-}
-
-static const struct rsa8_size *size_of(unsigned bits)
-{
-    (void)bits;
-    return NULL;
-}
-#endif
 
 /* ---- keys ---- */
 
@@ -120,8 +108,7 @@ static enum qh_err prepare(struct rsa8_key *key, BIGNUM *const numbers[PARTS])
 
 QH_RESULT rsa8_key_new(const EVP_PKEY *pkey, struct rsa8_key **ret_key)
 {
-    const struct rsa8_size *size =
-        rsa8_available() ? size_of((unsigned)EVP_PKEY_get_bits(pkey)) : NULL;
+    const struct rsa8_size *size = size_of((unsigned)EVP_PKEY_get_bits(pkey));
     BIGNUM *numbers[PARTS] = {NULL};
     struct rsa8_key *key;
     enum qh_err err;
@@ -165,6 +152,11 @@ void rsa8_key_free(struct rsa8_key *key)
 unsigned rsa8_key_bits(const struct rsa8_key *key)
 {
     return key->size->bits;
+}
+
+const struct rsa8_size *rsa8_key_size(const struct rsa8_key *key)
+{
+    return key->size;
 }
 
 void *rsa8_key_numbers(struct rsa8_key *key)

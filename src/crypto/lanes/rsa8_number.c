@@ -1,42 +1,43 @@
-/* Large numbers as 52-bit digits. */
-#include "crypto/avx512/rsa8_number.h"
+/* Large numbers as the digits of a kernel. */
+#include "crypto/lanes/rsa8_number.h"
 
 #include <sodium.h>
 #include <string.h>
 
 #include "base/assert.h"
 
-#define SPARE_BITS (64u - RSA8_DIGIT_BITS)
-
-static void split(const uint64_t *words, unsigned word_count, uint64_t *ret_digits, unsigned count)
+static void split(const uint64_t *words, unsigned word_count, uint64_t *ret_digits,
+                  struct rsa8_digits form)
 {
-    for (unsigned i = 0; i < count; i++) {
-        unsigned word = i * RSA8_DIGIT_BITS / 64, shift = i * RSA8_DIGIT_BITS % 64;
+    for (unsigned i = 0; i < form.count; i++) {
+        unsigned word = i * form.bits / 64, shift = i * form.bits % 64;
         uint64_t digit = word < word_count ? words[word] >> shift : 0;
 
-        if (shift > SPARE_BITS && word + 1 < word_count) {
+        if (shift + form.bits > 64 && word + 1 < word_count) {
             digit |= words[word + 1] << (64 - shift);
         }
-        ret_digits[i] = digit & RSA8_DIGIT_MASK;
+        ret_digits[i] = digit & ((UINT64_C(1) << form.bits) - 1);
     }
 }
 
-static void join(const uint64_t *digits, unsigned count, uint64_t *ret_words, unsigned word_count)
+static void join(const uint64_t *digits, struct rsa8_digits form, uint64_t *ret_words,
+                 unsigned word_count)
 {
     memset(ret_words, 0, word_count * sizeof *ret_words);
-    for (unsigned i = 0; i < count; i++) {
-        unsigned word = i * RSA8_DIGIT_BITS / 64, shift = i * RSA8_DIGIT_BITS % 64;
+    for (unsigned i = 0; i < form.count; i++) {
+        unsigned word = i * form.bits / 64, shift = i * form.bits % 64;
 
         if (word < word_count) {
             ret_words[word] |= digits[i] << shift;
         }
-        if (shift > SPARE_BITS && word + 1 < word_count) {
+        if (shift + form.bits > 64 && word + 1 < word_count) {
             ret_words[word + 1] |= digits[i] >> (64 - shift);
         }
     }
 }
 
-void rsa8_number_read(const uint8_t *bytes, size_t size, uint64_t *ret_digits, unsigned count)
+void rsa8_number_read(const uint8_t *bytes, size_t size, uint64_t *ret_digits,
+                      struct rsa8_digits form)
 {
     uint64_t words[RSA8_WORDS_MAX];
     unsigned word_count = (unsigned)(size / sizeof words[0]);
@@ -46,16 +47,17 @@ void rsa8_number_read(const uint8_t *bytes, size_t size, uint64_t *ret_digits, u
         memcpy(&words[i], bytes + size - (i + 1) * sizeof words[0], sizeof words[0]);
         words[i] = __builtin_bswap64(words[i]);
     }
-    split(words, word_count, ret_digits, count);
+    split(words, word_count, ret_digits, form);
 }
 
-void rsa8_number_write(const uint64_t *digits, unsigned count, uint8_t *ret_bytes, size_t size)
+void rsa8_number_write(const uint64_t *digits, struct rsa8_digits form, uint8_t *ret_bytes,
+                       size_t size)
 {
     uint64_t words[RSA8_WORDS_MAX];
     unsigned word_count = (unsigned)(size / sizeof words[0]);
 
     QH_ASSERT(size % sizeof words[0] == 0 && size <= sizeof words);
-    join(digits, count, words, word_count);
+    join(digits, form, words, word_count);
     for (unsigned i = 0; i < word_count; i++) {
         uint64_t word = __builtin_bswap64(words[i]);
 
@@ -63,21 +65,21 @@ void rsa8_number_write(const uint64_t *digits, unsigned count, uint8_t *ret_byte
     }
 }
 
-bool rsa8_number_of(const BIGNUM *number, uint64_t *ret_digits, unsigned count)
+bool rsa8_number_of(const BIGNUM *number, uint64_t *ret_digits, struct rsa8_digits form)
 {
     uint64_t words[RSA8_WORDS_MAX];
-    bool fits = (unsigned)BN_num_bits(number) <= count * RSA8_DIGIT_BITS &&
+    bool fits = (unsigned)BN_num_bits(number) <= form.count * form.bits &&
                 BN_bn2lebinpad(number, (uint8_t *)words, sizeof words) == (int)sizeof words;
 
     if (fits) {
-        split(words, RSA8_WORDS_MAX, ret_digits, count);
+        split(words, RSA8_WORDS_MAX, ret_digits, form);
     }
     sodium_memzero(words, sizeof words);
     return fits;
 }
 
 bool rsa8_number_shifted(const BIGNUM *number, unsigned shift, const BIGNUM *modulus, BN_CTX *ctx,
-                         uint64_t *ret_digits, unsigned count)
+                         uint64_t *ret_digits, struct rsa8_digits form)
 {
     BIGNUM *result;
     bool done;
@@ -85,7 +87,7 @@ bool rsa8_number_shifted(const BIGNUM *number, unsigned shift, const BIGNUM *mod
     BN_CTX_start(ctx);
     result = BN_CTX_get(ctx);
     done = result != NULL && BN_lshift(result, number, (int)shift) == 1 &&
-           BN_nnmod(result, result, modulus, ctx) == 1 && rsa8_number_of(result, ret_digits, count);
+           BN_nnmod(result, result, modulus, ctx) == 1 && rsa8_number_of(result, ret_digits, form);
     BN_CTX_end(ctx);
     return done;
 }

@@ -1,0 +1,23 @@
+/* Multiplies and reduces numbers in the lanes of AVX2 (lanes.h). @count is the number of digits of
+ * a factor, and a multiple of BLOCK from 36 on. A product has 2 * @count columns. The time depends
+ * only on
+ * @count. Thread: any. */
+#ifndef QH_CRYPTO_AVX2_PRODUCTS_H
+#define QH_CRYPTO_AVX2_PRODUCTS_H
+
+#include "crypto/avx2/lanes.h"
+
+#define BLOCK 6 /* rows whose digits and sums fit into the registers */
+
+void products_multiply(vector *columns, const vector *left, const vector *right, int count);
+void products_square(vector *columns, const vector *digits, int count);
+
+/* Make the columns of a product small enough for carry_all(). Their sum does not change. */
+void products_relieve(vector *columns, int count);
+
+/* Montgomery's reduction: result = columns / 2^(DIGIT_BITS * count) mod @modulus. @inverse is
+ * -1 / modulus mod 2^DIGIT_BITS. The columns are overwritten. */
+void products_reduce(vector *result, vector *columns, const vector *modulus, const vector *inverse,
+                     int count);
+
+#endif

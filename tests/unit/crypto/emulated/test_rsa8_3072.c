@@ -1,0 +1,11 @@
+/* Tests the arithmetic of the AVX-512 kernel for keys of 3072 bits, with emulated instructions. */
+#include "tests/emulated/avx512.h"
+
+#define RSA8_BITS 3072
+#include "crypto/avx512/rsa8_math.h"
+#include "tests/unit/fixture/rsa8_math_cases.h"
+
+TEST_MAIN()
+{
+    return test_main(make_suite(FEW_ROUNDS));
+}
