@@ -51,8 +51,8 @@ unlock:
 threads:
   service: 0
   workers: 0
-  # If the processor has AVX-512 IFMA, the node computes up to eight waiting RSA operations or P-256 signatures
-  # together. `quadhsm node status` says whether the processor has it.
+  # If the processor has AVX2, the node computes up to eight waiting RSA operations together. With AVX-512 IFMA it
+  # also does this for P-256 signatures. `quadhsm node status` says whether the node uses such batches.
   rsa_batches: true
 
 limits:
