@@ -19,8 +19,8 @@
 #define ACCESS_KEY_SEALED_SIZE (ACCESS_KEY_SECRET_LENGTH + SEAL_OVERHEAD)
 #define ACCESS_KEY_SIGNING_SIZE 32u
 #define ACCESS_KEY_REGION_LENGTH_MAX 32u
-#define ACCESS_KEY_MARGIN_S 3600u /* a day's key is given out this long before and after the day \
-                                   */
+/* A day's key is given out this long before and after the day. */
+#define ACCESS_KEY_MARGIN_S 3600u
 
 void access_key_id(const uint8_t credential[CREDENTIAL_ID_SIZE],
                    char ret_text[ACCESS_KEY_ID_LENGTH + 1]);

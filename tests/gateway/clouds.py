@@ -22,7 +22,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from wire import Answer, b64, expect, main, metric, wait_for
 
-XKS, AZURE = os.environ["XKS_URL"], os.environ["AZURE_URL"]
+XKS, AZURE = os.environ["XKS_API"], os.environ["AZURE_API"]
 METADATA = {"requestMetadata": {"kmsOperation": "Test", "kmsRequestId": "by-botocore", "later": {"member": 1}}}
 CONTEXT = {"request_context": {"correlation_id": "by-azure", "pool_name": "pool"}}
 BODY_SIZE_MAX = 32768

@@ -3,7 +3,7 @@
 # shellcheck source=tests/gateway/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-export XKS_URL=https://$host:8443/$partition/kms/xks/v1 AZURE_URL=https://$host:8444/$partition
+export XKS_API=https://$host:8443/$partition/kms/xks/v1 AZURE_API=https://$host:8444/$partition
 
 # Prints the section of the gateway's configuration.
 cloud_section() { # xks|azure PORT DEADLINE_MS
@@ -22,7 +22,7 @@ cloud_access_key() { # NAME USER [OPTION...]
 # Prints the body of the answer, and then its status on a line of its own.
 xks_ask() { # ACCESS-KEY PATH [MEMBERS [CURL-OPTION...]]
     curl -sS --cacert "$work/web.crt" --aws-sigv4 aws:amz:eu-west-1:kms-xks-proxy --user "$(cat "$work/$1.access")" \
-        -H Content-Type:application/json -w '\nstatus %{http_code}\n' "${@:4}" "$XKS_URL/$2" \
+        -H Content-Type:application/json -w '\nstatus %{http_code}\n' "${@:4}" "$XKS_API/$2" \
         --data "{\"requestMetadata\": {\"kmsOperation\": \"Test\", \"kmsRequestId\": \"by-curl\"}${3:+, $3}}"
 }
 

@@ -97,18 +97,26 @@ void probe_set_keep_warm(struct quadhsm *handle)
     }
 }
 
+/* Under a deadline, a failover has no time to find that the node has closed its warm channel. A
+ * handle that is in use therefore replaces such a channel before the node would close it. */
 struct shared_channel *probe_set_expire(struct quadhsm *handle, uint64_t now_ms)
 {
     struct shared_channel *shared = NULL;
+    bool replaces;
     size_t keep;
 
     handle_lock(handle);
+    replaces = handle->prober.running && atomic_load(&handle->deadline_ms) != 0 &&
+               now_ms < handle->last_call_ms + POOL_STALE_MS;
     keep = warm_wanted(handle);
     for (size_t i = 0; i < handle->endpoints.count && shared == NULL; i++) {
         struct endpoint *endpoint = handle->endpoints.list[i];
 
         shared = pool_expire(&endpoint->pool, now_ms,
                              endpoint->attention == ENDPOINT_RESTING ? 0 : keep);
+        if (shared == NULL && replaces) {
+            shared = pool_expire_stale(&endpoint->pool, now_ms);
+        }
     }
     handle_unlock(handle);
     return shared;

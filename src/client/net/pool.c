@@ -128,16 +128,26 @@ size_t pool_drop_quiet(struct pool *pool, uint64_t quiet_ms, uint64_t now_ms,
     return count;
 }
 
-struct shared_channel *pool_expire(struct pool *pool, uint64_t now_ms, size_t keep)
+static struct shared_channel *drop_idle(struct pool *pool, uint64_t now_ms, unsigned idle_ms)
 {
-    for (size_t i = 0; i < pool->count && pool->count > keep; i++) {
+    for (size_t i = 0; i < pool->count; i++) {
         const struct shared_channel_note *note = shared_channel_note(pool->list[i]);
 
-        if (note->calls == 0 && now_ms >= note->since_ms + POOL_IDLE_MS) {
+        if (note->calls == 0 && now_ms >= note->since_ms + idle_ms) {
             return pool_drop(pool, pool->list[i]);
         }
     }
     return NULL;
+}
+
+struct shared_channel *pool_expire(struct pool *pool, uint64_t now_ms, size_t keep)
+{
+    return pool->count > keep ? drop_idle(pool, now_ms, POOL_IDLE_MS) : NULL;
+}
+
+struct shared_channel *pool_expire_stale(struct pool *pool, uint64_t now_ms)
+{
+    return drop_idle(pool, now_ms, POOL_STALE_MS);
 }
 
 void pool_forget(struct pool *pool)

@@ -18,7 +18,8 @@
 #define POOL_AGED_MS 1000u  /* a firewall may have forgotten a channel that is older */
 #define POOL_UNSHARED 2u    /* so many calls have their own channels before any channel is shared */
 #define POOL_IDLE_MS 60000u /* then an idle channel is closed, unless it is kept warm */
-#define POOL_FRESH_MS 50u   /* a channel that was used within this time is assumed to be open */
+#define POOL_STALE_MS 600000u /* nodes close a channel that is idle for half as long again */
+#define POOL_FRESH_MS 50u     /* a channel that was used within this time is assumed to be open */
 
 struct pool {
     struct shared_channel *list[POOL_MAX];
@@ -54,6 +55,8 @@ size_t pool_drop_quiet(struct pool *pool, uint64_t quiet_ms, uint64_t now_ms,
 /* The channel that has been idle for longest and too long, if there are more than @keep channels.
  * Otherwise NULL. */
 struct shared_channel *pool_expire(struct pool *pool, uint64_t now_ms, size_t keep);
+/* A channel that has been idle for POOL_STALE_MS, also one that is kept warm, or NULL. */
+struct shared_channel *pool_expire_stale(struct pool *pool, uint64_t now_ms);
 /* Drop all channels in a child after fork(), because they belong to the parent. */
 void pool_forget(struct pool *pool);
 

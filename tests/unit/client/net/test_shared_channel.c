@@ -553,6 +553,9 @@ START_TEST(a_channel_that_is_dropped_goes_with_its_last_call)
     ck_assert_ptr_null(pool_expire(&pool, POOL_IDLE_MS, 0));
     ck_assert_ptr_null(pool_expire(&pool, POOL_IDLE_MS + 1, 1));
     ck_assert_ptr_eq(pool_expire(&pool, POOL_IDLE_MS + 1, 0), other);
+    ck_assert_ptr_null(pool_add(&pool, other, 0, false, 1));
+    ck_assert_ptr_null(pool_expire_stale(&pool, POOL_STALE_MS));
+    ck_assert_ptr_eq(pool_expire_stale(&pool, POOL_STALE_MS + 1), other);
     ck_assert_uint_eq(pool.count, 0);
 }
 END_TEST
