@@ -77,8 +77,8 @@ clients:
     partitions: [web, payments]
     # admin: false
 
-# Hosts that serve the Transit API, KMIP or Kubernetes; quadhsm-gateway(8) explains their sections. The certificate and its
-# key are copied from this machine.
+# Hosts that serve the Transit API, KMIP, the clouds or Kubernetes; quadhsm-gateway(8) explains their sections. The
+# certificate and its key are copied from this machine.
 # gateways:
 #   - name: gateway1
 #     address: 10.0.0.9
@@ -89,6 +89,16 @@ clients:
 #       key: gateway1.key
 #     kmip:
 #       listen: 0.0.0.0:5696
+#       certificate: gateway1.crt
+#       key: gateway1.key
+#     xks:
+#       listen: 0.0.0.0:8443
+#       certificate: xks.crt
+#       key: xks.key
+#       client_authority: amazon-roots.pem
+#       client_names: [cks.kms.eu-west-1.amazonaws.com]
+#     azure:
+#       listen: 0.0.0.0:8444
 #       certificate: gateway1.crt
 #       key: gateway1.key
 #     kubernetes:

@@ -332,8 +332,10 @@ static void check_gateway(const struct config_value *section)
                         CLIENT_NAME_LENGTH_MAX);
     }
     if (!config_has(section, "transit") && !config_has(section, "kmip") &&
+        !config_has(section, "xks") && !config_has(section, "azure") &&
         !config_has(section, "kubernetes")) {
-        config_complain(section, NULL, "has no protocol; add transit:, kmip: or kubernetes:");
+        config_complain(section, NULL,
+                        "has no protocol; add transit:, kmip:, xks:, azure: or kubernetes:");
     }
 }
 
@@ -425,6 +427,27 @@ static const struct config_key kmip_keys[] = {
     {0},
 };
 
+static const struct config_key xks_keys[] = {
+    {"listen", value_address, GATEWAY(xks.listen), .required = true, .example = "0.0.0.0:8443"},
+    {"certificate", value_home_path, GATEWAY(xks.certificate), .required = true,
+     .example = "gateway.crt"},
+    {"key", value_home_path, GATEWAY(xks.key), .required = true, .example = "gateway.key"},
+    {"client_authority", value_home_path, GATEWAY(xks.client_authority),
+     .example = "amazon-roots.pem"},
+    {"client_names", value_name,
+     CONFIG_LIST(struct deploy_gateway, xks.client_names, xks.client_name_count), .entries_min = 1,
+     .example = "cks.kms.eu-west-1.amazonaws.com"},
+    {0},
+};
+
+static const struct config_key azure_keys[] = {
+    {"listen", value_address, GATEWAY(azure.listen), .required = true, .example = "0.0.0.0:8444"},
+    {"certificate", value_home_path, GATEWAY(azure.certificate), .required = true,
+     .example = "gateway.crt"},
+    {"key", value_home_path, GATEWAY(azure.key), .required = true, .example = "gateway.key"},
+    {0},
+};
+
 static const struct config_key metrics_keys[] = {
     {"listen", value_address, GATEWAY(metrics_listen), .required = true,
      .example = "127.0.0.1:8202"},
@@ -439,6 +462,8 @@ static const struct config_key gateway_keys[] = {
      CONFIG_LIST(struct deploy_gateway, partitions, partition_count), .example = "web"},
     {"transit", .keys = transit_keys},
     {"kmip", .keys = kmip_keys},
+    {"xks", .keys = xks_keys, .check = gateway_config_check_clients},
+    {"azure", .keys = azure_keys},
     {"kubernetes", .keys = gateway_config_kubernetes_keys, GATEWAY(kubernetes)},
     {"metrics", .keys = metrics_keys},
     {0},
@@ -519,6 +544,11 @@ void deploy_config_free(struct deploy_config *config)
         free(gateway->transit.key);
         free(gateway->kmip.certificate);
         free(gateway->kmip.key);
+        free(gateway->xks.certificate);
+        free(gateway->xks.key);
+        free(gateway->xks.client_authority);
+        free(gateway->azure.certificate);
+        free(gateway->azure.key);
         free(gateway->kubernetes.socket);
     }
     free(config->ssh.identity);

@@ -58,10 +58,10 @@ struct deploy_client {
 
 /* Its name is also that of its client. It may share a machine with a node. */
 struct deploy_gateway {
-    struct deploy_host host;                  /* only the name, the address and ssh */
-    unsigned partition_count;                 /* 0: all */
-    unsigned partitions[PARTITIONS_MAX];      /* indexes */
-    struct gateway_config_port transit, kmip; /* with files of this machine */
+    struct deploy_host host;                              /* only the name, the address and ssh */
+    unsigned partition_count;                             /* 0: all */
+    unsigned partitions[PARTITIONS_MAX];                  /* indexes */
+    struct gateway_config_port transit, kmip, xks, azure; /* with files of this machine */
     struct gateway_config_kubernetes kubernetes;
     struct config_address metrics_listen;
 };
@@ -126,6 +126,7 @@ struct deploy_config_port {
     const char *section, *stem;
     const struct gateway_config_port *config; /* its port is 0 if the gateway lacks the section */
 };
+#define DEPLOY_GATEWAY_CLIENTS_STEM "clients" /* of xks.client_authority, which has no key */
 /* Returns false if @index is past the last such section. */
 bool deploy_config_port(const struct deploy_gateway *gateway, unsigned index,
                         struct deploy_config_port *ret_port);

@@ -73,12 +73,26 @@ static void write_quoted(FILE *file, const char *key, const char *text)
     (void)fputs("'\n", file);
 }
 
+static void write_clients(FILE *file, const struct gateway_config_port *port)
+{
+    if (port->client_authority != NULL) {
+        (void)fputs("  client_authority: " DEPLOY_GATEWAY_HOME "/" DEPLOY_GATEWAY_CLIENTS_STEM
+                    ".crt\n  client_names:\n",
+                    file);
+    }
+    for (unsigned i = 0; i < port->client_name_count; i++) {
+        (void)fprintf(file, "    - '%s'\n", port->client_names[i]);
+    }
+}
+
 bool deploy_config_port(const struct deploy_gateway *gateway, unsigned index,
                         struct deploy_config_port *ret_port)
 {
     const struct deploy_config_port ports[] = {
         {"transit", "tls", &gateway->transit},
         {"kmip", "kmip", &gateway->kmip},
+        {"xks", "xks", &gateway->xks},
+        {"azure", "azure", &gateway->azure},
     };
 
     if (index >= sizeof ports / sizeof *ports) {
@@ -110,6 +124,7 @@ QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret
                           "%s:\n  listen: \"%s\"\n  certificate: %s/%s.crt\n  key: %s/%s.key\n",
                           port.section, listen, DEPLOY_GATEWAY_HOME, port.stem, DEPLOY_GATEWAY_HOME,
                           port.stem);
+            write_clients(file, port.config);
         }
     }
     if (kubernetes->socket != NULL) {

@@ -33,8 +33,8 @@ certificate_make() {
 }
 
 gateway_is_healthy() { curl -sSf --noproxy '*' --cacert gateway.crt "https://${address[beta]}:8200/v1/sys/health"; }
-kmip_has_certificate() {
-    openssl s_client -connect "${address[beta]}:5696" </dev/null 2>/dev/null | openssl x509 | cmp - kmip.crt
+port_has_certificate() { # PORT
+    openssl s_client -connect "${address[beta]}:$1" </dev/null 2>/dev/null | openssl x509 | cmp - kmip.crt
 }
 gateway_pid() { remote beta 'systemctl show --property=MainPID quadhsm-gateway'; }
 
@@ -84,11 +84,13 @@ gateways:
     address: ${address[beta]}
     transit: {listen: "0.0.0.0:8200", certificate: gateway.crt, key: gateway.key}
     kmip: {listen: "0.0.0.0:5696", certificate: kmip.crt, key: kmip.key}
+    xks: {listen: "0.0.0.0:8443", certificate: kmip.crt, key: kmip.key, client_authority: kmip.crt, client_names: [aws]}
     kubernetes: {socket: /run/quadhsm-gateway/kms.sock, partition: "it's", user: apiserver, key: secrets}
 END
 check "a gateway is installed, enrolled and started" prints '^done: gateway1: write' deploy_officer apply
 check "it reaches the cluster" soon gateway_is_healthy
-check "its KMIP port has a certificate of its own" kmip_has_certificate
+check "its KMIP port has a certificate of its own" port_has_certificate 5696
+check "and so has its port for AWS, which needs the copy of an authority" port_has_certificate 8443
 check "it has its socket" remote beta 'test -S /run/quadhsm-gateway/kms.sock'
 check "its client's key is not here" test ! -e example/gateway1/client.key
 check "the status shows it" prints '^gateway1 .* active' deploy status

@@ -70,6 +70,10 @@ static int read_ports(const struct deploy *deploy, const struct deploy_gateway *
                                  keys ? port.config->key : port.config->certificate, ret_text);
         }
     }
+    if (status == EXIT_DONE && !keys && gateway->xks.client_authority != NULL) {
+        status = append_file(deploy, DEPLOY_GATEWAY_CLIENTS_STEM, gateway->xks.client_authority,
+                             ret_text);
+    }
     return status == EXIT_DONE && *ret_text == NULL
                ? output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "configuring a gateway")
                : status;

@@ -74,13 +74,15 @@
         "    part $stem \"$certificate\" | put next-$stem.crt || exit\n"                 \
         "done\n"                                                                         \
         "if [ -n \"$wanted\" ]; then\n"                                                  \
-        "    printf %s \"$wanted\" | sed -E \"s#^  (certificate|key): $home/#&next-#\" " \
+        "    printf %s \"$wanted\" | sed -E \"s#^  (certificate|key|client_authority): " \
+        "$home/#&next-#\" "                                                              \
         ">\"$new\"\n"                                                                    \
         "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"         \
         "    printf %s \"$wanted\" >\"$new\" && mv -fT \"$new\" $file || exit\n"         \
         "fi\n"                                                                           \
         "for stem in $stems; do\n"                                                       \
-        "    own mv -f $home/next-$stem.key $home/$stem.key || exit\n"                   \
+        "    [ $stem = " DEPLOY_GATEWAY_CLIENTS_STEM " ] ||\n"                           \
+        "        own mv -f $home/next-$stem.key $home/$stem.key || exit\n"               \
         "    own mv -f $home/next-$stem.crt $home/$stem.crt || exit\n"                   \
         "done\n"                                                                         \
         "systemctl \"$action\" quadhsm-gateway </dev/null 2>/dev/null ||\n"              \

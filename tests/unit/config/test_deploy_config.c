@@ -287,6 +287,9 @@ START_TEST(gateway_gets_a_valid_configuration)
               "ssh: {user: ops}\ngateways:\n"
               "- {name: g, address: 10.0.0.1, " TRANSIT ", metrics: {listen: '127.0.0.1:1'},\n"
               "   kmip: {listen: '0.0.0.0:5696', certificate: k.crt, key: k.key},\n"
+              "   xks: {listen: '0.0.0.0:8443', certificate: x.crt, key: x.key,\n"
+              "         client_authority: a.pem, client_names: [one.example, two]},\n"
+              "   azure: {listen: '0.0.0.0:8444', certificate: x.crt, key: x.key},\n"
               "   kubernetes: {socket: /run/s, partition: \"it's: #1\", user: u, key: k}}\n");
     struct gateway_config *written = NULL;
     char *text = NULL, *error = NULL;
@@ -301,6 +304,9 @@ START_TEST(gateway_gets_a_valid_configuration)
     ck_assert_str_eq(config->gateways[0].kmip.certificate, "/d/k.crt");
     ck_assert_str_eq(written->kmip.certificate, DEPLOY_GATEWAY_HOME "/kmip.crt");
     ck_assert_uint_eq(written->kmip.listen.port, 5696);
+    ck_assert_str_eq(written->xks.port.client_authority, DEPLOY_GATEWAY_HOME "/clients.crt");
+    ck_assert_str_eq(written->xks.port.client_names[1], "two");
+    ck_assert_str_eq(written->azure.port.key, DEPLOY_GATEWAY_HOME "/azure.key");
     ck_assert_uint_eq(written->metrics_listen.port, 1);
     gateway_config_free(written);
     free(text);
