@@ -92,6 +92,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/status.c \
 	src/cli/deploy/upgrade.c \
 	src/cli/dev/children.c \
+	src/cli/dev/clouds.c \
 	src/cli/dev/cluster.c \
 	src/cli/dev/dev.c src/cli/dev/dev.h \
 	src/cli/dev/folder.c \

@@ -65,6 +65,15 @@ transit() { # DIR PATH JSON
 -d "$2" "$VAULT_ADDR/v1/transit/$1"' sh "$2" "$3"
 }
 
+clouds_answer() { # DIR
+    # shellcheck disable=SC2016
+    with "$1" sh -c 'ask() { curl -sS --fail-with-body --noproxy "*" --cacert "$VAULT_CACERT" "$@"; }
+ask --aws-sigv4 aws:amz:us-east-1:kms-xks-proxy --user "$XKS_ACCESS_KEY_ID:$XKS_SECRET_ACCESS_KEY" -d "$1" \
+    "$XKS_URL/kms/xks/v1/keys/kubernetes/metadata" &&
+ask --cert "$AZURE_EKM_CERT" --key "$AZURE_EKM_KEY" -d "$1" "$AZURE_EKM_URL/kubernetes-v1/metadata?api-version=0.1-preview"' \
+        sh '{"requestMetadata": {"kmsOperation": "a", "kmsRequestId": "b"}, "request_context": {"correlation_id": "c"}}'
+}
+
 decrypts() { # DIR
     prints '"aGk="' transit "$1" decrypt/kubernetes "{\"ciphertext\": \"$sealed\"}"
 }
@@ -171,6 +180,7 @@ check "a gateway is added, and the environment is all that a Transit client need
 sealed=$(grep -o 'vault:v1:[^"]*' printed)
 # shellcheck disable=SC2016
 check "it has a socket for Kubernetes" with "$dir" sh -c 'test -S "$QUADHSM_KMS_SOCKET"'
+check "and serves both clouds" clouds_answer "$dir"
 gateway_env=$(grep -E 'VAULT_(ADDR|TOKEN)' "$dir/env")
 kill -KILL "$(cat "$dir/quadhsm-dev/gateway.pid")"
 check "the gateway can be killed" soon grep -q 'the gateway has ended' dev.log
@@ -227,6 +237,7 @@ run dev_await dev quad
 check "when all its ports are taken, the quad moves, with the key that alpha has missed" \
     prints late with quad "$quadhsm" key list
 check "the gateway follows it" decrypts quad
+check "also for the clouds" clouds_answer quad
 check "--json names the nodes" soon python3 -c 'import json, sys
 sys.exit([node["node"] for node in json.load(open("dev.log"))["nodes"]] != ["alpha", "beta", "gamma", "delta"])'
 process_stop squatter

@@ -51,6 +51,8 @@ static int announce(const struct dev *dev)
         output_say(output, "gateway     https://" DEV_HOST ":%u  process %d",
                    dev->gateway.ports[DEV_CLIENT_PORT], (int)dev->gateway.process.pid);
         output_say(output, "KMIP        " DEV_HOST ":%u", dev->kmip_port);
+        output_say(output, "AWS XKS     https://" DEV_HOST ":%u/" DEV_PARTITION, dev->xks_port);
+        output_say(output, "Azure EKM   https://" DEV_HOST ":%u/" DEV_PARTITION, dev->azure_port);
     }
     (void)fflush(output->out);
     status = dev_folder_publish(dev, false);
@@ -214,7 +216,8 @@ const struct command dev_commands[] = {
          "QUADHSM_PARTITION, QUADHSM_PIN_FILE and QUADHSM_PASSWORD_FILE for quadhsm, and\n"
          "QUADHSM_MODULE and QUADHSM_PIN for PKCS#11 programs. With --gateway, it also sets\n"
          "VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and QUADHSM_KMS_SOCKET, and QUADHSM_PYKMIP_CONF\n"
-         "to a file for the client of PyKMIP.\n"
+         "to a file for the client of PyKMIP. For the clouds it sets XKS_URL, XKS_ACCESS_KEY_ID,\n"
+         "XKS_SECRET_ACCESS_KEY, AZURE_EKM_URL, AZURE_EKM_CERT and AZURE_EKM_KEY.\n"
          "\n"
          "With COMMAND, runs that command with these variables, stops the cluster, and returns\n"
          "the command's exit status.",

@@ -36,6 +36,8 @@
 #define DEV_GATEWAY_CA DEV_GATEWAY "/ca.crt"
 #define DEV_GATEWAY_SOCKET DEV_GATEWAY "/kms.sock"
 #define DEV_KMIP_CONF DEV_GATEWAY "/pykmip.conf"
+#define DEV_XKS_KEY DEV_GATEWAY "/xks.json"
+#define DEV_AZURE_STEM DEV_GATEWAY "/azure"
 
 /* For the words of a step. */
 #define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
@@ -71,7 +73,7 @@ struct dev {
     struct dev_node nodes[DEV_NODES_MAX];
     bool has_gateway;
     struct dev_node gateway;
-    unsigned kmip_port;
+    unsigned kmip_port, xks_port, azure_port;
 };
 
 /* ---- folder.c ---- */
@@ -169,5 +171,10 @@ int dev_choose_port(struct dev *dev, const char *name, unsigned *port);
 
 /* Make what the folder lacks for KMIP, and choose its port. @anew: the gateway's client is new. */
 int dev_kmip_prepare(struct dev *dev, bool anew);
+
+/* ---- clouds.c ---- */
+
+/* The same for the external key stores of AWS and Azure. */
+int dev_clouds_prepare(struct dev *dev, bool anew);
 
 #endif

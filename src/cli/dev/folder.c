@@ -162,6 +162,24 @@ static void extend_path(struct env *env)
     free(quoted);
 }
 
+static void set_clouds(const struct dev *dev, struct env *env)
+{
+    json_t *access_key = dev_folder_json(dev, DEV_XKS_KEY);
+    const char *id = json_string_value(json_object_get(access_key, "id"));
+    const char *secret = json_string_value(json_object_get(access_key, "secret"));
+    char text[DEV_NAME_ROOM];
+
+    (void)snprintf(text, sizeof text, "%u/" DEV_PARTITION, dev->xks_port);
+    set(env, "XKS_URL", "https://" DEV_HOST ":", text);
+    set(env, "XKS_ACCESS_KEY_ID", id != NULL ? id : "", "");
+    set(env, "XKS_SECRET_ACCESS_KEY", secret != NULL ? secret : "", "");
+    json_decref(access_key);
+    (void)snprintf(text, sizeof text, "%u/" DEV_PARTITION, dev->azure_port);
+    set(env, "AZURE_EKM_URL", "https://" DEV_HOST ":", text);
+    set(env, "AZURE_EKM_CERT", dev->home, "/" DEV_AZURE_STEM ".crt");
+    set(env, "AZURE_EKM_KEY", dev->home, "/" DEV_AZURE_STEM ".key");
+}
+
 static void set_gateway(const struct dev *dev, struct env *env)
 {
     char text[PATH_MAX], token[CREDENTIAL_TOKEN_LENGTH_MAX + 2];
@@ -199,6 +217,7 @@ static void set_all(const struct dev *dev, struct env *env)
     }
     if (dev->has_gateway) {
         set_gateway(dev, env);
+        set_clouds(dev, env);
     }
     extend_path(env);
 }

@@ -22,6 +22,8 @@
 #define TRANSIT_USER "transit"
 #define KUBERNETES "kubernetes" /* the user and the key */
 #define CLIENT_FOLDER DEV_GATEWAY "/client"
+/* No cloud waits here, and a developer's machine may be busy. */
+#define CLOUD_KEYS "  certificate: tls.crt\n  key: tls.key\n  deadline_ms: 4000\n"
 #define POLL_MS 25u
 #define FORMAT_POLL_MS 250u
 #define FILE_SIZE_MAX 65536u
@@ -189,30 +191,41 @@ static int configure(const struct dev *dev)
                                   "  certificate: tls.crt\n  key: tls.key\n"
                                   "kmip:\n  listen: " DEV_HOST ":%u\n"
                                   "  certificate: tls.crt\n  key: tls.key\n"
+                                  "xks:\n  listen: " DEV_HOST ":%u\n" CLOUD_KEYS
+                                  "azure:\n  listen: " DEV_HOST ":%u\n" CLOUD_KEYS
                                   "kubernetes:\n  socket: /proc/self/cwd/" DEV_GATEWAY_SOCKET "\n"
                                   "  partition: " DEV_PARTITION "\n"
                                   "  user: " KUBERNETES "\n  key: " KUBERNETES "\n",
-                                  dev->gateway.ports[DEV_CLIENT_PORT], dev->kmip_port)
+                                  dev->gateway.ports[DEV_CLIENT_PORT], dev->kmip_port,
+                                  dev->xks_port, dev->azure_port)
                : status;
+}
+
+static bool port_listens(unsigned port)
+{
+    const struct socket_address any = {.size = 0};
+    struct socket_address address;
+    int fd = -1;
+    bool open = socket_address_parse(DEV_HOST, (uint16_t)port, &address) &&
+                socket_connect(&address, &any, &fd) == QH_OK &&
+                socket_poll_one(fd, SOCKET_OUT, POLL_MS) && socket_connect_error(fd) == 0;
+
+    (void)close(fd);
+    return open;
 }
 
 static bool listens(const struct dev *dev)
 {
-    const struct socket_address any = {.size = 0};
-    struct socket_address address;
     char path[DEV_NAME_ROOM];
-    int local = -1, fd = -1;
-    bool both;
+    int local = -1;
+    bool all;
 
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d/" DEV_GATEWAY_SOCKET, dev->home_fd);
-    both =
-        socket_connect_local(path, false, &local) == QH_OK &&
-        socket_address_parse(DEV_HOST, (uint16_t)dev->gateway.ports[DEV_CLIENT_PORT], &address) &&
-        socket_connect(&address, &any, &fd) == QH_OK && socket_poll_one(fd, SOCKET_OUT, POLL_MS) &&
-        socket_connect_error(fd) == 0;
+    all = socket_connect_local(path, false, &local) == QH_OK &&
+          port_listens(dev->gateway.ports[DEV_CLIENT_PORT]) && port_listens(dev->kmip_port) &&
+          port_listens(dev->xks_port) && port_listens(dev->azure_port);
     (void)close(local);
-    (void)close(fd);
-    return both;
+    return all;
 }
 
 static int await(struct dev *dev)
@@ -244,6 +257,7 @@ int dev_gateway_start(struct dev *dev)
             dev_choose_port(dev, DEV_GATEWAY "/port.json", &dev->gateway.ports[DEV_CLIENT_PORT]);
     }
     status = status == EXIT_DONE ? dev_kmip_prepare(dev, anew) : status;
+    status = status == EXIT_DONE ? dev_clouds_prepare(dev, anew) : status;
     status = status == EXIT_DONE ? configure(dev) : status;
     /* The gateway may use any node, so each must know the new users. */
     status = status == EXIT_DONE ? dev_cluster_await(dev) : status;
