@@ -10,7 +10,7 @@
 #include "config/problems.h"
 
 #define DOCUMENT_ENTRIES_MAX 2048u  /* keys and entries of lists; a host has up to 13 */
-#define DOCUMENT_DEPTH_MAX 4u       /* sections within sections */
+#define DOCUMENT_DEPTH_MAX 5u       /* sections within sections */
 #define DOCUMENT_KEY_LENGTH_MAX 63u /* characters */
 #define DOCUMENT_PATH_ROOM 320u     /* of a key with its sections: client.listen, endpoints[2] */
 
