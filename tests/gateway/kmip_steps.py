@@ -6,6 +6,7 @@ FOLDER has the files USER-GATEWAY.conf of kmip.sh.
 """
 import hashlib
 import os
+import select
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -486,6 +487,24 @@ def greed() -> None:
     other.ask("Query")
     idle[-1].socket.sendall(large)
     idle[-1].receive()
+
+
+@step
+def memory() -> None:
+    """A request takes its memory when it begins. Of 33 that have 1 MiB, one is refused, and the others are answered."""
+    empty = len(message(14, [batch_item("Query", Item(0x540001, "ByteString", b""))]).encode())
+    large = message(14, [batch_item("Query", Item(0x540001, "ByteString", bytes(2 ** 20 - empty)))]).encode()
+    holders = [client() for _ in range(33)]
+    for holder in holders:
+        holder.ask("Query")
+        holder.socket.sendall(large[:20000])
+    (readable,), _, _ = select.select([holder.socket for holder in holders], [], [], 120)
+    for holder in holders:
+        if holder.socket is readable:
+            with refused("GeneralFailure", "64 MiB"):
+                payload_of(holder.receive()["BatchItem"])
+    holder = next(holder for holder in holders if holder.socket is not readable)
+    payload_of(holder.send(large[20000:])["BatchItem"])
 
 
 @step

@@ -69,6 +69,7 @@ check "a partition without the rule hands out nothing" step without_rule
 check "each limit has two sides" step limits
 check "bad input gets a reason" step bad_input
 check "a greedy user leaves room for another" step greed
+check "and gets half of the memory for large messages" step memory
 check "the command shows a key by its name" prints turning key list
 check "the metrics count items by their reason" kmip_metric east 'requests_total.protocol="kmip",operation="get",code="23"'
 check "the record of a Get has the client's correlation value" wait_for 10 uses_have_reference
