@@ -34,7 +34,7 @@ static void require(bool condition, const char *what)
     }
 }
 
-static void connect_link(SSL_CTX *context, const char *address, const char *port, unsigned index)
+static void connect_link(SSL_CTX *context, char *address, char *port, unsigned index)
 {
     BIO *socket = BIO_new(BIO_s_connect());
 
