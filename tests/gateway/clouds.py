@@ -56,8 +56,9 @@ def make_keys(library: str, pin_file: str) -> None:
     assert lib.quadhsm_token_open_name(handle, b"apps", ctypes.byref(token)) == 0
     assert lib.quadhsm_login(token, 3, pin, ctypes.c_size_t(len(pin))) == 0
     encrypts, decrypts, wraps = 0x104, 0x105, 0x106
-    for name, uses in [("encrypt_only_key", [encrypts]), ("decrypt_only_key", [decrypts]), ("impotent_key", []),
-                       ("wrapper", [encrypts, decrypts, wraps])]:
+    keys: dict[str, list[int]] = {"encrypt_only_key": [encrypts], "decrypt_only_key": [decrypts], "impotent_key": [],
+                                  "wrapper": [encrypts, decrypts, wraps]}
+    for name, uses in keys.items():
         values = {0x1: b"\1", 0x161: struct.pack("<Q", 32), 0xD1480003: name.encode(),
                   **{use: bytes([use in uses]) for use in (encrypts, decrypts, wraps)}}
         buffers = {kind: ctypes.create_string_buffer(value, len(value)) for kind, value in values.items()}
@@ -152,10 +153,10 @@ def xks_bad_input() -> None:
     url, body = f"{XKS}/health", json.dumps(METADATA).encode()
     for wrong in (b"", b"[]", b"{}", b"{", b"[" * 30000, b'{"requestMetadata": {}}', body[:-1] + b', ' + body[1:]):
         expect(xks_raw(url, wrong), 400, "ValidationException")
-    members: dict[str, Any]
-    for members in ({}, {"plaintext": 1}, {"plaintext": "a"}, {"plaintext": "AAA\u00e9"},
-                    {"plaintext": "", "encryptionAlgorithm": "AES_CBC"},
-                    {"plaintext": "", "ciphertextDataIntegrityValueAlgorithm": "MD5"}):
+    cases: list[dict[str, Any]] = [
+        {}, {"plaintext": 1}, {"plaintext": "a"}, {"plaintext": "AAA\u00e9"}, {"plaintext": "", "encryptionAlgorithm": "AES_CBC"},
+        {"plaintext": "", "ciphertextDataIntegrityValueAlgorithm": "MD5"}]
+    for members in cases:
         expect(xks("keys/known/encrypt", **members), 400, "ValidationException")
     for path in (url.replace("/apps/", "/other/"), url.replace("/apps/", "/x/apps/"), url + "/", url + "?a=b",
                  f"{XKS}/keys/known/sign", f"{XKS}/keys//metadata", f"{XKS}/keys/{'k' * 129}/metadata"):
