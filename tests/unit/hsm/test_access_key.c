@@ -14,6 +14,7 @@ START_TEST(an_id_and_a_secret_have_the_forms_of_aws)
     char text[ACCESS_KEY_ID_LENGTH + 1];
     struct bytes made;
 
+    ck_assert_int_eq(secret_setup(), QH_OK);
     access_key_id(id, text);
     ck_assert_str_eq(text, "QUADHSMAEBAGBH47X7P6");
     ck_assert_int_eq(access_key_secret_new(&secret), QH_OK);
