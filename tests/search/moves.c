@@ -137,7 +137,7 @@ const struct move moves[] = {
     {"changes her password as an officer", NULL, "user_passwd role=SO name=anna old_password=" START_PIN " new_password=" PIN, NULL},
     {"adds a program's user to apps", "apps", "program_set role=CO name=robot", NULL},
     {"gives a co of apps a token", "apps", "credential_add role=CO user=shop kind=TOKEN token=qht_" TOKEN_DIGITS, NULL},
-    {"gives a co of apps an access key", "apps", "credential_add role=CO user=shop kind=ACCESS_KEY token=qhak" TOKEN_DIGITS, NULL},
+    {"gives a co of apps an access key", "apps", "credential_add role=CO user=shop kind=KEY token=qhak" TOKEN_DIGITS, NULL},
     {"lets a client log in as the program's user", "apps", "credential_add role=CO user=robot kind=CLIENT client=www", NULL},
     {"removes a credential", "apps", "credential_remove id=unknown", "Ids are random, and a removal gives nobody access."},
 
