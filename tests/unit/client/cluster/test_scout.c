@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/net/pool.h"
 #include "client/policy/focus.h"
 #include "tests/lib/certs.h"
 #include "tests/unit/fixture/client_fixture.h"
@@ -75,6 +76,18 @@ static unsigned connected(void)
     return count;
 }
 
+/* On a busy machine the best nodes change. One that rests again keeps its warm channel until that
+ * has been idle for long. */
+static void wait_for_few_connections(void)
+{
+    uint64_t limit_ms = clock_monotonic_ms() + POOL_IDLE_MS + PATIENCE_MS;
+
+    while (connected() > WATCHED_MAX) {
+        ck_assert_uint_lt(clock_monotonic_ms(), limit_ms);
+        nap(10);
+    }
+}
+
 static bool is_used(unsigned index)
 {
     ck_assert_int_eq(call_random(), QH_OK);
@@ -108,7 +121,7 @@ START_TEST(a_new_handle_greets_few_nodes_with_or_without_a_deadline)
     nap(FOCUS_VISIT_MS);
     count = pinged();
     ck_assert_uint_le(count, FOCUS_NODES + (clock_monotonic_ms() - begun_ms) / FOCUS_VISIT_MS);
-    WAIT_UNTIL(connected() <= WATCHED_MAX);
+    wait_for_few_connections();
 }
 END_TEST
 
@@ -124,7 +137,7 @@ START_TEST(measuring_reaches_all_nodes_and_leaves_few_connections)
         ck_assert_int_eq(list[i].readiness, QUADHSM_READY);
     }
     free(list);
-    WAIT_UNTIL(connected() <= WATCHED_MAX);
+    wait_for_few_connections();
 }
 END_TEST
 
