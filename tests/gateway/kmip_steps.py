@@ -385,6 +385,11 @@ def without_rule() -> None:
 
 
 @step
+def make_staying(name: str) -> None:
+    client().ask("Create", *creation(*AES, attribute("Name", name), attribute("Extractable", False)))
+
+
+@step
 def revoke(name: str) -> None:
     kmip = client()
     (uid,) = locate(kmip, attribute("Name", name))

@@ -52,8 +52,10 @@ run nodes_catch_up alpha beta
 
 check "each message is answered in its own version" step versions
 check "a batch has a placeholder, stops or goes on, and keeps to a size" step batches
-check_refused "under the policy delete, Revoke waits for officers" 1 'permissiondenied.*approval sign' step revoke batch
-check "and works when they have approved" approved step revoke batch
+check "a key that is handed out is revoked without officers" step revoke batch
+run step make_staying inside
+check_refused "one that stays waits for them, under the policy delete" 1 'permissiondenied.*approval sign' step revoke inside
+check "and is revoked when they have approved" approved step revoke inside
 run officer approval policy --needed 2 --for export --for loosen
 run nodes_catch_up alpha beta
 check "keys and secrets are registered, fetched and destroyed" step objects

@@ -156,13 +156,15 @@ static bool is_name_marked(const struct trial *trial, const struct view_object *
 }
 
 /* A key that is deactivated or compromised never signs or encrypts again. A public key is no loss,
- * because anybody can make it again. */
+ * because anybody can make it again. Neither is a key that is handed out, because programs fetch it
+ * in every state. */
 static bool ends_key(const Quadhsm__SetAttributes *set, const struct view_object *stored)
 {
     for (size_t i = 0; i < set->n_template_; i++) {
         if (set->template_[i]->type == CKA_QUADHSM_STATE &&
             object_number_of(wire_span(set->template_[i]->value)) >= LIFECYCLE_DEACTIVATED) {
             return stored == NULL || (stored->object->object_class != CKO_PUBLIC_KEY &&
+                                      !object_flag(stored->object, CKA_QUADHSM_HAND_OUT) &&
                                       lifecycle_state(stored->object) < LIFECYCLE_DEACTIVATED);
         }
     }
