@@ -58,7 +58,9 @@ function check_own_include(name,    to) {
         return
     }
     to = folder_included(name)
-    if (to == "") {
+    if (to == "" && folder == "src/client") {
+        return # the public headers are installed side by side
+    } else if (to == "") {
         breach("\"" name "\" is included without its folder")
     } else if (to != folder && !lists(may_include, to)) {
         breach(folder " must not include " to " (" name ")")

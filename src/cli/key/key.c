@@ -378,7 +378,9 @@ static int add_hand_out(struct cli *cli, struct keyplan *plan, uint8_t tags[QUAD
         return EXIT_DONE;
     }
     if (quadhsm_tags(&name, 1, tags, &attribute) != QUADHSM_OK) {
-        return output_misuse(&cli->output, "the label is too long for a name: shorten it");
+        return output_misuse(&cli->output,
+                             "the tags of a key have at most %u bytes: shorten the label",
+                             TAGS_SIZE_MAX);
     }
     attrlist_add(&plan->first, attribute.type, attribute.value, attribute.size);
     return EXIT_DONE;
