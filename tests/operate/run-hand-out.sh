@@ -26,6 +26,8 @@ run nodes_catch_up alpha beta
 check "a key is made for it" key generate --type aes:256 --label first --hand-out
 check "the list tells it from the others" prints "first .*hand-out" key list
 check_refused "its name is taken" 1 "has this name" key generate --type aes:128 --label first --hand-out
+check_refused "it has no versions" 2 "give --label" key generate --type aes:256 --name versions --hand-out
+check_refused "and gets none, because a program would fetch another key" 1 "expect the same key" key rotate first
 check_refused "a pair is not handed out" 2 "only secret keys" key generate --type ec:P-256 --label pair --hand-out
 run nodes_catch_up alpha beta
 first=$(fetch first)

@@ -373,10 +373,11 @@ static int add_hand_out(struct cli *cli, struct keyplan *plan, uint8_t tags[QUAD
         return output_misuse(&cli->output,
                              "only secret keys are handed out: give --type aes:256 or hmac:256");
     }
-    attrlist_add_flag(&plan->first, CKA_QUADHSM_HAND_OUT, true);
     if (options_text(&cli->options, "name") != NULL) {
-        return EXIT_DONE;
+        return output_misuse(&cli->output,
+                             "a key that is handed out has no versions: give --label, not --name");
     }
+    attrlist_add_flag(&plan->first, CKA_QUADHSM_HAND_OUT, true);
     if (quadhsm_tags(&name, 1, tags, &attribute) != QUADHSM_OK) {
         return output_misuse(&cli->output,
                              "the tags of a key have at most %u bytes: shorten the label",

@@ -88,8 +88,8 @@ static bool get(struct item *item)
         item->fault.err = err;
         return fault_set(&item->fault, FAULT_NOT_EXTRACTABLE,
                          "this key never leaves the cluster, because it was not made to be handed "
-                         "out; use Encrypt and Decrypt, or run quadhsm partition rules NAME "
-                         "--hand-out on and make a new key");
+                         "out; use Encrypt and Decrypt, or make a new key by Create or quadhsm key "
+                         "generate --hand-out, in a partition with --hand-out on");
     }
     done = fault_check(&item->fault, err) && item_describe(item) &&
            put_object(item, (struct bytes){value, size});

@@ -39,6 +39,11 @@ bool tag_names_are_among(const struct object *object, const struct object *other
 
 QH_RESULT tag_names_check_version(const struct object *key, const char **ret_detail)
 {
+    if (key != NULL && object_flag(key, CKA_QUADHSM_HAND_OUT)) {
+        *ret_detail = "a key that is handed out has no versions, because programs expect the same "
+                      "key each time: give it only a label, and change keys in the program";
+        return QH_ETEMPLATE;
+    }
     if (count_names(key) == 0) {
         return QH_OK;
     }

@@ -30,7 +30,8 @@ QH_RESULT tag_names_claim(const struct request *request, const struct store *sto
 bool tag_names_are_among(const struct object *object, const struct object *other);
 
 /* Refuse a key that has such a name as a version, because all later versions would inherit it.
- * @key may be NULL. Errors: QH_ETEMPLATE, with *ret_detail. */
+ * Also refuse a key that is handed out. @key may be NULL. Errors: QH_ETEMPLATE, with *ret_detail.
+ */
 QH_RESULT tag_names_check_version(const struct object *key, const char **ret_detail);
 
 #endif
