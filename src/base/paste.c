@@ -240,9 +240,29 @@ size_t paste_hex(struct bytes text, uint8_t *ret_bytes, size_t room)
     return valid && paste.missing == 0 && add_character(&digits, ' ') ? digits.count : 0;
 }
 
+#define UUID_FORM "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx"
+
+/* If @text has the hyphens of a UUID, return it with spaces in their places, in @room. */
+static const char *without_hyphens(const char *text, char room[sizeof UUID_FORM])
+{
+    if (strlen(text) != sizeof UUID_FORM - 1) {
+        return text;
+    }
+    memcpy(room, text, sizeof UUID_FORM);
+    for (size_t i = 0; i < sizeof UUID_FORM; i++) {
+        if ((room[i] == '-') != (UUID_FORM[i] == '-')) {
+            return text;
+        }
+        room[i] = (char)(room[i] == '-' ? ' ' : room[i]);
+    }
+    return room;
+}
+
 size_t paste_id(const char *text, uint8_t *ret_id, size_t room)
 {
-    size_t count = paste_hex((struct bytes){(const uint8_t *)text, strlen(text)}, ret_id, room);
+    char spaced[sizeof UUID_FORM];
+    const char *digits = without_hyphens(text, spaced);
+    size_t count = paste_hex((struct bytes){(const uint8_t *)digits, strlen(digits)}, ret_id, room);
 
     return count % 2 == 0 ? count / 2 : 0;
 }

@@ -47,8 +47,8 @@ bool paste_is_filler(uint8_t character);
  * which may be odd, or 0 if the text is something else or needs more than @room bytes. */
 size_t paste_hex(struct bytes text, uint8_t *ret_bytes, size_t room);
 
-/* Read an id from a string, as paste_hex() does. Returns its size, or 0 unless it is whole bytes.
- */
+/* Read an id from a string, as paste_hex() does, or as the UUID by which KMIP knows an object.
+ * Returns its size, or 0 unless it is whole bytes. */
 size_t paste_id(const char *text, uint8_t *ret_id, size_t room);
 
 /* Read Base64 or base64url, with or without padding, and with fillers anywhere.

@@ -38,7 +38,9 @@ check "it is the key that the cluster has" prints "check value *$(
 check "the trail has the event, although the partition records nothing" prints '"reference": "first"' \
     officer audit list --operation hand_out --json
 
-run key disable first
+uuid=$(key show first --json | sed -nE 's/.*"object": "(.{8})(.{4})(.{4})(.{4})(.{12})".*/\1-\2-\3-\4-\5/p')
+check "the trail knows the key by KMIP's identifier" prints hand_out officer audit list --key "$uuid"
+check "and so do the commands" key disable "$uuid"
 run nodes_catch_up alpha beta
 check_refused "a disabled key stays" 1 "key enable" fetch first
 check "and the trail has the refusal" soon prints first officer audit list --operation hand_out --refused
@@ -60,7 +62,7 @@ run "$quadhsm" cluster backup "$work/backup"
 run key destroy first --yes
 check "a destroyed key gives up its name" key generate --type aes:128 --label first --hand-out
 run key destroy first --yes
-run officer backup restore-key "$work/backup" first --partition apps --recovery "$recovery_secret"
+run officer backup restore-key "$work/backup" "$uuid" --partition apps --recovery "$recovery_secret"
 run nodes_catch_up alpha beta
 check "a backup brings the key back with its name" gives_first
 for node in alpha beta; do
