@@ -10,8 +10,10 @@
 # gateway_make exports VAULT_ADDR and VAULT_CACERT. The gateway is the process "gateway", and its client has the same
 # name. A scenario with other people's clients sources tests/interop/network.sh first.
 # shellcheck shell=bash disable=SC2034,SC2154
-# shellcheck source=tests/lib/cluster.sh
-declare -F cluster_make >/dev/null || . "$(dirname "${BASH_SOURCE[0]}")/../lib/cluster.sh" # production.sh may have done so
+if ! declare -F cluster_make >/dev/null; then # production.sh may have done so
+    # shellcheck source=tests/lib/cluster.sh
+    . "$(dirname "${BASH_SOURCE[0]}")/../lib/cluster.sh"
+fi
 
 export PYTHONDONTWRITEBYTECODE=1
 unset "${!VAULT_@}" {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY REQUESTS_CA_BUNDLE CURL_CA_BUNDLE
