@@ -2,8 +2,6 @@
 #include "client/api/conditional.h"
 #include "gateway/kmip/verbs.h"
 
-#define RULE "quadhsm partition rules NAME --hand-out on"
-
 /* What a client says about a key's way out of the cluster. */
 enum wish { WISH_NONE, WISH_LEAVES, WISH_STAYS };
 
@@ -151,10 +149,10 @@ static bool check_made(struct item *item, int err, bool leaves)
 {
     if (err == QUADHSM_EPOLICY && leaves) {
         item->fault.err = err;
-        return fault_set(
-            &item->fault, FAULT_PERMISSION_DENIED,
-            "this partition hands out no keys, so Get could not return this one; run " RULE
-            ", or send Extractable false for a key that stays in the cluster");
+        return fault_set(&item->fault, FAULT_PERMISSION_DENIED,
+                         "Get could not return this key, so it is not made; send Extractable false "
+                         "for one that stays, or see this: %s",
+                         quadhsm_error_detail());
     }
     return fault_check(&item->fault, err);
 }
