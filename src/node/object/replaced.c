@@ -32,6 +32,9 @@ static QH_RESULT check_old(const struct versions *work, const struct object *old
         return refuse(work, QH_EKEYTYPE,
                       "only a secret key without versions is replaced: run quadhsm key rotate");
     }
+    if (object_flag(old, CKA_QUADHSM_DISABLED)) {
+        return refuse(work, QH_EKEYUSE, "the key is disabled: run quadhsm key enable first");
+    }
     /* Programs follow the name, so a new key that took it would get around the officers. */
     if (approval_guards(work->request, old)) {
         return refuse(work, QH_EREFUSED,

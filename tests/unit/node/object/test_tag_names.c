@@ -206,6 +206,11 @@ START_TEST(a_replacement_gets_around_no_officers)
     begin_key(&template, "");
     run_replace(old, 0, &changes, &template, QH_ETEMPLATE);
     changes = empty;
+    with_flag(&changes, CKA_QUADHSM_DISABLED, true);
+    run_set(HSM_ROLE_CO, old, none, &changes, QH_OK);
+    replace(old, 0, "", "a", QH_EKEYUSE);
+    changes = empty;
+    with_flag(&changes, CKA_QUADHSM_DISABLED, false);
     with_flag(&changes, CKA_QUADHSM_APPROVAL, true);
     run_set(HSM_ROLE_CO, old, none, &changes, QH_OK);
     replace(old, 0, "", "a", QH_EREFUSED);
