@@ -210,7 +210,7 @@ static double round_trip_ms(const struct prober *prober, const struct probe *pro
     uint64_t now_ns = clock_monotonic_ns();
     double sample_ms = (double)(now_ns - probe->sent_ns) / 1e6;
     double away_ms = (double)prober->away_ns / 1e6;
-    bool unread = away_ms > AWAY_MIN_MS && away_ms > AWAY_PART * sample_ms;
+    bool unread = !prober->running && away_ms > AWAY_MIN_MS && away_ms > AWAY_PART * sample_ms;
 
     if (health->measured) {
         return unread || now_ns / 1000000u >= probe->deadline_ms ? health->round_trip_ms
