@@ -5,6 +5,7 @@
 
 #include "gateway/azure/azure_operations.h"
 #include "gateway/cloud/proxy_key.h"
+#include "gateway/core/identity.h"
 
 #define PARAMETER "api-version="
 #define VERSION_DIGITS_MAX 9u
@@ -99,7 +100,7 @@ static bool configured(const struct gateway_config *config)
 
 static enum qh_err check(const struct gateway_config *config)
 {
-    return proxy_check(&config->azure);
+    return identity_check(&config->azure.port);
 }
 
 static enum qh_err start(struct gateway *gateway, void **ret_state)

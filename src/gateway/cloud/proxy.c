@@ -7,7 +7,6 @@
 
 #include "base/clock.h"
 #include "client/core/haste.h"
-#include "gateway/core/identity.h"
 #include "gateway/core/work.h"
 #include "gateway/http/server.h"
 
@@ -164,11 +163,8 @@ static void on_done(struct work *work)
     struct request *request = (struct request *)work;
     struct proxy_call *call = &request->call;
 
-    /* A ticket can end while its credential holds. The library has then logged the token out, so
-     * other requests with it fail for the lack of a login. A new login decides. */
     if (request->fresh || call->fault == PROXY_NO_FAULT ||
-        (call->err != QUADHSM_ETICKET &&
-         quadhsm_token_role(request->login->token) != QUADHSM_ROLE_NONE)) {
+        !logins_has_ended(request->login, call->err)) {
         send_answer(request);
         return;
     }
@@ -317,15 +313,6 @@ static void on_request(void *data, struct exchange *exchange)
 }
 
 /* ---- the row of the protocol ---- */
-
-enum qh_err proxy_check(const struct gateway_config_cloud *config)
-{
-    struct identity identity;
-    enum qh_err err = identity_init(&identity, &config->port);
-
-    identity_close(&identity);
-    return err;
-}
 
 enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_cloud *config,
                         const struct proxy_cloud *cloud, void **ret_state)

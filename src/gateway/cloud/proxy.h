@@ -35,7 +35,6 @@ const struct proxy_operation *proxy_operation(const struct proxy_operation *tabl
                                               struct bytes part);
 
 /* For the row of a struct gateway_protocol. */
-enum qh_err proxy_check(const struct gateway_config_cloud *config);
 enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_cloud *config,
                         const struct proxy_cloud *cloud, void **ret_state);
 void proxy_reload(void *state);

@@ -175,6 +175,15 @@ void identity_close(struct identity *identity)
     identity->context = NULL;
 }
 
+QH_RESULT identity_check(const struct gateway_config_port *config)
+{
+    struct identity identity;
+    enum qh_err err = identity_init(&identity, config);
+
+    identity_close(&identity);
+    return err;
+}
+
 void identity_reload(struct identity *identity)
 {
     uint64_t now_s = (uint64_t)time(NULL);

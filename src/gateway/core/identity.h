@@ -26,6 +26,8 @@ struct identity {
 /* Errors: QH_ETLS, logged. Owns: identity_close(). */
 QH_RESULT identity_init(struct identity *identity, const struct gateway_config_port *config);
 void identity_close(struct identity *identity);
+/* Only find out whether the files can be used. Errors: as above. */
+QH_RESULT identity_check(const struct gateway_config_port *config);
 
 /* Load the files again. If they cannot be used, log why and keep the old certificate. */
 void identity_reload(struct identity *identity);

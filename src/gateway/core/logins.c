@@ -173,6 +173,11 @@ struct login *logins_find_scope(struct logins *logins, const struct credential_s
     return hold(logins, hash);
 }
 
+bool logins_has_ended(const struct login *login, int err)
+{
+    return err == QUADHSM_ETICKET || quadhsm_token_role(login->token) == QUADHSM_ROLE_NONE;
+}
+
 void logins_release(struct login *login, bool ended)
 {
     struct entry *entry = (struct entry *)login;

@@ -56,6 +56,10 @@ QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64
 struct login *logins_find_scope(struct logins *logins, const struct credential_scope *scope);
 QH_RESULT logins_begin_scope(struct logins *logins, const struct credential_scope *scope,
                              uint64_t source, struct logins_wait *wait);
+/* Returns true if a request has failed with @err because the ticket of @login has ended. The
+ * library has then logged the token out, so other requests with it fail for the lack of a login. A
+ * ticket can end while its credential holds, so a new login must decide. */
+bool logins_has_ended(const struct login *login, int err);
 /* With @ended, a node has refused the ticket, and the cache forgets the login. */
 void logins_release(struct login *login, bool ended);
 

@@ -439,11 +439,7 @@ static bool configured(const struct gateway_config *config)
 
 static enum qh_err check(const struct gateway_config *config)
 {
-    struct identity identity;
-    enum qh_err err = identity_init(&identity, &config->kmip);
-
-    identity_close(&identity);
-    return err;
+    return identity_check(&config->kmip);
 }
 
 static enum qh_err start(struct gateway *gateway, void **ret_state)

@@ -98,14 +98,9 @@ static void run(struct work *work)
 static void on_done(struct work *work)
 {
     struct request *request = (struct request *)work;
-    int err = request->call.err;
 
-    /* A ticket can end while its credential holds. The library has then logged the token out, so
-     * other requests with it fail for the lack of a login. A new login decides. */
-    if (request->login != NULL && !request->fresh &&
-        (err == QUADHSM_ETICKET ||
-         (request->call.failed &&
-          quadhsm_token_role(request->login->token) == QUADHSM_ROLE_NONE))) {
+    if (request->login != NULL && !request->fresh && request->call.failed &&
+        logins_has_ended(request->login, request->call.err)) {
         logins_release(request->login, true);
         request->login = NULL;
         request->fresh = true;
@@ -238,11 +233,7 @@ static bool configured(const struct gateway_config *config)
 
 static enum qh_err check(const struct gateway_config *config)
 {
-    struct identity identity;
-    enum qh_err err = identity_init(&identity, &config->transit);
-
-    identity_close(&identity);
-    return err;
+    return identity_check(&config->transit);
 }
 
 static enum qh_err start(struct gateway *gateway, void **ret_state)

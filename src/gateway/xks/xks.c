@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "gateway/cloud/proxy_key.h"
+#include "gateway/core/identity.h"
 #include "gateway/xks/sigv4.h"
 #include "gateway/xks/xks_operations.h"
 
@@ -62,7 +63,7 @@ static bool configured(const struct gateway_config *config)
 
 static enum qh_err check(const struct gateway_config *config)
 {
-    return proxy_check(&config->xks);
+    return identity_check(&config->xks.port);
 }
 
 static enum qh_err start(struct gateway *gateway, void **ret_state)
