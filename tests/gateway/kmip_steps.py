@@ -408,6 +408,16 @@ def absent(name: str) -> None:
     assert locate(client(), attribute("Name", name)) == []
 
 
+@step
+def without_partition() -> None:
+    kmip, uid = client(who="closed-east"), "00000000-0000-0000-0000-000000000001"
+    for wanted in attribute("Name", "any"), attribute("Unique Identifier", uid):
+        with refused("PermissionDenied", "partition was deleted"):
+            locate(kmip, wanted)
+    with refused("PermissionDenied", "partition was deleted"):
+        value_of(kmip, field("UniqueIdentifier", uid))
+
+
 def nested(depth: int) -> Value:
     return [field("Link", nested(depth - 1))] if depth > 1 else []
 

@@ -95,9 +95,11 @@ check "a user of cu fetches a key" step fetch reader-east pg
 run approved "$quadhsm" credential remove --yes "$(sed -nE 's/.*"id": *"([^"]+)".*/\1/p' "$work/reader.json")" \
     --partition apps --pin-file "$pins/po"
 run key disable pg
+run approved_or_not officer partition delete closed --force --yes
 run nodes_catch_up alpha beta
 check_refused "but not after its credential is removed" 1 authenticationnotsuccessful step fetch reader-east pg
 check_refused "a disabled key is not handed out" 1 'permissiondenied.*disabled' step fetch shop-east pg
+check "a deleted partition is not reported as a missing object" step without_partition
 
 # ---- failures
 

@@ -57,6 +57,8 @@ bool fault_of_call(struct fault *fault, int err, const char *detail);
 bool fault_of_login(struct fault *fault, int err, const char *detail);
 /* Returns true if this thread's last call of the library, with the result @err, has succeeded. */
 bool fault_check(struct fault *fault, int err);
+/* Returns true if that call has found its partition, but not its object. */
+bool fault_is_no_object(int err);
 
 /* The reason that stands for @reason in @version. */
 enum fault_reason fault_reason_in(enum fault_reason reason, unsigned version);

@@ -172,10 +172,13 @@ static bool read_by_id(struct search *search, struct bytes text)
 {
     struct item *item = search->item;
     uint8_t id[QUADHSM_OBJECT_ID_SIZE];
-    int err = managed_id_parse(text, id) ? quadhsm_read(item->token, id, &item->object)
-                                         : QUADHSM_ENOTFOUND;
+    int err;
 
-    return err == QUADHSM_ENOTFOUND ||
+    if (!managed_id_parse(text, id)) {
+        return true;
+    }
+    err = quadhsm_read(item->token, id, &item->object);
+    return fault_is_no_object(err) ||
            (fault_check(&item->fault, err) && consider(search, item->object));
 }
 
