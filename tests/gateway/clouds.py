@@ -264,6 +264,12 @@ def disabled() -> None:
     expect(azure("turning-v2/wrapkey", alg="A256KWP", value="AAAA"), 403, "KeyDisabled")
 
 
+def destroyed() -> None:
+    expect(xks("keys/short/metadata"), 404, "key undelete")
+    expect(xks("keys/short/encrypt", plaintext=""), 404, "key undelete")
+    expect(azure("short-v1/metadata"), 404, "key undelete")
+
+
 def steady() -> None:
     while not os.path.exists("enough"):
         xks_round("known")

@@ -85,8 +85,10 @@ check "the old one wraps for Azure again if the name allows it" steps wraps turn
 run key generate --type aes:256 --name xks-health
 run key disable turning
 run key disable xks-health
+run approved key destroy short --yes
 run nodes_catch_up alpha beta
 check "a disabled key is refused as such" steps disabled
+check "the advice for a destroyed key is to restore it" steps destroyed
 check "the health check uses its key" xks_answers 400 InvalidStateException first health
 run approved key enable xks-health
 check "and passes with it" soon xks_answers 200 ACTIVE first health
