@@ -154,8 +154,8 @@ static bool add_answer(struct call *call, struct wipe_buffer *output)
            add_text(output, call->id) &&
            add_text(output,
                     "\",\"lease_id\":\"\",\"renewable\":false,\"lease_duration\":0,\"data\":") &&
-           add_json(output, call->data) &&
-           add_text(output, ",\"wrap_info\":null,\"warnings\":null,\"auth\":") &&
+           add_json(output, call->data) && add_text(output, ",\"wrap_info\":null,\"warnings\":") &&
+           add_json(output, call->warnings) && add_text(output, ",\"auth\":") &&
            add_json(output, call->auth) && add_text(output, "}");
 }
 
@@ -167,7 +167,8 @@ unsigned call_finish(struct call *call, struct wipe_buffer *output)
     json_decref(call->data);
     json_decref(call->auth);
     json_decref(call->bare);
-    call->input = call->data = call->auth = call->bare = NULL;
+    json_decref(call->warnings);
+    call->input = call->data = call->auth = call->bare = call->warnings = NULL;
     if (!complete) {
         wipe_clear(output);
         return 500;

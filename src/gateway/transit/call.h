@@ -25,7 +25,8 @@ struct call {
 
     /* The result is @data or @auth in Vault's envelope, or @bare without it. The call owns them. */
     json_t *data, *auth, *bare;
-    unsigned status; /* 0 means 200 */
+    json_t *warnings; /* for the envelope, or NULL; the call owns it */
+    unsigned status;  /* 0 means 200 */
     bool failed;
     int err; /* of the library, or 0 if the gateway itself has refused */
     char error[CALL_ERROR_ROOM];

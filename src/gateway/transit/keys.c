@@ -107,8 +107,8 @@ static void describe(struct call *call, const struct quadhsm_object *name,
     call_put(call, call->data, "keys", keys);
 }
 
-/* Answer with the key whose name object is @name, and release this object. */
-static void answer_key(struct call *call, struct quadhsm_object *name)
+/* Answer with the key whose name object is @name. */
+static void answer_key(struct call *call, const struct quadhsm_object *name)
 {
     struct quadhsm_object **versions;
     size_t count;
@@ -122,7 +122,24 @@ static void answer_key(struct call *call, struct quadhsm_object *name)
         }
         quadhsm_objects_free(versions, count);
     }
-    quadhsm_object_free(name);
+}
+
+/* Answer after a change, with @name or with the failure of reading it. A client would repeat the
+ * change after an error, so a key that cannot be read gets a shorter description and a warning. */
+static void answer_change(struct call *call, const struct quadhsm_object *name)
+{
+    if (!call->failed) {
+        answer_key(call, name);
+    }
+    if (!call->failed) {
+        return;
+    }
+    call->warnings = json_pack(
+        "[s+]", "the change was made, but the key could not be read again: ", call->error);
+    call_recover(call);
+    json_decref(call->data);
+    call->data = json_pack("{s:s, s:I}", "name", call->route->key, "latest_version",
+                           name != NULL ? integer_of(name, QUADHSM_CKA_VERSION) : (json_int_t)1);
 }
 
 /* Vault's clients take 404 without any error for "there is none". */
@@ -139,6 +156,7 @@ void keys_read(struct call *call)
 
     if (call_check(call, quadhsm_find_name(call->login->token, call->route->key, &name))) {
         answer_key(call, name);
+        quadhsm_object_free(name);
     }
     if (call->err == QUADHSM_ENOTFOUND) {
         answer_nothing(call);
@@ -281,7 +299,8 @@ void keys_create(struct call *call)
     const struct kind *kind = kind_named(type[0] != '\0' ? type : "aes256-gcm96");
     uint32_t period_s = field_seconds(call, call->input, "auto_rotate_period");
     uint32_t size = field_number(call, call->input, "key_size", 0);
-    struct quadhsm_object *name;
+    struct quadhsm_object *name = NULL;
+    bool made = false;
     int err;
 
     refuse_options(call);
@@ -303,13 +322,18 @@ void keys_create(struct call *call)
         err = kind->family == KIND_AES || kind->family == KIND_HMAC
                   ? generate_secret(call, kind, size != 0 ? size : HMAC_SIZE_MIN, period_s)
                   : generate_pair(call, kind, period_s);
-        if (err == QUADHSM_OK || err == QUADHSM_EEXIST) {
+        made = err == QUADHSM_OK;
+        if (made || err == QUADHSM_EEXIST) {
             err = quadhsm_find_name(call->login->token, call->route->key, &name);
         }
     }
-    if (call_check(call, err)) {
+    (void)call_check(call, err);
+    if (made) {
+        answer_change(call, name);
+    } else if (!call->failed) {
         answer_key(call, name);
     }
+    quadhsm_object_free(name);
 }
 
 /* ---- changing ---- */
@@ -319,7 +343,8 @@ void keys_rotate(struct call *call)
     struct quadhsm_object *name;
 
     if (call_check(call, quadhsm_rotate(call->login->token, call->route->key, 0, &name))) {
-        answer_key(call, name);
+        answer_change(call, name);
+        quadhsm_object_free(name);
     }
 }
 
@@ -373,6 +398,7 @@ void keys_configure(struct call *call)
         }
     }
     if (changed != NULL) {
-        answer_key(call, changed);
+        answer_change(call, changed);
+        quadhsm_object_free(changed);
     }
 }
