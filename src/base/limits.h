@@ -92,6 +92,7 @@
 #define PIN_SIZE_MAX 255u
 #define PASSWORD_SIZE_MIN 8u
 #define FINGERPRINT_SIZE 32u          /* SHA-256 of a certificate */
+#define USE_ITEMS_MAX 256u            /* uses in one UseMany */
 #define USE_DATA_SIZE_MAX 1048576u    /* bytes in one Use, and in a part of longer data */
 #define USE_NODE_IV_SIZE_MAX 1048548u /* bytes of plaintext; IV and tag fill the rest of a Use */
 #define USE_GCM_SIZE_MAX 1073741824u  /* bytes of plaintext, in parts */

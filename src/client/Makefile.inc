@@ -18,6 +18,8 @@ libqh_client_la_SOURCES = \
 	src/client/api/parameter_set.c src/client/api/parameter_set.h \
 	src/client/api/token.c src/client/api/token.h \
 	src/client/api/use.c src/client/api/use_source.h \
+	src/client/api/use_item.c src/client/api/use_item.h \
+	src/client/api/use_many.c \
 	src/client/api/use_stream.c src/client/api/use_stream.h \
 	src/client/api/wrap_derive.c \
 	src/client/call/attempt.c src/client/call/attempt.h \
@@ -73,6 +75,7 @@ libqh_client_la_SOURCES = \
 	src/client/policy/focus.c src/client/policy/focus.h \
 	src/client/policy/health.c src/client/policy/health.h \
 	src/client/policy/hedge.c src/client/policy/hedge.h \
+	src/client/policy/portion.c src/client/policy/portion.h \
 	src/client/policy/refusal.c src/client/policy/refusal.h \
 	src/client/policy/report.c src/client/policy/report.h
 libqh_client_la_LIBADD = $(OPENSSL_LIBS) $(SODIUM_LIBS)

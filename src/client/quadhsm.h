@@ -595,6 +595,36 @@ struct quadhsm_used {
 QUADHSM_API int quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use *use,
                                  void *out, size_t room, struct quadhsm_used *ret_used);
 
+/* ---- many uses in one call (doc/guides/bulk.md) ---- */
+
+/* Set the fields that you do not need to zero. */
+struct quadhsm_item {
+    struct quadhsm_use use;           /* its name is NULL if there is @key */
+    const struct quadhsm_object *key; /* NULL: the key is use.name */
+    void *out;                        /* may be use.data; not needed for QUADHSM_VERIFY */
+    size_t room;
+    const char *reference; /* for its audit event; NULL or "": that of quadhsm_set_reference() */
+    char *detail;          /* if not NULL, it receives the details of this item's error, or "" */
+    size_t detail_room;
+
+    /* The call sets these in each item, also if it fails. */
+    int error;
+    struct quadhsm_used used; /* with @key, only its size */
+};
+/* Sign, verify, encrypt or decrypt any number of items, with far fewer round trips than single
+ * calls need. The items may differ in kind, key and mechanism, and run in any order. Each gets the
+ * result that its single call would give, and counts as one use for rules, rate limits, approvals
+ * and the audit trail. A failed item does not stop the others.
+ *
+ * The library sends the items in requests of up to 256, and repeats unanswered items at another
+ * node. The timeout and the deadline apply to each request. If a request fails at every node, all
+ * items that are left get its error. A PIN of quadhsm_login_context() is only for the first item.
+ * There are no receipts. Nodes of an older version get one request for each item.
+ *
+ * Returns 0 if all items have succeeded, and otherwise the error of the first one that has not. */
+QUADHSM_API int quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items,
+                                 size_t count);
+
 /* ---- states and tags ---- */
 
 /* The states of a key, with the numbers of KMIP. A key without QUADHSM_CKA_STATE is active. A state

@@ -22,6 +22,7 @@ const request_handler handlers[DISPATCH_OPERATIONS] = {
     [QUADHSM__REQUEST__OP_KEY_ROTATE] = handle_key_rotate,
     [QUADHSM__REQUEST__OP_KEY_ROTATE_DUE] = handle_key_rotate_due,
     [QUADHSM__REQUEST__OP_USE] = handle_use,
+    [QUADHSM__REQUEST__OP_USE_MANY] = handle_use_many,
     [QUADHSM__REQUEST__OP_USE_LONG] = handle_use_stream,
     [QUADHSM__REQUEST__OP_REPLACE] = handle_replace,
     [QUADHSM__REQUEST__OP_HAND_OUT] = handle_hand_out,

@@ -97,6 +97,8 @@ OP(USE)              = {"use",              CLIENT,  MUST, 0,       USES,    KEY
     LEADS_TO(USE, USE), .harmless = by_key},
 OP(USE_LONG)         = {"use_long",         CLIENT,  MUST, 0,       USES,    KEY,    .waits = true, .ticket_optional = true,
     LEADS_TO(USE, USE), .harmless = by_key},
+OP(USE_MANY)         = {"use_many",         CLIENT,  NONE, 0,       USES,    KEY,    .waits = true,
+    .harmless = "It does nothing itself. The node judges each of its items as a request `use`."},
 OP(WRAP)             = {"wrap",             CLIENT,  MUST, 0,       USES,    QUICK,  .waits = true, .ticket_optional = true,
     LEADS_TO(LEAVE | USE, EXPORT), .harmless = by_export},
 OP(UNWRAP)           = {"unwrap",           CLIENT,  MUST, 0,       CHANGES, COMMIT, .waits = true, .ticket_optional = true,

@@ -78,8 +78,23 @@ DEFINE_AS(int, quadhsm_open, (const char *a, struct quadhsm **b), impl_quadhsm_o
           QUADHSM_ESYSTEM)
 DEFINE_AS(enum quadhsm_role, quadhsm_token_role, (struct quadhsm_token *a),
           WORKS(a) ? impl_quadhsm_token_role(a) : QUADHSM_ROLE_NONE, QUADHSM_ROLE_NONE)
+static DEFINE_AS(int, use_many, (struct quadhsm_token *a, struct quadhsm_item *b, size_t c),
+                 WORKS(a) ? impl_quadhsm_use_many(a, b, c) : QUADHSM_ESYSTEM, QUADHSM_ESYSTEM)
 DEFINE_VOID(quadhsm_logout, struct quadhsm_token *, WORKS(a))
 DEFINE_VOID(quadhsm_forbid_threads, struct quadhsm *, WORKS(a))
 DEFINE_VOID(quadhsm_close, struct quadhsm *, a != NULL)
 DEFINE_VOID(quadhsm_token_close, struct quadhsm_token *, a != NULL)
-/* clang-format on */
+    /* clang-format on */
+
+    /* No item may look successful if the call cannot begin, or jumps to its shield. */
+    int quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        items[i].error = QUADHSM_ESYSTEM;
+        items[i].used = (struct quadhsm_used){.size = 0};
+        if (items[i].detail != NULL && items[i].detail_room > 0) {
+            items[i].detail[0] = '\0';
+        }
+    }
+    return use_many(token, items, count);
+}

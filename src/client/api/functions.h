@@ -94,6 +94,8 @@ int impl_quadhsm_open(const char *config_file, struct quadhsm **ret_handle);
 enum quadhsm_role impl_quadhsm_token_role(struct quadhsm_token *token);
 void impl_quadhsm_logout(struct quadhsm_token *token);
 void impl_quadhsm_forbid_threads(struct quadhsm *handle);
+/* Each item has an error at the beginning, and no result. */
+int impl_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items, size_t count);
 /* These two also accept a broken handle. */
 void impl_quadhsm_close(struct quadhsm *handle);
 void impl_quadhsm_token_close(struct quadhsm_token *token);

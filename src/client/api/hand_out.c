@@ -17,7 +17,7 @@ static QH_RESULT take(const Quadhsm__Response *response, const struct output *ou
     enum qh_err err;
 
     if (response->result_case != QUADHSM__RESPONSE__RESULT_HANDED_OUT) {
-        err = output_take(response, output);
+        err = output_copy(output_of(response), output);
         return err == QH_EROOM ? err : QH_EMALFORMED;
     }
     if (answer->object == NULL || answer->value.len == 0 || answer->value.len > output->room) {

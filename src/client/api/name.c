@@ -1,5 +1,4 @@
-/* Finds, rotates and uses keys by their names. */
-#include <sodium.h>
+/* Finds, names and rotates keys by their names. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,8 +12,6 @@
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
 #include "client/core/message.h"
-#include "client/core/output.h"
-#include "client/core/use_receipt.h"
 #include "wire/frame.h"
 
 _Static_assert(QUADHSM_NAME_SIZE_MAX == KEY_NAME_SIZE_MAX, "the public header has its own copy");
@@ -200,71 +197,4 @@ int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t 
     request.op_case = QUADHSM__REQUEST__OP_KEY_ROTATE;
     request.key_rotate = &message;
     return object_call_first(token, &request, ret_name);
-}
-
-/* ---- use ---- */
-
-static QH_RESULT take_use(const Quadhsm__Response *response, void *out, size_t room,
-                          struct quadhsm_used *ret_used)
-{
-    struct quadhsm_used used = {.size = 0};
-    const struct output output = {.base = out, .room = room, .ret_size = &used.size};
-    enum qh_err err = output_take(response, &output);
-    const Quadhsm__VersionUsed *version = err == QH_OK ? response->output->version : NULL;
-
-    if (err == QH_EROOM) {
-        ret_used->size = used.size;
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    if (version == NULL || version->id.len != sizeof used.id) {
-        return QH_EMALFORMED;
-    }
-    used.version = version->version;
-    used.created_unix_s = version->created_unix_s;
-    memcpy(used.id, version->id.data, sizeof used.id);
-    use_receipt_keep(response);
-    *ret_used = used;
-    return QH_OK;
-}
-
-int impl_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use *use, void *out,
-                          size_t room, struct quadhsm_used *ret_used)
-{
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__Mechanism how = message_mechanism(use->mechanism);
-    Quadhsm__Use message = QUADHSM__USE__INIT;
-    Quadhsm__Response *response = NULL;
-    struct client_ticket context;
-    enum qh_err err = check_name(use->name);
-
-    message.receipt = use_receipt_begin();
-    if (err == QH_OK) {
-        err = use->signature_size > USE_DATA_SIZE_MAX ? QH_ESIGNATURESIZE
-                                                      : message_check_whole(use->data_size);
-    }
-    if (err != QH_OK) {
-        return error_public(err);
-    }
-    token_take_context(token, &context);
-    message.kind = (Quadhsm__UseKind)use->kind;
-    message.name = message_bytes(use->name, strlen(use->name));
-    message.version = use->version;
-    message.mechanism = &how;
-    message.data = message_bytes(use->data, use->data_size);
-    message.signature = message_bytes(use->signature, use->signature_size);
-    message.context_ticket = message_bytes(context.ticket, context.ticket_size);
-    message.size_query = use->kind != QUADHSM_VERIFY && room == 0;
-    request.op_case = QUADHSM__REQUEST__OP_USE;
-    request.use = &message;
-    /* The use follows this handle's own rotations and settings, but waits for no other change. */
-    request.min_revision = atomic_load(&token_handle(token)->objects_revision);
-    err = latest_call_if_absent(token, &request, &response);
-    sodium_memzero(&context, sizeof context);
-    if (err == QH_OK) {
-        err = take_use(response, out, room, ret_used);
-        wire_message_free(&response->base);
-    }
-    return error_public(err);
 }

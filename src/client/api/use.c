@@ -13,20 +13,20 @@
 #include "client/core/use_receipt.h"
 #include "wire/frame.h"
 
-QH_RESULT output_take(const Quadhsm__Response *response, const struct output *output)
+QH_RESULT output_copy(const Quadhsm__Output *message, const struct output *output)
 {
     const ProtobufCBinaryData *data;
 
-    if (response->result_case != QUADHSM__RESPONSE__RESULT_OUTPUT) {
+    if (message == NULL) {
         return QH_EMALFORMED;
     }
-    data = &response->output->data;
+    data = &message->data;
     if (output->ret_size == NULL) {
         if (data->len != output->room) {
             return QH_EMALFORMED;
         }
-    } else if (response->output->size > 0) {
-        *output->ret_size = response->output->size;
+    } else if (message->size > 0) {
+        *output->ret_size = message->size;
         return QH_EROOM;
     } else {
         *output->ret_size = data->len;
@@ -91,7 +91,7 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
     err = token_call(token, &request, &response);
     sodium_memzero(&context, sizeof context);
     if (err == QH_OK) {
-        err = output != NULL ? output_take(response, output) : QH_OK;
+        err = output != NULL ? output_copy(output_of(response), output) : QH_OK;
         if (err == QH_OK) {
             use_receipt_keep(response);
         }
@@ -175,7 +175,7 @@ int impl_quadhsm_random(struct quadhsm *handle, void *out, size_t size)
     request.random = &random;
     err = client_call(handle, &request, &response);
     if (err == QH_OK) {
-        err = output_take(response, &output);
+        err = output_copy(output_of(response), &output);
         wire_message_free(&response->base);
     }
     return error_public(err);

@@ -38,7 +38,7 @@ int impl_quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *
     err = token_call(token, &request, &response);
     sodium_memzero(&context, sizeof context);
     if (err == QH_OK) {
-        err = output_take(response, &output);
+        err = output_copy(output_of(response), &output);
         wire_message_free(&response->base);
     }
     return error_public(err);

@@ -9,6 +9,7 @@
 #include "client/core/error.h"
 #include "client/core/notice.h"
 #include "client/policy/classify.h"
+#include "client/policy/portion.h"
 #include "wire/detail.h"
 #include "wire/frame.h"
 
@@ -19,7 +20,7 @@
 bool call_is_quick(const struct call *call)
 {
     return call->kind == HEDGE_READ || call->kind == HEDGE_USE || call->kind == HEDGE_USE_RSA ||
-           call->kind == HEDGE_USE_STREAM;
+           call->kind == HEDGE_USE_STREAM || call->kind == HEDGE_USE_MANY;
 }
 
 void call_note(struct call *call, const struct endpoint *endpoint, enum qh_err err,
@@ -201,11 +202,15 @@ static void learn(struct call *call, const struct attempt *attempt,
 /* A node that is behind may not know a key or a login that is newer than its records, so it cannot
  * say that there is no such key. Nodes of the first release nevertheless refuse such a login,
  * always without a detail. */
-static enum qh_err read_error(const struct attempt *attempt, const Quadhsm__Response *response)
+static enum qh_err read_error(const struct call *call, const struct attempt *attempt,
+                              Quadhsm__Response *response)
 {
     enum qh_err err = (enum qh_err)response->error;
     bool unknown = err == QH_ENOTFOUND || (err == QH_ETICKET && response->detail[0] == '\0');
 
+    if (err == QH_OK && call->request->op_case == QUADHSM__REQUEST__OP_USE_MANY) {
+        return portion_judge(call->request, attempt->lowered, response);
+    }
     return attempt->lowered && unknown ? QH_ESTALE : err;
 }
 
@@ -221,7 +226,7 @@ void call_take_answer(struct call *call, size_t index)
     Quadhsm__Response *response = shared_channel_take(attempt.exchange);
     const char *node = channel_node(shared_channel_channel(attempt.shared));
     uint64_t now_ns = clock_monotonic_ns();
-    enum qh_err err = read_error(&attempt, response);
+    enum qh_err err = read_error(call, &attempt, response);
     bool final = kind_verdict(call->request, err) == KIND_FINAL && !is_refusal(call, err);
     struct shared_channel *unused = NULL;
 

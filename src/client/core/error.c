@@ -8,8 +8,6 @@
 #include "base/limits.h"
 #include "client/quadhsm.h"
 
-#define DETAIL_ROOM 768u
-
 /* Public and internal error codes must have the same numbers. */
 #define SAME(name) _Static_assert((int)QUADHSM_##name == (int)QH_##name, #name)
 SAME(OK);
@@ -67,7 +65,7 @@ SAME(EAPPROVAL);
 SAME(EUNRECORDED);
 
 /* These need no destructors, which matters because a module may be unloaded while threads live. */
-static _Thread_local char detail[DETAIL_ROOM];
+static _Thread_local char detail[ERROR_DETAIL_ROOM];
 static _Thread_local char last_node[NODE_NAME_LENGTH_MAX + 1];
 
 const char *quadhsm_error_message(int error)
@@ -96,7 +94,7 @@ void error_set_detail(const char *format, ...)
 
 void error_add_detail(const char *format, ...)
 {
-    char clause[DETAIL_ROOM / 2];
+    char clause[ERROR_DETAIL_ROOM / 2];
     size_t at = strlen(detail), most;
     va_list arguments;
 

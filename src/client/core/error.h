@@ -4,6 +4,8 @@
 
 #include "base/err.h"
 
+#define ERROR_DETAIL_ROOM 768u
+
 /* Clear both, at the beginning of each public function. */
 void error_clear(void);
 /* Set what quadhsm_error_detail() and quadhsm_last_node() return in this thread. */

@@ -15,7 +15,13 @@ struct output {
     size_t *ret_size; /* NULL: exactly @room bytes are expected */
 };
 
-/* Errors: QH_EMALFORMED, QH_EROOM (*ret_size is the size that is needed). */
-QH_RESULT output_take(const Quadhsm__Response *response, const struct output *output);
+/* NULL if the response has another result, or none. */
+static inline const Quadhsm__Output *output_of(const Quadhsm__Response *response)
+{
+    return response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT ? response->output : NULL;
+}
+
+/* Errors: QH_EMALFORMED (also if @message is NULL), QH_EROOM (*ret_size is the needed size). */
+QH_RESULT output_copy(const Quadhsm__Output *message, const struct output *output);
 
 #endif

@@ -25,12 +25,9 @@ bool kind_is_once(const Quadhsm__Request *request)
     return operation_is_once(operation_of(request));
 }
 
-static bool is_rsa(const Quadhsm__Mechanism *mechanism)
+static bool is_rsa(uint64_t mechanism)
 {
-    if (mechanism == NULL) {
-        return false;
-    }
-    switch (mechanism->type) {
+    switch (mechanism) {
     case CKM_RSA_PKCS_KEY_PAIR_GEN:
     case CKM_RSA_PKCS:
     case CKM_RSA_X_509:
@@ -52,24 +49,50 @@ static bool is_rsa(const Quadhsm__Mechanism *mechanism)
     }
 }
 
-static bool is_slh_dsa(const Quadhsm__Mechanism *mechanism)
+enum kind_family kind_family(uint64_t mechanism)
 {
-    return mechanism != NULL &&
-           (mechanism->type == CKM_SLH_DSA ||
-            (mechanism->type >= CKM_HASH_SLH_DSA && mechanism->type <= CKM_HASH_SLH_DSA_SHAKE256));
+    static const struct {
+        uint64_t first, last;
+        enum kind_family family;
+    } ranges[] = {
+        {CKM_ECDSA, CKM_ECDSA_SHA3_512, KIND_CURVE_OR_LATTICE},
+        {CKM_EDDSA, CKM_EDDSA, KIND_CURVE_OR_LATTICE},
+        {CKM_ML_DSA, CKM_ML_DSA, KIND_CURVE_OR_LATTICE},
+        {CKM_HASH_ML_DSA, CKM_HASH_ML_DSA, KIND_CURVE_OR_LATTICE},
+        {CKM_HASH_ML_DSA_SHA224, CKM_HASH_ML_DSA_SHAKE256, KIND_CURVE_OR_LATTICE},
+        {CKM_SLH_DSA, CKM_SLH_DSA, KIND_SLH_DSA},
+        {CKM_HASH_SLH_DSA, CKM_HASH_SLH_DSA_SHAKE256, KIND_SLH_DSA},
+    };
+
+    for (size_t i = 0; i < sizeof ranges / sizeof ranges[0]; i++) {
+        if (mechanism >= ranges[i].first && mechanism <= ranges[i].last) {
+            return ranges[i].family;
+        }
+    }
+    return is_rsa(mechanism) ? KIND_RSA : KIND_SYMMETRIC;
 }
 
-/* Return the mechanism that determines how long the operation takes, or NULL. */
-static const Quadhsm__Mechanism *slow_mechanism(const Quadhsm__Request *request)
+/* Return the family of the mechanism that determines how long the operation takes. */
+static enum kind_family family_of(const Quadhsm__Request *request)
 {
-    switch ((int)request->op_case) {
-    case QUADHSM__REQUEST__OP_USE:
-        return request->use->mechanism;
-    case QUADHSM__REQUEST__OP_GENERATE:
-        return request->generate->mechanism;
-    default:
-        return NULL;
+    const Quadhsm__Mechanism *mechanism = NULL;
+
+    if (request->op_case == QUADHSM__REQUEST__OP_USE) {
+        mechanism = request->use->mechanism;
+    } else if (request->op_case == QUADHSM__REQUEST__OP_GENERATE) {
+        mechanism = request->generate->mechanism;
     }
+    return mechanism != NULL ? kind_family(mechanism->type) : KIND_SYMMETRIC;
+}
+
+static size_t data_size(const Quadhsm__UseMany *many)
+{
+    size_t size = 0;
+
+    for (size_t i = 0; i < many->n_items; i++) {
+        size += many->items[i]->use->data.len;
+    }
+    return size;
 }
 
 bool kind_uses_keys(const Quadhsm__Request *request)
@@ -82,6 +105,8 @@ bool kind_is_bulky(const Quadhsm__Request *request)
     switch ((int)request->op_case) {
     case QUADHSM__REQUEST__OP_USE:
         return request->use->data.len > KIND_BULKY_SIZE;
+    case QUADHSM__REQUEST__OP_USE_MANY:
+        return data_size(request->use_many) > KIND_BULKY_SIZE;
     case QUADHSM__REQUEST__OP_FIND: /* the caller reads a long list */
         return request->find->after.len > 0;
     case QUADHSM__REQUEST__OP_USE_LONG:
@@ -96,14 +121,18 @@ bool kind_is_bulky(const Quadhsm__Request *request)
 
 enum hedge_kind kind_of(const Quadhsm__Request *request)
 {
-    bool rsa = is_rsa(slow_mechanism(request));
+    enum kind_family family = family_of(request);
+    bool rsa = family == KIND_RSA;
 
     switch (operation_of(request)->pace) {
     case OPERATION_KEY:
         if (request->op_case == QUADHSM__REQUEST__OP_USE_LONG) {
             return HEDGE_USE_STREAM;
         }
-        if (is_slh_dsa(slow_mechanism(request))) {
+        if (request->op_case == QUADHSM__REQUEST__OP_USE_MANY) {
+            return HEDGE_USE_MANY;
+        }
+        if (family == KIND_SLH_DSA) {
             return HEDGE_USE_SLH_DSA;
         }
         return rsa ? HEDGE_USE_RSA : HEDGE_USE;

@@ -25,6 +25,10 @@ bool kind_uses_keys(const Quadhsm__Request *request);
 #define KIND_BULKY_SIZE 65536u
 bool kind_is_bulky(const Quadhsm__Request *request);
 
+/* Groups of mechanisms that take about equally long. An unknown mechanism counts as symmetric. */
+enum kind_family { KIND_SYMMETRIC, KIND_CURVE_OR_LATTICE, KIND_RSA, KIND_SLH_DSA };
+enum kind_family kind_family(uint64_t mechanism);
+
 enum hedge_kind kind_of(const Quadhsm__Request *request);
 
 /* The additional time for a node that works on the request; 0 if it is not slow. The timeout itself
@@ -37,10 +41,11 @@ unsigned kind_work_ms(const Quadhsm__Request *request);
  * requests use the level in the request, or else @level, which is the handle's. */
 Quadhsm__Level kind_level(const Quadhsm__Request *request, Quadhsm__Level level);
 
-enum kind_verdict {
-    KIND_FINAL,     /* the result, because every node would answer the same */
-    KIND_ELSEWHERE, /* another node may succeed, or the same one later */
-    KIND_HOPELESS   /* another node may succeed, but the same one will not, even later */
+enum kind_verdict {                 /* from the best to the worst */
+                    KIND_FINAL,     /* the result, because every node would answer the same */
+                    KIND_ELSEWHERE, /* another node may succeed, or the same one later */
+                    KIND_HOPELESS /* another node may succeed, but the same one will not, even later
+                                   */
 };
 enum kind_verdict kind_verdict(const Quadhsm__Request *request, enum qh_err err);
 

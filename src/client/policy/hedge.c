@@ -25,6 +25,7 @@ static const struct bounds kind_bounds[HEDGE_KINDS] = {
     [HEDGE_USE_RSA] = {150.0, 20.0, 250.0, 4, false},
     [HEDGE_USE_SLH_DSA] = {3000.0, 500.0, 5000.0, 2, false},
     [HEDGE_USE_STREAM] = {1000.0, 500.0, 2500.0, 2, false},
+    [HEDGE_USE_MANY] = {250.0, 20.0, 1000.0, 4, false},
     [HEDGE_CHANGE] = {500.0, 400.0, 2000.0, 2, true},
     [HEDGE_LOGIN] = {1500.0, 400.0, 5000.0, 2, true},
     [HEDGE_GENERATE] = {3000.0, 1000.0, 20000.0, 2, true},

@@ -24,6 +24,7 @@ enum hedge_kind {
     HEDGE_USE_RSA,
     HEDGE_USE_SLH_DSA, /* a signature takes up to a second */
     HEDGE_USE_STREAM,  /* sends up to 1 MiB */
+    HEDGE_USE_MANY,    /* as many as portion.h allows */
     HEDGE_CHANGE,      /* waits for a majority */
     HEDGE_LOGIN,       /* Argon2id */
     HEDGE_GENERATE,    /* searches primes */

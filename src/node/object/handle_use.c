@@ -14,6 +14,7 @@
 #include "node/object/slot_list.h"
 #include "node/object/use_batch.h"
 #include "node/object/use_kind.h"
+#include "node/object/use_many.h"
 #include "node/object/use_name.h"
 #include "node/request/node.h"
 #include "node/request/workers.h"
@@ -228,6 +229,11 @@ static QH_RESULT open_key(struct request *request, struct mech_params *params,
 
 static void run_use(struct request *request);
 
+static void take_approval(struct request *request)
+{
+    approval_use_take(request, request->message->use->ref, run_use);
+}
+
 /* Run the other checks first, so that no approved use is spent on a request that would fail. */
 static void ask_officers(struct request *request, struct mech_params *params, struct opened *opened)
 {
@@ -242,7 +248,7 @@ static void ask_officers(struct request *request, struct mech_params *params, st
     } else if (use->size_query && output_room(use, opened->key, params) > 0) {
         object_context_answer_size(request, output_room(use, opened->key, params));
     } else {
-        approval_use_take(request, use->ref, run_use);
+        use_many_in_turn(request, take_approval);
     }
 }
 

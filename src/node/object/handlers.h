@@ -11,6 +11,8 @@
 void handle_ping(struct request *request);
 void handle_random(struct request *request);
 void handle_use(struct request *request);
+/* use_many.c */
+void handle_use_many(struct request *request);
 /* handle_use_stream.c */
 void handle_use_stream(struct request *request);
 /* handle_wrap_derive.c */

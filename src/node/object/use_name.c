@@ -69,14 +69,14 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
     return key != NULL ? QH_OK : explain_missing(name, version, part, ret_detail);
 }
 
-static QH_RESULT set_ref(Quadhsm__Use *use, const uint8_t id[OBJECT_ID_SIZE])
+/* The request owns the ref, because a message of wire_unpack_whole() frees no field that was added
+ * to it. */
+static void set_ref(struct request *request, const uint8_t id[OBJECT_ID_SIZE])
 {
-    use->ref = wire_message_new(&quadhsm__object_ref__descriptor);
-    if (use->ref == NULL) {
-        return QH_ENOMEM;
-    }
-    use->ref->id = wire_bytes((struct bytes){id, OBJECT_ID_SIZE});
-    return use->ref->id.len > 0 ? QH_OK : QH_ENOMEM;
+    memcpy(request->named_id, id, sizeof request->named_id);
+    quadhsm__object_ref__init(&request->named);
+    request->named.id = wire_lend((struct bytes){request->named_id, sizeof request->named_id});
+    request->message->use->ref = &request->named;
 }
 
 QH_RESULT use_name_resolve(struct request *request, const char **ret_detail)
@@ -95,7 +95,7 @@ QH_RESULT use_name_resolve(struct request *request, const char **ret_detail)
         err = find_key(request, &context, &key, ret_detail);
     }
     if (err == QH_OK) {
-        err = set_ref(request->message->use, key->id);
+        set_ref(request, key->id);
     }
     view_leave();
     return err;

@@ -12,7 +12,7 @@ static inline bool use_name_is_given(const Quadhsm__Use *use)
 
 /* Give the request's Use the ref of the key that it means. Approvals, batches and the audit trail
  * then see an ordinary use. Enters the view.
- * Errors: QH_ENOLOGIN, QH_EPERM, QH_ENOTFOUND, QH_EKEYTYPE, QH_ELOCKED, QH_ENOMEM; *ret_detail. */
+ * Errors: QH_ENOLOGIN, QH_EPERM, QH_ENOTFOUND, QH_EKEYTYPE, QH_ELOCKED; *ret_detail. */
 QH_RESULT use_name_resolve(struct request *request, const char **ret_detail);
 
 /* Describe the version of @key for the answer. Errors: QH_ENOMEM. Owns: wire_message_free(). */

@@ -95,7 +95,14 @@ void request_free(struct request *request)
     free(request->details);
     free(request->officers);
     free(request->used_keys);
-    wire_message_free(&request->message->base);
+    if (request->named.id.len > 0) {
+        request->message->use->ref = NULL;
+    }
+    if (request->whole != NULL) {
+        request->report(request);
+    } else {
+        wire_message_free(&request->message->base);
+    }
     if (request->response != NULL) {
         wire_message_free(&request->response->base);
     }
@@ -187,8 +194,17 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
         return;
     }
     locked = key_memory_use(false); /* the caller may use TLS */
-    request->caller->deliver(request);
+    request_deliver(request);
     (void)key_memory_use(locked);
+}
+
+void request_deliver(struct request *request)
+{
+    if (request->whole != NULL) {
+        request_free(request);
+    } else {
+        request->caller->deliver(request);
+    }
 }
 
 void request_withhold(struct request *request, enum qh_err err, const char *detail)

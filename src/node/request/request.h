@@ -64,6 +64,13 @@ struct request {
      * the stream's event before this part. */
     uint64_t stream;
     bool stream_recorded;
+    /* The key that a Use by name has found. message->use->ref points here. */
+    Quadhsm__ObjectRef named;
+    uint8_t named_id[OBJECT_ID_SIZE];
+    /* Only an item of a request with many uses has these (object/use_many.h). It borrows @message
+     * from @whole. In place of a delivery, request_free() calls @report, which may end @whole. */
+    struct request *whole;
+    void (*report)(struct request *item);
     struct request *next; /* in the queue of a thread */
     bool answered;
     size_t size; /* of the frame that it came in, in bytes */
@@ -114,6 +121,9 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
 /* Replace the answer by an error, and drop the response that was filled in. Only for node->record
  * and the code that it hands the request to. */
 void request_withhold(struct request *request, enum qh_err err, const char *detail);
+
+/* Pass an answered request to its caller. Also only for node->record. */
+void request_deliver(struct request *request);
 
 /* Replace the response by an empty one. Errors: QH_ENOMEM; the old response then stays. */
 QH_RESULT request_reset_response(struct request *request);

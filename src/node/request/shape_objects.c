@@ -231,6 +231,20 @@ static QH_RESULT check_use(const Quadhsm__Use *use, bool whole, const char **ret
     return check_context(use->context_ticket);
 }
 
+/* Each item is checked when it runs, so that a bad one does not fail the others. */
+static QH_RESULT check_use_many(const Quadhsm__UseMany *many, const char **ret_detail)
+{
+    if (many->n_items == 0 || many->n_items > USE_ITEMS_MAX) {
+        return explain_limit(ret_detail, "a request has 1 to %u uses of keys", USE_ITEMS_MAX);
+    }
+    for (size_t i = 0; i < many->n_items; i++) {
+        if (many->items[i]->use == NULL) {
+            return shape_fail(QH_EINVAL, "each item needs a use of a key", ret_detail);
+        }
+    }
+    return QH_OK;
+}
+
 /* Every part except the last has the maximum size, so the offset of a part determines its size. */
 static QH_RESULT check_use_stream(const Quadhsm__UseLong *part, const char **ret_detail)
 {
@@ -326,6 +340,8 @@ QH_RESULT shape_check_objects(const Quadhsm__Request *message, const char **ret_
     switch ((int)message->op_case) {
     case QUADHSM__REQUEST__OP_USE:
         return check_use(message->use, true, ret_detail);
+    case QUADHSM__REQUEST__OP_USE_MANY:
+        return check_use_many(message->use_many, ret_detail);
     case QUADHSM__REQUEST__OP_USE_LONG:
         return check_use_stream(message->use_long, ret_detail);
     case QUADHSM__REQUEST__OP_RANDOM:

@@ -136,7 +136,7 @@ static bool has_room(const struct queue *queue, const struct lane *lane,
     if (request->must_run) {
         return true;
     }
-    return queue->count < WORKERS_QUEUE_MAX &&
+    return queue->count < (request->whole != NULL ? WORKERS_ITEMS_MAX : WORKERS_QUEUE_MAX) &&
            (queue->kind != WORKERS_SLOW || lane == NULL || lane->count < WORKERS_SLOW_CLIENT_MAX);
 }
 

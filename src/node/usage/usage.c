@@ -253,7 +253,7 @@ void usage_send_away(struct usage *usage, bool on)
         if (withholds) {
             request_withhold(request, QH_EBUSY, NODE_DISK_STALLED);
         }
-        request->caller->deliver(request);
+        request_deliver(request);
     }
 }
 

@@ -398,7 +398,7 @@ static void finish(struct usage_writer *writer, struct usage_entry *list,
             streams_note_recorded(node->streams, entry->request->stream);
         }
         if (entry->request != NULL) {
-            entry->request->caller->deliver(entry->request);
+            request_deliver(entry->request);
         }
         free(entry);
     }

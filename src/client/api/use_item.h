@@ -1,0 +1,28 @@
+/* Translates between a struct quadhsm_item and the messages of one Use. Thread: any. */
+#ifndef QH_CLIENT_API_USE_ITEM_H
+#define QH_CLIENT_API_USE_ITEM_H
+
+#include "base/err.h"
+#include "client/quadhsm.h"
+#include "proto/quadhsm.pb-c.h"
+
+/* The fields point to each other and borrow from the item, so do not copy it. */
+struct use_item {
+    Quadhsm__Use use;
+    Quadhsm__Mechanism mechanism;
+    Quadhsm__ObjectRef ref;
+};
+
+/* Check the fields that the caller has set.
+ * Errors: QH_EINVAL and QH_ESIGNATURESIZE, with a detail. */
+QH_RESULT use_item_check(const struct quadhsm_item *item);
+/* Make the Use of an item that has passed this check.
+ * Errors: QH_EDATASIZE, with a detail, if its data does not fit into one request. */
+QH_RESULT use_item_fill(const struct quadhsm_item *item, struct use_item *ret_message);
+/* The revision that a node needs for the item. */
+uint64_t use_item_revision(const struct quadhsm_token *token, const struct quadhsm_item *item);
+/* Copy a node's output, which may be NULL, to item->out and item->used.
+ * Errors: QH_EMALFORMED, QH_EROOM (item->used.size is the size that is needed). */
+QH_RESULT use_item_take(const Quadhsm__Output *output, struct quadhsm_item *item);
+
+#endif

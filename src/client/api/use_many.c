@@ -1,0 +1,378 @@
+/* Many uses of keys in one call. The items go to the cluster in portions (policy/portion.h):
+ *
+ *   fill --> send --> items without a result? --> send them again --> names not found? --> next
+ *                                                                     send them to a majority
+ *
+ * Each answer that a portion gets settles at least one item. Otherwise the request counts as
+ * failed, and call.c asks another node. An item keeps its request id in all requests, so it spends
+ * an approval only once. */
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/api/functions.h"
+#include "client/api/token.h"
+#include "client/api/use_item.h"
+#include "client/cluster/handle.h"
+#include "client/core/error.h"
+#include "client/core/haste.h"
+#include "client/core/message.h"
+#include "client/core/output.h"
+#include "client/core/reference.h"
+#include "client/core/use_receipt.h"
+#include "client/policy/portion.h"
+#include "wire/frame.h"
+
+/* An item of the current portion. */
+struct slot {
+    Quadhsm__UseItem wire; /* first, so that a list of these is also a list of slots */
+    struct use_item message;
+    struct quadhsm_item *item;
+    uint8_t request_id[ONCE_ID_SIZE];
+    uint8_t reference[QUADHSM_REFERENCE_SIZE_MAX];
+};
+
+struct list {
+    Quadhsm__UseItem *items[USE_ITEMS_MAX];
+    size_t count;
+};
+
+struct many {
+    struct quadhsm_token *token;
+    struct quadhsm_item *items;
+    size_t count;
+    size_t next; /* the first item that no portion has taken */
+    uint8_t id[ONCE_ID_SIZE];
+    struct client_ticket context; /* for the first item */
+    bool one_by_one;              /* a node does not know UseMany */
+    bool no_majority;             /* the call has waited for one in vain, and does not wait again */
+
+    struct list open;   /* the portion's items without a result */
+    struct list absent; /* its names that a node has not found */
+    uint64_t revision;  /* that the portion needs */
+
+    const struct quadhsm_item *failed; /* the failed item with the lowest index, or NULL */
+    char detail[ERROR_DETAIL_ROOM];    /* of that item */
+    struct slot slots[];
+};
+
+static struct slot *slot_of(Quadhsm__UseItem *wire)
+{
+    return (struct slot *)(void *)wire;
+}
+
+/* ---- results ---- */
+
+/* Give @item its public error, with this thread's detail. */
+static void settle(struct many *many, struct quadhsm_item *item, int error)
+{
+    item->error = error;
+    if (error == QUADHSM_OK) {
+        return;
+    }
+    if (item->detail != NULL) {
+        (void)snprintf(item->detail, item->detail_room, "%s", quadhsm_error_detail());
+    }
+    if (many->failed == NULL || item < many->failed) {
+        many->failed = item;
+        (void)snprintf(many->detail, sizeof many->detail, "%s", quadhsm_error_detail());
+    }
+}
+
+static void settle_all(struct many *many, struct list *list, enum qh_err err)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        settle(many, slot_of(list->items[i])->item, error_public(err));
+    }
+    list->count = 0;
+}
+
+/* Take a node's final answer to one item. This thread's detail is that of @err. */
+static void take(struct many *many, Quadhsm__Level level, struct slot *slot, enum qh_err err,
+                 const Quadhsm__Output *output)
+{
+    if (err == QH_ENOTFOUND && slot->item->key == NULL && !many->no_majority &&
+        level != QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
+        many->absent.items[many->absent.count++] = &slot->wire;
+        return;
+    }
+    if (err == QH_OK && (err = use_item_take(output, slot->item)) != QH_OK) {
+        error_set_detail("%s", "");
+    }
+    settle(many, slot->item, error_public(err));
+}
+
+/* ---- requests ---- */
+
+/* The reference of a single call is that of its thread. */
+struct borrowed {
+    uint8_t text[QUADHSM_REFERENCE_SIZE_MAX];
+    size_t size;
+};
+
+static void borrow_reference(const struct quadhsm_item *item, struct borrowed *ret_before)
+{
+    struct bytes before = reference_of_thread();
+
+    memcpy(ret_before->text, before.base, before.size);
+    ret_before->size = before.size;
+    if (item->reference != NULL && item->reference[0] != '\0') {
+        quadhsm_set_reference(item->reference);
+    }
+}
+
+static void return_reference(const struct borrowed *before)
+{
+    reference_set((struct bytes){before->text, before->size});
+}
+
+/* Send the first open item as a Use, which every node knows. */
+static QH_RESULT send_one(struct many *many, Quadhsm__Request *request)
+{
+    struct slot *slot = slot_of(many->open.items[0]);
+    Quadhsm__Response *response = NULL;
+    struct borrowed before;
+    enum qh_err err;
+
+    request->op_case = QUADHSM__REQUEST__OP_USE;
+    request->use = slot->wire.use;
+    request->request_id = slot->wire.request_id;
+    borrow_reference(slot->item, &before);
+    err = token_call(many->token, request, &response);
+    return_reference(&before);
+    if (portion_is_open(err) && err != QH_EVERSION) {
+        return err;
+    }
+    take(many, request->level, slot, err, err == QH_OK ? output_of(response) : NULL);
+    wire_message_free(err == QH_OK ? &response->base : NULL);
+    many->open.count--;
+    memmove(many->open.items, many->open.items + 1, many->open.count * sizeof(Quadhsm__UseItem *));
+    return QH_OK;
+}
+
+static QH_RESULT send_all(struct many *many, Quadhsm__Request *request)
+{
+    Quadhsm__UseMany message = QUADHSM__USE_MANY__INIT;
+    Quadhsm__Response *response;
+    enum qh_err err;
+
+    message.items = many->open.items;
+    message.n_items = many->open.count;
+    request->op_case = QUADHSM__REQUEST__OP_USE_MANY;
+    request->use_many = &message;
+    err = token_call(many->token, request, &response);
+    request->use_many = NULL;
+    if (err != QH_OK) {
+        many->one_by_one = err == QH_EUNSUPPORTED;
+        return many->one_by_one ? QH_OK : err;
+    }
+    many->open.count = 0;
+    for (size_t i = 0; i < message.n_items; i++) { /* portion_judge() has counted the results */
+        const Quadhsm__UseResult *result = response->use_results->results[i];
+
+        err = (enum qh_err)result->error;
+        if (portion_is_open(err) && !(err == QH_ENOQUORUM && many->no_majority)) {
+            many->open.items[many->open.count++] = message.items[i];
+            continue;
+        }
+        if (err != QH_OK) {
+            error_set_detail("%s", result->detail);
+            handle_name_client(token_handle(many->token), err);
+        }
+        take(many, request->level, slot_of(message.items[i]), err, result->output);
+    }
+    wire_message_free(&response->base);
+    return QH_OK;
+}
+
+/* Send the open items until each has a result. After an error, some are still open. The level
+ * local stands for the usual one. */
+static QH_RESULT send_open(struct many *many, Quadhsm__Level level)
+{
+    enum qh_err err = QH_OK;
+
+    while (err == QH_OK && many->open.count > 0) {
+        Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+
+        request.level = level;
+        request.min_revision = many->revision;
+        err = many->open.count == 1 || many->one_by_one ? send_one(many, &request)
+                                                        : send_all(many, &request);
+    }
+    return err;
+}
+
+/* A node that is a little behind may not know a new name. Without a majority, its word counts. */
+static QH_RESULT ask_majority(struct many *many)
+{
+    enum qh_err err;
+
+    many->open = many->absent;
+    many->absent.count = 0;
+    err = send_open(many, QUADHSM__LEVEL__LEVEL_LINEARIZABLE);
+    if (err != QH_ENOQUORUM && err != QH_ETIMEOUT) {
+        return err;
+    }
+    many->no_majority = true;
+    return send_open(many, QUADHSM__LEVEL__LEVEL_LOCAL);
+}
+
+/* Returns an error if it also ends the call. A portion that fails after some results, or because
+ * nodes cannot use its keys, says nothing about the next one. */
+static QH_RESULT run_portion(struct many *many)
+{
+    size_t count = many->open.count;
+    enum qh_err err = send_open(many, QUADHSM__LEVEL__LEVEL_LOCAL);
+    bool ends = many->open.count == count && err != QH_EVERSION;
+
+    many->no_majority = many->no_majority || err == QH_ENOQUORUM;
+    if (err != QH_ETICKET && many->absent.count > 0) {
+        settle_all(many, &many->open, err);
+        err = ask_majority(many);
+    }
+    settle_all(many, &many->open, err);
+    settle_all(many, &many->absent, err);
+    return ends || err == QH_ETICKET ? err : QH_OK;
+}
+
+/* ---- portions ---- */
+
+/* Data of more than one request takes the way of the single calls, which send it in parts. */
+static QH_RESULT run_long(struct many *many, struct quadhsm_item *item)
+{
+    typedef int (*producer)(struct quadhsm_token *, const struct quadhsm_object *,
+                            const struct quadhsm_mechanism *, const void *, size_t, void *, size_t,
+                            size_t *);
+    static const producer producers[] = {[QUADHSM_SIGN] = impl_quadhsm_sign,
+                                         [QUADHSM_ENCRYPT] = impl_quadhsm_encrypt,
+                                         [QUADHSM_DECRYPT] = impl_quadhsm_decrypt};
+    const struct quadhsm_use *use = &item->use;
+    struct borrowed before;
+    int error;
+
+    if (item == many->items) {
+        token_put_context(many->token, &many->context);
+    }
+    borrow_reference(item, &before);
+    error = use->kind == QUADHSM_VERIFY
+                ? impl_quadhsm_verify(many->token, item->key, use->mechanism, use->data,
+                                      use->data_size, use->signature, use->signature_size)
+                : producers[use->kind](many->token, item->key, use->mechanism, use->data,
+                                       use->data_size, item->out, item->room, &item->used.size);
+    return_reference(&before);
+    settle(many, item, error);
+    return portion_is_open((enum qh_err)error) ? (enum qh_err)error : QH_OK;
+}
+
+static bool is_long(const struct quadhsm_item *item)
+{
+    return item->key != NULL && item->use.data_size > USE_DATA_SIZE_MAX;
+}
+
+/* The ids of a call differ by the index of their item. */
+static void make_id(const struct many *many, uint64_t index, uint8_t ret_id[ONCE_ID_SIZE])
+{
+    memcpy(ret_id, many->id, ONCE_ID_SIZE);
+    for (size_t i = 0; i < sizeof index; i++) {
+        ret_id[i] ^= (uint8_t)(index >> (8 * i));
+    }
+}
+
+static QH_RESULT add_slot(struct many *many, struct quadhsm_item *item)
+{
+    struct slot *slot = &many->slots[many->open.count];
+    uint64_t revision = use_item_revision(many->token, item);
+    enum qh_err err = use_item_fill(item, &slot->message);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (item == many->items) {
+        slot->message.use.context_ticket =
+            message_bytes(many->context.ticket, many->context.ticket_size);
+    }
+    make_id(many, (uint64_t)(item - many->items), slot->request_id);
+    slot->item = item;
+    slot->wire = (Quadhsm__UseItem)QUADHSM__USE_ITEM__INIT;
+    slot->wire.use = &slot->message.use;
+    slot->wire.request_id = message_bytes(slot->request_id, sizeof slot->request_id);
+    slot->wire.reference =
+        message_bytes(slot->reference, reference_clean(item->reference, slot->reference));
+    many->open.items[many->open.count++] = &slot->wire;
+    many->revision = revision > many->revision ? revision : many->revision;
+    return QH_OK;
+}
+
+static bool has_deadline(struct quadhsm *handle)
+{
+    struct haste haste = haste_of_thread();
+
+    return haste.deadline_ms != 0 || haste.end_ms != 0 || atomic_load(&handle->deadline_ms) != 0;
+}
+
+/* Take the next items, and give each its result. Returns an error if it also ends the call. */
+static QH_RESULT run_next(struct many *many)
+{
+    struct portion portion = {.urgent = has_deadline(token_handle(many->token))};
+
+    many->revision = 0;
+    for (; many->next < many->count; many->next++) {
+        struct quadhsm_item *item = &many->items[many->next];
+        enum qh_err err = use_item_check(item);
+
+        if (err == QH_OK && !portion_add(&portion, item)) {
+            break;
+        }
+        if (err == QH_OK && is_long(item)) {
+            many->next++;
+            return run_long(many, item);
+        }
+        if (err == QH_OK) {
+            err = add_slot(many, item);
+        }
+        if (err != QH_OK) {
+            settle(many, item, error_public(err));
+        }
+    }
+    return run_portion(many);
+}
+
+/* ---- the call ---- */
+
+static int run(struct many *many)
+{
+    enum qh_err err = QH_OK;
+
+    randombytes_buf(many->id, sizeof many->id);
+    while (err == QH_OK && many->next < many->count) {
+        err = run_next(many);
+    }
+    for (; many->next < many->count; many->next++) {
+        settle(many, &many->items[many->next], error_public(err));
+    }
+    error_set_detail("%s", many->failed != NULL ? many->detail : "");
+    return many->failed != NULL ? many->failed->error : QUADHSM_OK;
+}
+
+int impl_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items, size_t count)
+{
+    size_t slots = count < USE_ITEMS_MAX ? count : USE_ITEMS_MAX;
+    struct many *many = malloc(sizeof *many + slots * sizeof(struct slot));
+    int error;
+
+    error_clear();
+    (void)use_receipt_begin();
+    if (many == NULL) {
+        for (size_t i = 0; i < count; i++) {
+            items[i].error = QUADHSM_ENOMEM;
+        }
+        return QUADHSM_ENOMEM;
+    }
+    *many = (struct many){.token = token, .items = items, .count = count};
+    token_take_context(token, &many->context);
+    error = run(many);
+    sodium_memzero(&many->context, sizeof many->context);
+    free(many);
+    return error;
+}

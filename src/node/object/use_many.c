@@ -1,0 +1,156 @@
+/* Makes a request of each item of a UseMany, and collects their answers. */
+#include "node/object/use_many.h"
+
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "node/object/handlers.h"
+#include "wire/frame.h"
+
+/* The thread that owns an item's request also owns its struct item and its result. */
+struct item {
+    Quadhsm__Request message; /* first, so that request->message points to the whole struct */
+    Quadhsm__UseResult *result;
+    struct request *waiting; /* the item's request, from use_many_in_turn() until its turn */
+};
+
+struct many {
+    atomic_size_t running; /* items that neither wait nor have ended */
+    size_t count;
+    size_t turn; /* no item before this one waits */
+    struct item items[];
+};
+
+/* No item runs, so this thread owns all of them. */
+static void go_on(struct request *whole)
+{
+    struct many *many = whole->state;
+
+    while (many->turn < many->count) {
+        struct request *next = many->items[many->turn++].waiting;
+
+        if (next != NULL) {
+            atomic_store(&many->running, 1);
+            next->run(next);
+            return;
+        }
+    }
+    request_answer(whole, QH_OK, NULL);
+}
+
+/* The caller must not touch @whole or its items afterwards. */
+static void stop_running(struct request *whole)
+{
+    struct many *many = whole->state;
+
+    if (atomic_fetch_sub(&many->running, 1) == 1) {
+        go_on(whole);
+    }
+}
+
+static struct item *item_of(const struct request *request)
+{
+    return (struct item *)(void *)request->message;
+}
+
+/* Move the answer into the result. A request that is freed without one was dropped by a thread that
+ * has ended. */
+static void report(struct request *request)
+{
+    Quadhsm__UseResult *result = item_of(request)->result;
+    Quadhsm__Response *response = request->response;
+
+    if (response == NULL || !request->answered) {
+        result->error = response == NULL ? QH_ENOMEM : QH_ECANCELED;
+    } else {
+        char *none = result->detail;
+
+        result->error = response->error;
+        result->detail = response->detail;
+        response->detail = none;
+        if (response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT) {
+            result->output = response->output;
+            response->result_case = QUADHSM__RESPONSE__RESULT__NOT_SET;
+        }
+    }
+    stop_running(request->whole);
+}
+
+void use_many_in_turn(struct request *request, void (*run)(struct request *request))
+{
+    if (request->whole == NULL) {
+        run(request);
+        return;
+    }
+    request->run = run;
+    item_of(request)->waiting = request;
+    stop_running(request->whole);
+}
+
+/* The whole request has waited for its revision, so the item's level is local. */
+static void submit(struct request *whole, const Quadhsm__UseItem *given, struct item *item)
+{
+    struct request *request;
+
+    item->message = *whole->message;
+    item->message.op_case = QUADHSM__REQUEST__OP_USE;
+    item->message.use = given->use;
+    item->message.request_id = given->request_id;
+    item->message.level = QUADHSM__LEVEL__LEVEL_LOCAL;
+    item->message.work_ms = 0;
+    if (given->reference.len > 0) {
+        item->message.reference = given->reference;
+    }
+    request = request_new(whole->caller, &item->message);
+    if (request == NULL) {
+        item->result->error = QH_ENOMEM;
+        stop_running(whole);
+        return;
+    }
+    request->deadline_ms = whole->deadline_ms;
+    request->whole = whole;
+    request->report = report;
+    request_submit(request);
+}
+
+static QH_RESULT make_results(struct request *whole, struct many *many)
+{
+    Quadhsm__UseResults *list =
+        request_result(whole->response, QUADHSM__RESPONSE__RESULT_USE_RESULTS);
+
+    if (list == NULL ||
+        (list->results = wire_zalloc(many->count * sizeof(Quadhsm__UseResult *))) == NULL) {
+        return QH_ENOMEM;
+    }
+    while (list->n_results < many->count) {
+        Quadhsm__UseResult *result = wire_message_new(&quadhsm__use_result__descriptor);
+
+        if (result == NULL) {
+            return QH_ENOMEM;
+        }
+        many->items[list->n_results].result = result;
+        list->results[list->n_results++] = result;
+    }
+    return QH_OK;
+}
+
+void handle_use_many(struct request *request)
+{
+    const Quadhsm__UseMany *message = request->message->use_many;
+    size_t count = message->n_items;
+    struct many *many =
+        request_state_new(request, sizeof *many + count * sizeof(struct item), free);
+
+    if (many != NULL) {
+        many->count = count;
+    }
+    if (many == NULL || make_results(request, many) != QH_OK) {
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
+    }
+    atomic_init(&many->running, count + 1); /* this function counts as one */
+    for (size_t i = 0; i < count; i++) {
+        submit(request, message->items[i], &many->items[i]);
+    }
+    stop_running(request);
+}
