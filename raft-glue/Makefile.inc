@@ -13,6 +13,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_relay.c \
 	raft-glue/replica_reports.c \
 	raft-glue/version.c raft-glue/version.h \
+	raft-glue/base/aside.c raft-glue/base/aside.h \
 	raft-glue/base/condition.c raft-glue/base/condition.h \
 	raft-glue/base/crc32.c raft-glue/base/crc32.h \
 	raft-glue/base/heap.c raft-glue/base/heap.h \

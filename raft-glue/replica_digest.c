@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "raft-glue/base/aside.h"
 #include "raft-glue/replica_private.h"
 
 /* Up to this many records are counted at once, which takes a few milliseconds. */
@@ -37,7 +38,7 @@ static void counted(uv_work_t *work, int status)
             propose_digest(job->replica->propose);
         }
     }
-    store_view_release(job->view);
+    aside_release_view(job->view);
     free(job);
 }
 

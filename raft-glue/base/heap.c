@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/os/memory.h"
+#include "raft-glue/base/aside.h"
 
 #define DROP_SIZE_MIN ((size_t)512 << 10) /* bytes; more than a log entry has */
 
@@ -39,6 +40,28 @@ void heap_drop_pages(void *block)
     (void)madvise((void *)begin, end - begin, MADV_DONTNEED);
 }
 
+/* Call @release with @block, on another thread if the block is large. */
+static void dispose(void *block, void *(*release)(void *block))
+{
+    if (block != NULL && malloc_usable_size(block) >= HEAP_ASIDE_SIZE_MIN) {
+        aside_run(release, block);
+    } else {
+        (void)release(block);
+    }
+}
+
+static void *drop_and_free(void *block)
+{
+    heap_drop_pages(block);
+    free(block);
+    return NULL;
+}
+
+void heap_discard(void *block)
+{
+    dispose(block, drop_and_free);
+}
+
 void heap_release(void *block)
 {
     free(block_clear(block));
@@ -58,11 +81,15 @@ static void *heap_malloc(void *data, size_t size)
     return block;
 }
 
+static void *wipe_and_free(void *block)
+{
+    return drop_and_free(block_clear(block));
+}
+
 static void heap_free(void *data, void *block)
 {
     (void)data;
-    heap_drop_pages(block_clear(block));
-    free(block);
+    dispose(block, wipe_and_free);
 }
 
 static void *heap_calloc(void *data, size_t count, size_t size)

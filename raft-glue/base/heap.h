@@ -9,6 +9,9 @@
 
 #include <stddef.h>
 
+/* Blocks from this size on, such as snapshots, are wiped and freed on another thread (aside.h). */
+#define HEAP_ASIDE_SIZE_MIN ((size_t)16 << 20)
+
 /* Install it for the whole process, before the first call of libraft. Idempotent.
  * Thread: the allocator is thread-safe, because libuv's pool threads also use it. */
 void heap_install(void);
@@ -17,6 +20,8 @@ void heap_install(void);
  * C library would keep them for the thread that allocated the block, and in time each thread of the
  * pool would keep the buffers of a snapshot. Does nothing for small blocks and NULL. */
 void heap_drop_pages(void *block);
+/* The same, and free the block without wiping it. */
+void heap_discard(void *block);
 
 /* Wipe and free a block from malloc(). Use it for copies of log entries, because the cluster's key
  * in the same process can open their sealed records. NULL is allowed. */

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "raft-glue/base/aside.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/entry/entry.h"
 #include "raft-glue/entry/store_digest.h"
@@ -218,10 +219,10 @@ static int encode_view(struct raft_fsm *raft_fsm, struct raft_buffer *bufs[], un
 
 static void drop_view(struct fsm *fsm)
 {
-    heap_drop_pages(fsm->snapshot.arena);
-    heap_drop_pages(fsm->snapshot.pieces);
-    store_snapshot_close(&fsm->snapshot);
-    store_view_release(fsm->view);
+    heap_discard(fsm->snapshot.arena);
+    heap_discard(fsm->snapshot.pieces);
+    fsm->snapshot = (struct store_snapshot){0};
+    aside_release_view(fsm->view);
     fsm->view = NULL;
 }
 

@@ -3,8 +3,8 @@
  * clock, no randomness, no threads. Therefore equal histories of transactions give equal stores,
  * and equal stores encode to equal bytes.
  *
- * Thread: a store belongs to one thread. Another thread may read and encode a view (store_freeze)
- * while the owner applies transactions, but only the owner creates and releases views. */
+ * Thread: a store belongs to one thread. Another thread may read, encode and release a view
+ * (store_freeze) while the owner applies transactions, but only the owner creates views. */
 #ifndef QH_STORE_STORE_H
 #define QH_STORE_STORE_H
 
@@ -50,7 +50,7 @@ struct store_record store_record_from(const struct record *origin);
 /* Take a reference to a record from the store, which saves a copy. The store may replace or delete
  * the record meanwhile.
  * Owns: the caller owns the reference; release it with record_unref(), on any thread.
- * Thread: the store's. */
+ * Thread: the store's, or any if the record is from a view. */
 struct record *store_record_hold(const struct store_record *record);
 
 /* Errors: QH_ENOMEM. Owns: release with store_free(). */

@@ -4,6 +4,7 @@
  * it. Afterwards only counts are updated on the way up. */
 #include "store/tree.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -19,7 +20,7 @@ struct tree_child {
 };
 
 struct tree_node {
-    uint32_t refs; /* references from parents and roots */
+    _Atomic uint32_t refs; /* references from parents and roots */
     uint16_t count;
     bool inner;
     struct record *records[TREE_RECORDS_MAX];
@@ -35,7 +36,7 @@ static struct tree_node *new_node(bool inner)
     struct tree_node *node = malloc(sizeof *node + children * sizeof node->children[0]);
 
     if (node != NULL) {
-        node->refs = 1;
+        atomic_init(&node->refs, 1);
         node->count = 0;
         node->inner = inner;
     }
@@ -44,9 +45,10 @@ static struct tree_node *new_node(bool inner)
 
 static void unref_node(struct tree_node *node)
 {
-    QH_ASSERT(node->refs > 0);
-    node->refs--;
-    if (node->refs > 0) {
+    uint32_t before = atomic_fetch_sub_explicit(&node->refs, 1, memory_order_acq_rel);
+
+    QH_ASSERT(before > 0);
+    if (before > 1) {
         return;
     }
     for (unsigned i = 0; i < node->count; i++) {
@@ -60,8 +62,9 @@ static void unref_node(struct tree_node *node)
 
 static struct tree_node *ref_node(struct tree_node *node)
 {
-    QH_ASSERT(node->refs < UINT32_MAX);
-    node->refs++;
+    uint32_t before = atomic_fetch_add_explicit(&node->refs, 1, memory_order_relaxed);
+
+    QH_ASSERT(before < UINT32_MAX);
     return node;
 }
 
@@ -72,7 +75,7 @@ static QH_RESULT own_node(struct tree_node **node)
     struct tree_node *old = *node;
     struct tree_node *copy;
 
-    if (old->refs == 1) {
+    if (atomic_load_explicit(&old->refs, memory_order_acquire) == 1) {
         return QH_OK;
     }
     copy = new_node(old->inner);

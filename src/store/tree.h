@@ -4,9 +4,8 @@
  * uses, it copies this node, from the root down. Inner nodes store the number of records in each
  * subtree, so a rank costs O(log n).
  *
- * Thread: only one thread may change, share and release trees, because the reference counts of
- * nodes are not atomic. Another thread may find, rank and visit in a tree that was shared for it,
- * while the owner changes its own tree. */
+ * Thread: only one thread may change and share a tree. Another thread may find, rank and visit in a
+ * tree that was shared for it, and release it, while the owner changes its own tree. */
 #ifndef QH_STORE_TREE_H
 #define QH_STORE_TREE_H
 

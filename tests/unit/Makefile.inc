@@ -777,9 +777,11 @@ tests_unit_raft_glue_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/base/unit
 tests_unit_raft_glue_base_unit_SOURCES = \
+	tests/unit/raft-glue/base/test_aside.c \
 	tests/unit/raft-glue/base/test_condition.c \
 	tests/unit/raft-glue/base/test_crc32.c \
 	tests/unit/raft-glue/base/test_heap.c
+tests_unit_raft_glue_base_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=thread_start,--wrap=thread_detach
 tests_unit_raft_glue_base_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/disk/unit

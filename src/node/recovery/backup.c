@@ -11,6 +11,7 @@
 #include "hsm/formats.h"
 #include "hsm/record.h"
 #include "node/audit/event.h"
+#include "raft-glue/base/aside.h"
 #include "wire/frame.h"
 
 #define BACKUP_ID_SIZE 16u
@@ -39,7 +40,7 @@ struct held {
 
 static void end(struct backup *backup)
 {
-    store_view_release(backup->view);
+    aside_release_view(backup->view);
     backup_writer_free(backup->writer);
     backup->view = NULL;
     backup->writer = NULL;
