@@ -54,6 +54,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/guard/standby.c \
 	raft-glue/guard/window.c raft-glue/guard/window.h \
 	raft-glue/guard/withdraw.c \
+	raft-glue/io/aio.c \
 	raft-glue/io/closed.c \
 	raft-glue/io/io.c raft-glue/io/io.h \
 	raft-glue/io/snapshot.c \

@@ -146,6 +146,7 @@ QH_RESULT link_init(struct link *link, uv_loop_t *loop, const char *dir, unsigne
     if (err != QH_OK) {
         return err;
     }
+    link_aio_init();
     memset(link, 0, sizeof(*link));
     link->none.init = none_init;
     link->none.listen = none_listen;

@@ -62,6 +62,8 @@ static inline struct link *link_of(struct raft_io *io)
  * Owns: call link_close() after raft's close callback, and after the transport has called back for
  *   everything that was sent. The loop must run once more before it is closed. */
 QH_RESULT link_init(struct link *link, uv_loop_t *loop, const char *dir, unsigned segment_size);
+/* aio.c, only for io.c. From now on, the loop does not wait when raft_uv closes a segment. */
+void link_aio_init(void);
 /* truncate.c, only for io.c.
  * Errors: QH_ENOMEM. */
 QH_RESULT link_truncate_init(struct link *link, uv_loop_t *loop, const char *dir);

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/os/folder.h"
+#include "raft-glue/base/aside.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/snapmeta.h"
@@ -245,6 +246,49 @@ START_TEST(the_log_goes_on_while_a_snapshot_is_written)
 }
 END_TEST
 
+static unsigned aside_count;
+
+void __real_aside_run(void *(*release)(void *data), void *data);
+TEST_WRAPS(aside_run);
+void __wrap_aside_run(void *(*release)(void *data), void *data)
+{
+    aside_count++;
+    __real_aside_run(release, data);
+}
+
+static unsigned count_contexts(void)
+{
+    FILE *maps = fopen("/proc/self/maps", "re");
+    unsigned count = 0;
+    char line[512];
+
+    ck_assert_ptr_nonnull(maps);
+    while (fgets(line, sizeof line, maps) != NULL) {
+        count += strstr(line, "/[aio]") != NULL;
+    }
+    (void)fclose(maps);
+    return count;
+}
+
+START_TEST(the_loop_leaves_io_destroy_to_other_threads)
+{
+    uint64_t end_ms = clock_monotonic_ms() + PATIENCE_MS;
+    uint64_t snapshot_index;
+    uint64_t last;
+
+    init_shared();
+    start_server(&snapshot_index, &last);
+    aside_count = 0;
+    append_many(50);
+    ck_assert_uint_ge(aside_count, 3); /* one for each full segment */
+    while (count_contexts() > 1 && clock_monotonic_ms() < end_ms) {
+        (void)uv_run(&loop, UV_RUN_NOWAIT);
+        (void)usleep(1000);
+    }
+    ck_assert_uint_le(count_contexts(), 1);
+}
+END_TEST
+
 static void read_meta(struct buffer *ret_meta)
 {
     DIR *stream = opendir(raft_dir);
@@ -384,6 +428,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 240);
     tcase_add_test(tcase, the_log_goes_on_while_a_snapshot_is_written);
+    tcase_add_test(tcase, the_loop_leaves_io_destroy_to_other_threads);
     tcase_add_test(tcase, the_meta_file_is_the_one_that_libraft_writes);
     tcase_add_test(tcase, a_crash_at_any_step_loses_no_acknowledged_entry);
     suite_add_tcase(suite, tcase);
