@@ -229,10 +229,12 @@ libqh_node_a_SOURCES = \
 	src/node/view/view.c src/node/view/view.h \
 	src/node/view/view_bulk.c src/node/view/view_bulk.h \
 	src/node/view/view_common.c src/node/view/view_common.h \
+	src/node/view/view_find.c \
 	src/node/view/view_index.c src/node/view/view_index.h \
 	src/node/view/view_object.h \
 	src/node/view/view_named.c src/node/view/view_named.h \
 	src/node/view/view_origin.c src/node/view/view_origin.h \
+	src/node/view/view_private.h \
 	src/node/view/view_rcu.c src/node/view/view_rcu.h \
 	src/node/view/view_tags.c src/node/view/view_tags.h \
 	src/node/view/view_table.c src/node/view/view_table.h

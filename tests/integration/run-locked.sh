@@ -32,6 +32,8 @@ check "a second one" node_control join beta --token-file "$work/token" --passphr
 check "a witness" node_join omega
 check "a partition" partition_make apps
 check "a key" key generate --type ec:P-256 --label first
+# Each key also leaves an answer. With more records than CONTROL_UNLOCK_AT_ONCE_MAX, a pool thread opens the keys at an unlock.
+check "and many more" "$bin/tests/integration/qh-keys" --partition apps --pin-file "$pins/co" --count 1100 --threads 32
 
 for node in alpha beta; do
     all_stop
@@ -43,4 +45,5 @@ done
 check "the other one is unlocked" unlock alpha
 node_kill beta
 check "and takes over" wait_for 30 key generate --type ec:P-256 --label last
+check "with the many keys" "$bin/tests/integration/qh-keys" --partition apps --pin-file "$pins/co" --find 1100
 finish

@@ -762,8 +762,10 @@ tests_unit_node_view_unit_SOURCES = \
 	tests/unit/node/view/test_keycache.c \
 	tests/unit/node/view/test_view.c \
 	tests/unit/node/view/test_view_bulk.c \
+	tests/unit/node/view/test_view_large.c \
 	tests/unit/node/view/test_view_threads.c \
 	$(NODE_FIXTURE)
+tests_unit_node_view_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=cds_lfht_resize
 tests_unit_node_view_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/unit

@@ -25,22 +25,14 @@ static void free_unlock(void *data)
     free(state);
 }
 
-static void finish_unlock(struct request *request)
+static void answer_unlock(struct request *request, enum qh_err err)
 {
-    struct control *control = request->node->control;
-    struct unlock_state *state = request->state;
-    enum qh_err err = state->err;
-
-    (void)control_end_booting(control, state);
-    if (err == QH_OK && control_keyring(control) != NULL) {
+    (void)control_end_booting(request->node->control, request->state);
+    if (err == QH_EEXIST) {
         request_answer(request, QH_OK, NULL); /* a member supplied the key first */
         return;
     }
     if (err == QH_OK) {
-        err = control_thread_unlock(control, state->cmk);
-    }
-    if (err == QH_OK) {
-        state->cmk = NULL;
         log_event(LOG_LEVEL_INFO, LOG_EVENT_UNLOCKED, LOG_FIELDS(LOG_TEXT("by", "passphrase")),
                   "unlocked");
         audit_event_note(request);
@@ -51,6 +43,17 @@ static void finish_unlock(struct request *request)
                    err == QH_EPIN
                        ? "try again with the passphrase from this node's init, join or last rekey"
                        : NULL);
+}
+
+static void finish_unlock(struct request *request)
+{
+    struct unlock_state *state = request->state;
+
+    if (state->err == QH_OK) {
+        control_thread_unlock(request, &state->cmk, answer_unlock);
+    } else {
+        answer_unlock(request, state->err);
+    }
 }
 
 static void open_with_passphrase(struct request *request)

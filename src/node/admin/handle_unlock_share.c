@@ -36,23 +36,15 @@ static void answer_missing(struct request *request, unsigned missing)
     request_answer(request, request->response->detail != NULL ? QH_OK : QH_ENOMEM, NULL);
 }
 
-static void finish(struct request *request)
+static void answer_unlock(struct request *request, enum qh_err err)
 {
-    struct share_state *state = request->state;
-    struct control *control = state->control;
-    enum qh_err err = state->err;
-
-    (void)control_end_booting(control, state);
-    if (err == QH_OK && control_keyring(control) == NULL) {
-        err = control_thread_unlock(control, state->cmk);
-        if (err == QH_OK) {
-            state->cmk = NULL;
-            log_event(LOG_LEVEL_INFO, LOG_EVENT_UNLOCKED, LOG_FIELDS(LOG_TEXT("by", "shares")),
-                      "unlocked with shares");
-            audit_event_note(request);
-        }
-    }
+    (void)control_end_booting(request->node->control, request->state);
     if (err == QH_OK) {
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_UNLOCKED, LOG_FIELDS(LOG_TEXT("by", "shares")),
+                  "unlocked with shares");
+        audit_event_note(request);
+    }
+    if (err == QH_OK || err == QH_EEXIST) {
         answer_missing(request, 0);
         return;
     }
@@ -64,6 +56,17 @@ static void finish(struct request *request)
               "If unlock.method was changed without quadhsm node rekey, use the earlier "
               "unlock section again"
             : NULL);
+}
+
+static void finish(struct request *request)
+{
+    struct share_state *state = request->state;
+
+    if (state->err == QH_OK) {
+        control_thread_unlock(request, &state->cmk, answer_unlock);
+    } else {
+        answer_unlock(request, state->err);
+    }
 }
 
 static void check_key(struct request *request)

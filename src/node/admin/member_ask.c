@@ -139,23 +139,26 @@ static const char *what_to_do(const struct asking *asking, enum qh_err err)
     }
 }
 
+static void answer_unlock(struct request *request, enum qh_err err)
+{
+    if (err == QH_OK) {
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_UNLOCKED, LOG_FIELDS(LOG_TEXT("by", "member")),
+                  "unlocked: a running node gave the cluster's key");
+    } else if (control_keyring(request->node->control) != NULL) {
+        err = QH_OK; /* the node was unlocked meanwhile */
+    }
+    request_answer(request, err, err == QH_OK ? NULL : what_to_do(request->state, err));
+}
+
 static void finish(struct request *request)
 {
-    struct control *control = request->node->control;
     struct asking *asking = request->state;
-    enum qh_err err = asking->err;
 
-    if (control_keyring(control) != NULL) {
-        err = QH_OK; /* the node was unlocked meanwhile */
-    } else if (err == QH_OK) {
-        err = control_thread_unlock(control, asking->cmk);
-        if (err == QH_OK) {
-            asking->cmk = NULL;
-            log_event(LOG_LEVEL_INFO, LOG_EVENT_UNLOCKED, LOG_FIELDS(LOG_TEXT("by", "member")),
-                      "unlocked: a running node gave the cluster's key");
-        }
+    if (asking->err == QH_OK) {
+        control_thread_unlock(request, &asking->cmk, answer_unlock);
+    } else {
+        answer_unlock(request, asking->err);
     }
-    request_answer(request, err, err == QH_OK ? NULL : what_to_do(asking, err));
 }
 
 void member_ask_run(struct request *request)

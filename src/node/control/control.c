@@ -68,7 +68,7 @@ QH_RESULT control_load_record(const struct control *control, const struct record
 
 bool control_is_booting(const struct control *control)
 {
-    return control->booting != NULL;
+    return control->booting != NULL || control->unlocking;
 }
 
 void control_begin_booting(struct control *control, const void *owner)

@@ -48,6 +48,7 @@ struct control {
     struct keyring *keyring;
     uint8_t cluster[16];
     const void *booting; /* state of the init, join or unlock that is under way */
+    bool unlocking;      /* a pool thread opens the objects for an unlock */
     bool founding;       /* init: the first records are not in the store yet */
 
     struct inbox inbox;

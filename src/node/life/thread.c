@@ -99,11 +99,9 @@ static void on_applied(void *data, struct bytes transaction, const struct store_
     }
 }
 
-static void load_view(struct control *control)
+/* @err is the result of loading the view. */
+static void follow_load(struct control *control, enum qh_err err)
 {
-    enum qh_err err =
-        view_load(control->node->view, control->keyring, replica_store(control->replica));
-
     if (err != QH_OK) {
         log_error("cannot open the records: %s; the limit of locked memory may be too low "
                   "(ulimit -l)",
@@ -111,6 +109,12 @@ static void load_view(struct control *control)
         _exit(err == QH_ENOMEM ? REPLICA_EXIT_RESTART : REPLICA_EXIT_FATAL);
     }
     follow_records(control);
+}
+
+static void load_view(struct control *control)
+{
+    follow_load(control,
+                view_load(control->node->view, control->keyring, replica_store(control->replica)));
 }
 
 static void on_restored(void *data)
@@ -137,6 +141,7 @@ static void on_tick(uv_timer_t *timer)
     readiness_tick(control, now_ms);
     readiness_publish(control);
     job_tick_all(control, now_ms);
+    view_tick(control->node->view);
     control_wait_tick(control, now_ms);
 }
 
@@ -174,24 +179,101 @@ static void on_turn(uv_prepare_t *turn)
     node->gather(true);
 }
 
-QH_RESULT control_thread_unlock(struct control *control, struct secret *cmk)
-{
-    struct keyring *keyring;
-    enum qh_err err = keyring_new(cmk, control->cluster, &keyring);
+/* ---- unlocking ---- */
 
-    if (err != QH_OK) {
-        return err;
-    }
-    control->cmk = cmk;
+static void take_key(struct control *control, struct secret **cmk, struct keyring *keyring)
+{
+    control->cmk = *cmk;
     control->keyring = keyring;
+    *cmk = NULL;
     member_key_look(control);
-    if (control->replica != NULL) {
-        replica_set_key(control->replica, keyring_history_key(keyring));
-        load_view(control);
-    }
-    readiness_publish(control);
-    return QH_OK;
 }
+
+struct unlocking {
+    uv_work_t work;
+    struct request *request;
+    struct secret **cmk;
+    void (*done)(struct request *request, enum qh_err err);
+    struct keyring *keyring;
+    struct view_loading *loading;
+};
+
+static void open_objects(uv_work_t *work)
+{
+    struct unlocking *unlocking = work->data;
+
+    view_thread_begin();
+    view_loading_run(unlocking->loading);
+    view_thread_end();
+}
+
+static void finish_unlock(struct unlocking *unlocking)
+{
+    struct control *control = unlocking->request->node->control;
+    bool stopping = control->state == CONTROL_STOPPING;
+
+    control->unlocking = false;
+    if (stopping) {
+        view_loading_cancel(unlocking->loading);
+        keyring_free(unlocking->keyring);
+    } else {
+        take_key(control, unlocking->cmk, unlocking->keyring);
+        replica_set_key(control->replica, keyring_history_key(control->keyring));
+        follow_load(control, view_loading_end(unlocking->loading, replica_store(control->replica)));
+        readiness_publish(control);
+    }
+    unlocking->done(unlocking->request, stopping ? QH_ECANCELED : QH_OK);
+    free(unlocking);
+}
+
+static void on_opened(uv_work_t *work, int status)
+{
+    (void)status;
+    finish_unlock(work->data);
+}
+
+static QH_RESULT begin_unlock(struct control *control, struct unlocking *unlocking)
+{
+    enum qh_err err;
+
+    if (control->keyring != NULL || control->unlocking) {
+        return control->unlocking ? QH_EBUSY : QH_EEXIST;
+    }
+    err = keyring_new(*unlocking->cmk, control->cluster, &unlocking->keyring);
+    if (err == QH_OK) {
+        err = view_loading_begin(control->node->view, unlocking->keyring,
+                                 replica_store(control->replica), &unlocking->loading);
+    }
+    if (err != QH_OK) {
+        keyring_free(unlocking->keyring);
+    }
+    control->unlocking = err == QH_OK;
+    return err;
+}
+
+void control_thread_unlock(struct request *request, struct secret **cmk,
+                           void (*done)(struct request *request, enum qh_err err))
+{
+    struct control *control = request->node->control;
+    struct unlocking *unlocking = malloc(sizeof *unlocking);
+    enum qh_err err = QH_ENOMEM;
+
+    if (unlocking != NULL) {
+        *unlocking = (struct unlocking){
+            .work.data = unlocking, .request = request, .cmk = cmk, .done = done};
+        err = begin_unlock(control, unlocking);
+    }
+    if (err != QH_OK) {
+        free(unlocking);
+        done(request, err);
+    } else if (store_record_count(replica_store(control->replica)) <= CONTROL_UNLOCK_AT_ONCE_MAX ||
+               uv_queue_work(control->loop, &unlocking->work, open_objects, on_opened) != 0) {
+        view_loading_run(unlocking->loading);
+        finish_unlock(unlocking);
+    }
+}
+
+/* ---- the start ---- */
 
 static void copy_node(struct replica_node *node, const struct node_config *config)
 {
@@ -267,15 +349,16 @@ static QH_RESULT open_cluster(struct control *control)
 QH_RESULT control_thread_open_cluster(struct control *control, const uint8_t cluster[16],
                                       struct secret **cmk, bool founding)
 {
-    enum qh_err err = QH_OK;
-
     memcpy(control->cluster, cluster, sizeof control->cluster);
     if (*cmk != NULL) {
-        err = control_thread_unlock(control, *cmk);
+        struct keyring *keyring;
+        enum qh_err err = keyring_new(*cmk, control->cluster, &keyring);
+
         if (err != QH_OK) {
             return err;
         }
-        *cmk = NULL;
+        take_key(control, cmk, keyring);
+        readiness_publish(control);
     }
     control->founding = founding;
     return open_cluster(control);

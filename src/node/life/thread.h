@@ -24,7 +24,17 @@ void control_thread_stop(struct control *control, void (*stopped)(void *data), v
  * Owns: takes *@cmk and sets it to NULL, unless the key could not be used. */
 QH_RESULT control_thread_open_cluster(struct control *control, const uint8_t cluster[16],
                                       struct secret **cmk, bool founding);
-/* Load the view with the master key @cmk. Control thread. Owns: takes @cmk on success. */
-QH_RESULT control_thread_unlock(struct control *control, struct secret *cmk);
+
+/* A pool thread opens the objects of a store with more records than these, so that the node
+ * continues to vote and to write the log. */
+#define CONTROL_UNLOCK_AT_ONCE_MAX 2048u
+
+/* Unlock the node with the master key @cmk, and then call @done with @request, at once or later.
+ * Its
+ * @err is QH_OK, QH_EEXIST (another request has unlocked the node), QH_EBUSY (another one is doing
+ * so), QH_ECANCELED (the node stops), QH_ENOMEM or QH_ESYSTEM. Control thread.
+ * Owns: takes *@cmk and sets it to NULL, unless the key could not be used. */
+void control_thread_unlock(struct request *request, struct secret **cmk,
+                           void (*done)(struct request *request, enum qh_err err));
 
 #endif

@@ -10,12 +10,12 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/tags.h"
 #include "hsm/object_split.h"
 #include "hsm/record.h"
 #include "node/view/view_bulk.h"
-#include "node/view/view_index.h"
+#include "node/view/view_private.h"
 #include "node/view/view_rcu.h"
+#include "raft-glue/base/aside.h"
 #include "store/txn.h"
 
 /* view_load() replaces this state as a whole. view_applied() replaces its directory and changes its
@@ -24,6 +24,22 @@ struct view_state {
     const struct keyring *keyring; /* NULL: locked */
     const struct directory *_Atomic directory;
     struct view_index *index;
+    uint64_t damaged; /* records that did not open */
+    /* Deleted partitions that still have objects in the index. Readers only use the count. */
+    uint8_t leaving[PARTITIONS_MAX][PARTITION_ID_SIZE];
+    _Atomic unsigned leaving_count;
+};
+
+/* A state that is not in use yet. */
+struct view_loading {
+    struct view *view;
+    struct view_state *state;
+    struct store_view *records;
+    enum qh_err err;
+    /* Only for the control thread. */
+    struct record_key *written; /* the objects that were written after @records was frozen */
+    size_t written_count, written_room;
+    bool outdated; /* @written does not tell all changes */
 };
 
 struct view {
@@ -32,7 +48,9 @@ struct view {
     _Atomic uint64_t revision_max;    /* stored before them */
     _Atomic uint64_t damaged;
     _Atomic uint64_t removals;
-    struct secret *room; /* the control thread's buffer for decrypted objects */
+    /* The buffer for decrypted objects. A locked view does not use it, so @loading can. */
+    struct secret *room;
+    struct view_loading *loading; /* NULL: none */
 };
 
 /* A replaced directory that is freed when its readers have left. */
@@ -165,12 +183,12 @@ const struct directory *view_directory(const struct view *view)
 
 /* ---- the control thread's functions ---- */
 
-static void damaged_object(struct view *view, const uint8_t *partition, const uint8_t *id,
+static void damaged_object(struct view_state *state, const uint8_t *partition, const uint8_t *id,
                            enum qh_err err)
 {
     char partition_hex[PARTITION_ID_SIZE * 2 + 1], id_hex[OBJECT_ID_SIZE * 2 + 1];
 
-    atomic_fetch_add_explicit(&view->damaged, 1, memory_order_relaxed);
+    state->damaged++;
     sodium_bin2hex(partition_hex, sizeof partition_hex, partition, PARTITION_ID_SIZE);
     sodium_bin2hex(id_hex, sizeof id_hex, id, OBJECT_ID_SIZE);
     log_error("object left out: %s partition=%s object=%s", err_message(err), partition_hex,
@@ -179,7 +197,7 @@ static void damaged_object(struct view *view, const uint8_t *partition, const ui
 
 /* Sets *ret_entry to NULL if the record cannot be opened or its partition is gone.
  * Errors: QH_ENOMEM, QH_ESYSTEM. */
-static QH_RESULT open_record(struct view *view, const struct view_state *state,
+static QH_RESULT open_record(struct view *view, struct view_state *state,
                              const struct store_record *record, struct view_entry **ret_entry)
 {
     const struct directory_partition *partition = NULL;
@@ -200,36 +218,8 @@ static QH_RESULT open_record(struct view *view, const struct view_state *state,
         err = view_entry_new(state->index, record, &split, ret_entry);
     }
     if (err != QH_OK && err != QH_ENOMEM && err != QH_ESYSTEM) {
-        damaged_object(view, partition_id, id, err);
+        damaged_object(state, partition_id, id, err);
         err = QH_OK;
-    }
-    return err;
-}
-
-struct loading {
-    struct view *view;
-    const struct view_state *state;
-};
-
-static enum qh_err load_record(void *data, const struct store_record *record,
-                               struct view_entry **ret_entry)
-{
-    const struct loading *loading = data;
-
-    return open_record(loading->view, loading->state, record, ret_entry);
-}
-
-static QH_RESULT load_objects(struct view *view, struct view_state *state,
-                              const struct store *store)
-{
-    struct bytes prefix = {(const uint8_t *)"o/", 2};
-    struct loading loading = {.view = view, .state = state};
-    size_t count = state->keyring != NULL ? store_count_prefix(store, prefix) : 0;
-    enum qh_err err = view_index_new(count, &state->index);
-
-    if (err == QH_OK && count > 0) {
-        err = view_bulk_load(state->index, store, load_record, &loading);
-        sodium_memzero(secret_bytes(view->room), secret_size(view->room));
     }
     return err;
 }
@@ -260,62 +250,6 @@ static void keep_seen(struct directory *directory, const struct directory *befor
     }
 }
 
-static QH_RESULT build_state(struct view *view, const struct keyring *keyring,
-                             const struct store *store, struct view_state **ret_state)
-{
-    struct view_state *state = calloc(1, sizeof *state);
-    struct directory *directory = NULL;
-    enum qh_err err;
-
-    if (state == NULL) {
-        return QH_ENOMEM;
-    }
-    state->keyring = keyring;
-    err = directory_build(keyring, store, &directory);
-    if (err == QH_OK) {
-        keep_seen(directory, view->state != NULL ? directory_of(view->state) : NULL);
-        state->directory = directory;
-        atomic_fetch_add_explicit(&view->damaged, directory->damaged, memory_order_relaxed);
-        err = load_objects(view, state, store);
-    }
-    if (err != QH_OK) {
-        state_free(state);
-        return err;
-    }
-    *ret_state = state;
-    return QH_OK;
-}
-
-QH_RESULT view_load(struct view *view, const struct keyring *keyring, const struct store *store)
-{
-    struct view_state *old = view->state;
-    struct view_state *state;
-    enum qh_err err;
-
-    view_thread_begin();
-    if (keyring != NULL && view->room == NULL) {
-        err = secret_new(STORE_VALUE_SIZE_MAX, &view->room);
-        if (err != QH_OK) {
-            return err;
-        }
-    }
-    atomic_store_explicit(&view->damaged, 0, memory_order_relaxed);
-    err = build_state(view, keyring, store, &state);
-    if (err != QH_OK) {
-        return err;
-    }
-    atomic_store_explicit(&view->revision_max, store_revision(store), memory_order_release);
-    atomic_store_explicit(&view->state, state, memory_order_release);
-    atomic_store_explicit(&view->revision, store_revision(store), memory_order_release);
-    atomic_fetch_add_explicit(&view->removals, 1, memory_order_release);
-    if (old != NULL) {
-        /* Wait for the readers, so that the caller may free the previous keyring. */
-        wait_for_readers();
-        state_free(old);
-    }
-    return QH_OK;
-}
-
 static void release_directory(struct rcu_head *head)
 {
     struct old_directory *old = (struct old_directory *)(void *)head;
@@ -333,6 +267,38 @@ static void require(enum qh_err err)
     QH_ASSERT(err == QH_OK);
 }
 
+/* Remove up to VIEW_REMOVALS_MAX objects of a deleted partition. A partition that is back keeps the
+ * rest, because their entries still agree with its records. */
+static void remove_leaving(struct view_state *state)
+{
+    unsigned count = atomic_load_explicit(&state->leaving_count, memory_order_relaxed);
+
+    if (count > 0 &&
+        (directory_partition(directory_of(state), state->leaving[count - 1]) != NULL ||
+         view_index_remove_partition(state->index, state->leaving[count - 1], VIEW_REMOVALS_MAX))) {
+        atomic_store_explicit(&state->leaving_count, count - 1, memory_order_release);
+    }
+}
+
+/* Readers find no object of the partition from now on. Its records are removed later, in batches,
+ * and so are the entries of a large partition. */
+static void begin_leaving(struct view_state *state, const uint8_t id[PARTITION_ID_SIZE])
+{
+    while (state->leaving_count == PARTITIONS_MAX) {
+        remove_leaving(state);
+    }
+    memcpy(state->leaving[state->leaving_count], id, PARTITION_ID_SIZE);
+    state->leaving_count++;
+    remove_leaving(state);
+}
+
+void view_tick(struct view *view)
+{
+    if (view->state != NULL) {
+        remove_leaving(view->state);
+    }
+}
+
 static void replace_directory(struct view *view, struct view_state *state,
                               const struct store *store)
 {
@@ -344,18 +310,15 @@ static void replace_directory(struct view *view, struct view_state *state,
     old->directory = (struct directory *)(uintptr_t)directory_of(state);
     keep_seen(directory, old->directory);
     if (directory->damaged > old->directory->damaged) {
-        atomic_fetch_add_explicit(&view->damaged, directory->damaged - old->directory->damaged,
-                                  memory_order_relaxed);
+        state->damaged += directory->damaged - old->directory->damaged;
         log_error("records left out: they do not open count=%u", directory->damaged);
     }
     atomic_store_explicit(&state->directory, directory, memory_order_release);
-    /* The objects of a deleted partition leave the view now. Their records are removed later, in
-     * batches. */
     for (unsigned i = 0; i < old->directory->partition_count; i++) {
         const uint8_t *id = old->directory->partitions[i].id;
 
         if (directory_partition(directory, id) == NULL) {
-            view_index_remove_partition(state->index, id);
+            begin_leaving(state, id);
             atomic_fetch_add_explicit(&view->removals, 1, memory_order_release);
         }
     }
@@ -385,6 +348,22 @@ static void apply_object(struct view *view, struct view_state *state, const stru
     }
 }
 
+static void note_written(struct view_loading *loading, const uint8_t *partition, const uint8_t *id)
+{
+    if (loading->written_count == loading->written_room) {
+        size_t room = 2 * loading->written_room + STORE_WRITES_MAX;
+        struct record_key *written = reallocarray(loading->written, room, sizeof written[0]);
+
+        if (written == NULL) {
+            loading->outdated = true;
+            return;
+        }
+        loading->written = written;
+        loading->written_room = room;
+    }
+    loading->written[loading->written_count++] = record_key_object(partition, id);
+}
+
 void view_applied(struct view *view, const struct store *store, struct bytes transaction,
                   uint64_t revision)
 {
@@ -402,14 +381,169 @@ void view_applied(struct view *view, const struct store *store, struct bytes tra
     if (directory) {
         replace_directory(view, state, store);
     }
-    for (unsigned i = 0; state->keyring != NULL && i < txn.write_count; i++) {
+    for (unsigned i = 0; i < txn.write_count; i++) {
         const uint8_t *partition, *id;
 
-        if (record_key_is_object(txn.writes[i].key, &partition, &id)) {
+        if (!record_key_is_object(txn.writes[i].key, &partition, &id)) {
+            continue;
+        }
+        if (state->keyring != NULL) {
             apply_object(view, state, store, txn.writes[i].key);
+        } else if (view->loading != NULL) {
+            note_written(view->loading, partition, id);
         }
     }
+    atomic_store_explicit(&view->damaged, state->damaged, memory_order_relaxed);
     atomic_store_explicit(&view->revision, revision, memory_order_release);
+}
+
+/* ---- loading ---- */
+
+static void loading_close(struct view_loading *loading)
+{
+    state_free(loading->state);
+    aside_release_view(loading->records);
+    free(loading->written);
+}
+
+/* Do the part of a load that needs the store itself. */
+static QH_RESULT loading_init(struct view_loading *loading, struct view *view,
+                              const struct keyring *keyring, const struct store *store)
+{
+    struct directory *directory = NULL;
+    enum qh_err err = QH_OK;
+
+    view_thread_begin();
+    *loading = (struct view_loading){.view = view, .state = calloc(1, sizeof *loading->state)};
+    if (loading->state == NULL) {
+        return QH_ENOMEM;
+    }
+    if (keyring != NULL && view->room == NULL) {
+        err = secret_new(STORE_VALUE_SIZE_MAX, &view->room);
+    }
+    if (err == QH_OK) {
+        err = store_freeze(store, &loading->records);
+    }
+    if (err == QH_OK) {
+        err = directory_build(keyring, store, &directory);
+    }
+    if (err != QH_OK) {
+        loading_close(loading);
+        return err;
+    }
+    keep_seen(directory, view->state != NULL ? directory_of(view->state) : NULL);
+    loading->state->keyring = keyring;
+    loading->state->directory = directory;
+    loading->state->damaged = directory->damaged;
+    return QH_OK;
+}
+
+static enum qh_err load_record(void *data, const struct store_record *record,
+                               struct view_entry **ret_entry)
+{
+    const struct view_loading *loading = data;
+
+    return open_record(loading->view, loading->state, record, ret_entry);
+}
+
+void view_loading_run(struct view_loading *loading)
+{
+    const struct bytes prefix = {(const uint8_t *)"o/", 2};
+    struct view_state *state = loading->state;
+    size_t count = state->keyring != NULL ? store_view_count(loading->records, prefix) : 0;
+
+    loading->err = view_index_new(count, &state->index);
+    if (loading->err == QH_OK && count > 0) {
+        loading->err = view_bulk_load(state->index, loading->records, load_record, loading);
+        sodium_memzero(secret_bytes(loading->view->room), secret_size(loading->view->room));
+    }
+}
+
+static void publish(struct view_loading *loading, const struct store *store)
+{
+    struct view *view = loading->view;
+    struct view_state *old = view->state;
+
+    atomic_store_explicit(&view->damaged, loading->state->damaged, memory_order_relaxed);
+    atomic_store_explicit(&view->revision_max, store_revision(store), memory_order_release);
+    atomic_store_explicit(&view->state, loading->state, memory_order_release);
+    atomic_store_explicit(&view->revision, store_revision(store), memory_order_release);
+    atomic_fetch_add_explicit(&view->removals, 1, memory_order_release);
+    loading->state = NULL;
+    if (old != NULL) {
+        /* Wait for the readers, so that the caller may free the previous keyring. */
+        wait_for_readers();
+        state_free(old);
+    }
+}
+
+QH_RESULT view_load(struct view *view, const struct keyring *keyring, const struct store *store)
+{
+    struct view_loading loading;
+    enum qh_err err;
+
+    if (view->loading != NULL) {
+        QH_ASSERT(keyring == NULL);
+        view->loading->outdated = true;
+    }
+    err = loading_init(&loading, view, keyring, store);
+    if (err != QH_OK) {
+        return err;
+    }
+    view_loading_run(&loading);
+    err = loading.err;
+    if (err == QH_OK) {
+        publish(&loading, store);
+    }
+    loading_close(&loading);
+    return err;
+}
+
+QH_RESULT view_loading_begin(struct view *view, const struct keyring *keyring,
+                             const struct store *store, struct view_loading **ret_loading)
+{
+    struct view_loading *loading = malloc(sizeof *loading);
+    enum qh_err err = loading != NULL ? loading_init(loading, view, keyring, store) : QH_ENOMEM;
+
+    QH_ASSERT(view->loading == NULL);
+    QH_ASSERT(view_keyring(view) == NULL);
+    if (err != QH_OK) {
+        free(loading);
+        return err;
+    }
+    view->loading = loading;
+    *ret_loading = loading;
+    return QH_OK;
+}
+
+void view_loading_cancel(struct view_loading *loading)
+{
+    loading->view->loading = NULL;
+    loading_close(loading);
+    free(loading);
+}
+
+/* The directory comes first, because the objects may be in new partitions. */
+static void catch_up(struct view_loading *loading, const struct store *store)
+{
+    replace_directory(loading->view, loading->state, store);
+    for (size_t i = 0; i < loading->written_count; i++) {
+        apply_object(loading->view, loading->state, store, record_key_bytes(&loading->written[i]));
+    }
+}
+
+QH_RESULT view_loading_end(struct view_loading *loading, const struct store *store)
+{
+    struct view *view = loading->view;
+    const struct keyring *keyring = loading->state->keyring;
+    bool usable = loading->err == QH_OK && !loading->outdated;
+
+    if (usable) {
+        catch_up(loading, store);
+        publish(loading, store);
+    }
+    view_loading_cancel(loading);
+    return usable ? QH_OK : view_load(view, keyring, store);
 }
 
 /* ---- the readers' functions ---- */
@@ -431,30 +565,41 @@ bool view_allows(const struct view *view, enum feature feature)
     return view_require(view, feature, &detail) == QH_OK;
 }
 
+const struct view_index *view_index_for(const struct view *view,
+                                        const uint8_t partition[PARTITION_ID_SIZE])
+{
+    const struct view_state *state = state_of(view);
+
+    if (state == NULL || (atomic_load_explicit(&state->leaving_count, memory_order_acquire) > 0 &&
+                          directory_partition(directory_of(state), partition) == NULL)) {
+        return NULL;
+    }
+    return state->index;
+}
+
 const struct view_object *view_object(const struct view *view,
                                       const uint8_t partition[PARTITION_ID_SIZE],
                                       const uint8_t id[OBJECT_ID_SIZE])
 {
-    const struct view_state *state = state_of(view);
+    const struct view_index *index = view_index_for(view, partition);
 
-    return state != NULL ? view_index_object(state->index, partition, id) : NULL;
+    return index != NULL ? view_index_object(index, partition, id) : NULL;
 }
 
 static const struct view_line *line_of_all(const struct view *view, const uint8_t *partition)
 {
-    const struct view_state *state = state_of(view);
+    const struct view_index *index = view_index_for(view, partition);
 
-    return state != NULL ? view_index_line(state->index, partition, VIEW_LINE_ALL, no_bytes) : NULL;
+    return index != NULL ? view_index_line(index, partition, VIEW_LINE_ALL, no_bytes) : NULL;
 }
 
 QH_RESULT view_name_holders(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
                             struct bytes name, view_tags_visit visit, void *data)
 {
-    const struct view_state *state = state_of(view);
+    const struct view_index *index = view_index_for(view, partition);
 
-    return state != NULL
-               ? view_tags_find(view_index_tags(state->index), partition, name, visit, data)
-               : QH_OK;
+    return index != NULL ? view_tags_find(view_index_tags(index), partition, name, visit, data)
+                         : QH_OK;
 }
 
 uint64_t view_object_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE])
@@ -469,248 +614,4 @@ uint64_t view_key_count(const struct view *view, const uint8_t partition[PARTITI
     const struct view_line *line = line_of_all(view, partition);
 
     return line != NULL ? view_line_key_count(line) : 0;
-}
-
-/* Return true if no stored object can match the query, so that none has to be examined. */
-static bool excluded(const struct view_query *query)
-{
-    static const uint8_t yes = 1;
-    const struct bytes set = {&yes, 1};
-
-    for (unsigned i = 0; i < query->template.count; i++) {
-        const struct attribute *attribute = &query->template.list[i];
-        bool is_set = bytes_compare(attribute->value, set) == 0;
-
-        /* Clients hold the session objects, so the view has only token objects. */
-        if ((attribute->type == CKA_TOKEN && !is_set) ||
-            (attribute->type == CKA_PRIVATE && is_set && !query->with_private)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static const struct attribute *named(struct attributes template, CK_ATTRIBUTE_TYPE type)
-{
-    for (unsigned i = 0; i < template.count; i++) {
-        if (template.list[i].type == type) {
-            return &template.list[i];
-        }
-    }
-    return NULL;
-}
-
-/* The search for the shortest line that contains all objects that match the query. */
-struct choice {
-    const struct view_index *index;
-    const struct view_query *query;
-    const struct view_line *shortest; /* NULL: no object matches */
-};
-
-static void consider(struct choice *choice, enum view_line_kind kind, struct bytes value)
-{
-    const struct view_line *line;
-
-    if (choice->shortest == NULL || value.size == 0) {
-        return;
-    }
-    line = view_index_line(choice->index, choice->query->partition, kind, value);
-    if (line == NULL || view_line_count(line) < view_line_count(choice->shortest)) {
-        choice->shortest = line;
-    }
-}
-
-static const struct view_line *shortest_line(const struct view_index *index,
-                                             const struct view_query *query)
-{
-    static const struct {
-        CK_ATTRIBUTE_TYPE type;
-        enum view_line_kind kind;
-    } kinds[] = {{CKA_ID, VIEW_LINE_ID},
-                 {CKA_LABEL, VIEW_LINE_LABEL},
-                 {CKA_CLASS, VIEW_LINE_CLASS},
-                 {CKA_QUADHSM_NAME, VIEW_LINE_NAME}};
-    struct choice choice = {.index = index,
-                            .query = query,
-                            .shortest =
-                                view_index_line(index, query->partition, VIEW_LINE_ALL, no_bytes)};
-    const struct attribute *object_class = named(query->template, CKA_CLASS);
-    const struct attribute *key_type = named(query->template, CKA_KEY_TYPE);
-    uint8_t both[VIEW_KEY_TYPE_SIZE];
-
-    for (unsigned i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        const struct attribute *attribute = named(query->template, kinds[i].type);
-
-        if (attribute != NULL) {
-            consider(&choice, kinds[i].kind, attribute->value);
-        }
-    }
-    if (object_class != NULL && key_type != NULL && object_class->value.size == sizeof(uint64_t) &&
-        key_type->value.size == sizeof(uint64_t)) {
-        memcpy(both, object_class->value.base, sizeof(uint64_t));
-        memcpy(both + sizeof(uint64_t), key_type->value.base, sizeof(uint64_t));
-        consider(&choice, VIEW_LINE_KEY_TYPE, (struct bytes){both, sizeof both});
-    }
-    return choice.shortest;
-}
-
-struct found {
-    const struct view_object **list;
-    unsigned count, room;
-};
-
-static QH_RESULT add_found(struct found *found, const struct view_object *object)
-{
-    if (found->count == found->room) {
-        unsigned room = found->room == 0 ? 16 : found->room * 2;
-        const struct view_object **list = realloc(found->list, room * sizeof list[0]);
-
-        if (list == NULL) {
-            return QH_ENOMEM;
-        }
-        found->list = list;
-        found->room = room;
-    }
-    found->list[found->count++] = object;
-    return QH_OK;
-}
-
-static bool wanted(const struct view_object *object, const struct view_query *query)
-{
-    return (query->with_private || !object->object->is_private) &&
-           object_matches(object->object, query->template);
-}
-
-/* At most one object has a given unique id. */
-static QH_RESULT find_unique(const struct view *view, const struct view_query *query,
-                             struct bytes unique_id, struct found *found)
-{
-    const struct view_object *object;
-    uint8_t id[OBJECT_ID_SIZE];
-
-    if (!object_unique_id(unique_id, id)) {
-        return QH_OK;
-    }
-    object = view_object(view, query->partition, id);
-    if (object == NULL || !wanted(object, query) ||
-        (query->after != NULL && memcmp(query->after, id, sizeof id) == 0)) {
-        return QH_OK;
-    }
-    return add_found(found, object);
-}
-
-/* Get the first name in the tags that the query asks for. */
-static bool name_of(const struct view_query *query, struct bytes *ret_name)
-{
-    const struct attribute *tags = named(query->template, CKA_QUADHSM_TAGS);
-    struct bytes_reader reader;
-
-    if (tags == NULL) {
-        return false;
-    }
-    bytes_reader_init(&reader, tags->value.base, tags->value.size);
-    return tags_read_name(&reader, ret_name);
-}
-
-/* The search for the one object that has a name. */
-struct holders {
-    const struct view_index *index;
-    const struct view_query *query;
-    const struct view_object *match;
-};
-
-static enum qh_err visit_holder(void *data, const uint8_t id[OBJECT_ID_SIZE])
-{
-    struct holders *holders = data;
-    const struct view_object *object =
-        view_index_object(holders->index, holders->query->partition, id);
-
-    if (object == NULL || !wanted(object, holders->query)) {
-        return QH_OK;
-    }
-    if (holders->match != NULL && memcmp(holders->match->id, id, OBJECT_ID_SIZE) != 0) {
-        return QH_EEXIST;
-    }
-    holders->match = object;
-    return QH_OK;
-}
-
-/* Returns false if a line must be searched instead. Only an object that returns from the trash or
- * from a backup can share a name, so several matches and further pages are rare. */
-static bool find_by_name(const struct view_state *state, const struct view_query *query,
-                         const struct view_object **ret_match)
-{
-    struct holders holders = {.index = state->index, .query = query};
-    struct bytes name;
-
-    if (query->after != NULL || !name_of(query, &name) ||
-        view_tags_find(view_index_tags(state->index), query->partition, name, visit_holder,
-                       &holders) != QH_OK) {
-        return false;
-    }
-    *ret_match = holders.match;
-    return true;
-}
-
-/* Find the next page of matches in one line. */
-static QH_RESULT find_in_line(const struct view_state *state, const struct view_line *line,
-                              const struct view_query *query, struct found *found,
-                              struct view_page *page)
-{
-    const struct view_object *object;
-    enum qh_err err = QH_OK;
-    unsigned steps = 0;
-
-    if (query->after != NULL && !query->patient &&
-        !view_line_has(state->index, line, query->partition, query->after)) {
-        page->unfinished = true;
-        return QH_OK;
-    }
-    object =
-        view_line_start(state->index, line, query->partition, query->after, query->after_created);
-    for (; err == QH_OK && object != NULL && !page->more; object = view_line_next(line, object)) {
-        if (steps++ == query->steps) {
-            page->unfinished = true;
-            break;
-        }
-        if (wanted(object, query)) {
-            page->more = found->count == query->limit;
-            err = page->more ? QH_OK : add_found(found, object);
-        }
-        page->reached = object;
-    }
-    return err;
-}
-
-QH_RESULT view_find(const struct view *view, const struct view_query *query,
-                    struct view_page *ret_page)
-{
-    const struct view_state *state = state_of(view);
-    const struct attribute *unique = named(query->template, CKA_UNIQUE_ID);
-    const struct view_object *match;
-    const struct view_line *line = NULL;
-    struct view_page page = {.list = NULL};
-    struct found found = {NULL, 0, 0};
-    enum qh_err err = QH_OK;
-
-    QH_ASSERT(query->limit > 0);
-    QH_ASSERT(query->steps > 0);
-    if (unique != NULL) {
-        err = find_unique(view, query, unique->value, &found);
-    } else if (state != NULL && find_by_name(state, query, &match)) {
-        err = match != NULL ? add_found(&found, match) : QH_OK;
-    } else if (state != NULL && !excluded(query)) {
-        line = shortest_line(state->index, query);
-    }
-    if (line != NULL) {
-        err = find_in_line(state, line, query, &found, &page);
-    }
-    if (err != QH_OK) {
-        free(found.list);
-        return err;
-    }
-    page.list = found.list;
-    page.count = found.count;
-    *ret_page = page;
-    return QH_OK;
 }

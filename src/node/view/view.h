@@ -17,7 +17,11 @@
 #include "node/view/view_tags.h"
 #include "store/store.h"
 
+/* The objects of a deleted partition whose memory is released in one step. */
+#define VIEW_REMOVALS_MAX 2048u
+
 struct view;
+struct view_loading;
 
 /* Errors: QH_ENOMEM. */
 QH_RESULT view_new(struct view **ret_view);
@@ -36,6 +40,19 @@ QH_RESULT view_load(struct view *view, const struct keyring *keyring, const stru
 void view_applied(struct view *view, const struct store *store, struct bytes transaction,
                   uint64_t revision);
 uint64_t view_damaged(const struct view *view); /* records that did not open, since the load */
+/* Take the next step of releasing a deleted partition. Readers do not see its objects meanwhile. */
+void view_tick(struct view *view);
+
+/* view_load() for a locked view, in three parts. The long one, view_loading_run(), may run on any
+ * thread that has called view_thread_begin(). Meanwhile the view stays locked, and the control
+ * thread may call view_applied(), and view_load() without a keyring. A view has at most one
+ * loading. Errors: those of view_load(). Owns: view_loading_end() or view_loading_cancel() releases
+ * the loading, whatever is returned. */
+QH_RESULT view_loading_begin(struct view *view, const struct keyring *keyring,
+                             const struct store *store, struct view_loading **ret_loading);
+void view_loading_run(struct view_loading *loading);
+QH_RESULT view_loading_end(struct view_loading *loading, const struct store *store);
+void view_loading_cancel(struct view_loading *loading);
 
 /* The readers' functions. Each thread registers once with view_thread_begin(). */
 void view_thread_begin(void);

@@ -5,7 +5,6 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "node/view/view_rcu.h"
 #include "store/record.h"
 
@@ -34,9 +33,8 @@ static bool list_record(void *data, const struct store_record *record)
 {
     struct bulk *bulk = data;
 
-    QH_ASSERT(bulk->count < bulk->room);
     bulk->slots[bulk->count++].record = record->origin;
-    return true;
+    return bulk->count < bulk->room;
 }
 
 /* Sort in the order of lines, so that each object is appended at the end of its lines. */
@@ -157,12 +155,12 @@ static QH_RESULT load_slots(struct bulk *bulk, view_bulk_open open, void *data)
     return err != QH_OK ? err : bulk->err;
 }
 
-QH_RESULT view_bulk_load(struct view_index *index, const struct store *store, view_bulk_open open,
-                         void *data)
+QH_RESULT view_bulk_load(struct view_index *index, const struct store_view *records,
+                         view_bulk_open open, void *data)
 {
-    const struct bytes prefix = {(const uint8_t *)"o/", 2}, start = {NULL, 0};
+    const struct bytes prefix = {(const uint8_t *)"o/", 2};
     struct bulk bulk = {.index = index,
-                        .room = store_count_prefix(store, prefix),
+                        .room = store_view_count(records, prefix),
                         .mutex = PTHREAD_MUTEX_INITIALIZER,
                         .passed = PTHREAD_COND_INITIALIZER,
                         .err = QH_OK};
@@ -175,7 +173,7 @@ QH_RESULT view_bulk_load(struct view_index *index, const struct store *store, vi
     if (bulk.slots == NULL) {
         return QH_ENOMEM;
     }
-    store_scan(store, prefix, start, list_record, &bulk);
+    store_view_scan(records, prefix, list_record, &bulk);
     qsort(bulk.slots, bulk.count, sizeof bulk.slots[0], compare_slots);
     err = load_slots(&bulk, open, data);
     free(bulk.slots);

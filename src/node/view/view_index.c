@@ -649,8 +649,8 @@ void view_index_remove(struct view_index *index, const uint8_t partition[PARTITI
     }
 }
 
-void view_index_remove_partition(struct view_index *index,
-                                 const uint8_t partition[PARTITION_ID_SIZE])
+bool view_index_remove_partition(struct view_index *index,
+                                 const uint8_t partition[PARTITION_ID_SIZE], unsigned count_max)
 {
     const struct view_line *line;
     struct view_entry *entry;
@@ -659,12 +659,13 @@ void view_index_remove_partition(struct view_index *index,
     line = view_index_line(index, partition, VIEW_LINE_ALL, (struct bytes){NULL, 0});
     urcu_memb_read_unlock();
     entry = line != NULL ? atomic_load_explicit(&line->first, memory_order_relaxed) : NULL;
-    while (entry != NULL) {
+    for (unsigned i = 0; entry != NULL && i < count_max; i++) {
         struct view_entry *next = next_of(entry, VIEW_LINE_ALL);
 
         remove_entry(index, entry);
         entry = next;
     }
+    return entry == NULL;
 }
 
 const struct view_object *view_index_object(const struct view_index *index,

@@ -54,8 +54,9 @@ QH_RESULT view_index_put(struct view_index *index, struct view_entry *entry);
 QH_RESULT view_index_add(struct view_index *index, struct view_entry *entry);
 void view_index_remove(struct view_index *index, const uint8_t partition[PARTITION_ID_SIZE],
                        const uint8_t id[OBJECT_ID_SIZE]);
-void view_index_remove_partition(struct view_index *index,
-                                 const uint8_t partition[PARTITION_ID_SIZE]);
+/* Remove up to @count_max objects of a partition. Returns true if none is left. */
+bool view_index_remove_partition(struct view_index *index,
+                                 const uint8_t partition[PARTITION_ID_SIZE], unsigned count_max);
 
 /* The readers' functions, inside view_enter(). */
 const struct view_object *view_index_object(const struct view_index *index,

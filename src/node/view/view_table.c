@@ -7,6 +7,7 @@
 #include "base/assert.h"
 
 #define BUCKETS_MIN 64u
+#define STACK_SIZE (256u << 10)
 
 _Static_assert(VIEW_TABLE_KEY_SIZE == crypto_shorthash_KEYBYTES, "the key of SipHash");
 
@@ -22,6 +23,36 @@ QH_RESULT view_table_open(struct view_table *table, size_t count)
     return table->hash != NULL ? QH_OK : QH_ENOMEM;
 }
 
+static void *run_grower(void *data)
+{
+    const struct view_table *table = data;
+
+    thread_set_name("view-grow");
+    urcu_memb_register_thread();
+    cds_lfht_resize(table->hash, table->buckets);
+    urcu_memb_unregister_thread();
+    return NULL;
+}
+
+static void join_grower(struct view_table *table)
+{
+    if (table->has_grower) {
+        thread_join(&table->grower);
+        table->has_grower = false;
+    }
+}
+
+static void grow(struct view_table *table)
+{
+    join_grower(table);
+    table->buckets *= 2;
+    table->has_grower = table->buckets > VIEW_TABLE_BUCKETS_AT_ONCE &&
+                        thread_start(run_grower, table, STACK_SIZE, &table->grower) == QH_OK;
+    if (!table->has_grower) {
+        cds_lfht_resize(table->hash, table->buckets);
+    }
+}
+
 void view_table_close(struct view_table *table, void (*release)(struct rcu_head *head),
                       size_t rcu_offset)
 {
@@ -31,6 +62,7 @@ void view_table_close(struct view_table *table, void (*release)(struct rcu_head 
     if (table->hash == NULL) {
         return;
     }
+    join_grower(table);
     urcu_memb_read_lock();
     cds_lfht_first(table->hash, &iter);
     while ((node = cds_lfht_iter_get_node(&iter)) != NULL) {
@@ -50,8 +82,7 @@ void view_table_add(struct view_table *table, unsigned long hash, struct cds_lfh
     cds_lfht_add(table->hash, hash, node);
     urcu_memb_read_unlock();
     if (++table->count > 2 * table->buckets) {
-        table->buckets *= 2;
-        cds_lfht_resize(table->hash, table->buckets);
+        grow(table);
     }
 }
 

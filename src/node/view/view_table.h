@@ -8,13 +8,19 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "base/os/thread.h"
 #include "node/view/view_rcu.h"
 
 #define VIEW_TABLE_KEY_SIZE 16u
+/* A table grows to more buckets than these on a thread of its own, because growing touches every
+ * element. Readers and the writer use the table meanwhile. */
+#define VIEW_TABLE_BUCKETS_AT_ONCE 16384u
 
 struct view_table {
     struct cds_lfht *hash;
     size_t count, buckets;
+    struct thread grower;
+    bool has_grower; /* @grower was started and is not joined yet */
 };
 
 /* @count is the expected number of elements. Errors: QH_ENOMEM. */

@@ -62,7 +62,13 @@ static void clear(void)
 
 static enum qh_err load_all(void)
 {
-    return view_bulk_load(view_index, store, open_object, &opener);
+    struct store_view *records;
+    enum qh_err err;
+
+    ck_assert_int_eq(store_freeze(store, &records), QH_OK);
+    err = view_bulk_load(view_index, records, open_object, &opener);
+    store_view_release(records);
+    return err;
 }
 
 /* The numbers of the objects in the line, which must be @from, @from + @step and so on. */
