@@ -13,6 +13,7 @@
 #include "base/key_name.h"
 #include "cli/core/ask.h"
 #include "cli/term/progress.h"
+#include "client/api/client.h"
 
 #define ID_SHOWN_MAX 64u /* bytes; a longer CKA_ID is left out */
 #define POLL_MS 200u
@@ -302,6 +303,18 @@ uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted,
     }
     progress_end(progress);
     return count;
+}
+
+void trash_allow_wipe(struct cli *cli, const char *name)
+{
+    char text[LISTING_COUNT_ROOM];
+    uint64_t count = count_usable(cli, name, text);
+    uint64_t limit_ms = client_timeout(cli->handle).ms + count;
+
+    if (count >= TRASH_WIPE_OBJECTS_MIN) {
+        (void)quadhsm_set_timeout(cli->handle, limit_ms < TRASH_WIPE_MS_MAX ? (unsigned)limit_ms
+                                                                            : TRASH_WIPE_MS_MAX);
+    }
 }
 
 static int say_undeleted(struct cli *cli, const char *name, const Quadhsm__KeptInfo *info)

@@ -39,4 +39,10 @@ int trash_find_keys(struct cli *cli, struct quadhsm_token *token,
 uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted,
                     char ret_text[LISTING_COUNT_ROOM]);
 
+/* Give the following calls a millisecond more for each object of the partition @name, up to the
+ * longest time limit. A node answers `partition init` only after it has destroyed all of them. */
+#define TRASH_WIPE_OBJECTS_MIN 1000u /* Fewer objects fit into the usual limit. */
+#define TRASH_WIPE_MS_MAX 600000u
+void trash_allow_wipe(struct cli *cli, const char *name);
+
 #endif

@@ -289,6 +289,7 @@ static int send_init(struct cli *cli, struct quadhsm_token *token, const char *n
     if (status != EXIT_DONE) {
         return status;
     }
+    trash_allow_wipe(cli, name);
     err = quadhsm_init_token(token, named ? NULL : secret_view(pin), named ? 0 : secret_size(pin),
                              options_text(&cli->options, "name"));
     if (named && err == QUADHSM_ENOPIN) {

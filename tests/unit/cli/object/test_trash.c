@@ -1,4 +1,4 @@
-/* Tests which destroyed objects the command takes for a name. */
+/* Tests which destroyed objects the command takes for a name, and how long it waits for many. */
 #include "cli/object/trash.h"
 
 #include "base/cryptoki.h"
@@ -114,6 +114,45 @@ START_TEST(a_node_that_tells_only_labels_serves_keys_and_objects_but_no_name)
 }
 END_TEST
 
+static const struct {
+    uint64_t object_count;
+    unsigned limit_ms;
+} wipes[] = {{TRASH_WIPE_OBJECTS_MIN - 1, 10000},
+             {TRASH_WIPE_OBJECTS_MIN, 11000},
+             {OBJECTS_MAX, TRASH_WIPE_MS_MAX}};
+
+static uint32_t tells_count(unsigned asked, const Quadhsm__Request *request,
+                            Quadhsm__Response *response)
+{
+    Quadhsm__PartitionInfoList *list = wire_zalloc(sizeof *list);
+    Quadhsm__PartitionInfo *info = wire_zalloc(sizeof *info);
+
+    (void)request;
+    quadhsm__partition_info_list__init(list);
+    quadhsm__partition_info__init(info);
+    info->object_count = wipes[asked].object_count;
+    list->partitions = wire_zalloc(sizeof list->partitions[0]);
+    list->partitions[list->n_partitions++] = info;
+    response->result_case = QUADHSM__RESPONSE__RESULT_PARTITIONS;
+    response->partitions = list;
+    return 0;
+}
+
+START_TEST(the_time_for_an_init_grows_with_the_objects_of_the_partition)
+{
+    struct cli cli = {.output = {.out = stdout, .err = stderr}};
+
+    open_ready(1);
+    cli.handle = handle;
+    peer_set_answer(peers[0], tells_count);
+    for (size_t i = 0; i < sizeof wipes / sizeof wipes[0]; i++) {
+        ck_assert_int_eq(quadhsm_set_timeout(handle, 10000), QUADHSM_OK);
+        trash_allow_wipe(&cli, "apps");
+        ck_assert_uint_eq(client_timeout(handle).ms, wipes[i].limit_ms);
+    }
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("trash");
@@ -123,6 +162,7 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_name_stands_for_its_own_versions_whatever_labels_other_keys_have);
     tcase_add_test(tcase, a_node_that_tells_only_labels_serves_keys_and_objects_but_no_name);
+    tcase_add_test(tcase, the_time_for_an_init_grows_with_the_objects_of_the_partition);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
