@@ -71,6 +71,13 @@ bench-objects: all tests/bench/qh-bench-objects tests/integration/qh-keys
 		$(srcdir)/tests/bench/run-objects.sh $(BENCH_OBJECTS_FLAGS)
 .PHONY: bench-objects
 
+# A full partition, beside one with a tenth of its keys.
+dist_check_SCRIPTS += tests/bench/run-million.sh
+bench-million: all tests/integration/qh-keys
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-million.sh
+.PHONY: bench-million
+
 # What an application with a deadline notices when its node freezes
 EXTRA_PROGRAMS += tests/bench/qh-bench-freeze
 tests_bench_qh_bench_freeze_SOURCES = tests/bench/freeze_bench.c

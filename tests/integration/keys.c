@@ -3,12 +3,15 @@
  *   qh-keys --partition NAME --pin-file FILE [--config FILE] --count N [--threads N]
  *   qh-keys ... --find N      find by label and by id among those that are there
  *   qh-keys ... --count N --data SIZE    data objects of SIZE bytes instead of keys
+ *   qh-keys ... --count N --first M      leave out the first M, which are there
+ *   qh-keys ... --watch       make a key every 10 ms until SIGTERM, to see how long changes pause
  *
  * The keys are AES keys with the labels many-0, many-1, ... and their number as CKA_ID. Exit status
  * 0 if each was made, or found exactly once. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -22,16 +25,19 @@
 
 #define THREADS_MAX 32u
 #define FINDS 400u
+#define WATCH_PAUSE_NS 10000000
 
 struct options {
     const char *config, *partition, *pin_file;
-    unsigned count, threads, find, data_size;
+    unsigned count, threads, find, data_size, first;
+    bool watch;
 };
 
 static struct quadhsm_token *token;
 static struct options options = {.threads = 8};
 static _Atomic unsigned next_key;
 static _Atomic unsigned failures;
+static _Atomic uint64_t slowest_ns;
 
 static void need(int error, const char *what)
 {
@@ -92,35 +98,70 @@ static int make_key(unsigned number)
     return error;
 }
 
+static void make_one(unsigned number)
+{
+    uint64_t from_ns = clock_monotonic_ns();
+    uint64_t took_ns, before_ns;
+
+    if ((options.data_size > 0 ? make_data(number) : make_key(number)) != QUADHSM_OK) {
+        (void)fprintf(stderr, "qh-keys: object %u: %s\n", number, quadhsm_error_detail());
+        atomic_fetch_add(&failures, 1);
+    }
+    took_ns = clock_monotonic_ns() - from_ns;
+    before_ns = atomic_load(&slowest_ns);
+    while (took_ns > before_ns && !atomic_compare_exchange_weak(&slowest_ns, &before_ns, took_ns)) {
+    }
+}
+
 static void *make_keys(void *unused)
 {
     unsigned number;
 
     while ((number = atomic_fetch_add(&next_key, 1)) < options.count) {
-        if ((options.data_size > 0 ? make_data(number) : make_key(number)) != QUADHSM_OK) {
-            (void)fprintf(stderr, "qh-keys: object %u: %s\n", number, quadhsm_error_detail());
-            atomic_fetch_add(&failures, 1);
-        }
+        make_one(number);
     }
     return unused;
+}
+
+static int tell_made(unsigned count, uint64_t from_ms)
+{
+    (void)printf("%u keys made in %" PRIu64 " ms, %u failed, the slowest in %" PRIu64 " ms\n",
+                 count, clock_monotonic_ms() - from_ms, atomic_load(&failures),
+                 atomic_load(&slowest_ns) / 1000000);
+    return atomic_load(&failures) == 0 ? 0 : 1;
+}
+
+static int run_watch(void)
+{
+    const struct timespec pause = {.tv_nsec = WATCH_PAUSE_NS};
+    uint64_t from_ms = clock_monotonic_ms();
+    unsigned count = 0;
+    sigset_t end;
+
+    (void)sigemptyset(&end);
+    (void)sigaddset(&end, SIGTERM);
+    (void)pthread_sigmask(SIG_BLOCK, &end, NULL);
+    (void)puts("watching");
+    (void)fflush(stdout);
+    do {
+        make_one(count++);
+    } while (sigtimedwait(&end, NULL, &pause) < 0);
+    return tell_made(count, from_ms);
 }
 
 static int run_make(void)
 {
     pthread_t threads[THREADS_MAX];
     uint64_t from_ms = clock_monotonic_ms();
-    uint64_t took_ms;
 
+    next_key = options.first;
     for (unsigned i = 0; i < options.threads; i++) {
         need(pthread_create(&threads[i], NULL, make_keys, NULL), "a thread");
     }
     for (unsigned i = 0; i < options.threads; i++) {
         (void)pthread_join(threads[i], NULL);
     }
-    took_ms = clock_monotonic_ms() - from_ms;
-    (void)printf("%u keys made in %" PRIu64 " ms, %u failed\n", options.count, took_ms,
-                 atomic_load(&failures));
-    return atomic_load(&failures) == 0 ? 0 : 1;
+    return tell_made(options.count - options.first, from_ms);
 }
 
 static int compare_ns(const void *left, const void *right)
@@ -183,7 +224,8 @@ static void parse(int argc, char **argv)
         {"config", required_argument, NULL, 'c'},   {"partition", required_argument, NULL, 'p'},
         {"pin-file", required_argument, NULL, 'f'}, {"count", required_argument, NULL, 'n'},
         {"threads", required_argument, NULL, 't'},  {"find", required_argument, NULL, 'F'},
-        {"data", required_argument, NULL, 'd'},     {NULL, 0, NULL, 0},
+        {"data", required_argument, NULL, 'd'},     {"first", required_argument, NULL, 'm'},
+        {"watch", no_argument, NULL, 'w'},          {NULL, 0, NULL, 0},
     };
     int option;
 
@@ -210,15 +252,23 @@ static void parse(int argc, char **argv)
         case 'd':
             options.data_size = (unsigned)strtoul(optarg, NULL, 10);
             break;
+        case 'm':
+            options.first = (unsigned)strtoul(optarg, NULL, 10);
+            break;
+        case 'w':
+            options.watch = true;
+            break;
         default:
             exit(2);
         }
     }
     if (options.partition == NULL || options.pin_file == NULL || options.threads == 0 ||
         options.threads > THREADS_MAX || options.data_size > ATTRIBUTE_SIZE_MAX ||
-        (options.count == 0) == (options.find == 0)) {
-        (void)fprintf(stderr, "usage: qh-keys --partition NAME --pin-file FILE [--config FILE] "
-                              "--count N [--data SIZE] [--threads 1..32] | --find N\n");
+        options.first > options.count ||
+        (options.count > 0) + (options.find > 0) + options.watch != 1) {
+        (void)fprintf(
+            stderr, "usage: qh-keys --partition NAME --pin-file FILE [--config FILE] "
+                    "--count N [--first M] [--data SIZE] [--threads 1..32] | --find N | --watch\n");
         exit(2);
     }
 }
@@ -243,7 +293,7 @@ int main(int argc, char **argv)
     need(quadhsm_open(options.config, &handle), "open");
     need(quadhsm_token_open_name(handle, options.partition, &token), "partition");
     need(quadhsm_login(token, QUADHSM_CO, pin, size), "login");
-    status = options.count > 0 ? run_make() : run_find();
+    status = options.watch ? run_watch() : options.count > 0 ? run_make() : run_find();
     quadhsm_token_close(token);
     quadhsm_close(handle);
     return status;
