@@ -47,6 +47,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/transit/router.c src/gateway/transit/router.h \
 	src/gateway/transit/signature.c \
 	src/gateway/transit/status.c \
+	src/gateway/transit/task.c src/gateway/transit/task.h \
 	src/gateway/transit/transit.c src/gateway/transit/transit.h \
 	src/gateway/cloud/proxy.c src/gateway/cloud/proxy.h \
 	src/gateway/cloud/proxy_call.c src/gateway/cloud/proxy_call.h \

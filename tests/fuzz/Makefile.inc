@@ -112,7 +112,7 @@ tests_fuzz_fuzz_http_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
 tests_fuzz_fuzz_transit_SOURCES = tests/fuzz/fuzz_transit.c
 tests_fuzz_fuzz_transit_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
 tests_fuzz_fuzz_transit_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=quadhsm_use_name -Wl,--wrap=quadhsm_random -Wl,--wrap=quadhsm_find_name \
+	-Wl,--wrap=quadhsm_use_many -Wl,--wrap=quadhsm_random -Wl,--wrap=quadhsm_find_name \
 	-Wl,--wrap=quadhsm_rotate -Wl,--wrap=kind_hint -Wl,--wrap=kind_ask
 
 FUZZ_TESTS += tests/fuzz/fuzz_kmip

@@ -14,25 +14,32 @@
 
 static const struct kind *current;
 
-__typeof__(quadhsm_use_name) __wrap_quadhsm_use_name;
+__typeof__(quadhsm_use_many) __wrap_quadhsm_use_many;
 __typeof__(quadhsm_random) __wrap_quadhsm_random;
 __typeof__(kind_hint) __wrap_kind_hint;
 __typeof__(kind_ask) __wrap_kind_ask;
 __typeof__(quadhsm_find_name) __wrap_quadhsm_find_name;
 __typeof__(quadhsm_rotate) __wrap_quadhsm_rotate;
 
-int __wrap_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use *use, void *out,
-                            size_t room, struct quadhsm_used *ret_used)
+int __wrap_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items, size_t count)
 {
     size_t size = current->family == KIND_RSA ? current->size : 2 * current->size;
 
     (void)token;
-    QH_ASSERT(use->name[0] != '\0');
-    QH_ASSERT(use->mechanism->type != 0);
-    QH_ASSERT(use->version > 0 || use->kind == QUADHSM_SIGN || use->kind == QUADHSM_ENCRYPT);
-    QH_ASSERT(size <= room);
-    memset(out, (int)use->data_size, size);
-    *ret_used = (struct quadhsm_used){.size = size, .version = 1};
+    for (struct quadhsm_item *item = items; item < items + count; item++) {
+        const struct quadhsm_use *use = &item->use;
+
+        QH_ASSERT(use->name[0] != '\0');
+        QH_ASSERT(use->mechanism->type != 0);
+        QH_ASSERT(use->version > 0 || use->kind == QUADHSM_SIGN || use->kind == QUADHSM_ENCRYPT);
+        item->error = QUADHSM_OK;
+        item->used = (struct quadhsm_used){.version = 1};
+        if (use->kind != QUADHSM_VERIFY) {
+            QH_ASSERT(size <= item->room);
+            memset(item->out, (int)use->data_size, size);
+            item->used.size = size;
+        }
+    }
     return QUADHSM_OK;
 }
 

@@ -3,14 +3,16 @@
 #ifndef QH_GATEWAY_TRANSIT_BATCH_H
 #define QH_GATEWAY_TRANSIT_BATCH_H
 
-#include "gateway/transit/kind.h"
+#include "gateway/transit/task.h"
 
 #define BATCH_ITEMS_MAX 1000u
+#define BATCH_TASKS_MAX 128u /* items that a worker has decoded at one time */
 
 struct batch_operation {
-    /* Put the members of the answer for @item into @result, or fail the call. The errors EKEYTYPE
-     * and the like make the batch check @kind, and repeat the item if the key has another. */
-    void (*run)(struct call *call, const struct kind *kind, const json_t *item, json_t *result);
+    /* The first step. The last one puts the members of the answer into the task's result, unless a
+     * step fails the task's call. The errors EKEYTYPE and the like make the batch check the kind,
+     * and repeat the item if the key has another. */
+    void (*start)(struct task *task);
     const char *usual; /* the kind to assume without a hint; NULL: the kind does not matter */
     bool ask_first;    /* without a hint, ask the cluster before assuming anything */
     bool strict;       /* a failed item makes the status of the batch 400 */
@@ -21,7 +23,7 @@ void batch_run(struct call *call, const struct batch_operation *operation);
 /* The same, but ignore batch_input. */
 void batch_run_single(struct call *call, const struct batch_operation *operation);
 
-/* Fail the call because a key of @kind cannot do @what. */
-void batch_refuse_kind(struct call *call, const struct kind *kind, const char *what);
+/* Fail the item because a key of its kind cannot do @what. */
+void batch_refuse_kind(struct task *task, const char *what);
 
 #endif

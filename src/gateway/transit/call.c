@@ -93,6 +93,14 @@ bool call_check(struct call *call, int err)
     return err == QUADHSM_OK || call_fail_with(call, err, quadhsm_error_detail());
 }
 
+void call_fail_like(struct call *call, const struct call *other)
+{
+    if (other->failed && !call->failed) {
+        call->err = other->err;
+        (void)call_fail(call, other->status, "%s", other->error);
+    }
+}
+
 void call_recover(struct call *call)
 {
     call->failed = false;

@@ -21,7 +21,8 @@ struct call {
     const struct route *route;
     const struct login *login; /* NULL unless the route needs a token */
     char id[CALL_ID_LENGTH + 1];
-    json_t *input; /* an object */
+    const char *reference; /* for the audit trail */
+    json_t *input;         /* an object */
 
     /* The result is @data or @auth in Vault's envelope, or @bare without it. The call owns them. */
     json_t *data, *auth, *bare;
@@ -40,6 +41,8 @@ bool call_fail_with(struct call *call, int err, const char *detail);
 bool call_fail_login(struct call *call, int err, const char *detail);
 /* Fail unless @err, the result of this thread's last call of the library, is 0. */
 bool call_check(struct call *call, int err);
+/* Fail in the same way if @other has failed. */
+void call_fail_like(struct call *call, const struct call *other);
 void call_recover(struct call *call);
 
 /* Set a member of @object, and take @value. Either may be the NULL of a failed allocation. */

@@ -1,152 +1,144 @@
 /* Transit's encrypt, decrypt, rewrap and datakey. */
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "gateway/transit/batch.h"
-#include "gateway/transit/field.h"
 #include "gateway/transit/operations.h"
 
 #define GROWTH_MAX 1024u /* bytes that a ciphertext can be longer than its plaintext */
 #define DATAKEY_SIZE_MAX 64u
 
-static bool choose_mechanism(struct call *call, const struct kind *kind, const json_t *item,
-                             struct field_data aad, struct quadhsm_mechanism *ret_mechanism)
+static void choose_mechanism(struct task *task, struct field_data aad)
 {
-    const char *padding = field_text(call, item, "padding_scheme", "");
+    struct call *call = &task->call;
+    const char *padding = field_text(call, task->item, "padding_scheme", "");
+    enum kind_family family = task->kind->family;
 
-    if (field_text(call, item, "nonce", "")[0] != '\0') {
-        return call_fail(call, 400, "a nonce is not allowed, because the node chooses it");
+    if (field_text(call, task->item, "nonce", "")[0] != '\0') {
+        (void)call_fail(call, 400, "a nonce is not allowed, because the node chooses it");
     }
     if (padding[0] != '\0' && strcmp(padding, "oaep") != 0) {
-        return call_fail(call, 400, "the only padding_scheme is oaep");
+        (void)call_fail(call, 400, "the only padding_scheme is oaep");
     }
     if (call->failed) {
-        return false;
+        return;
     }
-    if (kind->family == KIND_AES) {
-        *ret_mechanism = quadhsm_mechanism_gcm_random(aad.base, aad.size);
-    } else if (kind->family == KIND_RSA && aad.size == 0) {
-        *ret_mechanism = quadhsm_mechanism_oaep(QUADHSM_CKM_SHA256);
+    if (family == KIND_AES) {
+        task->mechanism = quadhsm_mechanism_gcm_random(aad.base, aad.size);
+    } else if (family == KIND_RSA && aad.size == 0) {
+        task->mechanism = quadhsm_mechanism_oaep(QUADHSM_CKM_SHA256);
     } else {
-        batch_refuse_kind(call, kind, kind->family == KIND_RSA ? "associated_data" : "encryption");
+        batch_refuse_kind(task, family == KIND_RSA ? "associated_data" : "encryption");
     }
-    return !call->failed;
 }
 
-/* Encrypt or decrypt with the item's associated data. *@version becomes the one that was used. */
-static struct field_data transform(struct call *call, const struct kind *kind, const json_t *item,
-                                   enum quadhsm_use_kind direction, struct field_data input,
-                                   uint32_t *version)
+/* Encrypt or decrypt the task's input with the item's associated data. */
+static void transform(struct task *task, enum quadhsm_use_kind direction, uint32_t version,
+                      void (*next)(struct task *task))
 {
-    struct field_data aad = field_bytes(call, item, "associated_data");
-    struct field_data output = {.base = malloc(input.size + GROWTH_MAX)};
-    struct quadhsm_mechanism mechanism;
-    const struct quadhsm_use use = {.kind = direction,
-                                    .name = call->route->key,
-                                    .version = *version,
-                                    .mechanism = &mechanism,
-                                    .data = input.base,
-                                    .data_size = input.size};
-    struct quadhsm_used used;
-
-    if (output.base == NULL) {
-        (void)call_fail_with(call, QUADHSM_ENOMEM, "");
-    } else if (choose_mechanism(call, kind, item, aad, &mechanism) &&
-               call_check(call, quadhsm_use_name(call->login->token, &use, output.base,
-                                                 input.size + GROWTH_MAX, &used))) {
-        output.size = used.size;
-        *version = used.version;
+    if (task->extra.base == NULL) {
+        task->extra = field_bytes(&task->call, task->item, "associated_data");
     }
-    wipe_free(aad.base);
-    return output;
+    choose_mechanism(task, task->extra);
+    task->use = (struct quadhsm_use){.kind = direction,
+                                     .version = version,
+                                     .data = task->input.base,
+                                     .data_size = task->input.size};
+    task_use(task, task->input.size + GROWTH_MAX, next);
 }
 
-static void put_ciphertext(struct call *call, const struct kind *kind, const json_t *item,
-                           struct field_data plaintext, json_t *result)
+static void encrypt_input(struct task *task, void (*next)(struct task *task))
 {
-    uint32_t version =
-        field_number(call, item, "key_version", field_number(call, call->input, "key_version", 0));
-    struct field_data sealed = transform(call, kind, item, QUADHSM_ENCRYPT, plaintext, &version);
+    struct call *call = &task->call;
+    uint32_t usual = field_number(call, call->input, "key_version", 0);
 
-    if (!call->failed) {
-        call_put(call, result, "ciphertext",
-                 field_encode((struct bytes){sealed.base, sealed.size}, version, false));
-        call_put(call, result, "key_version", json_integer(version));
-    }
-    wipe_free(sealed.base);
+    transform(task, QUADHSM_ENCRYPT, field_number(call, task->item, "key_version", usual), next);
 }
 
-static void put_plaintext(struct call *call, struct field_data plaintext, json_t *result)
-{
-    if (!call->failed) {
-        call_put(call, result, "plaintext",
-                 field_encode((struct bytes){plaintext.base, plaintext.size}, 0, false));
-    }
-}
-
-static struct field_data open_ciphertext(struct call *call, const struct kind *kind,
-                                         const json_t *item)
+static void decrypt_ciphertext(struct task *task, void (*next)(struct task *task))
 {
     uint32_t version = 0;
-    struct field_data sealed = field_versioned(call, item, "ciphertext", false, &version);
-    struct field_data plaintext = transform(call, kind, item, QUADHSM_DECRYPT, sealed, &version);
 
-    wipe_free(sealed.base);
-    return plaintext;
+    task->input = field_versioned(&task->call, task->item, "ciphertext", false, &version);
+    transform(task, QUADHSM_DECRYPT, version, next);
 }
 
-static void encrypt_item(struct call *call, const struct kind *kind, const json_t *item,
-                         json_t *result)
+static void put_bytes(struct task *task, const char *name, struct field_data data, uint32_t version)
 {
-    struct field_data plaintext = field_bytes(call, item, "plaintext");
+    call_put(&task->call, task->result, name,
+             field_encode((struct bytes){data.base, data.size}, version, false));
+}
 
-    if (!field_has(item, "plaintext")) {
-        (void)call_fail(call, 400, "missing plaintext to encrypt");
+static void put_ciphertext(struct task *task)
+{
+    if (task_check(task)) {
+        put_bytes(task, "ciphertext", task->output, task->version);
+        call_put(&task->call, task->result, "key_version", json_integer(task->version));
     }
-    put_ciphertext(call, kind, item, plaintext, result);
-    wipe_free(plaintext.base);
 }
 
-static void decrypt_item(struct call *call, const struct kind *kind, const json_t *item,
-                         json_t *result)
+static void put_plaintext(struct task *task)
 {
-    struct field_data plaintext = open_ciphertext(call, kind, item);
-
-    put_plaintext(call, plaintext, result);
-    wipe_free(plaintext.base);
+    if (task_check(task)) {
+        put_bytes(task, "plaintext", task->output, 0);
+    }
 }
 
-static void rewrap_item(struct call *call, const struct kind *kind, const json_t *item,
-                        json_t *result)
+static void encrypt_item(struct task *task)
 {
-    struct field_data plaintext = open_ciphertext(call, kind, item);
-
-    put_ciphertext(call, kind, item, plaintext, result);
-    wipe_free(plaintext.base);
+    task->input = field_bytes(&task->call, task->item, "plaintext");
+    if (!field_has(task->item, "plaintext")) {
+        (void)call_fail(&task->call, 400, "missing plaintext to encrypt");
+    }
+    encrypt_input(task, put_ciphertext);
 }
 
-static void make_datakey(struct call *call, const struct kind *kind, const json_t *item,
-                         json_t *result)
+static void decrypt_item(struct task *task)
 {
+    decrypt_ciphertext(task, put_plaintext);
+}
+
+static void encrypt_output(struct task *task)
+{
+    if (task_check(task)) {
+        wipe_free(task->input.base);
+        task->input = task->output;
+        task->output = (struct field_data){0};
+        encrypt_input(task, put_ciphertext);
+    }
+}
+
+static void rewrap_item(struct task *task)
+{
+    decrypt_ciphertext(task, encrypt_output);
+}
+
+static void put_both(struct task *task)
+{
+    put_ciphertext(task);
+    if (!task->call.failed) {
+        put_bytes(task, "plaintext", task->input, 0);
+    }
+}
+
+static void make_datakey(struct task *task)
+{
+    struct call *call = &task->call;
     bool reveal = strcmp(call->route->option, "plaintext") == 0;
-    uint32_t bits = field_number(call, item, "bits", 256);
-    uint8_t random[DATAKEY_SIZE_MAX];
-    struct field_data key = {random, bits / 8};
+    uint32_t bits = field_number(call, task->item, "bits", 256);
 
+    task->input = (struct field_data){malloc(DATAKEY_SIZE_MAX), bits / 8};
     if (!reveal && strcmp(call->route->option, "wrapped") != 0) {
         (void)call_fail(call, 400, "the path must have plaintext or wrapped after datakey");
     } else if (bits != 128 && bits != 256 && bits != 512) {
         (void)call_fail(call, 400, "invalid bit length; bits must be 128, 256 or 512");
+    } else if (task->input.base == NULL) {
+        (void)call_fail_with(call, QUADHSM_ENOMEM, "");
     }
-    if (!call->failed &&
-        call_check(call, quadhsm_random(call->gateway->handle, random, key.size))) {
-        put_ciphertext(call, kind, item, key, result);
-        if (reveal) {
-            put_plaintext(call, key, result);
-        }
+    if (!call->failed && call_check(call, quadhsm_random(call->gateway->handle, task->input.base,
+                                                         task->input.size))) {
+        encrypt_input(task, reveal ? put_both : put_ciphertext);
     }
-    sodium_memzero(random, sizeof random);
 }
 
 void cipher_encrypt(struct call *call)

@@ -3,12 +3,9 @@
 
 #include "crypto/core/der.h"
 #include "gateway/transit/batch.h"
-#include "gateway/transit/ecdsa.h"
-#include "gateway/transit/field.h"
 #include "gateway/transit/operations.h"
 
 #define SIGNATURE_ROOM 1024u
-#define DIGEST_INFO_ROOM 96u
 
 #define HASH(name, size, oid, sha, hmac)                                                     \
     {                                                                                        \
@@ -33,14 +30,6 @@ static const struct hash {
     HASH("sha3-512", 64, NIST "\x0a", SHA3_512, SHA3_512),
     HASH("sha1", 20, "\x2b\x0e\x03\x02\x1a", SHA1, SHA_1),
     {.name = "none"},
-};
-
-/* One signature or verification, as the library needs it. */
-struct plan {
-    struct quadhsm_use use;
-    struct quadhsm_mechanism mechanism;
-    uint32_t other_salt_size; /* of a second attempt with PSS; 0: none */
-    uint8_t digest_info[DIGEST_INFO_ROOM];
 };
 
 static const struct hash *choose_hash(struct call *call)
@@ -77,28 +66,28 @@ static bool is_other(struct call *call, const char *name, const char *usual, con
 }
 
 /* Put the hash into the DigestInfo of RFC 8017, 9.2. */
-static void wrap_digest(struct plan *plan, const struct hash *hash)
+static void wrap_digest(struct task *task, const struct hash *hash)
 {
     struct der_writer writer;
     size_t whole, algorithm;
 
-    der_writer_init(&writer, plan->digest_info, sizeof plan->digest_info);
+    der_writer_init(&writer, task->scratch, sizeof task->scratch);
     whole = der_mark(&writer);
-    der_write(&writer, DER_OCTET_STRING, (struct bytes){plan->use.data, plan->use.data_size});
+    der_write(&writer, DER_OCTET_STRING, (struct bytes){task->use.data, task->use.data_size});
     algorithm = der_mark(&writer);
-    der_write(&writer, DER_NULL, (struct bytes){plan->digest_info, 0});
+    der_write(&writer, DER_NULL, (struct bytes){task->scratch, 0});
     der_write(&writer, DER_OID, hash->oid);
     der_wrap(&writer, DER_SEQUENCE, algorithm);
     der_wrap(&writer, DER_SEQUENCE, whole);
-    plan->use.data = der_written(&writer).base;
-    plan->use.data_size = der_written(&writer).size;
+    task->use.data = der_written(&writer).base;
+    task->use.data_size = der_written(&writer).size;
 }
 
 /* With "auto", Vault signs with the longest salt and verifies any. A node needs the length, and the
  * rule fips allows no salt longer than the hash, so the gateway tries these two lengths. */
-static void plan_pss(struct call *call, const struct kind *kind, const struct hash *hash,
-                     struct plan *plan)
+static void plan_pss(struct task *task, const struct hash *hash)
 {
+    struct call *call = &task->call;
     const json_t *salt = json_object_get(call->input, "salt_length");
     const char *word = json_is_string(salt) ? json_string_value(salt) : "";
     uint32_t size = 0;
@@ -108,20 +97,20 @@ static void plan_pss(struct call *call, const struct kind *kind, const struct ha
     } else if (strcmp(word, "auto") != 0) {
         size = field_number(call, call->input, "salt_length", 0);
     }
-    plan->mechanism = quadhsm_mechanism_pss(hash->plain);
-    plan->mechanism.salt_size = size > 0 ? size : (uint32_t)kind->size - hash->size - 2;
-    plan->other_salt_size = size > 0 ? 0 : hash->size;
+    task->mechanism = quadhsm_mechanism_pss(hash->plain);
+    task->mechanism.salt_size = size > 0 ? size : (uint32_t)task->kind->size - hash->size - 2;
+    task->other_salt_size = size > 0 ? 0 : hash->size;
 }
 
-static void plan_signature(struct call *call, const struct kind *kind, struct plan *plan)
+static void plan_signature(struct task *task)
 {
+    struct call *call = &task->call;
+    const struct kind *kind = task->kind;
     const struct hash *hash = choose_hash(call);
     bool prehashed = field_flag(call, call->input, "prehashed");
     bool pkcs1 =
         kind->family == KIND_RSA && is_other(call, "signature_algorithm", "pss", "pkcs1v15");
 
-    plan->use.name = call->route->key;
-    plan->use.mechanism = &plan->mechanism;
     if (field_text(call, call->input, "signature_context", "")[0] != '\0') {
         (void)call_fail(call, 400, "signature_context is not supported");
     }
@@ -129,152 +118,150 @@ static void plan_signature(struct call *call, const struct kind *kind, struct pl
         return;
     }
     if (kind->family == KIND_ED25519) {
-        plan->mechanism.type = QUADHSM_CKM_EDDSA;
+        task->mechanism.type = QUADHSM_CKM_EDDSA;
     } else if (kind->family != KIND_ECDSA && kind->family != KIND_RSA) {
-        batch_refuse_kind(call, kind, "signing");
+        batch_refuse_kind(task, "signing");
     } else if (hash->size == 0 && !(prehashed && pkcs1)) {
-        batch_refuse_kind(call, kind, "the hash none, which needs RSA, prehashed and pkcs1v15");
+        batch_refuse_kind(task, "the hash none, which needs RSA, prehashed and pkcs1v15");
     } else if (kind->family == KIND_ECDSA) {
-        plan->mechanism.type = prehashed ? QUADHSM_CKM_ECDSA : hash->ecdsa;
-    } else if (prehashed && hash->size > 0 && plan->use.data_size != hash->size) {
-        batch_refuse_kind(call, kind, "prehashed input of another size than the hash");
+        task->mechanism.type = prehashed ? QUADHSM_CKM_ECDSA : hash->ecdsa;
+    } else if (prehashed && hash->size > 0 && task->use.data_size != hash->size) {
+        batch_refuse_kind(task, "prehashed input of another size than the hash");
     } else if (!pkcs1) {
-        plan_pss(call, kind, hash, plan);
-        plan->mechanism.type = prehashed ? QUADHSM_CKM_RSA_PKCS_PSS : plan->mechanism.type;
+        plan_pss(task, hash);
+        task->mechanism.type = prehashed ? QUADHSM_CKM_RSA_PKCS_PSS : task->mechanism.type;
     } else {
-        plan->mechanism.type = prehashed ? QUADHSM_CKM_RSA_PKCS : hash->pkcs1;
+        task->mechanism.type = prehashed ? QUADHSM_CKM_RSA_PKCS : hash->pkcs1;
         if (prehashed && hash->size > 0) {
-            wrap_digest(plan, hash);
+            wrap_digest(task, hash);
         }
     }
 }
 
-static void plan_hmac(struct call *call, struct plan *plan)
+static void plan_hmac(struct task *task)
 {
+    struct call *call = &task->call;
     const struct hash *hash = choose_hash(call);
 
     if (hash->size == 0) {
         (void)call_fail(call, 400, "an HMAC needs a hash algorithm");
     }
-    plan->mechanism.type = hash->hmac;
-    plan->use.name = call->route->key;
-    plan->use.mechanism = &plan->mechanism;
+    task->mechanism.type = hash->hmac;
 }
 
-static int perform(const struct call *call, struct plan *plan, uint8_t out[SIGNATURE_ROOM],
-                   struct quadhsm_used *ret_used)
+/* Returns true if the use goes to the node again, with the other length of the salt. */
+static bool try_other_salt(struct task *task, void (*next)(struct task *task))
 {
-    int err = quadhsm_use_name(call->login->token, &plan->use, out, SIGNATURE_ROOM, ret_used);
-
-    if (plan->other_salt_size > 0 && (err == QUADHSM_ESIGNATURE || err == QUADHSM_EMECHANISM)) {
-        plan->mechanism.salt_size = plan->other_salt_size;
-        err = quadhsm_use_name(call->login->token, &plan->use, out, SIGNATURE_ROOM, ret_used);
+    if (task->other_salt_size == 0 ||
+        (task->err != QUADHSM_ESIGNATURE && task->err != QUADHSM_EMECHANISM)) {
+        return false;
     }
-    return err;
+    task->mechanism.salt_size = task->other_salt_size;
+    task->other_salt_size = 0;
+    task_use(task, task->use.kind == QUADHSM_SIGN ? SIGNATURE_ROOM : 0, next);
+    return true;
+}
+
+static bool wants_jws(struct task *task)
+{
+    return is_other(&task->call, "marshaling_algorithm", "asn1", "jws");
 }
 
 /* Only a request without a batch may leave out the input of a signature. */
-static struct field_data take_input(struct call *call, const json_t *item, bool required,
-                                    struct plan *plan)
+static void take_input(struct task *task, enum quadhsm_use_kind kind, bool required)
 {
-    struct field_data input = field_bytes(call, item, "input");
-
-    if ((required || item != call->input) && !field_has(item, "input")) {
-        (void)call_fail(call, 400, "missing input");
+    task->input = field_bytes(&task->call, task->item, "input");
+    if ((required || task->item != task->call.input) && !field_has(task->item, "input")) {
+        (void)call_fail(&task->call, 400, "missing input");
     }
-    plan->use.data = input.base;
-    plan->use.data_size = input.size;
-    return input;
+    task->use.kind = kind;
+    task->use.data = task->input.base;
+    task->use.data_size = task->input.size;
 }
 
-static void sign_item(struct call *call, const struct kind *kind, const json_t *item,
-                      json_t *result)
+static void put_signature(struct task *task)
 {
-    struct plan plan = {.use.kind = QUADHSM_SIGN};
-    struct field_data input = take_input(call, item, false, &plan);
-    bool jws = is_other(call, "marshaling_algorithm", "asn1", "jws");
-    uint8_t out[SIGNATURE_ROOM], der[ECDSA_DER_ROOM];
-    struct quadhsm_used used;
+    const struct kind *kind = task->kind;
+    struct bytes signature = {task->output.base, task->output.size};
+    bool jws = wants_jws(task);
+    uint8_t der[ECDSA_DER_ROOM];
 
-    plan.use.version = field_number(call, call->input, "key_version", 0);
-    plan_signature(call, kind, &plan);
-    if (!call->failed && call_check(call, perform(call, &plan, out, &used))) {
-        struct bytes signature = {out, used.size};
-
-        if (used.size != (kind->family == KIND_RSA ? kind->size : 2 * kind->size)) {
-            batch_refuse_kind(call, kind, "this key");
-        } else {
-            signature =
-                kind->family == KIND_ECDSA && !jws ? ecdsa_to_der(signature, der) : signature;
-            call_put(call, result, "signature", field_encode(signature, used.version, jws));
-            call_put(call, result, "key_version", json_integer(used.version));
-        }
+    if (try_other_salt(task, put_signature) || !task_check(task)) {
+        return;
     }
-    wipe_free(input.base);
+    if (signature.size != (kind->family == KIND_RSA ? kind->size : 2 * kind->size)) {
+        batch_refuse_kind(task, "this key");
+        return;
+    }
+    signature = kind->family == KIND_ECDSA && !jws ? ecdsa_to_der(signature, der) : signature;
+    call_put(&task->call, task->result, "signature", field_encode(signature, task->version, jws));
+    call_put(&task->call, task->result, "key_version", json_integer(task->version));
 }
 
-static void hmac_item(struct call *call, const struct kind *kind, const json_t *item,
-                      json_t *result)
+static void sign_item(struct task *task)
 {
-    struct plan plan = {.use.kind = QUADHSM_SIGN};
-    struct field_data input = take_input(call, item, true, &plan);
-    uint8_t out[SIGNATURE_ROOM];
-    struct quadhsm_used used;
-
-    (void)kind;
-    plan.use.version = field_number(call, call->input, "key_version", 0);
-    plan_hmac(call, &plan);
-    if (!call->failed && call_check(call, perform(call, &plan, out, &used))) {
-        call_put(call, result, "hmac",
-                 field_encode((struct bytes){out, used.size}, used.version, false));
-    }
-    wipe_free(input.base);
+    take_input(task, QUADHSM_SIGN, false);
+    (void)wants_jws(task); /* a wrong value must fail before the use */
+    task->use.version = field_number(&task->call, task->call.input, "key_version", 0);
+    plan_signature(task);
+    task_use(task, SIGNATURE_ROOM, put_signature);
 }
 
-/* @kind is NULL for an HMAC. */
-static void verify(struct call *call, const struct kind *kind, const json_t *item, json_t *result)
+static void put_hmac(struct task *task)
 {
-    struct plan plan = {.use.kind = QUADHSM_VERIFY};
-    struct field_data input = take_input(call, item, false, &plan);
-    bool jws = kind != NULL && is_other(call, "marshaling_algorithm", "asn1", "jws");
-    struct field_data given =
-        field_versioned(call, item, kind != NULL ? "signature" : "hmac", jws, &plan.use.version);
-    uint8_t out[SIGNATURE_ROOM], pair[2 * ECDSA_HALF_SIZE_MAX];
-    struct quadhsm_used used;
-    int err;
+    struct bytes hmac = {task->output.base, task->output.size};
 
-    plan.use.signature = given.base;
-    plan.use.signature_size = given.size;
-    if (field_text(call, item, kind != NULL ? "hmac" : "signature", "")[0] != '\0') {
+    if (task_check(task)) {
+        call_put(&task->call, task->result, "hmac", field_encode(hmac, task->version, false));
+    }
+}
+
+static void hmac_item(struct task *task)
+{
+    take_input(task, QUADHSM_SIGN, true);
+    task->use.version = field_number(&task->call, task->call.input, "key_version", 0);
+    plan_hmac(task);
+    task_use(task, SIGNATURE_ROOM, put_hmac);
+}
+
+static void put_validity(struct task *task)
+{
+    if (!try_other_salt(task, put_validity) &&
+        (task->err == QUADHSM_ESIGNATURE || task_check(task))) {
+        call_put(&task->call, task->result, "valid", json_boolean(task->err == QUADHSM_OK));
+    }
+}
+
+/* The task has no kind for an HMAC. */
+static void verify_item(struct task *task)
+{
+    const struct kind *kind = task->kind;
+    struct call *call = &task->call;
+    bool jws;
+
+    take_input(task, QUADHSM_VERIFY, false);
+    jws = kind != NULL && wants_jws(task);
+    task->extra = field_versioned(call, task->item, kind != NULL ? "signature" : "hmac", jws,
+                                  &task->use.version);
+    task->use.signature = task->extra.base;
+    task->use.signature_size = task->extra.size;
+    if (field_text(call, task->item, kind != NULL ? "hmac" : "signature", "")[0] != '\0') {
         (void)call_fail(call, 400, "give either signatures or HMACs to verify, not both");
     }
     if (kind != NULL) {
-        plan_signature(call, kind, &plan);
+        plan_signature(task);
     } else {
-        plan_hmac(call, &plan);
+        plan_hmac(task);
     }
     if (!call->failed && kind != NULL && kind->family == KIND_ECDSA && !jws) {
-        bool fits = ecdsa_from_der((struct bytes){given.base, given.size}, kind->size, pair);
+        bool fits = ecdsa_from_der((struct bytes){task->extra.base, task->extra.size}, kind->size,
+                                   task->scratch);
 
         /* The node refuses one byte for its size, after it has checked the caller and the key. */
-        plan.use.signature = pair;
-        plan.use.signature_size = fits ? 2 * kind->size : 1;
+        task->use.signature = task->scratch;
+        task->use.signature_size = fits ? 2 * kind->size : 1;
     }
-    if (!call->failed) {
-        err = perform(call, &plan, out, &used);
-        if (err == QUADHSM_ESIGNATURE || call_check(call, err)) {
-            call_put(call, result, "valid", json_boolean(err == QUADHSM_OK));
-        }
-    }
-    wipe_free(input.base);
-    wipe_free(given.base);
-}
-
-static void verify_hmac(struct call *call, const struct kind *kind, const json_t *item,
-                        json_t *result)
-{
-    (void)kind;
-    verify(call, NULL, item, result);
+    task_use(task, 0, put_validity);
 }
 
 void signature_sign(struct call *call)
@@ -294,9 +281,9 @@ void signature_hmac(struct call *call)
 
 void signature_verify(struct call *call)
 {
-    static const struct batch_operation signatures = {verify, "ecdsa-p256", .ask_first = true,
+    static const struct batch_operation signatures = {verify_item, "ecdsa-p256", .ask_first = true,
                                                       .blank = "{\"valid\":false}"};
-    static const struct batch_operation hmacs = {verify_hmac, .blank = "{\"valid\":false}"};
+    static const struct batch_operation hmacs = {verify_item, .blank = "{\"valid\":false}"};
     const json_t *first = json_array_get(json_object_get(call->input, "batch_input"), 0);
     const char *hmac = field_text(call, first != NULL ? first : call->input, "hmac", "");
 

@@ -86,7 +86,8 @@ static void run(struct work *work)
 
     call->login = request->login;
     call_make_id(call);
-    quadhsm_set_reference(reference_of(message, call));
+    call->reference = reference_of(message, call);
+    quadhsm_set_reference(call->reference);
     if (field_parse(call, (struct bytes){message->body.base, message->body.size})) {
         request->route.run(call);
     }

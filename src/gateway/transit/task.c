@@ -1,0 +1,87 @@
+/* Sends the uses of many items in one call of the library. See task.h. */
+#include "gateway/transit/task.h"
+
+#include <stdlib.h>
+
+static void drop(struct field_data *data)
+{
+    wipe_free(data->base);
+    *data = (struct field_data){0};
+}
+
+void task_use(struct task *task, size_t room, void (*next)(struct task *task))
+{
+    drop(&task->output);
+    if (task->call.failed) {
+        return;
+    }
+    if (room > 0 && (task->output.base = malloc(room)) == NULL) {
+        (void)call_fail_with(&task->call, QUADHSM_ENOMEM, "");
+        return;
+    }
+    task->use.name = task->call.route->key;
+    task->use.mechanism = &task->mechanism;
+    task->room = room;
+    task->next = next;
+}
+
+bool task_check(struct task *task)
+{
+    return task->err == QUADHSM_OK || call_fail_with(&task->call, task->err, task->detail);
+}
+
+static size_t collect(struct task *tasks, size_t count, struct quadhsm_item *ret_items)
+{
+    size_t waiting = 0;
+
+    for (struct task *task = tasks; task < tasks + count; task++) {
+        if (task->next != NULL) {
+            ret_items[waiting++] = (struct quadhsm_item){.use = task->use,
+                                                         .out = task->output.base,
+                                                         .room = task->room,
+                                                         .reference = task->call.reference,
+                                                         .detail = task->detail,
+                                                         .detail_room = sizeof task->detail};
+        }
+    }
+    return waiting;
+}
+
+static void advance(struct task *task, const struct quadhsm_item *item)
+{
+    void (*next)(struct task *) = task->next;
+
+    task->next = NULL;
+    task->sent = true;
+    task->err = item->error;
+    task->output.size = item->error == QUADHSM_OK ? item->used.size : 0;
+    task->version = item->used.version;
+    next(task);
+}
+
+void task_finish_all(struct task *tasks, size_t count)
+{
+    struct quadhsm_item *items = malloc(count * sizeof *items);
+    size_t waiting;
+
+    while (items != NULL && (waiting = collect(tasks, count, items)) > 0) {
+        const struct quadhsm_item *item = items;
+
+        (void)quadhsm_use_many(tasks->call.login->token, items, waiting);
+        for (struct task *task = tasks; task < tasks + count; task++) {
+            if (task->next != NULL) {
+                advance(task, item++);
+            }
+        }
+    }
+    for (struct task *task = tasks; task < tasks + count; task++) {
+        if (task->next != NULL) {
+            (void)call_fail_with(&task->call, QUADHSM_ENOMEM, "");
+            task->next = NULL;
+        }
+        drop(&task->input);
+        drop(&task->extra);
+        drop(&task->output);
+    }
+    free(items);
+}
