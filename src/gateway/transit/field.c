@@ -13,6 +13,8 @@
 #define PREFIX "vault:v"
 #define PREFIX_ROOM 24u
 
+_Static_assert(FLAT_VALUES_MAX <= FIELD_VALUES_MAX, "a flat object needs no check of its shape");
+
 /* Returns the index of the quote that ends the string whose content begins at @at. */
 static size_t string_end(struct bytes body, size_t at)
 {

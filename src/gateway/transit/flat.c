@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define DIGITS_MAX 9
+
 /* The loop has no branch, so that compilers can vectorize it. */
 static bool is_plain(const char *text, size_t length)
 {
@@ -18,6 +20,7 @@ static bool is_plain(const char *text, size_t length)
 
 struct cursor {
     const char *at, *end;
+    unsigned values;
 };
 
 static void skip_space(struct cursor *cursor)
@@ -52,42 +55,103 @@ static bool take_string(struct cursor *cursor, const char **ret_text, size_t *re
     return true;
 }
 
-static bool take_member(struct cursor *cursor, json_t *object)
+static bool take_word(struct cursor *cursor, const char *word)
 {
-    const char *name, *value;
-    size_t name_length, value_length;
+    size_t length = strlen(word);
 
-    return take_string(cursor, &name, &name_length) && take(cursor, ':') &&
-           take_string(cursor, &value, &value_length) &&
-           json_object_setn_new_nocheck(object, name, name_length,
-                                        json_stringn_nocheck(value, value_length)) == 0;
+    if ((size_t)(cursor->end - cursor->at) < length || memcmp(cursor->at, word, length) != 0) {
+        return false;
+    }
+    cursor->at += length;
+    return true;
 }
 
-json_t *flat_read(struct bytes text)
+/* The caller refuses the rest of a longer number, and the digits after a leading zero. */
+static json_t *take_number(struct cursor *cursor)
 {
-    struct cursor cursor = {(const char *)text.base, (const char *)text.base};
-    json_t *object;
+    json_int_t number = 0;
+    int digits = 0;
 
-    if (text.size == 0) {
-        return NULL;
+    while (cursor->at < cursor->end && *cursor->at >= '0' && *cursor->at <= '9' &&
+           digits < DIGITS_MAX && (digits == 0 || number > 0)) {
+        number = number * 10 + (*cursor->at++ - '0');
+        digits++;
     }
-    cursor.end += text.size;
-    object = take(&cursor, '{') ? json_object() : NULL;
-    for (unsigned i = 0; object != NULL && i < FLAT_MEMBERS_MAX && take_member(&cursor, object);
-         i++) {
-        if (take(&cursor, '}')) {
-            skip_space(&cursor);
-            if (cursor.at == cursor.end) {
-                return object;
-            }
-            break;
+    return digits > 0 ? json_integer(number) : NULL;
+}
+
+static json_t *take_simple(struct cursor *cursor)
+{
+    const char *text;
+    size_t length;
+
+    skip_space(cursor);
+    if (cursor->at < cursor->end && *cursor->at == '"') {
+        return take_string(cursor, &text, &length) ? json_stringn_nocheck(text, length) : NULL;
+    }
+    if (take_word(cursor, "true")) {
+        return json_true();
+    }
+    return take_word(cursor, "false") ? json_false() : take_number(cursor);
+}
+
+static json_t *take_object(struct cursor *cursor, json_t *(*take_value)(struct cursor *cursor))
+{
+    json_t *object = take(cursor, '{') ? json_object() : NULL;
+    const char *name;
+    size_t length;
+
+    while (object != NULL && ++cursor->values <= FLAT_VALUES_MAX &&
+           take_string(cursor, &name, &length) && take(cursor, ':') &&
+           json_object_setn_new_nocheck(object, name, length, take_value(cursor)) == 0) {
+        if (take(cursor, '}')) {
+            return object;
         }
-        if (!take(&cursor, ',')) {
+        if (!take(cursor, ',')) {
             break;
         }
     }
     json_decref(object);
     return NULL;
+}
+
+static json_t *take_simple_or_list(struct cursor *cursor)
+{
+    json_t *list;
+
+    if (!take(cursor, '[')) {
+        return take_simple(cursor);
+    }
+    list = json_array();
+    while (list != NULL && ++cursor->values <= FLAT_VALUES_MAX &&
+           json_array_append_new(list, take_object(cursor, take_simple)) == 0) {
+        if (take(cursor, ']')) {
+            return list;
+        }
+        if (!take(cursor, ',')) {
+            break;
+        }
+    }
+    json_decref(list);
+    return NULL;
+}
+
+json_t *flat_read(struct bytes text)
+{
+    struct cursor cursor = {.at = (const char *)text.base};
+    json_t *object;
+
+    if (text.size == 0) {
+        return NULL;
+    }
+    cursor.end = cursor.at + text.size;
+    object = take_object(&cursor, take_simple_or_list);
+    skip_space(&cursor);
+    if (cursor.at != cursor.end) {
+        json_decref(object);
+        return NULL;
+    }
+    return object;
 }
 
 static int on_text(const char *text, size_t size, void *output)
@@ -116,7 +180,17 @@ static bool has_plain_names(json_t *object)
     return true;
 }
 
-bool flat_write(json_t *value, struct wipe_buffer *output)
+static bool write_simple(json_t *value, struct wipe_buffer *output)
+{
+    const char *text = json_string_value(value);
+    size_t length = json_string_length(value);
+
+    return text != NULL && is_plain(text, length) ? write_plain(text, length, output)
+                                                  : write_any(value, output);
+}
+
+static bool write_object(json_t *value, bool (*write_value)(json_t *, struct wipe_buffer *),
+                         struct wipe_buffer *output)
 {
     const char *separator = "{";
 
@@ -124,18 +198,31 @@ bool flat_write(json_t *value, struct wipe_buffer *output)
         return write_any(value, output);
     }
     for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
-        const json_t *member = json_object_iter_value(at);
-        const char *text = json_string_value(member);
-        size_t length = json_string_length(member);
-
         if (!wipe_append(output, separator, 1) ||
             !write_plain(json_object_iter_key(at), json_object_iter_key_len(at), output) ||
-            !wipe_append(output, ":", 1) ||
-            !(text != NULL && is_plain(text, length) ? write_plain(text, length, output)
-                                                     : write_any(member, output))) {
+            !wipe_append(output, ":", 1) || !write_value(json_object_iter_value(at), output)) {
             return false;
         }
         separator = ",";
     }
     return wipe_append(output, "}", 1);
+}
+
+static bool write_simple_or_list(json_t *value, struct wipe_buffer *output)
+{
+    if (json_array_size(value) == 0) {
+        return write_simple(value, output);
+    }
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        if (!wipe_append(output, i == 0 ? "[" : ",", 1) ||
+            !write_object(json_array_get(value, i), write_simple, output)) {
+            return false;
+        }
+    }
+    return wipe_append(output, "]", 1);
+}
+
+bool flat_write(json_t *value, struct wipe_buffer *output)
+{
+    return write_object(value, write_simple_or_list, output);
 }
