@@ -40,6 +40,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/transit/ecdsa.c src/gateway/transit/ecdsa.h \
 	src/gateway/transit/field.c src/gateway/transit/field.h \
 	src/gateway/transit/flat.c src/gateway/transit/flat.h \
+	src/gateway/transit/group.c src/gateway/transit/group.h \
 	src/gateway/transit/keys.c \
 	src/gateway/transit/kind.c src/gateway/transit/kind.h \
 	src/gateway/transit/operations.h \

@@ -118,7 +118,7 @@ def fairness(node: str) -> None:
     os.kill(int(node), signal.SIGSTOP)
     try:
         for number in range(share):
-            greedy[number].sendall(request("POST", PATH, TOKEN, TEXT))
+            greedy[number].sendall(request("POST", PATH, TOKEN, {"batch_input": [TEXT]}))  # which joins no group
             wrong[number].sendall(request("POST", PATH, f"wrong-{number}", TEXT))
         wait_for(lambda: metric("requests_waiting") == 2 * share - 40 - 8)
         expect(exchange(greedy.pop(), request("POST", PATH, TOKEN, TEXT)), 429, "this user")

@@ -39,6 +39,7 @@ struct work_pool {
 
     struct mutex lock; /* for the rest */
     LIST_HEAD(, lane) buckets[BUCKETS];
+    struct work *open[BUCKETS]; /* the first works of groups that wait */
     struct turns known, strangers;
     unsigned strangers_running;
     struct work_load load;
@@ -88,10 +89,13 @@ static struct work *begin(struct work_pool *pool, struct lane *lane)
     if (lane->first != NULL) {
         TAILQ_INSERT_TAIL(turns_of(pool, lane), lane, in_turn);
     }
+    if (pool->open[work->bucket] == work) {
+        pool->open[work->bucket] = NULL;
+    }
     lane->running++;
     pool->strangers_running += lane->stranger;
     pool->load.running++;
-    pool->load.waiting--;
+    pool->load.waiting -= work->group_count;
     return work;
 }
 
@@ -153,7 +157,12 @@ static void on_finished(uv_async_t *async)
     while (work != NULL) {
         struct work *next = work->next;
 
-        work->done(work);
+        while (work != NULL) {
+            struct work *with = work->with;
+
+            work->done(work);
+            work = with;
+        }
         work = next;
     }
 }
@@ -243,18 +252,43 @@ static struct lane *lane_for(struct work_pool *pool, const struct work *work)
     return lane;
 }
 
+static bool join(struct work_pool *pool, struct work *work)
+{
+    struct work *first = pool->open[work->bucket];
+
+    if (work->group_max == 0 || first == NULL || first->group_count >= first->group_max ||
+        first->caller != work->caller || bytes_compare(first->alike, work->alike) != 0) {
+        return false;
+    }
+    first->group_last->with = work;
+    first->group_last = work;
+    first->group_count++;
+    pool->load.waiting++;
+    return true;
+}
+
 QH_RESULT work_submit(struct work_pool *pool, struct work *work)
 {
     struct worker *worker = NULL;
     struct lane *lane;
 
+    work->bucket = work->group_max > 0 ? (unsigned)(work_caller(pool, work->alike) % BUCKETS) : 0;
+    work->next = work->with = NULL;
+    work->group_last = work;
+    work->group_count = 1;
     mutex_lock(&pool->lock);
+    if (join(pool, work)) {
+        mutex_unlock(&pool->lock);
+        return QH_OK;
+    }
     lane = lane_for(pool, work);
     if (lane == NULL) {
         mutex_unlock(&pool->lock);
         return QH_ENOMEM;
     }
-    work->next = NULL;
+    if (work->group_max > 0) {
+        pool->open[work->bucket] = work;
+    }
     if (lane->first == NULL) {
         TAILQ_INSERT_TAIL(turns_of(pool, lane), lane, in_turn);
         lane->first = work;

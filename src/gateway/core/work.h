@@ -4,6 +4,9 @@
  * fewest threads, and callers with equal numbers take turns. One caller never occupies all threads.
  * Strangers, who have not logged in yet, have a small share together.
  *
+ * Work can join alike work that still waits for a thread, and one thread then runs the whole group.
+ * Nothing waits for a group to grow, or for another group to end.
+ *
  * Thread: the loop's, except for the function @run of a work. */
 #ifndef QH_GATEWAY_CORE_WORK_H
 #define QH_GATEWAY_CORE_WORK_H
@@ -29,7 +32,14 @@ struct work {
     void (*done)(struct work *work); /* afterwards, on the loop's thread */
     uint64_t caller;                 /* from work_caller() */
     bool stranger;
-    struct work *next; /* private */
+    /* Work with the same caller and the same bytes in @alike forms groups of up to @group_max. Only
+     * the first work's @run is called, and finds the others through @with. Each has its @done. */
+    struct bytes alike;
+    unsigned group_max; /* 0: the work runs alone */
+    struct work *with;  /* the pool sets it */
+    /* The rest is private. */
+    struct work *next, *group_last;
+    unsigned group_count, bucket;
 };
 
 struct work_pool;
@@ -49,7 +59,8 @@ uint64_t work_caller(const struct work_pool *pool, struct bytes name);
 QH_RESULT work_submit(struct work_pool *pool, struct work *work);
 
 struct work_load {
-    unsigned running, waiting;
+    unsigned running; /* threads */
+    unsigned waiting; /* works */
 };
 struct work_load work_pool_load(struct work_pool *pool);
 

@@ -126,14 +126,27 @@ static void run_tasks(struct batch *batch)
 void batch_run_single(struct call *call, const struct batch_operation *operation)
 {
     struct batch batch = {.call = call, .operation = operation};
+    size_t count = 1;
 
     call->data = json_object();
-    if (begin(&batch, 1)) {
-        (void)add_task(&batch, call, call->input, call->data);
-        run_tasks(&batch);
-        call_fail_like(call, &batch.tasks->call);
-        wipe_free(batch.tasks);
+    for (struct call *other = call->with; other != NULL; other = other->with) {
+        other->data = json_object();
+        count++;
     }
+    if (!begin(&batch, count)) {
+        for (struct call *other = call->with; other != NULL; other = other->with) {
+            call_fail_like(other, call);
+        }
+        return;
+    }
+    for (struct call *each = call; each != NULL; each = each->with) {
+        (void)add_task(&batch, each, each->input, each->data);
+    }
+    run_tasks(&batch);
+    for (const struct task *task = batch.tasks; call != NULL; call = call->with) {
+        call_fail_like(call, &task++->call);
+    }
+    wipe_free(batch.tasks);
 }
 
 /* ---- batch_input ---- */

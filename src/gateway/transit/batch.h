@@ -19,6 +19,7 @@ struct batch_operation {
     const char *blank; /* JSON with the members that each result of a batch has, or NULL */
 };
 
+/* This also answers the other calls of the group of @call. */
 void batch_run(struct call *call, const struct batch_operation *operation);
 /* The same, but ignore batch_input. */
 void batch_run_single(struct call *call, const struct batch_operation *operation);

@@ -23,6 +23,7 @@ struct call {
     char id[CALL_ID_LENGTH + 1];
     const char *reference; /* for the audit trail */
     json_t *input;         /* an object */
+    struct call *with;     /* the next call of its group, or NULL */
 
     /* The result is @data or @auth in Vault's envelope, or @bare without it. The call owns them. */
     json_t *data, *auth, *bare;

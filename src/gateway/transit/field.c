@@ -58,7 +58,7 @@ bool field_parse(struct call *call, struct bytes body)
 {
     json_error_t error;
 
-    call->input = flat_read(body);
+    call->input = call->input != NULL ? call->input : flat_read(body);
     if (call->input != NULL) {
         return true;
     }

@@ -16,7 +16,8 @@ struct field_data {
     size_t size;
 };
 
-/* Set the call's input. An empty body, and null, count as an empty object. */
+/* Set the call's input. An empty body, and null, count as an empty object. A call that
+ * has its input keeps it. */
 bool field_parse(struct call *call, struct bytes body);
 
 bool field_has(const json_t *object, const char *name);

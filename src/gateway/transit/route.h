@@ -7,6 +7,8 @@
 #include "client/quadhsm.h"
 
 #define ROUTE_OPTION_LENGTH_MAX 31u
+#define ROUTE_GROUP_MAX 16u
+#define ROUTE_SIGNING_GROUP_MAX 8u
 
 struct call;
 
@@ -20,6 +22,7 @@ struct route {
     const char *operation; /* for the metrics */
     enum route_access access;
     void (*run)(struct call *call);
+    unsigned group_max; /* calls that @run takes at once, as group.h says; 0: only one */
     char key[QUADHSM_NAME_SIZE_MAX + 1];      /* "" if the path has none */
     char option[ROUTE_OPTION_LENGTH_MAX + 1]; /* a hash, or the kind of a data key; may be "" */
     /* If @run is NULL, the answer is this status with this static text. */

@@ -15,17 +15,21 @@ static const struct row {
     const char *method, *pattern, *operation;
     void (*run)(struct call *call);
     enum route_access access;
+    unsigned group_max;
     const char *refusal;
 } rows[] = {
-    {"POST", "transit/encrypt/K", "encrypt", .run = cipher_encrypt},
-    {"POST", "transit/decrypt/K", "decrypt", .run = cipher_decrypt},
-    {"POST", "transit/sign/K", "sign", .run = signature_sign},
-    {"POST", "transit/sign/K/O", "sign", .run = signature_sign},
-    {"POST", "transit/verify/K", "verify", .run = signature_verify},
-    {"POST", "transit/verify/K/O", "verify", .run = signature_verify},
-    {"POST", "transit/hmac/K", "hmac", .run = signature_hmac},
-    {"POST", "transit/hmac/K/O", "hmac", .run = signature_hmac},
-    {"POST", "transit/rewrap/K", "rewrap", .run = cipher_rewrap},
+    {"POST", "transit/encrypt/K", "encrypt", .run = cipher_encrypt, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "transit/decrypt/K", "decrypt", .run = cipher_decrypt, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "transit/sign/K", "sign", .run = signature_sign, .group_max = ROUTE_SIGNING_GROUP_MAX},
+    {"POST", "transit/sign/K/O", "sign", .run = signature_sign,
+     .group_max = ROUTE_SIGNING_GROUP_MAX},
+    {"POST", "transit/verify/K", "verify", .run = signature_verify,
+     .group_max = ROUTE_SIGNING_GROUP_MAX},
+    {"POST", "transit/verify/K/O", "verify", .run = signature_verify,
+     .group_max = ROUTE_SIGNING_GROUP_MAX},
+    {"POST", "transit/hmac/K", "hmac", .run = signature_hmac, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "transit/hmac/K/O", "hmac", .run = signature_hmac, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "transit/rewrap/K", "rewrap", .run = cipher_rewrap, .group_max = ROUTE_GROUP_MAX},
     {"POST", "transit/datakey/O/K", "datakey", .run = cipher_datakey},
     {"LIST", "transit/keys", "list", .run = keys_list},
     {"GET", "transit/keys/K", "read", .run = keys_read},
@@ -131,6 +135,7 @@ void router_find(const char *method, const char *target, struct route *ret_route
             ret_route->reason = bad_name;
         } else {
             ret_route->run = row->run;
+            ret_route->group_max = row->group_max;
         }
         return;
     }

@@ -3,6 +3,9 @@
 
 #include <stdlib.h>
 
+#include "base/clock.h"
+#include "client/core/haste.h"
+
 static void drop(struct field_data *data)
 {
     wipe_free(data->base);
@@ -47,6 +50,18 @@ static size_t collect(struct task *tasks, size_t count, struct quadhsm_item *ret
     return waiting;
 }
 
+/* Under a rate limit, the library goes on for as long as any item gets through. That is right for
+ * batch_input, but the calls of a group must end at the deadline that each would have alone. */
+static void send_items(const struct call *first, struct quadhsm_item *items, size_t count)
+{
+    if (first->with != NULL) {
+        haste_set(
+            (struct haste){.end_ms = clock_monotonic_ms() + first->gateway->config->deadline_ms});
+    }
+    (void)quadhsm_use_many(first->login->token, items, count);
+    haste_set((struct haste){0});
+}
+
 static void advance(struct task *task, const struct quadhsm_item *item)
 {
     void (*next)(struct task *) = task->next;
@@ -67,7 +82,7 @@ void task_finish_all(struct task *tasks, size_t count)
     while (items != NULL && (waiting = collect(tasks, count, items)) > 0) {
         const struct quadhsm_item *item = items;
 
-        (void)quadhsm_use_many(tasks->call.login->token, items, waiting);
+        send_items(&tasks->call, items, waiting);
         for (struct task *task = tasks; task < tasks + count; task++) {
             if (task->next != NULL) {
                 advance(task, item++);

@@ -8,6 +8,7 @@
 #include "gateway/core/work.h"
 #include "gateway/transit/auth.h"
 #include "gateway/transit/field.h"
+#include "gateway/transit/group.h"
 #include "gateway/transit/router.h"
 
 #define STACK_WIPE_SIZE 32768u /* bytes of a worker's stack that an operation can have used */
@@ -19,6 +20,7 @@ struct request {
     struct gateway *gateway;
     struct exchange *exchange;
     struct route route;
+    struct group group;
     struct login *login;
     bool fresh; /* the login was made for this request */
     struct call call;
@@ -78,21 +80,35 @@ static const char *reference_of(const struct message *message, const struct call
     return given != NULL && given[0] != '\0' ? given : call->id;
 }
 
+static struct bytes body_of(const struct request *request)
+{
+    const struct message *message = server_message(request->exchange);
+
+    return (struct bytes){message->body.base, message->body.size};
+}
+
+/* The calls of a group have their input already. */
 static void run(struct work *work)
 {
-    struct request *request = (struct request *)work;
-    const struct message *message = server_message(request->exchange);
-    struct call *call = &request->call;
+    struct request *first = (struct request *)work;
 
-    call->login = request->login;
-    call_make_id(call);
-    call->reference = reference_of(message, call);
-    quadhsm_set_reference(call->reference);
-    if (field_parse(call, (struct bytes){message->body.base, message->body.size})) {
-        request->route.run(call);
+    for (struct work *each = work; each != NULL; each = each->with) {
+        struct call *call = &((struct request *)each)->call;
+
+        call_make_id(call);
+        call->reference = reference_of(server_message(call->exchange), call);
+        call->with = each->with != NULL ? &((struct request *)each->with)->call : NULL;
+    }
+    quadhsm_set_reference(first->call.reference);
+    if (field_parse(&first->call, body_of(first))) {
+        first->route.run(&first->call);
     }
     quadhsm_set_reference(NULL);
-    request->status = call_finish(call, &request->output);
+    for (struct work *each = work; each != NULL; each = each->with) {
+        struct request *request = (struct request *)each;
+
+        request->status = call_finish(&request->call, &request->output);
+    }
     sodium_stackzero(STACK_WIPE_SIZE);
 }
 
@@ -125,6 +141,12 @@ static void submit(void *context)
     request->work = (struct work){.run = run, .done = on_done, .stranger = request->login == NULL};
     request->work.caller =
         request->login != NULL ? request->login->caller : server_link(request->exchange)->source;
+    request->call.login = request->login;
+    if (group_find(&request->call, body_of(request), &request->group)) {
+        request->work.alike =
+            (struct bytes){(const uint8_t *)&request->group, sizeof request->group};
+        request->work.group_max = request->route.group_max;
+    }
     if (work_submit(request->gateway->pool, &request->work) != QH_OK) {
         refuse(request, 500, "out of memory");
     }

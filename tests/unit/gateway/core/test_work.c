@@ -1,11 +1,14 @@
 /* Tests how the gateway's threads are shared, with work that blocks until the test lets it go. */
 #include "gateway/core/work.h"
 
+#include <string.h>
+
 #include "base/os/thread.h"
 #include "tests/lib/test.h"
 
 #define CALLERS 3u
 #define EACH 100u
+#define GROUP_MAX 4u
 
 static struct job {
     struct work work;
@@ -33,9 +36,35 @@ static void submit(unsigned group, uint64_t caller, bool stranger, unsigned numb
     for (unsigned i = 0; i < number; i++) {
         struct job *job = &jobs[submitted++];
 
-        *job = (struct job){{block, count, caller, stranger, NULL}, group};
+        *job = (struct job){{.run = block, .done = count, .caller = caller, .stranger = stranger},
+                            group};
         ck_assert_int_eq(work_submit(pool, &job->work), QH_OK);
     }
+}
+
+static void submit_alike(unsigned group, uint64_t caller, const char *text, unsigned number)
+{
+    for (unsigned i = 0; i < number; i++) {
+        struct job *job = &jobs[submitted++];
+
+        *job = (struct job){{.run = block,
+                             .done = count,
+                             .caller = caller,
+                             .alike = {(const uint8_t *)text, strlen(text)},
+                             .group_max = GROUP_MAX},
+                            group};
+        ck_assert_int_eq(work_submit(pool, &job->work), QH_OK);
+    }
+}
+
+static unsigned size_of_group(unsigned first)
+{
+    unsigned size = 0;
+
+    for (const struct work *work = &jobs[first].work; work != NULL; work = work->with) {
+        size++;
+    }
+    return size;
 }
 
 static void await(unsigned group, unsigned number)
@@ -64,6 +93,7 @@ static void tear_down(void)
     while (finished < submitted) {
         (void)uv_run(&loop, UV_RUN_ONCE);
     }
+    ck_assert_uint_eq(finished, submitted);
     work_pool_close(pool);
     (void)uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&loop), 0);
@@ -105,6 +135,49 @@ START_TEST(strangers_share_few_threads_and_take_turns)
 }
 END_TEST
 
+START_TEST(alike_work_that_waits_forms_groups_up_to_the_limit)
+{
+    const unsigned first = WORK_CALLER_THREADS_MAX;
+
+    submit(0, 1, false, first);
+    await(0, first);
+    submit_alike(1, 1, "a", GROUP_MAX - 1);
+    submit_alike(1, 1, "b", 1);
+    submit_alike(1, 1, "a", 2);
+    submit_alike(2, 2, "a", 1);
+    await(2, 1);
+    ck_assert_uint_eq(work_pool_load(pool).waiting, GROUP_MAX + 2);
+    for (unsigned i = 0; i < 3; i++) {
+        semaphore_post(&release[0]);
+    }
+    await(1, 3);
+    ck_assert_uint_eq(work_pool_load(pool).waiting, 0);
+    ck_assert_uint_eq(size_of_group(first), GROUP_MAX);
+    ck_assert_uint_eq(size_of_group(first + GROUP_MAX - 1), 1);
+    ck_assert_uint_eq(size_of_group(first + GROUP_MAX + 1), 1);
+}
+END_TEST
+
+START_TEST(work_does_not_wait_for_alike_work_that_runs)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        submit_alike(0, 1, "a", 1);
+        await(0, 1);
+    }
+    ck_assert_uint_eq(work_pool_load(pool).running, 3);
+}
+END_TEST
+
+/* The fixture waits until each work is done. */
+START_TEST(work_that_joins_while_threads_take_it_is_done_once)
+{
+    for (unsigned i = 0; i < CALLERS * EACH; i++) {
+        semaphore_post(&release[0]);
+        submit_alike(0, 1, i % 3 > 0 ? "a" : "b", 1);
+    }
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("work");
@@ -115,6 +188,9 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, one_caller_leaves_threads_for_another);
     tcase_add_loop_test(tcase, a_free_thread_goes_to_the_caller_that_has_fewest, 0, 2);
     tcase_add_test(tcase, strangers_share_few_threads_and_take_turns);
+    tcase_add_test(tcase, alike_work_that_waits_forms_groups_up_to_the_limit);
+    tcase_add_test(tcase, work_does_not_wait_for_alike_work_that_runs);
+    tcase_add_test(tcase, work_that_joins_while_threads_take_it_is_done_once);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
