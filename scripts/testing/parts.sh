@@ -54,7 +54,7 @@ row tools long wait scenarios cluster,gateway \
     'the vault command, a Vault server, sops, cosign and OpenTofu on the gateway' \
     tests/gateway/run-{vault,unseal,sops,cosign,opentofu}.sh
 row gateway all wait scenarios cluster,gateway \
-    'quadhsm-gateway with real clients, bad input and callers who take too much' tests/gateway/run-{limits,transit}.sh
+    'quadhsm-gateway with real clients, bad input and callers who take too much' tests/gateway/run-{bulk,limits,transit}.sh
 row clouds all wait scenarios cluster,clouds \
     'the external key stores of AWS and Azure' tests/gateway/run-clouds.sh
 row kmip all wait scenarios cluster,kmip \

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The gateway with one node beside `vault server -dev`: requests per second over TLS, and memory with 1,000 connections.
-# The servers take turns, and share the processors with the load. Each rate is the median of three rounds.
+# The servers take turns, and share the processors with the load. Each rate is the median of three rounds. A batch
+# encrypts 100 items of 1 KiB.
 #
 #   run-gateway.sh [SECONDS of one round]
 # shellcheck source=scripts/packaging/conda.sh
@@ -15,13 +16,14 @@ vault=$conda/vault/bin/vault
 seconds=${1:-3}
 data=$(head -c 1024 /dev/urandom | base64 -w 0)
 declare -A body=([encrypt]="{\"plaintext\":\"$data\"}" [sign]="{\"input\":\"${data:0:44}\"}")
+body[batch]="{\"batch_input\":[$(yes "${body[encrypt]}" | head -n 100 | paste -sd ,)]}"
 
-load() { # gateway|vault encrypt|sign CONNECTIONS
-    local token=root address=127.0.0.1 port=8300
+load() { # gateway|vault encrypt|sign|batch CONNECTIONS
+    local token=root address=127.0.0.1 port=8300 path=${2/batch/encrypt}
 
     [ "$1" = vault ] || token=$(cat "$work/shop.token") address=$host port=8200
     printf 'POST /v1/transit/%s/%s HTTP/1.1\r\nHost: %s\r\nX-Vault-Token: %s\r\nContent-Length: %s\r\n\r\n%s' \
-        "$2" "$2" "$address" "$token" "${#body[$2]}" "${body[$2]}" >"$work/request"
+        "$path" "$path" "$address" "$token" "${#body[$2]}" "${body[$2]}" >"$work/request"
     "$bin/tests/gateway/qh-https-load" "$address" "$port" "$3" "$seconds" "$work/request"
 }
 
@@ -41,7 +43,7 @@ run key_make encrypt aes256-gcm96
 run key_make sign ecdsa-p256
 
 printf '%-10s %11s %10s %10s %6s\n' operation connections gateway/s vault/s ratio
-for operation in encrypt sign; do
+for operation in encrypt sign batch; do
     for connections in 1 64; do
         for _ in 1 2 3; do
             for server in gateway vault; do

@@ -1,5 +1,6 @@
 # Scenarios of quadhsm-gateway on real clusters.
 GATEWAY_SCENARIOS = \
+	tests/gateway/run-bulk.sh \
 	tests/gateway/run-clouds.sh \
 	tests/gateway/run-compare.sh \
 	tests/gateway/run-cosign.sh \
@@ -12,7 +13,7 @@ GATEWAY_SCENARIOS = \
 dist_check_SCRIPTS += $(GATEWAY_SCENARIOS)
 TESTS += $(GATEWAY_SCENARIOS)
 EXTRA_DIST += tests/gateway/lib.sh tests/gateway/client.sh tests/gateway/compare.py tests/gateway/compare_cases.py \
-	tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
+	tests/gateway/bulk.py tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
 EXTRA_DIST += tests/gateway/clouds.sh tests/gateway/clouds.py
 
 # The gateway beside `vault server -dev`.

@@ -876,11 +876,13 @@ tests_unit_gateway_core_unit_LDFLAGS = $(AM_LDFLAGS) \
 
 UNIT_TESTS += tests/unit/gateway/transit/unit
 tests_unit_gateway_transit_unit_SOURCES = \
+	tests/unit/gateway/transit/test_batch.c \
 	tests/unit/gateway/transit/test_keys.c
 tests_unit_gateway_transit_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
 tests_unit_gateway_transit_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=quadhsm_find_name -Wl,--wrap=quadhsm_find_versions -Wl,--wrap=quadhsm_generate \
-	-Wl,--wrap=quadhsm_rotate -Wl,--wrap=quadhsm_set_attributes_if -Wl,--wrap=quadhsm_object_free
+	-Wl,--wrap=quadhsm_rotate -Wl,--wrap=quadhsm_set_attributes_if -Wl,--wrap=quadhsm_object_free \
+	-Wl,--wrap=quadhsm_use_many -Wl,--wrap=kind_hint -Wl,--wrap=kind_ask
 
 UNIT_TESTS += tests/unit/gateway/xks/unit
 tests_unit_gateway_xks_unit_SOURCES = tests/unit/gateway/xks/test_sigv4.c
