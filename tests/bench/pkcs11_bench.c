@@ -4,17 +4,22 @@
  *
  *   qh-bench-pkcs11 --module FILE --token LABEL --pin-file FILE [--pid PID]
  *                   [--other FILE --other-token LABEL] [--repetitions N] [--seconds N]
- *                   [--objects N] [--threads N] [--only NAME]
+ *                   [--objects N] [--threads N] [--only NAME] [--sweep]
  *
  * Each load runs on both in turns, --repetitions times; the table has medians. Processor time of
  * our side is that of this process and of the node --pid. --threads and --only restrict the run to
- * one thread count or one load. */
+ * one thread count or one load.
+ *
+ * --sweep compares 2 to 64 threads with one thread, in short rounds and without the other module.
+ * It runs the loads of 1 KiB, unless --only names others. */
 #include <getopt.h>
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "tests/bench/bench.h"
@@ -22,12 +27,18 @@
 
 #define THREADS_MAX 64u
 #define SIDES_MAX 2u
-#define LOADS_MAX 3u /* numbers of threads */
+#define LOADS_MAX 8u /* numbers of threads */
 #define PIN_ROOM 256u
+
+/* The rounds of a sweep are short, so that a slow phase of the machine hits all thread counts. */
+#define SWEEP_SECONDS 0.1
+#define SWEEP_REPETITIONS 23u
 
 struct options {
     const char *module, *token, *pin_file, *other, *other_token, *only;
-    unsigned repetitions, seconds, objects, threads;
+    unsigned repetitions, objects, threads;
+    double seconds;
+    bool sweep;
     pid_t node;
 };
 
@@ -36,6 +47,7 @@ struct measured {
     struct series rate;      /* operations a second */
     struct series client_us; /* processor time of an operation */
     struct series node_us;
+    struct series sleeps; /* of the client's threads, for each operation */
 };
 
 struct bench {
@@ -54,11 +66,27 @@ struct load {
     unsigned number, count;
 };
 
-static const unsigned thread_counts[LOADS_MAX] = {1, 2, 8};
+static const unsigned thread_counts[] = {1, 2, 8};
+static const unsigned sweep_counts[LOADS_MAX] = {1, 2, 3, 4, 8, 16, 32, 64};
 
+/* The ticks in /proc are too coarse for the rounds of a sweep. */
 static double cpu_seconds(pid_t pid)
 {
-    return pid > 0 ? bench_cpu_seconds(pid) : 0;
+    struct timespec time = {0};
+    clockid_t clock;
+
+    if (pid > 0 && (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &time) != 0)) {
+        bench_die("cannot read the processor time of process %d", (int)pid);
+    }
+    return (double)time.tv_sec + (double)time.tv_nsec / 1e9;
+}
+
+static double sleep_count(void)
+{
+    struct rusage usage = {0};
+
+    (void)getrusage(RUSAGE_SELF, &usage);
+    return (double)usage.ru_nvcsw;
 }
 
 static void *run_load(void *data)
@@ -85,7 +113,7 @@ static void measure(const struct bench *bench, struct side *side, enum side_kind
     static struct load loads[THREADS_MAX];
     pthread_t ids[THREADS_MAX];
     pthread_barrier_t barrier;
-    double from_ms, client_s, node_s, count = 0;
+    double from_ms, client_s, node_s, sleeps, count = 0;
 
     (void)pthread_barrier_init(&barrier, NULL, threads + 1);
     for (unsigned i = 0; i < threads; i++) {
@@ -97,6 +125,7 @@ static void measure(const struct bench *bench, struct side *side, enum side_kind
     (void)pthread_barrier_wait(&barrier);
     client_s = cpu_seconds(getpid());
     node_s = cpu_seconds(side->node);
+    sleeps = sleep_count();
     from_ms = bench_now_ms();
     for (unsigned i = 0; i < threads; i++) {
         loads[i].until_ms = from_ms + 1000.0 * bench->options.seconds;
@@ -109,6 +138,7 @@ static void measure(const struct bench *bench, struct side *side, enum side_kind
     series_add(&measured->rate, count * 1000.0 / (bench_now_ms() - from_ms));
     series_add(&measured->client_us, (cpu_seconds(getpid()) - client_s) * 1e6 / count);
     series_add(&measured->node_us, (cpu_seconds(side->node) - node_s) * 1e6 / count);
+    series_add(&measured->sleeps, (sleep_count() - sleeps) / count);
     (void)pthread_barrier_wait(&barrier);
     for (unsigned i = 0; i < threads; i++) {
         (void)pthread_join(ids[i], NULL);
@@ -118,12 +148,18 @@ static void measure(const struct bench *bench, struct side *side, enum side_kind
 
 static unsigned thread_count(const struct bench *bench, unsigned load)
 {
+    if (bench->options.sweep) {
+        return sweep_counts[load];
+    }
     return bench->options.threads > 0 ? bench->options.threads : thread_counts[load];
 }
 
 static unsigned load_count(const struct bench *bench)
 {
-    return bench->options.threads > 0 ? 1 : LOADS_MAX;
+    if (bench->options.sweep) {
+        return LOADS_MAX;
+    }
+    return bench->options.threads > 0 ? 1 : sizeof thread_counts / sizeof thread_counts[0];
 }
 
 static bool is_wanted(const struct bench *bench, enum side_kind kind)
@@ -177,6 +213,50 @@ static void print_table(const struct bench *bench)
     }
 }
 
+/* The median of the ratios of each round, to one thread in the same round. */
+static double ratio_to_one(const struct bench *bench, enum side_kind kind, unsigned load)
+{
+    const struct series *one = &bench->measured[kind][0][0].rate;
+    const struct series *many = &bench->measured[kind][load][0].rate;
+    struct series ratios = {0};
+
+    for (unsigned i = 0; i < one->count; i++) {
+        series_add(&ratios, many->values[i] / one->values[i]);
+    }
+    return series_quantile(&ratios, 0.5);
+}
+
+static void print_sweep(const struct bench *bench, enum side_kind kind)
+{
+    unsigned lowest = 1;
+
+    (void)printf("%-20s %7s %10s %10s %10s %8s %8s\n", "", "threads", "ops/s", "client us",
+                 "node us", "sleeps", "to one");
+    for (unsigned load = 0; load < LOADS_MAX; load++) {
+        const struct measured *ours = &bench->measured[kind][load][0];
+        double ratio = ratio_to_one(bench, kind, load);
+
+        (void)printf("%-20s %7u %10.0f %10.1f %10.1f %8.2f %8.2f\n", side_kind_name(kind),
+                     sweep_counts[load], series_quantile(&ours->rate, 0.5),
+                     series_quantile(&ours->client_us, 0.5), series_quantile(&ours->node_us, 0.5),
+                     series_quantile(&ours->sleeps, 0.5), ratio);
+        if (load > 0 && ratio < ratio_to_one(bench, kind, lowest)) {
+            lowest = load;
+        }
+    }
+    (void)printf("lowest ratio of %s, with %u threads: %.2f\n", side_kind_name(kind),
+                 sweep_counts[lowest], ratio_to_one(bench, kind, lowest));
+}
+
+static void print_sweeps(const struct bench *bench)
+{
+    for (unsigned kind = 0; kind < SIDE_KINDS; kind++) {
+        if (is_wanted(bench, kind)) {
+            print_sweep(bench, kind);
+        }
+    }
+}
+
 static void run(struct bench *bench)
 {
     for (unsigned kind = 0; kind < SIDE_KINDS; kind++) {
@@ -193,7 +273,11 @@ static void run(struct bench *bench)
                      (bench_now_ms() - from_ms) / 1000.0);
     }
     measure_kinds(bench, SIDE_FIND, SIDE_FIND);
-    print_table(bench);
+    if (bench->options.sweep) {
+        print_sweeps(bench);
+    } else {
+        print_table(bench);
+    }
 }
 
 static void read_pin(const char *path, char ret_pin[PIN_ROOM])
@@ -212,25 +296,27 @@ static unsigned number(const char *text)
     return (unsigned)strtoul(text, NULL, 10);
 }
 
+static const struct option option_names[] = {
+    {"module", required_argument, NULL, 'm'},
+    {"token", required_argument, NULL, 't'},
+    {"pin-file", required_argument, NULL, 'f'},
+    {"pid", required_argument, NULL, 'i'},
+    {"other", required_argument, NULL, 'o'},
+    {"other-token", required_argument, NULL, 'k'},
+    {"repetitions", required_argument, NULL, 'r'},
+    {"seconds", required_argument, NULL, 's'},
+    {"objects", required_argument, NULL, 'n'},
+    {"threads", required_argument, NULL, 'h'},
+    {"only", required_argument, NULL, 'y'},
+    {"sweep", no_argument, NULL, 'w'},
+    {NULL, 0, NULL, 0},
+};
+
 static bool parse(int argc, char **argv, struct options *options)
 {
-    static const struct option names[] = {
-        {"module", required_argument, NULL, 'm'},
-        {"token", required_argument, NULL, 't'},
-        {"pin-file", required_argument, NULL, 'f'},
-        {"pid", required_argument, NULL, 'i'},
-        {"other", required_argument, NULL, 'o'},
-        {"other-token", required_argument, NULL, 'k'},
-        {"repetitions", required_argument, NULL, 'r'},
-        {"seconds", required_argument, NULL, 's'},
-        {"objects", required_argument, NULL, 'n'},
-        {"threads", required_argument, NULL, 'h'},
-        {"only", required_argument, NULL, 'y'},
-        {NULL, 0, NULL, 0},
-    };
     int option;
 
-    while ((option = getopt_long(argc, argv, "", names, NULL)) != -1) {
+    while ((option = getopt_long(argc, argv, "", option_names, NULL)) != -1) {
         switch (option) {
         case 'm':
             options->module = optarg;
@@ -254,7 +340,7 @@ static bool parse(int argc, char **argv, struct options *options)
             options->repetitions = number(optarg);
             break;
         case 's':
-            options->seconds = number(optarg);
+            options->seconds = strtod(optarg, NULL);
             break;
         case 'n':
             options->objects = number(optarg);
@@ -265,29 +351,52 @@ static bool parse(int argc, char **argv, struct options *options)
         case 'y':
             options->only = optarg;
             break;
+        case 'w':
+            options->sweep = true;
+            break;
         default:
             return false;
         }
     }
+    return true;
+}
+
+static void set_defaults(struct options *options)
+{
+    if (options->repetitions == 0) {
+        options->repetitions = options->sweep ? SWEEP_REPETITIONS : 5;
+    }
+    if (options->seconds <= 0) {
+        options->seconds = options->sweep ? SWEEP_SECONDS : 1;
+    }
+    if (options->only == NULL && options->sweep) {
+        options->only = "1 KiB";
+    }
+}
+
+static bool is_valid(const struct options *options)
+{
     return options->module != NULL && options->token != NULL && options->pin_file != NULL &&
-           (options->other == NULL) == (options->other_token == NULL) && options->repetitions > 0 &&
-           options->seconds > 0 && options->objects > 0 && options->threads <= THREADS_MAX;
+           (options->other == NULL) == (options->other_token == NULL) && options->objects > 0 &&
+           options->threads <= THREADS_MAX &&
+           !(options->sweep && (options->other != NULL || options->threads > 0));
 }
 
 int main(int argc, char **argv)
 {
-    static struct bench bench = {.options = {.repetitions = 5, .seconds = 1, .objects = 10000}};
+    static struct bench bench = {.options = {.objects = 10000}};
     const struct options *options = &bench.options;
     char pin[PIN_ROOM];
 
-    if (!parse(argc, argv, &bench.options)) {
+    if (!parse(argc, argv, &bench.options) || !is_valid(options)) {
         (void)fprintf(stderr,
                       "usage: qh-bench-pkcs11 --module FILE --token LABEL --pin-file FILE "
                       "[--pid PID] [--other FILE --other-token LABEL] [--repetitions N] "
-                      "[--seconds N] [--objects N] [--threads 1..%u] [--only NAME]\n",
+                      "[--seconds N] [--objects N] [--threads 1..%u] [--only NAME] [--sweep]\n",
                       THREADS_MAX);
         return 2;
     }
+    set_defaults(&bench.options);
     read_pin(options->pin_file, pin);
     bench_print_load();
     side_open(&bench.sides[0], "quadhsm", options->module, options->token, pin);

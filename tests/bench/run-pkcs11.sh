@@ -1,6 +1,6 @@
 #!/bin/bash
 # qh-bench-pkcs11 on a node and tokens of its own, beside SoftHSM2 where it is installed. Options are
-# passed on. QH_BENCH_ALONE=1: without SoftHSM2.
+# passed on. QH_BENCH_ALONE=1: without SoftHSM2, which --sweep never uses.
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
@@ -15,7 +15,7 @@ softhsm_make() {
         softhsm2-util --init-token --free --label bench --so-pin "$(cat "$pins/po")" --pin "$(cat "$pins/co")"
 }
 
-if [ -z "${QH_BENCH_ALONE:-}" ]; then
+if [ -z "${QH_BENCH_ALONE:-}" ] && [[ " $* " != *" --sweep "* ]]; then
     if [ ! -e "$softhsm" ] || ! command -v softhsm2-util >/dev/null; then
         echo "SoftHSM2 is not installed: apt-get install softhsm2, or QH_BENCH_ALONE=1 to do without" >&2
         exit 1
