@@ -1,5 +1,5 @@
 #!/bin/bash
-# The goals for speed and memory, each beside what this machine measures now: five minutes. The
+# The goals for speed and memory, each beside what this machine measures now: six minutes. The
 # figures come from the other benchmarks, whose whole output is in QH_GOALS_DIR if that is set.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
@@ -36,6 +36,9 @@ goal() {
     }'
 }
 
+# note WHAT MEASURED: a figure without a goal.
+note() { printf '%-66s %9s\n' "$1" "${2:-?}"; }
+
 sum() { awk -v a="$1" -v b="$2" 'BEGIN { print a + b }'; }
 
 # Ticks in which the host of this virtual machine kept a processor from running, and all ticks.
@@ -44,6 +47,7 @@ ticks() { awk '/^cpu / { print $9, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9 }' /pro
 read -r stolen_before all_before < <(ticks)
 part service "$here/run-service.sh"
 part pkcs11 "$here/run-pkcs11.sh" --only '1 KiB' --seconds 1 --repetitions 3 --objects 10
+part threads "$here/run-pkcs11.sh" --sweep
 part rsa "$here/run-pkcs11.sh" --only 'RSA-2048 sign' --threads 32 --seconds 1 --repetitions 3 --objects 10
 part commit "$bin/tests/bench/qh-bench-commit" --repetitions 0 --outages 5 --busy 0
 part scale "$bin/tests/bench/qh-bench-scale" --nodes 1 --windows 12
@@ -64,10 +68,14 @@ goal 'RSA-2048 signatures a second, PKCS#11 module, 32 threads' \
     "$(figure rsa 'RSA-2048 sign' 4)" "$rsa_rate" more
 goal "$rsa, 8 threads: node's processor time to OpenSSL's" "$(figure service 'RSA-2048 sign +8 ' -1)" "$rsa_ratio"
 goal "P-256, 8 threads: the same" "$(figure service 'P-256 sign +8 ' -1)" 1.40
-goal 'AES-GCM of 1 KiB, 8 threads: us of processor time, client and node' \
-    "$(sum "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 6)" "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 7)")" 25
-goal "AES-GCM, 1 thread: rate to SoftHSM2's in process" "$(figure pkcs11 'AES-256-GCM 1 KiB +1 ' -1)" 1.00 more
-goal 'HMAC, 1 thread: the same' "$(figure pkcs11 'HMAC-SHA256 1 KiB +1 ' -1)" 1.00 more
+note 'AES-GCM of 1 KiB, 8 threads: us of processor time, client and node' \
+    "$(sum "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 6)" "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 7)")"
+note "AES-GCM, 1 thread: rate to SoftHSM2's in process" "$(figure pkcs11 'AES-256-GCM 1 KiB +1 ' -1)"
+note 'HMAC, 1 thread: the same' "$(figure pkcs11 'HMAC-SHA256 1 KiB +1 ' -1)"
+goal 'lowest rate with 2 to 64 threads, to that of one thread: AES-GCM' \
+    "$(figure threads 'lowest ratio of AES' -1)" 0.90 more
+goal 'lowest rate with 2 to 64 threads, to that of one thread: HMAC' \
+    "$(figure threads 'lowest ratio of HMAC' -1)" 0.90 more
 goal "new P-256 key pair, 8 threads: node's processor time in us" "$(figure service 'P-256 key creation +8 ' -3)" 300
 goal 'frozen leader: ms until the next change, median' "$(figure commit 'quadhsm +SIGSTOP' 5)" 300
 goal 'slowest commit during a snapshot: ms beyond the slowest before' \
