@@ -34,6 +34,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/http/message.c src/gateway/http/message.h \
 	src/gateway/http/server.c src/gateway/http/server.h \
 	src/gateway/transit/auth.c src/gateway/transit/auth.h \
+	src/gateway/transit/base64.c src/gateway/transit/base64.h \
 	src/gateway/transit/batch.c src/gateway/transit/batch.h \
 	src/gateway/transit/call.c src/gateway/transit/call.h \
 	src/gateway/transit/cipher.c \

@@ -876,6 +876,7 @@ tests_unit_gateway_core_unit_LDFLAGS = $(AM_LDFLAGS) \
 
 UNIT_TESTS += tests/unit/gateway/transit/unit
 tests_unit_gateway_transit_unit_SOURCES = \
+	tests/unit/gateway/transit/test_base64.c \
 	tests/unit/gateway/transit/test_batch.c \
 	tests/unit/gateway/transit/test_keys.c
 tests_unit_gateway_transit_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "base/duration.h"
+#include "gateway/transit/base64.h"
 #include "gateway/transit/flat.h"
 
 #define PREFIX "vault:v"
@@ -178,23 +179,15 @@ uint32_t field_seconds(struct call *call, const json_t *object, const char *name
     return 0;
 }
 
-static int variant(bool url)
-{
-    return url ? sodium_base64_VARIANT_URLSAFE_NO_PADDING : sodium_base64_VARIANT_ORIGINAL;
-}
-
-/* Line ends are skipped, because Go does so and `base64` writes them. */
 static struct field_data decode(struct call *call, const char *name, const char *text, bool url)
 {
-    size_t length = strlen(text), room = length / 4 * 3 + 3;
-    struct field_data data = {.base = malloc(room)};
+    size_t length = strlen(text);
+    struct field_data data = {.base = malloc(BASE64_DATA_ROOM(length))};
 
     if (data.base == NULL) {
         (void)call_fail_with(call, QUADHSM_ENOMEM, "");
-    } else if (sodium_base642bin(data.base, room, text, length, "\r\n", &data.size, NULL,
-                                 variant(url)) != 0) {
+    } else if (!base64_decode(text, length, url, data.base, &data.size)) {
         (void)call_fail(call, 400, "%s is not valid base64", name);
-        data.size = 0;
     }
     return data;
 }
@@ -227,8 +220,7 @@ struct field_data field_versioned(struct call *call, const json_t *object, const
 
 json_t *field_encode(struct bytes data, uint32_t version, bool url)
 {
-    size_t room = sodium_base64_encoded_len(data.size, variant(url));
-    char *text = malloc(PREFIX_ROOM + room);
+    char *text = malloc(PREFIX_ROOM + BASE64_TEXT_ROOM(data.size));
     json_t *value;
     int length = 0;
 
@@ -238,7 +230,7 @@ json_t *field_encode(struct bytes data, uint32_t version, bool url)
     if (version > 0) {
         length = snprintf(text, PREFIX_ROOM, PREFIX "%u:", version);
     }
-    (void)sodium_bin2base64(text + length, room, data.base, data.size, variant(url));
+    base64_encode(data, url, text + length);
     value = json_string_nocheck(text);
     wipe_free(text);
     return value;

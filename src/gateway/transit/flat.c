@@ -3,17 +3,26 @@
 
 #include <string.h>
 
+#define BLOCK_LENGTH 64u
 #define DIGITS_MAX 9
 
-/* The loop has no branch, so that compilers can vectorize it. */
+static uint8_t is_special(uint8_t byte)
+{
+    return (uint8_t)((byte < ' ') | (byte > '~') | (byte == '"') | (byte == '\\'));
+}
+
+/* gcc -O2 vectorizes only a loop that has no branch and a constant length. */
 static bool is_plain(const char *text, size_t length)
 {
     uint8_t special = 0;
 
+    for (; length >= BLOCK_LENGTH; length -= BLOCK_LENGTH, text += BLOCK_LENGTH) {
+        for (size_t i = 0; i < BLOCK_LENGTH; i++) {
+            special |= is_special((uint8_t)text[i]);
+        }
+    }
     for (size_t i = 0; i < length; i++) {
-        uint8_t byte = (uint8_t)text[i];
-
-        special |= (uint8_t)((byte < ' ') | (byte > '~') | (byte == '"') | (byte == '\\'));
+        special |= is_special((uint8_t)text[i]);
     }
     return special == 0;
 }
