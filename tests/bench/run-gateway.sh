@@ -33,17 +33,9 @@ key_make() { # NAME TYPE
             "$vault_address/v1/transit/keys/$1"
 }
 
-ulimit -n "$(ulimit -Hn)"
-run cluster_single
-run partition_make apps
-run gateway_make
-run gateway_user shop co
-run gateway_vault
-run key_make encrypt aes256-gcm96
-run key_make sign ecdsa-p256
+compare() { # encrypt|sign|batch
+    local operation=$1 connections server
 
-printf '%-10s %11s %10s %10s %6s\n' operation connections gateway/s vault/s ratio
-for operation in encrypt sign batch; do
     for connections in 1 64; do
         for _ in 1 2 3; do
             for server in gateway vault; do
@@ -54,9 +46,23 @@ for operation in encrypt sign batch; do
             sort -n "$work/$server.$operation.$connections" | sed -n 2p
         done | xargs | awk -v o="$operation" -v c="$connections" '{ printf "%-10s %11s %10s %10s %6.2f\n", o, c, $1, $2, $1 / $2 }'
     done
-done
+}
+
+ulimit -n "$(ulimit -Hn)"
+run cluster_single
+run partition_make apps
+run gateway_make
+run gateway_user shop co
+run gateway_vault
+run key_make encrypt aes256-gcm96
+run key_make sign ecdsa-p256
+
+printf '%-10s %11s %10s %10s %6s\n' operation connections gateway/s vault/s ratio
+compare encrypt
+compare sign
 for server in gateway vault; do
     rate=$(load "$server" encrypt 1000) || give_up "the load failed"
     awk -v s="$server" -v r="$rate" '$1 == "VmHWM:" { printf "%s with 1,000 connections: %s/s, at most %.0f MB\n", s, r, $2 * 1.024e-3 }' \
         "/proc/${process_pid[$server]}/status"
 done
+compare batch # last, so that its large bodies do not count as the memory of connections
