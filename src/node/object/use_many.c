@@ -3,6 +3,7 @@
 
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "node/object/handlers.h"
 #include "wire/frame.h"
@@ -11,31 +12,55 @@
 struct item {
     Quadhsm__Request message; /* first, so that request->message points to the whole struct */
     Quadhsm__UseResult *result;
-    struct request *waiting; /* the item's request, from use_many_in_turn() until its turn */
+    struct request *waiting;     /* the item's request, from use_many_in_turn() until its turn */
+    uint8_t key[OBJECT_ID_SIZE]; /* of a waiting item; zeros for a session key */
 };
 
 struct many {
     atomic_size_t running; /* items that neither wait nor have ended */
     size_t count;
-    size_t turn; /* no item before this one waits */
+    size_t turn;             /* no item before this one waits */
+    const struct item *last; /* has just had a turn of its own, or NULL */
     struct item items[];
 };
 
-/* No item runs, so this thread owns all of them. */
-static void go_on(struct request *whole)
+static void give_turn(struct many *many, struct item *item)
 {
-    struct many *many = whole->state;
+    struct request *request = item->waiting;
 
-    while (many->turn < many->count) {
-        struct request *next = many->items[many->turn++].waiting;
+    item->waiting = NULL;
+    atomic_fetch_add(&many->running, 1);
+    request->run(request);
+}
 
-        if (next != NULL) {
-            atomic_store(&many->running, 1);
-            next->run(next);
-            return;
+/* Start the next waiting item. After a refusal, all items with that key start together: a follower
+ * confirms each refusal with the leader, and one after the other would take seconds. The client
+ * would have its answer from another node by then, and these items would spend a later approval.
+ * Returns false if no item waits. */
+static bool start_next(struct many *many)
+{
+    const struct item *last = many->last;
+    bool started = false;
+
+    many->last = NULL;
+    if (last != NULL && last->result->error == QH_EAPPROVAL) {
+        for (size_t i = many->turn; i < many->count; i++) {
+            struct item *item = &many->items[i];
+
+            if (item->waiting != NULL && memcmp(item->key, last->key, sizeof item->key) == 0) {
+                give_turn(many, item);
+                started = true;
+            }
         }
     }
-    request_answer(whole, QH_OK, NULL);
+    for (; !started && many->turn < many->count; many->turn++) {
+        if (many->items[many->turn].waiting != NULL) {
+            many->last = &many->items[many->turn];
+            give_turn(many, &many->items[many->turn]);
+            started = true;
+        }
+    }
+    return started;
 }
 
 /* The caller must not touch @whole or its items afterwards. */
@@ -43,8 +68,13 @@ static void stop_running(struct request *whole)
 {
     struct many *many = whole->state;
 
-    if (atomic_fetch_sub(&many->running, 1) == 1) {
-        go_on(whole);
+    while (atomic_fetch_sub(&many->running, 1) == 1) {
+        /* No item runs, so this thread owns all of them. It counts as one while it starts some. */
+        atomic_store(&many->running, 1);
+        if (!start_next(many)) {
+            request_answer(whole, QH_OK, NULL);
+            return;
+        }
     }
 }
 
@@ -78,9 +108,15 @@ static void report(struct request *request)
 
 void use_many_in_turn(struct request *request, void (*run)(struct request *request))
 {
+    ProtobufCBinaryData key;
+
     if (request->whole == NULL) {
         run(request);
         return;
+    }
+    key = request->message->use->ref->id;
+    if (key.len == OBJECT_ID_SIZE) {
+        memcpy(item_of(request)->key, key.data, key.len);
     }
     request->run = run;
     item_of(request)->waiting = request;
