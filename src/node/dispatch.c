@@ -108,13 +108,26 @@ static struct verdict check_client(struct request *request, const struct operati
     return allowed();
 }
 
+/* Compares in constant time. sodium_memcmp() takes single bytes, and would cost a small use of a
+ * key a tenth of its time. */
+static bool is_same_ticket(const uint8_t *left, const uint8_t *right, size_t size)
+{
+    int differs = 0;
+    size_t at = 0;
+
+    for (; size - at >= crypto_verify_16_BYTES; at += crypto_verify_16_BYTES) {
+        differs |= crypto_verify_16(left + at, right + at);
+    }
+    return (differs | sodium_memcmp(left + at, right + at, size - at)) == 0;
+}
+
 /* Was this ticket already opened against the same directory, and is it still valid? */
 static bool cache_holds(const struct caller_cache *cache, const struct directory *directory,
                         struct bytes sealed, uint64_t now_unix_ms)
 {
     return cache->sealed_size == sealed.size && cache->directory == directory &&
            cache->revision == directory->revision &&
-           sodium_memcmp(cache->sealed, sealed.base, sealed.size) == 0 &&
+           is_same_ticket(cache->sealed, sealed.base, sealed.size) &&
            now_unix_ms < cache->ticket.expires_unix_ms;
 }
 

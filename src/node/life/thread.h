@@ -30,9 +30,8 @@ QH_RESULT control_thread_open_cluster(struct control *control, const uint8_t clu
 #define CONTROL_UNLOCK_AT_ONCE_MAX 2048u
 
 /* Unlock the node with the master key @cmk, and then call @done with @request, at once or later.
- * Its
- * @err is QH_OK, QH_EEXIST (another request has unlocked the node), QH_EBUSY (another one is doing
- * so), QH_ECANCELED (the node stops), QH_ENOMEM or QH_ESYSTEM. Control thread.
+ * Its error is QH_OK, QH_EEXIST (another request has unlocked the node), QH_EBUSY (another one is
+ * doing so), QH_ECANCELED (the node stops), QH_ENOMEM or QH_ESYSTEM. Control thread.
  * Owns: takes *@cmk and sets it to NULL, unless the key could not be used. */
 void control_thread_unlock(struct request *request, struct secret **cmk,
                            void (*done)(struct request *request, enum qh_err err));

@@ -120,16 +120,28 @@ static size_t take_frames(struct conn *conn, struct bytes input)
     return taken;
 }
 
-/* Buffer the start of an incomplete frame, or input that arrived after the connection was
- * paused. */
+/* The bytes of the first frame of @input, if they are known and allowed, or else 0. */
+static size_t announced_size(const struct conn *conn, struct bytes input)
+{
+    struct bytes_reader reader;
+    size_t size;
+
+    bytes_reader_init(&reader, input.base, input.size);
+    size = bytes_read_u32(&reader);
+    return !reader.failed && size <= frame_limit(conn) ? FRAME_HEADER_SIZE + size : 0;
+}
+
+/* Buffer the start of an incomplete frame, or input that arrived after the connection was paused.
+ * A new buffer has room for the whole frame, so a large one is not copied while it grows. */
 static void keep(struct conn *conn, struct bytes rest)
 {
+    size_t expected = conn->in.size == 0 ? announced_size(conn, rest) : 0;
     uint8_t *room;
 
     if (conn->state != CONN_OPEN || rest.size == 0) {
         return;
     }
-    room = wire_buffer_reserve(&conn->in, rest.size);
+    room = wire_buffer_reserve(&conn->in, expected > rest.size ? expected : rest.size);
     if (room == NULL) {
         conn_fail(conn, QH_ENOMEM, "no room for a request");
         return;
