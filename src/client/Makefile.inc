@@ -120,6 +120,7 @@ libraryman_DATA = \
 	doc/man/man3/quadhsm_random.3 \
 	doc/man/man3/quadhsm_rotate.3 \
 	doc/man/man3/quadhsm_hand_out.3 \
+	doc/man/man3/quadhsm_use_many.3 \
 	doc/man/man3/quadhsm_set_reference.3 \
 	doc/man/man3/quadhsm_set_state.3 \
 	doc/man/man3/quadhsm_sign.3 \

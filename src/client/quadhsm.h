@@ -617,9 +617,10 @@ struct quadhsm_item {
  * and the audit trail. A failed item does not stop the others.
  *
  * The library sends the items in requests of up to 256, and repeats unanswered items at another
- * node. The timeout and the deadline apply to each request. If a request fails at every node, all
- * items that are left get its error. A PIN of quadhsm_login_context() is only for the first item.
- * There are no receipts. Nodes of an older version get one request for each item.
+ * node. The timeout and the deadline apply to each request. If no node gives a result for any
+ * item of a request, all items that are left get that error. A PIN of quadhsm_login_context() is
+ * only for the first item. There are no receipts. Nodes of an older version get one request for
+ * each item.
  *
  * Returns 0 if all items have succeeded, and otherwise the error of the first one that has not. */
 QUADHSM_API int quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items,

@@ -109,6 +109,31 @@ static void ticket_ended(struct quadhsm_token *token, const struct client_ticket
     }
 }
 
+static void lend_ticket(struct quadhsm_token *token, Quadhsm__Request *request,
+                        struct client_ticket *ret_ticket)
+{
+    handle_lock(token->handle);
+    *ret_ticket = token->login.ticket;
+    if (kind_uses_keys(request) && token->login.revision > request->min_revision) {
+        request->min_revision = token->login.revision;
+    }
+    handle_unlock(token->handle);
+    request->partition = message_bytes(ret_ticket->partition, sizeof ret_ticket->partition);
+    request->ticket = message_bytes(ret_ticket->ticket, ret_ticket->ticket_size);
+    request->ticket_left_ms = tickets_left_ms(ret_ticket);
+}
+
+/* @err is the result of the call. */
+static void take_ticket_back(struct quadhsm_token *token, Quadhsm__Request *request,
+                             struct client_ticket *ticket, enum qh_err err)
+{
+    request->partition = request->ticket = (ProtobufCBinaryData){0};
+    if (err == QH_ETICKET && ticket->ticket_size > 0) {
+        ticket_ended(token, ticket);
+    }
+    sodium_memzero(ticket, sizeof *ticket);
+}
+
 QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
                      Quadhsm__Response **ret_response)
 {
@@ -116,27 +141,43 @@ QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
     Quadhsm__Response *response;
     enum qh_err err;
 
-    handle_lock(token->handle);
-    ticket = token->login.ticket;
-    if (kind_uses_keys(request) && token->login.revision > request->min_revision) {
-        request->min_revision = token->login.revision;
-    }
-    handle_unlock(token->handle);
-    request->partition = message_bytes(ticket.partition, sizeof ticket.partition);
-    request->ticket = message_bytes(ticket.ticket, ticket.ticket_size);
-    request->ticket_left_ms = tickets_left_ms(&ticket);
+    lend_ticket(token, request, &ticket);
     err = client_call(token->handle, request, &response);
     if (err == QH_OK && ret_response != NULL) {
         *ret_response = response;
     } else if (err == QH_OK) {
         wire_message_free(&response->base);
     }
-    request->partition = request->ticket = (ProtobufCBinaryData){0};
-    if (err == QH_ETICKET && ticket.ticket_size > 0) {
-        ticket_ended(token, &ticket);
-    }
-    sodium_memzero(&ticket, sizeof ticket);
+    take_ticket_back(token, request, &ticket, err);
     return err;
+}
+
+void token_call_ahead(struct quadhsm_token *token, struct token_ahead *ahead)
+{
+    lend_ticket(token, &ahead->request, &ahead->ticket);
+    ahead->call = client_call_ahead(token->handle, &ahead->request);
+    if (ahead->call == NULL) {
+        take_ticket_back(token, &ahead->request, &ahead->ticket, QH_OK);
+    }
+}
+
+QH_RESULT token_call_collect(struct quadhsm_token *token, struct token_ahead *ahead,
+                             Quadhsm__Response **ret_response)
+{
+    enum qh_err err = client_call_collect(ahead->call, ret_response);
+
+    ahead->call = NULL;
+    take_ticket_back(token, &ahead->request, &ahead->ticket, err);
+    return err;
+}
+
+void token_call_cancel(struct quadhsm_token *token, struct token_ahead *ahead)
+{
+    if (ahead->call != NULL) {
+        client_call_cancel(ahead->call);
+        ahead->call = NULL;
+        take_ticket_back(token, &ahead->request, &ahead->ticket, QH_OK);
+    }
 }
 
 /* ---- partitions ---- */

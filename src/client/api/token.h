@@ -20,6 +20,19 @@
  * @ret_response is NULL if only success matters. */
 QH_RESULT token_call(struct quadhsm_token *token, Quadhsm__Request *request,
                      Quadhsm__Response **ret_response);
+
+/* token_call() in two halves, as client_call_ahead() describes. The caller fills in @request. */
+struct token_ahead {
+    Quadhsm__Request request;
+    struct client_ticket ticket;
+    struct call *call; /* NULL: nothing is under way */
+};
+void token_call_ahead(struct quadhsm_token *token, struct token_ahead *ahead);
+QH_RESULT token_call_collect(struct quadhsm_token *token, struct token_ahead *ahead,
+                             Quadhsm__Response **ret_response);
+/* Does nothing if nothing is under way. */
+void token_call_cancel(struct quadhsm_token *token, struct token_ahead *ahead);
+
 struct quadhsm *token_handle(const struct quadhsm_token *token);
 
 /* A copy of the token's partition and ticket, for requests that have no public function.

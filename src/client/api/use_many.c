@@ -5,7 +5,10 @@
  *
  * Each answer that a portion gets settles at least one item. Otherwise the request counts as
  * failed, and call.c asks another node. An item keeps its request id in all requests, so it spends
- * an approval only once. */
+ * an approval only once.
+ *
+ * A portion with only symmetric mechanisms costs the client half as much as the node. So the next
+ * such portion is sent ahead, and the node works on one while the client works on the other. */
 #include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +17,7 @@
 #include "client/api/functions.h"
 #include "client/api/token.h"
 #include "client/api/use_item.h"
+#include "client/call/call.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
 #include "client/core/haste.h"
@@ -24,7 +28,7 @@
 #include "client/policy/portion.h"
 #include "wire/frame.h"
 
-/* An item of the current portion. */
+/* An item of a portion. */
 struct slot {
     Quadhsm__UseItem wire; /* first, so that a list of these is also a list of slots */
     struct use_item message;
@@ -38,6 +42,18 @@ struct list {
     size_t count;
 };
 
+/* A portion, from its filling until each of its items has a result. */
+struct load {
+    struct slot *slots;
+    struct list open;               /* its items without a result */
+    struct list absent;             /* its names that a node has not found */
+    struct quadhsm_item *long_item; /* in place of both: an item that needs several requests */
+    uint64_t revision;              /* that its items need */
+    bool light;                     /* it may be sent ahead */
+    Quadhsm__UseMany message;
+    struct token_ahead ahead;
+};
+
 struct many {
     struct quadhsm_token *token;
     struct quadhsm_item *items;
@@ -48,12 +64,9 @@ struct many {
     bool one_by_one;              /* a node does not know UseMany */
     bool no_majority;             /* the call has waited for one in vain, and does not wait again */
 
-    struct list open;   /* the portion's items without a result */
-    struct list absent; /* its names that a node has not found */
-    uint64_t revision;  /* that the portion needs */
-
     const struct quadhsm_item *failed; /* the failed item with the lowest index, or NULL */
     char detail[ERROR_DETAIL_ROOM];    /* of that item */
+    struct load loads[2];
     struct slot slots[];
 };
 
@@ -89,12 +102,12 @@ static void settle_all(struct many *many, struct list *list, enum qh_err err)
 }
 
 /* Take a node's final answer to one item. This thread's detail is that of @err. */
-static void take(struct many *many, Quadhsm__Level level, struct slot *slot, enum qh_err err,
-                 const Quadhsm__Output *output)
+static void take(struct many *many, struct load *load, Quadhsm__Level level, struct slot *slot,
+                 enum qh_err err, const Quadhsm__Output *output)
 {
     if (err == QH_ENOTFOUND && slot->item->key == NULL && !many->no_majority &&
         level != QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
-        many->absent.items[many->absent.count++] = &slot->wire;
+        load->absent.items[load->absent.count++] = &slot->wire;
         return;
     }
     if (err == QH_OK && (err = use_item_take(output, slot->item)) != QH_OK) {
@@ -128,9 +141,9 @@ static void return_reference(const struct borrowed *before)
 }
 
 /* Send the first open item as a Use, which every node knows. */
-static QH_RESULT send_one(struct many *many, Quadhsm__Request *request)
+static QH_RESULT send_one(struct many *many, struct load *load, Quadhsm__Request *request)
 {
-    struct slot *slot = slot_of(many->open.items[0]);
+    struct slot *slot = slot_of(load->open.items[0]);
     Quadhsm__Response *response = NULL;
     struct borrowed before;
     enum qh_err err;
@@ -144,43 +157,72 @@ static QH_RESULT send_one(struct many *many, Quadhsm__Request *request)
     if (portion_is_open(err) && err != QH_EVERSION) {
         return err;
     }
-    take(many, request->level, slot, err, err == QH_OK ? output_of(response) : NULL);
+    take(many, load, request->level, slot, err, err == QH_OK ? output_of(response) : NULL);
     wire_message_free(err == QH_OK ? &response->base : NULL);
-    many->open.count--;
-    memmove(many->open.items, many->open.items + 1, many->open.count * sizeof(Quadhsm__UseItem *));
+    load->open.count--;
+    memmove(load->open.items, load->open.items + 1, load->open.count * sizeof(Quadhsm__UseItem *));
     return QH_OK;
 }
 
-static QH_RESULT send_all(struct many *many, Quadhsm__Request *request)
+static void ask_for_all(struct load *load, Quadhsm__Request *request)
 {
-    Quadhsm__UseMany message = QUADHSM__USE_MANY__INIT;
+    load->message = (Quadhsm__UseMany)QUADHSM__USE_MANY__INIT;
+    load->message.items = load->open.items;
+    load->message.n_items = load->open.count;
+    request->op_case = QUADHSM__REQUEST__OP_USE_MANY;
+    request->use_many = &load->message;
+}
+
+static Quadhsm__Request request_for(const struct load *load, Quadhsm__Level level)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+
+    request.level = level;
+    request.min_revision = load->revision;
+    return request;
+}
+
+/* Returns true if the portion is on its way to a node. */
+static bool send_ahead(struct many *many, struct load *load)
+{
+    if (load->ahead.call == NULL && load->light && !many->one_by_one) {
+        load->ahead.request = request_for(load, QUADHSM__LEVEL__LEVEL_LOCAL);
+        ask_for_all(load, &load->ahead.request);
+        token_call_ahead(many->token, &load->ahead);
+    }
+    return load->ahead.call != NULL && client_call_is_sent(load->ahead.call);
+}
+
+static QH_RESULT send_all(struct many *many, struct load *load, Quadhsm__Request *request)
+{
     Quadhsm__Response *response;
     enum qh_err err;
 
-    message.items = many->open.items;
-    message.n_items = many->open.count;
-    request->op_case = QUADHSM__REQUEST__OP_USE_MANY;
-    request->use_many = &message;
-    err = token_call(many->token, request, &response);
-    request->use_many = NULL;
+    if (load->ahead.call != NULL) {
+        err = token_call_collect(many->token, &load->ahead, &response);
+    } else {
+        ask_for_all(load, request);
+        err = token_call(many->token, request, &response);
+    }
     if (err != QH_OK) {
         many->one_by_one = err == QH_EUNSUPPORTED;
         return many->one_by_one ? QH_OK : err;
     }
-    many->open.count = 0;
-    for (size_t i = 0; i < message.n_items; i++) { /* portion_judge() has counted the results */
+    load->open.count = 0;
+    /* portion_judge() has counted the results. */
+    for (size_t i = 0; i < load->message.n_items; i++) {
         const Quadhsm__UseResult *result = response->use_results->results[i];
 
         err = (enum qh_err)result->error;
         if (portion_is_open(err) && !(err == QH_ENOQUORUM && many->no_majority)) {
-            many->open.items[many->open.count++] = message.items[i];
+            load->open.items[load->open.count++] = load->message.items[i];
             continue;
         }
         if (err != QH_OK) {
             error_set_detail("%s", result->detail);
             handle_name_client(token_handle(many->token), err);
         }
-        take(many, request->level, slot_of(message.items[i]), err, result->output);
+        take(many, load, request->level, slot_of(load->message.items[i]), err, result->output);
     }
     wire_message_free(&response->base);
     return QH_OK;
@@ -188,51 +230,49 @@ static QH_RESULT send_all(struct many *many, Quadhsm__Request *request)
 
 /* Send the open items until each has a result. After an error, some are still open. The level
  * local stands for the usual one. */
-static QH_RESULT send_open(struct many *many, Quadhsm__Level level)
+static QH_RESULT send_open(struct many *many, struct load *load, Quadhsm__Level level)
 {
     enum qh_err err = QH_OK;
 
-    while (err == QH_OK && many->open.count > 0) {
-        Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    while (err == QH_OK && load->open.count > 0) {
+        Quadhsm__Request request = request_for(load, level);
+        bool singly = load->ahead.call == NULL && (load->open.count == 1 || many->one_by_one);
 
-        request.level = level;
-        request.min_revision = many->revision;
-        err = many->open.count == 1 || many->one_by_one ? send_one(many, &request)
-                                                        : send_all(many, &request);
+        err = singly ? send_one(many, load, &request) : send_all(many, load, &request);
     }
     return err;
 }
 
 /* A node that is a little behind may not know a new name. Without a majority, its word counts. */
-static QH_RESULT ask_majority(struct many *many)
+static QH_RESULT ask_majority(struct many *many, struct load *load)
 {
     enum qh_err err;
 
-    many->open = many->absent;
-    many->absent.count = 0;
-    err = send_open(many, QUADHSM__LEVEL__LEVEL_LINEARIZABLE);
+    load->open = load->absent;
+    load->absent.count = 0;
+    err = send_open(many, load, QUADHSM__LEVEL__LEVEL_LINEARIZABLE);
     if (err != QH_ENOQUORUM && err != QH_ETIMEOUT) {
         return err;
     }
     many->no_majority = true;
-    return send_open(many, QUADHSM__LEVEL__LEVEL_LOCAL);
+    return send_open(many, load, QUADHSM__LEVEL__LEVEL_LOCAL);
 }
 
 /* Returns an error if it also ends the call. A portion that fails after some results, or because
  * nodes cannot use its keys, says nothing about the next one. */
-static QH_RESULT run_portion(struct many *many)
+static QH_RESULT run_portion(struct many *many, struct load *load)
 {
-    size_t count = many->open.count;
-    enum qh_err err = send_open(many, QUADHSM__LEVEL__LEVEL_LOCAL);
-    bool ends = many->open.count == count && err != QH_EVERSION;
+    size_t count = load->open.count;
+    enum qh_err err = send_open(many, load, QUADHSM__LEVEL__LEVEL_LOCAL);
+    bool ends = load->open.count == count && err != QH_EVERSION;
 
     many->no_majority = many->no_majority || err == QH_ENOQUORUM;
-    if (err != QH_ETICKET && many->absent.count > 0) {
-        settle_all(many, &many->open, err);
-        err = ask_majority(many);
+    if (err != QH_ETICKET && load->absent.count > 0) {
+        settle_all(many, &load->open, err);
+        err = ask_majority(many, load);
     }
-    settle_all(many, &many->open, err);
-    settle_all(many, &many->absent, err);
+    settle_all(many, &load->open, err);
+    settle_all(many, &load->absent, err);
     return ends || err == QH_ETICKET ? err : QH_OK;
 }
 
@@ -279,9 +319,9 @@ static void make_id(const struct many *many, uint64_t index, uint8_t ret_id[ONCE
     }
 }
 
-static QH_RESULT add_slot(struct many *many, struct quadhsm_item *item)
+static QH_RESULT add_slot(struct many *many, struct load *load, struct quadhsm_item *item)
 {
-    struct slot *slot = &many->slots[many->open.count];
+    struct slot *slot = &load->slots[load->open.count];
     uint64_t revision = use_item_revision(many->token, item);
     enum qh_err err = use_item_fill(item, &slot->message);
 
@@ -299,8 +339,8 @@ static QH_RESULT add_slot(struct many *many, struct quadhsm_item *item)
     slot->wire.request_id = message_bytes(slot->request_id, sizeof slot->request_id);
     slot->wire.reference =
         message_bytes(slot->reference, reference_clean(item->reference, slot->reference));
-    many->open.items[many->open.count++] = &slot->wire;
-    many->revision = revision > many->revision ? revision : many->revision;
+    load->open.items[load->open.count++] = &slot->wire;
+    load->revision = revision > load->revision ? revision : load->revision;
     return QH_OK;
 }
 
@@ -311,13 +351,13 @@ static bool has_deadline(struct quadhsm *handle)
     return haste.deadline_ms != 0 || haste.end_ms != 0 || atomic_load(&handle->deadline_ms) != 0;
 }
 
-/* Take the next items, and give each its result. Returns an error if it also ends the call. */
-static QH_RESULT run_next(struct many *many)
+/* Take the next items into the empty @load. Invalid ones get their result at once. */
+static void fill(struct many *many, struct load *load)
 {
     struct portion portion = {.urgent = has_deadline(token_handle(many->token))};
 
-    many->revision = 0;
-    for (; many->next < many->count; many->next++) {
+    load->revision = 0;
+    for (; many->next < many->count && load->long_item == NULL; many->next++) {
         struct quadhsm_item *item = &many->items[many->next];
         enum qh_err err = use_item_check(item);
 
@@ -325,32 +365,66 @@ static QH_RESULT run_next(struct many *many)
             break;
         }
         if (err == QH_OK && is_long(item)) {
-            many->next++;
-            return run_long(many, item);
-        }
-        if (err == QH_OK) {
-            err = add_slot(many, item);
+            load->long_item = item;
+        } else if (err == QH_OK) {
+            err = add_slot(many, load, item);
         }
         if (err != QH_OK) {
             settle(many, item, error_public(err));
         }
     }
-    return run_portion(many);
+    load->light = load->open.count > 1 && portion.heavy == 0 && !portion.urgent;
+}
+
+/* Give each item of @load its result. Returns an error if it also ends the call. */
+static QH_RESULT empty(struct many *many, struct load *load)
+{
+    struct quadhsm_item *item = load->long_item;
+
+    load->long_item = NULL;
+    return item != NULL ? run_long(many, item) : run_portion(many, load);
 }
 
 /* ---- the call ---- */
 
-static int run(struct many *many)
+static bool has_items(const struct load *load)
 {
-    enum qh_err err = QH_OK;
+    return load->open.count > 0 || load->long_item != NULL;
+}
 
-    randombytes_buf(many->id, sizeof many->id);
-    while (err == QH_OK && many->next < many->count) {
-        err = run_next(many);
+/* Give @err to the items of @load, and to all after them. */
+static void give_up(struct many *many, struct load *load, enum qh_err err)
+{
+    token_call_cancel(many->token, &load->ahead);
+    settle_all(many, &load->open, err);
+    if (load->long_item != NULL) {
+        settle(many, load->long_item, error_public(err));
     }
     for (; many->next < many->count; many->next++) {
         settle(many, &many->items[many->next], error_public(err));
     }
+}
+
+static int run(struct many *many)
+{
+    struct load *load = &many->loads[0], *next = &many->loads[1];
+    enum qh_err err = QH_OK;
+
+    randombytes_buf(many->id, sizeof many->id);
+    fill(many, load);
+    while (err == QH_OK && (has_items(load) || many->next < many->count)) {
+        struct load *emptied = load;
+        bool sent = many->next < many->count && send_ahead(many, load);
+
+        fill(many, next);
+        if (sent) {
+            (void)send_ahead(many, next);
+        }
+        err = empty(many, load);
+        load = next;
+        next = emptied;
+    }
+    give_up(many, load, err);
     error_set_detail("%s", many->failed != NULL ? many->detail : "");
     return many->failed != NULL ? many->failed->error : QUADHSM_OK;
 }
@@ -358,7 +432,7 @@ static int run(struct many *many)
 int impl_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items, size_t count)
 {
     size_t slots = count < USE_ITEMS_MAX ? count : USE_ITEMS_MAX;
-    struct many *many = malloc(sizeof *many + slots * sizeof(struct slot));
+    struct many *many = malloc(sizeof *many + 2 * slots * sizeof(struct slot));
     int error;
 
     error_clear();
@@ -370,6 +444,8 @@ int impl_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *item
         return QUADHSM_ENOMEM;
     }
     *many = (struct many){.token = token, .items = items, .count = count};
+    many->loads[0].slots = many->slots;
+    many->loads[1].slots = many->slots + slots;
     token_take_context(token, &many->context);
     error = run(many);
     sodium_memzero(&many->context, sizeof many->context);

@@ -37,6 +37,7 @@ struct attempt {
     bool told;           /* the node has answered that its data is too old */
     bool lowered;        /* and was then asked to answer with the data that it has */
     bool ahead;          /* the node has the data that the request needs */
+    bool unattended;     /* it was sent ahead, so the time of its answer is not known */
     bool fresh;          /* the channel was used a moment ago */
 };
 

@@ -3,6 +3,7 @@
 #include "client/call/call.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -17,12 +18,12 @@
 #include "client/cluster/renewal.h"
 #include "client/core/error.h"
 #include "client/core/reference.h"
-#include "wire/frame.h"
 #include "client/core/guest.h"
 #include "client/core/haste.h"
 #include "client/core/notice.h"
 #include "client/core/reason.h"
 #include "client/policy/classify.h"
+#include "wire/frame.h"
 
 #define PAUSE_FIRST_MS 20u /* between rounds; doubled each time */
 #define PAUSE_MAX_MS 500u
@@ -305,7 +306,7 @@ static void step(struct call *call)
     }
 }
 
-static void run(struct call *call)
+static void start(struct call *call)
 {
     if (call->response != NULL) {
         call_end(call, QH_OK); /* a first ping has brought the answer */
@@ -313,9 +314,6 @@ static void run(struct call *call)
     }
     /* Even if the first measurements have taken all of the time, one node is asked. */
     try_next(call, clock_monotonic_ms());
-    while (call->state != CALL_ENDED) {
-        step(call);
-    }
 }
 
 /* ---- the call ---- */
@@ -404,9 +402,9 @@ static void conclude(struct call *call)
     handle_name_client(call->handle, call->result);
 }
 
-/* @traced_ns is the time at which the call began, or 0 without a trace. */
-static void log_result(const struct call *call, uint64_t traced_ns)
+static void log_result(const struct call *call)
 {
+    uint64_t traced_ns = call->traced_ns;
     const char *node = traced_ns != 0 ? quadhsm_last_node() : "";
     char what[64] = "";
 
@@ -491,61 +489,82 @@ static void leave(struct call *call)
     handle_unlock(call->handle);
 }
 
-static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Request *request,
-                          Quadhsm__Response **ret_response)
+/* Returns when the first attempt has begun, or the call has ended. */
+static void call_open(struct call *call, struct quadhsm *handle, const char *only,
+                      Quadhsm__Request *request)
 {
-    uint8_t request_id[ONCE_ID_SIZE];
-    ProtobufCBinaryData given_id = request->request_id;
-    Quadhsm__Level given_level = request->level;
-    uint64_t traced_ns = notice_traces() ? clock_monotonic_ns() : 0;
     bool draw;
-    struct call call = {
+
+    *call = (struct call){
         .handle = handle,
         .request = request,
         .only = only,
+        .given_id = request->request_id,
+        .given_level = request->level,
+        .traced_ns = notice_traces() ? clock_monotonic_ns() : 0,
         .once = kind_is_once(request),
         .limit_ms = atomic_load(&handle->timeout_ms),
         .margin_ms = CALL_ANSWER_MARGIN_MS,
+        .begun_ms = clock_monotonic_ms(),
         .state = CALL_TRYING,
         .hedge_at_ms = CALL_NEVER,
         .look_at_ms = CALL_NEVER,
         .retry_at_ms = CALL_NEVER,
     };
+    call->deadline_ms = call->begun_ms + call->limit_ms;
+    draw = (call->once || kind_uses_keys(request)) && call->given_id.len == 0;
+    if (draw) {
+        request->request_id = (ProtobufCBinaryData){.data = call->id, .len = sizeof call->id};
+    }
+    request->reference = wire_lend(reference_of_thread());
+    request->level = kind_level(request, (Quadhsm__Level)atomic_load(&handle->level));
+    call->follows_distance = (call->once || request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE) &&
+                             !atomic_load(&handle->timeout_given);
+    call->kind = kind_of(request);
+    call->work_ms = kind_work_ms(request);
+    call->queue_ms = call->kind == HEDGE_LOGIN ? CALL_QUEUE_MS : 0;
+    enter(call, draw ? call->id : NULL);
+    call->level = request->level;
+    call->min_revision = request->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request)
+                             ? atomic_load(&handle->revision)
+                             : request->min_revision;
+    start(call);
+}
+
+static void restore_request(const struct call *call)
+{
+    call->request->request_id = call->given_id;
+    call->request->level = call->given_level;
+    call->request->reference = (ProtobufCBinaryData){0};
+}
+
+static QH_RESULT call_finish(struct call *call, Quadhsm__Response **ret_response)
+{
+    while (call->state != CALL_ENDED) {
+        step(call);
+    }
+    leave(call);
+    conclude(call);
+    log_result(call);
+    restore_request(call);
+    if (call->result == QH_OK) {
+        *ret_response = call->response;
+    }
+    return call->result;
+}
+
+static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Request *request,
+                          Quadhsm__Response **ret_response)
+{
+    struct call call;
 
     error_clear();
     if (handle_is_broken(handle)) {
         guest_explain();
         return QH_ESYSTEM;
     }
-    call.begun_ms = clock_monotonic_ms();
-    call.deadline_ms = call.begun_ms + call.limit_ms;
-    draw = (call.once || kind_uses_keys(request)) && given_id.len == 0;
-    if (draw) {
-        request->request_id = (ProtobufCBinaryData){.data = request_id, .len = sizeof request_id};
-    }
-    request->reference = wire_lend(reference_of_thread());
-    request->level = kind_level(request, (Quadhsm__Level)atomic_load(&handle->level));
-    call.follows_distance = (call.once || request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE) &&
-                            !atomic_load(&handle->timeout_given);
-    call.kind = kind_of(request);
-    call.work_ms = kind_work_ms(request);
-    call.queue_ms = call.kind == HEDGE_LOGIN ? CALL_QUEUE_MS : 0;
-    enter(&call, draw ? request_id : NULL);
-    call.level = request->level;
-    call.min_revision = request->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request)
-                            ? atomic_load(&handle->revision)
-                            : request->min_revision;
-    run(&call);
-    leave(&call);
-    conclude(&call);
-    log_result(&call, traced_ns);
-    request->request_id = given_id;
-    request->level = given_level;
-    request->reference = (ProtobufCBinaryData){0};
-    if (call.result == QH_OK) {
-        *ret_response = call.response;
-    }
-    return call.result;
+    call_open(&call, handle, only, request);
+    return call_finish(&call, ret_response);
 }
 
 QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,
@@ -558,4 +577,61 @@ QH_RESULT client_call_node(struct quadhsm *handle, const char *node, Quadhsm__Re
                            Quadhsm__Response **ret_response)
 {
     return call_run(handle, node, request, ret_response);
+}
+
+/* ---- a call that is sent ahead ---- */
+
+/* The time in which nobody has attended to the call counts neither against it nor against its node.
+ */
+static void resume(struct call *call)
+{
+    uint64_t now_ns = clock_monotonic_ns();
+
+    call->deadline_ms += now_ns / 1000000u - call->away_since_ms;
+    if (call->attempt_count > 0) {
+        call->attempts[0].begun_ns = now_ns;
+        call->attempts[0].unattended = true;
+        call_plan(call, &call->attempts[0]);
+    }
+}
+
+struct call *client_call_ahead(struct quadhsm *handle, Quadhsm__Request *request)
+{
+    struct call *call = handle_is_broken(handle) ? NULL : malloc(sizeof *call);
+
+    QH_ASSERT(kind_uses_keys(request));
+    if (call == NULL) {
+        return NULL;
+    }
+    call_open(call, handle, NULL, request);
+    call->away_since_ms = clock_monotonic_ms();
+    if (call->state != CALL_WAITING) {
+        client_call_cancel(call);
+        return NULL;
+    }
+    return call;
+}
+
+bool client_call_is_sent(const struct call *call)
+{
+    return shared_channel_sent(call->attempts[0].exchange);
+}
+
+QH_RESULT client_call_collect(struct call *call, Quadhsm__Response **ret_response)
+{
+    enum qh_err err;
+
+    error_clear();
+    resume(call);
+    err = call_finish(call, ret_response);
+    free(call);
+    return err;
+}
+
+void client_call_cancel(struct call *call)
+{
+    resume(call);
+    leave(call);
+    restore_request(call);
+    free(call);
 }

@@ -4,6 +4,8 @@
 #ifndef QH_CLIENT_CALL_CALL_H
 #define QH_CLIENT_CALL_CALL_H
 
+#include <stdbool.h>
+
 #include "base/err.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
@@ -22,5 +24,19 @@ QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,
 /* Ask only the node @node, for example for its status. */
 QH_RESULT client_call_node(struct quadhsm *handle, const char *node, Quadhsm__Request *request,
                            Quadhsm__Response **ret_response);
+
+/* client_call() in two halves, for the use of keys. The node works between them, while this thread
+ * does something else. The timeout does not run meanwhile, and nothing fails over. */
+struct call;
+
+/* Returns NULL if no attempt is under way. The caller then uses client_call().
+ * Owns: @request stays unchanged until client_call_collect() or client_call_cancel(), which the
+ *   same thread calls, and which release the call. */
+struct call *client_call_ahead(struct quadhsm *handle, Quadhsm__Request *request);
+/* Returns false if the request still waits for a connection. */
+bool client_call_is_sent(const struct call *call);
+QH_RESULT client_call_collect(struct call *call, Quadhsm__Response **ret_response);
+/* The node may do the request nevertheless. */
+void client_call_cancel(struct call *call);
 
 #endif

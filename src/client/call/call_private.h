@@ -76,6 +76,10 @@ struct call {
     struct quadhsm *handle;
     Quadhsm__Request *request;
     const char *only; /* the name of the only node to ask, or NULL */
+    /* The fields of the request that the call replaces, as the caller has set them. */
+    ProtobufCBinaryData given_id;
+    Quadhsm__Level given_level;
+    uint8_t id[ONCE_ID_SIZE]; /* the request id, if the caller has given none */
     enum hedge_kind kind;
     bool once; /* nodes execute it once for each request id (kind_is_once()) */
     Quadhsm__Level level;
@@ -91,6 +95,8 @@ struct call {
 
     /* The progress. */
     uint64_t begun_ms;
+    uint64_t traced_ns;     /* the same; 0 without a trace */
+    uint64_t away_since_ms; /* when client_call_ahead() returned */
     uint64_t deadline_ms;
     unsigned transfer_ms; /* the part of the deadline that was added for moving much data far */
     unsigned distance_ms; /* the part that was added because the nodes are far away */

@@ -193,7 +193,7 @@ static void learn(struct call *call, const struct attempt *attempt,
     if (!final && refusal_is((enum qh_err)response->error)) {
         endpoint->refused_until_ms = now_ns / 1000000u + REFUSED_MS;
     }
-    if (final && attempt->reused && !attempt->redial) {
+    if (final && attempt->reused && !attempt->redial && !attempt->unattended) {
         hedge_learn(&call->handle->hedge, call->kind, (double)(now_ns - attempt->begun_ns) / 1e6,
                     endpoint->health.round_trip_ms);
     }
