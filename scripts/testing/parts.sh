@@ -92,10 +92,9 @@ row sim default,all,long compute one_by_one build \
 row search all,long compute one_by_one build \
     'the search for what one person can do without approvals' 'tests/search/*'
 row debian13 all,long compute build_debian13 cluster,system \
-    'build, unit tests, conformance and drill on Debian 13; needs root'
-row ports all compute one_by_one cluster,portable,arm64,windows \
-    'the ports compile, warnings are errors; a short run of the portable module' \
-    'tests/ports/run-compile-*' tests/ports/run-conda.sh
+    'build, unit tests and conformance on Debian 13, and with --long the drill; needs root'
+row ports all compute one_by_one cluster,windows \
+    'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
 row lint all compute one_by_one lint,windows \
     'clang-tidy, shellcheck and mypy' tests/checks/lint.sh
 
@@ -107,14 +106,14 @@ row hostile long sanitize hostile_hosts clang \
     '1,000 hosts that fork, cancel and exit around the module, under each sanitizer'
 
 row debian13 all,long foreign test_debian13 cluster,system ''
-row ports all foreign one_by_one cluster,portable '' tests/ports/run-{portable,signers}.sh
 row portable long foreign one_by_one cluster,portable,arm64,emulator \
-    'the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' tests/ports/run-{rpm,arm64}.sh
+    'the tarball and the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' \
+    tests/ports/run-{signers,portable,rpm,compile-arm64,arm64}.sh
 row windows long foreign one_by_one cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java, the provider' 'tests/ports/run-windows-*'
 row tsan all threads thread_tests unit ''
 
-row debian13 all alone drill_debian13 cluster,system ''
+row debian13 long alone drill_debian13 cluster,system ''
 row many long alone one_by_one cluster,released \
     'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
 row drill all alone one_by_one cluster \
