@@ -49,6 +49,16 @@ bench-service: all tests/bench/qh-bench-service
 		$(srcdir)/tests/bench/run-service.sh $(BENCH_SERVICE_FLAGS)
 .PHONY: bench-service
 
+# Many uses in one call, beside single calls.
+EXTRA_PROGRAMS += tests/bench/qh-bench-bulk
+tests_bench_qh_bench_bulk_SOURCES = tests/bench/bulk_bench.c
+tests_bench_qh_bench_bulk_LDADD = $(CLIENT_LIBS)
+dist_check_SCRIPTS += tests/bench/run-bulk.sh
+bench-bulk: all tests/bench/qh-bench-bulk
+	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
+		$(srcdir)/tests/bench/run-bulk.sh $(BENCH_BULK_FLAGS)
+.PHONY: bench-bulk
+
 # The PKCS#11 module beside SoftHSM2: qh-bench-pkcs11 on tokens of its own, made by run-pkcs11.sh.
 EXTRA_PROGRAMS += tests/bench/qh-bench-pkcs11
 tests_bench_qh_bench_pkcs11_SOURCES = \
@@ -140,7 +150,7 @@ bench-faults: all tests/drill/qh-load tests/wan/qh-router tests/wan/stall.la
 # The goals, each beside what is measured now.
 dist_check_SCRIPTS += tests/bench/run-goals.sh
 bench-goals: all $(BENCHES) tests/torture/qh-node tests/bench/qh-bench-service tests/bench/qh-bench-pkcs11 \
-		tests/bench/qh-bench-objects tests/bench/qh-bench-clients tests/integration/qh-keys
+		tests/bench/qh-bench-bulk tests/bench/qh-bench-objects tests/bench/qh-bench-clients tests/integration/qh-keys
 	top_srcdir='$(abs_top_srcdir)' top_builddir='$(abs_top_builddir)' \
 		$(srcdir)/tests/bench/run-goals.sh
 .PHONY: bench-goals

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The goals for speed and memory, each beside what this machine measures now: six minutes. The
+# The goals for speed and memory, each beside what this machine measures now: five minutes. The
 # figures come from the other benchmarks, whose whole output is in QH_GOALS_DIR if that is set.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
@@ -48,9 +48,12 @@ read -r stolen_before all_before < <(ticks)
 part service "$here/run-service.sh"
 part pkcs11 "$here/run-pkcs11.sh" --only '1 KiB' --seconds 1 --repetitions 3 --objects 10
 part threads "$here/run-pkcs11.sh" --sweep
+part bulk "$here/run-bulk.sh"
 part rsa "$here/run-pkcs11.sh" --only 'RSA-2048 sign' --threads 32 --seconds 1 --repetitions 3 --objects 10
 part commit "$bin/tests/bench/qh-bench-commit" --repetitions 0 --outages 5 --busy 0
-part scale "$bin/tests/bench/qh-bench-scale" --nodes 1 --windows 12
+for run in 1 2 3; do # one slow write of the disk decides a run
+    part "scale$run" "$bin/tests/bench/qh-bench-scale" --nodes 1 --windows 12
+done
 part objects "$here/run-objects.sh"
 part clients "$here/run-clients.sh"
 
@@ -72,14 +75,16 @@ note 'AES-GCM of 1 KiB, 8 threads: us of processor time, client and node' \
     "$(sum "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 6)" "$(figure pkcs11 'AES-256-GCM 1 KiB +8 ' 7)")"
 note "AES-GCM, 1 thread: rate to SoftHSM2's in process" "$(figure pkcs11 'AES-256-GCM 1 KiB +1 ' -1)"
 note 'HMAC, 1 thread: the same' "$(figure pkcs11 'HMAC-SHA256 1 KiB +1 ' -1)"
+goal 'AES-GCM of 1 KiB in bulk, one thread, to one call at a time' "$(figure bulk AES-256-GCM -2)" 6 more
+goal 'RSA-2048 in bulk, one thread, to 32 threads' "$(figure bulk RSA-2048 -1)" 0.90 more
 goal 'lowest rate with 2 to 64 threads, to that of one thread: AES-GCM' \
     "$(figure threads 'lowest ratio of AES' -1)" 0.90 more
 goal 'lowest rate with 2 to 64 threads, to that of one thread: HMAC' \
     "$(figure threads 'lowest ratio of HMAC' -1)" 0.90 more
 goal "new P-256 key pair, 8 threads: node's processor time in us" "$(figure service 'P-256 key creation +8 ' -3)" 300
 goal 'frozen leader: ms until the next change, median' "$(figure commit 'quadhsm +SIGSTOP' 5)" 300
-goal 'slowest commit during a snapshot: ms beyond the slowest before' \
-    "$(figure scale 'slowest commit of all' -2)" 50
+goal 'slowest commit during a snapshot: ms beyond that before, median' \
+    "$(for run in 1 2 3; do figure "scale$run" 'slowest commit of all' -2; done | sort -n | sed -n 2p)" 50
 goal '100,000 keys: memory of the node in MB, after making them' "$(figure objects 'resident after' -2)" 200
 goal '100,000 keys: the same after a restart' \
     "$(awk '/^ *memory of the node +[0-9]+ to/ { printf "%d", $5 * 1024 / 1000000 }' "$out/objects")" 200
