@@ -1,6 +1,7 @@
 /* Fuzzes client requests. An input is refused, or is within every limit that handlers rely on.
  * Every defect of a request must have an answer. */
 #include "base/assert.h"
+#include "base/key_name.h"
 #include "base/limits.h"
 #include "hsm/ticket.h"
 #include "node/request/shape.h"
@@ -35,6 +36,18 @@ static void check_mechanism(const Quadhsm__Mechanism *mechanism)
     }
 }
 
+static void check_use(const Quadhsm__Use *use)
+{
+    if (use->name.len > 0) {
+        QH_ASSERT(use->ref == NULL && use->name.len <= KEY_NAME_SIZE_MAX);
+    } else {
+        check_ref(use->ref);
+    }
+    check_mechanism(use->mechanism);
+    QH_ASSERT(use->data.len <= USE_DATA_SIZE_MAX);
+    QH_ASSERT(use->kind <= QUADHSM__USE_KIND__USE_DECRYPT);
+}
+
 /* A part's offset determines its size, so that no byte is stored twice or left out. */
 static void check_part(const Quadhsm__UseLong *part)
 {
@@ -45,6 +58,25 @@ static void check_part(const Quadhsm__UseLong *part)
     QH_ASSERT(part->use->data.len == (left < USE_DATA_SIZE_MAX ? left : USE_DATA_SIZE_MAX));
     check_ref(part->use->ref);
     check_mechanism(part->use->mechanism);
+}
+
+/* The node makes a request of each item, whose shape is then checked. */
+static void check_many(const Quadhsm__Request *request)
+{
+    const Quadhsm__UseMany *many = request->use_many;
+    Quadhsm__Request item = *request;
+
+    QH_ASSERT(many->n_items >= 1 && many->n_items <= USE_ITEMS_MAX);
+    for (size_t i = 0; i < many->n_items; i++) {
+        const char *detail = NULL;
+
+        item.op_case = QUADHSM__REQUEST__OP_USE;
+        item.use = many->items[i]->use;
+        QH_ASSERT(item.use != NULL);
+        if (shape_check(&item, &detail) == QH_OK) {
+            check_use(item.use);
+        }
+    }
 }
 
 static void check_operation(const Quadhsm__Request *request)
@@ -69,10 +101,10 @@ static void check_operation(const Quadhsm__Request *request)
         check_ref(request->copy->ref);
         break;
     case QUADHSM__REQUEST__OP_USE:
-        check_ref(request->use->ref);
-        check_mechanism(request->use->mechanism);
-        QH_ASSERT(request->use->data.len <= USE_DATA_SIZE_MAX);
-        QH_ASSERT(request->use->kind <= QUADHSM__USE_KIND__USE_DECRYPT);
+        check_use(request->use);
+        break;
+    case QUADHSM__REQUEST__OP_USE_MANY:
+        check_many(request);
         break;
     case QUADHSM__REQUEST__OP_USE_LONG:
         check_part(request->use_long);

@@ -90,6 +90,11 @@ check_PROGRAMS += tests/integration/qh-names
 tests_integration_qh_names_SOURCES = tests/integration/names.c
 tests_integration_qh_names_LDADD = $(CLIENT_LIBS)
 
+# Many uses in one call: tests/operate/run-bulk.sh
+check_PROGRAMS += tests/integration/qh-bulk
+tests_integration_qh_bulk_SOURCES = tests/integration/bulk.c
+tests_integration_qh_bulk_LDADD = $(CLIENT_LIBS)
+
 # A program that fetches its key: tests/operate/run-hand-out.sh
 check_PROGRAMS += tests/integration/qh-fetch
 tests_integration_qh_fetch_SOURCES = tests/integration/fetch.c

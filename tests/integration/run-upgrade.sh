@@ -152,6 +152,8 @@ check "an application is enrolled" "$released/quadhsm" client enroll web --parti
 run nodes_catch_up alpha beta
 check "the released module uses the keys" use_keys "$released"
 cp "$work/used" "$work/used-first"
+check "a call with many items works with the released nodes" prints "^0 to 69: signed" \
+    "$current/tests/integration/qh-bulk" apps "$(cat "$pins/cu")" sign ec 70
 check "this build's module does, too" keys_work "$current"
 
 # --- to this build, the witness first. alpha stays, so all nodes can still go back.

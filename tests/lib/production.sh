@@ -77,6 +77,15 @@ approval_give() { # ID...
     done
 }
 
+# Asks for uses of a marked key, and the approvers sign.
+approve_uses() { # LABEL COUNT
+    local id
+
+    id=$("$quadhsm" approval ask "$1" --partition "$partition" --pin-file "$pins/co" --uses "$2" --json |
+        sed -n 's/.*"id": "\([0-9a-f]*\)".*/\1/p')
+    [ -n "$id" ] && approval_give "$id"
+}
+
 # Runs a command. If it asks for an approval, the approvers sign and it runs once more, as its message says. Only the
 # output of the last run is printed.
 approved() { # COMMAND...

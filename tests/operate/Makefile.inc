@@ -35,6 +35,7 @@ OPERATE = \
 	tests/operate/run-restore.sh \
 	tests/operate/run-restart.sh \
 	tests/operate/run-rights.sh \
+	tests/operate/run-bulk.sh \
 	tests/operate/run-hand-out.sh \
 	tests/operate/run-rotation.sh \
 	tests/operate/run-rules.sh \

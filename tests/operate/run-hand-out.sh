@@ -52,7 +52,7 @@ run officer partition rules apps --hand-out on
 
 run key generate --type aes:256 --label marked --hand-out --approval
 run nodes_catch_up alpha beta
-run approved "$quadhsm" approval ask marked --partition apps --pin-file "$pins/co" --uses 5
+run approve_uses marked 5
 check_refused "a marked key needs an approval of its own" 1 "approval [0-9a-f]* needs" fetch marked
 check "officers read what they allow" prints "hand out .*marked.* in the clear" "$quadhsm" approval list
 check "then it leaves" approved fetch marked

@@ -28,6 +28,7 @@
 /* clang-format off */
 #define ENCRYPT(key) {"encrypts with \"" key "\"", "apps", "use ref=$" key " " GCM(""), NULL}
 #define ENCRYPT_LONG(key) {"encrypts in parts with \"" key "\"", "apps", "use_long id=$random size=16 use.ref=$" key " " GCM("use."), NULL}
+#define ENCRYPT_ITEM(key) {"encrypts in bulk with \"" key "\"", "apps", "use_many items.request_id=$random items.use.ref=$" key " " GCM("items.use."), NULL}
 #define WRAP(key, by) {"wraps \"" key "\" with \"" by "\"", "apps", "wrap key=$" key " wrapping=$" by " " KW, NULL}
 #define UNWRAP(by, origin) {"unwraps a key with \"" by "\"", "apps", "unwrap unwrapping=$" by " wrapped=$wrapped-by/" origin " " KW " " AES " " OPEN " " HELD, NULL}
 #define COPY(key) {"copies \"" key "\" to the session object \"held\"", "apps", "copy ref=$" key " " HELD, NULL}
@@ -44,6 +45,7 @@ const struct move moves[] = {
     {"reads all objects", "apps", "find", NULL},
     ENCRYPT("plain"), ENCRYPT("guarded"), ENCRYPT("twin"), ENCRYPT("early"), ENCRYPT("held"), ENCRYPT("made"),
     ENCRYPT_LONG("guarded"), ENCRYPT_LONG("early"), ENCRYPT_LONG("held"),
+    ENCRYPT_ITEM("guarded"), ENCRYPT_ITEM("held"),
     WRAP("extractable", "own"), WRAP("extractable", "own-stored"), WRAP("extractable", "plain"),
     WRAP("guarded", "own-stored"), WRAP("twin", "own-stored"), WRAP("early", "own"),
     WRAP("held", "own"), WRAP("made", "own-stored"), WRAP("own", "guarded"), WRAP("own", "early"),

@@ -126,6 +126,7 @@ static bool is_use(unsigned operation)
 {
     switch (operation) {
     case QUADHSM__REQUEST__OP_USE:
+    case QUADHSM__REQUEST__OP_USE_MANY:
     case QUADHSM__REQUEST__OP_USE_LONG:
     case QUADHSM__REQUEST__OP_WRAP:
     case QUADHSM__REQUEST__OP_HAND_OUT:

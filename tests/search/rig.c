@@ -106,8 +106,13 @@ static struct buffer copy_of(struct bytes bytes)
 
 static void deliver(struct request *request)
 {
+    Quadhsm__Response *response = request->response;
+
     QH_ASSERT(rig.answer.response == NULL);
-    rig.answer = (struct rig_answer){.response = request->response,
+    if (response->result_case == QUADHSM__RESPONSE__RESULT_USE_RESULTS) {
+        response->error = response->use_results->results[0]->error; /* a move has one item */
+    }
+    rig.answer = (struct rig_answer){.response = response,
                                      .logged_in = request->ticket.role != HSM_ROLE_NONE,
                                      .uses_before = rig.log.use_count};
     if (request->state_free != NULL) {
@@ -125,7 +130,7 @@ bool __wrap_usage_queue_push(struct usage_queue *queue, struct usage_entry *entr
     QH_ASSERT(rig.log.use_count < RIG_EVENTS_MAX);
     rig.log.uses[rig.log.use_count++] = copy_of((struct bytes){entry->event, entry->size});
     if (entry->request != NULL) {
-        entry->request->run = deliver;
+        entry->request->run = request_deliver;
         (void)resume(entry->request);
     }
     free(entry);

@@ -37,6 +37,8 @@ static const struct right rights[] = {
 {OP(HAND_OUT), "a key that was made for it", CO | CU, ABOUT_PRIVATE, QH_EUNEXTRACTABLE},
 {OP(USE), "a public key", EVERY, 0, QH_OK},
 {OP(USE), "a private key", CO | CU, ABOUT_PRIVATE, QH_OK},
+{OP(USE_MANY), "an item with a public key", EVERY, 0, QH_OK},
+{OP(USE_MANY), "an item with a private key", CO | CU, ABOUT_PRIVATE, QH_OK},
 {OP(USE_LONG), "a public key", EVERY, 0, QH_OK},
 {OP(USE_LONG), "a private key", CO | CU, ABOUT_PRIVATE, QH_OK},
 {OP(WRAP), "with a private key", CO | CU, ABOUT_PRIVATE, QH_OK},

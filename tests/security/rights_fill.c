@@ -104,6 +104,19 @@ static void fill_use(Quadhsm__Use *use, const struct rights_scenario *scenario, 
     use->data = some(16);
 }
 
+static void fill_use_many(Quadhsm__UseMany *many, const struct rights_scenario *scenario,
+                          unsigned about)
+{
+    Quadhsm__UseItem *item = wire_message_new(&quadhsm__use_item__descriptor);
+
+    many->items = wire_zalloc(sizeof(Quadhsm__UseItem *));
+    QH_ASSERT(item != NULL && many->items != NULL);
+    many->items[many->n_items++] = item;
+    item->use = wire_message_new(&quadhsm__use__descriptor);
+    QH_ASSERT(item->use != NULL);
+    fill_use(item->use, scenario, about);
+}
+
 static void fill_use_stream(Quadhsm__UseLong *part, const struct rights_scenario *scenario,
                             unsigned about)
 {
@@ -210,6 +223,9 @@ static bool fill_object(Quadhsm__Request *message, const struct rights_scenario 
         return true;
     case QUADHSM__REQUEST__OP_USE:
         fill_use(message->use, scenario, about);
+        return true;
+    case QUADHSM__REQUEST__OP_USE_MANY:
+        fill_use_many(message->use_many, scenario, about);
         return true;
     case QUADHSM__REQUEST__OP_USE_LONG:
         fill_use_stream(message->use_long, scenario, about);

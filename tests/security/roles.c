@@ -61,6 +61,10 @@ static enum qh_err send_as(struct side *side, unsigned role, Quadhsm__Request *m
     message->ticket =
         wire_bytes((struct bytes){side->tickets[role].base, side->tickets[role].size});
     err = client_call(side->handle, message, ret_response);
+    if (err == QH_OK && message->op_case == QUADHSM__REQUEST__OP_USE_MANY) {
+        err = (enum qh_err)(*ret_response)->use_results->results[0]->error;
+        wire_message_free(err != QH_OK ? &(*ret_response)->base : NULL);
+    }
     wire_message_free(&message->base);
     return err;
 }
@@ -236,8 +240,9 @@ static void ask(struct side *side, unsigned role, unsigned op, const struct righ
     bool may = (roles & 1u << role) != 0 &&
                (side->admin || !(operation->admin || (about & ABOUT_ADMIN) != 0)) &&
                (!side->monitor || operation->monitors);
-    bool of_cluster =
-        operation->partition == OPERATION_PARTITION_IGNORED || (about & ABOUT_CLUSTER) != 0;
+    bool of_cluster = (operation->partition == OPERATION_PARTITION_IGNORED &&
+                       op != QUADHSM__REQUEST__OP_USE_MANY) ||
+                      (about & ABOUT_CLUSTER) != 0;
     Quadhsm__Response *response = NULL;
     enum qh_err err = send_as(side, role, rights_fill(op, about, &scenario), of_cluster, &response);
     bool refused = is_refusal(err) || (err == QH_OK && shows_nothing(op, response));

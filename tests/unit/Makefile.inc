@@ -196,6 +196,7 @@ tests_unit_client_api_unit_SOURCES = \
 	tests/unit/client/api/test_encapsulate.c \
 	tests/unit/client/api/test_parameter_set.c \
 	tests/unit/client/api/test_token.c \
+	tests/unit/client/api/test_use_many.c \
 	tests/unit/client/api/test_use_stream.c \
 	tests/unit/client/api/test_wrap_derive.c \
 	$(CLIENT_FIXTURE)
@@ -254,6 +255,7 @@ tests_unit_client_policy_unit_SOURCES = \
 	tests/unit/client/policy/test_focus.c \
 	tests/unit/client/policy/test_health.c \
 	tests/unit/client/policy/test_hedge.c \
+	tests/unit/client/policy/test_portion.c \
 	tests/unit/client/policy/test_refusal.c \
 	tests/unit/client/policy/test_report.c
 tests_unit_client_policy_unit_LDADD = $(CLIENT_TEST_LIBS)
@@ -567,6 +569,7 @@ tests_unit_history_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=clock_monotonic_ms
 
 UNIT_TESTS += tests/unit/node/unit
 tests_unit_node_unit_SOURCES = \
+	tests/unit/node/dispatch_operations.c \
 	tests/unit/node/dispatch_operations.h \
 	tests/unit/node/test_dispatch.c \
 	tests/unit/node/test_resources.c \
@@ -752,6 +755,7 @@ UNIT_TESTS += tests/unit/node/usage/unit
 tests_unit_node_usage_unit_SOURCES = \
 	tests/unit/node/usage/test_usage.c \
 	tests/unit/node/usage/test_usage_file.c \
+	tests/unit/node/usage/test_usage_items.c \
 	tests/unit/node/usage/test_usage_paths.c \
 	$(NODE_FIXTURE)
 tests_unit_node_usage_unit_LDADD = $(NODE_TEST_LIBS)

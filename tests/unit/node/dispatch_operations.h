@@ -24,6 +24,7 @@ static const struct {
     {QUADHSM__REQUEST__OP_REPLACE, &quadhsm__replace__descriptor},
     {QUADHSM__REQUEST__OP_HAND_OUT, &quadhsm__hand_out__descriptor},
     {QUADHSM__REQUEST__OP_USE, &quadhsm__use__descriptor},
+    {QUADHSM__REQUEST__OP_USE_MANY, &quadhsm__use_many__descriptor},
     {QUADHSM__REQUEST__OP_USE_LONG, &quadhsm__use_long__descriptor},
     {QUADHSM__REQUEST__OP_WRAP, &quadhsm__wrap__descriptor},
     {QUADHSM__REQUEST__OP_UNWRAP, &quadhsm__unwrap__descriptor},
@@ -102,5 +103,8 @@ static const struct {
     {QUADHSM__REQUEST__OP_NODE_ZEROIZE, &quadhsm__node_zeroize__descriptor},
 };
 #define OPERATIONS (sizeof operations / sizeof operations[0])
+
+/* The request of operations[@index]. Owns: release with wire_message_free(). */
+Quadhsm__Request *operation_message_new(unsigned index);
 
 #endif

@@ -1,0 +1,354 @@
+/* Tests many uses in one call with nodes that die, refuse some items, or are of an older version.
+ */
+#include <string.h>
+
+#include "client/policy/portion.h"
+#include "tests/unit/fixture/client_fixture.h"
+#include "wire/frame.h"
+
+#define ITEMS 600u
+#define SHORT_MS 300u
+
+static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
+static const struct quadhsm_object key = {.id = "an object's id.."};
+static const struct quadhsm_mechanism hmac = {.type = QUADHSM_CKM_SHA256_HMAC};
+static struct quadhsm_token *token;
+static struct quadhsm_item items[ITEMS];
+static uint32_t numbers[ITEMS];
+
+/* The scripted nodes "sign" with this. */
+struct echo {
+    uint32_t number;
+    uint8_t request_id[ONCE_ID_SIZE];
+    char reference[8];
+};
+static struct echo echoes[ITEMS];
+
+static void set_up_items(void)
+{
+    set_up();
+    open_ready(PEERS);
+    ck_assert_int_eq(quadhsm_token_open(handle, partition, &token), QUADHSM_OK);
+    memset(echoes, 0, sizeof echoes);
+    for (uint32_t i = 0; i < ITEMS; i++) {
+        numbers[i] = i;
+        items[i] = (struct quadhsm_item){
+            .use = {.mechanism = &hmac, .data = &numbers[i], .data_size = sizeof numbers[i]},
+            .key = &key,
+            .out = &echoes[i],
+            .room = sizeof echoes[i]};
+    }
+}
+
+static void tear_down_items(void)
+{
+    quadhsm_token_close(token);
+    tear_down();
+}
+
+/* ---- nodes ---- */
+
+/* Returns the error of the item with this number, which is at @place in its request. */
+typedef enum qh_err (*judge)(const Quadhsm__Request *request, uint32_t number, size_t place);
+
+static uint32_t answer_one(const Quadhsm__Request *request, const Quadhsm__UseItem *item,
+                           size_t place, judge decide, Quadhsm__Output **ret_output)
+{
+    ProtobufCBinaryData reference = item->reference.len > 0 ? item->reference : request->reference;
+    struct echo echo = {.number = 0};
+    enum qh_err err;
+
+    memcpy(&echo.number, item->use->data.data, sizeof echo.number);
+    memcpy(echo.request_id, item->request_id.data, sizeof echo.request_id);
+    if (reference.len > 0) {
+        memcpy(echo.reference, reference.data, reference.len);
+    }
+    err = decide(request, echo.number, place);
+    if (err == QH_OK) {
+        *ret_output = wire_message_new(&quadhsm__output__descriptor);
+        (*ret_output)->data = wire_bytes((struct bytes){(const uint8_t *)&echo, sizeof echo});
+        (*ret_output)->version = wire_message_new(&quadhsm__version_used__descriptor);
+        (*ret_output)->version->id = wire_bytes((struct bytes){key.id, sizeof key.id});
+    }
+    return (uint32_t)err;
+}
+
+static uint32_t answer(const Quadhsm__Request *request, Quadhsm__Response *response, judge decide)
+{
+    const Quadhsm__UseMany *many = request->use_many;
+    Quadhsm__UseResults *list;
+
+    if (request->op_case == QUADHSM__REQUEST__OP_USE) {
+        const Quadhsm__UseItem item = {.use = request->use, .request_id = request->request_id};
+        uint32_t error = answer_one(request, &item, 0, decide, &response->output);
+
+        response->result_case = error == QH_OK ? QUADHSM__RESPONSE__RESULT_OUTPUT : 0;
+        return error;
+    }
+    list = wire_message_new(&quadhsm__use_results__descriptor);
+    list->results = wire_zalloc(many->n_items * sizeof(Quadhsm__UseResult *));
+    for (size_t i = 0; i < many->n_items; i++) {
+        Quadhsm__UseResult *result = wire_message_new(&quadhsm__use_result__descriptor);
+
+        result->error = answer_one(request, many->items[i], i, decide, &result->output);
+        list->results[list->n_results++] = result;
+    }
+    response->result_case = QUADHSM__RESPONSE__RESULT_USE_RESULTS;
+    response->use_results = list;
+    return QH_OK;
+}
+
+#define NODE(name, condition, error)                                                  \
+    static enum qh_err name##_judge(const Quadhsm__Request *request, uint32_t number, \
+                                    size_t place)                                     \
+    {                                                                                 \
+        (void)request, (void)number, (void)place;                                     \
+        return (condition) ? (error) : QH_OK;                                         \
+    }                                                                                 \
+    static uint32_t name(unsigned asked, const Quadhsm__Request *request,             \
+                         Quadhsm__Response *response)                                 \
+    {                                                                                 \
+        (void)asked;                                                                  \
+        return answer(request, response, name##_judge);                               \
+    }
+
+#define WITH_MAJORITY (request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE)
+NODE(does_all, false, QH_OK)
+NODE(does_100, place >= 100, QH_EBUSY)
+NODE(cannot_do_odd, number % 2 == 1, QH_EVERSION)
+NODE(is_behind, number % 2 == 1 && !WITH_MAJORITY, QH_ENOTFOUND)
+NODE(is_alone, number % 2 == 1, WITH_MAJORITY ? QH_ENOQUORUM : QH_ENOTFOUND)
+NODE(gets_stuck, number >= USE_ITEMS_MAX, QH_EBUSY)
+
+/* Refuses the items of the first request until it has seen one of the second. */
+static bool is_early(uint32_t number)
+{
+    static bool seen;
+
+    seen = seen || number >= USE_ITEMS_MAX;
+    return !seen;
+}
+NODE(needs_second, is_early(number), QH_EBUSY)
+
+static uint32_t hangs_at_second(unsigned asked, const Quadhsm__Request *request,
+                                Quadhsm__Response *response)
+{
+    return asked == 1 ? PEER_STOPS : does_all(asked, request, response);
+}
+
+static uint32_t dies_at_second(unsigned asked, const Quadhsm__Request *request,
+                               Quadhsm__Response *response)
+{
+    return asked == 1 ? PEER_DIES : does_all(asked, request, response);
+}
+
+static uint32_t is_older(unsigned asked, const Quadhsm__Request *request,
+                         Quadhsm__Response *response)
+{
+    return request->op_case == QUADHSM__REQUEST__OP_USE ? does_all(asked, request, response)
+                                                        : QH_EUNSUPPORTED;
+}
+
+static void set_nodes(peer_answer near, peer_answer others)
+{
+    for (unsigned i = 0; i < PEERS; i++) {
+        peer_set_answer(peers[i], i == 0 ? near : others);
+    }
+}
+
+/* ---- tests ---- */
+
+/* An item's id depends only on the call and on its index, in whichever request it was. */
+static void expect_done(uint32_t i)
+{
+    uint32_t difference = 0;
+
+    ck_assert_int_eq(items[i].error, QUADHSM_OK);
+    ck_assert_uint_eq(items[i].used.size, sizeof echoes[i]);
+    ck_assert_uint_eq(echoes[i].number, i);
+    for (unsigned j = 0; j < sizeof difference; j++) {
+        difference |= (uint32_t)(echoes[i].request_id[j] ^ echoes[0].request_id[j]) << (8 * j);
+    }
+    ck_assert_uint_eq(difference, i);
+}
+
+static void run_all(uint32_t count)
+{
+    ck_assert_int_eq(quadhsm_use_many(token, items, count), QUADHSM_OK);
+    for (uint32_t i = 0; i < count; i++) {
+        expect_done(i);
+    }
+}
+
+static void expect_odd_failed(int error)
+{
+    ck_assert_int_eq(quadhsm_use_many(token, items, ITEMS), error);
+    for (uint32_t i = 0; i < ITEMS; i += 2) {
+        expect_done(i);
+        ck_assert_int_eq(items[i + 1].error, error);
+    }
+}
+
+static void use_names(void)
+{
+    for (size_t i = 0; i < ITEMS; i++) {
+        items[i].key = NULL;
+        items[i].use.name = "name";
+    }
+}
+
+START_TEST(items_go_in_few_requests_and_each_call_has_new_ids)
+{
+    struct echo first;
+
+    set_nodes(does_all, does_all);
+    run_all(ITEMS);
+    ck_assert_uint_eq(peer_asked(peers[0]), 3);
+    first = echoes[0];
+    run_all(2);
+    ck_assert_mem_ne(first.request_id, echoes[0].request_id, ONCE_ID_SIZE);
+}
+END_TEST
+
+START_TEST(only_the_items_without_a_result_are_sent_again)
+{
+    set_nodes(does_100, does_100);
+    run_all(USE_ITEMS_MAX);
+    ck_assert_uint_eq(peer_asked(peers[0]), 3);
+}
+END_TEST
+
+/* Afterwards the handle has a channel for each of the two requests. */
+static void warm_up(void)
+{
+    set_nodes(does_all, does_all);
+    run_all(ITEMS);
+}
+
+START_TEST(the_second_request_does_not_wait_for_the_first_answer)
+{
+    warm_up();
+    set_nodes(needs_second, needs_second);
+    run_all(ITEMS);
+}
+END_TEST
+
+START_TEST(items_go_on_at_another_node_if_theirs_dies_or_hangs)
+{
+    if (_i >= 2) {
+        warm_up();
+    }
+    set_nodes(_i % 2 == 0 ? dies_at_second : hangs_at_second, does_all);
+    run_all(ITEMS);
+}
+END_TEST
+
+START_TEST(an_older_node_gets_each_item_once)
+{
+    warm_up();
+    set_nodes(is_older, NULL);
+    run_all(ITEMS);
+    ck_assert_uint_eq(peer_asked(peers[0]), 2 + ITEMS);
+}
+END_TEST
+
+START_TEST(items_that_one_node_cannot_do_go_to_another)
+{
+    set_nodes(cannot_do_odd, does_all);
+    run_all(ITEMS);
+}
+END_TEST
+
+START_TEST(items_that_no_node_can_do_do_not_stop_the_others)
+{
+    set_nodes(cannot_do_odd, cannot_do_odd);
+    expect_odd_failed(QUADHSM_EUNSUPPORTED);
+}
+END_TEST
+
+START_TEST(a_request_that_fails_everywhere_ends_the_call)
+{
+    char detail[200];
+
+    set_nodes(gets_stuck, gets_stuck);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, SHORT_MS), QUADHSM_OK);
+    items[ITEMS - 1].use.data = &numbers[0]; /* which a node would do */
+    items[ITEMS - 1].detail = detail;
+    items[ITEMS - 1].detail_room = sizeof detail;
+    ck_assert_int_eq(quadhsm_use_many(token, items, ITEMS), QUADHSM_EBUSY);
+    expect_done(USE_ITEMS_MAX - 1);
+    for (size_t i = USE_ITEMS_MAX; i < ITEMS; i++) {
+        ck_assert_int_eq(items[i].error, QUADHSM_EBUSY);
+    }
+    ck_assert_ptr_nonnull(strstr(detail, "alpha"));
+}
+END_TEST
+
+START_TEST(a_majority_is_asked_for_names_that_a_node_lacks)
+{
+    set_nodes(is_behind, is_behind);
+    use_names();
+    run_all(ITEMS);
+}
+END_TEST
+
+START_TEST(without_a_majority_a_missing_name_is_not_found)
+{
+    set_nodes(is_alone, is_alone);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, SHORT_MS), QUADHSM_OK);
+    use_names();
+    expect_odd_failed(QUADHSM_ENOTFOUND);
+}
+END_TEST
+
+START_TEST(an_item_has_its_own_reference_or_that_of_the_thread)
+{
+    set_nodes(_i == 0 ? does_all : is_older, NULL);
+    quadhsm_set_reference("thread");
+    items[1].reference = "own\n";
+    items[2].reference = "";
+    run_all(4);
+    ck_assert_uint_eq(peer_asked(peers[0]), _i == 0 ? 1 : 5);
+    for (size_t i = 0; i < 4; i++) {
+        ck_assert_str_eq(echoes[i].reference, i == 1 ? "own?" : "thread");
+    }
+    quadhsm_set_reference(NULL);
+}
+END_TEST
+
+START_TEST(a_deadline_makes_the_requests_smaller)
+{
+    static const struct quadhsm_mechanism rsa = {.type = QUADHSM_CKM_SHA256_RSA_PKCS};
+
+    set_nodes(does_all, does_all);
+    for (size_t i = 0; i < PORTION_HEAVY_MAX; i++) {
+        items[i].use.mechanism = &rsa;
+    }
+    ck_assert_int_eq(quadhsm_set_deadline(handle, 9000), QUADHSM_OK);
+    run_all(PORTION_HEAVY_MAX);
+    ck_assert_uint_eq(peer_asked(peers[0]), PORTION_HEAVY_MAX / PORTION_URGENT_HEAVY_MAX);
+}
+END_TEST
+
+TEST_MAIN_WITH_THREADS()
+{
+    Suite *suite = suite_create("use_many");
+    TCase *group = tcase_create("use_many");
+
+    tcase_add_checked_fixture(group, set_up_items, tear_down_items);
+    tcase_set_timeout(group, 60);
+    tcase_add_test(group, items_go_in_few_requests_and_each_call_has_new_ids);
+    tcase_add_test(group, only_the_items_without_a_result_are_sent_again);
+    tcase_add_test(group, the_second_request_does_not_wait_for_the_first_answer);
+    tcase_add_loop_test(group, items_go_on_at_another_node_if_theirs_dies_or_hangs, 0, 4);
+    tcase_add_test(group, an_older_node_gets_each_item_once);
+    tcase_add_test(group, items_that_one_node_cannot_do_go_to_another);
+    tcase_add_test(group, items_that_no_node_can_do_do_not_stop_the_others);
+    tcase_add_test(group, a_request_that_fails_everywhere_ends_the_call);
+    tcase_add_test(group, a_majority_is_asked_for_names_that_a_node_lacks);
+    tcase_add_test(group, without_a_majority_a_missing_name_is_not_found);
+    tcase_add_loop_test(group, an_item_has_its_own_reference_or_that_of_the_thread, 0, 2);
+    tcase_add_test(group, a_deadline_makes_the_requests_smaller);
+    suite_add_tcase(suite, group);
+    return test_main(suite);
+}
