@@ -23,6 +23,9 @@
 
 #define KEEP_MAX 100000u
 #define NAME_TRIES_MAX 60u
+/* The file is synced after so many bytes. A node on the same disk would otherwise commit nothing
+ * while the whole file is written. */
+#define SYNC_STEP_SIZE (4u << 20)
 
 struct making {
     struct cli *cli;
@@ -133,6 +136,9 @@ static int write_page(struct making *making, const Quadhsm__BackupPage *page)
     int status = outfile_new_write(&making->file, &making->cli->output,
                                    (struct bytes){page->data.data, page->data.len});
 
+    if (status == EXIT_DONE && making->size % SYNC_STEP_SIZE + page->data.len >= SYNC_STEP_SIZE) {
+        status = outfile_new_sync(&making->file, &making->cli->output);
+    }
     making->size += page->data.len;
     (void)snprintf(text, sizeof text, "reading the backup: %" PRIu64 " of %" PRIu64 " records",
                    page->records_done, page->record_count);
