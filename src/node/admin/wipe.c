@@ -123,6 +123,8 @@ static bool visit_object(void *data, const struct store_record *record)
     return !is_full(batch) && ++batch->visits < WIPE_VISITS_MAX;
 }
 
+/* A repeated request may run at another node meanwhile. Without the compare, both nodes would put
+ * the object into the trash, under different times. */
 static void remove_object(const struct wipe *wipe, const struct record_key *key,
                           uint64_t until_unix_s, struct change_list *list)
 {
@@ -133,6 +135,7 @@ static void remove_object(const struct wipe *wipe, const struct record_key *key,
         record_key_is_object(record_key_bytes(key), &partition, &id)) {
         struct record_key in_trash = record_key_destroyed(until_unix_s, partition, id);
 
+        change_compare(list, TXN_AT_REVISION, record.key, record.mod_revision);
         change_put(list, record_key_bytes(&in_trash), record.value);
     }
     change_delete(list, record_key_bytes(key));

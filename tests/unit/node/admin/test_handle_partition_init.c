@@ -333,6 +333,55 @@ START_TEST(a_record_that_changes_in_the_middle_stops_nothing)
 }
 END_TEST
 
+static void keep_destroyed_objects(void)
+{
+    struct record_key key = record_key_settings();
+    ProtobufCMessage *message;
+
+    fixture_write_format(2);
+    ck_assert_int_eq(record_load(fixture.keyring, fixture.store, &key, &qhrec__settings__descriptor,
+                                 &message, NULL),
+                     QH_OK);
+    ((Qhrec__Settings *)message)->keep_s = 3600;
+    fixture_put(&key, message);
+    wire_message_free(message);
+}
+
+/* Another node has the same request, and another time. */
+static void trash_first_object(void)
+{
+    static const uint8_t id[OBJECT_ID_SIZE], once[ONCE_ID_SIZE] = "another node....";
+    struct record_key key = record_key_object(first, id);
+    struct record_key in_trash = record_key_destroyed(1, first, id);
+    struct txn_builder builder;
+    struct buffer encoded;
+
+    txn_build_plain(&builder, once, 0);
+    txn_build_put(&builder, record_key_bytes(&in_trash), (struct bytes){id, sizeof id}, 0);
+    txn_build_delete(&builder, record_key_bytes(&key));
+    ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
+    ck_assert_int_eq(store_apply(fixture.store, buffer_bytes(encoded)).status, STORE_APPLIED);
+    buffer_free(&encoded);
+}
+
+static void trash_later(void)
+{
+    fixture.before_proposal = trash_first_object;
+}
+
+START_TEST(an_object_that_two_nodes_destroy_is_in_the_trash_once)
+{
+    struct record_key trash = record_prefix("k");
+
+    keep_destroyed_objects();
+    put_objects(100, 0);
+    fixture.before_proposal = trash_later;
+    ck_assert_int_eq(init("po's pin", ""), QH_OK);
+    ck_assert_uint_eq(objects(), 0);
+    ck_assert_uint_eq(store_count_prefix(fixture.store, record_key_bytes(&trash)), 100);
+}
+END_TEST
+
 START_TEST(more_than_can_be_under_way_at_once_goes_too)
 {
     put_objects(WIPE_DELETES_MAX * (WIPE_IN_FLIGHT_MAX + 1) + 1, WIPE_VISITS_MAX + 1);
@@ -521,6 +570,7 @@ TEST_MAIN()
     tcase_add_test(group, a_repeated_request_goes_on_and_then_leaves_what_is_new_alone);
     tcase_add_test(group, an_object_that_is_made_at_the_same_time_goes_too);
     tcase_add_test(group, a_record_that_changes_in_the_middle_stops_nothing);
+    tcase_add_test(group, an_object_that_two_nodes_destroy_is_in_the_trash_once);
     tcase_add_test(group, more_than_can_be_under_way_at_once_goes_too);
     group = add_case(suite, "claims", make_claimable);
     tcase_add_test(group, the_first_pin_claims_and_the_next_must_be_the_same);
