@@ -127,6 +127,8 @@ static QH_RESULT read_partition(const struct build *build, const struct store_re
                                 struct directory_partition *partition)
 {
     struct bytes wrapped = {message->wrapped_key.data, message->wrapped_key.len};
+    struct store_record marked;
+    struct record_key mark;
     enum qh_err err;
 
     if (!directory_id_is_key(record->key, message->id) ||
@@ -138,6 +140,8 @@ static QH_RESULT read_partition(const struct build *build, const struct store_re
         return QH_ECORRUPT;
     }
     partition->mod_revision = record->mod_revision;
+    mark = record_key_returning(partition->id);
+    partition->returning = store_get(build->store, record_key_bytes(&mark), &marked);
     partition->tries = message->tries;
     partition->tries_total = message->tries_total;
     partition->generation = message->generation;

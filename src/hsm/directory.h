@@ -39,6 +39,7 @@ struct directory_partition {
     uint64_t mod_revision;
     uint32_t tries, tries_total;
     bool claimable; /* and has no PIN or user yet; an object also forbids a claim */
+    bool returning; /* it was restored, and the view may still lack objects (jobs/sweep.h) */
     uint64_t generation;
     struct rules rules;
     struct secret *key;

@@ -364,6 +364,14 @@ static void note_written(struct view_loading *loading, const uint8_t *partition,
     loading->written[loading->written_count++] = record_key_object(partition, id);
 }
 
+/* The mark of a restored partition is made together with the partition's record. Its many updates
+ * do not change the directory. */
+static bool changes_directory(const struct txn_write *write)
+{
+    return directory_concerns(write->key) ||
+           (write->kind != TXN_PUT && write->key.size > 2 && memcmp(write->key.base, "u/", 2) == 0);
+}
+
 void view_applied(struct view *view, const struct store *store, struct bytes transaction,
                   uint64_t revision)
 {
@@ -376,7 +384,7 @@ void view_applied(struct view *view, const struct store *store, struct bytes tra
     QH_ASSERT(txn_decode(transaction, &txn) == QH_OK); /* the store has already decoded it */
     atomic_store_explicit(&view->revision_max, revision, memory_order_release);
     for (unsigned i = 0; i < txn.write_count; i++) {
-        directory = directory || directory_concerns(txn.writes[i].key);
+        directory = directory || changes_directory(&txn.writes[i]);
     }
     if (directory) {
         replace_directory(view, state, store);

@@ -482,6 +482,29 @@ START_TEST(beyond_its_limit_nothing_of_a_partition_is_served)
 }
 END_TEST
 
+START_TEST(no_object_is_served_until_all_of_a_restored_partition_are_back)
+{
+    static const Quadhsm__Request__OpCase refused[] = {
+        QUADHSM__REQUEST__OP_FIND,           QUADHSM__REQUEST__OP_GENERATE,
+        QUADHSM__REQUEST__OP_SET_ATTRIBUTES, QUADHSM__REQUEST__OP_KEY_ROTATE,
+        QUADHSM__REQUEST__OP_DESTROY,        QUADHSM__REQUEST__OP_USE,
+        QUADHSM__REQUEST__OP_PARTITION_INIT};
+    const uint8_t partition[PARTITION_ID_SIZE] = {[0 ... PARTITION_ID_SIZE - 1] = 7};
+    const struct record_key mark = record_key_returning(partition);
+    const struct side co = {.role = HSM_ROLE_CO, .partition = true};
+
+    (void)fixture_put_plain(&mark, (struct bytes){NULL, 0});
+    fixture_limit_staleness(0); /* writes the partition's record, as a restore does */
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
+        ck_assert_int_eq(ask(index_of(refused[i]), co), QH_EBUSY);
+        ck_assert_ptr_nonnull(strstr(last_detail, "still being restored"));
+    }
+    ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_LOGIN), co), QH_OK);
+    fixture_delete(&mark);
+    check_all_of_partition(QH_OK);
+}
+END_TEST
+
 START_TEST(a_node_without_any_quorum_contact_is_beyond_every_limit)
 {
     fixture_limit_staleness(UINT32_MAX);
@@ -553,6 +576,7 @@ static Suite *make_suite(void)
     group = add_case(suite, "node");
     tcase_add_test(group, a_locked_node_serves_the_control_socket_and_pings);
     tcase_add_test(group, the_state_of_the_node_is_told);
+    tcase_add_test(group, no_object_is_served_until_all_of_a_restored_partition_are_back);
     group = add_case(suite, "tickets");
     tcase_add_test(group, a_node_without_a_leader_does_not_end_a_login_that_it_may_not_know);
     tcase_add_test(group, a_node_with_a_leader_ends_a_login_when_it_is_up_to_date);
