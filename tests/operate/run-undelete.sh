@@ -43,6 +43,7 @@ check "it is among the deleted ones" prints "^web +130" "$quadhsm" partition del
 node_kill alpha
 run node_restart alpha
 check "it comes back with its keys" prints "130 keys" officer partition undelete web
+check_refused "a second try says that it is back" 1 "restored already" officer partition undelete web
 check "its PINs are the same" key show many-129
 check "and its clients" env QUADHSM_CONFIG="$work/www/client.yaml" "$quadhsm" key show many-0 --partition web --pin-file "$pins/co"
 check "on the other node, too" prints "130" "$quadhsm" partition list

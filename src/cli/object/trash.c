@@ -237,6 +237,18 @@ int trash_run_partitions(struct cli *cli)
     return status;
 }
 
+static const char *explain_not_deleted(struct cli *cli, const char *name)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__PartitionList list = {.name = wire_borrow(name)};
+
+    return cli_try(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS), &answer) == QH_OK &&
+                   answer->partitions->n_partitions == 1
+               ? "a partition of this name exists, so it may be restored already: see `quadhsm "
+                 "partition list`"
+               : "\n`quadhsm partition deleted` names those that can be restored";
+}
+
 /* Find the deleted partition whose name or id is the argument. */
 static int choose_partition(struct asking *asking, Quadhsm__KeptInfo **ret_info)
 {
@@ -256,8 +268,7 @@ static int choose_partition(struct asking *asking, Quadhsm__KeptInfo **ret_info)
         status = output_fail(
             &asking->cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
             count == 0
-                ? "\n`quadhsm partition deleted` names those that can be "
-                  "restored"
+                ? explain_not_deleted(asking->cli, name)
                 : "several partitions have this name: give an id from `quadhsm partition deleted`",
             "deleted partition %s", name);
     }
@@ -265,16 +276,17 @@ static int choose_partition(struct asking *asking, Quadhsm__KeptInfo **ret_info)
     return status;
 }
 
-/* Count the partition's objects that applications can use at the node that answers. */
+/* Count the partition's objects that applications can use at the node that answers. Returns
+ * TRASH_NO_PARTITION if the node says that there is none, and 0 if no node answers. */
 static uint64_t count_usable(struct cli *cli, const char *name, char ret_text[LISTING_COUNT_ROOM])
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__PartitionList list = {.name = wire_borrow(name)};
+    enum qh_err err = cli_try(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS), &answer);
 
-    if (cli_try(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS), &answer) != QH_OK ||
-        answer->partitions->n_partitions != 1) {
+    if (err != QH_OK || answer->partitions->n_partitions != 1) {
         (void)snprintf(ret_text, LISTING_COUNT_ROOM, "its keys");
-        return 0;
+        return err == QH_ENOTFOUND ? TRASH_NO_PARTITION : 0;
     }
     (void)listing_count_text(answer->partitions->partitions[0], ret_text);
     return answer->partitions->partitions[0]->object_count;
@@ -311,7 +323,7 @@ void trash_allow_wipe(struct cli *cli, const char *name)
     uint64_t count = count_usable(cli, name, text);
     uint64_t limit_ms = client_timeout(cli->handle).ms + count;
 
-    if (count >= TRASH_WIPE_OBJECTS_MIN) {
+    if (count >= TRASH_WIPE_OBJECTS_MIN && count != TRASH_NO_PARTITION) {
         (void)quadhsm_set_timeout(cli->handle, limit_ms < TRASH_WIPE_MS_MAX ? (unsigned)limit_ms
                                                                             : TRASH_WIPE_MS_MAX);
     }
@@ -322,16 +334,21 @@ static int say_undeleted(struct cli *cli, const char *name, const Quadhsm__KeptI
     char text[LISTING_COUNT_ROOM];
     uint64_t count = trash_wait(cli, name, info->object_count, text);
 
+    if (count == TRASH_NO_PARTITION) {
+        return output_fail(&cli->output, QH_ECONFLICT,
+                           "it was deleted or renamed before its keys were back: see `quadhsm "
+                           "partition deleted` and `quadhsm partition list`",
+                           "restoring partition %s", name);
+    }
     (void)output_result(&cli->output,
                         json_pack("{s:o, s:I, s:I}", "restored", cli_json_text(name), "objects",
                                   (json_int_t)info->object_count, "usable", (json_int_t)count),
                         "partition %s is restored with its PINs and %s", name, text);
     if (count < info->object_count) {
-        output_say(
-            &cli->output,
-            "%" PRIu64
-            " more objects cannot be used yet: `quadhsm partition show %s` shows the progress",
-            info->object_count - count, name);
+        output_say(&cli->output,
+                   "%" PRIu64 " more objects are on their way, and no key can be used until then: "
+                   "`quadhsm partition show %s` shows the progress",
+                   info->object_count - count, name);
     }
     return EXIT_DONE;
 }

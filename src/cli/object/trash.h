@@ -35,7 +35,8 @@ int trash_find_keys(struct cli *cli, struct quadhsm_token *token,
 
 /* Wait until applications can use @wanted objects of the restored partition @name, because the
  * nodes read them in step by step. Returns the number of usable objects, and writes what
- * listing_count_text() says about them. */
+ * listing_count_text() says about them. Returns TRASH_NO_PARTITION if it has gone meanwhile. */
+#define TRASH_NO_PARTITION UINT64_MAX
 uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted,
                     char ret_text[LISTING_COUNT_ROOM]);
 

@@ -153,6 +153,24 @@ START_TEST(the_time_for_an_init_grows_with_the_objects_of_the_partition)
 }
 END_TEST
 
+static uint32_t is_deleted_again(unsigned asked, const Quadhsm__Request *request,
+                                 Quadhsm__Response *response)
+{
+    return asked == 0 ? tells_count(asked, request, response) : QH_ENOTFOUND;
+}
+
+START_TEST(the_wait_for_restored_keys_ends_if_the_partition_goes)
+{
+    struct cli cli = {.output = {.out = stdout, .err = stderr}};
+    char text[LISTING_COUNT_ROOM];
+
+    open_ready(1);
+    cli.handle = handle;
+    peer_set_answer(peers[0], is_deleted_again);
+    ck_assert_uint_eq(trash_wait(&cli, "apps", OBJECTS_MAX, text), TRASH_NO_PARTITION);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("trash");
@@ -163,6 +181,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_name_stands_for_its_own_versions_whatever_labels_other_keys_have);
     tcase_add_test(tcase, a_node_that_tells_only_labels_serves_keys_and_objects_but_no_name);
     tcase_add_test(tcase, the_time_for_an_init_grows_with_the_objects_of_the_partition);
+    tcase_add_test(tcase, the_wait_for_restored_keys_ends_if_the_partition_goes);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
