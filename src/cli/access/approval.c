@@ -206,6 +206,9 @@ static void print_list(const struct cli *cli, const Quadhsm__ApprovalInfoList *l
             count, output_plain(output),
             output_time(info->expires_unix_ms / 1000, TIME_MINUTE, until));
         put_text(output->out, sentence != NULL ? sentence + 1 : info->text, "   ");
+        if (info->uses_left > 0) {
+            (void)fprintf(output->out, "   uses left: %" PRIu32 "\n", info->uses_left);
+        }
     }
 }
 
