@@ -89,7 +89,7 @@ DEFINE_VOID(quadhsm_token_close, struct quadhsm_token *, a != NULL)
     /* No item may look successful if the call cannot begin, or jumps to its shield. */
     int quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items, size_t count)
 {
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; items != NULL && i < count; i++) {
         items[i].error = QUADHSM_ESYSTEM;
         items[i].used = (struct quadhsm_used){.size = 0};
         if (items[i].detail != NULL && items[i].detail_room > 0) {

@@ -15,6 +15,26 @@
 #include "client/core/use_receipt.h"
 #include "wire/frame.h"
 
+static bool lacks_parameter(const struct quadhsm_mechanism *mechanism)
+{
+    const struct bytes parameters[] = {
+        {mechanism->iv, message_has_node_iv(mechanism) ? 0 : mechanism->iv_size},
+        {mechanism->aad, mechanism->aad_size},
+        {mechanism->label, mechanism->label_size},
+        {mechanism->public_data, mechanism->public_data_size},
+        {mechanism->shared_data, mechanism->shared_data_size},
+        {mechanism->hkdf_salt, mechanism->hkdf_salt_size},
+        {mechanism->info, mechanism->info_size},
+    };
+
+    for (size_t i = 0; i < sizeof parameters / sizeof parameters[0]; i++) {
+        if (parameters[i].base == NULL && parameters[i].size > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Returns NULL if the item is well-formed. */
 static const char *fault_of(const struct quadhsm_item *item)
 {
@@ -33,6 +53,9 @@ static const char *fault_of(const struct quadhsm_item *item)
     }
     if (use->mechanism == NULL) {
         return "a use needs a mechanism";
+    }
+    if (lacks_parameter(use->mechanism)) {
+        return "a parameter of the mechanism is NULL, although its size is not 0";
     }
     if ((use->data == NULL && use->data_size > 0) ||
         (use->signature == NULL && use->signature_size > 0) ||

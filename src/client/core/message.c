@@ -73,6 +73,12 @@ static bool signs_with_context(uint64_t type)
            (type >= CKM_HASH_SLH_DSA_SHA224 && type <= CKM_HASH_SLH_DSA_SHAKE256);
 }
 
+bool message_has_node_iv(const struct quadhsm_mechanism *mechanism)
+{
+    return mechanism->type == CKM_AES_GCM && mechanism->iv == NULL &&
+           mechanism->iv_size == MESSAGE_NODE_IV_SIZE;
+}
+
 Quadhsm__Mechanism message_mechanism(const struct quadhsm_mechanism *mechanism)
 {
     Quadhsm__Mechanism message = QUADHSM__MECHANISM__INIT;
@@ -81,8 +87,7 @@ Quadhsm__Mechanism message_mechanism(const struct quadhsm_mechanism *mechanism)
     message.hash = mechanism->hash;
     message.mgf = mechanism->mgf;
     message.tag_bits = mechanism->tag_bits;
-    message.node_iv = mechanism->type == CKM_AES_GCM && mechanism->iv == NULL &&
-                      mechanism->iv_size == MESSAGE_NODE_IV_SIZE;
+    message.node_iv = message_has_node_iv(mechanism);
     message.iv = message_bytes(mechanism->iv, message.node_iv ? 0 : mechanism->iv_size);
     message.aad = message_bytes(mechanism->aad, mechanism->aad_size);
     if (signs_with_context(mechanism->type)) {

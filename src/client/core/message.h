@@ -26,6 +26,8 @@ Quadhsm__ObjectRef message_object_ref(const struct quadhsm_object *object);
 QH_RESULT message_check_whole(size_t data_size);
 /* Without the salt key of HKDF, which needs a message of its own. */
 Quadhsm__Mechanism message_mechanism(const struct quadhsm_mechanism *mechanism);
+/* Returns true if the node is to choose the IV. */
+bool message_has_node_iv(const struct quadhsm_mechanism *mechanism);
 ProtobufCBinaryData message_bytes(const void *base, size_t size);
 
 /* Copy an object into one block of memory.
