@@ -168,7 +168,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/key_use.c src/node/object/key_use.h \
 	src/node/object/mech_message.c src/node/object/mech_message.h \
 	src/node/object/handle_name.c \
-	src/node/object/use_many.c src/node/object/use_many.h \
+	src/node/object/use_many.c \
 	src/node/object/use_name.c src/node/object/use_name.h \
 	src/node/object/versions.c src/node/object/versions.h \
 	src/node/object/new_objects.c src/node/object/new_objects.h \

@@ -5,7 +5,7 @@
  *
  * Each answer that a portion gets settles at least one item. Otherwise the request counts as
  * failed, and call.c asks another node. An item keeps its request id in all requests, so it spends
- * an approval only once.
+ * an approval only once. A node hands back the items that need one, and they then go one by one.
  *
  * A portion with only symmetric mechanisms costs the client half as much as the node. So the next
  * such portion is sent ahead, and the node works on one while the client works on the other. */
@@ -50,6 +50,7 @@ struct load {
     struct quadhsm_item *long_item; /* in place of both: an item that needs several requests */
     uint64_t revision;              /* that its items need */
     bool light;                     /* it may be sent ahead */
+    bool singly;                    /* a node has handed back some of its items */
     Quadhsm__UseMany message;
     struct token_ahead ahead;
 };
@@ -214,7 +215,15 @@ static QH_RESULT send_all(struct many *many, struct load *load, Quadhsm__Request
         const Quadhsm__UseResult *result = response->use_results->results[i];
 
         err = (enum qh_err)result->error;
-        if (portion_is_open(err) && !(err == QH_ENOQUORUM && many->no_majority)) {
+        load->singly = load->singly || err == QH_EAPPROVAL;
+        if (err == QH_EAPPROVAL && many->no_majority) {
+            error_set_detail(
+                "each use of this key is a change, which needs a majority of the voters");
+            settle(many, slot_of(load->message.items[i])->item, error_public(QH_ENOQUORUM));
+            continue;
+        }
+        if (err == QH_EAPPROVAL ||
+            (portion_is_open(err) && !(err == QH_ENOQUORUM && many->no_majority))) {
             load->open.items[load->open.count++] = load->message.items[i];
             continue;
         }
@@ -236,7 +245,8 @@ static QH_RESULT send_open(struct many *many, struct load *load, Quadhsm__Level 
 
     while (err == QH_OK && load->open.count > 0) {
         Quadhsm__Request request = request_for(load, level);
-        bool singly = load->ahead.call == NULL && (load->open.count == 1 || many->one_by_one);
+        bool singly =
+            load->ahead.call == NULL && (load->open.count == 1 || load->singly || many->one_by_one);
 
         err = singly ? send_one(many, load, &request) : send_all(many, load, &request);
     }
@@ -357,6 +367,7 @@ static void fill(struct many *many, struct load *load)
     struct portion portion = {.urgent = has_deadline(token_handle(many->token))};
 
     load->revision = 0;
+    load->singly = false;
     for (; many->next < many->count && load->long_item == NULL; many->next++) {
         struct quadhsm_item *item = &many->items[many->next];
         enum qh_err err = use_item_check(item);
@@ -432,11 +443,16 @@ static int run(struct many *many)
 int impl_quadhsm_use_many(struct quadhsm_token *token, struct quadhsm_item *items, size_t count)
 {
     size_t slots = count < USE_ITEMS_MAX ? count : USE_ITEMS_MAX;
-    struct many *many = malloc(sizeof *many + 2 * slots * sizeof(struct slot));
+    struct many *many;
     int error;
 
     error_clear();
     (void)use_receipt_begin();
+    if (items == NULL && count > 0) {
+        error_set_detail("items is NULL, although count is not 0");
+        return QUADHSM_EINVAL;
+    }
+    many = malloc(sizeof *many + 2 * slots * sizeof(struct slot));
     if (many == NULL) {
         for (size_t i = 0; i < count; i++) {
             items[i].error = QUADHSM_ENOMEM;

@@ -350,7 +350,10 @@ static void explain(const struct call *call)
     default:
         break;
     }
-    if (call->urgent && clock_monotonic_ms() >= call->deadline_ms) {
+    if (call->urgent && clock_monotonic_ms() >= call->deadline_ms &&
+        haste_of_thread().end_ms != 0) {
+        error_set_detail("the deadline has passed (%s)", call->report.text);
+    } else if (call->urgent && clock_monotonic_ms() >= call->deadline_ms) {
         error_set_detail("deadline_ms allows only %u ms (%s)", call->limit_ms, call->report.text);
     } else {
         error_set_detail("%s", call->report.text);

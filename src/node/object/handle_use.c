@@ -14,9 +14,9 @@
 #include "node/object/slot_list.h"
 #include "node/object/use_batch.h"
 #include "node/object/use_kind.h"
-#include "node/object/use_many.h"
 #include "node/object/use_name.h"
 #include "node/request/node.h"
+#include "node/request/rates.h"
 #include "node/request/workers.h"
 #include "wire/frame.h"
 
@@ -229,9 +229,14 @@ static QH_RESULT open_key(struct request *request, struct mech_params *params,
 
 static void run_use(struct request *request);
 
-static void take_approval(struct request *request)
+/* Each approved use is a change. Many of them would outlast the request's time, and be spent with
+ * nobody to get the results. So the client sends such an item again by itself, and only that
+ * request counts. */
+static void hand_back(struct request *item)
 {
-    approval_use_take(request, request->message->use->ref, run_use);
+    rates_take_back(item->message->partition.data, clock_monotonic_ms());
+    item->uncounted = true;
+    request_answer(item, QH_EAPPROVAL, NULL);
 }
 
 /* Run the other checks first, so that no approved use is spent on a request that would fail. */
@@ -247,8 +252,10 @@ static void ask_officers(struct request *request, struct mech_params *params, st
         request_answer(request, err, NULL);
     } else if (use->size_query && output_room(use, opened->key, params) > 0) {
         object_context_answer_size(request, output_room(use, opened->key, params));
+    } else if (request->whole != NULL) {
+        hand_back(request);
     } else {
-        use_many_in_turn(request, take_approval);
+        approval_use_take(request, use->ref, run_use);
     }
 }
 

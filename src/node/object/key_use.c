@@ -29,6 +29,7 @@ static QH_RESULT check_context(const struct request *request,
     struct ticket ticket;
 
     if (context_ticket->len == 0) {
+        object_context_explain(request, "this key needs the PIN again before each use");
         return QH_ENOLOGIN;
     }
     if (ticket_open(view_keyring(view), view_directory(view), wire_span(*context_ticket),

@@ -1,9 +1,8 @@
-/* Makes a request of each item of a UseMany, and collects their answers. */
-#include "node/object/use_many.h"
-
+/* Runs the items of a UseMany. Each item is an ordinary Use, and takes the whole way of a request
+ * from dispatch.c to the usage log. So nothing that checks or counts a use knows about items. They
+ * end on any thread, and the thread that ends the last one answers the whole request. */
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "node/object/handlers.h"
 #include "wire/frame.h"
@@ -12,69 +11,21 @@
 struct item {
     Quadhsm__Request message; /* first, so that request->message points to the whole struct */
     Quadhsm__UseResult *result;
-    struct request *waiting;     /* the item's request, from use_many_in_turn() until its turn */
-    uint8_t key[OBJECT_ID_SIZE]; /* of a waiting item; zeros for a session key */
 };
 
 struct many {
-    atomic_size_t running; /* items that neither wait nor have ended */
+    atomic_size_t running; /* items that have not ended */
     size_t count;
-    size_t turn;             /* no item before this one waits */
-    const struct item *last; /* has just had a turn of its own, or NULL */
     struct item items[];
 };
-
-static void give_turn(struct many *many, struct item *item)
-{
-    struct request *request = item->waiting;
-
-    item->waiting = NULL;
-    atomic_fetch_add(&many->running, 1);
-    request->run(request);
-}
-
-/* Start the next waiting item. After a refusal, all items with that key start together: a follower
- * confirms each refusal with the leader, and one after the other would take seconds. The client
- * would have its answer from another node by then, and these items would spend a later approval.
- * Returns false if no item waits. */
-static bool start_next(struct many *many)
-{
-    const struct item *last = many->last;
-    bool started = false;
-
-    many->last = NULL;
-    if (last != NULL && last->result->error == QH_EAPPROVAL) {
-        for (size_t i = many->turn; i < many->count; i++) {
-            struct item *item = &many->items[i];
-
-            if (item->waiting != NULL && memcmp(item->key, last->key, sizeof item->key) == 0) {
-                give_turn(many, item);
-                started = true;
-            }
-        }
-    }
-    for (; !started && many->turn < many->count; many->turn++) {
-        if (many->items[many->turn].waiting != NULL) {
-            many->last = &many->items[many->turn];
-            give_turn(many, &many->items[many->turn]);
-            started = true;
-        }
-    }
-    return started;
-}
 
 /* The caller must not touch @whole or its items afterwards. */
 static void stop_running(struct request *whole)
 {
     struct many *many = whole->state;
 
-    while (atomic_fetch_sub(&many->running, 1) == 1) {
-        /* No item runs, so this thread owns all of them. It counts as one while it starts some. */
-        atomic_store(&many->running, 1);
-        if (!start_next(many)) {
-            request_answer(whole, QH_OK, NULL);
-            return;
-        }
+    if (atomic_fetch_sub(&many->running, 1) == 1) {
+        request_answer(whole, QH_OK, NULL);
     }
 }
 
@@ -103,23 +54,6 @@ static void report(struct request *request)
             response->result_case = QUADHSM__RESPONSE__RESULT__NOT_SET;
         }
     }
-    stop_running(request->whole);
-}
-
-void use_many_in_turn(struct request *request, void (*run)(struct request *request))
-{
-    ProtobufCBinaryData key;
-
-    if (request->whole == NULL) {
-        run(request);
-        return;
-    }
-    key = request->message->use->ref->id;
-    if (key.len == OBJECT_ID_SIZE) {
-        memcpy(item_of(request)->key, key.data, key.len);
-    }
-    request->run = run;
-    item_of(request)->waiting = request;
     stop_running(request->whole);
 }
 

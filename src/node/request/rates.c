@@ -76,3 +76,16 @@ bool rates_allow(const struct rules *rules, const uint8_t partition[PARTITION_ID
     counter = find_counter(id | 1u, second);
     return counter == NULL || count(counter, second, rules->operations_max);
 }
+
+void rates_take_back(const uint8_t partition[PARTITION_ID_SIZE], uint64_t now_ms)
+{
+    uint64_t second = now_ms / 1000u, id, before;
+    struct counter *counter;
+
+    memcpy(&id, partition, sizeof id);
+    counter = find_counter(id | 1u, second);
+    before = counter != NULL ? atomic_load(&counter->second_and_count) : 0;
+    while (second_of(before) == second && (uint32_t)before > 0 &&
+           !atomic_compare_exchange_weak(&counter->second_and_count, &before, before - 1)) {
+    }
+}

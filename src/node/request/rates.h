@@ -10,5 +10,7 @@
  * false if there are too many in this second; then the operation is not counted. */
 bool rates_allow(const struct rules *rules, const uint8_t partition[PARTITION_ID_SIZE],
                  uint64_t now_ms);
+/* Do not count an operation that was allowed, but will be asked for again. */
+void rates_take_back(const uint8_t partition[PARTITION_ID_SIZE], uint64_t now_ms);
 
 #endif

@@ -190,7 +190,7 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
             }
         }
     }
-    if (request->node->record != NULL && request->node->record(request)) {
+    if (!request->uncounted && request->node->record != NULL && request->node->record(request)) {
         return;
     }
     locked = key_memory_use(false); /* the caller may use TLS */

@@ -71,6 +71,7 @@ struct request {
      * from @whole. In place of a delivery, request_free() calls @report, which may end @whole. */
     struct request *whole;
     void (*report)(struct request *item);
+    bool uncounted;       /* its answer goes neither into the metrics nor into the usage log */
     struct request *next; /* in the queue of a thread */
     bool answered;
     size_t size; /* of the frame that it came in, in bytes */

@@ -118,6 +118,9 @@ NODE(does_100, place >= 100, QH_EBUSY)
 NODE(cannot_do_odd, number % 2 == 1, QH_EVERSION)
 NODE(is_behind, number % 2 == 1 && !WITH_MAJORITY, QH_ENOTFOUND)
 NODE(is_alone, number % 2 == 1, WITH_MAJORITY ? QH_ENOQUORUM : QH_ENOTFOUND)
+NODE(hands_back_odd, number % 2 == 1 && request->op_case != QUADHSM__REQUEST__OP_USE, QH_EAPPROVAL)
+NODE(has_no_majority, number % 2 == 1,
+     request->op_case == QUADHSM__REQUEST__OP_USE ? QH_ENOQUORUM : QH_EAPPROVAL)
 NODE(gets_stuck, number >= USE_ITEMS_MAX, QH_EBUSY)
 
 /* Refuses the items of the first request until it has seen one of the second. */
@@ -266,6 +269,36 @@ START_TEST(items_that_no_node_can_do_do_not_stop_the_others)
 }
 END_TEST
 
+START_TEST(items_that_need_an_approval_go_one_by_one)
+{
+    set_nodes(hands_back_odd, NULL);
+    run_all(ITEMS);
+    ck_assert_uint_eq(peer_asked(peers[0]), 3 + ITEMS / 2);
+}
+END_TEST
+
+START_TEST(without_a_majority_only_these_items_fail)
+{
+    set_nodes(has_no_majority, has_no_majority);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, SHORT_MS), QUADHSM_OK);
+    expect_odd_failed(QUADHSM_ENOQUORUM);
+}
+END_TEST
+
+START_TEST(a_size_without_its_pointer_is_refused)
+{
+    static const struct quadhsm_mechanism gcm = {.type = QUADHSM_CKM_AES_GCM, .aad_size = 5};
+
+    set_nodes(does_all, NULL);
+    for (size_t i = 1; i < ITEMS; i += 2) {
+        items[i].use.mechanism = &gcm;
+    }
+    expect_odd_failed(QUADHSM_EINVAL);
+    ck_assert_int_eq(quadhsm_use_many(token, NULL, 3), QUADHSM_EINVAL);
+    ck_assert_int_eq(quadhsm_use_many(token, NULL, 0), QUADHSM_OK);
+}
+END_TEST
+
 START_TEST(a_request_that_fails_everywhere_ends_the_call)
 {
     char detail[200];
@@ -344,6 +377,9 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(group, an_older_node_gets_each_item_once);
     tcase_add_test(group, items_that_one_node_cannot_do_go_to_another);
     tcase_add_test(group, items_that_no_node_can_do_do_not_stop_the_others);
+    tcase_add_test(group, items_that_need_an_approval_go_one_by_one);
+    tcase_add_test(group, without_a_majority_only_these_items_fail);
+    tcase_add_test(group, a_size_without_its_pointer_is_refused);
     tcase_add_test(group, a_request_that_fails_everywhere_ends_the_call);
     tcase_add_test(group, a_majority_is_asked_for_names_that_a_node_lacks);
     tcase_add_test(group, without_a_majority_a_missing_name_is_not_found);

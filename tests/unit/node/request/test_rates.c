@@ -31,6 +31,18 @@ START_TEST(a_second_has_as_many_as_the_rule_says)
 }
 END_TEST
 
+START_TEST(an_operation_is_taken_back_only_within_its_second)
+{
+    const uint8_t id[PARTITION_ID_SIZE] = {[0 ... PARTITION_ID_SIZE - 1] = 1};
+
+    ck_assert_uint_eq(allowed(&ten, 1, 5000, 10), 10);
+    rates_take_back(id, 5500);
+    ck_assert_uint_eq(allowed(&ten, 1, 5600, 10), 1);
+    rates_take_back(id, 6000);
+    ck_assert_uint_eq(allowed(&ten, 1, 6000, 20), 10);
+}
+END_TEST
+
 START_TEST(partitions_do_not_count_for_each_other)
 {
     ck_assert_uint_eq(allowed(&ten, 1, 5000, 20), 10);
@@ -62,6 +74,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("rates");
 
     tcase_add_test(tcase, a_second_has_as_many_as_the_rule_says);
+    tcase_add_test(tcase, an_operation_is_taken_back_only_within_its_second);
     tcase_add_test(tcase, partitions_do_not_count_for_each_other);
     tcase_add_test(tcase, deleted_partitions_make_room);
     suite_add_tcase(suite, tcase);
