@@ -23,7 +23,6 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     const uint8_t *partition; /* the id in the request's first record, if that is a partition's */
     uint64_t generation;      /* of this partition after the change */
     unsigned users_added;
-    bool partition_added;
     bool names_change;
 };
 
@@ -43,12 +42,25 @@ static QH_RESULT put_unclaimable(struct restoring *restoring, const struct recor
     return QH_OK;
 }
 
+/* The sweep removes the objects and users of a deleted partition some time after its record. */
+static bool has_remains(const struct restoring *restoring, const uint8_t id[PARTITION_ID_SIZE])
+{
+    const struct directory *directory = view_directory(restoring->request->node->view);
+    struct record_key objects = record_prefix_objects(id);
+
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        if (!hsm_role_is_of_cluster(directory->users[i].role) &&
+            memcmp(directory->users[i].partition, id, PARTITION_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0;
+}
+
 static QH_RESULT put_partition(struct restoring *restoring, const struct record_key *key,
                                Qhrec__Partition *partition, struct bytes value)
 {
     const struct directory *directory = view_directory(restoring->request->node->view);
-    struct record_key objects = record_prefix_objects(key->base + 2);
-    struct record_key mark = record_key_returning(key->base + 2);
     Quadhsm__KeptInfo *info;
     enum qh_err err;
 
@@ -66,9 +78,10 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     if (err != QH_OK) {
         return err;
     }
-    if (store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0) {
-        /* The partition was just deleted and still has objects. The mark brings them back. */
-        change_put(restoring->list, record_key_bytes(&mark), (struct bytes){NULL, 0});
+    if (has_remains(restoring, key->base + 2)) {
+        *restoring->ret_detail = "the cluster is still removing the keys and users of the deleted "
+                                 "partition: try again in a minute";
+        return QH_EBUSY;
     }
     info = admin_items_add(restoring->answer, key->base + 2);
     if (info == NULL) {
@@ -76,7 +89,7 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     }
     info->name = wire_string(partition->name);
     restoring->generation = partition->generation;
-    restoring->names_change = restoring->partition_added = true;
+    restoring->names_change = true;
     return put_unclaimable(restoring, key, partition, value);
 }
 
@@ -113,7 +126,7 @@ static QH_RESULT restore_partition(struct restoring *restoring, struct bytes key
 
 /* ---- named users ---- */
 
-/* The sweep may be about to remove this user, whose partition was deleted. */
+/* Returns true if the user exists. The change then depends on that. */
 static bool hold_user(struct restoring *restoring, const uint8_t *id)
 {
     struct record_key key = record_key_user(id);
@@ -159,8 +172,7 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
     if (info == NULL) {
         return QH_ENOMEM;
     }
-    /* For the audit event. A user whom the sweep has not removed yet also comes back. */
-    if (added || restoring->partition_added) {
+    if (added) { /* for the audit event */
         info->name = wire_string(user->name);
     }
     info->id = wire_bytes((struct bytes){key.base + 2, USER_ID_SIZE});

@@ -2,6 +2,7 @@
  * partition. */
 #include "crypto/recovery/recovery.h"
 #include "tests/unit/fixture/admin_fixture.h"
+#include "tests/unit/fixture/sweep_fixture.h"
 
 #define DENY QUADHSM__SO_RESET__RESET_DENY
 #define ALLOW QUADHSM__SO_RESET__RESET_ALLOW
@@ -311,6 +312,7 @@ START_TEST(an_old_record_does_not_replace_a_purged_partition)
 {
     delete_partition();
     ck_assert_int_eq(undelete_partition(true), QH_OK);
+    (void)fixture_sweep(&fixture.node, 0);
     ck_assert_int_eq(restore_records(1), QH_EPERM);
     sent = recovery;
     ck_assert_int_eq(restore_records(1), QH_OK);

@@ -4,11 +4,10 @@
 #include "crypto/recovery/backup_file.h"
 #include "hsm/object.h"
 #include "node/control/trash.h"
-#include "node/jobs/sweep.h"
 #include "node/life/zeroize.h"
 #include "node/recovery/backup.h"
 #include "tests/unit/fixture/admin_fixture.h"
-#include "tests/unit/fixture/change_fixture.h"
+#include "tests/unit/fixture/sweep_fixture.h"
 
 #define FILE_ROOM 400000u
 
@@ -132,24 +131,6 @@ static void put_objects(unsigned count)
     ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
-/* Sweeps as the leader does in the background. Returns the number of steps. */
-static unsigned sweep(uint64_t now_unix_s)
-{
-    struct change_list list = {0};
-    unsigned steps = 0;
-
-    while (sweep_build(NULL, fixture.store, now_unix_s, &list) == QH_OK) {
-        struct buffer transaction = take_transaction(&list, fixture.store);
-        struct store_answer answer = store_apply(fixture.store, buffer_bytes(transaction));
-
-        ck_assert_int_eq(answer.status, STORE_APPLIED);
-        view_applied(fixture.node.view, fixture.store, buffer_bytes(transaction), answer.revision);
-        buffer_free(&transaction);
-        ck_assert_uint_lt(++steps, 100);
-    }
-    return steps;
-}
-
 static uint64_t count_usable(void)
 {
     return view_object_count(fixture.node.view, fixture_partition(3)->id);
@@ -169,7 +150,7 @@ START_TEST(nothing_goes_to_the_trash_unless_the_owner_says_so)
     put_objects(3);
     ck_assert_int_eq(delete_partition("first"), QH_OK);
     ck_assert_uint_eq(list_kept(ADMIN)->n_kept, 0);
-    ck_assert_uint_eq(sweep(0), 1);
+    ck_assert_uint_eq(fixture_sweep(NULL, 0), 1);
     ck_assert_uint_eq(count_prefix("o"), 0);
     ck_assert_int_eq(restore(3, "", false), QH_ENOTFOUND);
 }
@@ -191,14 +172,14 @@ START_TEST(a_deleted_partition_comes_back_with_its_objects)
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_OK);
     ck_assert_int_eq(delete_partition("first"), QH_OK);
     ck_assert_ptr_null(fixture_partition(3));
-    ck_assert_uint_eq(sweep(clock_unix_ms() / 1000), 0);
+    ck_assert_uint_eq(fixture_sweep(NULL, clock_unix_ms() / 1000), 0);
     ck_assert_uint_eq(list_kept(ADMIN)->n_kept, 1);
     ck_assert_str_eq(fixture.answer->kept->kept[0]->name, "first");
     ck_assert_uint_eq(fixture.answer->kept->kept[0]->object_count, 100);
     ck_assert_uint_eq(list_kept(USER)->n_kept, 0);
     ck_assert_int_eq(restore(3, "", false), QH_OK);
     ck_assert_ptr_nonnull(fixture_partition(3));
-    ck_assert_uint_eq(sweep(0), 5); /* 30, 30, 30, 10, and the mark */
+    ck_assert_uint_eq(fixture_sweep(NULL, 0), 5); /* 30, 30, 30, 10, and the mark */
     ck_assert_uint_eq(count_usable(), 100);
     ck_assert_uint_eq(count_prefix("u") + count_prefix("d"), 0);
     ck_assert_int_eq(restore(3, "", false), QH_ENOTFOUND);
@@ -225,8 +206,8 @@ START_TEST(when_its_time_is_over_it_is_gone_for_good)
     put_objects(3);
     ck_assert_int_eq(set_up(NULL, false, 3600), QH_OK);
     ck_assert_int_eq(delete_partition("first"), QH_OK);
-    ck_assert_uint_eq(sweep(now_unix_s + 3500), 0);
-    ck_assert_uint_eq(sweep(now_unix_s + 3700), 2);
+    ck_assert_uint_eq(fixture_sweep(NULL, now_unix_s + 3500), 0);
+    ck_assert_uint_eq(fixture_sweep(NULL, now_unix_s + 3700), 2);
     ck_assert_uint_eq(count_prefix("o") + count_prefix("d"), 0);
 }
 END_TEST
@@ -247,7 +228,7 @@ START_TEST(it_can_be_removed_before_its_time)
     ck_assert(!is_compacted());
     ck_assert_int_eq(restore(3, "", true), QH_OK);
     ck_assert(is_compacted());
-    ck_assert_uint_eq(sweep(0), 1);
+    ck_assert_uint_eq(fixture_sweep(NULL, 0), 1);
     ck_assert_uint_eq(count_prefix("o") + count_prefix("d"), 0);
 }
 END_TEST
@@ -479,7 +460,8 @@ START_TEST(records_go_back_as_they_were_and_no_others)
     ck_assert_int_eq(put_back(&key, partition), QH_OK);
     ck_assert_uint_eq(fixture.answer->kept->n_kept, 0); /* it is there */
     ck_assert_int_eq(delete_partition("first"), QH_OK);
-    (void)sweep(0);
+    ck_assert_int_eq(put_back(&key, partition), QH_EBUSY); /* its object would come back too */
+    (void)fixture_sweep(NULL, 0);
     ck_assert_int_eq(put_back(&object_key, value), QH_ENOTFOUND);
     ck_assert_int_eq(put_back(&settings, partition), QH_EINVAL);
     room[60] ^= 1;
@@ -544,7 +526,7 @@ START_TEST(a_restored_partition_cannot_be_claimed)
 END_TEST
 
 /* The audit event takes its names from the answer. */
-START_TEST(a_user_is_named_whether_or_not_the_sweep_has_removed_the_record)
+START_TEST(a_user_comes_back_only_after_the_sweep_and_is_named)
 {
     uint8_t id[USER_ID_SIZE] = {8};
     struct record_key keys[2] = {[1] = record_key_user(id)};
@@ -573,6 +555,10 @@ START_TEST(a_user_is_named_whether_or_not_the_sweep_has_removed_the_record)
         fixture_put(&keys[1], &user.base);
     }
     ck_assert_int_eq(delete_partition("first"), QH_OK);
+    if (_i == 1) {
+        ck_assert_int_eq(put_all_back(keys, values, 2), QH_EBUSY);
+        ck_assert_uint_eq(fixture_sweep(&fixture.node, 0), 1);
+    }
     ck_assert_int_eq(put_all_back(keys, values, 2), QH_OK);
     ck_assert_uint_eq(fixture.answer->kept->n_kept, 2);
     ck_assert_str_eq(fixture.answer->kept->kept[1]->name, "ann");
@@ -684,8 +670,7 @@ TEST_MAIN()
     tcase_add_test(tcase, records_go_back_as_they_were_and_no_others);
     tcase_add_loop_test(tcase, a_compact_record_goes_back_only_if_all_nodes_read_it, 5, 7);
     tcase_add_test(tcase, a_restored_partition_cannot_be_claimed);
-    tcase_add_loop_test(tcase, a_user_is_named_whether_or_not_the_sweep_has_removed_the_record, 0,
-                        2);
+    tcase_add_loop_test(tcase, a_user_comes_back_only_after_the_sweep_and_is_named, 0, 2);
     tcase_add_loop_test(tcase, an_object_comes_back_only_within_the_limit, 0, 2);
     tcase_add_loop_test(tcase, an_object_that_is_made_meanwhile_counts, 0, 2);
     suite_add_tcase(suite, tcase);
