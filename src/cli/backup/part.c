@@ -381,8 +381,6 @@ static void close_all(struct restoring *restoring)
 
 /* ---- the commands ---- */
 
-/* Objects of a deleted partition may still have existed, because they are removed some time after
- * the partition. */
 static void say_partition(struct restoring *restoring)
 {
     const struct output *output = &restoring->cli->output;
@@ -402,6 +400,13 @@ static void say_partition(struct restoring *restoring)
     } else {
         output_say(output, "partition %s is restored with the PINs of the backup and %s", name,
                    usable);
+    }
+    if (!restoring->exists && there > 0) {
+        cli_notice(restoring->cli,
+                   "%" PRIu64 " objects were left out, because keys with their names were made "
+                   "during the restore. These names now stand for other keys. To get the backup's, "
+                   "stop the applications, destroy the new keys and restore again",
+                   there);
     }
     backup_input_say(output, "user", restoring->users);
     backup_input_say(output, "left out", restoring->left_out);
