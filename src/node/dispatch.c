@@ -260,10 +260,8 @@ static struct verdict check_partition(struct request *request, const struct oper
     request->has_partition = true;
     /* A key that seems to be missing would be made again, or left out of a change. */
     if (operation->objects && partition->returning) {
-        return refused(QH_EBUSY,
-                       explain_text("the partition's keys are still being restored: try again "
-                                    "later; quadhsm partition show %s shows the progress",
-                                    partition->name));
+        return refused(QH_EBUSY, "the partition's keys are still being restored, which needs a "
+                                 "majority of the voters: try again later");
     }
     /* Only marked operations count, so officers can change a limit that an application exhausts. */
     if (operation->ticket_optional &&

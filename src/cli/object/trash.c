@@ -347,8 +347,8 @@ static int say_undeleted(struct cli *cli, const char *name, const Quadhsm__KeptI
     if (count < info->object_count) {
         output_say(&cli->output,
                    "%" PRIu64 " more objects are on their way, and no key can be used until then: "
-                   "`quadhsm partition show %s` shows the progress",
-                   info->object_count - count, name);
+                   "see `quadhsm cluster status`",
+                   info->object_count - count);
     }
     return EXIT_DONE;
 }
