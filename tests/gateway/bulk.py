@@ -73,10 +73,12 @@ def batches() -> None:
         checked = batch(f"verify/{key}", [{"input": plain[number - number % 2], member: made[number][member]} for number in range(9)])
         assert [result["valid"] for result in checked] == [number % 2 == 0 for number in range(9)]
     digests = [{"input": b64(hashlib.sha256(text.encode()).digest())} for text in plain[:5]]
-    for how in {"salt_length": "hash"}, {"signature_algorithm": "pkcs1v15"}:
+    ways: list[dict[str, Any]] = [{"salt_length": "hash"}, {"signature_algorithm": "pkcs1v15"}]
+    for how in ways:
         made = batch("sign/rsa", digests, prehashed=True, **how)
         items = [{"input": b64(text.encode()), "signature": result["signature"]} for text, result in zip(plain, made)]
-        assert all(result["valid"] for result in batch("verify/rsa", items, **{**how, "salt_length": "auto"}))
+        how["salt_length"] = "auto"
+        assert all(result["valid"] for result in batch("verify/rsa", items, **how))
 
 
 def mixed() -> None:
