@@ -67,7 +67,7 @@ struct request {
     /* The key that a Use by name has found. message->use->ref points here. */
     Quadhsm__ObjectRef named;
     uint8_t named_id[OBJECT_ID_SIZE];
-    /* Only an item of a request with many uses has these (object/use_many.h). It borrows @message
+    /* Only an item of a request with many uses has these (object/use_many.c). It borrows @message
      * from @whole. In place of a delivery, request_free() calls @report, which may end @whole. */
     struct request *whole;
     void (*report)(struct request *item);
