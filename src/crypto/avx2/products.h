@@ -1,7 +1,6 @@
 /* Multiplies and reduces numbers in the lanes of AVX2 (lanes.h). @count is the number of digits of
  * a factor, and a multiple of BLOCK from 36 on. A product has 2 * @count columns. The time depends
- * only on
- * @count. Thread: any. */
+ * on nothing but @count. Thread: any. */
 #ifndef QH_CRYPTO_AVX2_PRODUCTS_H
 #define QH_CRYPTO_AVX2_PRODUCTS_H
 
