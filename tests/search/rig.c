@@ -27,7 +27,7 @@
 #include "wire/frame.h"
 
 #define FIRST_UNIX_S 1800000000u
-#define TASKS_MAX 64u
+#define TASKS_MAX 256u
 
 /* Work that another thread would do. It runs when the present call has returned. */
 struct task {
@@ -350,6 +350,21 @@ void rig_put(struct record_key key, const ProtobufCMessage *message)
     buffer_free(&value);
 }
 
+/* A node is busy for these requests until the sweep has ended, and a client waits for that. The
+ * sweep's changes are not those of the request. */
+static void wait_for_sweep(const Quadhsm__Request *message)
+{
+    struct record_key marks = record_prefix("u");
+    bool changed = rig.log.changed;
+
+    if (message->op_case == QUADHSM__REQUEST__OP_RECORD_RESTORE ||
+        store_count_prefix(rig.store, record_key_bytes(&marks)) > 0) {
+        job_run_now(job_find(&rig.control, &sweep_job));
+        run_tasks();
+        rig.log.changed = changed;
+    }
+}
+
 struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint)
 {
     struct caller caller = {.node = &rig.node, .resume = resume, .deliver = deliver};
@@ -358,6 +373,7 @@ struct rig_answer rig_ask(Quadhsm__Request *message, const uint8_t *fingerprint)
 
     wire_message_free(rig.answer.response != NULL ? &rig.answer.response->base : NULL);
     rig.answer.response = NULL;
+    wait_for_sweep(message);
     caller.principal.origin = fingerprint != NULL ? REQUEST_FROM_CLIENT : REQUEST_FROM_JOINER;
     if (fingerprint != NULL) {
         memcpy(caller.principal.fingerprint, fingerprint, FINGERPRINT_SIZE);
