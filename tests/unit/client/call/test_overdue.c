@@ -335,10 +335,21 @@ END_TEST
 
 /* ---- firewalls ---- */
 
-/* Returns the seconds after which the newest channel to alpha sends a keep-alive. */
-static int keep_alive_s(void)
+/* A call that finds its connections forgotten dials several nodes, and any of them may win. */
+static const struct endpoint *endpoint_that_answered(void)
 {
-    const struct pool *pool = &endpoint(0)->pool;
+    size_t i = 0;
+
+    while (strcmp(names[i], quadhsm_last_node()) != 0) {
+        ck_assert_uint_lt(++i, PEERS);
+    }
+    return endpoint(i);
+}
+
+/* Returns the seconds after which the newest channel to the node sends a keep-alive. */
+static int keep_alive_s(const struct endpoint *node)
+{
+    const struct pool *pool = &node->pool;
     socklen_t size = sizeof(int);
     int idle_s = 0;
 
@@ -370,7 +381,7 @@ START_TEST(forgotten_connections_cost_no_call)
     }
     ck_assert_int_eq(quadhsm_set_timeout(handle, 3000), QUADHSM_OK);
     ck_assert_int_eq(call_use(0), QH_OK);
-    ck_assert_int_eq(keep_alive_s(), HANDLE_KEEP_ALIVE_S);
+    ck_assert_int_eq(keep_alive_s(endpoint_that_answered()), HANDLE_KEEP_ALIVE_S);
     for (unsigned i = 0; i < count; i++) {
         ck_assert_uint_le(LOCKED(endpoint(i)->pool.count), 1);
     }
@@ -399,7 +410,7 @@ START_TEST(a_deadline_ends_only_the_use_of_a_key)
     peer_set_mode(peers[0], PEER_WORKS);
     peer_set_delay(peers[0], 2 * DEADLINE_MS);
     ck_assert_int_eq(quadhsm_set_deadline(handle, DEADLINE_MS), QUADHSM_OK);
-    ck_assert_int_eq(keep_alive_s(), HANDLE_KEEP_ALIVE_S);
+    ck_assert_int_eq(keep_alive_s(endpoint(0)), HANDLE_KEEP_ALIVE_S);
     ck_assert_int_eq(call_destroy(), QH_OK);
     ck_assert_int_eq(call_random(), QH_OK);
     peer_set_delay(peers[0], 5000);
