@@ -83,6 +83,7 @@ libqh_node_a_SOURCES = \
 	src/node/change/duties.c src/node/change/duties.h \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
 	src/node/change/room.c src/node/change/room.h \
+	src/node/change/turns.c src/node/change/turns.h \
 	src/node/control/change_list.c src/node/control/change_list.h \
 	src/node/control/change_list_private.h \
 	src/node/control/control.c src/node/control/control.h \

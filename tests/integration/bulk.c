@@ -4,11 +4,15 @@
  *   qh-bulk PARTITION PIN churn              100,000 uses by name
  *   qh-bulk PARTITION PIN sign LABEL COUNT   prints the runs of equal results; item N has the
  *                                            reference item-N
+ *   qh-bulk PARTITION PIN crowd LABEL COUNT  so many threads sign until they lack an approval;
+ *                                            prints the number of signatures
  *   qh-bulk PARTITION PIN load LABEL         signs until SIGTERM, also with the key named mac,
  *                                            and prints a line for each round
  *
  * It logs in as cu, and exits with 1 at its first surprise. */
+#include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +24,7 @@
 #define HOLDS(condition) expect((condition) ? 0 : QUADHSM_EINVAL, 0, #condition, __LINE__)
 #define ITEMS_MAX 1000u
 #define ROOM 300u
+#define CROWD_TIMEOUT_MS 60000u /* a call waits for the commits of all others */
 #define MEBIBYTE 1048576u
 
 static struct quadhsm_token *token;
@@ -261,6 +266,39 @@ static void sign(const struct pair *pair, size_t count)
     }
 }
 
+static atomic_uint crowd_signed;
+
+static void *sign_while_approved(void *data)
+{
+    const struct pair *pair = data;
+    uint8_t out[ROOM];
+    struct quadhsm_item item = {
+        .use = {.kind = QUADHSM_SIGN, .mechanism = &pair->mechanism, .data = "x", .data_size = 1},
+        .key = pair->private,
+        .out = out,
+        .room = sizeof out};
+    int error;
+
+    while ((error = quadhsm_use_many(token, &item, 1)) == QUADHSM_OK) {
+        crowd_signed++;
+    }
+    EXPECT(error, EAPPROVAL);
+    return NULL;
+}
+
+static void crowd(struct pair *pair, size_t count)
+{
+    pthread_t threads[ITEMS_MAX];
+
+    for (size_t i = 0; i < count; i++) {
+        HOLDS(pthread_create(&threads[i], NULL, sign_while_approved, pair) == 0);
+    }
+    for (size_t i = 0; i < count; i++) {
+        HOLDS(pthread_join(threads[i], NULL) == 0);
+    }
+    (void)printf("%u\n", crowd_signed);
+}
+
 static void stop(int number)
 {
     (void)number;
@@ -312,6 +350,9 @@ int main(int argc, char **argv)
 
         if (strcmp(argv[3], "load") == 0) {
             load(&pair);
+        } else if (strcmp(argv[3], "crowd") == 0) {
+            EXPECT(quadhsm_set_timeout(handle, CROWD_TIMEOUT_MS), OK);
+            crowd(&pair, count);
         } else {
             sign(&pair, count);
         }

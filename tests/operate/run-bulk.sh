@@ -47,6 +47,15 @@ keeps_no_memory() {
         [ "$(memory_kib)" -lt $((before + 5000)) ]
 }
 
+crowds_sign() { # KEY COUNT
+    local east
+
+    in_region east bulk crowd "$1" 100 >"$work/east" &
+    east=$!
+    in_region west bulk crowd "$1" 100 >"$work/west" && wait "$east" && cat "$work/east" "$work/west" &&
+        [ $(($(cat "$work/east") + $(cat "$work/west"))) -eq "$2" ]
+}
+
 signs_at() { # NODE
     tail -n 1 "$work/load.log" | grep -q "signed at $1"
 }
@@ -92,6 +101,9 @@ bulk sign marked 70 >"$work/marked"
 check "these items spend no later approval, so 66 approved uses sign the first 66 items" prints "^0 to 65: signed" cat "$work/marked"
 check "and no more" prints "^66 to 69: failed: .*approval ask" cat "$work/marked"
 check "the trail has each refusal" soon recorded marked 70 --refused
+run approve_uses marked 400
+run nodes_catch_up alpha beta
+check "200 threads at two nodes get a signature for each approved use" crowds_sign marked 400
 
 run officer partition rules apps --audit counts --mechanisms CKM_SHA256_RSA_PKCS
 run nodes_catch_up alpha beta

@@ -217,7 +217,7 @@ static void take(struct request *request, const uint8_t *key, struct approval_ex
                        "a key that needs approvals needs this version of the client library");
         return;
     }
-    change_run_before(request, build_take, on_taken);
+    change_run_before(request, taking->key, build_take, on_taken);
 }
 
 void approval_use_take(struct request *request, const Quadhsm__ObjectRef *ref,

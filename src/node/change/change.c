@@ -1,6 +1,7 @@
 /* Changes of the store on behalf of requests. */
 #include "node/change/change.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +19,7 @@
 #include "node/change/duties.h"
 #include "node/change/invariants_gate.h"
 #include "node/change/room.h"
+#include "node/change/turns.h"
 #include "node/control/change_list_private.h"
 #include "node/control/wait.h"
 #include "wire/frame.h"
@@ -30,18 +32,24 @@ struct change {
     void (*then)(struct request *request); /* NULL: answer the request */
     void (*work)(struct request *request); /* for change_precheck(); otherwise NULL */
     uint8_t id[ONCE_ID_SIZE];              /* from bind_id(), or next_id() after a fence */
-    unsigned attempts;
-    bool contended;      /* many requests change the same record, so it gets more attempts */
-    bool before;         /* started by change_run_before() */
-    uint64_t barrier;    /* the barrier that retry_after_barrier() began, or 0 */
-    enum qh_err refusal; /* the answer if the barrier does not complete in time */
+    unsigned attempts, attempts_max;
+    bool before;                   /* started by change_run_before() */
+    struct turn turn;              /* only if @before */
+    uint64_t barrier;              /* the barrier that retry_after_barrier() began, or 0 */
+    enum qh_err refusal;           /* the answer if the barrier does not complete in time */
     char detail[2 * EXPLAIN_ROOM]; /* the text for @refusal, or "" */
 };
 
 struct delayed {
     struct change *parked;        /* the same request is already in progress */
     struct change *after_barrier; /* this node refuses them, but may be behind */
+    struct turns turns;           /* of the changes of change_run_before() */
 };
+
+static struct delayed *delayed_of(const struct change *change)
+{
+    return job_state(change->request->node->control, &change_job);
+}
 
 /* Free the change, and return its request. */
 static struct request *end(struct change *change)
@@ -235,10 +243,61 @@ static void answer_failure(struct change *change, enum qh_err err)
     }
 }
 
-static void on_result(void *data, const struct propose_result *result)
-{
-    struct change *change = data;
+/* ---- changes that take turns ---- */
 
+static void answer_crowded(struct change *change)
+{
+    answer(change, QH_EBUSY,
+           "too many uses of this key wait, because each is subtracted from its approval in turn: "
+           "use the key from fewer threads, or allow more time");
+}
+
+/* Answer a change that waits for its turn, if it needs none or cannot use it. An approved use that
+ * is spent after the client has given up would be lost. */
+static bool leaves_line(struct turn *turn)
+{
+    struct change *change = turn->data;
+    const struct request *request = change->request;
+    bool late = clock_monotonic_ms() + turn->commit_ms * TURN_SPARE_COMMITS >= request->deadline_ms;
+
+    if (was_done(change) && load_answer(change) == QH_OK) {
+        answer_response(change); /* another node made it meanwhile */
+    } else if (is_withdrawn(change) || control_is_stopping(request->node->control)) {
+        answer_failure(change, QH_EBUSY);
+    } else if (atomic_load(&request->caller->gone)) {
+        answer(change, QH_ECANCELED, "the connection was closed");
+    } else if (control_is_alone(request->node) || (late && !turn->moved)) {
+        answer(change, QH_ENOQUORUM, not_made);
+    } else if (late) {
+        answer_crowded(change);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void take_turn(struct turn *turn)
+{
+    if (!leaves_line(turn)) {
+        attempt(turn->data);
+    }
+}
+
+/* Returns false if the change may be built now. */
+static bool waits_for_turn(struct change *change)
+{
+    enum turn_wait wait = turns_wait(&delayed_of(change)->turns, &change->turn);
+
+    if (wait == TURN_LINE_FULL) {
+        answer_crowded(change);
+    }
+    return wait != TURN_FREE;
+}
+
+/* ---- proposals ---- */
+
+static void take_result(struct change *change, const struct propose_result *result)
+{
     switch (result->outcome) {
     case PROPOSE_APPLIED:
         set_revision(change->request->response, result->answer.revision);
@@ -252,12 +311,33 @@ static void on_result(void *data, const struct propose_result *result)
         if (result->fenced) {
             next_id(change);
         }
-        attempt(change);
+        if (change->before) {
+            take_turn(&change->turn);
+        } else {
+            attempt(change);
+        }
         return;
     case PROPOSE_FAILED:
         answer_failure(change, result->err);
         return;
     }
+}
+
+static void on_result(void *data, const struct propose_result *result)
+{
+    struct change *change = data;
+    struct turn_line line = STAILQ_HEAD_INITIALIZER(line);
+    struct turns *turns;
+
+    if (!change->before) {
+        take_result(change, result);
+        return;
+    }
+    turns = &delayed_of(change)->turns;
+    turns_end(&change->turn, result->outcome != PROPOSE_FAILED && !result->fenced,
+              clock_monotonic_ms(), &line);
+    take_result(change, result);
+    turns_pass(turns, &line, take_turn);
 }
 
 /* Propose @list as a transaction that also stores the answer under r/<id>. */
@@ -293,7 +373,7 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
  * disconnected. Keep the change until change_job finds the outcome of that copy. */
 static void park(struct change *change)
 {
-    struct delayed *delayed = job_state(change->request->node->control, &change_job);
+    struct delayed *delayed = delayed_of(change);
 
     change->attempts--;
     change->next = delayed->parked;
@@ -311,6 +391,8 @@ static void propose_or_park(struct change *change, const struct change_list *lis
         answer(change, err, "the change was not made: its deadline had passed");
     } else if (err != QH_OK) {
         answer(change, err, detail);
+    } else if (change->before) {
+        turns_begin(&delayed_of(change)->turns, &change->turn, clock_monotonic_ms());
     }
 }
 
@@ -374,8 +456,10 @@ static void attempt(struct change *change)
     const char *detail = NULL;
     enum qh_err err, refusal;
 
-    if (change->attempts++ ==
-        (change->contended ? CHANGE_CONTENDED_ATTEMPTS_MAX : CHANGE_ATTEMPTS_MAX)) {
+    if (change->before && waits_for_turn(change)) {
+        return;
+    }
+    if (change->attempts++ == change->attempts_max) {
         answer(change, QH_ECONFLICT, "others keep changing the same thing: try again");
         return;
     }
@@ -481,6 +565,7 @@ static void run(struct request *request, const struct change *what)
     QH_ASSERT(request->change == NULL);
     *change = *what;
     change->request = request;
+    change->turn.data = change;
     request->change = change;
     request_run_on(request, REQUEST_CONTROL, begin);
 }
@@ -488,18 +573,24 @@ static void run(struct request *request, const struct change *what)
 void change_run_then(struct request *request, change_build build,
                      void (*then)(struct request *request))
 {
-    run(request, &(struct change){.build = build, .then = then});
+    run(request,
+        &(struct change){.build = build, .then = then, .attempts_max = CHANGE_ATTEMPTS_MAX});
 }
 
-void change_run_before(struct request *request, change_build build,
-                       void (*then)(struct request *request))
+/* A follower loses against the leader's own changes until those pause. Only the deadline ends its
+ * attempts, because a conflict would end the call while another node may still make the change. */
+void change_run_before(struct request *request, const uint8_t key[OBJECT_ID_SIZE],
+                       change_build build, void (*then)(struct request *request))
 {
-    run(request, &(struct change){.build = build, .then = then, .contended = true, .before = true});
+    struct change change = {.build = build, .then = then, .attempts_max = UINT_MAX, .before = true};
+
+    memcpy(change.turn.key, key, sizeof change.turn.key);
+    run(request, &change);
 }
 
 void change_run_contended(struct request *request, change_build build)
 {
-    run(request, &(struct change){.build = build, .contended = true});
+    run(request, &(struct change){.build = build, .attempts_max = CHANGE_CONTENDED_ATTEMPTS_MAX});
 }
 
 void change_precheck(struct request *request, void (*work)(struct request *request))
@@ -572,6 +663,7 @@ static void continue_delayed(struct job *job)
         /* Only this node may be cut off, so its clients get time to ask another one. */
         replica_abandon(control_replica(job->control), on_result, is_of_client);
     }
+    turns_sift(&delayed->turns, leaves_line);
     look_again(job);
     while (parked != NULL) {
         struct change *change = parked;

@@ -12,10 +12,11 @@
 #ifndef QH_NODE_CHANGE_CHANGE_H
 #define QH_NODE_CHANGE_CHANGE_H
 
+#include "hsm/object.h"
 #include "node/control/job.h"
 
 #define CHANGE_ATTEMPTS_MAX 8u
-#define CHANGE_CONTENDED_ATTEMPTS_MAX 64u /* for change_run_contended() and change_run_before() */
+#define CHANGE_CONTENDED_ATTEMPTS_MAX 64u /* for change_run_contended() */
 
 /* Compute a change. Fill request->response with the answer, and @list with the compares and writes
  * of one transaction. If the transaction records a refusal, such as a wrong PIN, set the response's
@@ -44,9 +45,10 @@ void change_run_then(struct request *request, change_build build,
                      void (*then)(struct request *request));
 /* Make a change that must precede the requested one, such as subtracting a use of a key from an
  * approval. It happens once for each request id, and only for exactly the same operation with all
- * its data. Afterwards the request can make its own change with the same id. */
-void change_run_before(struct request *request, change_build build,
-                       void (*then)(struct request *request));
+ * its data. Afterwards the request can make its own change with the same id. The changes for one
+ * @key take turns (turns.h), and are repeated until their deadline. */
+void change_run_before(struct request *request, const uint8_t key[OBJECT_ID_SIZE],
+                       change_build build, void (*then)(struct request *request));
 /* Call this before costly work that ends in change_run(). If the request was done before, it gets
  * its answer now. Without a majority it is refused. Otherwise @work is called on the control
  * thread, and must hand the work to another thread. The possible errors are those of
@@ -57,8 +59,8 @@ void change_precheck(struct request *request, void (*work)(struct request *reque
  * slow machine. Errors: QH_ENOMEM. */
 QH_RESULT change_begin_local(struct request *request);
 
-/* Continues the changes that wait for an earlier copy of their request, or for this node to catch
- * up. When the node stops, it answers them. */
+/* Continues the changes that wait for an earlier copy of their request, for their turn, or for this
+ * node to catch up. When the node stops, it answers them. */
 extern const struct job_type change_job;
 
 #endif

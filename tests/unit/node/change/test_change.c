@@ -1,13 +1,16 @@
-/* Tests changes at a follower that is behind. The linker replaces the log and its barrier by the
- * functions below, so a test decides when the node catches up and when a proposal is applied. */
+/* Tests changes that wait: at a follower that is behind, or for their turn. The linker replaces the
+ * log and its barrier by the functions below, so a test decides when the node catches up and when a
+ * proposal is applied. */
 #include "node/change/change.h"
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/thread.h"
+#include "node/change/turns.h"
 #include "node/control/control_private.h"
 #include "tests/unit/fixture/hsm_fixture.h"
 
-static struct node_config config = {.request_timeout_ms = 60000};
+static struct node_config config = {.request_timeout_ms = 600000};
 static struct control control;
 static struct node node;
 static struct store *store;
@@ -46,7 +49,7 @@ void __wrap_replica_status(const struct replica *replica, struct replica_status 
     *ret_status = (struct replica_status){.leader = 2};
 }
 
-/* All requests of these tests have one id. */
+/* Only copies of one request are proposed at the same time in these tests. */
 enum qh_err __wrap_replica_propose(struct replica *replica, struct bytes transaction,
                                    unsigned timeout_ms, propose_cb cb, void *data)
 {
@@ -134,19 +137,73 @@ static void deliver(struct request *request)
 static struct caller caller = {
     .node = &node, .resume = request_resume_on_control, .deliver = deliver};
 
-static void send_copy(void)
+static struct request *new_request(struct bytes id)
 {
     Quadhsm__Request *message = wire_zalloc(sizeof *message);
     struct request *request;
 
     quadhsm__request__init(message);
-    message->request_id = wire_bytes(hsm_text("the same request"));
+    message->request_id = wire_bytes(id);
     message->op_case = QUADHSM__REQUEST__OP_DESTROY;
     message->destroy = wire_zalloc(sizeof *message->destroy);
     quadhsm__destroy__init(message->destroy);
     request = request_new(&caller, message);
     ck_assert_ptr_nonnull(request);
-    change_run(request, build_removal);
+    return request;
+}
+
+static void send_copy(void)
+{
+    change_run(new_request(hsm_text("the same request")), build_removal);
+}
+
+/* ---- requests that take turns ---- */
+
+static unsigned builds;
+static uint64_t last_built;
+
+static enum qh_err build_use(struct request *request, const struct store *now,
+                             struct change_list *list, const char **ret_detail)
+{
+    (void)now;
+    (void)ret_detail;
+    builds++;
+    last_built = request->message->id;
+    change_delete(list, record_key_bytes(&victim));
+    return QH_OK;
+}
+
+static void agree(struct request *request)
+{
+    request_answer(request, QH_OK, NULL);
+}
+
+static struct request *new_use(uint64_t number)
+{
+    uint8_t id[ONCE_ID_SIZE] = {0};
+    struct request *request;
+
+    memcpy(id, &number, sizeof number);
+    request = new_request((struct bytes){id, sizeof id});
+    request->message->id = number;
+    return request;
+}
+
+/* The request is valid until it is answered. */
+static struct request *send_use(uint64_t number)
+{
+    static const uint8_t key[OBJECT_ID_SIZE] = {1};
+    struct request *request = new_use(number);
+
+    change_run_before(request, key, build_use, agree);
+    return request;
+}
+
+static void end_proposal(struct propose_result result)
+{
+    ck_assert_uint_gt(proposal.transaction.size, 0);
+    buffer_free(&proposal.transaction);
+    proposal.cb(proposal.data, &result);
 }
 
 static void tick(void)
@@ -259,18 +316,133 @@ END_TEST
 
 START_TEST(a_withdrawn_node_says_that_a_proposed_change_may_still_happen)
 {
-    const struct propose_result result = {.outcome = PROPOSE_FAILED, .err = QH_EUNKNOWN};
-
     hsm_put_value(store, &victim, hsm_text("value"));
     send_copy();
     send_copy();
     atomic_store(&node.withdrawn, true);
-    buffer_free(&proposal.transaction);
-    proposal.cb(proposal.data, &result);
+    end_proposal((struct propose_result){.outcome = PROPOSE_FAILED, .err = QH_EUNKNOWN});
     ck_assert_int_eq(last_error, QH_EUNKNOWN);
     tick();
     ck_assert_uint_eq(refusals, 2);
     ck_assert_int_eq(last_error, QH_EUNKNOWN);
+}
+END_TEST
+
+START_TEST(uses_of_one_key_are_built_once_and_in_order)
+{
+    for (unsigned i = 0; i <= TURNS_WAITING_MAX; i++) {
+        send_use(i);
+    }
+    ck_assert_uint_eq(refusals, 0);
+    send_use(TURNS_WAITING_MAX + 1);
+    ck_assert_int_eq(last_error, QH_EBUSY);
+    tick();
+    for (unsigned i = 0; i <= TURNS_WAITING_MAX; i++) {
+        ck_assert_uint_eq(last_built, i);
+        ck_assert_uint_eq(builds, i + 1);
+        apply_proposal();
+    }
+    ck_assert_uint_eq(successes, TURNS_WAITING_MAX + 1);
+    ck_assert_uint_eq(refusals, 1);
+}
+END_TEST
+
+START_TEST(a_use_of_another_key_does_not_wait)
+{
+    static const uint8_t other[OBJECT_ID_SIZE] = {2};
+
+    send_use(1);
+    change_run_before(new_use(2), other, build_use, agree);
+    ck_assert_uint_eq(last_built, 2);
+    apply_proposal();
+    tick();
+    apply_proposal();
+    ck_assert_uint_eq(successes, 2);
+}
+END_TEST
+
+START_TEST(a_use_that_loses_against_other_nodes_keeps_its_turn)
+{
+    send_use(1);
+    send_use(2);
+    for (unsigned i = 0; i < 2 * CHANGE_CONTENDED_ATTEMPTS_MAX; i++) {
+        end_proposal((struct propose_result){.outcome = PROPOSE_REFUSED});
+        ck_assert_uint_eq(last_built, 1);
+    }
+    apply_proposal();
+    apply_proposal();
+    ck_assert_uint_eq(successes, 2);
+}
+END_TEST
+
+START_TEST(a_waiting_copy_spends_no_second_use)
+{
+    send_use(1);
+    send_use(2);
+    send_use(1);
+    apply_proposal();
+    tick();
+    ck_assert_uint_eq(successes, 2);
+    apply_proposal();
+    ck_assert_uint_eq(builds, 2);
+}
+END_TEST
+
+START_TEST(no_use_is_spent_for_a_client_that_is_gone)
+{
+    send_use(1);
+    send_use(2);
+    atomic_store(&caller.gone, true);
+    apply_proposal();
+    ck_assert_uint_eq(builds, 1);
+    ck_assert_int_eq(last_error, QH_ECANCELED);
+}
+END_TEST
+
+/* Only a line that has never moved points to a missing majority. */
+START_TEST(no_use_is_spent_without_time_for_its_commit)
+{
+    struct request *hurried;
+
+    send_use(1);
+    send_use(2);
+    hurried = send_use(3);
+    if (_i == 0) {
+        hurried->deadline_ms = clock_monotonic_ms();
+        tick();
+        ck_assert_int_eq(last_error, QH_ENOQUORUM);
+        apply_proposal();
+    } else {
+        thread_sleep_us(300000);
+        apply_proposal();
+        hurried->deadline_ms = clock_monotonic_ms() + 500;
+        tick();
+        ck_assert_int_eq(last_error, QH_EBUSY);
+    }
+    apply_proposal();
+    ck_assert_uint_eq(builds, 2);
+}
+END_TEST
+
+START_TEST(a_node_that_cannot_commit_sends_waiting_uses_away)
+{
+    static const enum qh_err errors[] = {QH_ENOQUORUM, QH_EBUSY, QH_EBUSY};
+
+    caller.principal.origin = REQUEST_FROM_CONTROL; /* so the first use is not given up */
+    send_use(1);
+    send_use(2);
+    alone = _i == 0;
+    atomic_store(&node.withdrawn, _i == 1);
+    if (_i == 2) {
+        control.state = CONTROL_STOPPING;
+        job_stop_all(&control);
+    } else {
+        tick();
+    }
+    ck_assert_uint_eq(refusals, 1);
+    ck_assert_int_eq(last_error, errors[_i]);
+    apply_proposal();
+    ck_assert_uint_eq(builds, 1);
 }
 END_TEST
 
@@ -286,6 +458,13 @@ TEST_MAIN()
     tcase_add_test(tcase, a_copy_that_waited_gets_the_answer_of_the_copy_that_was_applied);
     tcase_add_test(tcase, a_withdrawn_node_sends_waiting_and_new_changes_away);
     tcase_add_test(tcase, a_withdrawn_node_says_that_a_proposed_change_may_still_happen);
+    tcase_add_test(tcase, uses_of_one_key_are_built_once_and_in_order);
+    tcase_add_test(tcase, a_use_of_another_key_does_not_wait);
+    tcase_add_test(tcase, a_use_that_loses_against_other_nodes_keeps_its_turn);
+    tcase_add_test(tcase, a_waiting_copy_spends_no_second_use);
+    tcase_add_test(tcase, no_use_is_spent_for_a_client_that_is_gone);
+    tcase_add_loop_test(tcase, no_use_is_spent_without_time_for_its_commit, 0, 2);
+    tcase_add_loop_test(tcase, a_node_that_cannot_commit_sends_waiting_uses_away, 0, 3);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
