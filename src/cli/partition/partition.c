@@ -38,6 +38,7 @@ static json_t *partition_json(const Quadhsm__PartitionInfo *info)
     }
     partition_rules_add_json(&rules, true, partition);
     (void)json_object_set_new(partition, "claimable", json_boolean(info->claimable));
+    (void)json_object_set_new(partition, "restoring", json_boolean(info->returning));
     (void)json_object_set_new(partition, "roles", roles);
     return partition;
 }
@@ -82,6 +83,16 @@ static void cell_role(struct table *table, const Quadhsm__PartitionInfo *info, i
     }
 }
 
+static void say_returning(const struct cli *cli, const Quadhsm__PartitionInfo *info)
+{
+    if (info->returning) {
+        output_say(
+            &cli->output,
+            "the keys of %s are still being restored, and none can be used until all are back",
+            info->name);
+    }
+}
+
 static void print_list(const struct cli *cli, const Quadhsm__PartitionInfoList *list)
 {
     /* An older node counts only objects. */
@@ -117,6 +128,9 @@ static void print_list(const struct cli *cli, const Quadhsm__PartitionInfoList *
         table_cell(&table, STYLE_PLAIN, "%s", partition_rules_value(&rules, "max-staleness", text));
     }
     table_print(&table, &cli->output, 0, true);
+    for (size_t i = 0; i < list->n_partitions; i++) {
+        say_returning(cli, list->partitions[i]);
+    }
     if (list->n_partitions == 0) {
         output_say(&cli->output, "none yet: `quadhsm partition create NAME` makes one");
     }
@@ -188,6 +202,7 @@ static void print_partition(const struct cli *cli, const Quadhsm__PartitionInfo 
         table_cell(&table, STYLE_PLAIN, "%" PRIu64, found != NULL ? found->epoch : 0);
     }
     table_print(&table, &cli->output, 0, true);
+    say_returning(cli, info);
     if (rules_count(&rules) > 0) {
         output_say(&cli->output, "it has rules: `quadhsm partition rules %s` shows them",
                    info->name);

@@ -84,6 +84,7 @@ QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct view
     info->name = wire_string(partition->name);
     info->serial = wire_string(partition->serial);
     partition_info_count(info, view, partition);
+    info->returning = partition->returning;
     info->revision = partition->mod_revision;
     info->claimable = partition->claimable && info->object_count == 0;
     if (info->partition.data == NULL || info->name == NULL || info->serial == NULL ||

@@ -171,6 +171,45 @@ START_TEST(the_wait_for_restored_keys_ends_if_the_partition_goes)
 }
 END_TEST
 
+static uint32_t is_back_at_last(unsigned asked, const Quadhsm__Request *request,
+                                Quadhsm__Response *response)
+{
+    uint32_t err = tells_count(0, request, response);
+
+    response->partitions->partitions[0]->returning = asked == 0;
+    return err;
+}
+
+static bool says(const char *name, bool json, const char *words)
+{
+    const struct command *command = partition_commands;
+    struct cli cli = {.handle = handle, .output = {.err = stderr, .json = json}};
+    char text[2000] = "";
+
+    while (strcmp(command->name, name) != 0) {
+        command++;
+    }
+    cli.options = (struct options){.command = command, .arguments = {"apps"}, .argument_count = 1};
+    cli.output.out = fmemopen(text, sizeof text - 1, "w");
+    ck_assert_ptr_nonnull(cli.output.out);
+    ck_assert_int_eq(command->run(&cli), EXIT_DONE);
+    ck_assert_int_eq(fclose(cli.output.out), 0);
+    return strstr(text, words) != NULL;
+}
+
+START_TEST(a_partition_is_shown_as_being_restored_until_its_keys_are_back)
+{
+    const char *name = _i % 2 == 0 ? "show" : "list";
+    bool json = _i >= 2;
+    const char *words = json ? "\"restoring\": true" : "still being restored";
+
+    open_ready(1);
+    peer_set_answer(peers[0], is_back_at_last);
+    ck_assert(says(name, json, words));
+    ck_assert(!says(name, json, words));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("trash");
@@ -182,6 +221,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_that_tells_only_labels_serves_keys_and_objects_but_no_name);
     tcase_add_test(tcase, the_time_for_an_init_grows_with_the_objects_of_the_partition);
     tcase_add_test(tcase, the_wait_for_restored_keys_ends_if_the_partition_goes);
+    tcase_add_loop_test(tcase, a_partition_is_shown_as_being_restored_until_its_keys_are_back, 0,
+                        4);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -165,6 +165,17 @@ START_TEST(nothing_goes_to_the_trash_before_all_nodes_can)
 }
 END_TEST
 
+static bool is_shown_as_returning(void)
+{
+    Quadhsm__Request *message = fixture_message(0);
+
+    message->op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
+    message->partition_list = wire_message_new(&quadhsm__partition_list__descriptor);
+    message->partition_list->name = wire_string("first");
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_partition_list), QH_OK);
+    return fixture.answer->partitions->partitions[0]->returning;
+}
+
 START_TEST(a_deleted_partition_comes_back_with_its_objects)
 {
     fixture_write_format(2);
@@ -179,7 +190,9 @@ START_TEST(a_deleted_partition_comes_back_with_its_objects)
     ck_assert_uint_eq(list_kept(USER)->n_kept, 0);
     ck_assert_int_eq(restore(3, "", false), QH_OK);
     ck_assert_ptr_nonnull(fixture_partition(3));
+    ck_assert(is_shown_as_returning());
     ck_assert_uint_eq(fixture_sweep(NULL, 0), 5); /* 30, 30, 30, 10, and the mark */
+    ck_assert(!is_shown_as_returning());
     ck_assert_uint_eq(count_usable(), 100);
     ck_assert_uint_eq(count_prefix("u") + count_prefix("d"), 0);
     ck_assert_int_eq(restore(3, "", false), QH_ENOTFOUND);
