@@ -181,7 +181,8 @@ const char *output_hint(enum qh_err err)
     case QH_EPINRANGE:
         return "PINs have 4 to 255 bytes; the security officer's password and passphrases 8 to 255";
     case QH_ENOQUORUM:
-        return "keys can be used meanwhile; `quadhsm cluster status` shows which nodes are missing";
+        return "keys that need no approvals can be used meanwhile; `quadhsm cluster status` shows "
+               "which nodes are missing";
     case QH_ELOCKED:
         return "type its passphrase: `quadhsm node unlock` on that node";
     case QH_EUNINITIALIZED:

@@ -332,6 +332,8 @@ static void explain(const struct call *call)
                          is_login(call)
                              ? "the PIN is wrong, or this client has given a wrong one before, so "
                                "the login needs a majority of the voters"
+                         : kind_uses_keys(call->request)
+                             ? "this use of a key is a change, and needs a majority of the voters"
                              : "keys can be used, changes wait for a majority of the voters",
                          call->report.text);
         return;

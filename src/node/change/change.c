@@ -213,6 +213,10 @@ static const char not_confirmed[] =
     "no majority of the voters confirmed the change in time, so it may still happen; keys stay "
     "usable; bring a majority of the voters back";
 
+static const char not_subtracted[] =
+    "each use of this key is subtracted from its approval, and no majority of the voters confirmed "
+    "that in time";
+
 static const char not_waited_for[] =
     "the node stopped before the change was confirmed, so it may still happen: ask another one";
 
@@ -221,13 +225,21 @@ static bool is_withdrawn(const struct change *change)
     return atomic_load(&change->request->node->withdrawn);
 }
 
+static void answer_no_majority(struct change *change)
+{
+    answer(change, QH_ENOQUORUM, change->before ? not_subtracted : not_made);
+}
+
 /* The change may be in the log of some node. The client retries at another node with the same
  * id. */
 static void answer_unknown(struct change *change)
 {
     const struct control *control = change->request->node->control;
 
-    answer(change, QH_EUNKNOWN, control_is_stopping(control) ? not_waited_for : not_confirmed);
+    answer(change, QH_EUNKNOWN,
+           control_is_stopping(control) ? not_waited_for
+           : change->before             ? not_subtracted
+                                        : not_confirmed);
 }
 
 static void answer_failure(struct change *change, enum qh_err err)
@@ -235,7 +247,7 @@ static void answer_failure(struct change *change, enum qh_err err)
     if (is_withdrawn(change)) {
         answer(change, err == QH_EUNKNOWN ? err : QH_EBUSY, NODE_DISK_STALLED);
     } else if (err == QH_ETIMEOUT) {
-        answer(change, QH_ENOQUORUM, not_made);
+        answer_no_majority(change);
     } else if (err == QH_EUNKNOWN) {
         answer_unknown(change);
     } else {
@@ -248,17 +260,27 @@ static void answer_failure(struct change *change, enum qh_err err)
 static void answer_crowded(struct change *change)
 {
     answer(change, QH_EBUSY,
-           "too many uses of this key wait, because each is subtracted from its approval in turn: "
-           "use the key from fewer threads, or allow more time");
+           "earlier uses of this key still wait to be subtracted from its approval: use the key "
+           "from fewer threads, or allow more time");
 }
 
-/* Answer a change that waits for its turn, if it needs none or cannot use it. An approved use that
- * is spent after the client has given up would be lost. */
+/* An approved use that is spent after the client has given up is lost. The request may have taken
+ * long to come here, and so may its answer. It therefore waits for only half of its time. */
+static bool is_late(const struct change *change)
+{
+    const struct request *request = change->request;
+    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t waited_ms = now_ms - request->began_ns / 1000000u;
+    uint64_t commits_ms = change->turn.commit_ms * TURN_SPARE_COMMITS;
+
+    return now_ms + (waited_ms > commits_ms ? waited_ms : commits_ms) >= request->deadline_ms;
+}
+
+/* Answer a change that waits for its turn, if it needs none or cannot use it. */
 static bool leaves_line(struct turn *turn)
 {
     struct change *change = turn->data;
     const struct request *request = change->request;
-    bool late = clock_monotonic_ms() + turn->commit_ms * TURN_SPARE_COMMITS >= request->deadline_ms;
 
     if (was_done(change) && load_answer(change) == QH_OK) {
         answer_response(change); /* another node made it meanwhile */
@@ -266,9 +288,9 @@ static bool leaves_line(struct turn *turn)
         answer_failure(change, QH_EBUSY);
     } else if (atomic_load(&request->caller->gone)) {
         answer(change, QH_ECANCELED, "the connection was closed");
-    } else if (control_is_alone(request->node) || (late && !turn->moved)) {
-        answer(change, QH_ENOQUORUM, not_made);
-    } else if (late) {
+    } else if (control_is_alone(request->node)) {
+        answer_no_majority(change);
+    } else if (is_late(change)) {
         answer_crowded(change);
     } else {
         return false;
@@ -311,7 +333,7 @@ static void take_result(struct change *change, const struct propose_result *resu
         if (result->fenced) {
             next_id(change);
         }
-        if (change->before) {
+        if (change->before && !result->fenced) {
             take_turn(&change->turn);
         } else {
             attempt(change);
@@ -526,7 +548,7 @@ static void take_up(struct change *change)
     } else if (is_withdrawn(change)) {
         answer_failure(change, QH_EBUSY);
     } else if (control_is_alone(request->node)) {
-        answer(change, QH_ENOQUORUM, not_made);
+        answer_no_majority(change);
     } else if (work != NULL) {
         work(end(change));
     } else {

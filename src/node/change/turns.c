@@ -63,11 +63,9 @@ void turns_end(struct turn *turn, bool decided, uint64_t now_ms, struct turn_lin
 
     LIST_REMOVE(turn, in_turns);
     if (decided) {
-        turn->moved = true;
         turn->commit_ms = now_ms - turn->begun_ms;
         STAILQ_FOREACH(waiting, &turn->behind, in_line)
         {
-            waiting->moved = true;
             waiting->commit_ms = turn->commit_ms;
         }
     }

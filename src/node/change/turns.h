@@ -21,8 +21,7 @@ STAILQ_HEAD(turn_line, turn);
 struct turn {
     uint8_t key[OBJECT_ID_SIZE];
     void *data;
-    bool moved;         /* a proposal for its key was decided since it came */
-    uint64_t commit_ms; /* the time that the last of them took */
+    uint64_t commit_ms; /* of the last proposal for its key that was decided since it came, or 0 */
 
     STAILQ_ENTRY(turn) in_line;
     /* While it has the turn: */

@@ -416,8 +416,9 @@ START_TEST(without_a_majority_all_nodes_are_asked_and_the_reason_is_told)
     open_handle(PEERS);
     be_patient();
     ck_assert_int_eq(quadhsm_set_timeout(handle, 3000), QUADHSM_OK);
-    ck_assert_int_eq(call_destroy(), QH_ENOQUORUM);
-    ck_assert_ptr_nonnull(strstr(quadhsm_error_detail(), "keys can be used"));
+    ck_assert_int_eq(_i == 0 ? call_destroy() : call_use(0), QH_ENOQUORUM);
+    ck_assert_ptr_nonnull(
+        strstr(quadhsm_error_detail(), _i == 0 ? "keys can be used" : "this use of a key"));
     for (unsigned i = 0; i < PEERS; i++) {
         ck_assert_uint_gt(peer_requests(peers[i]), 1);
     }
@@ -677,7 +678,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, a_read_has_no_request_id);
     tcase_add_test(tcase, a_change_that_nobody_answered_is_unknown);
     tcase_add_test(tcase, a_change_that_was_never_sent_is_not_unknown);
-    tcase_add_test(tcase, without_a_majority_all_nodes_are_asked_and_the_reason_is_told);
+    tcase_add_loop_test(tcase, without_a_majority_all_nodes_are_asked_and_the_reason_is_told, 0, 2);
     tcase_add_test(tcase, a_node_that_does_not_know_is_asked_again);
     tcase_add_test(tcase, a_leader_that_comes_back_is_waited_for);
     tcase_add_test(tcase, the_highest_revision_seen_is_sent);

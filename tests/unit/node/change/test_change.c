@@ -399,7 +399,7 @@ START_TEST(no_use_is_spent_for_a_client_that_is_gone)
 }
 END_TEST
 
-/* Only a line that has never moved points to a missing majority. */
+/* The first round has waited for half of its time, and the second would not outlast two commits. */
 START_TEST(no_use_is_spent_without_time_for_its_commit)
 {
     struct request *hurried;
@@ -408,9 +408,10 @@ START_TEST(no_use_is_spent_without_time_for_its_commit)
     send_use(2);
     hurried = send_use(3);
     if (_i == 0) {
-        hurried->deadline_ms = clock_monotonic_ms();
+        hurried->deadline_ms = hurried->began_ns / 1000000u + 600;
+        thread_sleep_us(301000);
         tick();
-        ck_assert_int_eq(last_error, QH_ENOQUORUM);
+        ck_assert_int_eq(last_error, QH_EBUSY);
         apply_proposal();
     } else {
         thread_sleep_us(300000);
