@@ -56,6 +56,21 @@ crowds_sign() { # KEY COUNT
         [ $(($(cat "$work/east") + $(cat "$work/west"))) -eq "$2" ]
 }
 
+is_in_use() { # COUNT: of the approved uses
+    "$quadhsm" approval list --json >"$work/approvals" && ! grep -Eq "\"uses_left\": $1\\b" "$work/approvals"
+}
+
+cancel_stops_crowd() { # KEY COUNT
+    local crowd id
+
+    "$bin/tests/integration/qh-bulk" "$partition" "$(cat "$pins/cu")" crowd "$1" 8 &
+    crowd=$!
+    soon is_in_use "$2" && id=$(sed -n 's/.*"id": "\([0-9a-f]*\)".*/\1/p' "$work/approvals") &&
+        officer approval cancel "$id" && wait "$crowd" && return
+    kill "$crowd"
+    return 1
+}
+
 signs_at() { # NODE
     tail -n 1 "$work/load.log" | grep -q "signed at $1"
 }
@@ -104,6 +119,9 @@ check "the trail has each refusal" soon recorded marked 70 --refused
 run approve_uses marked 400
 run nodes_catch_up alpha beta
 check "200 threads at two nodes get a signature for each approved use" crowds_sign marked 400
+run approve_uses marked 1000000
+run nodes_catch_up alpha beta
+check "an approval is cancelled while threads use it" cancel_stops_crowd marked 1000000
 
 run officer partition rules apps --audit counts --mechanisms CKM_SHA256_RSA_PKCS
 run nodes_catch_up alpha beta

@@ -424,10 +424,16 @@ static int run_policy(struct cli *cli)
 
 static int send_answer(struct cli *cli, Quadhsm__ApprovalSign *sign, const char *doing)
 {
+    static const struct cli_advice advice[] = {
+        {QH_ECONFLICT, "if applications are using the approval, `quadhsm approval cancel` ends it"},
+        {QH_OK, NULL},
+    };
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     const Quadhsm__ApprovalInfo *info;
-    int status = ask(cli, CLI_OP(approval_sign, sign), doing, &response);
+    int status;
 
+    cli->advice = sign->refuse ? advice : cli->advice;
+    status = ask(cli, CLI_OP(approval_sign, sign), doing, &response);
     if (status != EXIT_DONE) {
         return status;
     }

@@ -395,8 +395,11 @@ static enum qh_err build_sign(struct request *request, const struct store *store
         return err;
     }
     if (sign->cancel) {
-        change_compare(list, TXN_AT_REVISION, record_key_bytes(&record.key),
-                       record.stored.mod_revision);
+        /* Each use rewrites the record, so with a compare a busy application would always win. */
+        if (record.message->uses_left <= 1) {
+            change_compare(list, TXN_AT_REVISION, record_key_bytes(&record.key),
+                           record.stored.mod_revision);
+        }
         change_delete(list, record_key_bytes(&record.key));
         err = begin_list(request, 0) != NULL
                   ? approval_record_tell(request, record.message, "cancelled", NULL)
@@ -415,7 +418,7 @@ void handle_approval_sign(struct request *request)
                        "only the security officer cancels approvals: log in as so");
         return;
     }
-    change_run(request, build_sign);
+    change_run_contended(request, build_sign);
 }
 
 /* ---- uses of keys ---- */
