@@ -80,6 +80,7 @@ struct facts_partition {
     uint64_t objects;
     uint64_t keys;   /* A key pair counts once. */
     bool keys_known; /* Only the command asks for @keys, and an older node does not count them. */
+    bool returning;  /* Its objects are still being restored. Only the command asks for this. */
 };
 
 /* A state that leaves the owner without a way to the keys, in the words of the node. */

@@ -272,6 +272,7 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         partition->objects = state->partitions[i]->object_count;
         partition->keys_known = state->partitions[i]->keys_case != 0;
         partition->keys = state->partitions[i]->key_count;
+        partition->returning = state->partitions[i]->returning;
     }
     qsort(facts->partitions, facts->partition_count, sizeof(facts->partitions[0]),
           compare_partitions);

@@ -69,6 +69,7 @@ void partition_info_count(Quadhsm__PartitionInfo *info, const struct view *view,
     info->object_count = view_object_count(view, partition->id);
     info->keys_case = QUADHSM__PARTITION_INFO__KEYS_KEY_COUNT;
     info->key_count = view_key_count(view, partition->id);
+    info->returning = partition->returning;
 }
 
 QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct view *view,
@@ -84,7 +85,6 @@ QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct view
     info->name = wire_string(partition->name);
     info->serial = wire_string(partition->serial);
     partition_info_count(info, view, partition);
-    info->returning = partition->returning;
     info->revision = partition->mod_revision;
     info->claimable = partition->claimable && info->object_count == 0;
     if (info->partition.data == NULL || info->name == NULL || info->serial == NULL ||

@@ -367,6 +367,18 @@ START_TEST(text_groups_regions_with_the_witness_last)
 }
 END_TEST
 
+START_TEST(keys_that_are_on_their_way_do_not_seem_lost)
+{
+    char *text;
+
+    partitions[1].returning = true;
+    text = render(false);
+    ck_assert_ptr_nonnull(
+        strstr(text, "payments      7\nthe keys of mail are still being restored"));
+    free(text);
+}
+END_TEST
+
 START_TEST(text_has_escapes_with_colour_alone)
 {
     char *plain = render(false);
@@ -646,6 +658,7 @@ TEST_MAIN()
     tcase_add_test(tcase, nodes_that_hold_a_new_format_back_are_named);
     tcase_add_test(tcase, nodes_without_post_quantum_keys_are_named_if_others_have_them);
     tcase_add_test(tcase, text_groups_regions_with_the_witness_last);
+    tcase_add_test(tcase, keys_that_are_on_their_way_do_not_seem_lost);
     tcase_add_test(tcase, text_has_escapes_with_colour_alone);
     tcase_add_test(tcase, the_conditions_of_nodes_are_shown_with_advice);
     tcase_add_test(tcase, a_node_that_the_leader_misses_is_no_health_with_released_nodes);
