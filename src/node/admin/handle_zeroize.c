@@ -18,7 +18,7 @@
 #include "wire/frame.h"
 
 /* The most objects in the trash that one change deletes. A partition's other objects there cannot
- * be opened without its record, and are removed when they expire. */
+ * be opened without its record, and the sweep removes them. */
 #define TRASH_DELETES_MAX 24u
 
 /* ---- a key ---- */

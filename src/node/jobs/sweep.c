@@ -269,6 +269,59 @@ static QH_RESULT build_orphans(const struct store *store, struct change_list *li
     return QH_OK;
 }
 
+/* ---- destroyed objects without a partition ---- */
+
+struct search {
+    const struct store *store;
+    struct change_list *list;
+    struct record_key *last;
+    unsigned visits, count;
+    const uint8_t *partition; /* of the record before; NULL: there is none */
+    bool gone;                /* that partition */
+};
+
+static bool has_ended(const struct search *search)
+{
+    return search->visits == SWEEP_VISITS_MAX || search->count == SWEEP_DELETES_MAX;
+}
+
+static bool visit_destroyed(void *data, const struct store_record *record)
+{
+    struct search *search = data;
+    struct record_trash trash;
+
+    if (!record_key_is_trash(record->key, &trash)) {
+        return true;
+    }
+    if (search->partition == NULL ||
+        memcmp(search->partition, trash.partition, PARTITION_ID_SIZE) != 0) {
+        search->partition = trash.partition;
+        search->gone = is_gone(search->store, trash.partition);
+    }
+    if (search->gone) {
+        change_delete(search->list, record->key);
+        search->count++;
+    }
+    search->visits++;
+    (void)visit_first(search->last, record);
+    return !has_ended(search);
+}
+
+QH_RESULT sweep_build_destroyed(const struct store *store, struct record_key *place,
+                                struct change_list *list)
+{
+    struct record_key prefix = record_prefix("k");
+    struct record_key after = *place;
+    struct search search = {.store = store, .list = list, .last = place};
+
+    store_scan(store, record_key_bytes(&prefix), record_key_bytes(&after), visit_destroyed,
+               &search);
+    if (!has_ended(&search)) {
+        place->size = 0;
+    }
+    return search.count > 0 ? QH_OK : QH_ENOTFOUND;
+}
+
 /* ---- users without a partition ---- */
 
 /* Remove one user whose partition is gone, and the user's record of failed logins. Inside
@@ -315,8 +368,10 @@ QH_RESULT sweep_build(const struct node *node, const struct store *store, uint64
 
 static enum qh_err build(struct job *job, struct change_list *list)
 {
-    return sweep_build(job->node, control_store(job->control), node_unix_ms(job->node) / 1000,
-                       list);
+    const struct store *store = control_store(job->control);
+    enum qh_err err = sweep_build(job->node, store, node_unix_ms(job->node) / 1000, list);
+
+    return err == QH_ENOTFOUND ? sweep_build_destroyed(store, job->state, list) : err;
 }
 
 /* After a success, continue at once, because a client may be waiting for the remaining steps. */
@@ -328,4 +383,9 @@ static void done(struct job *job, bool applied)
 }
 
 const struct job_type sweep_job = {
-    .every_ms = 1000, .needs = JOB_LEADER | JOB_UNLOCKED, .build = build, .done = done};
+    .every_ms = 1000,
+    .needs = JOB_LEADER | JOB_UNLOCKED,
+    .state_size = sizeof(struct record_key),
+    .build = build,
+    .done = done,
+};

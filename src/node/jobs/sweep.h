@@ -1,7 +1,8 @@
 /* Cleans up after deletions and restores. The leader does this in small transactions:
  *
- *   - It removes the objects of partitions that no longer exist. Their key was removed with the
- *     partition's record, so it does not matter when this happens.
+ *   - It removes the objects of partitions that no longer exist, also the destroyed ones. Their key
+ *     was removed with the partition's record, and no backup restores that record before they are
+ *     gone. So it does not matter when this happens.
  *   - It removes deleted partitions and destroyed objects that can no longer be restored, because
  *     their time is over or there are too many of them (trash.h).
  *   - It writes each object of a restored partition again, unchanged. Nodes read objects when they
@@ -14,8 +15,9 @@
 
 #include "node/control/job.h"
 
-#define SWEEP_DELETES_MAX 48u /* objects that one transaction removes */
-#define SWEEP_RETURNS_MAX 30u /* objects that one transaction writes again: two writes each */
+#define SWEEP_DELETES_MAX 48u   /* objects that one transaction removes */
+#define SWEEP_RETURNS_MAX 30u   /* objects that one transaction writes again: two writes each */
+#define SWEEP_VISITS_MAX 10000u /* destroyed objects that one step examines */
 
 extern const struct job_type sweep_job;
 
@@ -24,5 +26,10 @@ extern const struct job_type sweep_job;
  * Errors: QH_ENOTFOUND (there is nothing to do), those of audit_own_put(). */
 QH_RESULT sweep_build(const struct node *node, const struct store *store, uint64_t now_unix_s,
                       struct change_list *list);
+/* The same for the destroyed objects of partitions that no longer exist. The trash is in the order
+ * of expiry, so each step examines the records after @place, which is all zero at first, and moves
+ * it. After the last record it begins again. Errors: QH_ENOTFOUND (this step has found none). */
+QH_RESULT sweep_build_destroyed(const struct store *store, struct record_key *place,
+                                struct change_list *list);
 
 #endif
