@@ -84,6 +84,11 @@ bool named_is_head(const struct object *object)
            value_of(object, CKA_QUADHSM_SERIES).size == HEAD_SERIES_SIZE;
 }
 
+bool named_same_series(const struct object *head, const struct object *other)
+{
+    return memcmp(series_of(head), series_of(other), KEY_NAME_SERIES_SIZE) == 0;
+}
+
 bool named_has(const struct object *head, const struct object *key)
 {
     struct bytes own = value_of(key, CKA_QUADHSM_SERIES);

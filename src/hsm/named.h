@@ -31,6 +31,8 @@ struct bytes named_name(const struct object *object);
 uint64_t named_version(const struct object *object);
 /* Is it a name object? The parameters @head of this module are such objects. */
 bool named_is_head(const struct object *object);
+/* Do two name objects of one spelling stand for the same keys? */
+bool named_same_series(const struct object *head, const struct object *other);
 /* Is @key a part of a version of @head? */
 bool named_has(const struct object *head, const struct object *key);
 

@@ -109,6 +109,9 @@ run officer partition delete web --force --yes
 run officer client grant www --partition other --yes
 check "a partition is undeleted" officer partition undelete web
 check "a client whose access changed meanwhile still uses it" web_is_whole
+run as_user cora key generate --type aes:256 --label later
+run as_user cora key destroy later --yes
+run prints later as_user paula key deleted
 run as_user paula user remove cora --role co --yes
 run officer partition delete web --force --yes
 run officer partition purge web --yes
@@ -119,6 +122,7 @@ check "it is restored from the backup" prints "^user: paula \(po\)" \
 check "which names the revoked client" grep -q "left out: the access of client laptop" "$work/printed"
 check "and no other" not grep -q "client www" "$work/printed"
 check "its users, rules, policy, clients and keys are back" web_is_whole
+check "but not the destroyed keys that were purged with it" prints '^\[\]' as_user paula key deleted --json
 check "the audit trail names the key and the user that came back" events_name record_restore '"site"' '"paula"' '"web"'
 check "also after an undelete" events_name kept_restore '"site-certificate"' '"web"'
 run as_user paula user remove cora --role co --yes
@@ -127,6 +131,27 @@ check "a user who was removed is left out, and named" prints "left out: user cor
 check_not "and cannot log in" as_user cora key list
 check "unless the officers want her back" officer backup restore-partition "$file" web "${recovery[@]}" --yes --users
 check "then all is there" web_is_whole
+
+# ---- a name that was taken
+
+named=$work/named.qhbackup
+run as_user cora key generate --type ec:P-256 --name token
+run as_user cora key public token --out "$work/token.pem"
+run "$quadhsm" cluster backup "$named"
+check "a name that stands for the same key is no news" not prints "the name token" \
+    officer backup restore-partition "$named" web "${recovery[@]}" --yes
+run as_user cora key destroy token --yes
+run as_user cora key generate --type ec:P-256 --name token
+check "a name that stands for another key is named" prints "left out: the name token, which now" \
+    officer backup restore-partition "$named" web "${recovery[@]}" --yes
+check "also by a second restore, and for scripts" prints '"the name token, which now' \
+    officer backup restore-partition "$named" web "${recovery[@]}" --yes --json
+check_refused "and by the restore of the key" 1 "destroy it by its name" \
+    officer backup restore-key "$named" token --partition web "${recovery[@]}"
+run as_user cora key destroy token --yes
+run officer backup restore-key "$named" token --partition web "${recovery[@]}"
+run as_user cora key public token --out "$work/token-again.pem"
+check "the advice brings the name back" cmp "$work/token.pem" "$work/token-again.pem"
 
 # ---- the cluster, twice
 

@@ -28,6 +28,7 @@ struct restoring {
     size_t id_size;    /* 0 if @key is not an id */
     bool exists;       /* the partition is in the cluster */
     uint64_t restored; /* objects */
+    uint64_t taken;    /* names that stand for other keys than in the backup */
     json_t *labels, *users, *left_out;
 };
 
@@ -89,6 +90,16 @@ static int fail_batch(struct restoring *restoring, enum qh_err err)
     return cli_fail(restoring->cli, (int)err, "restoring from the backup");
 }
 
+static void note_taken(struct restoring *restoring, const Quadhsm__KeptInfoList *answer)
+{
+    for (size_t i = 0; i < answer->n_taken_names; i++) {
+        backup_input_note(restoring->left_out, "the name %.*s, which now stands for another key",
+                          (int)answer->taken_names[i].len,
+                          (const char *)answer->taken_names[i].data);
+    }
+    restoring->taken += answer->n_taken_names;
+}
+
 static int send_objects(struct restoring *restoring)
 {
     const struct backup_plan *plan = &restoring->plan;
@@ -106,6 +117,7 @@ static int send_objects(struct restoring *restoring)
             break;
         }
         restoring->restored += response->kept->n_kept;
+        note_taken(restoring, response->kept);
         for (size_t i = 0; restoring->key != NULL && i < response->kept->n_kept; i++) {
             (void)json_array_append_new(restoring->labels,
                                         cli_json_text(response->kept->kept[i]->label));
@@ -381,6 +393,18 @@ static void close_all(struct restoring *restoring)
 
 /* ---- the commands ---- */
 
+static const char taken_advice[] =
+    "the backup's keys of a name that was taken can be used by their ids. If nothing needs the new "
+    "key, destroy it by its name and restore again";
+
+static void say_left_out(struct restoring *restoring)
+{
+    backup_input_say(&restoring->cli->output, "left out", restoring->left_out);
+    if (restoring->taken > 0) {
+        cli_notice(restoring->cli, "%s", taken_advice);
+    }
+}
+
 static void say_partition(struct restoring *restoring)
 {
     const struct output *output = &restoring->cli->output;
@@ -401,15 +425,8 @@ static void say_partition(struct restoring *restoring)
         output_say(output, "partition %s is restored with the PINs of the backup and %s", name,
                    usable);
     }
-    if (!restoring->exists && there > 0) {
-        cli_notice(restoring->cli,
-                   "%" PRIu64 " objects were left out, because keys with their names were made "
-                   "during the restore. These names now stand for other keys. To get the backup's, "
-                   "stop the applications, destroy the new keys and restore again",
-                   there);
-    }
     backup_input_say(output, "user", restoring->users);
-    backup_input_say(output, "left out", restoring->left_out);
+    say_left_out(restoring);
 }
 
 /* A user that an existing partition lacks was probably removed on purpose. */
@@ -472,7 +489,8 @@ static int say_key(struct restoring *restoring)
 
     if (restoring->restored == 0) {
         return output_fail(output, QH_ENOTFOUND,
-                           restoring->plan.object_count > 0
+                           restoring->taken > 0 ? taken_advice
+                           : restoring->plan.object_count > 0
                                ? "the partition still has it, and nothing is overwritten"
                                : "the backup has no such key: write a label or an id",
                            "restoring key %s", restoring->key);
@@ -482,7 +500,7 @@ static int say_key(struct restoring *restoring)
         json_pack("{s:o, s:O, s:O}", "partition", cli_json_text(restoring->partition->name),
                   "restored", restoring->labels, "left_out", restoring->left_out),
         "key %s is restored: %" PRIu64 " objects", restoring->key, restoring->restored);
-    backup_input_say(output, "left out", restoring->left_out);
+    say_left_out(restoring);
     return EXIT_DONE;
 }
 

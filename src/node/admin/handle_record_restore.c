@@ -54,7 +54,8 @@ static bool has_remains(const struct restoring *restoring, const uint8_t id[PART
             return true;
         }
     }
-    return store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0;
+    return store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0 ||
+           trash_has_objects(restoring->store, id);
 }
 
 static QH_RESULT put_partition(struct restoring *restoring, const struct record_key *key,
@@ -265,10 +266,31 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
     return err == QH_OK ? admin_item_describe(info, object) : err;
 }
 
+/* The partition has a name object with the id of the backup's @object. */
+static QH_RESULT note_if_taken(struct restoring *restoring, const struct object *object,
+                               const struct object *present)
+{
+    Quadhsm__KeptInfoList *answer = restoring->answer;
+
+    if (!named_is_head(object) || named_same_series(object, present)) {
+        return QH_OK;
+    }
+    if (answer->taken_names == NULL) {
+        answer->taken_names = wire_zalloc(restoring->request->message->record_restore->n_records *
+                                          sizeof *answer->taken_names);
+    }
+    if (answer->taken_names == NULL) {
+        return QH_ENOMEM;
+    }
+    answer->taken_names[answer->n_taken_names] = wire_bytes(named_name(object));
+    return answer->taken_names[answer->n_taken_names++].data != NULL ? QH_OK : QH_ENOMEM;
+}
+
 static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, struct bytes value)
 {
     const struct view *view = restoring->request->node->view;
     const struct directory_partition *partition;
+    const struct view_object *present = NULL;
     const uint8_t *partition_id, *id;
     struct store_record record;
     struct object *object;
@@ -285,7 +307,10 @@ static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, s
         return QH_ENOTFOUND;
     }
     if (store_get(restoring->store, key, &record)) {
-        return QH_OK;
+        present = view_object(view, partition_id, id);
+        if (present == NULL || !named_is_head(present->object)) {
+            return QH_OK;
+        }
     }
     err = object_open(partition->key, keyring_cluster(view_keyring(view)), partition_id, id, value,
                       false, &object);
@@ -294,7 +319,8 @@ static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, s
         return err;
     }
     if (is_asked_for(restoring->request->message->record_restore, object, id)) {
-        err = put_object(restoring, object, partition_id, id, value);
+        err = present != NULL ? note_if_taken(restoring, object, present->object)
+                              : put_object(restoring, object, partition_id, id, value);
     }
     object_free(object);
     return err;
