@@ -372,6 +372,8 @@ static void put_officer(uint8_t fill, const char *name)
     fixture_put(&key, &user.base);
 }
 
+static uint32_t proposed_uses;
+
 static void put_proposal(uint8_t fill, uint8_t asker)
 {
     uint8_t id[16], user[USER_ID_SIZE];
@@ -382,6 +384,7 @@ static void put_proposal(uint8_t fill, uint8_t asker)
     approval.id = hsm_id(id, sizeof id, fill);
     approval.officer = hsm_id(user, asker != SHARED ? sizeof user : 0, asker);
     approval.expires_unix_ms = node_unix_ms(&fixture.node) + 3600000u;
+    approval.uses_left = proposed_uses;
     key = record_key_approval(id);
     fixture_put(&key, &approval.base);
 }
@@ -415,6 +418,23 @@ START_TEST(an_officer_does_not_cancel_the_proposal_of_another)
     ck_assert_int_eq(cancel(SHARED, 1), QH_EAPPROVAL);
     ck_assert_int_eq(cancel(BEN, 1), QH_OK);
     ck_assert_int_eq(cancel(ANNA, 2), QH_OK);
+}
+END_TEST
+
+/* Each proposal loses against a use at another node. */
+static void keep_using(void)
+{
+    proposed_uses--;
+    put_proposal(1, SHARED);
+    fixture.before_proposal = keep_using;
+}
+
+START_TEST(an_approval_is_cancelled_while_it_is_used)
+{
+    proposed_uses = 1000;
+    keep_using();
+    ck_assert_int_eq(cancel(SHARED, 1), QH_OK);
+    ck_assert_int_eq(cancel(SHARED, 1), QH_ENOTFOUND);
 }
 END_TEST
 
@@ -566,6 +586,7 @@ TEST_MAIN()
     tcase_add_test(test, of_the_users_of_the_cluster_only_officers_need_an_approval);
     tcase_add_test(test, an_administrator_is_enrolled_alone_only_at_the_control_socket);
     tcase_add_test(test, one_officer_takes_nothing_from_an_administrator);
+    tcase_add_test(test, an_approval_is_cancelled_while_it_is_used);
     tcase_add_test(test, an_officer_does_not_cancel_the_proposal_of_another);
     tcase_add_test(test, a_full_table_has_one_place_for_each_other_officer);
     tcase_add_test(test, the_period_is_at_least_the_least_one_and_only_grows_without_approval);
