@@ -8,12 +8,7 @@ set -u
 need openssl softhsm2-util
 softhsm=/usr/lib/softhsm/libsofthsm2.so
 [ -e "$softhsm" ] || skip "SoftHSM is elsewhere"
-released=$("$top_srcdir/tests/lib/released-build.sh" 4bab16c)
-case $? in
-0) ;;
-77) skip "$released" ;;
-*) give_up "$released" ;;
-esac
+released_find 4bab16c || skip "$released"
 export SOFTHSM2_CONF=$work/softhsm.conf
 so=(--password-file "$so_password")
 po=(--partition apps --pin-file "$pins/po")

@@ -32,7 +32,7 @@ node_config beta east hsm
 node_config omega north witness
 
 # --- a cluster of the release, whose certificates all end with the owner's
-if released=$("$top_srcdir/tests/lib/released-build.sh" 4bab16c); then
+if released_find 4bab16c; then
     run init_with_owner "$released"
     run node_stop alpha
     clock +370d

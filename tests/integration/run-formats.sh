@@ -10,7 +10,7 @@ set -u
 next=$bin/tests/integration/quadhsmd-next
 format=$(format_current)
 next_format=$((format + 1))
-if ! released=$("$top_srcdir/tests/lib/released-build.sh"); then
+if ! released_find; then
     printf '%s; this build takes its place\n' "$released"
     released=$bin
 fi

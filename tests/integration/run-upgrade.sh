@@ -7,12 +7,7 @@
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
-released=$("$top_srcdir/tests/lib/released-build.sh")
-case $? in
-0) ;;
-77) skip "$released" ;;
-*) give_up "$released" ;;
-esac
+released_find || skip "$released"
 current=$bin
 nodes='omega beta alpha'
 

@@ -11,6 +11,8 @@
 # The compiler is called directly, because autoreconf, configure and libtool would take longer than it
 # does. The layout of these commits cannot change any more.
 set -u
+# Under libfaketime, a tool fails now and then if a killed process with its id has left a semaphore behind.
+unset LD_PRELOAD
 commit=${1:-f3f6a33}
 source=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)
 build=$(cd "${top_builddir:-.}" && pwd)

@@ -85,6 +85,17 @@ need() { # PROGRAM...
     done
 }
 
+# Sets released to the folder of a released build. If this tree cannot make it, this fails and released says why.
+# A build that goes wrong ends the test.
+released_find() { # [COMMIT]
+    released=$("$top_srcdir/tests/lib/released-build.sh" "$@")
+    case $? in
+    0) ;;
+    77) return 1 ;;
+    *) give_up "$released" ;;
+    esac
+}
+
 # Prints the path of libfaketime, or nothing.
 faketime_find() {
     local file

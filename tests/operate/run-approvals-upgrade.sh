@@ -7,12 +7,7 @@
 set -u
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
-released=$("$top_srcdir/tests/lib/released-build.sh" 4bab16c)
-case $? in
-0) ;;
-77) skip "$released" ;;
-*) give_up "$released" ;;
-esac
+released_find 4bab16c || skip "$released"
 old=$released/quadhsm
 
 runs() { # NODE FOLDER

@@ -39,7 +39,7 @@ check "the check finds nothing" soon "$quadhsm" cluster check
 
 # ---- the released build accepts what this one refuses
 
-if ! released=$("$top_srcdir/tests/lib/released-build.sh" 4bab16c); then
+if ! released_find 4bab16c; then
     echo "$released"
     finish
 fi

@@ -7,12 +7,7 @@
 set -u
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
-released=$("$top_srcdir/tests/lib/released-build.sh")
-case $? in
-0) ;;
-77) skip "$released" ;;
-*) give_up "$released" ;;
-esac
+released_find || skip "$released"
 
 remove_gamma() { officer node remove gamma --yes; }
 gamma_is_gone() { prints '"beta"' "$quadhsm" cluster nodes --json && ! grep -q '"gamma"' "$work/printed"; }

@@ -8,12 +8,7 @@
 set -u
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
-released=$("$top_srcdir/tests/lib/released-build.sh")
-case $? in
-0) ;;
-77) skip "$released" ;;
-*) give_up "$released" ;;
-esac
+released_find || skip "$released"
 
 by_release() { # COMMAND...: functions of cluster.sh with the released command
     local quadhsm=$released/quadhsm

@@ -7,12 +7,7 @@
 set -u
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
-released=$("$top_srcdir/tests/lib/released-build.sh")
-case $? in
-0) ;;
-77) skip "$released" ;;
-*) give_up "$released" ;;
-esac
+released_find || skip "$released"
 
 passwd() { # OLD NEW [OPTION...]
     "$quadhsm" role passwd --partition apps --role co --pin-file "$1" --new-pin-file "$2" "${@:3}"

@@ -7,12 +7,7 @@ set -u
 # shellcheck source=tests/security/lib.sh
 . "$(dirname "$0")/lib.sh"
 need openssl pkcs11-tool
-released=$("$top_srcdir/tests/lib/released-build.sh")
-case $? in
-0) ;;
-77) skip "$released" ;;
-*) give_up "$released" ;;
-esac
+released_find || skip "$released"
 
 upgrade() { # NODE
     node_stop "$1"

@@ -94,7 +94,7 @@ done
 check "dead replicas share a finding, after that of the voter" \
     status_says '^test  degraded: 2 of 3 voters, gamma unreachable, 3 replicas do not answer, one more failure stops changes'
 check "the advice moves the voter's vote" has '^gamma does not answer: .*node promote r[0-9]+. and .quadhsm node demote gamma'
-if released=$("$top_srcdir/tests/lib/released-build.sh" 4bab16c); then
+if released_find 4bab16c; then
     check "a released command counts all voters" soon prints '^test  degraded: 2 of 3 voters' "$released/quadhsm" cluster status
     check "and knows the leader" has ' leader '
     check "the nodes that it leaves out are dead replicas" soon counts 1 ' r[345] +joining ' "$released/quadhsm" cluster status
