@@ -136,17 +136,23 @@ check "then all is there" web_is_whole
 
 named=$work/named.qhbackup
 run as_user cora key generate --type ec:P-256 --name token
+run as_user cora key rotate token
 run as_user cora key public token --out "$work/token.pem"
 run "$quadhsm" cluster backup "$named"
 check "a name that stands for the same key is no news" not prints "the name token" \
     officer backup restore-partition "$named" web "${recovery[@]}" --yes
 run as_user cora key destroy token --yes
 run as_user cora key generate --type ec:P-256 --name token
+run as_user cora key public token --out "$work/token-new.pem"
 check "a name that stands for another key is named" prints "left out: the name token, which now" \
     officer backup restore-partition "$named" web "${recovery[@]}" --yes
-check "also by a second restore, and for scripts" prints '"the name token, which now' \
+for version in token token:v1; do
+    run as_user cora key public $version --out "$work/$version-now.pem"
+    check "$version means the new key, and none of the backup" cmp "$work/token-new.pem" "$work/$version-now.pem"
+done
+check "a second restore names it too, also for scripts" prints '"the name token, which now' \
     officer backup restore-partition "$named" web "${recovery[@]}" --yes --json
-check_refused "and by the restore of the key" 1 "destroy it by its name" \
+check_refused "and so does the restore of the key" 1 "destroy it by its name" \
     officer backup restore-key "$named" token --partition web "${recovery[@]}"
 run as_user cora key destroy token --yes
 run officer backup restore-key "$named" token --partition web "${recovery[@]}"

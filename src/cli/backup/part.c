@@ -394,8 +394,9 @@ static void close_all(struct restoring *restoring)
 /* ---- the commands ---- */
 
 static const char taken_advice[] =
-    "the backup's keys of a name that was taken can be used by their ids. If nothing needs the new "
-    "key, destroy it by its name and restore again";
+    "where a name stands for another key, the backup's keys are in the partition, and commands "
+    "find them by their ids. If nothing needs the new key, destroy it by its name and restore "
+    "again";
 
 static void say_left_out(struct restoring *restoring)
 {

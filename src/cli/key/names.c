@@ -439,16 +439,6 @@ int keynames_run_set(struct cli *cli)
 
 /* ---- destroying ---- */
 
-/* Is @object a key of @head, and not of an earlier name with the same spelling? */
-static bool is_version(const struct quadhsm_object *head, const struct quadhsm_object *object)
-{
-    struct bytes series = attrlist_bytes_of(head, CKA_QUADHSM_SERIES);
-    struct bytes own = attrlist_bytes_of(object, CKA_QUADHSM_SERIES);
-
-    return own.size == KEY_NAME_SERIES_SIZE + 1 && series.size > own.size &&
-           memcmp(own.base, series.base, KEY_NAME_SERIES_SIZE) == 0;
-}
-
 static int destroy_one(struct cli *cli, struct quadhsm_token *token,
                        const struct quadhsm_object *object, json_t *destroyed, int *ret_err)
 {
@@ -476,14 +466,15 @@ static int destroy_all(struct cli *cli, struct quadhsm_token *token,
 
     for (size_t i = 0;
          i < count && (err == QUADHSM_OK || (err == QUADHSM_EAPPROVAL && !cli->output.json)); i++) {
-        if (is_version(head, objects[i]) && !attrlist_class_is(objects[i], CKO_PUBLIC_KEY)) {
+        if (keyfind_is_version(head, objects[i]) &&
+            !attrlist_class_is(objects[i], CKO_PUBLIC_KEY)) {
             int one = destroy_one(cli, token, objects[i], destroyed, &err);
 
             status = one != EXIT_DONE ? one : status;
         }
     }
     for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
-        if (is_version(head, objects[i]) && attrlist_class_is(objects[i], CKO_PUBLIC_KEY)) {
+        if (keyfind_is_version(head, objects[i]) && attrlist_class_is(objects[i], CKO_PUBLIC_KEY)) {
             status = destroy_one(cli, token, objects[i], destroyed, &err);
         }
     }

@@ -83,6 +83,29 @@ static int find_object(struct cli *cli, struct quadhsm_token *token, const uint8
                : cli_fail(cli, err, "looking for %s", name);
 }
 
+bool keyfind_is_version(const struct quadhsm_object *head, const struct quadhsm_object *object)
+{
+    struct bytes series = attrlist_bytes_of(head, CKA_QUADHSM_SERIES);
+    struct bytes own = attrlist_bytes_of(object, CKA_QUADHSM_SERIES);
+
+    return own.size == KEY_NAME_SERIES_SIZE + 1 && series.size > own.size &&
+           memcmp(own.base, series.base, KEY_NAME_SERIES_SIZE) == 0;
+}
+
+/* Find the name object of @name, which must be valid. @text is for the error message. */
+static int find_head(struct cli *cli, struct quadhsm_token *token, struct bytes name,
+                     const char *text, struct keyfind *ret_head)
+{
+    struct attrlist query = {.count = 0};
+    char label[KEY_NAME_LABEL_ROOM];
+
+    (void)snprintf(label, sizeof label, "%.*s" KEY_NAME_SUFFIX, (int)name.size,
+                   (const char *)name.base);
+    attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
+    attrlist_add_text(&query, CKA_LABEL, label);
+    return keyfind_query(cli, token, &query, text, ret_head);
+}
+
 /* Find the halves of the version that NAME or NAME:vN means. A name without its newest version
  * gives its name object. */
 static int find_version(struct cli *cli, struct quadhsm_token *token, const char *text,
@@ -92,7 +115,7 @@ static int find_version(struct cli *cli, struct quadhsm_token *token, const char
     const char *rest = text + name.size;
     uint8_t series[KEY_NAME_SERIES_SIZE + 1] = {0};
     struct attrlist query = {.count = 0};
-    char label[KEY_NAME_LABEL_ROOM], *end = NULL;
+    char *end = NULL;
     uint64_t version = strncmp(rest, ":v", 2) == 0 ? strtoull(rest + 2, &end, 10) : 0;
     struct keyfind head;
     int status;
@@ -100,17 +123,14 @@ static int find_version(struct cli *cli, struct quadhsm_token *token, const char
     if (!key_name_valid(name) || (*rest != '\0' && (version == 0 || *end != '\0'))) {
         return EXIT_DONE;
     }
-    (void)snprintf(label, sizeof label, "%.*s" KEY_NAME_SUFFIX, (int)name.size, text);
-    attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
-    attrlist_add_text(&query, CKA_LABEL, label);
-    status = keyfind_query(cli, token, &query, text, &head);
+    status = find_head(cli, token, name, text, &head);
     if (status == EXIT_DONE && head.count > 0 &&
         attrlist_bytes_of(head.objects[0], CKA_QUADHSM_SERIES).size > sizeof series) {
         memcpy(series, attrlist_bytes_of(head.objects[0], CKA_QUADHSM_SERIES).base, sizeof series);
         if (version == 0) {
             (void)attrlist_number_of(head.objects[0], CKA_QUADHSM_VERSION, &version);
         }
-        query.count = 1;
+        attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
         attrlist_add_number(&query, CKA_QUADHSM_VERSION, version);
         attrlist_add(&query, CKA_QUADHSM_SERIES, series, sizeof series);
         for (uint8_t part = KEY_NAME_KEY; status == EXIT_DONE && part <= KEY_NAME_PUBLIC; part++) {
@@ -134,6 +154,38 @@ static uint64_t version_of(const struct quadhsm_object *object, struct bytes nam
         (void)attrlist_number_of(object, CKA_QUADHSM_VERSION, &version);
     }
     return version;
+}
+
+/* The versions of an earlier name of the same spelling keep their labels when they come back from
+ * the trash or a backup. They must not pass for those of the present name. */
+static int drop_earlier(struct cli *cli, struct quadhsm_token *token, const char *text,
+                        struct keyfind *found)
+{
+    struct bytes name = {(const uint8_t *)text, strcspn(text, ":")};
+    struct keyfind head = {.count = 0};
+    int status = EXIT_DONE;
+    bool named = false;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < found->count; i++) {
+        named = named || version_of(found->objects[i], name) > 0;
+    }
+    if (named && key_name_valid(name)) {
+        status = find_head(cli, token, name, text, &head);
+    }
+    for (size_t i = 0; i < found->count; i++) {
+        struct quadhsm_object *object = found->objects[i];
+
+        if (head.count > 0 && version_of(object, name) > 0 &&
+            !keyfind_is_version(head.objects[0], object)) {
+            quadhsm_object_free(object);
+        } else {
+            found->objects[kept++] = object;
+        }
+    }
+    found->count = kept;
+    keyfind_close(&head);
+    return status;
 }
 
 /* A name is unique, so its newest version wins over other keys that have the name as their label.
@@ -175,6 +227,9 @@ static int find_named(struct cli *cli, struct quadhsm_token *token, const char *
         return EXIT_DONE;
     }
     status = find_by(cli, token, CKA_LABEL, label, name, ret_found);
+    if (status == EXIT_DONE) {
+        status = drop_earlier(cli, token, name, ret_found);
+    }
     prefer_name(ret_found, label);
     if (status == EXIT_DONE && ret_found->count == 0) {
         status = find_version(cli, token, name, ret_found);

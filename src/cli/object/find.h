@@ -33,6 +33,9 @@ void keyfind_close(struct keyfind *found);
  * error of quadhsm_find(), and reports nothing. */
 int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token);
 
+/* Is @object a key of @head, and not of an earlier name with the same spelling? */
+bool keyfind_is_version(const struct quadhsm_object *head, const struct quadhsm_object *object);
+
 /* Does the object agree with all attributes in @wanted? Attributes that it lacks are ignored. */
 bool keyfind_agrees(const struct quadhsm_object *object, const struct attrlist *wanted);
 
