@@ -245,8 +245,7 @@ static const char *explain_not_deleted(struct cli *cli, const char *name)
     return cli_try(cli, CLI_OP(partition_list, &list), CLI_RESULT(PARTITIONS), &answer) == QH_OK &&
                    answer->partitions->n_partitions == 1
                ? "a partition of this name exists, so it may be restored already, or on its way: "
-                 "see `quadhsm "
-                 "partition list`"
+                 "see `quadhsm partition list`"
                : "\n`quadhsm partition deleted` names those that can be restored";
 }
 
