@@ -150,6 +150,7 @@ for version in token token:v1; do
     run as_user cora key public $version --out "$work/$version-now.pem"
     check "$version means the new key, and none of the backup" cmp "$work/token-new.pem" "$work/$version-now.pem"
 done
+check "the name object is still found by its label" as_user cora key show token:versions
 check "a second restore names it too, also for scripts" prints '"the name token, which now' \
     officer backup restore-partition "$named" web "${recovery[@]}" --yes --json
 check_refused "and so does the restore of the key" 1 "destroy it by its name" \

@@ -176,8 +176,8 @@ static int drop_earlier(struct cli *cli, struct quadhsm_token *token, const char
     for (size_t i = 0; i < found->count; i++) {
         struct quadhsm_object *object = found->objects[i];
 
-        if (head.count > 0 && version_of(object, name) > 0 &&
-            !keyfind_is_version(head.objects[0], object)) {
+        if (head.count > 0 && !attrlist_class_is(object, CKO_DATA) &&
+            version_of(object, name) > 0 && !keyfind_is_version(head.objects[0], object)) {
             quadhsm_object_free(object);
         } else {
             found->objects[kept++] = object;
