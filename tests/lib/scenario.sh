@@ -77,6 +77,11 @@ skip() { # WHY
     exit 77
 }
 
+# A part of the scenario cannot run here, and the rest goes on. The runner looks for this line, so do not call this inside a check.
+skip_part() { # WHAT WHY
+    printf 'skipped: %s, because %s\n' "$1" "$2"
+}
+
 need() { # PROGRAM...
     local program
 
@@ -152,13 +157,25 @@ run() { # COMMAND...
     "$@" >"$work/run.out" 2>&1 </dev/null || give_up "$*: $(cat "$work/run.out")"
 }
 
-not() { # COMMAND...
-    ! "$@"
+# The opposite of a condition, such as grep or test. Only status 1 means "no", so a missing file or program fails. A command
+# of the product has many reasons for that status, and needs check_refused or fails_with.
+not() { # CONDITION...
+    "$@"
+    [ $? -eq 1 ]
 }
 
 # Succeeds if the command does and prints a line that matches. The output stays in $work/printed.
 prints() { # PATTERN COMMAND...
     if "${@:2}" >"$work/printed" 2>&1 && grep -Eq -- "$1" "$work/printed"; then
+        return 0
+    fi
+    cat "$work/printed"
+    return 1
+}
+
+# Succeeds if the command does and prints no line that matches. "not prints" would also succeed if the command failed.
+prints_no() { # PATTERN COMMAND...
+    if "${@:2}" >"$work/printed" 2>&1 && not grep -Eq -- "$1" "$work/printed"; then
         return 0
     fi
     cat "$work/printed"
