@@ -2,30 +2,33 @@
 #include "pkcs11/client/ckr.h"
 
 #include "base/err.h"
+#include "client/core/error.h"
 #include "tests/lib/test.h"
 
-/* All error codes that the library can return. */
-static const int public_errors[] = {
-    QUADHSM_ENOMEM,          QUADHSM_EINVAL,     QUADHSM_ELIMIT,         QUADHSM_ESYSTEM,
-    QUADHSM_ENOTFOUND,       QUADHSM_EEXIST,     QUADHSM_EUNKNOWN,       QUADHSM_ETIMEOUT,
-    QUADHSM_EBUSY,           QUADHSM_ECONN,      QUADHSM_ETLS,           QUADHSM_EPERM,
-    QUADHSM_EREFUSED,        QUADHSM_ELOCKED,    QUADHSM_ENOTENROLLED,   QUADHSM_EPIN,
-    QUADHSM_EPINLOCKED,      QUADHSM_EPINRANGE,  QUADHSM_ENOPIN,         QUADHSM_ETICKET,
-    QUADHSM_ENOLOGIN,        QUADHSM_ENOQUORUM,  QUADHSM_ESTALE,         QUADHSM_ECONFLICT,
-    QUADHSM_EUNSUPPORTED,    QUADHSM_EMECHANISM, QUADHSM_EPARAMETER,     QUADHSM_EKEYTYPE,
-    QUADHSM_EKEYUSE,         QUADHSM_EKEYSIZE,   QUADHSM_ECURVE,         QUADHSM_EDATA,
-    QUADHSM_EDATASIZE,       QUADHSM_ESIGNATURE, QUADHSM_ESIGNATURESIZE, QUADHSM_ECIPHERTEXT,
-    QUADHSM_ECIPHERTEXTSIZE, QUADHSM_ETEMPLATE,  QUADHSM_EINCOMPLETE,    QUADHSM_EATTRIBUTE,
-    QUADHSM_EATTRVALUE,      QUADHSM_EREADONLY,  QUADHSM_EROOM,          QUADHSM_ECONFIG,
-};
-#define ERROR_COUNT (sizeof public_errors / sizeof public_errors[0])
-static const enum ckr_about abouts[] = {ABOUT_CALL, ABOUT_NEW, ABOUT_TOKEN, ABOUT_OBJECT,
-                                        ABOUT_KEY};
+#define ERROR_ROW(name, number, message) name,
+static const enum qh_err all_errors[] = {QH_ERR_TABLE(ERROR_ROW)};
+#define ERROR_COUNT (sizeof all_errors / sizeof all_errors[0])
+
+/* The compiler warns about this switch if the enum gets another subject. */
+static bool is_subject(unsigned number)
+{
+    switch ((enum ckr_about)number) {
+    case ABOUT_CALL:
+    case ABOUT_TOKEN:
+    case ABOUT_NEW:
+    case ABOUT_OBJECT:
+    case ABOUT_KEY:
+    case ABOUT_WRAPPING_KEY:
+    case ABOUT_UNWRAPPING_KEY:
+        return true;
+    }
+    return false;
+}
 
 START_TEST(success_is_success_whatever_it_was_about)
 {
-    for (size_t i = 0; i < sizeof abouts / sizeof abouts[0]; i++) {
-        ck_assert_uint_eq(ckr_from_error(QUADHSM_OK, abouts[i]), CKR_OK);
+    for (unsigned about = 0; is_subject(about); about++) {
+        ck_assert_uint_eq(ckr_from_error(QUADHSM_OK, (enum ckr_about)about), CKR_OK);
     }
 }
 END_TEST
@@ -33,14 +36,28 @@ END_TEST
 START_TEST(no_error_passes_for_success_or_ends_a_session)
 {
     for (size_t i = 0; i < ERROR_COUNT; i++) {
-        for (size_t k = 0; k < 4; k++) {
-            CK_RV rv = ckr_from_error(public_errors[i], abouts[k]);
+        for (unsigned about = 0; all_errors[i] != QH_OK && is_subject(about); about++) {
+            CK_RV rv = ckr_from_error(error_public(all_errors[i]), (enum ckr_about)about);
 
             ck_assert_uint_ne(rv, CKR_OK);
             ck_assert_uint_ne(rv, CKR_SESSION_HANDLE_INVALID);
             ck_assert_uint_ne(rv, CKR_SESSION_CLOSED);
             ck_assert_uint_ne(rv, CKR_CRYPTOKI_NOT_INITIALIZED);
         }
+    }
+}
+END_TEST
+
+/* An error without a translation becomes CKR_GENERAL_ERROR, which is right for only two errors. */
+START_TEST(each_error_of_the_library_has_a_translation)
+{
+    for (size_t i = 0; i < ERROR_COUNT; i++) {
+        int error = error_public(all_errors[i]);
+        bool general = error == QUADHSM_ESYSTEM || error == QUADHSM_ECONFIG;
+
+        ck_assert_msg((ckr_from_error(error, ABOUT_CALL) == CKR_GENERAL_ERROR) == general,
+                      "%s needs a row in ckr.c, or a case in error_public()",
+                      err_name(all_errors[i]));
     }
 }
 END_TEST
@@ -69,7 +86,7 @@ START_TEST(a_change_without_a_majority_has_failed_and_nothing_more)
 }
 END_TEST
 
-START_TEST(what_is_gone_is_named_as_it_was_given)
+START_TEST(a_missing_object_gets_the_code_of_the_subject)
 {
     ck_assert_uint_eq(ckr_from_error(QUADHSM_ENOTFOUND, ABOUT_OBJECT), CKR_OBJECT_HANDLE_INVALID);
     ck_assert_uint_eq(ckr_from_error(QUADHSM_ENOTFOUND, ABOUT_KEY), CKR_KEY_HANDLE_INVALID);
@@ -80,7 +97,7 @@ START_TEST(what_is_gone_is_named_as_it_was_given)
 END_TEST
 
 /* PKCS#11 reserves "prohibited" for C_CopyObject, C_SetAttributeValue and C_DestroyObject. */
-START_TEST(what_another_role_may_do_wants_that_user_logged_in)
+START_TEST(a_call_of_another_role_asks_for_a_login)
 {
     ck_assert_uint_eq(ckr_from_error(QUADHSM_EPERM, ABOUT_CALL), CKR_USER_NOT_LOGGED_IN);
     ck_assert_uint_eq(ckr_from_error(QUADHSM_EPERM, ABOUT_UNWRAPPING_KEY), CKR_USER_NOT_LOGGED_IN);
@@ -124,11 +141,12 @@ TEST_MAIN()
 
     tcase_add_test(tcase, success_is_success_whatever_it_was_about);
     tcase_add_test(tcase, no_error_passes_for_success_or_ends_a_session);
+    tcase_add_test(tcase, each_error_of_the_library_has_a_translation);
     tcase_add_test(
         tcase, an_unreachable_cluster_is_a_device_error_for_calls_and_a_removed_device_for_tokens);
     tcase_add_test(tcase, a_change_without_a_majority_has_failed_and_nothing_more);
-    tcase_add_test(tcase, what_is_gone_is_named_as_it_was_given);
-    tcase_add_test(tcase, what_another_role_may_do_wants_that_user_logged_in);
+    tcase_add_test(tcase, a_missing_object_gets_the_code_of_the_subject);
+    tcase_add_test(tcase, a_call_of_another_role_asks_for_a_login);
     tcase_add_test(tcase, a_policy_is_about_what_leaves_or_about_old_keys);
     tcase_add_test(tcase, a_number_that_the_library_does_not_have_is_a_general_error);
     tcase_add_test(tcase, the_crypto_folders_errors_have_the_librarys_numbers);
