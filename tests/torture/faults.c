@@ -53,7 +53,7 @@ static void run_case(const struct faults_entry *entry, struct totals *totals)
     seconds = (double)(clock_monotonic_ns() - begin_ns) / 1e9;
     if (scenario.skipped) {
         totals->skipped++;
-        (void)printf("skipped %s: %s\n", entry->name, scenario.why);
+        (void)printf("skipped: %s (%s)\n", scenario.why, entry->name);
     } else if (scenario.why[0] != '\0') {
         totals->failed++;
         (void)printf("FAILED %s: %s\n", entry->name, scenario.why);

@@ -166,7 +166,8 @@ START_TEST(queue_belongs_to_one_process)
     uint64_t begin_ms;
 
     if (unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0 || queue_new(7, line, &queue) != QH_OK) {
-        return; /* this user or kernel has no such networks */
+        (void)puts("skipped: the kernel allows no packet queue in a user namespace");
+        return;
     }
     ck_assert_int_ne(queue_new(7, line, &other), QH_OK);
     ck_assert_ptr_null(other);

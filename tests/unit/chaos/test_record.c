@@ -73,6 +73,7 @@ END_TEST
 
 START_TEST(folder_is_private)
 {
+    const uid_t user = geteuid();
     char home[128], folder[RECORD_PATH_ROOM];
     struct stat status;
 
@@ -81,10 +82,15 @@ START_TEST(folder_is_private)
     ck_assert_int_eq(record_folder(folder), QH_OK);
     ck_assert_int_eq(stat(folder, &status), 0);
     ck_assert_int_eq(status.st_mode & 0777, 0700);
-    if (geteuid() != 0) {
-        ck_assert_int_eq(chmod(folder, 0770), 0);
-        ck_assert_int_eq(record_folder(folder), QH_EPERM);
+    /* Root's folder is in use by the agents of this machine, so another user goes on. */
+    if (user == 0) {
+        ck_assert_int_eq(chown(home, 65534, 65534), 0);
+        ck_assert_int_eq(seteuid(65534), 0);
+        ck_assert_int_eq(record_folder(folder), QH_OK);
     }
+    ck_assert_int_eq(chmod(folder, 0770), 0);
+    ck_assert_int_eq(record_folder(folder), QH_EPERM);
+    ck_assert_int_eq(seteuid(user), 0);
     test_remove_dir(home);
 }
 END_TEST

@@ -287,6 +287,7 @@ START_TEST(no_file_anywhere_names_all_the_places)
     if (err == QH_OK) {
         ck_assert_str_eq(config->path, "/etc/quadhsm/client.yaml");
         client_config_free(config);
+        (void)puts("skipped: this machine has /etc/quadhsm/client.yaml");
         return;
     }
     ck_assert_int_eq(err, QH_ENOTFOUND);

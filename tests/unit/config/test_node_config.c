@@ -522,13 +522,15 @@ END_TEST
 
 START_TEST(file_that_cannot_be_read_is_named)
 {
+    const uid_t user = geteuid();
+
     load_fails(path, QH_ENOTFOUND, ": cannot be read: No such file or directory; check the name");
     load_fails(dir, QH_EIO, ": cannot be read: Is a directory");
-    if (geteuid() != 0) {
-        write_file(strlen(SMALL "#"));
-        ck_assert_int_eq(chmod(path, 0), 0);
-        load_fails(path, QH_EPERM, ": cannot be read: Permission denied; run as a user who may");
-    }
+    write_file(strlen(SMALL "#"));
+    ck_assert_int_eq(chmod(path, 0), 0);
+    ck_assert_int_eq(seteuid(user == 0 ? 65534 : user), 0); /* root may read every file */
+    load_fails(path, QH_EPERM, ": cannot be read: Permission denied; run as a user who may");
+    ck_assert_int_eq(seteuid(user), 0);
 }
 END_TEST
 

@@ -1,5 +1,6 @@
 /* Tests that the module goes on with what it has read, when its host changes the root, the
  * directory, the user or the environment. Also tests that set-ID programs ignore variables. */
+#include <stdio.h>
 #include <string.h>
 #include <sys/auxv.h>
 #include <sys/stat.h>
@@ -221,6 +222,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_handle_writes_its_cache_where_it_was_opened);
     if (geteuid() == 0) {
         tcase_add_test(tcase, a_set_id_program_ignores_quadhsm_config_and_home);
+    } else {
+        (void)puts("skipped: root is needed");
     }
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -7,12 +7,12 @@
 #include "crypto/key/pq.h"
 #include "tests/unit/fixture/object_fixture.h"
 
-#define NEED_POST_QUANTUM()                                                 \
-    do {                                                                    \
-        if (!key_pq_available()) {                                          \
-            (void)printf("%s: skipped, OpenSSL 3.5 is needed\n", __func__); \
-            return;                                                         \
-        }                                                                   \
+#define NEED_POST_QUANTUM()                               \
+    do {                                                  \
+        if (!key_pq_available()) {                        \
+            (void)puts("skipped: OpenSSL 3.5 is needed"); \
+            return;                                       \
+        }                                                 \
     } while (0)
 
 static void setup(void)

@@ -480,6 +480,7 @@ START_TEST(p256_signatures_that_arrive_together_are_made_together)
     struct fixture_client client;
 
     if (kernels_with_p256() == NULL) {
+        (void)kernels_skip();
         return;
     }
     kernels_use(kernels_with_p256());

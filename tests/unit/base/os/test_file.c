@@ -219,6 +219,9 @@ START_TEST(rewrite_keeps_the_mode_the_owner_and_a_link)
     if (chown("a", owner, (gid_t)-1) != 0) {
         owner = geteuid(); /* root of a user namespace has no other users */
     }
+    if (owner == geteuid()) {
+        (void)puts("skipped: root is needed");
+    }
     ck_assert_int_eq(symlink("a", "link"), 0);
     ck_assert_int_eq(file_rewrite("link", text("new")), QH_OK);
     expect_content("a", text("new"));

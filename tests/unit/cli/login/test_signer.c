@@ -232,6 +232,7 @@ static bool have_token(void)
     FILE *file;
 
     if (access(SOFTHSM, R_OK) != 0) {
+        (void)puts("skipped: softhsm2 is not installed");
         return false;
     }
     (void)snprintf(conf, sizeof conf, "%s/conf", dir);

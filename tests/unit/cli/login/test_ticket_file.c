@@ -131,9 +131,12 @@ START_TEST(folders_of_another_user_are_not_used)
         ck_assert_int_eq(mkdir(other, 0700), 0);
         ck_assert_int_eq(mkdir(logins, 0700), 0);
         if (chown(other, 1, 1) != 0 || chown(logins, 1, 1) != 0) {
-            return; /* this user namespace has only one user */
+            (void)puts("skipped: root is needed"); /* this user namespace has only one user */
+            return;
         }
         refuses("it belongs to another user");
+    } else {
+        (void)puts("skipped: root is needed");
     }
     ck_assert_int_eq(setenv("XDG_RUNTIME_DIR", other, 1), 0);
     ck_assert_int_eq(ticket_folder_open(true, &folder), QH_OK);

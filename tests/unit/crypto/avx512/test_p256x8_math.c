@@ -23,7 +23,9 @@ TEST_MAIN()
     TCase *tcase;
 
     if (!p256x8_available()) {
-        (void)puts("skipped: the processor has no AVX-512 IFMA, or the build is not optimised");
+        (void)puts(__builtin_cpu_supports("avx512ifma")
+                       ? "skipped: a build without optimisation has no batches"
+                       : "skipped: the processor has no AVX-512 IFMA");
         return TEST_SKIPPED;
     }
     suite = make_suite(2000);

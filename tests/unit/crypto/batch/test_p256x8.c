@@ -5,6 +5,7 @@
 #include <openssl/ec.h>
 #include <openssl/obj_mac.h>
 #include <sodium.h>
+#include <stdio.h>
 
 #include "crypto/avx512/p256x8_private.h"
 #include "tests/emulated/kernels.h"
@@ -328,6 +329,9 @@ START_TEST(nothing_of_a_key_stays_on_the_stack)
 {
     static volatile uint64_t word, digit; /* in no register that a function saves on the stack */
 
+    if (kernels_are_emulated()) {
+        (void)puts("skipped: the processor has no AVX-512 IFMA");
+    }
     if (has_large_frames()) {
         return;
     }

@@ -6,6 +6,7 @@
 #include <openssl/params.h>
 #include <openssl/rsa.h>
 #include <sodium.h>
+#include <stdio.h>
 
 #include "crypto/lanes/rsa8_private.h"
 #include "tests/emulated/kernels.h"
@@ -371,6 +372,8 @@ TEST_MAIN()
 #ifdef __x86_64__
             tcase_add_test(tcase, nothing_stays_in_the_vector_registers);
 #endif
+        } else {
+            (void)puts("skipped: the processor has no AVX-512 IFMA");
         }
         if (i == 0) {
             tcase_add_test(tcase, other_keys_are_refused);

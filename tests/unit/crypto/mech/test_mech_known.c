@@ -1,5 +1,7 @@
 /* Tests a known answer for every mechanism in the table, from NIST or an RFC where available. The
  * tests of each family have more vectors and compare with OpenSSL. */
+#include <stdio.h>
+
 #include "crypto/batch/rsa.h"
 #include "crypto/key/pq_set.h"
 #include "tests/unit/fixture/crypto_fixture.h"
@@ -757,6 +759,9 @@ TEST_MAIN()
     tcase_set_timeout(tests, 60);
     tcase_add_loop_test(tests, known_answers_come_out, 0, (int)ANSWERS);
     tcase_add_test(tests, every_use_of_every_mechanism_has_a_known_answer);
+    if (!rsa8_available()) {
+        (void)puts("skipped: this processor or build has no RSA batches");
+    }
     suite_add_tcase(suite, tests);
     return test_main(suite);
 }

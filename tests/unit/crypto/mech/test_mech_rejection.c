@@ -6,6 +6,7 @@
 
 #include <openssl/rsa.h>
 #include <sodium.h>
+#include <stdio.h>
 
 #include "crypto/batch/rsa.h"
 #include "tests/unit/fixture/crypto_fixture.h"
@@ -202,6 +203,11 @@ TEST_MAIN()
     tcase_add_test(tcase, an_open_key_gives_the_legacy_substitute_only_on_request);
     if (OpenSSL_version_num() >= OPENSSL_3_2) {
         tcase_add_loop_test(tcase, openssl_gives_the_same_substitutes, 0, 5);
+    } else {
+        (void)puts("skipped: OpenSSL 3.2 is needed");
+    }
+    if (!rsa8_available()) {
+        (void)puts("skipped: this processor or build has no RSA batches");
     }
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -306,7 +306,7 @@ TEST_MAIN()
                             (int)(sizeof acls / sizeof acls[0]));
         suite_add_tcase(suite, users);
     } else {
-        (void)puts("the tests with other users are left out, because they need root");
+        (void)puts("skipped: root is needed");
     }
     return test_main(suite);
 }

@@ -65,7 +65,7 @@ START_TEST(a_large_signature_fits_into_the_answer)
     struct kept key;
 
     if (!key_pq_available()) {
-        (void)printf("skipped, OpenSSL 3.5 is needed\n");
+        (void)puts("skipped: OpenSSL 3.5 is needed");
         return;
     }
     set_format(5);
@@ -85,7 +85,7 @@ START_TEST(both_sides_of_an_encapsulation_get_the_same_key)
     struct template template;
 
     if (!key_pq_available()) {
-        (void)printf("skipped, OpenSSL 3.5 is needed\n");
+        (void)puts("skipped: OpenSSL 3.5 is needed");
         return;
     }
     set_format(5);

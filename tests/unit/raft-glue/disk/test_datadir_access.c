@@ -88,7 +88,8 @@ START_TEST(too_little_room_is_refused)
 
     (void)snprintf(path, sizeof(path), "%s/tmp-one", raft_dir);
     if (geteuid() != 0 || !mount_small("size=64m")) {
-        return; /* needs a file system of its own */
+        (void)puts("skipped: root is needed"); /* for a file system of its own */
+        return;
     }
     errors_forget();
     ck_assert_int_eq(datadir_check(dir, false), QH_OK);
