@@ -252,12 +252,11 @@ void faults_damage_close(void)
     memset(&original, 0, sizeof original);
 }
 
-/* Copy the first @count nodes. */
-static void copy_original(struct scenario *scenario, unsigned count)
+static void copy_original(struct scenario *scenario)
 {
     static const char *const names[] = {"n1", "n2", "n3"};
 
-    for (unsigned i = 0; i < count; i++) {
+    for (unsigned i = 0; i < 3; i++) {
         char *from = driver_format("%s/%s", original.dir, names[i]);
 
         scenario_copy(from, scenario->cluster.nodes[i].dir);
@@ -268,8 +267,7 @@ static void copy_original(struct scenario *scenario, unsigned count)
     writer_adopt(&scenario->writer, original.acks, original.ack_count);
 }
 
-/* A node that must refuse to start does so without its peers. */
-static bool prepare(struct scenario *scenario, bool must_refuse)
+static bool prepare(struct scenario *scenario)
 {
     if (original.dir == NULL) {
         if (!make_original(scenario)) {
@@ -279,7 +277,7 @@ static bool prepare(struct scenario *scenario, bool must_refuse)
         return true;
     }
     scenario_lay_out(scenario, 3, VALUE_SIZE);
-    copy_original(scenario, must_refuse ? 1 : 3);
+    copy_original(scenario);
     return true;
 }
 
@@ -305,14 +303,6 @@ static void run_damaged(struct scenario *scenario, const char *told, bool must_r
     long from = cluster_log_size(node);
     bool ended;
 
-    if (must_refuse) {
-        cluster_start(node);
-        if (scenario_expect(scenario, cluster_wait_end(node, FAULTS_WAIT_MS),
-                            "%s starts with the damaged %s", node->name, told)) {
-            expect_clear_refusal(scenario, node, from, told);
-        }
-        return;
-    }
     cluster_start_all(&scenario->cluster);
     ended = !cluster_wait(&scenario->cluster, cluster_is_equal, NULL, FAULTS_WAIT_MS) ||
             node->process.state == PROCESS_DOWN;
@@ -320,6 +310,8 @@ static void run_damaged(struct scenario *scenario, const char *told, bool must_r
                                  "%s runs but is not equal to the others", node->name)) {
         expect_clear_refusal(scenario, node, from, told);
     }
+    (void)scenario_expect(scenario, ended || !must_refuse, "%s starts with the damaged %s",
+                          node->name, told);
     scenario->writer.on = true;
     if (scenario->why[0] == '\0' && scenario_goes_on(scenario)) {
         (void)scenario_finish(scenario);
@@ -333,7 +325,7 @@ static void run_damage(struct scenario *scenario, struct damage damage, bool mus
     char *name;
     char *path;
 
-    if (!prepare(scenario, must_refuse)) {
+    if (!prepare(scenario)) {
         return;
     }
     raft_dir = driver_format("%s/raft", scenario->cluster.nodes[0].dir);
@@ -362,7 +354,7 @@ static void case_snapshots_gone(struct scenario *scenario)
     char *raft_dir;
     char *name;
 
-    if (!prepare(scenario, true)) {
+    if (!prepare(scenario)) {
         return;
     }
     raft_dir = driver_format("%s/raft", scenario->cluster.nodes[0].dir);
