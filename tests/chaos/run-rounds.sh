@@ -4,20 +4,19 @@
 # the library works in one region, and a client of the PKCS#11 module in another. Afterwards the history must be one that a
 # correct HSM could have given, and no signature may have failed. Ends with "N passed, N failed".
 #
-# CHAOS_ROUNDS: how many faults; they take five seconds on average. Without it there are 20, and always the same ones.
-# CHAOS_SEED repeats a run. CHAOS_KEEP names a folder for the histories, the faults, the report, the repairs and the logs of
-# the nodes.
+# CHAOS_ROUNDS: how many faults; they take five seconds on average. Without it there are 20. QH_SEED chooses other
+# faults. CHAOS_KEEP names a folder for the histories, the faults, the report, the repairs and the logs of the nodes.
 set -u
 # shellcheck source=tests/chaos/lib.sh
 . "$(dirname "$0")/lib.sh"
 PATH=$PATH:/usr/sbin:/sbin
 need iptables mkfs.ext4 ssh ssh-keygen sshd
 rounds=${CHAOS_ROUNDS:-20}
-seed=${CHAOS_SEED:-${CHAOS_ROUNDS:+$(date +%s)}}
+seed=${QH_SEED:-175880}
 # A long fault causes a repair only if it silences a voter, which about one in four does.
 repairs_min=$((rounds / 150))
-# The two long faults of this seed kill the leader and cut off the witness.
-[ -n "$seed" ] || seed=175880 repairs_min=1
+# The first two long faults of the fixed seed kill the leader and cut off the witness.
+[ -n "${QH_SEED:-}" ] || repairs_min=$((rounds >= 20 && repairs_min == 0 ? 1 : repairs_min))
 out=$work/out
 
 game_day() { # shows its progress, because a campaign takes long

@@ -5,7 +5,7 @@
  *   fuzz_x              the corpus, then mutations (the test)
  *   fuzz_x FILE...      these files, in this process: for a debugger
  *
- * QH_FUZZ_RUNS is the number of mutations, and QH_FUZZ_SEED is their seed. */
+ * QH_FUZZ_RUNS is the number of mutations, and QH_SEED is their seed. */
 #include "tests/fuzz/fuzz.h"
 
 #include <dirent.h>
@@ -270,7 +270,7 @@ int main(int argc, char **argv)
 {
     const char *name = target_name(argv[0]);
     const char *top = getenv("top_srcdir");
-    uint64_t seed = number_from_env("QH_FUZZ_SEED", REPLAY_SEED_DEFAULT);
+    uint64_t seed = number_from_env("QH_SEED", REPLAY_SEED_DEFAULT);
     uint64_t runs = number_from_env("QH_FUZZ_RUNS", REPLAY_RUNS_DEFAULT);
     struct progress *progress;
     char dir[PATH_MAX];

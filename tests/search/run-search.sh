@@ -3,11 +3,12 @@
 # harms while approvals are off, and the hole of each guard that is taken out, or it could not have seen anything.
 #
 # SEARCH_STATES: how many states it expands for each role and policy; 0: all, to depth four. SEARCH_WALKS: how many
-# random sequences it adds to each. Prints "N passed, N failed" at its end.
+# random sequences it adds to each. QH_SEED chooses other sequences. Prints "N passed, N failed" at its end.
 set -u
 search=${top_builddir:-.}/tests/search/qh-search
 states=${SEARCH_STATES:-130}
 walks=${SEARCH_WALKS:-3}
+seed=${QH_SEED:-1}
 passed=0
 failed=0
 out=$(mktemp) || exit 1
@@ -70,9 +71,9 @@ finds_without events co all 1 no-event
 finds_without uses cu off 1 no-use-event
 
 echo
-echo "The product:"
+echo "The product, with random sequences of seed $seed:"
 check "each operation has its rows, each move works, and nobody reaches what the policy forbids" \
-    "$search" --states "$states" --walks "$walks" --complete
+    "$search" --states "$states" --walks "$walks" --seed "$seed" --complete
 
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

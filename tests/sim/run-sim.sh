@@ -6,10 +6,12 @@
 #
 # SIM_SEEDS: how many seeds over all scenarios, 253 if it is not set. Prints "N passed, N failed"
 # at its end. Without the guard, the first 92 of them show enough violations. SIM_EACH_RULE=no leaves out the runs with
-# one rule off, which test the simulator and not the product.
+# one rule off, which test the simulator and not the product. QH_SEED chooses other seeds for the runs with the guard.
+# The runs that must find a fault keep their seeds.
 set -u
 sim=${top_builddir:-.}/tests/sim/qh-sim
 seeds=${SIM_SEEDS:-253}
+first=$((${QH_SEED:-0} * 10000 + 1))
 unguarded=$((seeds < 92 ? seeds : 92))
 all=1fffff # GUARD_RULES_ALL
 passed=0
@@ -45,8 +47,8 @@ needs_rule() { # RULE MASK SCENARIO SEEDS-AT-MOST
     check "without $1, scenario $3 fails ($ran seeds)" $((violations + crashes + stuck)) -gt 0
 }
 
-echo "With the guard:"
-run --seeds "$seeds"
+echo "With the guard, from seed $first on:"
+run --first "$first" --seeds "$seeds"
 cat "$out"
 check "$ran seeds over all scenarios" "$ran" -ge "$seeds"
 check "no violation" "$violations" -eq 0 -a "$ok" -gt 0
@@ -56,10 +58,10 @@ run --scenario full-disk --seed 51 --seconds 0
 check "a node whose first message is a snapshot installs it" "$ok" -eq 1
 
 echo
-echo "The same seeds with the stock library:"
+echo "With the stock library, from seed 1 on:"
 run --seeds "$unguarded" --rules 0
 grep -v -e ' seed ' -e '^    replay' "$out"
-check "the same $ran seeds" "$ran" -ge "$unguarded"
+check "$ran seeds without the guard" "$ran" -ge "$unguarded"
 check "violations show without the guard ($violations)" "$violations" -gt 0
 
 if [ "${SIM_EACH_RULE:-yes}" = yes ]; then

@@ -37,13 +37,14 @@ static void close_scenario(struct scenario *scenario)
     cluster_close(&scenario->cluster);
 }
 
-static void run_case(const struct faults_entry *entry, struct totals *totals)
+static void run_case(const struct faults_entry *entry, uint64_t seed, struct totals *totals)
 {
     static struct scenario scenario;
     uint64_t begin_ns = clock_monotonic_ns();
     double seconds;
 
     memset(&scenario, 0, sizeof scenario);
+    scenario.seed = seed;
     scenario.dir = driver_format("/var/tmp/qh-faults-XXXXXX");
     if (mkdtemp(scenario.dir) == NULL) {
         (void)fprintf(stderr, "qh-faults: %s: %s\n", scenario.dir, strerror(errno));
@@ -89,6 +90,8 @@ static void leave_mounts(void)
 
 int main(int argc, char **argv)
 {
+    const char *given = getenv("QH_SEED");
+    const uint64_t seed = given != NULL ? strtoull(given, NULL, 10) : 1;
     struct totals totals = {0};
 
     if (sodium_init() < 0) {
@@ -98,11 +101,12 @@ int main(int argc, char **argv)
         (void)fprintf(stderr, "usage: qh-faults [PART-OF-A-NAME...]\n");
         return 2;
     }
+    (void)printf("qh-faults: seed %llu\n", (unsigned long long)seed);
     leave_mounts();
     for (unsigned i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         for (const struct faults_entry *entry = lists[i]; entry->name != NULL; entry++) {
             if (is_wanted(entry->name, argc - 1, argv + 1)) {
-                run_case(entry, &totals);
+                run_case(entry, seed, &totals);
             }
         }
     }

@@ -15,6 +15,7 @@
 /* The state of one case. */
 struct scenario {
     char *dir;
+    uint64_t seed; /* of the writer */
     struct cluster cluster;
     struct writer writer;
     char why[768]; /* reason for the failure or skip; "" until then */

@@ -48,7 +48,8 @@ void scenario_lay_out(struct scenario *scenario, unsigned count, unsigned value_
                 (struct writer_options){.outstanding = OUTSTANDING,
                                         .rate = WRITES_A_SECOND,
                                         .value_size = value_size,
-                                        .timeout_max_ms = PUT_TIMEOUT_MAX_MS});
+                                        .timeout_max_ms = PUT_TIMEOUT_MAX_MS,
+                                        .seed = scenario->seed});
 }
 
 bool scenario_make(struct scenario *scenario, unsigned count, unsigned members, unsigned value_size)
@@ -190,7 +191,7 @@ bool scenario_remove(struct scenario *scenario, uint64_t id)
     return done;
 }
 
-/* A leader that a busy machine has paused hands over by itself, also just after a transfer. */
+/* A leader whose disk stalls hands over by itself, also just after a transfer. */
 bool scenario_transfer(struct scenario *scenario, const struct cluster_node *node)
 {
     uint64_t end_ms = clock_monotonic_ms() + FAULTS_WAIT_MS;

@@ -2,7 +2,7 @@
 # Real processes on real disks: kill -9 of random nodes under load, then an offline comparison
 # of all data directories with everything that was acknowledged.
 #
-# Ends with "N passed, N failed". TORTURE_ROUNDS and TORTURE_SEED change the campaign.
+# Ends with "N passed, N failed". TORTURE_ROUNDS and QH_SEED change the campaign.
 set -u
 programs=$(cd "${top_builddir:-.}/tests/torture" && pwd) || exit 1
 rounds=${TORTURE_ROUNDS:-60}
@@ -13,7 +13,7 @@ campaign() { # WHAT ARGUMENT...
     what=$1
     shift
     echo "== $what"
-    if "$programs/qh-torture" "$@" ${TORTURE_SEED:+--seed "$TORTURE_SEED"}; then
+    if "$programs/qh-torture" "$@" --seed "${QH_SEED:-1}"; then
         passed=$((passed + 1))
     else
         failed=$((failed + 1))

@@ -309,7 +309,8 @@ static bool prepare(struct torture *torture)
                 (struct writer_options){.outstanding = options->outstanding,
                                         .rate = options->rate,
                                         .value_size = VALUE_SIZE,
-                                        .timeout_max_ms = PUT_TIMEOUT_MAX_MS});
+                                        .timeout_max_ms = PUT_TIMEOUT_MAX_MS,
+                                        .seed = options->seed});
     cluster_start_all(cluster);
     if (!cluster_wait(cluster, cluster_has_leader, NULL, START_TIMEOUT_MS)) {
         torture_report_note(torture, "no leader within %u s", START_TIMEOUT_MS / 1000);

@@ -226,10 +226,11 @@ static void on_lost(void *data, struct cluster_node *node)
     writer->outstanding[index] = 0;
 }
 
-static unsigned pick_timeout(const struct writer *writer)
+static unsigned pick_timeout(struct writer *writer)
 {
-    return TIMEOUT_MIN_MS +
-           randombytes_uniform(writer->options.timeout_max_ms - TIMEOUT_MIN_MS + 1);
+    unsigned choices = writer->options.timeout_max_ms - TIMEOUT_MIN_MS + 1;
+
+    return TIMEOUT_MIN_MS + (unsigned)nrand48(writer->random) % choices;
 }
 
 static bool send_put(struct writer *writer, struct writer_request *request, unsigned index)
@@ -353,6 +354,7 @@ void writer_init(struct writer *writer, struct cluster *cluster, struct writer_o
     memset(writer, 0, sizeof *writer);
     writer->cluster = cluster;
     writer->options = options;
+    memcpy(writer->random, &options.seed, sizeof writer->random);
     writer->paced_ns = clock_monotonic_ns();
     writer->last_ack_ns = writer->paced_ns;
     cluster->callbacks = (struct cluster_callbacks){

@@ -33,6 +33,7 @@ struct writer_options {
     unsigned rate;        /* writes a second in all, 0: as fast as it goes */
     unsigned value_size;  /* bytes */
     unsigned timeout_max_ms;
+    uint64_t seed; /* of the time-outs */
 };
 
 struct writer_ack {
@@ -75,6 +76,7 @@ struct writer {
     unsigned busy;
     unsigned outstanding[CLUSTER_NODES_MAX];
     unsigned next_node;
+    unsigned short random[3]; /* state of nrand48() */
     uint64_t paced_ns;
     double credit; /* writes that may begin now */
     struct writer_ack *acks;

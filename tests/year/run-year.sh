@@ -5,7 +5,7 @@
 #   run-year.sh            the fixed seeds, or with YEAR_SEEDS=N the seeds 1 to N
 #   run-year.sh SEED...    these seeds
 #
-# Ends with "N passed, N failed".
+# With QH_SEED=S it takes as many seeds from 1000 * S + 1 on, unless seeds are named. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/lib/scenario.sh
@@ -18,8 +18,10 @@ year=$top_srcdir/tests/year
 # a backup without a shared password. It also tries to drop the shares while all nodes depend on them. A repair and commands
 # move its votes, and a replica is the survivor of a recovery.
 seeds=(11 686)
-[ -z "${YEAR_SEEDS:-}" ] || mapfile -t seeds < <(seq "$YEAR_SEEDS")
+base=$((${QH_SEED:-0} * 1000))
+[ -z "${YEAR_SEEDS:-}${QH_SEED:-}" ] || mapfile -t seeds < <(seq $((base + 1)) $((base + ${YEAR_SEEDS:-${#seeds[@]}})))
 [ $# -eq 0 ] || seeds=("$@")
+echo "the seeds of the years: ${seeds[*]}"
 
 covers() { # [LINE]: of the list of commands, in addition to the program's own
     { "$bin/quadhsm" help --all && echo "${1:-}"; } | python3 "$year/coverage.py"

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "crypto/recovery/paper.h"
+#include "history/splitmix.h"
 #include "tests/lib/test.h"
 
 #define ROUNDS 200u
@@ -56,14 +57,19 @@ static enum qh_err add(struct shamir_set *set, unsigned index)
     return err;
 }
 
+static unsigned draw_below(uint64_t *state, unsigned bound)
+{
+    return (unsigned)(splitmix_next(state) % bound);
+}
+
 /* In random order. */
-static void shuffle(unsigned *order, unsigned count)
+static void shuffle(uint64_t *state, unsigned *order, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
         order[i] = i;
     }
     for (unsigned i = count; i > 1; i--) {
-        unsigned other = randombytes_uniform(i);
+        unsigned other = draw_below(state, i);
         unsigned kept = order[i - 1];
 
         order[i - 1] = order[other];
@@ -73,15 +79,19 @@ static void shuffle(unsigned *order, unsigned count)
 
 START_TEST(any_shares_that_suffice_give_the_secret)
 {
+    const char *seed = getenv("QH_SEED");
+    uint64_t state = seed != NULL ? strtoull(seed, NULL, 0) : 1;
+
+    (void)printf("QH_SEED=%llu\n", (unsigned long long)state);
     for (unsigned round = 0; round < ROUNDS; round++) {
-        unsigned count = 2 + randombytes_uniform(SHAMIR_SHARES_MAX - 1);
-        unsigned needed = 2 + randombytes_uniform(count - 1);
+        unsigned count = 2 + draw_below(&state, SHAMIR_SHARES_MAX - 1);
+        unsigned needed = 2 + draw_below(&state, count - 1);
         unsigned order[SHAMIR_SHARES_MAX];
         struct shamir_set set = {0};
         struct secret *joined;
 
         make(SHAMIR_UNLOCK, needed, count);
-        shuffle(order, count);
+        shuffle(&state, order, count);
         ck_assert_uint_eq(shamir_set_missing(&set), 1);
         for (unsigned i = 0; i < needed; i++) {
             ck_assert_int_eq(add(&set, order[i]), QH_OK);
