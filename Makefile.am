@@ -41,13 +41,7 @@ EXTRA_DIST = \
 	.clang-format .ci/run README.md HACKING.md SECURITY.md tests/.shellcheckrc \
 	conf doc packaging scripts
 
-# What a test may read. It is run in the build directory.
-AM_TESTS_ENVIRONMENT = \
-	top_srcdir='$(abs_top_srcdir)'; export top_srcdir; \
-	top_builddir='$(abs_top_builddir)'; export top_builddir; \
-	CC='$(CC)'; export CC; \
-	QH_SANITIZE='$(QH_SANITIZE)'; export QH_SANITIZE; \
-	. '$(abs_top_srcdir)/tests/lib/environment.sh';
+LOG_COMPILER = $(top_srcdir)/tests/lib/launch.sh
 
 include src/base/Makefile.inc
 include proto/Makefile.inc

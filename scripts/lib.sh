@@ -38,10 +38,11 @@ build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmi
     libnghttp2-dev)
 debian_packages=(build-essential debhelper dpkg-dev lintian)
 # For the parts of scripts/test; scripts/testing/parts.sh says which part needs which.
+runner_packages=(ccache python3)
 unit_packages=(softhsm2)
 check_packages=(clang-format groff-base man-db mandoc zsh fish python3)
-lint_packages=(clang-tidy shellcheck mypy)
-clang_packages=(clang softhsm2)
+lint_packages=(clang-tidy clang-tools shellcheck mypy)
+clang_packages=(clang)
 cluster_packages=(git python3 openssl xxd faketime opensc softhsm2 iproute2 procps jose)
 released_packages=(libcyaml-dev) # tests/lib/released-build.sh
 host_packages=(openssh-client openssh-server systemd-container iptables e2fsprogs curl)
@@ -58,11 +59,11 @@ clouds_packages=(curl python3-botocore python3-cryptography)
 kmip_packages=(curl python3-pykmip libmongocrypt0)
 ceph_packages=(ceph-common ceph-mon ceph-osd radosgw python3-boto3)
 monitoring_packages=(prometheus chromium)
+go_packages=(golang-go golang-github-thalesignite-crypto11-dev)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl
     osslsigncode sbsigntool cryptsetup-bin
     nginx-light apache2-bin stunnel4 haproxy
-    golang-go golang-github-thalesignite-crypto11-dev
     knot knot-dnsutils knot-dnssecutils bind9-utils pdns-server pdns-backend-sqlite3 sqlite3
     charon-systemd strongswan-swanctl libstrongswan-standard-plugins libstrongswan-extra-plugins
     libcharon-extra-plugins openvpn wpasupplicant hostapd mariadb-server
@@ -263,39 +264,4 @@ tree_copy() { # FOLDER
     mkdir -p "$1" &&
         tree_files | while IFS= read -r -d '' file; do [ ! -e "$file" ] || printf '%s\0' "$file"; done |
         tar -c --null -T - | tar -x -C "$1"
-}
-
-# Sum up the lines "100%: Checks: 12, Failures: 0, Errors: 0" and "12 passed, 0 failed" of a log.
-sum_log() { # LOG: prints "LINES PASSED FAILED"
-    awk '/^[0-9]+%: Checks: [0-9]+, Failures: [0-9]+, Errors: [0-9]+$/ {
-             gsub(/[^0-9 ]/, ""); bad = $3 + $4; lines++; failed += bad; passed += $2 - bad }
-         /^[0-9]+ passed, [0-9]+ failed$/ { lines++; passed += $1; failed += $3 }
-         END { print lines + 0, passed + 0, failed + 0 }' "$1"
-}
-
-# The lines of a log that say why it failed, or else its last lines. Check marks a failure with F, an error with E, and
-# either with S if it happened in a fixture.
-failure_lines() { # LOG
-    grep -a -m 2 -A 2 -E '^(FAILED|SUMMARY: )|:[FES]:|(error|warning): ' "$1" || tail -n 6 "$1"
-}
-
-# What became of a test that make has run. Automake keeps its output in TEST.log and its result in TEST.trs. The
-# outcome is "counted", "skipped", "died" (it ended without a count of its failures) or "missing".
-test_outcome() { # TEST: prints "OUTCOME PASSED FAILED"
-    local result lines good bad
-
-    result=$(sed -n 's/^:test-result: *//p' "$1.trs" 2>/dev/null)
-    case $result in
-    '') echo "missing 0 1" && return ;;
-    SKIP) echo "skipped 0 0" && return ;;
-    esac
-    read -r lines good bad < <(sum_log "$1.log")
-    # A unit test that ends without Check's line died before it, whatever its status.
-    if [ "$lines" -eq 0 ] && [[ $result = PASS && $1 != */tests/unit/* ]]; then
-        echo "counted 1 0"
-    elif [ "$lines" -eq 0 ] || [[ $result != PASS && $bad -eq 0 ]]; then
-        echo "died $good 1"
-    else
-        echo "counted $good $bad"
-    fi
 }

@@ -1,19 +1,30 @@
-# The parts of scripts/test. Sourced by bash, not run.
+# What scripts/test runs, and when. Sourced by bash, not run.
 #
-# A row has a name, the sizes that contain the part, its lane, the function of steps.sh that runs it, and the
-# lists NAME_packages of lib.sh that it needs. Then follow a description and the patterns of its tests. A test
-# that several chosen parts match runs in the first. Rows with one name are one part.
-#
-# The lanes, each in the order of its rows:
-#   first     before everything else
-#   wait      tests that mostly wait, and have deadlines
-#   idle      beside them: long tests that hardly compute
-#   compute   beside them, at the lowest priority
-#   sanitize  afterwards: tests that need a build of the lane compute
-#   foreign   beside them, on another system
-#   threads   beside them; each of these three lanes waits half of its time
-#   alone     at last, with nothing beside them
-# shellcheck shell=bash
+# A row has a name, the sizes that contain the part, its lane, the function of jobs.sh that runs each of its tests, and its
+# needs. Then follow a description and the patterns of its tests. Rows with one name are one part. A lane starts its tests
+# in the order of the rows, so long tests come first.
+# shellcheck shell=bash disable=SC2034
+
+stages=() lane_widths=()
+declare -A lane_stages=()
+
+lane() { # NAME STAGE JOBS-AT-A-TIME
+    lane_stages[$1]=$2 lane_widths+=("$1=$3")
+    [[ " ${stages[*]} " == *" $2 "* ]] || stages+=("$2")
+}
+
+# One stage follows the other, and the lanes of a stage run side by side. Compilers and linters keep the disk and the
+# processors busy, and a node rightly takes a stall for a fault. So they have ended before a test with a deadline begins.
+lane first build 1
+lane compile compile 2
+lane unit unit $((2 * $(nproc) + 1)) # unit tests wait half of their time
+lane wait scenarios 4                # scenarios mostly wait, and each has addresses of its own
+lane idle scenarios 3                # long scenarios that hardly compute
+lane compute scenarios "$(nproc)"    # at the lowest priority; no deadlines, and nothing for the disk
+lane alone alone 1                   # tests that judge times, or that compile for themselves
+
+# A need stands for the list NEED_packages of lib.sh, if there is one. scripts/testing/prepare also makes these, in this order:
+needs_prepared=(build debian13 clang debian tsan distcheck released go)
 
 part_names=() part_sizes=() part_lanes=() part_functions=() part_needs=() part_texts=() part_patterns=()
 
@@ -22,102 +33,133 @@ row() { # NAME SIZES LANE FUNCTION NEEDS DESCRIPTION PATTERN...
     part_texts+=("$6") part_patterns+=("${*:7}")
 }
 
-row build quick,default,all,long first build_gcc build \
+row build quick,default,all,long first - build \
     'everything that compiles, with gcc; warnings are errors'
+row clang all compile - clang \
+    'everything that compiles, with clang; warnings are errors'
+row distcheck long compile - check,system,distcheck \
+    'make distcheck, without optimisation'
+row lint all compile in_gcc lint,windows \
+    'clang-tidy, shellcheck and mypy' tests/checks/lint.sh
+row ports all compile in_gcc cluster,windows \
+    'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
+row checks default,all compile in_gcc check,lint \
+    'style, layers, names, documents, built files, and this runner' \
+    tests/checks/{layers,loops,names,production,style,docs,texts,manual,completion,built}.sh \
+    tests/checks/{caches,runner,parts,selftest}.sh
+row tarball all compile in_gcc cluster \
+    'make dist leaves out no file' tests/checks/tarball.sh
 
-row unit quick,default,all wait quick_tests unit \
+row unit quick,default,all unit in_gcc unit \
     'the unit tests' 'tests/unit/*' tests/security/test_rights
-row conform default,all wait scenarios cluster \
+row asan all unit in_clang unit,clang \
+    'the unit tests under AddressSanitizer and UBSan' 'tests/unit/*' tests/security/test_rights
+row tsan all unit in_tsan unit,tsan \
+    'the unit tests with threads under ThreadSanitizer' 'tests/unit/*'
+row hostile long unit in_clang unit,clang \
+    '1,000 hosts that fork, cancel and exit around the module, under each sanitizer' tests/unit/host/unit
+row hostile long unit in_tsan unit,tsan '' tests/unit/host/unit
+row debian13 all,long unit in_debian13 cluster,system,debian13 \
+    'build, unit tests, conformance and post-quantum keys on Debian 13; needs root' \
+    'tests/unit/'{crypto,hsm,pkcs11,cli/keyfile,client/net,node/object}'/*'
+row debian13 all,long wait in_debian13 cluster,system,debian13 '' \
+    tests/interop/run-{conform,postquantum}.sh tests/integration/run-debian.sh
+row debian13 all,long alone in_debian13 cluster,system,debian13 '' tests/package/run-quickstart.sh
+row trixie long unit in_debian13 cluster,system,debian13 \
+    'all unit tests on Debian 13; needs root' 'tests/unit/*' tests/security/test_rights
+
+row package all wait with_packages cluster,host,system,debian \
+    'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
+row torture all,long wait in_gcc cluster \
+    'kills processes of the log on real disks' 'tests/torture/*'
+row rounds all,long idle in_gcc cluster,host \
+    'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
+row year all,long idle in_gcc cluster \
+    'generated years of commands, clock jumps and losses' 'tests/year/*'
+row monitoring all idle in_gcc cluster,host,monitoring \
+    'metrics, alerts and the status page' 'tests/monitoring/*'
+row wan all idle in_gcc cluster,released \
+    'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
+row chaos all wait in_gcc cluster,host \
+    'quadhsm-chaos and quadhsm-history' tests/chaos/run-{chaos,faults,hosts}.sh 'tests/history/*'
+row conform default,all wait in_gcc cluster \
     'the PKCS#11 conformance program on real nodes' tests/interop/run-conform.sh
-row main default wait scenarios cluster \
+row main default wait in_gcc cluster \
     'the main scenarios, from the parts integration, operate, security and interop' \
     tests/integration/run-{single,pair,witness,failover,keys,library,unlock}.sh \
     tests/operate/run-{approvals,audit,backup,region,restore}.sh \
     tests/security/run-roles.sh tests/interop/run-pkcs11-tool.sh
-row integration all wait scenarios cluster,released \
-    'clusters of real daemons, also of the releases' 'tests/integration/*'
-row operate all wait scenarios cluster,released,host,tpm \
-    'what operators do, on clusters as the guides advise' 'tests/operate/*'
-row wan all wait scenarios cluster,released \
-    'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
-row security all wait scenarios cluster,released \
-    'the claims of the threat model' 'tests/security/*'
-row interop all wait scenarios cluster,host,interop \
-    "other people's programs on real nodes" 'tests/interop/*'
-row kms all wait scenarios cluster,grpc \
+row gateway all wait in_gcc cluster,gateway \
+    'quadhsm-gateway with real clients, bad input and callers who take too much' tests/gateway/run-{bulk,limits,transit}.sh
+row clouds all wait in_gcc cluster,clouds \
+    'the external key stores of AWS and Azure' tests/gateway/run-clouds.sh
+row kmip all wait in_gcc cluster,kmip \
+    'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-kmip.sh
+row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
-row kube long wait scenarios cluster \
-    'kube-apiserver and etcd on that socket' tests/kubernetes/run-apiserver.sh
-row transit long wait scenarios cluster,gateway \
+row operate all wait in_gcc cluster,released,host,tpm \
+    'what operators do, on clusters as the guides advise' 'tests/operate/*'
+row integration all wait in_gcc cluster,released \
+    'clusters of real daemons, also of the releases' 'tests/integration/!(run-debian.sh)'
+row security all wait in_gcc cluster,released \
+    'the claims of the threat model' 'tests/security/run-*'
+row interop all wait in_gcc cluster,host,interop,go \
+    "other people's programs on real nodes" 'tests/interop/*'
+row ceph long wait in_gcc cluster,kmip,ceph \
+    "Ceph's object gateway on KMIP" tests/gateway/run-ceph.sh
+
+row sim default,all,long compute in_gcc build \
+    'the simulator of the replicated log' 'tests/sim/*'
+row search all,long compute in_gcc build \
+    'the search for what one person can do without approvals' 'tests/search/*'
+row replay default,all,long compute in_gcc build \
+    'the fuzz targets on their corpora and on seeded mutations' 'tests/fuzz/*'
+row fuzz all,long compute with_libfuzzer clang \
+    'libFuzzer on each parser' 'tests/fuzz/*'
+
+row drill all alone in_gcc cluster \
+    'an application signs while nodes and a region die' 'tests/drill/*'
+row many long alone in_gcc cluster,released \
+    'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
+row kube long alone in_gcc cluster \
+    "kube-apiserver and etcd on the gateway's socket" tests/kubernetes/run-apiserver.sh
+row transit long alone in_gcc cluster,gateway \
     "the gateway's Transit API beside Vault" tests/gateway/run-compare.sh
-row tools long wait scenarios cluster,gateway \
+row tools long alone in_gcc cluster,gateway \
     'the vault command, a Vault server, sops, cosign and OpenTofu on the gateway' \
     tests/gateway/run-{vault,unseal,sops,cosign,opentofu}.sh
-row gateway all wait scenarios cluster,gateway \
-    'quadhsm-gateway with real clients, bad input and callers who take too much' tests/gateway/run-{bulk,limits,transit}.sh
-row clouds all wait scenarios cluster,clouds \
-    'the external key stores of AWS and Azure' tests/gateway/run-clouds.sh
-row kmip all wait scenarios cluster,kmip \
-    'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-kmip.sh
-row ceph long wait scenarios cluster,kmip,ceph \
-    "Ceph's object gateway on KMIP" tests/gateway/run-ceph.sh
-row monitoring all idle scenarios cluster,host,monitoring \
-    'metrics, alerts and the status page' 'tests/monitoring/*'
-row rounds all,long idle scenarios cluster,host \
-    'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
-row chaos all wait scenarios cluster,host \
-    'quadhsm-chaos and quadhsm-history' 'tests/chaos/*' 'tests/history/*'
-row year all,long idle scenarios cluster \
-    'generated years of commands, clock jumps and losses' 'tests/year/*'
-row torture all,long wait one_by_one cluster \
-    'kills processes of the log on real disks' 'tests/torture/*'
-row package all wait one_by_one cluster,host,system,debian \
-    'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/*'
-
-row checks default,all compute quick_tests check \
-    'style, layers, names, documents, built files' \
-    tests/checks/{layers,loops,names,production,style,docs,texts,manual,completion,built,counting,parts,selftest}.sh
-row clang all compute build_clang clang \
-    'everything that compiles, with clang; warnings are errors'
-row fuzz all,long compute fuzz clang \
-    'libFuzzer on each parser'
-row tsan all compute build_tsan unit \
-    'the unit tests with threads under ThreadSanitizer'
-row tarball all compute one_by_one cluster \
-    'make dist leaves out no file' tests/checks/tarball.sh
-row distcheck long compute distribution check,system \
-    'make distcheck, without optimisation'
-row sim default,all,long compute one_by_one build \
-    'the simulator of the replicated log' 'tests/sim/*'
-row search all,long compute one_by_one build \
-    'the search for what one person can do without approvals' 'tests/search/*'
-row debian13 all,long compute build_debian13 cluster,system \
-    'build, unit tests and conformance on Debian 13, and with --long the drill; needs root'
-row ports all compute one_by_one cluster,windows \
-    'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
-row lint all compute one_by_one lint,windows \
-    'clang-tidy, shellcheck and mypy' tests/checks/lint.sh
-
-row replay default,all,long sanitize quick_tests build \
-    'the fuzz targets on their corpora and on seeded mutations' 'tests/fuzz/*'
-row asan all sanitize address_tests clang \
-    'the unit tests under AddressSanitizer and UBSan'
-row hostile long sanitize hostile_hosts clang \
-    '1,000 hosts that fork, cancel and exit around the module, under each sanitizer'
-
-row debian13 all,long foreign test_debian13 cluster,system ''
-row portable long foreign one_by_one cluster,portable,arm64,emulator \
+row portable long alone in_gcc cluster,portable,arm64,emulator \
     'the tarball and the RPM on glibc 2.28, and ARM64 in an emulator: conformance and failover; needs root' \
     tests/ports/run-{signers,portable,rpm,compile-arm64,arm64}.sh
-row windows long foreign one_by_one cluster,windows,wine \
+row windows long alone in_gcc cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java, the provider' 'tests/ports/run-windows-*'
-row tsan all threads thread_tests unit ''
 
-row debian13 long alone drill_debian13 cluster,system ''
-row many long alone one_by_one cluster,released \
-    'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
-row drill all alone one_by_one cluster \
-    'an application signs while nodes and a region die' 'tests/drill/*'
+# The pieces of --long. The rounds are in two, each with a seed of its own.
+piece_parts=(
+    [1]='rounds sim replay'
+    [2]='rounds search fuzz'
+    [3]='torture year'
+    [4]='ceph hostile many kube transit tools'
+    [5]='debian13 trixie distcheck'
+    [6]='portable'
+    [7]='windows'
+)
+
+# The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
+campaign_sizes='QH_SEED - -
+SIM_SEEDS 92 2300
+SIM_EACH_RULE no yes
+TORTURE_ROUNDS 20 300
+CHAOS_ROUNDS - 250
+YEAR_SEEDS - 50
+SEARCH_STATES 130 0
+SEARCH_WALKS 3 15
+FUZZ_RUNS 5000 999999999
+FUZZ_SECONDS 0 15
+QH_FUZZ_RUNS - 40000
+QH_HOST_ROUNDS - 1000
+QH_QUICKSTART_DRILL - 1
+QH_NODES - 64'
 
 part_matches() { # ROW TEST
     local pattern
@@ -135,6 +177,22 @@ part_in_size() { # ROW SIZE
     [[ ,${part_sizes[$1]}, == *,"$2",* ]]
 }
 
+rows_in_size() { # SIZE
+    local row
+
+    for row in "${!part_names[@]}"; do
+        ! part_in_size "$row" "$1" || echo "$row"
+    done
+}
+
+rows_named() { # PART...
+    local row
+
+    for row in "${!part_names[@]}"; do
+        [[ " $* " != *" ${part_names[row]} "* ]] || echo "$row"
+    done
+}
+
 # The Debian packages that these rows need, one a line.
 part_packages() { # ROW...
     local row need list
@@ -144,5 +202,5 @@ part_packages() { # ROW...
             list="${need}_packages[@]"
             printf '%s\n' "${!list}"
         done
-    done | sort -u
+    done | grep . | sort -u
 }

@@ -95,10 +95,11 @@ libqh_promtext_a_SOURCES = \
 	src/base/promtext.c src/base/promtext.h
 
 # The version of the tree is asked for at each make, and version.c is compiled again only if it changed.
+# Several tests run make at the same time, so each has a temporary file of its own.
 src/base/version_text.h: version-always
 	$(AM_V_at)$(MKDIR_P) src/base && version=`$(SHELL) $(top_srcdir)/scripts/version` && \
-	printf '#define VERSION_TEXT "%s"\n' "$$version" >$@.new && \
-	if cmp -s $@.new $@; then rm -f $@.new; else mv $@.new $@; fi
+	printf '#define VERSION_TEXT "%s"\n' "$$version" >$@.$$$$ && \
+	if cmp -s $@.$$$$ $@; then rm -f $@.$$$$; else mv $@.$$$$ $@; fi
 version-always:
 src/base/version.lo: src/base/version_text.h
 CLEANFILES += src/base/version_text.h

@@ -2,16 +2,19 @@
 # Faults that compilers do not see: clang-tidy reads all C sources, shellcheck all scripts, and mypy the Python.
 # No check here is about taste.
 #
-# Reads top_srcdir, and top_builddir with the generated headers. Prints each finding, then "N passed, N failed".
+# Reads top_srcdir, top_builddir with the generated headers, and QH_CACHE, where verdicts.py remembers clean files.
+# Prints each finding, then "N passed, N failed".
 set -u
+verdicts=$(cd "$(dirname "$0")" && pwd)/verdicts.py
 top_builddir=$(cd "${top_builddir:-.}" && pwd)
 cd "${top_srcdir:-.}" || exit 1
 for program in clang-tidy shellcheck mypy; do
     command -v "$program" >/dev/null || {
-        echo "$program is not installed"
+        echo "skipped: $program is not installed"
         exit 77
     }
 done
+llvm=$(dirname "$(realpath "$(command -v clang-tidy)")")
 work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
 
@@ -29,11 +32,24 @@ done
 # The files that compile only for Windows.
 windows='_windows\.c$|/win32[a-z_]*\.c$|^tests/ports/windows/'
 
+# Prints the rules of make for these files, with the headers that clang-tidy would read today. A file that cannot be
+# preprocessed has no rule, and clang-tidy says why.
+includes() { # FLAGS LIST
+    awk -v folder="$PWD" -v command="$llvm/clang -D__clang_analyzer__ $1" '
+        { printf "%s{\"directory\": \"%s\", \"file\": \"%s\", \"command\": \"%s -c %s\"}\n",
+                 (NR == 1 ? "[" : ","), folder, $0, command, $0 }
+        END { print "]" }' "$2" >"$work/commands.json"
+    "$llvm/clang-scan-deps" --compilation-database "$work/commands.json" -j "$(nproc)" 2>/dev/null
+}
+
 tidy_files() { # FLAGS; the names come from standard input
-    # shellcheck disable=SC2016 # the inner shell expands the files and the flags
-    xargs -r -n 24 -P "$(nproc)" sh -c 'checks=$1 flags=$2; shift 2; exec clang-tidy --quiet "--checks=$checks" "$@" -- $flags' \
-        sh "$checks" "-std=gnu11 -D_GNU_SOURCE -DHAVE_CONFIG_H -I$top_builddir -I. -Isrc -Isrc/client $1" 2>/dev/null |
-        grep -E ': (warning|error): ' | LC_ALL=C sort -u
+    flags=$(echo "-std=gnu11 -D_GNU_SOURCE -DHAVE_CONFIG_H -I$top_builddir -I. -Isrc -Isrc/client $1" | tr -s ' \n' ' ')
+    cat >"$work/files"
+    includes "$flags" "$work/files" >"$work/includes"
+    # shellcheck disable=SC2086 # the flags are words
+    python3 "$verdicts" --batch 24 --config .clang-tidy --includes "$work/includes" --build "$top_builddir" -- \
+        clang-tidy --quiet "--checks=$checks" '--warnings-as-errors=*' {} -- $flags <"$work/files" >"$work/found" ||
+        { grep -E ': (warning|error): ' "$work/found" || echo "clang-tidy failed: $(tail -n 3 "$work/found")"; } | LC_ALL=C sort -u
 }
 
 tidy() {
@@ -41,7 +57,7 @@ tidy() {
     grep -vE "$windows" "$work/c" |
         tidy_files "-mavx512f -mavx512bw -mavx512dq -mavx512vl -mavx512ifma -DRSA8_BITS=2048 $(pkg-config --cflags nss libmicrohttpd)"
     if [ ! -d /usr/x86_64-w64-mingw32/include ]; then
-        echo "mingw-w64 is not installed: the files for Windows were not read" >&2
+        echo "skipped: the files for Windows, because mingw-w64 is not installed" >&2
         return
     fi
     # The headers of the libraries are this machine's.
@@ -69,9 +85,11 @@ shells() {
         mv "$work/tree/$file" "$work/tree/$file.whole"
         ! grep -q '^# shellcheck shell=' "$file" || summary "$file" >"$work/tree/$file"
     done <"$work/scripts"
+    (cd "$work/tree" && find . -type f ! -name '*.whole' | LC_ALL=C sort | xargs -r sha256sum) >"$work/tree/summaries.whole"
     sed 's/$/.whole/' "$work/scripts" |
-        env -C "$work/tree" xargs -r -n 12 -P "$(nproc)" shellcheck -x -P SCRIPTDIR -S warning -e SC2034,SC2120 -f gcc 2>&1 |
-        sed 's/\.whole:/:/'
+        env -C "$work/tree" -u SHELLCHECK_OPTS python3 "$verdicts" --batch 12 --config .shellcheckrc --also summaries.whole -- \
+            shellcheck -x -P SCRIPTDIR -S warning -e SC2034,SC2120 -f gcc {} >"$work/found" ||
+        { sed 's/\.whole:/:/' "$work/found" | grep . || echo "shellcheck could not be run"; }
 }
 
 # The programs that have no annotations yet. All others must pass.
@@ -81,7 +99,8 @@ untyped='tests/monitoring/alerts.py tests/monitoring/dashboard.py tests/operate/
 pythons() {
     find scripts tests tools -name '*.py' | grep -vxF "$(echo "$untyped" | tr ' ' '\n')" | LC_ALL=C sort >"$work/typed"
     xargs -r dirname <"$work/typed" | sort -u | while read -r folder; do
-        grep "^$folder/[^/]*\$" "$work/typed" | xargs mypy --strict --no-error-summary --cache-dir "$work/mypy" 2>&1
+        grep "^$folder/[^/]*\$" "$work/typed" |
+            xargs mypy --strict --no-error-summary --cache-dir "${QH_CACHE:-$work}/mypy" 2>&1
     done
 }
 

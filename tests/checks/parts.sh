@@ -28,6 +28,15 @@ in_no_part() {
     done
 }
 
+in_no_piece() {
+    local row
+
+    for row in $(rows_in_size long); do
+        [[ " build ${piece_parts[*]} " == *" ${part_names[row]} "* ]] ||
+            echo "the part ${part_names[row]} is in no piece of --long: add it to piece_parts"
+    done
+}
+
 # tests/bench/ has measurements, and no tests.
 in_no_makefile() {
     find tests -name 'run-*.sh' ! -path 'tests/bench/*' -o -path 'tests/checks/*.sh' |
@@ -60,11 +69,11 @@ unmarked_threads() {
 }
 
 if ! words sbin_PROGRAMS | grep -q quadhsmd; then
-    echo "a build with --disable-node has only some of the tests"
+    echo "skipped: a build with --disable-node has only some of the tests"
     exit 77
 fi
 mapfile -t tests < <(words TESTS)
-breaches=$(in_no_part; in_no_makefile; named_in_vain; unmarked_threads)
+breaches=$(in_no_part; in_no_piece; in_no_makefile; named_in_vain; unmarked_threads)
 if [ -n "$breaches" ]; then
     printf '%s\n0 passed, 1 failed\n' "$breaches"
     exit 1

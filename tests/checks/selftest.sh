@@ -39,13 +39,13 @@ report() { # WHAT STATUS
         echo "ok: $1"
     else
         failed=$((failed + 1))
-        echo "NOT ok: $1"
+        echo "FAILED: $1"
         sed 's/^/    /' "$work/out"
     fi
 }
 
 run_check() { # CHECK
-    env top_srcdir="$work/tree" top_builddir="$work/built" QH_SANITIZE=no \
+    env top_srcdir="$work/tree" top_builddir="$work/built" QH_SANITIZE=no QH_CACHE= \
         "$top_srcdir/tests/checks/$1.sh" >"$work/out" 2>&1
 }
 
@@ -273,7 +273,10 @@ check_built() {
 }
 
 check_lint() {
-    command -v clang-tidy >/dev/null && command -v shellcheck >/dev/null && command -v mypy >/dev/null || return
+    command -v clang-tidy >/dev/null && command -v shellcheck >/dev/null && command -v mypy >/dev/null || {
+        echo "skipped: the cases of lint.sh, because clang-tidy, shellcheck or mypy is not installed"
+        return
+    }
     make_tree
     printf '#!/bin/sh\necho one\n' >"$work/tree/scripts/one"
     must_pass lint 'a tree without faults'
@@ -297,7 +300,7 @@ plant_tests() { # TESTS PATTERNS
     printf 'sbin_PROGRAMS = quadhsmd\nTESTS = %s\n' "$1" >"$work/built/Makefile"
     {
         sed '/^row /,/^$/d' "$top_srcdir/scripts/testing/parts.sh"
-        echo "row one all wait scenarios build text $2"
+        echo "row one all wait in_gcc build text $2"
     } >"$work/tree/scripts/testing/parts.sh"
 }
 
@@ -313,6 +316,9 @@ check_parts() {
     must_fail parts 'a script that make does not run' 'run-a.sh is not in TESTS'
     plant_tests tests/one/run-a.sh "'tests/one/*' tests/gone"
     must_fail parts 'a part that names no test' 'names tests/gone'
+    plant_tests tests/one/run-a.sh "'tests/one/*'"
+    echo "row two long wait in_gcc build text" >>"$work/tree/scripts/testing/parts.sh"
+    must_fail parts 'a long part in no piece' 'two is in no piece'
 }
 
 check_width() {

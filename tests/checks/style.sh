@@ -25,10 +25,11 @@ fi
 
 # The layout differs between versions of clang-format; Debian 12 has 14.
 if clang-format --version 2>/dev/null | grep -q 'version 14\.'; then
-    xargs -n 16 -P "$(nproc)" clang-format --dry-run -Werror <"$work/c" 2>&1 |
-        grep 'error:' | LC_ALL=C sort -t : -k 1,1 -k 2,2n | sort -s -u -t : -k 1,1 >>"$work/breaches"
+    python3 "$checks/verdicts.py" --config .clang-format -- clang-format --dry-run -Werror {} <"$work/c" >"$work/layout" ||
+        { grep 'error:' "$work/layout" || echo "clang-format failed: $(tail -n 3 "$work/layout")"; } |
+        LC_ALL=C sort -t : -k 1,1 -k 2,2n | sort -s -u -t : -k 1,1 >>"$work/breaches"
 else
-    echo "clang-format 14 is not installed: the layout was not checked"
+    echo "skipped: the layout, because clang-format 14 is not installed"
 fi
 
 xargs awk -v max="$file_lines_max" '

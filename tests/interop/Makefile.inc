@@ -34,10 +34,10 @@ dist_check_SCRIPTS += $(INTEROP_TESTS)
 TESTS += $(INTEROP_TESTS)
 EXTRA_DIST += conf/openvpn-pin tests/interop/README.md tests/interop/Authority.java tests/interop/TokenServer.java \
 	tests/interop/always.go tests/interop/conform_faulty.c tests/interop/signer.go tests/interop/calls tests/interop/datakey.sh \
-	tests/interop/engine.sh tests/interop/lib.sh tests/interop/network.sh tests/interop/steady.sh tests/interop/tls.sh
+	tests/interop/engine.sh tests/interop/go-build.sh tests/interop/lib.sh tests/interop/network.sh tests/interop/steady.sh tests/interop/tls.sh
 
 clean-local:
-	rm -rf tests/interop/go-cache
+	rm -rf tests/interop/go
 
 check_PROGRAMS += tests/interop/qh-handshakes
 tests_interop_qh_handshakes_SOURCES = tests/interop/handshakes.c

@@ -49,10 +49,9 @@ write_certificate() { # DER-FILE OPTION...
     replicated pkcs11-tool --module "$MODULE" --login --pin "$PIN" --write-object "$1" --type cert "${@:2}"
 }
 
-# Builds with Debian's Go packages, and nothing from the network. The scenarios share the compiled packages.
-go_build() { # PROGRAM SOURCE...
-    env -u GOFLAGS GO111MODULE=off GOPATH="$gopath" GOCACHE="$bin/tests/interop/go-cache" CGO_ENABLED=1 CC=gcc \
-        go build -p 2 -ldflags='-s -w' -o "$work/$1" "${@:2}"
+# Puts a program of go-build.sh into $work.
+go_build() { # PROGRAM
+    top_builddir=$bin "$top_srcdir/tests/interop/go-build.sh" && cp "$bin/tests/interop/go/$1" "$work"
 }
 
 start_cluster() {

@@ -25,5 +25,5 @@ tests_lib_quickhash_la_LDFLAGS = -module -avoid-version -shared -rpath /nowhere 
 
 # Scripts source it, cluster.sh among them.
 EXTRA_DIST += tests/lib/clock.sh tests/lib/guide.sh
-EXTRA_DIST += tests/lib/environment.sh tests/lib/own-hosts.sh tests/lib/production.sh tests/lib/scenario.sh
+EXTRA_DIST += tests/lib/launch.sh tests/lib/own-hosts.sh tests/lib/production.sh tests/lib/scenario.sh
 EXTRA_DIST += tests/lib/unit.sh

@@ -1,6 +1,6 @@
 # The Debian packages, installed into systems of their own. The scenarios of deploy use those that run-package.sh made.
 PACKAGE_SCENARIOS = \
-	tests/package/run-package.sh \
+	tests/package/run-package.sh tests/package/run-quickstart.sh \
 	tests/package/run-deploy.sh \
 	tests/package/run-deploy-pair.sh
 dist_check_SCRIPTS += $(PACKAGE_SCENARIOS)

@@ -29,11 +29,10 @@ packages_find() {
 hosts_enter() {
     local layer
 
+    run system_base_find
     [ -z "${QH_DEPLOY_LAYER:-}" ] || return 0
     run packages_find
-    run system_base
-    # shellcheck disable=SC2046 # the names are words
-    layer=$(system_layer sudo $(packages_needed "$packages")) || give_up "no system for the hosts: $layer"
+    layer=$(system_layer "$packages" 2>"$work/layer.log") || give_up "there is no system for the hosts"
     [ -n "${QH_KEEP:-}" ] || rm -rf "$work"
     exec env QH_DEPLOY_LAYER="$layer" QH_PACKAGES="$packages" \
         unshare --net --mount --propagation private "$0"

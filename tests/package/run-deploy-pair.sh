@@ -58,7 +58,7 @@ cat "$work/check.out"
 check "all nodes run the first build again" soon all_run "$version"
 check "nothing is left to do" prints '^nothing to do' deploy plan
 
-check_not "the hosts have no quadhsm-chaos" remote alpha 'command -v quadhsm-chaos'
+check "the hosts have no quadhsm-chaos" remote alpha '! command -v quadhsm-chaos'
 echo 'chaos: true' >>pair.yaml
 pids=$(main_pids)
 check "a key in the file installs it" prints '^done: beta: install quadhsm-chaos' deploy_officer apply

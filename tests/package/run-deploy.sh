@@ -79,7 +79,7 @@ check_refused "hosts whose keys are not known are refused" 3 "Host key verificat
 run mv "$work/known_hosts.later" "$work/known_hosts"
 check "the plan lists every step" prints '^16 steps; nothing was changed' deploy plan
 cat "$work/printed"
-check_not "the plan changed nothing" remote alpha 'test -e /etc/quadhsm'
+check "the plan changed nothing" remote alpha 'test ! -e /etc/quadhsm'
 
 began=$SECONDS
 process_start apply "$quadhsm" deploy apply pair.yaml --password-file "$so_password"
@@ -116,8 +116,8 @@ cat "$work/check.out"
 check "the replica is promoted" has_role rho hsm
 check "the former leader is a replica" has_role beta replica
 check "repair is off" repairs_after 0
-check_not "no text became a command there" remote alpha 'test -e /tmp/no'
-check_not "nor here" test -e /tmp/no
+check "no text became a command there" remote alpha 'test ! -e /tmp/no'
+check "nor here" test ! -e /tmp/no
 check "all nodes have the change" prints '^nothing to do' deploy plan
 app_tell "reconfigured"
 

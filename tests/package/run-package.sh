@@ -296,7 +296,7 @@ check_under_systemd() {
     check "the unit lets the node read the boot id" soon inside test -s /var/lib/quadhsm/heard
     run inside systemctl kill --kill-whom=main --signal=HUP quadhsmd
     check "the service outlives SIGHUP" soon node_answers
-    check_not "the backup timer waits for the owner" inside systemctl is-active quadhsm-backup.timer
+    check_refused "the backup timer waits for the owner" 3 '^inactive$' inside systemctl is-active quadhsm-backup.timer
     run root_shell "$(guide_block "$top_srcdir/doc/guides/backup.md" 'Back up' | grep '^systemctl')"
     check "an upgrade does not stop the daemon" upgrade
     check "nor the backup timer" inside systemctl is-active quadhsm-backup.timer
@@ -311,18 +311,15 @@ check_under_systemd() {
     check "and enable the service" typed 'systemctl daemon-reload'
     guide_close inside quadhsm
     check "the packages are purged under systemd" purge_packages
-    check_not "no daemon runs any more" pgrep --ns "$leader" --nslist pid -x quadhsmd
+    check "no daemon runs any more" not pgrep --ns "$leader" --nslist pid -x quadhsmd
     check "the keys are still there after the upgrade and the purge" has_keys
 }
 
 # ---- the scenario
 
-# Side by side, because the one mostly computes and the other mostly waits.
-system_base >"$work/system.log" 2>&1 &
-system=$!
 [ -n "${QH_PACKAGES:-}" ] ||
     check "the packages are built, and lintian finds no error" "$top_srcdir/scripts/package" --check
-wait "$system" || give_up "debootstrap failed: $(tail -n 5 "$work/system.log")"
+run system_base_find
 at_end system_leave
 run system_mount "$work/system"
 mkdir "$root/packages" "$root/upgrade" "$root/root/build"
@@ -335,7 +332,7 @@ guide_open doc/guides/install.md
 guide_exempt 'editor /etc/quadhsm/node.yaml' "the scenario edits with sed"
 for command in 'scripts/install-deps --client' 'autoreconf -fi && mkdir build && cd build' \
     '../configure --disable-node && make && sudo make install && sudo ldconfig'; do
-    guide_exempt "$command" "this system has no compiler; scripts/debian13 makes such a build"
+    guide_exempt "$command" "this system has no compiler; scripts/testing/debian13 makes such a build"
 done
 run system_enter
 check_without_systemd

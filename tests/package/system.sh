@@ -1,38 +1,23 @@
 # Fresh systems for the scenarios of this folder, of the same Debian release as this machine, which builds the packages.
-# One base system is made with debootstrap and kept in build/system/,
-# and each scenario sees it through an overlay, so that nothing changes it. Sourced by bash after scenario.sh, not run.
-# QH_DEBIAN_MIRROR names another mirror. Delete build/system to get a new base.
+# One base system is made with debootstrap and kept in the cache, and each scenario sees it through an overlay, so that
+# nothing changes it. Sourced by bash after scenario.sh, not run.
 # shellcheck shell=bash disable=SC2034,SC2154
-systems=$top_srcdir/build/system
+# shellcheck source=scripts/testing/cache.sh
+. "$top_srcdir/scripts/testing/cache.sh"
 # shellcheck disable=SC1091 # each system has its own
 suite=$(. /etc/os-release && echo "${VERSION_CODENAME-}")
 
-# dpkg writes without fsync(), because nobody needs these systems after a crash.
-base_make() {
-    rm -rf "$systems/base.new"
-    debootstrap --foreign --variant=minbase --include=systemd,systemd-sysv,openssh-server,iproute2,ca-certificates \
-        "$suite" "$systems/base.new" ${QH_DEBIAN_MIRROR:+"$QH_DEBIAN_MIRROR"} &&
-        mkdir -p "$systems/base.new/etc/dpkg/dpkg.cfg.d" &&
-        echo force-unsafe-io >"$systems/base.new/etc/dpkg/dpkg.cfg.d/scenario" &&
-        chroot "$systems/base.new" /debootstrap/debootstrap --second-stage &&
-        mv "$systems/base.new" "$systems/base"
-}
+# Sets $system_base to the folder of the base.
+system_base_find() {
+    local packages=systemd,systemd-sysv,openssh-server,iproute2,ca-certificates
 
-# Two scenarios may ask at the same time.
-system_base() {
-    mkdir -p "$systems" &&
-        (
-            exec 9>"$systems/lock" && flock 9 || exit 1
-            [ -d "$systems/base" ] || base_make >"$systems/log" 2>&1 9>&- || {
-                tail -n 5 "$systems/log"
-                exit 1
-            }
-        )
+    system_base=$(cache_system "$top_srcdir" "$suite" "$packages $(declare -f cache_debootstrap)" \
+        cache_debootstrap "$suite" "$packages")
 }
 
 # A writable view of the base, and of more LAYERs above it, in FOLDER/root.
 system_mount() { # FOLDER [LAYER...]
-    local folder=$1 lower=$systems/base layer
+    local folder=$1 lower=$system_base layer
 
     shift
     for layer in "$@"; do
@@ -51,32 +36,26 @@ packages_needed() { # FOLDER
     done | tr ',' '\n' | awk '$1 !~ /quadhsm/ { print $1 }' | sort -u
 }
 
-layer_install() { # LAYER PACKAGE...
-    local layer=$1
-
-    shift
-    system_mount "$layer.new" && mount -t proc proc "$layer.new/root/proc" || return
-    chroot "$layer.new/root" env DEBIAN_FRONTEND=noninteractive \
-        sh -c 'apt-get -q update && apt-get -q install -y --no-install-recommends "$@" && apt-get clean' sh "$@"
+layer_install() { # PACKAGES FOLDER
+    system_mount "$2.new" && mount -t proc proc "$2.new/root/proc" || return
+    # shellcheck disable=SC2016 # the inner shell expands it
+    chroot "$2.new/root" env DEBIAN_FRONTEND=noninteractive \
+        sh -c 'apt-get -q update && apt-get -q install -y --no-install-recommends $0 && apt-get clean' "$1"
 }
 
-# A layer with these packages of Debian, for hosts without a way to a mirror. Prints its folder.
-system_layer() { # PACKAGE...
-    local layer
+layer_make() { # PACKAGES FOLDER
+    system_base=$system_base unshare --mount --propagation private \
+        bash -c "$(declare -f layer_install system_mount)"'; layer_install "$@"' bash "$@" &&
+        mv "$2.new/upper" "$2" && rm -rf "$2.new"
+}
 
-    layer=$systems/layer-$(printf '%s\n' "$@" | sha256sum | cut -c 1-12)
-    (
-        exec 9>"$systems/lock" && flock 9 || exit 1
-        [ -d "$layer" ] && exit
-        rm -rf "$layer.new"
-        export -f layer_install system_mount
-        export systems
-        unshare --mount --propagation private bash -c 'layer_install "$@"' bash "$layer" "$@" \
-            >"$systems/log" 2>&1 9>&- && mv "$layer.new/upper" "$layer" && rm -rf "$layer.new" || {
-            tail -n 5 "$systems/log" >&2
-            exit 1
-        }
-    ) && printf '%s\n' "$layer"
+# Prints the folder of a layer with all that the packages in FOLDER need, for hosts without a way to a mirror.
+system_layer() { # FOLDER
+    local packages
+
+    packages="sudo $(packages_needed "$1")"
+    cache_system "$top_srcdir" "$suite-layer" "$packages $(cache_system_identity "$system_base"; declare -f layer_install)" \
+        layer_make "$packages"
 }
 
 # Runs a command in a control group of its own. Two systems in one group would end each other's services. Groups are

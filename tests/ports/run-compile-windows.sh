@@ -9,11 +9,15 @@ set -u
 compiler=x86_64-w64-mingw32-gcc-win32
 need "$compiler"
 unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES
+folder=$top_builddir/tests/ports/compile-windows # always the same path, for the sake of ccache
+folder_remove() { rm -rf "$folder"; }
+folder_remove
+at_end folder_remove
 
 borrow_headers() {
-    mkdir -p "$work/include/openssl" &&
-        ln -s /usr/include/{sodium,sodium.h,yaml.h,jansson.h,jansson_config.h,protobuf-c} "$work/include" &&
-        ln -s /usr/include/openssl/* "/usr/include/$(gcc -print-multiarch)"/openssl/* "$work/include/openssl"
+    mkdir -p "$folder/include/openssl" &&
+        ln -s /usr/include/{sodium,sodium.h,yaml.h,jansson.h,jansson_config.h,protobuf-c} "$folder/include" &&
+        ln -s /usr/include/openssl/* "/usr/include/$(gcc -print-multiarch)"/openssl/* "$folder/include/openssl"
 }
 
 borrow_symbols() {
@@ -21,13 +25,13 @@ borrow_symbols() {
 
     for library in ssl crypto sodium yaml protobuf-c jansson; do
         nm -D --defined-only "$(gcc -print-file-name="lib$library.so")"
-    done | awk '$2 != "A" { sub(/@.*/, ""); if (!seen[$3]++) print ".globl " $3 "\n" $3 ":" }' >"$work/symbols.s" &&
-        "$compiler" -c -o "$work/symbols.o" "$work/symbols.s"
+    done | awk '$2 != "A" { sub(/@.*/, ""); if (!seen[$3]++) print ".globl " $3 "\n" $3 ":" }' >"$folder/symbols.s" &&
+        "$compiler" -c -o "$folder/symbols.o" "$folder/symbols.s"
 }
 
 run borrow_headers
 run borrow_symbols
-mkdir "$work/objects"
-check "everything builds" make -s -k -j"${QH_JOBS:-$(nproc)}" -C "$work/objects" -f "$top_srcdir/packaging/windows/Makefile" \
-    LIBRARIES="$work" LIBRARY_LIBS="$work/symbols.o" CFLAGS='-O0 -Werror -pipe' all tests
+mkdir "$folder/objects"
+check "everything builds" make -s -k -j"${QH_JOBS:-$(nproc)}" -C "$folder/objects" -f "$top_srcdir/packaging/windows/Makefile" \
+    LIBRARIES="$folder" LIBRARY_LIBS="$folder/symbols.o" CFLAGS='-O0 -Werror -pipe' all tests
 finish

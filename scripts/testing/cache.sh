@@ -1,0 +1,94 @@
+# The caches of the tests. Sourced by bash, not run. All checkouts of a user share them, and an empty cache changes only the
+# time. Builds for users have none. In $QH_CACHE are:
+#
+#   ccache/      compiled objects, by the content of the source and its headers, the flags and the compiler
+#   verdicts/    files in which a linter found nothing (tests/checks/verdicts.py)
+#   mypy/ go/    the caches of these programs
+#   systems/     Debian systems, by their recipe
+# shellcheck shell=bash
+
+cache_objects_max=5G
+cache_verdicts_max=50000
+cache_program_mib_max=1024 # for each of mypy and Go
+cache_systems_max=8
+cache_system_days_max=7 # so that the tests meet Debian's updates
+cache_compilers=(cc gcc clang {x86_64,aarch64}-linux-gnu-gcc x86_64-w64-mingw32-gcc-win32)
+
+# Give the caches to this process and its children. Paths below TREE do not count, so another checkout finds the same objects.
+cache_open() { # TREE
+    local wanted=${QH_CACHE:-${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/quadhsm} links=$1/build/compilers
+    local ccache compiler
+
+    QH_CACHE=$(realpath -m "$wanted")
+    if ! mkdir -p "$QH_CACHE" 2>/dev/null || ! touch "$QH_CACHE/lock" 2>/dev/null; then
+        echo "$wanted cannot be written, so the caches are in build/cache: to share them, name a folder in QH_CACHE" >&2
+        QH_CACHE=$1/build/cache
+        mkdir -p "$QH_CACHE" || return
+    fi
+    # No cache is trimmed while another run may use it.
+    exec {cache_lock}>"$QH_CACHE/lock"
+    ! flock --nonblock --exclusive "$cache_lock" || cache_trim
+    flock --shared "$cache_lock"
+
+    # A person's own settings could let ccache overlook a change.
+    unset "${!CCACHE_@}"
+    export QH_CACHE CCACHE_DIR=$QH_CACHE/ccache CCACHE_MAXSIZE=$cache_objects_max CCACHE_CONFIGPATH=/dev/null
+    export CCACHE_BASEDIR=$1 CCACHE_DEPEND=1
+    # Debian's folder of such links lacks the compiler for Windows.
+    ccache=$(command -v ccache) && rm -rf "$links" && mkdir -p "$links" || return
+    for compiler in "${cache_compilers[@]}"; do
+        ! command -v "$compiler" >/dev/null || ln -s "$ccache" "$links/$compiler" || return
+    done
+    PATH=$links:$PATH
+}
+
+# Print the entries of a folder, except the COUNT that were changed last.
+cache_oldest() { # FOLDER COUNT
+    [ ! -d "$1" ] || find "$1" -mindepth 1 -maxdepth 1 -printf '%T@ %p\n' | sort -rn | tail -n +$(($2 + 1)) | cut -d ' ' -f 2-
+}
+
+# ccache keeps its own limit.
+cache_trim() {
+    local folder systems=$QH_CACHE/systems
+
+    cache_oldest "$QH_CACHE/verdicts" "$cache_verdicts_max" | xargs -r -d '\n' rm -f
+    for folder in "$QH_CACHE"/{go,mypy}; do
+        [ ! -d "$folder" ] || [ "$(du -sm "$folder" | cut -f 1)" -le "$cache_program_mib_max" ] || rm -rf "$folder"
+    done
+    [ -d "$systems" ] || return 0
+    {
+        find "$systems" -mindepth 1 -maxdepth 1 \( -name '*.new' -o -mmin +$((cache_system_days_max * 24 * 60)) \)
+        cache_oldest "$systems" "$cache_systems_max"
+    } | while read -r folder; do
+        # A system whose removal is interrupted must not look complete.
+        [ ! -e "$folder" ] || { mv -T "$folder" "$folder.old.new" && rm -rf --one-file-system "$folder.old.new"; }
+    done
+}
+
+# Print the folder of a system. If there is none for this RECIPE, a text, COMMAND gets a new path to make it at.
+# Without QH_CACHE, the systems stay in TREE/build/.
+cache_system() { # TREE NAME RECIPE COMMAND...
+    local systems=${QH_CACHE:-$1/build}/systems folder
+
+    folder=$systems/$2-$(sha256sum <<<"$3 ${QH_DEBIAN_MIRROR-}" | cut -c 1-12)
+    mkdir -p "$systems" || return
+    [ -d "$folder" ] || (
+        flock 9 || exit
+        [ ! -d "$folder" ] || exit 0
+        rm -rf --one-file-system "$folder.new" && mkdir "$folder.new" && "${@:4}" "$folder.new/root" >&2 9<&- &&
+            date +%s%N >"$folder.new/made" && mv "$folder.new" "$folder"
+    ) 9<"$systems" || return
+    printf '%s\n' "$folder/root"
+}
+
+# The recipe of a system that is made from this one, and is of no use with its successor.
+cache_system_identity() { # FOLDER
+    cat "$1/../made"
+}
+
+# QH_DEBIAN_MIRROR names another mirror. dpkg writes without fsync(), because nobody needs these systems after a crash.
+cache_debootstrap() { # SUITE PACKAGES FOLDER
+    debootstrap --foreign --variant=minbase --include="$2" "$1" "$3" ${QH_DEBIAN_MIRROR:+"$QH_DEBIAN_MIRROR"} &&
+        mkdir -p "$3/etc/dpkg/dpkg.cfg.d" && echo force-unsafe-io >"$3/etc/dpkg/dpkg.cfg.d/quadhsm" &&
+        chroot "$3" /debootstrap/debootstrap --second-stage && rm -f "$3"/var/cache/apt/archives/*.deb
+}

@@ -1,0 +1,105 @@
+"""Decides from the exit status and the log of a job what has passed, failed and been skipped.
+
+A "step", such as a build, passes or fails as a whole. A "test" counts its own checks, and passes only if its exit status,
+its count and its lines agree. A line that begins with "skipped: " is a skip, and so is the exit status 77.
+"""
+
+import json
+import os
+import re
+from dataclasses import asdict, dataclass, field
+from fnmatch import fnmatchcase
+from pathlib import Path
+
+STATUS_SKIPPED = 77
+SKIPS = Path(__file__).with_name("skips.txt")
+CHECK_COUNT = re.compile(r"\d+%: Checks: (\d+), Failures: (\d+), Errors: (\d+)")
+OWN_COUNT = re.compile(r"(\d+) passed, (\d+) failed")
+# Check marks a failure with F, an error with E, and either with S if it happened in a fixture.
+FAILED_CHECK = re.compile(r"^FAILED\b:? *|^(?=\S+:\d+:[FES]:)")
+DIAGNOSIS = re.compile(r"^SUMMARY: |\b(error|warning|note): |undefined reference")
+LAST_LINES = 4  # stand for the cause if a log has no known form
+
+
+@dataclass
+class Record:
+    part: str
+    kind: str  # "step" or "test"
+    name: str
+    log: str
+    repeat: str  # the command that runs this job again
+    seconds: float = 0.0
+    processor_seconds: float = 0.0
+    passed: int = 0
+    failed: int = 0
+    skips: list[str] = field(default_factory=list)
+    failures: list[str] = field(default_factory=list)
+
+    def append_to(self, journal: Path) -> None:
+        with journal.open("a") as file:
+            print(json.dumps(asdict(self)), file=file)
+
+
+def journal_read(journal: Path) -> list[Record]:
+    return [Record(**json.loads(line)) for line in journal.read_text().splitlines()]
+
+
+def log_lines(log: str) -> list[str]:
+    text = Path(log).read_bytes().decode(errors="replace")
+    return re.sub(r"[\x00-\x08\x0b-\x1f\x7f]", "", text).splitlines()
+
+
+def skip_is_listed(record: Record, reason: str) -> bool:
+    for line in SKIPS.read_text().splitlines():
+        if line and not line.startswith("#"):
+            part, name, pattern = line.split(maxsplit=2)
+            if fnmatchcase(record.part, part) and fnmatchcase(record.name, name) and fnmatchcase(reason, pattern):
+                return True
+    return False
+
+
+def count(record: Record, lines: list[str]) -> None:
+    for line in lines:
+        if match := CHECK_COUNT.fullmatch(line):
+            checks, failures, errors = map(int, match.groups())
+            record.passed += checks - failures - errors
+            record.failed += failures + errors
+        elif match := OWN_COUNT.fullmatch(line):
+            record.passed += int(match[1])
+            record.failed += int(match[2])
+        elif match := FAILED_CHECK.search(line):
+            record.failures.append(line[match.end() :] or line)
+
+
+def causes(lines: list[str]) -> list[str]:
+    lines = [line for line in lines if line.strip() and not OWN_COUNT.fullmatch(line)]
+    found = [line for line in lines if DIAGNOSIS.search(line)]
+    return list(dict.fromkeys(found or lines[-LAST_LINES:]))
+
+
+def judge(record: Record, status: int, timed_out: bool) -> None:
+    lines = log_lines(record.log)
+    record.skips = list(dict.fromkeys(line.removeprefix("skipped: ") for line in lines if line.startswith("skipped: ")))
+    if status == STATUS_SKIPPED and not record.skips:
+        record.skips = lines[-1:] or ["no reason was given"]
+    if record.kind == "test":
+        count(record, lines)
+    elif status == 0:
+        record.passed = 1
+
+    ended_badly = status not in (0, STATUS_SKIPPED)
+    if (record.failed or ended_badly) and not record.failures:
+        record.failures = causes(lines)
+    if timed_out:
+        record.failures.append(f"it was ended after {record.seconds:.0f} s")
+    elif ended_badly and not record.failed and record.kind == "test":
+        record.failures.append(f"it ended with status {status}, without a count of its failures")
+    elif status == 0 and not record.passed and not record.failed:
+        record.failures.append("it ended without a count of its checks")
+    record.failed = record.failed or int(ended_badly or bool(record.failures))
+
+    if os.environ.get("CI", "false") not in ("", "0", "false"):
+        for reason in [reason for reason in record.skips if not skip_is_listed(record, reason)]:
+            record.skips.remove(reason)
+            record.failures.append(f"a skip that scripts/testing/skips.txt does not allow in CI: {reason}")
+            record.failed += 1

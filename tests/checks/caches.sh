@@ -1,0 +1,125 @@
+#!/bin/bash
+# Shows that another checkout finds what the caches of scripts/test hold, that they never serve a changed source, header,
+# flag or option of a linter, and that they are bounded. It uses small trees and caches of its own.
+#
+# Prints one line a case, then "N passed, N failed".
+set -u
+# shellcheck source=tests/lib/scenario.sh
+. "$(dirname "$0")/../lib/scenario.sh"
+# shellcheck source=scripts/testing/cache.sh
+. "$top_srcdir/scripts/testing/cache.sh"
+need ccache clang-tidy shellcheck mypy
+export QH_CACHE=$work/cache
+PATH=${PATH#*/build/compilers:}
+
+# A checkout in which the compiler and the linters find nothing. ccache does not trust files of this very second.
+tree_make() { # NAME
+    tree=$work/$1
+    mkdir -p "$tree"/{src/base,build/gcc,raft-glue,tools,doc/examples,scripts,packaging/windows,.ci,tests/checks}
+    cp "$top_srcdir"/tests/checks/{lint.sh,verdicts.py} "$work" && chmod u+w "$work"/{lint.sh,verdicts.py}
+    echo '#define END {}' >"$tree/src/base/inner.h"
+    printf '#include "base/inner.h"\n#define ANSWER 1\n' >"$tree/src/base/one.h"
+    echo '#define MORE 0' >"$tree/build/gcc/config.h"
+    cat >"$tree/src/base/one.c" <<'END'
+#include "base/one.h"
+#include <config.h>
+#ifndef FLAG
+#define FLAG 0
+#endif
+int main(int count, char **words)
+{
+    if (count > 1) END
+    return ANSWER + MORE + FLAG;
+}
+END
+    # shellcheck disable=SC2016 # the planted script expands it
+    printf '#!/bin/sh\n# shellcheck source=scripts/lib.sh\n. ./lib.sh\necho "$word"\n' >"$tree/scripts/one"
+    printf '# shellcheck shell=sh\nword=one\n' >"$tree/scripts/lib.sh"
+    : >"$tree/packaging/windows/Makefile"
+    find "$tree" -type f -exec touch -d '1 minute ago' {} +
+}
+
+# Edits a file, and leaves its size and its time as they were if the edit does.
+edit() { # FILE SED-SCRIPT
+    touch -r "$1" "$work/time" && sed -i "$2" "$1" && touch -r "$work/time" "$1"
+}
+
+# Prints the program's exit status, and whether the object came from the cache.
+builds() ( # FLAG...
+    cache_open "$tree" && cd "$tree/build/gcc" && ccache --zero-stats >/dev/null &&
+        gcc -g1 -fdebug-prefix-map="$tree=." -I"$tree/src" -I. "$@" -MD -MF one.d -c "$tree/src/base/one.c" &&
+        gcc -o one one.o || exit
+    ./one
+    echo "status $?, $(ccache --print-stats | awk '/^(direct|preprocessed)_cache_hit/ { n += $2 } END { print n }') from the cache"
+)
+
+lints() {
+    top_srcdir=$tree top_builddir=$tree/build/gcc "$work/lint.sh"
+}
+
+tree_make first
+check "the first build compiles" prints '^status 1, 0 from' builds
+tree_make second
+check "another checkout finds the object" prints '^status 1, 1 from' builds
+check "which does not name the first checkout" not grep -F "$work/first" "$tree/build/gcc/one.o" "$tree/build/gcc/one.d"
+check "a changed flag is compiled" prints '^status 3, 0 from' builds -DFLAG=2
+check_refused "so is a new warning" 1 'unused parameter' builds -Wunused-parameter -Werror
+edit "$tree/src/base/one.h" 's/ANSWER 1/ANSWER 4/'
+check "so is a changed header of the same size and time" prints '^status 4, 0 from' builds
+edit "$tree/build/gcc/config.h" 's/0/1/'
+CCACHE_SLOPPINESS=file_stat_matches CCACHE_IGNOREHEADERS=. \
+    check "so is a generated header, whatever the person's settings" prints '^status 5, 0 from' builds
+
+tree_make third
+check "the first lint reads the C file" prints '^clang-tidy read 1 of 1' lints
+tree_make fourth
+check "another checkout finds its verdict" prints '^clang-tidy read 0 of 1' lints
+check "and that of the scripts" grep '^shellcheck read 0 of 2' "$work/printed"
+edit "$tree/src/base/inner.h" 's/{}/x;/'
+check_refused "a changed header of a header is read" 1 "undeclared identifier 'x'" lints
+check_refused "a finding stays a finding" 1 "undeclared identifier 'x'" lints
+tree_make fifth
+mkdir "$tree/src/base/base" && echo '#define END x;' >"$tree/src/base/base/inner.h"
+check_refused "so is a new header that hides another" 1 "undeclared identifier 'x'" lints
+tree_make sixth
+rm "$tree/build/gcc/config.h"
+check_refused "a header that is gone is a finding" 1 "config.h' file not found" lints
+tree_make seventh
+edit "$work/lint.sh" 's/cert-msc30-c/&,misc-unused-parameters/'
+check_refused "a new check reads the file" 1 'misc-unused-parameters' lints
+tree_make eighth
+edit "$work/lint.sh" 's/-DHAVE_CONFIG_H/& -DFLAG=none/'
+check_refused "so does a new flag" 1 "undeclared identifier 'none'" lints
+tree_make ninth
+echo "ExtraArgs: ['-DFLAG=none']" >"$tree/src/.clang-tidy"
+check_refused "so does a new file of settings" 1 "undeclared identifier 'none'" lints
+tree_make tenth
+edit "$tree/scripts/lib.sh" 's/word=/name=/'
+check_refused "a script is read when a file that it sources changes" 1 'scripts/one:.*SC2154' lints
+tree_make eleventh
+mkdir "$work/other"
+# shellcheck disable=SC2016 # the stand-in expands it
+printf '#!/bin/sh\n[ "$1" != --version ] || exec echo 99\nkill -SEGV $$\n' >"$work/other/clang-tidy"
+chmod +x "$work/other/clang-tidy"
+PATH=$work/other:$PATH check_refused "another version reads the file, and its crash is a finding" 1 'clang-tidy ended with' lints
+
+opens() (cache_open "$tree")
+entries() { find "$QH_CACHE/$1" -mindepth 1 -maxdepth 1 | wc -l; }
+system() { cache_system "$tree" one "$1" mkdir; }
+cache_verdicts_max=2 cache_systems_max=2 cache_program_mib_max=1
+mkdir "$QH_CACHE/go" && head -c 2M /dev/urandom >"$QH_CACHE/go/large" && touch "$QH_CACHE"/verdicts/{a,b,c}
+check "a system is made once for its recipe" test "$(system a)" = "$(cache_system "$tree" one a false)" -a -d "$(system a)"
+check "a recipe that fails leaves no system" not cache_system "$tree" one b false
+for recipe in b c d; do
+    run system "$recipe"
+done
+exec 8<"$QH_CACHE/lock" && flock --shared 8
+run opens
+check "nothing is trimmed under another run" test "$(entries systems)" -eq 4
+exec 8<&-
+run opens
+check "the caches are trimmed to their limits" test "$(entries systems) $(entries verdicts)" = '2 2' -a ! -e "$QH_CACHE/go"
+touch -d '8 days ago' "$QH_CACHE"/systems/*
+run opens
+check "an old system is made anew" test "$(entries systems)" -eq 0
+finish

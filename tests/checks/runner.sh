@@ -1,0 +1,140 @@
+#!/bin/bash
+# Shows how scripts/test counts, skips, orders, resumes and reports. It runs on a small tree with the real scripts, whose
+# table of parts is replaced and whose tests are one line each.
+#
+# Prints one line a case, then "N passed, N failed".
+# shellcheck disable=SC2016 # the planted tests expand their own variables
+set -u
+# shellcheck source=tests/lib/scenario.sh
+. "$(dirname "$0")/../lib/scenario.sh"
+need ccache python3
+tree=$work/tree
+unset CI "${!QH_@}" "${!SIM_@}" "${!SEARCH_@}" "${!FUZZ_@}" "${!TORTURE_@}" CHAOS_ROUNDS YEAR_SEEDS
+export QH_CACHE=$work/cache
+
+tree_make() {
+    rm -rf "$tree" "$work/order"
+    mkdir -p "$tree"/tests/{lib,one,two} "$tree"/build/{gcc,clang}
+    cp -r "$top_srcdir/scripts" "$tree" && cp "$top_srcdir/tests/lib/launch.sh" "$tree/tests/lib" && chmod -R u+w "$tree"
+    echo "TESTS = \$(patsubst $tree/%,%,\$(wildcard $tree/tests/one/* $tree/tests/two/*))" |
+        tee "$tree/build/clang/Makefile" >"$tree/build/gcc/Makefile"
+    plant scripts/testing/prepare "echo \$1 >>'$work/order'"
+    {
+        sed '/^row /,/^$/d' "$top_srcdir/scripts/testing/parts.sh"
+        cat <<'END'
+row build default,all,long first - build text
+row one default,all,long wait in_gcc none text 'tests/one/*'
+row again all unit in_clang clang text 'tests/one/*'
+row two long wait in_gcc none text 'tests/two/*'
+piece_parts=([1]=one [2]=two)
+part_packages() { echo ccache; }
+END
+    } >"$tree/scripts/testing/parts.sh"
+}
+
+plant() { # FILE CODE
+    printf '#!/bin/bash\n%s\n' "$2" >"$tree/$1" && chmod +x "$tree/$1"
+}
+
+only() { # CODE: the one test of a new tree
+    tree_make && plant tests/one/a "$1"
+}
+
+# Runs scripts/test, whose exit status must agree with its last line. The build counts as one check.
+ends() { # PASSED FAILED [ARGUMENT...]
+    local status
+
+    "$tree/scripts/test" "${@:3}" >"$work/said" 2>&1
+    status=$?
+    tail -n 60 "$work/said" | tee "$work/end"
+    [ "$(tail -n 1 "$work/said")" = "$1 passed, $2 failed" ] && [ "$status" -eq $(($2 > 0)) ]
+}
+
+end_has() { # PATTERN...
+    local pattern
+
+    cat "$work/end"
+    for pattern in "$@"; do
+        grep -Eq -- "$pattern" "$work/end" || return 1
+    done
+}
+
+counts() { # SENTENCE PASSED FAILED CODE [PATTERN-OF-THE-END]
+    only "$4"
+    check "$1" ends "$2" "$3"
+    [ $# -lt 5 ] || check "and the end says why" end_has "$5"
+}
+
+counts "a unit test that passes" 13 0 'echo "100%: Checks: 12, Failures: 0, Errors: 0"'
+counts "a unit test that fails" 10 3 \
+    'printf "75%%: Checks: 12, Failures: 1, Errors: 2\n\0\ntest_a.c:9:S:a:b:0: no node\n"; exit 1' '- test_a.c:9:S:a:b:0: no node'
+counts "a test without a count has failed" 1 1 'echo done' 'without a count of its checks'
+counts "so has one that counts nothing" 1 1 'echo "0 passed, 0 failed"'
+counts "so has one that dies after its count" 13 1 'echo "12 passed, 0 failed"; kill -SEGV $$' 'without a count of its failures'
+counts "so has one that ends well after a failure" 8 1 'echo "7 passed, 1 failed"'
+counts "so has one that has lost count of a failure" 8 1 'echo "FAILED: in a subshell"; echo "7 passed, 0 failed"' '- in a subshell'
+counts "a log without a known line shows its end" 1 1 'seq 10; exit 1' '- 10$'
+only 'echo "12 passed, 0 failed"'
+check "a test counts once, however many builds run it" ends 14 0 --all
+only 'if [[ $PWD == */clang ]]; then echo "11 passed, 1 failed"; else echo "12 passed, 0 failed"; fi'
+check "and fails if it fails in one of them" ends 13 1 --all
+check "the end names that build" end_has 'repeat: scripts/test again tests/one/a$'
+
+counts "outside CI a skip is told" 1 0 'echo "skipped: this needs root"; exit 77' 'this needs root: tests/one/a'
+CI=true check "in CI a skip fails" ends 1 1
+only 'echo "skipped: a part, because it needs root"; echo "3 passed, 0 failed"'
+CI=true check "so does the skip of a part" ends 4 1
+echo 'one tests/one/a a part, because*' >>"$tree/scripts/testing/skips.txt"
+CI=true check "unless the list has it" ends 4 0
+plant tests/one/a 'echo "skipped: another reason"; exit 77'
+CI=true check "the list allows no other reason" ends 1 1
+
+only "echo test >>'$work/order'; echo '1 passed, 0 failed'"
+check "a run with two builds passes" ends 3 0 --all
+check "the builds come before all tests" prints '^build clang test test$' xargs -a "$work/order"
+plant scripts/testing/prepare '[ "$1" = build ] || { echo "a.c:1:2: error: planted"; exit 1; }'
+check "no test runs after a build has failed" ends 1 1 --all
+check "the end has the compiler's words" end_has '- a.c:1:2: error: planted'
+check_refused "an unknown test is refused" 2 'There is no test tests/one/b' "$tree/scripts/test" tests/one/b
+
+only 'echo "FAILED: the first"; seq 500; echo "FAILED: the second"; echo "0 passed, 2 failed"; exit 1'
+plant tests/one/b 'echo "1 passed, 0 failed"'
+SIM_SEEDS=7 check "a failed test has a long log" ends 2 2
+check "the end names its checks, its log and the command that repeats it" end_has '- the first$' '- the second$' \
+    'tests/one/a, log: build/log/test/one/one/a.log$' 'repeat: SIM_SEEDS=7 scripts/test one tests/one/a$'
+check "that log is there" grep -x 500 "$tree/build/log/test/one/one/a.log"
+check "that command runs only this test" ends 1 2 one tests/one/a
+tree_make
+for number in $(seq 25); do
+    plant "tests/one/t$number" "printf 'FAILED: check $number.%s\n' 1 2 3 4; echo '0 passed, 4 failed'; exit 1"
+done
+check "25 tests fail with 100 checks" ends 1 100
+check "the last 60 lines name them all" test "$(grep -o 'check [0-9]*\.[1-4]' "$work/end" | sort -u | wc -l)" -eq 100
+check "each with its log and its command" test "$(grep -c 'log: build/log/.*repeat: scripts/test one' "$work/end")" -eq 25
+
+only "echo \"one \${QH_SEED-fixed}\" >>'$work/order'; echo '1 passed, 0 failed'"
+check "CI draws no seed" eval 'ends 3 0 --all && grep -x "one fixed" "$work/order"'
+plant tests/two/a "echo \"two \$QH_SEED\" >>'$work/order'; [ -e '$work/mended' ] && echo '1 passed, 0 failed'"
+: >"$work/order"
+check "--long fails in its second piece" ends 2 1 --long
+seed=$(sed -n 's/^two //p' "$work/order")
+check "the command that repeats the test has its seed" end_has "repeat: QH_SEED=$seed scripts/test --long two tests/two/a$"
+: >"$work/order" >"$work/mended"
+check "--long goes on, and counts both pieces" ends 3 0 --long
+check "only the second piece has run, with the same seed" prints "^build two $seed\$" xargs -a "$work/order"
+: >"$work/order"
+check "a piece runs by itself" ends 2 0 --long 1
+echo '# changed' >>"$tree/tests/one/a"
+check "after a change of the tree, --long passes" ends 3 0 --long
+check "and has run the first piece again" test "$(grep -c '^one [0-9]' "$work/order")" -eq 2
+
+only "echo \$\$ >'$work/sleeper'; exec sleep 600"
+process_start interrupted "$tree/scripts/test"
+run soon test -s "$work/sleeper"
+check_refused "a second run in the checkout is refused" 1 'already runs in this checkout' "$tree/scripts/test"
+check_refused "an interrupted run fails" 1 '^interrupted$' process_result interrupted
+check "and has ended its tests" test ! -e "/proc/$(cat "$work/sleeper")"
+sed -i 's/^seconds_max=[0-9]*/seconds_max=1/' "$tree/scripts/testing/jobs.sh"
+check "a test that hangs fails" ends 1 1
+check "and the end says so" end_has 'it was ended after'
+finish
