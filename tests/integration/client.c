@@ -11,8 +11,7 @@
  * where gap is the longest time in which no signature was made, and NODE answered the last one. At
  * the end of the input the program exits, with status 0 if nothing failed. With --no-threads, the
  * library creates no threads. With --fork, a child also signs for each line. With --once, the
- * program makes only one signature. A gap leaves out the time in which the whole program was
- * stopped, for example by the host of a virtual machine. */
+ * program makes only one signature. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -35,8 +34,6 @@
 /* Each thread pauses after each signature. Otherwise this program would take all processors from
  * the scenarios that run beside it. */
 #define PAUSE_US 5000u
-#define PULSE_MS 20u
-#define PULSE_LATE_MS 50u
 
 struct options {
     const char *config, *partition, *pin_file, *label;
@@ -52,7 +49,6 @@ static struct quadhsm_mechanism mechanism = {.type = CKM_ECDSA_SHA256}; /* or po
 static atomic_bool stop;
 static atomic_uint made, failed;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* protects the variables below */
-static uint64_t pulse_ms, pulse_running_ms;              /* both clocks at the last pulse */
 static uint64_t last_ms, gap_ms;
 static char last_node[64];
 
@@ -108,35 +104,12 @@ static void open_all(void)
     }
 }
 
-/* This clock stands still while the next pulse is overdue. The caller holds the lock. */
-static uint64_t running_ms(uint64_t now_ms)
-{
-    uint64_t since_ms = now_ms - pulse_ms;
-
-    return pulse_running_ms + (since_ms < PULSE_LATE_MS ? since_ms : PULSE_LATE_MS);
-}
-
-static void *keep_pulse(void *unused)
-{
-    while (!atomic_load(&stop)) {
-        uint64_t now_ms;
-
-        (void)usleep(PULSE_MS * 1000u);
-        (void)pthread_mutex_lock(&lock);
-        now_ms = clock_monotonic_ms();
-        pulse_running_ms = running_ms(now_ms);
-        pulse_ms = now_ms;
-        (void)pthread_mutex_unlock(&lock);
-    }
-    return unused;
-}
-
 static void note_signature(void)
 {
     uint64_t now_ms;
 
     (void)pthread_mutex_lock(&lock);
-    now_ms = running_ms(clock_monotonic_ms()); /* under the lock, so never before last_ms */
+    now_ms = clock_monotonic_ms(); /* under the lock, so that it is never before last_ms */
     if (now_ms - last_ms > gap_ms) {
         gap_ms = now_ms - last_ms;
     }
@@ -259,12 +232,9 @@ static bool take_options(int argc, char **argv)
 
 static void sign_until_told(void)
 {
-    pthread_t threads[THREADS_MAX], pulse;
+    pthread_t threads[THREADS_MAX];
     char line[64];
 
-    if (pthread_create(&pulse, NULL, keep_pulse, NULL) != 0) {
-        abort();
-    }
     for (unsigned i = 0; i < options.threads; i++) {
         if (pthread_create(&threads[i], NULL, keep_signing, (void *)(uintptr_t)(i << 24)) != 0) {
             abort();
@@ -277,7 +247,6 @@ static void sign_until_told(void)
         tell();
     }
     atomic_store(&stop, true);
-    (void)pthread_join(pulse, NULL);
     for (unsigned i = 0; i < options.threads; i++) {
         (void)pthread_join(threads[i], NULL);
     }
@@ -290,7 +259,7 @@ int main(int argc, char **argv)
         return 2;
     }
     open_all();
-    pulse_ms = clock_monotonic_ms();
+    last_ms = clock_monotonic_ms();
     if (options.once) {
         if (sign_one(0)) {
             tell();

@@ -47,8 +47,7 @@ app_end() {
 }
 
 nothing_failed() { [ "$lost" = 0 ] || { tail -n 5 "$work/app.log"; return 1; }; }
-# A machine with other things to do makes gaps without any node's help: those of before count.
-gap_below() { [ "$gap" -lt $(($1 + 10 * usual)) ] || { echo "gap $gap ms, without a fault $usual ms"; return 1; }; }
+gap_below() { [ "$gap" -lt "$1" ] || { echo "gap $gap ms"; return 1; }; }
 told() { printf '    %s: longest gap %s ms, then at %s\n' "$1" "$gap" "$node"; }
 
 node_config alpha east hsm
@@ -73,7 +72,6 @@ printf 'cache: %s/cache/endpoints\nregion: east\n' "$work" >>"$work/app.yaml"
 
 app_start --fork
 check "it signs" app_signs_on 100
-usual=$gap
 check "the other nodes are remembered" wait_for 10 test -s "$work/cache/endpoints"
 first=$node
 node_kill "$first"

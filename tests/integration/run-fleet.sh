@@ -27,14 +27,10 @@ relay_start() {
     process_soon relay grep -q listening "$work/relay.log"
 }
 
-# On a busy machine a later probe can run between two calls, and the relay then counts it too. So the best of a few
-# processes counts.
+# The relay would also count the client's second probe, which comes after a second.
 signs_after_six() { # library|MODULE
-    for _ in 1 2 3 4 5; do
-        relay_start && fleet "$1" "$work/app1/client.yaml" && soon grep -q 'round trips' "$work/relay.log" || return 1
-        prints '^round trips 6$' cat "$work/relay.log" && return 0
-    done
-    return 1
+    relay_start && fleet "$1" "$work/app1/client.yaml" && soon grep -q 'round trips' "$work/relay.log" &&
+        prints '^round trips 6$' cat "$work/relay.log"
 }
 
 # Only quickhash.so counts them, and builds with gcc's address sanitizer run without it.

@@ -31,9 +31,8 @@ leads_in_term() { # NODE TERM
 run cluster_pair --witness
 run partition_make apps
 check "a key is made" key generate --type ec:P-256 --label first
-# A busy machine can stop the new leader for long enough to cause an election, so two of four rounds count.
-undisturbed=0
-for round in 1 2 3 4; do
+# The leader changes in each round, so each node is frozen once.
+for round in 1 2; do
     run soon agree
     run soon find_leader
     frozen=$leader
@@ -45,8 +44,6 @@ for round in 1 2 3 4; do
     term=$(number_of term "$other")
     node_thaw "$frozen"
     check "$frozen runs again and has the key" soon agree
-    ! leads_in_term "$other" "$term" || undisturbed=$((undisturbed + 1))
-    [ "$undisturbed" -lt 2 ] || break
+    check "the new leader stays, and there is no other election" leads_in_term "$other" "$term"
 done
-check "the new leader stays, and there is no other election" test "$undisturbed" = 2
 finish

@@ -7,6 +7,7 @@ set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
 module=$bin/.libs/libquadhsm-pkcs11.so
+too_stale='not heard from a majority.* allows 10s'
 
 sign() { # PARTITION
     printf 'twenty bytes or so..' >"$work/data"
@@ -19,7 +20,7 @@ new_key() { partition=$1 key generate --type ec:P-256 --label "$2"; }           
 destroy() { partition=$1 key destroy "$2" --yes "${@:3}"; }                        # PARTITION LABEL
 revoke() { "$quadhsm" client revoke leaver --yes --password-file "$so_password"; }
 refuses() { # PARTITION: with the reason
-    ! partition=$1 hastily key list >"$work/refused" 2>&1 && grep -E 'not heard from a majority.* allows 10s' "$work/refused"
+    partition=$1 fails_with 1 "$too_stale" hastily key list
 }
 
 # --- the limit is set, shown and kept
@@ -50,12 +51,10 @@ check "it is shown" prints 'max staleness 1h30m' "$quadhsm" partition show short
 check "both keys sign" eval 'sign apps && sign free'
 
 # --- one node does not hear of changes
-# The command gives the other nodes only a second, which a busy machine may miss.
-revokes_quietly() {
-    rm -rf "$work/other"
-    client_make other apps && prints '^client .* revoked$' officer client revoke other --yes && ! grep heard "$work/printed"
-}
-check "nothing is said while all nodes have a change" soon revokes_quietly
+run client_make other apps
+run nodes_catch_up alpha beta omega
+check "a client is revoked" prints '^client .* revoked$' officer client revoke other --yes
+check "nothing is said while all nodes have the change" not grep heard "$work/printed"
 run nodes_catch_up alpha beta
 node_kill beta
 check "with beta away the officer reads until when it may serve the client" \
@@ -68,7 +67,7 @@ check "with a majority both keys sign" eval 'sign apps && sign free'
 # --- a node is alone
 node_kill omega
 check "alone, alpha refuses the limited partition after a while, with the reason" wait_for 20 refuses apps
-check_not "its key does not sign" hastily sign apps
+check_refused "its key does not sign" 1 "$too_stale" with_reasons hastily sign apps
 check "a key of the other partition signs" sign free
 node_kill alpha
 run node_restart alpha
@@ -77,12 +76,12 @@ check "and the other partition goes on" sign free
 node_kill alpha
 run node_restart beta
 check "beta comes back alone, and does not know that the client was revoked" as_leaver sign free
-check_not "in the limited partition the client gets nothing" as_leaver hastily sign apps
+check_refused "in the limited partition the client gets nothing" 1 "$too_stale" as_leaver with_reasons hastily sign apps
 
 # --- the others return
 run node_restart alpha
 check "with the peer back the key signs" wait_for 30 sign apps
-check "and the client is refused everywhere" wait_for 30 not as_leaver hastily sign free
+check "and the client is refused everywhere" wait_for 30 fails_with 1 "the client was revoked" as_leaver with_reasons hastily sign free
 
 # --- a node that clients reach and the others do not: they dial a port where it does not listen any more
 deaf() { prints '"heard_ms_ago": *[0-9]{5}' node_status beta; } # for at least 10 seconds

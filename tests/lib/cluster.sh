@@ -243,6 +243,11 @@ hastily() { # COMMAND...
     { sed '/^timeout_ms:/d' "$QUADHSM_CONFIG" && echo "timeout_ms: 4000"; } >"$config" && QUADHSM_CONFIG=$config "$@"
 }
 
+# Runs an application whose module says on standard error why a call fails. A PKCS#11 code does not tell a refusal from a time-out.
+with_reasons() { # COMMAND...
+    QUADHSM_LOG=stderr "$@"
+}
+
 # A partition with all its roles.
 partition_make() { # NAME
     patiently partition create "$1" --password-file "$so_password" &&
