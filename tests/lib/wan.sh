@@ -105,26 +105,11 @@ wan_spread_losses() {
     wan_ask spare 3000 >/dev/null
 }
 
-# Begins the time that wan_unless_paused() looks at.
-wan_watch() {
-    wan_ask watch >/dev/null
+# Nodes rightly take a pause of the machine for a fault. This is a hint for the reader of a failure, and excuses nothing.
+wan_tell_pause() {
+    [ "$failed" -eq 0 ] || ! process_runs router || echo "the longest pause of the machine took $(wan_ask late) ms"
 }
-
-# Succeeds if the command does, or if the machine has stood still for MS since wan_watch(). Nodes rightly take such a
-# pause for a fault: they report silent members, and they change their leader.
-wan_unless_paused() { # MS COMMAND...
-    local late
-
-    "${@:2}" && return
-    late=$(wan_ask late)
-    echo "the longest pause of the machine took $late ms"
-    [ "$late" -ge "$1" ] && echo "not judged after a pause of $late ms: ${*:2}" >>"$work/excused"
-}
-
-wan_tell_excused() {
-    [ ! -e "$work/excused" ] || cat "$work/excused"
-}
-at_end wan_tell_excused
+at_end wan_tell_pause
 
 wan_start() {
     mkfifo "$work/wan"

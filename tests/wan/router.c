@@ -16,8 +16,7 @@
  *   FILE spare MS                            a connection loses at most one packet in this time,
  *                                            unless its link is cut
  *   FILE late                                prints the most milliseconds by which the router woke
- *                                            too late, since the last "watch"
- *   FILE watch                               begins that time */
+ *                                            too late */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/if_tun.h>
@@ -344,8 +343,6 @@ static uint64_t obey(char *line)
         router.spare_us = strtoull(next_word(&line), NULL, 10) * 1000u;
     } else if (strcmp(verb, "late") == 0) {
         answer = router.late_us / 1000u;
-    } else if (strcmp(verb, "watch") == 0) {
-        router.late_us = 0;
     } else {
         answer = obey_for_places(verb, line);
     }

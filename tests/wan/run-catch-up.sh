@@ -15,7 +15,6 @@ has_snapshot() { # NAME
     compgen -G "$work/$1/raft/snapshot-*.meta"
 }
 count_from_now() {
-    wan_watch
     before=$(wan_sent east gamma) resent_before=$(wan_resent east gamma)
 }
 was_sent() { # BYTES
@@ -75,7 +74,7 @@ wait $!
 check "the command succeeds" prints '^0$' cat "$work/join.status"
 check "the node is ready then" soon node_is_ready gamma
 check "it got a snapshot" has_snapshot gamma
-check "it was sent at most 1.3 times the records" wan_unless_paused 500 was_sent_at_most $((size * 13 / 10))
+check "it was sent at most 1.3 times the records" was_sent_at_most $((size * 13 / 10))
 cat "$work/check.out"
 
 run soon as_client app key show first
@@ -92,13 +91,13 @@ run node_start gamma
 run wait_for 60 grep -q 'catching up: .* applied=[1-9]' "$work/gamma.log"
 check "a node that returns is not ready while it is far behind" soon node_is gamma starting
 check "a client that reaches no other node uses it" as_client app key show first
-check "it is still behind then" wan_unless_paused 1000 node_is gamma starting
+check "it is still behind then" node_is gamma starting
 run wan_cut east gamma
 check "without a leader it is ready" wait_for 30 node_is_ready gamma
 run wan_unlink east gamma
 check "it catches up" wait_for 60 node_has gamma "$(node_revision alpha)"
 check "it is ready then" soon node_is_ready gamma
-check "it was sent at most 1.3 times what it had missed" wan_unless_paused 500 was_sent_at_most $((size * 13 / 10))
+check "it was sent at most 1.3 times what it had missed" was_sent_at_most $((size * 13 / 10))
 cat "$work/check.out"
 
 run wan_link east delta 0 0 100
@@ -113,7 +112,7 @@ check "and so does the node's log" soon grep -q "error disk stalled: .* dir=$wor
 disk_mend delta
 check "a cut between a node that joins and the leader is named" \
     wait_for 60 prints '^the link between delta and the leader beta is cut' "$quadhsm" cluster status
-check_not "and the node does not count as down" grep 'start quadhsmd there' "$work/printed"
+check "and the node does not count as down" not grep 'start quadhsmd there' "$work/printed"
 run wan_unlink beta delta
 run soon grep -q 'making a node a voter: node=delta' "$work"/{alpha,beta,gamma}.log
 run soon grep -q 'following:' "$work/delta.log"

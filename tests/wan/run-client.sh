@@ -38,9 +38,8 @@ run nodes_catch_up alpha beta gamma
 
 run wan_link far east 400
 run wan_link far west 400
-run wan_watch
 check "an application signs at a distance of 400 ms" application far key --once
-check "and the nodes have made one signature" wan_unless_paused 500 test "$(signatures_of far)" -eq 1
+check "and the nodes have made one signature" test "$(signatures_of far)" -eq 1
 run wan_spread_losses
 run wan_link far east 400 2
 run wan_link far west 400 2
@@ -58,8 +57,7 @@ check "an application leaves a node that is cut off, and no call fails" test "$l
 run soon key generate --type ec:P-256 --label late
 run nodes_catch_up alpha beta
 run soon prints '"leader": *""' node_status gamma
-run wan_watch
-check "a new process next to that node finds the newest key" wan_unless_paused 500 application near late --once
+check "a new process next to that node finds the newest key" application near late --once
 
 run wan_unlink gamma east
 check "the application returns when the node is current again" soon app_uses gamma

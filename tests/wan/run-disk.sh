@@ -26,12 +26,14 @@ stalls_logged() {
 more_stalls_logged() { # COUNT
     [ "$(stalls_logged)" -gt "$1" ]
 }
-metrics_name_the_disk() {
+disk_finding='^quadhsm_finding\{finding="disk_stalled",member="alpha"'
+metrics() {
     python3 -c 'import http.client
 server = http.client.HTTPConnection("127.0.0.1", 7603, timeout=20)
 server.request("GET", "/metrics")
-print(server.getresponse().read().decode())' |
-        grep '^quadhsm_finding{finding="disk_stalled",member="alpha"'
+answer = server.getresponse()
+assert answer.status == 200, answer.status
+print(answer.read().decode())'
 }
 
 wan_timing=
@@ -47,7 +49,6 @@ run wan_cut near beta
 echo "timeout_ms: 2000" >>"$work/near/client.yaml"
 run nodes_catch_up alpha beta
 run app_start
-run wan_watch
 run soon wan_lead alpha
 
 # The pattern also covers the node's log. A new leader still logs and applies entries, which would block its control
@@ -64,15 +65,15 @@ check "it sends changes away" soon refuses_changes
 check_refused "it is not chosen for a transfer" 1 'its disk has stalled' officer cluster transfer alpha
 disk_mend alpha
 check "it logs the end of the stall" soon logged alpha "info disk recovered: .* dir=$work/alpha$"
-check "it did not blame the other nodes" wan_unless_paused 1000 not logged alpha 'alone:'
+check "it did not blame the other nodes" not logged alpha 'alone:'
 check "it returns by itself" soon wan_lead alpha
 
 # A blocked node has only the figures of the previous scrape, as it would have with Prometheus.
-check "its metrics no longer name the disk" soon not metrics_name_the_disk
+check "its metrics no longer name the disk" soon prints_no "$disk_finding" metrics
 disk_block alpha "$work/alpha/certain"
 check "a key is made while the leader's control thread blocks" make_key second
 check "the node logs that" soon logged alpha 'disk stalled: the control thread'
-check "and its metrics name the disk" soon metrics_name_the_disk
+check "and its metrics name the disk" soon prints "$disk_finding" metrics
 process_signal alpha TERM
 check "it sends changes away" soon refuses_changes
 check "the application still signs" soon app_signs_more

@@ -17,7 +17,7 @@ data_node_leads() {
     node_leads alpha || node_leads gamma
 }
 
-has_term() { [ "$(term_of alpha)" = "$term" ]; }
+has_term() { [ -n "$term" ] && [ "$(term_of alpha)" = "$term" ]; }
 
 losses() {
     cat "$work"/{alpha,gamma,omega}.log | grep -c 'a member does not answer'
@@ -53,11 +53,10 @@ run app_begin
 
 timed "a key is made" key_make
 run soon shows_all
-run wan_watch
 term=$(term_of alpha) lost=$(losses)
-timed "a key is zeroized at all nodes" wan_unless_paused 400 zeroize_reaches_all
-timed "the status shows the far node" wan_unless_paused 400 shows_all
-timed "the check for Nagios is content" wan_unless_paused 400 "$quadhsm" cluster check
+timed "a key is zeroized at all nodes" zeroize_reaches_all
+timed "the status shows the far node" shows_all
+timed "the check for Nagios is content" "$quadhsm" cluster check
 
 if [ -n "$whole" ]; then
     node_config delta west hsm
@@ -70,7 +69,7 @@ if [ -n "$whole" ]; then
     timed "the check is content from afar" "$quadhsm" cluster check
     timed "a partition is made" officer partition create other
     timed "a client is enrolled" client_make visitor apps
-    timed "its revocation reaches all nodes" not prints 'not heard|not known' officer client revoke visitor --yes
+    timed "its revocation reaches all nodes" prints_no 'not heard|not known' officer client revoke visitor --yes
     timed "the shortest staleness is set" officer partition policy apps --max-staleness 10s
     timed "an RSA key is made" rsa_make
     timed "the keys are listed" key list
@@ -80,8 +79,8 @@ if [ -n "$whole" ]; then
     timed "the audit trail is exported" officer audit export "$work/trail"
     timed "the staleness is lifted" officer partition policy apps --max-staleness none
 fi
-check "there was no election" wan_unless_paused 400 has_term
-check "no member was taken for lost" wan_unless_paused 400 has_no_new_loss
+check "there was no election" has_term
+check "no member was taken for lost" has_no_new_loss
 
 if [ -n "$whole" ]; then
     timed "leadership is transferred" officer cluster transfer gamma
@@ -111,7 +110,7 @@ if [ -n "$whole" ]; then
     run node_restart "$leader"
     timed "the node is back" wait_for 30 is_healthy
     app_kill
-    timed "the cluster is zeroized" not prints 'not reached|quadhsm:' officer zeroize cluster --confirm test
+    timed "the cluster is zeroized" prints_no 'not reached|quadhsm:' officer zeroize cluster --confirm test
     for name in alpha gamma omega; do
         check "$name has destroyed its data" soon test -e "$work/$name/zeroized"
     done

@@ -19,9 +19,6 @@ run admin_move west
 echo 'region: west' >>"$work/admin/client.yaml"
 run regions_link "${1:-60}" "${2:-0}"
 run app_begin
-# A change waits for up to six seconds of time-outs, which leaves a busy machine too little of the default.
-echo 'timeout_ms: 20000' >>"$work/admin/client.yaml"
-run wan_watch
 run soon wan_lead alpha
 term=$(term_of alpha)
 
@@ -42,7 +39,7 @@ if [ $# -gt 0 ]; then
     run wan_unlink alpha gamma
 fi
 check "the node follows again" soon is_healthy
-check "the leader has stayed" wan_unless_paused 200 alpha_has_stayed
+check "the leader has stayed" alpha_has_stayed
 
 run soon wan_lead alpha
 run wan_bar all alpha

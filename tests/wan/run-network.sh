@@ -55,9 +55,7 @@ run wan_unlink east west
 process_signal router STOP
 sleep 0.3
 process_signal router CONT
-check "a pause of the machine is noticed" wan_unless_paused 200 false
-check_not "a shorter pause excuses nothing" wan_unless_paused 600000 false
-rm -f "$work/excused"
+check "a pause of the machine is noticed" test "$(wan_ask late)" -ge 200
 
 check "a name resolves" prints '^10\.2\.1\.1 ' getent ahosts alpha.east.test
 dns_break hang east.test
@@ -65,11 +63,13 @@ timeout 0.5 getent ahosts alpha.east.test
 check "a zone hangs" test $? = 124
 dns_mend
 dns_break fail east.test
-check_not "a zone fails" getent ahosts alpha.east.test
+getent ahosts alpha.east.test
+check "a zone fails" test $? = 2
 dns_mend
 
 disk_stall alpha
-check_not "a disk hangs" syncs 0.5
+syncs 0.5
+check "a disk hangs" test $? = 124
 disk_mend alpha
 check "and recovers" syncs 60
 check "a cluster works on this network" cluster_pair

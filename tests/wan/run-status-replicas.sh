@@ -14,7 +14,7 @@ watched_config() { # NAME REGION ROLE
 }
 
 fetch() { # NODE PATH
-    curl --silent --show-error --fail --max-time 20 "http://127.0.0.1:$((7700 + ${node_number[$1]}))$2"
+    curl --silent --show-error --fail --max-time 5 "http://127.0.0.1:$((7700 + ${node_number[$1]}))$2"
 }
 
 has() { grep -E "$1" "$work/printed"; } # PATTERN
@@ -52,7 +52,7 @@ check "replicas without a link between them are healthy" is_healthy 2
 check "the check counts them" soon prints '^QUADHSM OK: .* replicas=2;;;0;2' "$quadhsm" cluster check
 check "a replica's page has the other replica" page_says r1 'r2 <small>replica</small></th><td>south</td><td>answers the voters'
 check "a voter has its series" metrics_say alpha 'member_up\{member="r2",region="south",role="replica"\} 1'
-check_not "a replica has not" prints 'member="r2"' fetch r1 /metrics
+check "a replica has not" prints_no 'member="r2"' fetch r1 /metrics
 check "a voter logs the join of a replica" logs alpha 'a node joined: peer=r2'
 
 node_kill r2
@@ -70,7 +70,7 @@ run wan_cut r1 beta
 run wan_cut r1 gamma
 check "a replica that is cut off suspects its own network" page_says r1 'check the network of replica r1 first'
 check "and does not call the other replica dead" page_says r1 'r2 <small>replica</small></th><td>south</td><td> <small>not known'
-check_not "nor do its metrics" prints 'member="r2"' fetch r1 /metrics
+check "nor do its metrics" prints_no 'member="r2"' fetch r1 /metrics
 check "it knows no leader" metrics_say r1 'has_leader 0'
 check "it logs the loss of a voter" logs r1 'a member does not answer: peer=alpha'
 check "the command tells it from a dead one" status_says '^test  degraded: 3 of 3 voters, r1 cut off, can lose 1 more'
@@ -98,6 +98,8 @@ if released_find 4bab16c; then
     check "a released command counts all voters" soon prints '^test  degraded: 2 of 3 voters' "$released/quadhsm" cluster status
     check "and knows the leader" has ' leader '
     check "the nodes that it leaves out are dead replicas" soon counts 1 ' r[345] +joining ' "$released/quadhsm" cluster status
+else
+    skip_part "the checks with a released command" "$released"
 fi
 node_kill beta
 check "replicas make no majority" soon fails_with 5 '^test  no quorum: keys usable, changes wait; 1 of 3' "$quadhsm" cluster status

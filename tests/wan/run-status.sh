@@ -12,7 +12,7 @@ watched_config() { # NAME REGION [LINE...]
 }
 
 fetch() { # NODE PATH
-    curl --silent --show-error --fail --max-time 20 "http://127.0.0.1:$((7700 + ${node_number[$1]}))$2"
+    curl --silent --show-error --fail --max-time 5 "http://127.0.0.1:$((7700 + ${node_number[$1]}))$2"
 }
 
 node_finds() { # NODE FINDING MEMBER [PEER]
@@ -31,7 +31,7 @@ status_says() { # PATTERN
 # Waits for the finding at NODE, which is cheap. Then all others must have it.
 all_name() { # NODE PATTERN FINDING MEMBER [PEER]
     soon node_finds "$1" "${@:3}" && soon status_says "^$2.*: " && soon prints "<li><b>$2" fetch "$1" / &&
-        soon prints "^WARNING: $2" not "$quadhsm" cluster check
+        soon fails_with 1 "^WARNING: $2" "$quadhsm" cluster check
 }
 
 is_healthy() {
@@ -84,7 +84,7 @@ check "the others do not call its node locked" soon finds_only alpha disk_stalle
 check "they log the stall" soon grep -q 'the disk of a member has stalled: peer=beta voters=3 answering=2 can_lose=0' "$work/alpha.log"
 check "its node names it too" soon prints '^the disk of beta has stalled' node_control status beta
 check "whose metrics do not touch the disk" soon node_finds beta disk_stalled beta
-check_not "not even for its free space" grep quadhsm_data_free_bytes "$work/printed"
+check "not even for its free space" not grep quadhsm_data_free_bytes "$work/printed"
 disk_mend beta
 run is_healthy
 check "the others log the end of the stall" soon grep -q 'the disk of a member works again: peer=beta' "$work/alpha.log"
@@ -110,7 +110,7 @@ run soon wan_lead alpha
 disk_stall beta
 run soon node_finds alpha disk_stalled beta
 run soon officer node remove beta --yes
-check "a removed node ends although its disk hangs" wait_for 60 not fetch beta /metrics
+check "a removed node ends although its disk hangs" wait_for 60 fails_with 7 'Failed to connect' fetch beta /metrics
 disk_mend beta
 
 disk_stall gamma
