@@ -46,7 +46,8 @@ process_start orphan "$chaos" fault "$plan" freeze west --for 1h --allow-loss
 check "a region is frozen" soon is_frozen delta
 run soon grep 'freeze west' "$work/orphan.log"
 kill -9 "$(agent_of delta)"
-check_not "the fault fails when an agent is killed" process_wait orphan
+process_wait orphan
+check "the fault fails when an agent is killed" test $? = 1
 check "the controller undoes that agent's part" is_awake delta
 check "and the rest" is_awake gamma
 check "and says so" grep 'delta: .*the fault was undone early' "$work/orphan.log"
@@ -71,19 +72,19 @@ refuses_all() {
     [ $? -eq 1 ] && grep 'would take 5 voting nodes' "$work/refusal"
 }
 check "power is not lost everywhere by accident" soon refuses_all
-check_not "no attempt has cut the power" logged power all
+check "no attempt has cut the power" not logged power all
 check "it is if that is allowed" "$chaos" fault "$plan" power all --allow-loss --for 1s
 check "the cluster survives that" soon is_healthy
 
 # ---- plans and questions
 
 sed 's/^test: true/test: false/' "$plan" >"$work/real.yaml"
-check_refused "another cluster is not touched without a word" 1 'not marked as a test cluster' \
+check_refused "another cluster is not touched without a word" 1 'Type its name to go on: refused: nothing was touched' \
     "$chaos" fault "$work/real.yaml" kill alpha
 restart_after() { # ANSWER
     "$chaos" fault "$work/real.yaml" restart alpha <<<"$1"
 }
-check_not "nor after a wrong word" restart_after wrong
+check_refused "nor after a wrong word" 1 'Type its name to go on: refused: nothing was touched' restart_after wrong
 check "alpha still runs" is_awake alpha
 run soon is_healthy
 check "its name allows the fault" restart_after test

@@ -24,18 +24,23 @@ sed 's/^/    /' "$work/run.out"
 connects() { # FROM NODE: to its peer port
     in_network "$1" timeout 1 bash -c "exec 3<>/dev/tcp/$net.${node_number[$2]}/7601"
 }
+times_out() { # FROM NODE
+    connects "$@"
+    [ $? -eq 124 ]
+}
 round_trip() { # NODE, in milliseconds
     "$quadhsm" cluster status --json | python3 -c 'import json, sys
 print(next(int(node["round_trip_ms"] or 0) for node in json.load(sys.stdin)["nodes"] if node["node"] == sys.argv[1]))' "$1"
 }
 is_far() { [ "$(round_trip "$1")" -ge "$2" ]; }
 is_near() { [ "$(round_trip "$1")" -lt 50 ]; }
-has_no_rules() { ! { in_network "$1" iptables-save; in_network "$1" ip6tables-save; } | grep -q QHC; }
+has_no_rules() { prints_no QHC in_network "$1" iptables-save && prints_no QHC in_network "$1" ip6tables-save; }
 drops() { # NODE in|out|old: has a rule of this chain dropped packets?
-    in_network "$1" iptables -t mangle -nvL | awk -v chain="-$2 " '
+    in_network "$1" iptables -t mangle -nvL >"$work/rules" || return 2
+    awk -v chain="-$2 " '
         /^Chain/ { here = index($0, "QHC") && index($0, chain) }
         here && $3 == "DROP" && $1 > 0 { found = 1 }
-        END { exit !found }'
+        END { exit !found }' "$work/rules"
 }
 
 # ---- the network
@@ -47,8 +52,8 @@ check_refused "a third one is not, even before the cluster notices" 1 'can lose 
 check "both cuts are healed" prints '2 faults undone' "$chaos" undo "$plan"
 check "the cluster is healthy without cuts" soon is_healthy
 check "alpha is cut off" "$chaos" fault "$plan" cut alpha --for 1h --background
-check_not "nobody reaches alpha" connects beta alpha
-check_not "alpha reaches nobody" connects alpha gamma
+check "nobody reaches alpha" times_out beta alpha
+check "alpha reaches nobody" times_out alpha gamma
 check "the others reach each other" soon connects beta gamma
 check "the cluster notices it" soon status_says 'alpha (unreachable|not connected)|4 of 5'
 check_refused "the same fault is not done twice" 1 'such a fault lasts already' \
@@ -60,9 +65,9 @@ check "the cluster is healthy again" soon is_healthy
 
 process_start cut "$chaos" fault "$plan" cut beta --to west --direction in --for 1h
 check "packets from the other region are dropped" soon drops beta in
-check_not "and none that beta sends" drops beta out
+check "and none that beta sends" not drops beta out
 check "its own region reaches beta" soon connects alpha beta
-check_not "the other region does not" connects gamma beta
+check "the other region does not" times_out gamma beta
 process_stop cut KILL
 check "the cut ends when the controller is killed" soon has_no_rules beta
 check "the cluster is healthy after that" soon is_free beta
@@ -84,12 +89,12 @@ check "no rule is left at delta" has_no_rules delta
 check "the cluster is healthy without losses" soon is_healthy
 
 check "one link is cut" prints '^cut-link beta to gamma' "$chaos" fault "$plan" cut-link beta --to gamma --for 1h --background
-check_not "its nodes do not reach each other" connects gamma beta
+check "its nodes do not reach each other" times_out gamma beta
 check "beta reaches the rest of that region" soon connects beta delta
 check "and gamma the rest of beta's region" soon connects gamma alpha
 check_refused "the link costs the cluster a node" 1 'kill of west would take' "$chaos" fault "$plan" kill west
 check "a limit is added" "$chaos" fault "$plan" bandwidth beta --by 100Mbit --for 1h --background
-check_not "it does not let the link's packets through" connects gamma beta
+check "it does not let the link's packets through" times_out gamma beta
 check "undo heals the link" "$chaos" undo "$plan"
 check "the link is written down" soon grep '"fault":"cut-link","target":"beta","to":"gamma"}$' "$faults"
 check_refused "a region is no end of a link" 1 'two different nodes' "$chaos" fault "$plan" cut-link west
@@ -178,7 +183,7 @@ is_full() { [ "$(free_blocks)" -lt 10 ]; }
 check "a disk is filled" "$chaos" fault "$plan" full-disk delta --for 1h --background
 check "it has no space" is_full
 check "undo empties it" "$chaos" undo "$plan"
-check_not "it has space again" is_full
+check "it has space again" not is_full
 check "delta runs" soon is_awake delta
 check_refused "the system's own disk is not filled by accident" 1 'root-disk' "$chaos" fault "$plan" full-disk beta
 check "the cluster is healthy with the disk" soon is_healthy
@@ -205,13 +210,13 @@ writes_are_slow() { # Ten are allowed in a second.
 }
 waits_for_disk() { grep '^State:.D' "/proc/${process_pid[$1]}/status"; } # NAME
 if [ ${#disks[@]} = 0 ] || "$chaos" check "$plan" | sed -n '/ alpha /,/ beta /p' | grep -q 'no slow-disk'; then
-    echo "    there is no disk here that could be slow"
+    skip_part "the faults of slow disks" "there is no loop device that a control group can limit"
 else
     check "a disk is slow" "$chaos" fault "$plan" slow-disk alpha --by 100ms --for 1h --background
     check "the kernel limits its operations" slowed
     check "they take longer" writes_are_slow
     check "undo makes it fast" "$chaos" undo "$plan"
-    check_not "there is no limit any more" slowed
+    check "there is no limit any more" not slowed
 
     run soon is_healthy
     run "$chaos" fault "$plan" transfer beta
@@ -227,7 +232,7 @@ else
     kill -9 "$(agent_of alpha)"
     check "it finishes when the agent is killed" process_wait write
     process_wait hung
-    check_not "the node has left the control group" grep quadhsm-chaos "/proc/$(cat "$work/alpha.pid")/cgroup"
+    check "the node has left the control group" not grep quadhsm-chaos "/proc/$(cat "$work/alpha.pid")/cgroup"
     rm "$work/alpha/probe" "$work/alpha/other"
     check "the cluster is healthy with all disks" soon is_healthy
 fi
@@ -245,26 +250,23 @@ check_refused "nor does a file system in memory" 1 'no block device' "$chaos" fa
 
 # ---- the clock and the leader
 
-clock_is() { # PATTERN
-    prints "$1" "$quadhsm" cluster status
-}
 check "a clock is wrong" "$chaos" fault "$plan" clock beta --by 2h --for 1h --background
-check "the cluster tells how much" soon clock_is 'beta is (7200|7199|7201) s ahead'
+check "the cluster tells how much" soon status_says 'beta is (7200|7199|7201) s ahead'
 check "undo sets it right" "$chaos" undo "$plan"
 check "the cluster is healthy with the right clock" soon is_healthy
-check "and tells of no clock" soon not clock_is ahead
+check "and tells of no clock" soon prints_no ahead "$quadhsm" cluster status
 
 check "beta is made to lead" "$chaos" fault "$plan" transfer beta
 check "it leads" soon node_leads beta
 check "another node is made to lead" "$chaos" fault "$plan" transfer leader
-check "beta leads no more" soon not node_leads beta
+check "beta leads no more" soon prints '"leading": *false' node_status beta
 check "it is written down" logged transfer beta
 
 # ---- a new node
 
 check "gamma loses its data, and a new gamma takes its place" "$chaos" fault "$plan" replace gamma
 check "the cluster is healthy with the new node" soon is_healthy
-check_not "the old data is gone" test -e "$work/gamma.before-chaos"
+check "the old data is gone" not test -e "$work/gamma.before-chaos"
 sed '/^password_file/d' "$plan" >"$work/without.yaml"
 check_refused "without the officer no node is replaced" 1 'write password_file' \
     "$chaos" fault "$work/without.yaml" replace beta

@@ -121,7 +121,8 @@ check "a node is frozen again" soon is_frozen beta
 kill -9 "$(ssh_of)"
 check "it goes on when ssh is killed" soon is_awake beta
 process_wait freeze
-check_not "the command says that the contact was lost" test $? = 0
+check "the command fails" test $? = 1
+check "and says that the contact was lost" grep 'beta: the contact with the agent was lost' "$work/freeze.log"
 run soon is_free beta
 
 process_start freeze "$chaos" fault "$plan" freeze beta --for 1h
@@ -168,12 +169,11 @@ run soon is_healthy
 run partition_make apps
 run client_make load apps
 run nodes_catch_up alpha beta
-echo 'timeout_ms: 60000' >>"$work/load/client.yaml" # a busy machine takes long to hash a PIN
 write_day day 'fault: power, target: north, for: 1s'
 write_day long 'fault: freeze, target: omega, for: 1h'
 check_refused "no fault is made while a client does not work" 1 'client there ended early' \
     "$chaos" run "$work/day.yaml" --out "$work/day"
-check_not "such a run leaves no files" test -e "$work/day"
+check "such a run leaves no files" not test -e "$work/day"
 cp "$pins/co" "$pin"
 check "one command runs a game day" prints '^correct: ' "$chaos" run "$work/day.yaml" --out "$work/day"
 sed 's/^/    /' "$work/printed"

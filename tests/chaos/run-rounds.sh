@@ -85,7 +85,7 @@ kinds='kill, power, freeze, restart, cut, cut-link, delay, loss, bandwidth, forg
 if disks_make alpha beta gamma delta omega rho sigma; then
     kinds+=', slow-disk, hung-disk'
 else
-    echo "    there is no loop device here, so no disk is slow or hangs"
+    skip_part "the faults of slow disks" "there is no loop device"
 fi
 names_use
 node_lines=('timing: cross-region')
@@ -132,10 +132,10 @@ echo "    $(repairs silent) repairs for silence, $(repairs spread) for spread, $
 check "clients of the library and of the module go on" said '^each client has made 20 changes'
 check "one has changed PINs" grep -q '"op":"set-pin".*"result":"ok"' "$out/library.jsonl"
 check "the other has used the module" grep -q '"through":"pkcs11"' "$out/module.jsonl"
-check_not "the recorders end in order" said '^client '
+check "the recorders end in order" not said '^client '
 check "one correct HSM could have given all answers" said '^correct: '
 check "no signature has failed" no_signature_failed
-check_not "no node claims that changes were lost" grep 'the cluster went back' "$work"/*.log
+check "no node claims that changes were lost" not grep 'the cluster went back' "$work"/*.log
 check "both clients have signed" test "$(grep -Ec '^  (library|module): [1-9][0-9]* signatures' "$work/said")" = 2
 check "the report names the clients" grep -q '<td><b>module</b></td>' "$out/report.html"
 [ -z "${CHAOS_KEEP:-}" ] || cp "$out"/* "$work"/*.log "$work/repairs" "$CHAOS_KEEP"

@@ -11,7 +11,7 @@ need curl openssl
 python3 -c 'import botocore, cryptography' 2>/dev/null || skip "python3-botocore or python3-cryptography is not installed"
 
 text='"encryptionAlgorithm": "AES_GCM", "plaintext": "dGV4dA=="'
-sections=("$(cloud_section azure 8444 9000)" "$(cloud_section xks 8443 9000)") # a busy machine must not fail a request
+sections=("$(cloud_section azure 8444 200)" "$(cloud_section xks 8443 200)")
 
 steps() { # FUNCTION [ARGUMENT...]
     python3 "$top_srcdir/tests/gateway/clouds.py" "$@"
@@ -104,8 +104,8 @@ run nodes_catch_up alpha beta
 check "a removed one fails at once, although its signing key was cached" \
     xks_answers 401 AuthenticationFailed first keys/known/encrypt "$text"
 check "the trail names the kind" prints 'credential_add.*kind=access_key' officer audit list
-check_not "no secret is in the trail, a log, a backup or a data directory" \
-    secret_is_stored first printed gateway.log backup alpha* beta*
+check "no secret is in the trail, a log, a backup or a data directory" \
+    not secret_is_stored first printed gateway.log backup alpha* beta*
 run approved "$quadhsm" user remove aws --role cu --partition apps --pin-file "$pins/po" --yes
 run nodes_catch_up alpha beta
 check "the access keys of a removed user fail the health check" xks_answers 401 AuthenticationFailed second health
@@ -135,8 +135,9 @@ check_refused "an authority needs names" 1 client_names "$bin/quadhsm-gateway" -
 echo '  client_names: [kms, azure]' >>gateway.yaml
 run gateway_start
 check "a new gateway gets a signing key without a majority" xks_answers 200 ACTIVE first health '' --cert azure.crt --key azure.key
-check_not "the handshake fails without a client certificate" xks_ask first health
-check_not "with another name" xks_ask first health '' --cert other.crt --key other.key
-check_not "and with another authority" xks_ask first health '' --cert self.crt --key self.key
+check_refused "the handshake fails without a client certificate" 56 'alert certificate required' xks_ask first health
+# The gateway sends the same alert for each certificate that it refuses.
+check_refused "with another name" 56 'alert handshake failure' xks_ask first health '' --cert other.crt --key other.key
+check_refused "and with another authority" 56 'alert handshake failure' xks_ask first health '' --cert self.crt --key self.key
 check "a request ends at its deadline while the last node is frozen" steps late "${node_pid[alpha]}"
 finish

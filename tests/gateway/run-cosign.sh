@@ -21,21 +21,21 @@ client_prepare doc/guides/cosign.md cosign
 echo 'a release' >app.tar
 echo 'another release' >other.tar
 
-check_refused "a user of cu makes no key" 1 'Code: 403' client_does generate-key-pair
+check_refused "a user of cu makes no key" 1 'only the crypto officer' client_does generate-key-pair
 check "a user of co makes one" client_changes client_does generate-key-pair
 check "a user of cu reads the public key" client_does 'public-key --key hashivault'
 check "which is the one that was made" cmp cosign.pub release.pub
 check "and signs a file" client_does sign-blob
 check "the signature verifies without a token" prints 'Verified OK' offline client_does 'verify-blob --key release.pub'
 check "and with the key in the cluster" verifies hashivault://release app.bundle
-check_refused "but not for another file" 1 'signature|digest' verifies release.pub app.bundle other.tar
+check_refused "but not for another file" 1 'invalid signature' verifies release.pub app.bundle other.tar
 
 mv app.bundle old.bundle
 run client_changes client_does 'key rotate'
 run client_does 'public-key --key hashivault'
-check_not "a rotation changes the public key" cmp cosign.pub release.pub
+check "a rotation changes the public key" not cmp cosign.pub release.pub
 check "cosign signs with the new version" round
-check_refused "the old public key does not verify this" 1 signature verifies cosign.pub app.bundle
+check_refused "the old public key does not verify this" 1 'invalid signature' verifies cosign.pub app.bundle
 check "but still the old signature" verifies cosign.pub old.bundle
 check_refused "in the cluster, cosign asks for the first version" 1 'failed vault verification' \
     verifies hashivault://release app.bundle

@@ -56,12 +56,14 @@ check "silent connections do not crowd out a user" python3 "$steps" crowd
 check "one user and wrong tokens do not take all threads" python3 "$steps" fairness "${node_pid[alpha]}"
 
 # Only root can read a process that is not dumpable, and a sanitizer maps terabytes.
-if [ "$(id -u)" -eq 0 ] && [ "${QH_SANITIZE:-no}" = no ] && head -c 0 "/proc/${process_pid[gateway]}/mem"; then
+if [ "$(id -u)" -ne 0 ] || ! head -c 0 "/proc/${process_pid[gateway]}/mem"; then
+    skip_part "the search of the gateway's memory" "root is needed"
+elif [ "${QH_SANITIZE:-no}" = no ]; then
     check "no plaintext and no token stay in memory" python3 "$steps" wiped "${process_pid[gateway]}"
 fi
 check "the gateway dumps no core" grep -Eq '^Max core file size +0 +0' "/proc/${process_pid[gateway]}/limits"
 check "the guide has each metric" metrics_are_documented
 check "a request in progress survives SIGTERM" python3 "$steps" stopping "${process_pid[gateway]}"
 check "and the gateway then exits with 0" process_wait gateway
-check_not "its log has no token" grep -qFf "$work/shop.token" "$work/gateway.log"
+check "its log has no token" not grep -qFf "$work/shop.token" "$work/gateway.log"
 finish

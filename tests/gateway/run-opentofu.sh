@@ -38,9 +38,9 @@ check "a user of cu writes a plan" client_does 'tofu plan'
 check "which is encrypted" grep -q encrypted_data next.plan
 check "and applies it" client_does 'tofu apply next.plan'
 check "the state's data key is under the first version" state_has_version 1
-check_not "the state does not show the secret" grep -q open-sesame terraform.tfstate
+check "the state does not show the secret" not grep -q open-sesame terraform.tfstate
 check "OpenTofu reads it" has open-sesame
-check_refused "but not with a wrong token" 1 'Code: 403' env VAULT_TOKEN=wrong tofu output -no-color
+check_refused "but not with a wrong token" 1 'invalid token' env VAULT_TOKEN=wrong tofu output -no-color
 
 cp terraform.tfstate old.tfstate
 run client_changes client_does 'key rotate'
@@ -49,7 +49,7 @@ check "and writes it again without a change of resources" client_does 'tofu appl
 check "under the second version" state_has_version 2
 run client_changes gateway_answers 200 . keeper POST transit/keys/tofu/config '{"min_decryption_version": 2}'
 check "the state no longer needs the first version" has open-sesame
-check_refused "an old copy does" 1 'Code: 400' tofu output -no-color -state=old.tfstate
+check_refused "an old copy does" 1 'version 1 is too old' tofu output -no-color -state=old.tfstate
 
 check "OpenTofu goes on while the node in use is killed" client_outlives round
 client_finish

@@ -105,6 +105,6 @@ node_start alpha
 node_start beta
 run soon officer client revoke gateway --yes
 check "a revoked gateway says so" soon gateway_answers 503 'not enrolled' shop POST transit/encrypt/app "$text"
-check_not "without the path of its configuration" grep client.yaml "$work/printed"
+check "without the path of its configuration" not grep client.yaml "$work/printed"
 check "the gateway stops cleanly" process_stop gateway
 finish
