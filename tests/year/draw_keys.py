@@ -105,7 +105,7 @@ def partition_delete(owner: Owner, force: bool = False) -> None:
     records, name = owner.records, owner.pick(owner.records.partitions)
     command = f"partition delete {name} --yes {owner.officer()}"
     if force or owner.chance(0.7):
-        owner.change(f"{command} --force", f"not {is_listed(name)}")
+        owner.change(f"{command} --force", f"prints_no '^{name} ' qh partition list")
     elif not owner.may(command):
         return
     partition = records.partitions.pop(name)
@@ -132,7 +132,7 @@ def partition_undelete(owner: Owner) -> None:
 
 def partition_purge(owner: Owner) -> None:
     name = any_deleted(owner)
-    owner.change(f"partition purge {name} --yes {owner.officer()}", f"not prints '^{name} ' qh partition deleted")
+    owner.change(f"partition purge {name} --yes {owner.officer()}", f"prints_no '^{name} ' qh partition deleted")
     del owner.records.deleted[name]
 
 
@@ -202,7 +202,7 @@ def key_import(owner: Owner) -> None:
 def key_destroy(owner: Owner) -> None:
     name, label = any_key(owner)
     login = owner.role(name, "co")
-    owner.change(f"key destroy {label} --yes {login}", f"not prints '{label} ' qh key list {login}")
+    owner.change(f"key destroy {label} --yes {login}", f"prints_no '{label} ' qh key list {login}")
     destroyed(owner, owner.records.partitions[name], label)
 
 

@@ -28,7 +28,8 @@ def remove(owner: Owner) -> None:
 def replace_running(owner: Owner) -> None:
     name, login = owner.pick(owner.model.nodes), owner.officer()
     owner.prepare("node replace")
-    owner.shell.run(f"refused qh node replace {name} --yes --out missing/token {login}")
+    owner.settle()
+    owner.shell.must(f"fails_with 1 'the node is running' qh node replace {name} --yes --out unused.token {login}")
     machines.all_vote(owner)
 
 
