@@ -75,7 +75,8 @@ CLIENT := $(filter-out src/base/log.o,$(call listed,src/base,libqh_base_la)) \
 	$(filter-out src/config/deploy_%,$(call listed,src/config,libqh_config_la)) $(call listed,src/crypto,libqh_crypto_la) \
 	$(call listed,src/wire,libqh_wire_la) $(call listed,src/client,libqh_client_la) $(PROTOCOLS:=.o)
 MODULE := $(call listed,src/pkcs11,libqh_pkcs11_la)
-CLIENT_LIBS = libqh-client.a $(LIBRARY_LIBS) $(SYSTEM_LIBS)
+# src/base/os/windows/thread_windows.c has the wrappers.
+CLIENT_LIBS = -Wl,--wrap=free,--wrap=__mingwthr_key_dtor libqh-client.a $(LIBRARY_LIBS) $(SYSTEM_LIBS)
 
 libqh-client.a: $(CLIENT)
 	rm -f $@ && $(AR) qcs $@ $^

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/forward.h"
+#include "base/os/system.h"
 #include "base/os/thread.h"
 #include "base/secret.h"
 #include "base/shield.h"
@@ -34,6 +35,9 @@ void entry_note(const uint16_t *name)
 
 static bool begin(const char *function)
 {
+    if (system_has_killed_threads()) {
+        return false;
+    }
     thread_once(&log_once, notice_open);
     if (secret_setup() != QH_OK) {
         notice_failure("%s: libsodium does not start in this program", function);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/forward.h"
+#include "base/os/system.h"
 #include "base/os/thread.h"
 #include "base/shield.h"
 #include "client/core/guest.h"
@@ -11,22 +12,28 @@
 #include "pkcs11/functions.h"
 #include "pkcs11/module.h"
 
-/* The result of a call that could not begin or end. When the process is ending, a call that only
- * releases something has succeeded, because exit handlers may insist on that. */
-static CK_RV failure(const char *function)
+/* When the process is ending, a call that only releases something has succeeded, because exit
+ * handlers may insist on that. */
+static CK_RV result_at_exit(const char *function)
 {
     static const char *const releases[] = {"C_Finalize", "C_Logout", "C_CloseSession",
                                            "C_CloseAllSessions"};
 
-    if (!shield_is_closed()) {
-        reason_give("%s", quadhsm_error_detail());
-        return CKR_GENERAL_ERROR;
-    }
     for (size_t i = 0; i < sizeof releases / sizeof releases[0]; i++) {
         if (strcmp(function, releases[i]) == 0) {
             return CKR_OK;
         }
     }
+    return CKR_GENERAL_ERROR;
+}
+
+/* The result of a call that could not begin or end. */
+static CK_RV failure(const char *function)
+{
+    if (shield_is_closed()) {
+        return result_at_exit(function);
+    }
+    reason_give("%s", quadhsm_error_detail());
     return CKR_GENERAL_ERROR;
 }
 
@@ -88,6 +95,9 @@ static CK_RV end_failed(const char *function)
     {                                                                                  \
         CK_RV rv;                                                                      \
                                                                                        \
+        if (system_has_killed_threads()) {                                             \
+            return result_at_exit(#name);                                              \
+        }                                                                              \
         while ((rv = log_##name(ARGUMENTS_##count)) == MODULE_CALL_AGAIN) {            \
             thread_allow_cancel();                                                     \
         }                                                                              \

@@ -13,16 +13,32 @@ with_network() {
 dll=$objects/quadhsm-pkcs11.dll
 app=$work/app
 
-# A program that hangs fails.
+# Prints how the program has ended, after its output. A program that hangs fails.
 host() { # MODE
+    local begun=$SECONDS status meaning=
+
     timeout 200 "$wine" "$objects/qh-host.exe" "$1" "$(windows_path "$dll")" "$objects/qh-plugin.dll"
+    status=$?
+    case $status in
+    124) meaning=", because it hung until the time-out" ;;
+    137) meaning=", which is SIGKILL; Wine's server sends that to a process that outlives its Windows program by half a second" ;;
+    esac
+    echo "qh-host $1 has ended after $((SECONDS - begun)) s with the status $status$meaning"
+    return "$status"
+}
+
+exits() { # MODE
+    fails_with 7 '^C_Finalize in DllMain: 0x0$' host "$1" && return
+    echo "expected were the status 7 and the line \"C_Finalize in DllMain: 0x0\""
+    return 1
 }
 
 exits_each_time() {
     local round
 
     for round in {1..10}; do
-        fails_with 7 '^C_Finalize in DllMain' host exit || return
+        echo "round $round:"
+        exits exit || return
     done
 }
 
@@ -48,6 +64,10 @@ start_nodes
 check "the module survives FreeLibrary, and keeps the thread's last error" host unload
 check "C_Finalize works under the loader's lock" prints '^C_Finalize in DllMain: 0x0' host release
 check "a program ends with its own status while threads are in calls" exits_each_time
+QUADHSM_LOG=stderr,trace check "it also ends while a thread holds the lock of the log" exits stuck
+check "a DLL that was loaded before the module finalizes it at the exit" exits late
+check "that DLL can call the module when a thread ends" grep -x 'C_GetInfo at the end of a thread: 0x0' "$work/printed"
+check "the module does not use the heap during the exit" grep -x 'change of the heap: 0x0' "$work/printed"
 QUADHSM_CONFIG=$work/missing.yaml QUADHSM_LOG=stderr \
     check_refused "the log says why a call fails" 1 '^quadhsm: .*missing.yaml' host unload
 QUADHSM_CONFIG=$work/missing.yaml QUADHSM_LOG='' WINEDEBUG=-all,+eventlog \
@@ -63,7 +83,7 @@ run signers_stop
 node_kill alpha
 check "a new program finds the other node in the cache" host unload
 rm "$app/endpoints.cache"
-check_not "without the cache it finds none" hastily host unload
+QUADHSM_LOG=stderr check_refused "without the cache it finds none" 1 "^quadhsm: C_GetSlotList: .*$net.1:.*refused" hastily host unload
 run node_restart alpha
 
 # ---- renewal

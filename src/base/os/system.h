@@ -31,4 +31,9 @@ size_t system_socket_path_max(void);
  * run in reverse order. Returns false if there is no memory. */
 bool system_at_exit(void (*handler)(void));
 
+/* Returns true if the system has killed the other threads in order to end the process, as
+ * ExitProcess does on Windows. They may have held any lock, including the heap's. The caller must
+ * then take no lock, write no log and use no _Thread_local variable. */
+bool system_has_killed_threads(void);
+
 #endif

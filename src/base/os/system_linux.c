@@ -57,3 +57,9 @@ bool system_at_exit(void (*handler)(void))
 {
     return atexit(handler) == 0;
 }
+
+/* The other threads run until the last exit handler has returned. */
+bool system_has_killed_threads(void)
+{
+    return false;
+}

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/os/system.h"
 #include "client/quadhsm.h"
 
 /* Public and internal error codes must have the same numbers. */
@@ -75,12 +76,12 @@ const char *quadhsm_error_message(int error)
 
 const char *quadhsm_error_detail(void)
 {
-    return detail;
+    return system_has_killed_threads() ? "the process is ending" : detail;
 }
 
 const char *quadhsm_last_node(void)
 {
-    return last_node;
+    return system_has_killed_threads() ? "" : last_node;
 }
 
 void error_set_detail(const char *format, ...)

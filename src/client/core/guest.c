@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/os/fork.h"
+#include "base/os/system.h"
 #include "base/os/thread.h"
 #include "base/shield.h"
 #include "client/core/error.h"
@@ -225,6 +226,9 @@ static bool begin_outermost(void)
 
 bool guest_begin(void)
 {
+    if (system_has_killed_threads()) {
+        return false; /* quadhsm_error_detail() knows the reason */
+    }
     if (shield_depth() > 0 && shield_is_closed()) {
         guest_explain();
         return false;

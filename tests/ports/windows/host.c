@@ -3,6 +3,9 @@
  *   qh-host unload MODULE         unloads it without C_Finalize, and loads it again
  *   qh-host release MODULE DLL    unloads a DLL that calls C_Finalize (plugin.c)
  *   qh-host exit MODULE DLL       ends with the status 7 while threads work and that DLL is loaded
+ *   qh-host stuck MODULE DLL      ends so while a thread cannot write its trace to standard error
+ *   qh-host late MODULE DLL       ends so after it has loaded that DLL first, so that the loader
+ *                                 tells the DLL last about the end of a thread and of the process
  */
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -18,6 +21,7 @@
 #define CALLS_BEFORE_EXIT 200u
 #define OWN_STATUS 7
 #define OWN_ERROR 12345u
+#define PIPE_SIZE 1u /* less than a line */
 
 static CK_FUNCTION_LIST *module;
 static atomic_uint calls;
@@ -90,6 +94,19 @@ static void unload(const char *path)
     NEED(module->C_Finalize(NULL) == CKR_OK);
 }
 
+/* The loader hides an exception in a DllMain(), and goes on with the next DLL. */
+static LONG WINAPI report_crash(EXCEPTION_POINTERS *exception)
+{
+    static const char text[] = "failed: an access violation\n";
+    DWORD written;
+
+    if (exception->ExceptionRecord->ExceptionCode == EXCEPTION_ACCESS_VIOLATION) {
+        (void)WriteFile(GetStdHandle(STD_OUTPUT_HANDLE), text, sizeof text - 1, &written, NULL);
+        (void)TerminateProcess(GetCurrentProcess(), EXIT_FAILURE);
+    }
+    return EXCEPTION_CONTINUE_SEARCH;
+}
+
 static HMODULE start_plugin(const char *path, const char *plugin_path)
 {
     HMODULE plugin;
@@ -115,9 +132,39 @@ static int exit_while_threads_work(void)
     return OWN_STATUS;
 }
 
+/* The thread holds the lock of the module's log while it waits for a reader. */
+static int exit_while_log_is_stuck(void)
+{
+    HANDLE reader, writer;
+    DWORD waiting = 0;
+
+    NEED(CreatePipe(&reader, &writer, NULL, PIPE_SIZE) && SetStdHandle(STD_ERROR_HANDLE, writer));
+    NEED(CreateThread(NULL, 0, work, &calls, 0, NULL) != NULL);
+    while (waiting == 0) {
+        Sleep(1);
+        NEED(PeekNamedPipe(reader, NULL, 0, NULL, &waiting, NULL));
+    }
+    return OWN_STATUS;
+}
+
+static int exit_with_late_plugin(const char *path, const char *plugin_path)
+{
+    FARPROC watch;
+    HANDLE thread;
+
+    /* Wine's user32.dll, which the module needs, loads a zlib that also uses the heap. */
+    NEED(LoadLibraryA("user32.dll") != NULL && LoadLibraryA(plugin_path) != NULL);
+    watch = GetProcAddress(start_plugin(path, plugin_path), "plugin_watch");
+    NEED(watch != NULL);
+    ((void (*)(void))watch)();
+    thread = CreateThread(NULL, 0, work, NULL, 0, NULL);
+    NEED(WaitForSingleObject(thread, INFINITE) == WAIT_OBJECT_0);
+    return OWN_STATUS;
+}
+
 int main(int argc, char **argv)
 {
-    NEED(argc >= 3);
+    NEED(argc >= 3 && AddVectoredExceptionHandler(1, report_crash) != NULL);
     if (strcmp(argv[1], "unload") == 0) {
         unload(argv[2]);
         return EXIT_SUCCESS;
@@ -129,6 +176,9 @@ int main(int argc, char **argv)
         use();
         return EXIT_SUCCESS;
     }
+    if (strcmp(argv[1], "late") == 0) {
+        return exit_with_late_plugin(argv[2], argv[3]);
+    }
     (void)start_plugin(argv[2], argv[3]);
-    return exit_while_threads_work();
+    return strcmp(argv[1], "stuck") == 0 ? exit_while_log_is_stuck() : exit_while_threads_work();
 }

@@ -102,3 +102,11 @@ bool system_at_exit(void (*handler)(void))
     (void)handler;
     return true;
 }
+
+/* ntdll.dll exports this function, and no header declares it. */
+BOOLEAN NTAPI RtlDllShutdownInProgress(void);
+
+bool system_has_killed_threads(void)
+{
+    return RtlDllShutdownInProgress();
+}

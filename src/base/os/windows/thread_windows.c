@@ -10,10 +10,8 @@
 #include <windows.h>
 
 #include "base/clock.h"
+#include "base/os/system.h"
 #include "base/shield.h"
-
-/* ntdll.dll exports this function, and no header declares it. */
-BOOLEAN NTAPI RtlDllShutdownInProgress(void);
 
 _Static_assert(sizeof(SRWLOCK) <= sizeof(struct mutex), "a mutex has room");
 _Static_assert(sizeof(CONDITION_VARIABLE) <= sizeof(struct condition), "a condition has room");
@@ -225,18 +223,13 @@ void thread_sleep_us(uint64_t duration_us)
 /* ---- threads of the application ---- */
 
 /* Windows cancels no threads, so the field for that keeps the last error. The locale belongs to
- * msvcrt.dll, which applications do not use. During ExitProcess all calls fail, because they
- * could wait for a thread that is gone. */
+ * msvcrt.dll, which applications do not use. */
 struct thread_state thread_borrow(void)
 {
     struct thread_state state = {.cancellation = (int)GetLastError()};
 
     state.errnum = errno;
-    if (RtlDllShutdownInProgress()) {
-        shield_close();
-    } else {
-        pin();
-    }
+    pin();
     return state;
 }
 
@@ -254,7 +247,7 @@ static DWORD end_slot;
 
 static void WINAPI at_end(void *handler)
 {
-    if (!RtlDllShutdownInProgress()) {
+    if (!system_has_killed_threads()) {
         ((void (*)(void *))(uintptr_t)handler)(NULL);
     }
 }
@@ -294,6 +287,46 @@ void thread_recount_hosts(void)
 bool thread_has_host(void)
 {
     return true;
+}
+
+/* ---- the C runtime's cleanup; the linker's option --wrap sends its calls here ---- */
+
+void __real_free(void *block);
+void __wrap_free(void *block);
+int __real___mingwthr_key_dtor(DWORD key, void (*destructor)(void *));
+int __wrap___mingwthr_key_dtor(DWORD key, void (*destructor)(void *));
+
+/* mingw-w64's runtime frees its memory during ExitProcess, when a killed thread may have left the
+ * heap locked and half changed. */
+void __wrap_free(void *block)
+{
+    if (!system_has_killed_threads()) {
+        __real_free(block);
+    }
+}
+
+/* libgcc keeps a thread's _Thread_local variables on the heap, behind one key. */
+static struct {
+    DWORD key;
+    void (*destructor)(void *);
+} variables;
+
+static void free_variables(void *array)
+{
+    (void)TlsSetValue(variables.key, NULL);
+    variables.destructor(array);
+}
+
+/* The runtime would leave the freed variables behind the key. The DllMain() of a DLL that was
+ * loaded earlier runs after that, and its calls need new variables. */
+int __wrap___mingwthr_key_dtor(DWORD key, void (*destructor)(void *))
+{
+    if (variables.destructor != NULL) {
+        return __real___mingwthr_key_dtor(key, destructor);
+    }
+    variables.key = key;
+    variables.destructor = destructor;
+    return __real___mingwthr_key_dtor(key, free_variables);
 }
 
 /* ---- slots ---- */
