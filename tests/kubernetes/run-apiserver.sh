@@ -68,7 +68,7 @@ check "the API server finds the provider healthy" kubectl get --raw /healthz/kms
 check "a secret is made" soon secret_make first
 check "etcd has it under the provider" in_etcd first '^k8s:enc:kms:v2:quadhsm:'
 check "with the first version of the key" in_etcd first 'secrets:1:'
-check_not "and not in the clear" in_etcd first text-of-first
+check "and not in the clear" not grep -aq text-of-first stored
 
 run key rotate secrets
 run nodes_catch_up alpha beta
@@ -90,7 +90,8 @@ check "has the third version" in_etcd fourth 'secrets:3:'
 
 check "the gateway stops while the API server is connected" process_stop gateway
 check "the API server still reads secrets" secrets_read first fourth
-check "and reports the provider" wait_for 60 not kubectl get --raw /healthz/kms-providers
+check "and reports the provider" \
+    wait_for 60 fails_with 1 'healthz check for KMS Provider quadhsm.*dial unix' kubectl get --raw /healthz/kms-providers
 run gateway_start
 check "it finds the new gateway" wait_for 60 kubectl get --raw /healthz/kms-providers
 finish
