@@ -59,9 +59,22 @@ signers_start() { # COMMAND... MODULE
         signers_go_on
 }
 
+# Prints the program's last words. If the program has failed, this returns its exit status.
 signers_stop() {
+    local status
+
     touch "$signers/stop"
-    wait_for 60 not process_runs signers && process_wait signers && grep -a '^no call failed' "$work/signers.log"
+    if wait_for 60 not process_runs signers; then
+        process_wait signers
+        status=$?
+        echo "the program has ended with the status $status"
+    else
+        status=124
+        echo "the program does not end"
+    fi
+    grep -av ' rounds' "$work/signers.log"
+    [ "$status" -eq 0 ] || return "$status"
+    grep -aq '^no call failed' "$work/signers.log"
 }
 
 # Set $in_use to the node that makes most of the next signatures.

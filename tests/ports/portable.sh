@@ -57,7 +57,7 @@ programs() {
 all_match() { # PATTERN
     local lines
 
-    lines=$(cat) && [ -n "$lines" ] && ! grep -vxE -- "$1" <<<"$lines"
+    lines=$(cat) && [ -n "$lines" ] && not grep -vxE -- "$1" <<<"$lines"
 }
 
 need_only_glibc() {
@@ -115,5 +115,5 @@ check_files() {
     check "it requires only glibc" rpm_needs_only_glibc
     check "both have the licences of the linked libraries" has_licences
     check "the man page has the commands" grep -F 'key generate' "$client/share/man/man1/quadhsm.1"
-    check_not "no file names the folder of the build" grep -rlF "$top_srcdir/" "$client"
+    check "no file names the folder of the build" not grep -rlF "$top_srcdir/" "$client"
 }

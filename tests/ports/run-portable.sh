@@ -71,7 +71,7 @@ check_openssl() {
 
 check_without_daemon() {
     if [ -e /usr/sbin/quadhsmd ] || [ -e /usr/local/sbin/quadhsmd ]; then
-        echo "quadhsmd is installed here, so the messages for a machine without it were not tested"
+        echo "skipped: the messages for a machine without quadhsmd, because quadhsmd is installed here"
         return
     fi
     check_refused "quadhsm dev says that nodes need Debian" 1 'quadhsm-node, which exists only for Debian' \

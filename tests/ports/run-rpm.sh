@@ -53,8 +53,8 @@ follow_guide() {
     guide_exempt 'dnf remove quadhsm-client' "the root has no dnf"
     check "the client's folder is made" guide_in guide_shell 'install -d'
     check "its files are copied" guide_in guide_shell 'db1/*'
-    check "the client's check passes with the default path" guide_in guide_shell 'client check'
-    check_not "it has no warning" prints 'WARNING|CRITICAL' guide_in guide_shell 'client check'
+    check "the client's check passes with the default path" prints . guide_in guide_shell 'client check'
+    check "it has no warning" not grep -E 'WARNING|CRITICAL' "$work/printed"
     check "the module is copied to Oracle's folder" guide_in guide_shell /opt/oracle/extapi
     guide_close
 }

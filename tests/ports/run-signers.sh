@@ -10,9 +10,9 @@ program=$bin/tests/ports/qh-signers
 start_nodes
 check_failover "$program" "$MODULE"
 
-run signers_start "$program" "$MODULE"
+QUADHSM_LOG=stderr run signers_start "$program" "$MODULE"
 run as_officer patiently client revoke app --yes --password-file "$so_password"
 check "a failed call ends the program" soon not process_runs signers
-check_not "the test notices it" signers_stop
+check_refused "the test notices it" 1 '^quadhsm: C_Sign.*the client was revoked' signers_stop
 check "the program names the call" grep '^failed: C_Sign' "$work/signers.log"
 finish

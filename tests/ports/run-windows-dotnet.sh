@@ -35,10 +35,11 @@ run cp "$objects/stand-in/ncrypt.dll" "$powershell/"
 run wine "$objects/quadhsm-ksp.exe" register
 check_refused "the owner's script fails without a PIN" 1 'FAILED: .* logs in: 0x80090022' owner_checks
 check "quadhsm-ksp asks for the PIN on a console" prints 'is stored' on_terminal PIN: "$PIN" -- "$wine" "$objects/quadhsm-ksp.exe" pin
-check_not "the console does not show the PIN" grep -aF "$PIN" "$work/printed"
+check "the console does not show the PIN" not grep -aF "$PIN" "$work/printed"
 check "the script passes with the PIN" prints '13 passed, 0 failed' replicated owner_checks
 check "OpenSSL verifies the request of RSACng" request_is rsa.csr sha256WithRSAEncryption
 check "OpenSSL verifies the request of ECDsaCng" request_is ecdsa.csr ecdsa-with-SHA256
 check "the nodes have made the signatures" test $(($(signed_by alpha) + $(signed_by beta))) -ge 5
-check_not "the script leaves no key behind" prints quadhsm-check key list
+check "the scenario's own key is still listed" prints signers key list
+check "the script leaves no key behind" not grep quadhsm-check "$work/printed"
 finish

@@ -68,14 +68,14 @@ check_command() {
     check_refused "a link in place of its state is refused" 1 'ksp.state is a link' setup pin --pin-file "$PIN_FILE"
     run setup forget
     check "the linked file is unchanged" grep kept "$work/other"
-    check_not "none of these has stored a PIN" test -e "$work/app/ksp.pin"
+    check "none of these has stored a PIN" not test -e "$work/app/ksp.pin"
     for _ in {1..16}; do
         many+=(--allow 'NT AUTHORITY\NETWORK SERVICE')
     done
     check_refused "17 accounts are refused" 2 'at most 16' setup pin "${many[@]}" --allow SYSTEM
     { printf '\xff\xfe' && printf '%s\r\n' "$PIN" | iconv -t UTF-16LE; } >"$work/utf16"
     check "a PIN in a file of PowerShell 5 is stored, for 16 accounts" setup pin --pin-file "$work/utf16" "${many[@]}"
-    check_not "the file does not have the PIN in clear" grep -aF "$PIN" "$work/app/ksp.pin"
+    check "the file does not have the PIN in clear" not grep -aF "$PIN" "$work/app/ksp.pin"
     check "the provider signs with the stored PIN" signs signers
 }
 
@@ -129,7 +129,7 @@ check_table() {
     check "it verifies a hash without a name" unnamed_hash_verifies
     check "the imported RSA key is OpenSSL's" is_imported rsa
     check "the imported EC key is OpenSSL's" is_imported ec
-    check_refused "a deleted key leaves no half behind" 1 passing key show passing
+    check_refused "a deleted key leaves no half behind" 1 'key passing: not found' key show passing
     for label in made-ca made-256 imported-ec; do
         check "quadhsm key signs with $label" command_signs "$label"
     done
@@ -141,6 +141,16 @@ check_table() {
 
 # ---- logins
 
+# Waits until a process ends by itself, prints its output, and returns its exit status.
+ended() { # NAME
+    local status
+
+    process_wait "$1"
+    status=$?
+    cat "$work/$1.log"
+    return "$status"
+}
+
 # More programs than the role has tries start at once.
 all_are_refused() {
     local i
@@ -149,7 +159,7 @@ all_are_refused() {
         process_start "refused$i" "$wine" "$objects/qh-ksp.exe" sign "$files" signers
     done
     for i in {1..12}; do
-        ! process_wait "refused$i" && grep -a "$wrong_pin and not" "$work/refused$i.log" || return
+        fails_with 1 "$wrong_pin and not" ended "refused$i" || return
         rm "$work/refused$i.log"
     done
 }

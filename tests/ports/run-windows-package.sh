@@ -27,7 +27,7 @@ imports_only_system() { # FILE
 
     imports=$(x86_64-w64-mingw32-objdump -p "$1" | sed -n 's/^.DLL Name: //p')
     grep -qi kernel32 <<<"$imports" &&
-        ! grep -viE '^(kernel32|ntdll|msvcrt|advapi32|ws2_32|user32|shell32|crypt32|bcrypt|api-ms-win-core-.*)\.dll$' <<<"$imports"
+        not grep -viE '^(kernel32|ntdll|msvcrt|advapi32|ws2_32|user32|shell32|crypt32|bcrypt|api-ms-win-core-.*)\.dll$' <<<"$imports"
 }
 
 exports() { # FILE
@@ -91,7 +91,7 @@ done
 printf '\xef\xbb\xbf%s\r\n' "$PIN" >"$folder/pin.txt"
 export QUADHSM_CONFIG=$there\\new\\client\\client.yaml
 check "it finds the client in order" prints '"status": "OK"' exe client check --json
-check_not "no check has another result" grep -E '"status": "[^O]' "$work/printed"
+check "no check has another result" not grep -E '"status": "[^O]' "$work/printed"
 chmod o+r "$client/client.key"
 check "it warns of a key that every user can read" prints 'every user of this machine may read .*client.key' exe client check
 chmod o-r "$client/client.key"
@@ -115,7 +115,7 @@ echo old >"$folder/data.sig"
 check "it signs a file, and replaces the old signature" exe_key sign "Ключ 1" --in "$there\\data" --out "$there/data.sig"
 check "OpenSSL verifies the signature" verifies "$folder/data.sig"
 check "the standard streams are binary" signs_through_pipes
-check_refused "it refuses a signature of other data" 1 'signature' \
+check_refused "it refuses a signature of other data" 1 'the signature is invalid' \
     exe_key verify "Ключ 1" --in "$there\\win.csr" --signature "$there\\data.sig"
 check_refused "it does not overwrite its input" 2 'a file that this command reads' \
     exe_key sign "Ключ 1" --in "$there\\data" --out "$there\\new\\..\\DATA"
@@ -128,8 +128,9 @@ run exe_key encrypt secret --in "$there\\data" --out "$there\\data.cms"
 run exe_key decrypt secret --in "$there\\data.cms" --out "$there\\plain"
 check "a decrypted file is private" is_private "$folder/plain"
 byte_invert "$folder/data.cms" 5000
-check_not "it refuses a changed message" exe_key decrypt secret --in "$there\\data.cms" --out "$there\\forged"
-check_not "no part of it is left" compgen -G "$folder/forged*"
+check_refused "it refuses a changed message" 1 'was changed after its encryption' \
+    exe_key decrypt secret --in "$there\\data.cms" --out "$there\\forged"
+check "no part of it is left" not compgen -G "$folder/forged*"
 run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -subj /CN=old -keyout "$work/old.key" -out "$work/old.crt"
 run openssl pkcs12 -export -legacy -inkey "$work/old.key" -in "$work/old.crt" -passout "file:$pins/cu" -out "$folder/old.pfx"
 check "it imports a PFX file with old ciphers" exe_key import "$there\\old.pfx" --label old --passphrase-file "$pins/cu"
@@ -141,7 +142,7 @@ printf 'Paßwort-鍵-1' >"$work/pin"
 run replicated as_officer "$quadhsm" role passwd --partition interop --role co --pin-file "$pins/co" --new-pin-file "$work/pin"
 check "it asks for a PIN and a confirmation on the console" prints 'key Ключ 1 is destroyed' \
     typed PIN 'Paßwort-鍵-1' 'yes/no' yes -- "$wine" "$installed/quadhsm.exe" key destroy "Ключ 1"
-check_not "the PIN is not shown" grep -F 'wort' "$work/printed"
+check "the PIN is not shown" not grep -F 'wort' "$work/printed"
 check "the confirmation is shown" grep -E 'yes/no\] *yes' "$work/printed"
 
 # ---- the machine's configuration, and a program on the library
@@ -155,8 +156,9 @@ check "the example of the library compiles with the package's files" x86_64-w64-
     -I"$installed/include" -o "$installed/sign.exe" "$top_srcdir/doc/examples/sign.c" -L"$installed/lib" -lquadhsm
 QUADHSM_PIN=$(cat "$pins/cu") check "it signs with the machine's configuration" \
     prints '^by node (alpha|beta)' wine "$installed/sign.exe" interop old message
-# In a user namespace there is no second user.
 if chown 65534 "$machine" 2>/dev/null; then
     check_refused "a folder of another user is not trusted" 1 'is not used: .* not an administrator' exe client check
+else
+    echo "skipped: the folder of another user, because a user namespace has no second user; run the scenario as root"
 fi
 finish
