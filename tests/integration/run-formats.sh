@@ -11,7 +11,7 @@ next=$bin/tests/integration/quadhsmd-next
 format=$(format_current)
 next_format=$((format + 1))
 if ! released_find; then
-    printf '%s; this build takes its place\n' "$released"
+    skip_part "the release, whose place this build takes" "$released"
     released=$bin
 fi
 

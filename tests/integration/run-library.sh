@@ -70,6 +70,6 @@ if command -v g++ >/dev/null; then
     check "it is built as c++11" build g++ c++11 -std=c++11
     check "it makes and uses keys" "$work/c++11" cplusplus "$(cat "$pins/co")"
 else
-    echo "g++ is not installed: C++ is left out"
+    skip_part "C++" "g++ is not installed"
 fi
 finish

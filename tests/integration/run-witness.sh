@@ -25,7 +25,7 @@ check "and used" pkcs11-tool --module "$module" --token-label apps --login --pin
 check "the witness has the records" nodes_catch_up alpha beta omega
 "$search" "$work/aes.bin" --pid "${node_pid[omega]}" >/dev/null 2>&1
 if [ $? -eq 77 ]; then
-    echo "memory cannot be searched here (needs root or ptrace): that part is left out"
+    skip_part "the search of memory" "it needs root or ptrace"
 else
     for node in alpha beta; do
         "$search" "$work/aes.bin" --pid "${node_pid[$node]}" >>"$work/found" 2>&1

@@ -84,7 +84,7 @@ start_cluster
 check_quadhsm
 
 if [ ! -e "$softhsm" ] || ! hash softhsm2-util pkcs11-tool 2>/dev/null; then
-    echo "SoftHSM2 or OpenSC is not installed: no other module was tested"
+    skip_part "the test of another module" "SoftHSM2 or OpenSC is not installed"
     finish
 fi
 export SOFTHSM2_CONF=$work/softhsm2.conf

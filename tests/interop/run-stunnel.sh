@@ -102,7 +102,7 @@ if [ "$(id -u)" -eq 0 ] && unshare --pid --fork true 2>/dev/null; then
     check "it runs there as nobody" soon is_jailed
     mapfile -t -O "${#targets[@]}" targets < <(targets_at 7445 rsa12 rsa13; targets_at 7446 ec12 ec13)
 else
-    echo "no stunnel with chroot: that needs root and a PID namespace"
+    skip_part "stunnel with chroot" "it needs root and a PID namespace"
 fi
 [ "$failed" -eq 0 ] || finish
 check "RSA and P-256 serve TLS 1.2 and 1.3" shake_hands 40 "${targets[@]}"

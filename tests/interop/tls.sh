@@ -38,6 +38,8 @@ prepare_workers() {
         run chmod 750 "$work/app"
         run chmod 640 "$work/app/client.key"
         run chmod 711 "$work"
+    else
+        skip_part "workers that run as another user" "it needs root"
     fi
 }
 

@@ -127,7 +127,7 @@ if [ -n "$QH_HOSTS" ]; then
     hosts_remove() { rm -rf "${QH_HOSTS%/*}"; }
     at_end hosts_remove
 else
-    echo "no mount namespace can be made here, so the nodes have addresses instead of names"
+    skip_part "host names for the nodes" "no mount namespace can be made here"
     production_without names
 fi
 declare -A node_name=() # only for a host that is not NAME.test

@@ -104,6 +104,7 @@ if mount -t tmpfs -o size=400m,mode=700 tmpfs "$small" 2>/dev/null; then
     small_end() { umount -l "$small"; }
     at_end small_end
 else
+    skip_part "a disk that is almost full" "no file system can be mounted here (needs root)"
     small=
 fi
 
@@ -122,8 +123,11 @@ check "a healthy cluster raises no alert" wait_for 30 is_quiet
 fault "a node dies" QuadhsmMemberDown beta "node_kill beta" "node_restart beta"
 fault "a node freezes" QuadhsmMemberDown delta "node_freeze delta" "node_thaw delta"
 fault "a region is lost" QuadhsmRegionDown west "node_kill gamma; node_kill delta" "node_restart gamma && node_restart delta"
-! iptables -w -S >/dev/null 2>&1 ||
+if iptables -w -S >/dev/null 2>&1; then
     fault "a region is cut off" QuadhsmRegionDown west west_cut "iptables -w -F INPUT"
+else
+    skip_part "a region that is cut off" "iptables does not work here"
+fi
 fault "the majority is lost" QuadhsmNoMajority cluster "node_kill gamma; node_kill delta; node_kill omega" \
     "node_start omega && node_restart gamma && node_restart delta"
 fault "wrong PINs lock a role" QuadhsmRoleLocked apps wrong_pins \

@@ -99,6 +99,7 @@ if [ -r "$softhsm" ]; then
     run officer_token
     carl="pkcs11:token=officers;object=carl?module-path=$softhsm"
 else
+    skip_part "an officer's key in a token" "SoftHSM is not installed"
     run officer_key carl
     carl=$officers/carl.pem
 fi

@@ -140,6 +140,8 @@ if [ "${QH_SANITIZE:-no}" = no ] && [ "$("${as_user[@]}" id -u)" != 0 ]; then
     check_refused "too little locked memory is explained" 1 'ulimit -l 8192' \
         "${as_user[@]}" prlimit --memlock=65536 "$quadhsm" dev -- true
     as_user+=(prlimit --memlock=4194304)
+elif [ "${QH_SANITIZE:-no}" = no ]; then
+    skip_part "the limit of locked memory" "only root can run the programs of this build"
 fi
 # shellcheck disable=SC2016
 check_refused "a command gets its words, the environment and the module, and gives the status" 7 '^20 words, --json$' \
@@ -315,6 +317,8 @@ if [ "$(stat -c %d "$elsewhere")" != "$(stat -c %d "$home")" ]; then
     check "SIGUSR1 starts the nodes again, and nothing is lacking" soon doctor_finds
     kill -KILL "$(cat "$home/delta.pid")"
     check "the doctor cannot tell about a node that is down" soon doctor_finds health=lacking unlock_key=unknown
+else
+    skip_part "unlock keys on another file system" "/dev/shm and /tmp are on that of the nodes"
 fi
 check "SIGHUP ends the command" process_stop dev HUP
 

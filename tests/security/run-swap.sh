@@ -103,5 +103,7 @@ if [ "$(ulimit -H -l)" = unlimited ] ||
     check_locked "without a limit"
     check "the node says so" says 'all memory is locked'
     check "also its ordinary heap is locked" eval "sed -n '/\[heap\]/,/^VmFlags/p' /proc/${node_pid[alpha]}/smaps | grep ' lo '"
+else
+    skip_part "a node without a limit of locked memory" "the limit cannot be lifted here"
 fi
 finish
