@@ -183,8 +183,8 @@ check "quadhsm(1) has each command with all its options" is_silent missing_in_pa
 check "a cross build that cannot run the command warns" prints 'set QUADHSM_FOR_BUILD' cross_page false host_triplet=other
 check "its page has the prose" cmp "$work/cross.1" "$top_srcdir/doc/man/quadhsm.1.in"
 check "that is a valid page" is_silent mandoc_warnings "$work/cross.1"
-check_not "a native build fails if the command does" cross_page false
-check_not "and leaves no page" test -e "$work/cross.1"
+check_refused "a native build fails if the command does" 2 'cross\.1\] Error 1' cross_page false
+check "and leaves no page" not test -e "$work/cross.1"
 
 run extract_blocks
 check "each function of quadhsm.h has a page under its name" is_silent not_found_by_man

@@ -44,6 +44,7 @@ goes_on_after() { # COMMAND...
     before=([kmip]=$(changes kmip) [transit]=$(changes transit))
     wait_for 60 went_on
 }
+is_killed() { process_stop "$1" KILL; [ $? -eq 137 ]; } # NAME
 has() { grep -Eqs "$2" "$work/$1.jsonl"; } # RECORDER PATTERN
 clients() { grep -o '"client":"[^"]*"' "$work/$1.jsonl" | sort -u | wc -l; } # RECORDER
 
@@ -92,7 +93,7 @@ run node_restart "$leader"
 run soon find_leader
 check "they go on when the leader is frozen" goes_on_after node_freeze "$leader"
 run node_thaw "$leader"
-check "they go on when a gateway is killed" goes_on_after not process_stop gw1 KILL
+check "they go on when a gateway is killed" goes_on_after is_killed gw1
 for recorder in kmip transit; do
     check "$recorder: a new connection is a new client" soon eval "[ \$(clients $recorder) -gt 3 ]"
 done
@@ -133,5 +134,5 @@ check "and its report names them" eval "grep -q ', KMIP<' '$work/day/report.html
 # --- what is left behind
 check "clean destroys the keys of both" prints '^[1-9][0-9]* keys destroyed' "$history" clean "${own[@]}"
 run nodes_catch_up alpha beta gamma
-check_not "none is left" prints quadhsm-history key list
+check "none is left" prints_no quadhsm-history key list
 finish

@@ -82,8 +82,8 @@ run node_thaw "$leader"
 check "the PIN of cu was changed" wait_for 20 eval \
     "[ \$(grep -c '\"op\":\"set-pin\".*\"result\":\"ok\"' '$work/library.jsonl') -ge 3 ]"
 check "the first recorder ends in order" process_stop library
-check "the second one is killed" eval '! process_stop module KILL'
-soon not pgrep -f "$work/module.jsonl" >/dev/null
+check "the second one is killed" eval 'process_stop module KILL; [ $? -eq 137 ]'
+run soon not pgrep -f "$work/module.jsonl"
 mkdir "$work/faults"
 mv "$work/faults.jsonl" "$work/faults/"
 

@@ -53,10 +53,12 @@ for round in 1 2 3; do
     node_kill "$survivor"
     check "round $round: and once more" node_restart "$survivor"
     check "round $round: the last key signs, with the new PIN" sign "last$round"
-    check_not "round $round: the old PIN is refused" hastily sign "last$round" "$pins/old"
-    check_not "round $round: the destroyed key is gone" key show "doomed$round"
-    check_not "round $round: the revoked client is refused" as_leaver "$round" hastily sign "last$round"
     check "round $round: it says that it is alone" wait_for 10 is_alone "$survivor"
+    check_refused "round $round: the old PIN is refused" 1 "the PIN is wrong, which no majority can record" \
+        with_reasons hastily sign "last$round" "$pins/old"
+    check_refused "round $round: the destroyed key is gone" 1 "not found" key show "doomed$round"
+    check_refused "round $round: the revoked client is refused" 1 "the client was revoked" \
+        as_leaver "$round" with_reasons hastily sign "last$round"
     check_refused "round $round: changes are refused with a reason" 5 majority \
         hastily key generate --type ec:P-256 --label lonely
     case $survivor in alpha) survivor=beta ;; *) survivor=alpha ;; esac

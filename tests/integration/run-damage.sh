@@ -104,7 +104,8 @@ if [ "$(id -u)" -eq 0 ] && mkdir -p "$work/small" && mount -t tmpfs -o size=96m 
     check "its key" key generate --type ec:P-256 --label ec
     head -c 200000000 /dev/zero >"$work/small/ballast" 2>/dev/null
     node_kill gamma
-    check "with a full disk it refuses to start and says why" sh -c "! timeout 60 '$bin/quadhsmd' --config '$work/gamma.yaml' >'$work/full' 2>&1; grep -Ei 'space' '$work/full'"
+    check_refused "with a full disk it refuses to start and says why" 1 "too little free space" \
+        timeout 60 "$bin/quadhsmd" --config "$work/gamma.yaml"
     rm -f "$work/small/ballast"
     check "with room again it starts" node_start gamma
     check "and is ready" wait_for 10 node_is_ready gamma
@@ -112,6 +113,6 @@ if [ "$(id -u)" -eq 0 ] && mkdir -p "$work/small" && mount -t tmpfs -o size=96m 
     node_stop gamma
     umount "$work/small"
 else
-    echo "a full disk cannot be made here (needs root and tmpfs): left out"
+    skip_part "a full disk" "no file system can be mounted here (needs root)"
 fi
 finish

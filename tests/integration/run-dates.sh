@@ -44,7 +44,7 @@ if released_find 4bab16c; then
     run node_stop alpha
     forget_all
 else
-    printf '%s\n' "$released"
+    skip_part "a cluster of the release" "$released"
 fi
 
 # --- a cluster that is made by a clock that is ahead
@@ -65,7 +65,7 @@ run partition_make apps
 run key generate --type ec:P-256 --label first
 check "other programs verify a client with the owner's certificate" \
     openssl verify -CAfile "$work/owner.crt" "$work/admin/client.crt"
-check_not "nothing warns early" prints "owner's certificate" "$quadhsm" cluster status
+check "nothing warns early" prints_no "owner's certificate" "$quadhsm" cluster status
 clock +360d
 check "the status warns" prints "owner's certificate of the authority ends in [45] days" "$quadhsm" cluster status
 check_refused "and so does the check" 1 "owner's certificate of the authority ends" "$quadhsm" cluster check
@@ -75,7 +75,7 @@ run node_start omega
 check "after its end a node joins" node_join beta
 check "all nodes are connected" soon is_healthy
 check "keys are made" soon key generate --type ec:P-256 --label second
-check_not "and the warning is gone" prints "certificate" "$quadhsm" cluster status
+check "and the warning is gone" prints_no "certificate" "$quadhsm" cluster status
 
 # --- all clocks are ahead for a moment, and everybody renews
 cp -r "$work/admin" "$work/other"
@@ -86,7 +86,7 @@ run soon officer cluster token --out "$work/future.token"
 clock +371d
 run all_stop
 run all_start
-check_not "so other programs refuse it" verifies "$work/admin/client.crt"
+check_refused "so other programs refuse it" 2 "certificate is not yet valid" verifies "$work/admin/client.crt"
 check "the client works when the clocks are right again" soon is_healthy
 check "and so does its machine that was off" env QUADHSM_CONFIG="$work/other/client.yaml" "$quadhsm" cluster status
 check "client renew gives a certificate of today" eval 'renew && verifies "$work/admin/client.crt"'

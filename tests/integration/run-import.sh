@@ -110,7 +110,7 @@ check_refused "another key with the same id is refused" 1 "different --id" impor
 if [ -n "$all" ]; then
     import rsa.old.pem old 02 --sign-only >/dev/null
     check "a traditional one is, for signing alone" signs_rsa 02 rsa.pub
-    check_refused "so it does not decrypt" 1 "." decrypts_rsa 02 rsa.pub
+    check_refused "so it does not decrypt" 1 CKR_KEY_FUNCTION_NOT_PERMITTED decrypts_rsa 02 rsa.pub
     check "an encrypted one is, with its passphrase" import rsa.enc.pem enc 03 --passphrase-file "$in/passphrase"
     check "it signs" signs_rsa 03 rsa.pub
 fi
@@ -203,7 +203,8 @@ check "which is imported from Base64, with its check value" prints ' [0-9a-f]{6}
 check "it encrypts" encrypts_aes 42 aes
 check_refused "with another hash it is refused" 1 "oaep-hash" \
     key import --wrapped "$work/byok" --wrapping-key wrapping-key --oaep-hash sha1 --type ec --label bad --id 43
-check_refused "and as another type" 1 "." key import --wrapped "$work/byok" --wrapping-key wrapping-key --type rsa --label bad --id 43
+check_refused "and as another type" 1 "cannot be unwrapped" \
+    key import --wrapped "$work/byok" --wrapping-key wrapping-key --type rsa --label bad --id 43
 
 # --- without --id
 unwrap() { key import --wrapping-key wrapping-key --wrapped "$@"; }
@@ -277,8 +278,7 @@ if command -v softhsm2-util >/dev/null; then
     check "its EC key signs" signs_ec a2 soft-ec.pub
     check "the readable AES key encrypts" encrypts_aes a6 aes
     check "uses, label and id are kept" shows "soft-ec" a2
-    check "of what is not extractable there is the public half alone" sh -c \
-        "! '$quadhsm' key show a3 --partition apps --pin-file '$pins/co' | grep -q private"
+    check "of what is not extractable there is the public half alone" prints_no private key show a3
     after=$(count_of)
     migrate --json >"$work/migrated"
     check "copying again copies nothing" test "$(count copied)" = 0
@@ -292,6 +292,8 @@ if command -v softhsm2-util >/dev/null; then
         "$quadhsm" migrate softhsm --partition apps --token new --source-pin-file "$work/soft.pin" --pin-file "$pins/co"
     check_refused "a file that is no module is refused" 1 "opening" \
         "$quadhsm" migrate pkcs11 --module "$in/rsa.pem" --partition apps --pin-file "$pins/co"
+else
+    skip_part "the migration of a SoftHSM token" "softhsm2-util is not installed"
 fi
 
 # --- under the rules of a partition
@@ -319,7 +321,7 @@ check "the set is imported" key import "$in/set" --label set
 check "once" makes_nothing key import "$in/set" --label set
 
 # --- a partition is initialized
-check_refused "a wrong PIN of po initializes nothing" 4 "." \
+check_refused "a wrong PIN of po initializes nothing" 4 "wrong PIN" \
     "$quadhsm" partition init apps --yes --pin-file "$in/wrong"
 check "the right one does" "$quadhsm" partition init apps --yes --pin-file "$pins/po"
 check_refused "co has no PIN then" 4 "no PIN" key list
@@ -327,10 +329,10 @@ check "po gives it one" "$quadhsm" role init --partition apps --role co --pin-fi
 check "and no key is left" test "$(count_of)" = 0
 check "a partition to be claimed is made" "$quadhsm" partition create open --claimable --export clear --password-file "$so_password"
 check "and claimed, without a question" "$quadhsm" partition init open --name mine --pin-file "$pins/po"
-check_refused "once" 4 "." "$quadhsm" partition init mine --yes --pin-file "$in/wrong"
+check_refused "once" 4 "wrong PIN" "$quadhsm" partition init mine --yes --pin-file "$in/wrong"
 
 # --- nothing secret was printed, or is on the disk of the node
-check "no passphrase and no key was printed" sh -c "! grep -qF -e 'correct horse' -e '$pin' -e PRIVATE '$work/all.out'"
+check "no passphrase and no key was printed" not grep -qF -e 'correct horse' -e "$pin" -e PRIVATE "$work/all.out"
 openssl pkey -in "$in/ed25519.pem" -outform DER | tail -c 32 >"$in/ed25519.bytes"
 check_refused "no imported key is in clear on the node's disk" 1 none \
     "$bin/tests/integration/qh-grep-memory" "$in/ed25519.bytes" --dir "$work/alpha"

@@ -93,12 +93,13 @@ check_refused "a small RSA key does not come to sign" 2 "leave --sign-only out" 
 check "a small RSA key is imported" import small.pem small 30
 check "it is there to open things" shows 'decrypt,unwrap' small
 check "it decrypts" decrypts 30
-check_refused "it does not sign" 1 "." tool --sign -m SHA256-RSA-PKCS --id 30 -i "$in/data" -o "$work/no"
+check_refused "it does not sign" 1 CKR_KEY_FUNCTION_NOT_PERMITTED \
+    tool --sign -m SHA256-RSA-PKCS --id 30 -i "$in/data" -o "$work/no"
 check "a key of triple DES is imported" import des3 des3 31 --secret des3
 check_refused "none is generated" 2 "rsa:2048" key generate --type rsa:1024 --label no
 check "with the policy off again" prints 'legacy off' policy --legacy off
 check "the keys stay" shows 'decrypt,unwrap' small
-check_refused "and are not used" 1 "." decrypts 30
+check_refused "and are not used" 1 CKR_KEY_FUNCTION_NOT_PERMITTED decrypts 30
 check "the policy is on" prints 'legacy on' policy --legacy on
 run nodes_catch_up alpha beta
 node_kill alpha

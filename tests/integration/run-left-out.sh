@@ -21,7 +21,7 @@ for node in beta omega; do
 done
 check "its status says what to do" prints "left out: .*node replace beta" node_control status beta
 check "the cluster's status names it" soon prints "beta is left out.*recovered without it: stop that node" "$quadhsm" cluster status
-check_not "and not as joining" grep -E "joining|not a voter" "$work/printed"
+check "and not as joining" not grep -E "joining|not a voter" "$work/printed"
 check_refused "so does the check" 1 "beta is left out" "$quadhsm" cluster check
 run soon officer partition create new
 check "clients get the new state" prints new "$quadhsm" partition list
@@ -31,7 +31,8 @@ run node_stop beta
 run node_start beta
 check "beta remembers it after a restart" is_left_out beta
 echo "timeout_ms: 500" | cat "$work/admin/client.yaml" - >"$work/admin/hasty.yaml"
-check_not "and does not serve the old state" "$quadhsm" partition list --config "$work/admin/hasty.yaml"
+check_refused "and does not serve the old state" 1 "beta: the cluster was recovered without this node" \
+    "$quadhsm" partition list --config "$work/admin/hasty.yaml"
 run node_restart alpha
 run soon officer cluster token --out "$work/again.token"
 check_refused "it cannot join with its old directory" 1 "move its data directory away" \

@@ -35,5 +35,5 @@ run client_make other apps
 printf 'region: east\n' | tee -a "$work/web/client.yaml" >>"$work/other/client.yaml" # alpha first
 check "an application with too many connections signs without a failure" sign_much
 check "the node says which limit it met" grep -q 'limits.connections_per_client' "$work/alpha.log"
-check "the other node has no such limit" sh -c "! grep -q 'limits.connections_per_client' '$work/beta.log'"
+check "the other node has no such limit" not grep -q 'limits.connections_per_client' "$work/beta.log"
 finish

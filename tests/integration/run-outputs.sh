@@ -88,6 +88,7 @@ if mount -t tmpfs -o size=4k tmpfs "$work/full" 2>/dev/null; then # as root
     head -c 4096 /dev/zero >"$work/full/filler"
     bad_places+=("$work/full/new")
 else
+    skip_part "a full and a read-only file system" "no file system can be mounted here (needs root)"
     chmod 500 "$work/read-only"
 fi
 [ -w "$work/read-only" ] || bad_places+=("$work/read-only/new")
@@ -136,7 +137,7 @@ check "node replace writes its token" q "node replace beta --yes $so" --out "$wo
 check "which is a change that this scenario would have seen" test "$(changes)" -gt "$before"
 check_refused "a second run says how to get a token" 1 "quadhsm cluster token" q "node replace beta --yes $so"
 check "--out - prints a token" prints . q "cluster token $so" --out -
-check_not "and makes no file" test -e ./-
+check "and makes no file" not test -e ./-
 
 mkfifo "$work/typing"
 process_start enroll "$quadhsm" client enroll www --out "$work/www" --password-file "$work/typing"
@@ -152,7 +153,7 @@ for line in "backup key" "cluster unlock-shares --need 2 --of 3"; do
     check_refused "${line%% --*} names --again when it is repeated" 1 "add --again" q "$line $so" --out "$first"
     check "with it the command completes" q "$line $so --again" --out "$first"
     check_refused "a second secret is refused" 1 "replace" q "$line $so" --out "$first.not"
-    check_not "and removed" test -e "$first.not"
+    check "and removed" not test -e "$first.not"
     run q "$line $so --replace" --out "$first.next"
     check_refused "a refusal after --again" 1 "keep $first" q "$line $so --again" --out "$first"
     check "leaves the earlier secret alone" test -e "$first"
@@ -166,7 +167,7 @@ check "a repeated key generate names the key that has the label" prints "has thi
 
 printf 'another PIN' >"$work/next"
 passwd="role passwd --partition apps --role cu"
-check "a first overlap ends nothing" not prints "ends at once" \
+check "a first overlap ends nothing" prints_no "ends at once" \
     q "$passwd --pin-file $pins/cu --new-pin-file $work/next --overlap 1h"
 check_refused "a repeated change of a PIN says that the new one may be valid" 4 "new one is valid already" \
     q "$passwd --pin-file $pins/po --new-pin-file $work/next"

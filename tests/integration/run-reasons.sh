@@ -32,7 +32,7 @@ checkup_at() { # OFFSET
 finds() { check_refused "$1" "$2" "$3" checkup; } # SENTENCE STATUS PATTERN
 # The output of the last check also has this.
 advises() { cp "$work/check.out" "$work/said" && check "  and says: $1" grep -qF -- "$1" "$work/said"; }
-is_healthy() { checkup >"$work/healthy" && ! grep -E '^(WARNING|CRITICAL)' "$work/healthy"; }
+is_healthy() { prints_no '^(WARNING|CRITICAL)' checkup; }
 
 run cluster_pair
 run partition_make apps
@@ -99,6 +99,8 @@ if [ -n "$QH_HOSTS" ]; then
     seeds "alpha.test:${alpha#*:}, nowhere.test:7600"
     finds "a name that does not resolve" 0 'WARNING +name +nowhere.test does not resolve'
     advises "alpha at alpha.test (${alpha%:*})"
+else
+    skip_part "host names" "no mount namespace can be made here"
 fi
 seeds "$host:1"
 finds "an address without a node" 3 "CRITICAL +node +$host port 1: .*"
@@ -123,11 +125,11 @@ advises "correct this machine's clock"
 # --- partitions
 copy 'user: nosuch'
 finds "a named user" 0 'user nosuch exists .* is not checked'
-check "  and no promise that logins work" not prints 'can use the cluster' checkup
+check "  and no promise that logins work" prints_no 'can use the cluster' checkup
 copy
 printf 'not the PIN' >"$work/wrong"
 chmod 600 "$work/wrong"
-run not "$quadhsm" key list --partition apps --pin-file "$work/wrong" --config "$yaml"
+run fails_with 4 "wrong PIN" "$quadhsm" key list --partition apps --pin-file "$work/wrong" --config "$yaml"
 check "a wrong PIN of this client" soon prints 'WARNING +partition +apps: a wrong PIN of co' checkup
 run officer client grant web --partition apps --role cu --yes
 copy 'pkcs11: {user: co}'
@@ -145,6 +147,8 @@ wish=
 hosted=false
 if [ "${QH_SANITIZE:-no}" = no ] && unshare --mount --map-root-user mount -n -t tmpfs tmpfs /dev 2>/dev/null; then
     hosted=true
+elif [ "${QH_SANITIZE:-no}" = no ]; then
+    skip_part "the module's log in an application" "no user and mount namespace can be made here"
 fi
 if $hosted; then
     copy

@@ -15,6 +15,8 @@ for commit in f3f6a33 4bab16c; do
     esac
 done
 recovery=(--recovery "$work/recovery.txt")
+# The older node gives the first answer, and the newer node the second.
+too_early='there is no such attribute|all nodes must run the new version'
 
 by() { # BUILD COMMAND...: functions of this scenario with the command of that build
     local quadhsm=${build[$1]}/quadhsm
@@ -149,8 +151,9 @@ check "the newer node answers wrong RSA padding as the older one does" substitut
 check "the older node starts with these records" node_restart alpha
 run soon healthy
 check "the mixed cluster has everything" is_whole
-check_not "it disables no key, because the older node would still use it" key disable aes
-check_not "and makes no name" key generate --type aes:256 --name early
+check_refused "it disables no key, because the older node would still use it" 1 "$too_early" \
+    key disable aes
+check_refused "and makes no name" 1 "$too_early" key generate --type aes:256 --name early
 check "and its export verifies" export_verifies now now mixed 'does not prove that its parts belong together'
 for node in alpha beta; do
     for words in "cluster token --replica" "node demote beta --yes" "cluster prefer east" "cluster repair --after 1h --yes"; do
@@ -166,7 +169,7 @@ run soon healthy
 run soon format_is "$(format_current)"
 run nodes_catch_up alpha beta
 run substitutes_note upgraded
-check_not "the answers change with the format" cmp "$work"/substitutes-{released,upgraded}
+check "the answers change with the format" not cmp "$work"/substitutes-{released,upgraded}
 check "so has the upgraded one" is_whole
 check "which counts the RSA pair as one key" prints '^apps +2$' "$quadhsm" status
 check "which also restores the users" prints "^user: paula" \

@@ -59,7 +59,7 @@ run key generate --type ec:P-256 --label old
 run key generate --type ec:P-256 --label older
 check "it can be lowered" officer cluster limits --store-mib 2
 check "the other limit stays" test "$(limit partitions limit)" = 64
-check "the check has nothing to say about the store" not prints "the store" "$quadhsm" cluster check
+check "the check has nothing to say about the store" prints_no "the store" "$quadhsm" cluster check
 run fill_to 1700
 check_refused "the check warns before the limit" 1 "the store has 8. % of its limit" "$quadhsm" cluster check
 check "so does the status, although the cluster is healthy" prints "the store has 8. % of its limit" "$quadhsm" cluster status
@@ -93,7 +93,7 @@ check "the limits survive a restart" soon prints '^size of the store .* 2\.0 MiB
 # ---- the audit trail
 
 trail_export() { officer audit export "$work/$1"; } # NAME
-trail_quiet() { not prints 'audit trail' "$quadhsm" cluster status; }
+trail_quiet() { prints_no 'audit trail' "$quadhsm" cluster status; }
 
 run officer cluster limits --store-mib 100
 run nodes_catch_up alpha beta
@@ -112,7 +112,7 @@ check "the status warns before unexported events are dropped" \
 run nodes_catch_up alpha beta
 check_refused "the check names the command" 1 "quadhsm audit export" "$quadhsm" cluster check
 run officer audit export "$work/filtered" --role so
-check "an export with a filter leaves the warning" not trail_quiet
+check "an export with a filter leaves the warning" prints 'audit trail' "$quadhsm" cluster status
 run data_make 80 1
 check "the status says that events were dropped" soon prints 'never exported have left the audit trail' "$quadhsm" cluster status
 run nodes_catch_up alpha beta

@@ -25,7 +25,7 @@ check "an AES key is made" key generate --type aes:256 --label aes
 check "they are listed" key list
 "$quadhsm" key list --partition apps --pin-file "$pins/co" --json >"$work/keys.json"
 check "the list as JSON has all labels" sh -c "grep -q '\"rsa\"' '$work/keys.json' && grep -q '\"ec\"' '$work/keys.json' && grep -q '\"aes\"' '$work/keys.json'"
-check_refused "a crypto user makes no keys" 1 "." \
+check_refused "a crypto user makes no keys" 1 "only the crypto officer" \
     "$quadhsm" key generate --partition apps --role cu --pin-file "$pins/cu" --type ec:P-256 --label no
 check "one is destroyed" key destroy aes --yes
 check_refused "and is gone" 1 "not found|no key" key show aes
@@ -34,7 +34,7 @@ check_refused "an unknown type is a usage error" 2 "rsa:2048" key generate --typ
 # --- clients
 check "a client is enrolled" client_make web apps
 check "it lists keys" "$quadhsm" key list --partition apps --pin-file "$pins/co" --config "$work/web/client.yaml"
-check_refused "it is no security officer" 1 "." \
+check_refused "it is no security officer" 1 "only clients that are enrolled as administrators" \
     "$quadhsm" partition create mine --password-file "$so_password" --config "$work/web/client.yaml"
 check "it is revoked" "$quadhsm" client revoke web --yes --password-file "$so_password"
 check_refused "and is refused then" 1 "not enrolled" \
@@ -60,7 +60,7 @@ check_refused "and which is not overwritten" 1 "nothing is overwritten" \
 check "a token that others can read" token_to_file 644
 check "brings a warning" grep -q "other users may read" "$work/token.err"
 check "one that they cannot read" token_to_file 600
-check "brings none" sh -c "! grep -q warning '$work/token.err'"
+check "brings none" not grep -q warning "$work/token.err"
 check "and is all that is printed" sh -c "[ \"\$(wc -l <'$work/open.token')\" = 1 ]"
 
 # --- wrong PINs are counted in the store and lock the role
@@ -97,5 +97,5 @@ check "the configuration can be checked" "$bin/quadhsmd" --config "$work/alpha.y
 check "cluster status is shown" "$quadhsm" cluster status
 check "cluster status as JSON" "$quadhsm" cluster status --json
 check "it stops when told" node_stop alpha
-check_refused "without a node the command says so" 3 "." key list
+check_refused "without a node the command says so" 3 "no node can be reached" key list
 finish

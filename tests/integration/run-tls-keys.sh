@@ -61,7 +61,7 @@ check "the search finds a private key where there is one" has_private_key "$work
 for file in alpha.tls-key gamma.key omega.tls-key; do
     check "$file is private" is_private "$work/$file"
 done
-check_not "a node with a key file has no second one" test -e "$work/gamma.tls-key"
+check "a node with a key file has no second one" not test -e "$work/gamma.tls-key"
 node_kill omega
 check "the witness comes back" node_start omega
 check "and follows" wait_for 20 grep -q 'following' "$work/omega.log"

@@ -101,7 +101,8 @@ check "its RSA" verifies_rsa '' -sha256
 check "and its PSS with the longest salt" verifies_rsa --pss -sha256 -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:max
 check "an HMAC of nothing is OpenSSL's" has_hmac empty
 check "so is that of a large pipe" has_hmac large
-if make_pair ml ml-dsa-44 >/dev/null 2>&1; then
+if openssl list -signature-algorithms | grep -q ML-DSA; then
+    run make_pair ml ml-dsa-44
     run make_pair slh slh-dsa-sha2-128f
     check "ML-DSA signs 1 MiB" signs ml mib ''
     check_refused "but not more" 1 'at most 1 MiB' q key sign ml --in mib+1 --out sig
@@ -169,10 +170,10 @@ aes_both_ways() { # FILE OPENSSL-OPTION...
         q key decrypt aes >plain && cmp plain "$1"
 }
 # Neither a file nor a pipe gets a byte.
-gives_nothing() { # FILE
+gives_nothing() { # FILE REASON
     echo old >plain
-    ! q key decrypt aes --in "$1" --out plain && [ "$(cat plain)" = old ] && [ "$(echo plain*)" = plain ] &&
-        ! q key decrypt aes <"$1" >piped && [ ! -s piped ]
+    fails_with 1 "$2" q key decrypt aes --in "$1" --out plain && [ "$(cat plain)" = old ] && [ "$(echo plain*)" = plain ] &&
+        fails_with 1 "$2" eval 'q key decrypt aes >piped' <"$1" && [ ! -s piped ]
 }
 head -c 190 large >bytes190
 head -c 191 large >bytes191
@@ -186,8 +187,8 @@ check "and a large file" aes_both_ways large -aes-256-gcm -stream
 check "only the owner reads the plaintext" prints '^600$' stat -c %a plain
 { head -c 5000 large.cms && printf 'sixteen new bytes' && tail -c +5018 large.cms; } >changed
 head -c -1 binary.cms >short
-check "a changed message gives no plaintext" gives_nothing changed
-check "nor does one that is cut off" gives_nothing short
+check "a changed message gives no plaintext" gives_nothing changed 'was changed after its encryption'
+check "nor does one that is cut off" gives_nothing short 'cut off'
 check_refused "another key is told the right one" 1 'names the key with id 73' q key decrypt other --in binary.cms
 check_refused "other data is told the format" 1 'not a CMS AuthEnvelopedData' q key decrypt aes --in text
 check "AES-192 works in a pipe" cmp <(q key encrypt other <binary | q key decrypt other) binary
@@ -206,7 +207,8 @@ check_refused "a reader that ends early is no fault of a node" 1 'standard outpu
 check_refused "nor when it reads a ciphertext" 1 'standard output: Broken pipe' into_short_pipe key encrypt aes --in large
 check_refused "a terminal gets no signature" 2 'garble' on_terminal key sign site --in text
 asks_for_data() { on_terminal "$@" <<<$'\004' | grep 'end it with Ctrl-D'; }
-check "and is then not asked for data" not asks_for_data key sign site
+refuses_at_once() { fails_with 2 garble on_terminal "$@" <<<$'\004' && not grep 'end it with Ctrl-D' "$work/printed"; }
+check "and is then not asked for data" refuses_at_once key sign site
 check "as it is with --out" asks_for_data key sign site --out typed.sig
 check_refused "a terminal gets no binary plaintext" 2 'garble' on_terminal key decrypt aes --in binary.cms
 run q key encrypt aes --in text --out text.cms
@@ -229,7 +231,8 @@ requests() { # LABEL OPTION...
 issues() {
     q key request rsa --self-signed --ca --days 2 --subject 'O = Example, CN = Root' --out ca.crt &&
         openssl verify -x509_strict -check_ss_sig -CAfile ca.crt ca.crt &&
-        openssl x509 -in ca.crt -checkend 170000 && ! openssl x509 -in ca.crt -checkend 173000 &&
+        openssl x509 -in ca.crt -checkend 170000 &&
+        fails_with 1 "will expire" openssl x509 -in ca.crt -checkend 173000 &&
         q key request site --subject "$subject" --san www.example.com,IP:::1 --san a@example.com >site.csr &&
         openssl x509 -req -in site.csr -CA ca.crt -CAkey rsa.pem -copy_extensions copy -out site.crt &&
         openssl verify -CAfile ca.crt -verify_hostname www.example.com -verify_ip ::1 -verify_email a@example.com site.crt
@@ -257,7 +260,7 @@ check_refused "a wrong subject is a usage error" 2 'unknown attribute "X"' q key
 check "there are 32 random bytes by default" prints '^[0-9a-f]{64}$' q random --hex
 check "a terminal gets digits" prints '^[0-9a-f]{2}.$' on_terminal random 1
 check "Base64 is whole beyond one request" prints '^70001$' sh -c '"$0" random 70001 --base64 | base64 -d | wc -c' "$quadhsm"
-check "two calls differ" not cmp <(q random) <(q random)
+check "two calls differ" eval 'q random >random.1 && q random >random.2 && not cmp random.1 random.2'
 check "JSON has 1 MiB" sh -c '"$0" random 1048576 --json >json' "$quadhsm"
 check_refused "but not more" 1 'at most 1 MiB' q random 1048577 --json
 check_refused "1 GiB is the limit" 2 'from 1 to 1073741824' q random 1073741825

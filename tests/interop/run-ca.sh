@@ -93,7 +93,7 @@ revokes() { # LABEL
     cp "$work/$1.www.crt" "$work/$1.revoked.crt" && issues "$1" &&
         authority "$1" -revoke "$work/$1.revoked.crt" -crl_reason keyCompromise && lists_revoked "$1" &&
         verify_with_list "$1" "$work/$1.www.crt" &&
-        not verify_with_list "$1" "$work/$1.revoked.crt" &&
+        fails_with 2 'certificate revoked' verify_with_list "$1" "$work/$1.revoked.crt" &&
         prints 'Key Compromise' openssl crl -in "$work/$1.crl" -noout -text
 }
 

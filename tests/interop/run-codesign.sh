@@ -81,7 +81,7 @@ signs_program() { # LABEL OPTION...
 refuses_changed_program() {
     cp "$work/signed.exe" "$work/changed.exe" &&
         printf '\x90' | dd of="$work/changed.exe" bs=1 seek=600 conv=notrunc &&
-        not program_is_signed "$work/changed.exe"
+        fails_with 1 MISMATCH program_is_signed "$work/changed.exe"
 }
 
 # The certificate is the token's, too.
@@ -125,8 +125,8 @@ signs_update() { # LABEL OPTION...
         -in "$work/data" -outform DER -out "$work/update.p7s" &&
         openssl cms -verify -binary -cades -inform DER -in "$work/update.p7s" -content "$work/data" \
             -CAfile "$work/authority.crt" -purpose any -out "$work/content" &&
-        not openssl cms -verify -binary -inform DER -in "$work/update.p7s" -content "$work/other" \
-            -CAfile "$work/authority.crt" -purpose any -out "$work/content"
+        fails_with 4 'content verify error' openssl cms -verify -binary -inform DER -in "$work/update.p7s" \
+            -content "$work/other" -CAfile "$work/authority.crt" -purpose any -out "$work/content"
 }
 
 # A release: a fresh process each, as a build server does it.
@@ -151,7 +151,8 @@ check "osslsigncode finds the certificate in the token" finds_certificate
 check "sbsign signs a boot loader" signs_boot_loader
 check "sbverify takes what osslsigncode signed" sbverify_takes_osslsigncode
 check "RSA PSS signs an update" signs_update rsa -md sha256 -keyopt rsa_padding_mode:pss
-check_not "a key that is not there does not sign" sign_program nothing "$work/nothing.exe"
+run cp "$work/rsa.crt" "$work/nothing.crt" # osslsigncode reads the certificate first
+check_refused "a key that is not there does not sign" 255 'private key was not found' sign_program nothing "$work/nothing.exe"
 check "signing goes on while each node is killed once" steady_outlives signs_release
 steady_say "osslsigncode, sbsign and openssl cms, a signature each"
 check "signing waits while both nodes are gone, and goes on" steady_outlives_both signs_release

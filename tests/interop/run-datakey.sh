@@ -32,7 +32,8 @@ is_refused() {
         head -c -19 "$work/key.32"
         tail -c 19 "$work/key.32" | head -c 1 | tr '\000-\377' '\001-\377\000'
         tail -c 18 "$work/key.32"
-    } >"$work/changed" && not unwrap "$work/changed"
+    } >"$work/changed" && fails_with 4 'Error decrypting CMS structure' with_reasons unwrap "$work/changed" &&
+        not grep -a 'quadhsm: C_' "$work/printed" # OpenSSL says the same if the module fails
 }
 
 check "a key and its certificate are made" makes_key

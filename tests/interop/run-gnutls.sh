@@ -40,7 +40,7 @@ imports_pkcs8() {
         openssl pkey -pubin -in "$work/back.pub" | cmp "$work/p384.pub" - &&
         user --test-sign --hash SHA384 "$private=p384" &&
         user --batch --delete "$token;object=p384" &&
-        not user --export "$public=p384"
+        fails_with 1 'requested data were not available' user --export "$public=p384"
 }
 
 signs_pss() {
@@ -75,7 +75,8 @@ revokes() {
         --load-ca-certificate "$work/ca.crt" --load-certificate "$work/rsa.crt" \
         --outfile "$work/crl.pem" &&
         openssl crl -in "$work/crl.pem" -CAfile "$work/ca.crt" -noout &&
-        not openssl verify -crl_check -CRLfile "$work/crl.pem" -CAfile "$work/ca.crt" "$work/rsa.crt"
+        fails_with 2 'certificate revoked' \
+            openssl verify -crl_check -CRLfile "$work/crl.pem" -CAfile "$work/ca.crt" "$work/rsa.crt"
 }
 
 signs_a_file() {

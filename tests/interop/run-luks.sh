@@ -59,7 +59,7 @@ is_listed() {
         printf 'pkcs11:\n  hardware: true\n' >>"$work/app/hardware.yaml" &&
         QUADHSM_CONFIG=$work/app/hardware.yaml prints 'token=interop' \
             user systemd-cryptenroll --pkcs11-token-uri=list &&
-        not prints 'token=interop' user systemd-cryptenroll --pkcs11-token-uri=list
+        prints_no 'token=interop' user systemd-cryptenroll --pkcs11-token-uri=list
 }
 
 unlock() { # PIN
@@ -79,7 +79,7 @@ check "a key and its certificate are made" make_key
 check "the volume is put under the key" enrols
 check "the token is listed where it is to be called hardware" is_listed
 check "the volume is unlocked" unlocks
-check_not "a wrong PIN does not unlock it" unlock wrong-pin
+check_refused "a wrong PIN does not unlock it" 1 "PIN for token 'interop' is incorrect" unlock wrong-pin
 run nodes_catch_up alpha beta
 check "the right PIN still does" replicated unlocks
 check "it is unlocked again and again while each node is killed once" steady_outlives unlocks

@@ -54,10 +54,6 @@ restarts() {
     start_database && prints '^Ada Lovelace$' ask 'SELECT holder FROM shop.cards' && process_stop mariadb
 }
 
-starts_with_other_keys() {
-    make_keys && restarts
-}
-
 check "a key and its certificate are made" makes_key
 check "MariaDB's keys are wrapped" make_keys
 run install_database
@@ -68,5 +64,7 @@ check "MariaDB is restarted while each node is killed once" steady_outlives rest
 steady_say "MariaDB, started and stopped"
 check "a start waits while both nodes are gone" steady_outlives_both restarts
 steady_say "MariaDB, both nodes gone"
-check_not "with other keys the table is not read" starts_with_other_keys
+run make_keys
+# InnoDB decrypts its log with the wrong key, and finds no valid record.
+check_refused "with other keys the table is not read" 1 'InnoDB: (Missing FILE_CHECKPOINT|Log scan aborted)' restarts
 finish

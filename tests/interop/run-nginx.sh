@@ -118,7 +118,7 @@ begins_without_nodes() {
     sed -i 's/^timeout_ms:.*/timeout_ms: 500/' "$QUADHSM_CONFIG"
     node_kill alpha
     node_kill beta
-    not shake_hands 8 "${targets[@]}" || return 1
+    fails_with 1 'alert internal error' shake_hands 8 "${targets[@]}" || return 1
     node_start alpha
     node_restart beta
     for target in "${targets[@]}"; do

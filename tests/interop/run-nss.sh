@@ -65,8 +65,8 @@ certificate_comes_in() {
         certs -A -h interop -n visitor -t ,, -i "$work/visitor.crt" &&
         prints 'ec +[0-9a-f]+ +interop:visitor$' certs -K -h interop &&
         certs -F -h interop -n interop:visitor &&
-        not certs -L -n interop:visitor &&
-        not prints visitor certs -K -h interop
+        fails_with 255 'Could not find cert' certs -L -n interop:visitor &&
+        prints_no visitor certs -K -h interop
 }
 
 # The key comes in wrapped, is sensitive from then on, and does not leave.
@@ -81,7 +81,8 @@ imports_pkcs12() { # NAME OPTION...
         replicated pk12util -d "$database" -i "$work/$name.p12" -h interop -k "$PIN_FILE" -W outside &&
         certs -M -n "interop:$name" -t P,P,P &&
         signs "$name" "$work/$name.crt" &&
-        not pk12util -d "$database" -o "$work/back.p12" -n "interop:$name" -k "$PIN_FILE" -W outside
+        fails_with 28 'SEC_ERROR_PKCS12_UNABLE_TO_EXPORT_KEY' \
+            pk12util -d "$database" -o "$work/back.p12" -n "interop:$name" -k "$PIN_FILE" -W outside
 }
 
 signs() { # NAME [AUTHORITY]
@@ -136,7 +137,7 @@ visits() { # OPTION...
 client_is_known() {
     visits -V tls1.3: -n interop:client -W "$PIN_FILE" &&
         visits -V tls1.2:tls1.2 -n interop:client -W "$PIN_FILE" &&
-        not visits -V tls1.3:
+        fails_with 1 'CERTIFICATE_REQUIRED' visits -V tls1.3:
 }
 
 check "the module is added to a database" add_module

@@ -37,7 +37,7 @@ start_agent() {
     export SSH_AUTH_SOCK=$work/agent.sock
     # It starts no module outside of the places that it is told.
     process_start agent ssh-agent -D -a "$SSH_AUTH_SOCK" -P "$(realpath "$MODULE")"
-    process_soon agent prints 'no identities' not ssh-add -l
+    process_soon agent fails_with 1 'no identities' ssh-add -l
 }
 
 agent_loads() {
@@ -121,6 +121,6 @@ check "logins go on while each node is killed once" steady_outlives logs_in_by_a
 steady_say "logins, with the host's and the user's signature"
 check "the agent waits while both nodes are gone, and goes on" steady_outlives_both agent_signs p256
 steady_say "ssh-agent, both nodes gone"
-check_not "a key that is not the token's is refused" \
+check_refused "a key that is not the token's is refused" 255 'Permission denied \(publickey' \
     log_in -i "$work/user" -o CertificateFile=none -o IdentitiesOnly=yes -o IdentityAgent=none
 finish

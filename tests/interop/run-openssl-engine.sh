@@ -36,7 +36,8 @@ signs() { # LABEL HASH [OPTION...]
 verifies() { # LABEL HASH
     engine dgst "-$2" -sign "$private=$1" -out "$work/signature" "$work/data" &&
         engine dgst "-$2" -verify "$public=$1" -signature "$work/signature" "$work/data" &&
-        not engine dgst "-$2" -verify "$public=$1" -signature "$work/signature" "$work/other"
+        fails_with 1 'Verification failure' \
+            engine dgst "-$2" -verify "$public=$1" -signature "$work/signature" "$work/other"
 }
 
 decrypts() { # OPTION...
@@ -118,8 +119,9 @@ done
 if process_runs alpha; then
     check "a TLS server goes on when the node was killed and started again" outlives_the_node p256
 fi
-check_not "a key that is not there is not found" engine dgst -sha256 -sign "$private=nothing" "$work/data"
-check_not "a P-256 key brings no warning" prints libp11 new_key quiet ec:P-256
+check_refused "a key that is not there is not found" 1 'private key was not found' \
+    engine dgst -sha256 -sign "$private=nothing" "$work/data"
+check "a P-256 key brings no warning" prints_no libp11 new_key quiet ec:P-256
 check "a new Ed25519 key brings a warning" prints 'libp11.*rsa_and_ec_only' new_key ed ed25519
 run openssl genpkey -algorithm X25519 -out "$work/x25519.pem"
 check "an imported X25519 key brings a warning" prints 'libp11.*rsa_and_ec_only' \

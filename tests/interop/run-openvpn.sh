@@ -90,7 +90,8 @@ gives_wrong_pin_once() {
     sed 's/7506/7507/' "$work/client.conf" >"$work/stranger.conf"
     process_start stranger openvpn --config "$work/stranger.conf"
     answers_pin stranger 7507 "$work/wrong"
-    soon grep -q 'the token refuses the PIN' "$work/stranger-pin.log" && not process_wait stranger-pin
+    soon grep -q 'the token refuses the PIN' "$work/stranger-pin.log" &&
+        fails_with 1 'the token refuses the PIN' process_result stranger-pin 0
 }
 
 start_server() {

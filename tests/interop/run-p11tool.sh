@@ -68,7 +68,7 @@ renames() {
 
 deletes() {
     user --batch --delete "$token;object=renamed" &&
-        not prints 'Label: renamed' user --list-all "$token"
+        prints_no 'Label: renamed' user --list-all "$token"
 }
 
 # As an administrator would make the module known, for one user.
@@ -89,7 +89,7 @@ check "RSA signs" signs rsa
 check "P-256 signs" signs p256
 check "P-384 signs" signs p384
 check "everything is listed" prints 'Object 7:' user --list-all "$token"
-check "without a login the private keys are not" not prints 'Private key' tool --list-all "$token"
+check "without a login the private keys are not" prints_no 'Private key' tool --list-all "$token"
 check "a public key is read from the private one" exports p256
 check "a certificate is signed by the token" make_certificate
 check "a certificate is written and read" writes_certificate
@@ -97,7 +97,7 @@ check "a key is written and signs" writes_key
 check "label and id are changed" renames
 check "objects are deleted" deletes
 check "random bytes are given" tool --generate-random=64 "$token" --outfile "$work/random"
-check "a wrong PIN is refused" not env GNUTLS_PIN=wrong-pin \
+check_refused "a wrong PIN is refused" 1 'Wrong PIN has been provided' env GNUTLS_PIN=wrong-pin \
     p11tool --provider "$MODULE" --login --batch --list-all "$token"
 # p11-kit reads no user's configuration for root.
 if [ "$(id -u)" -ne 0 ]; then

@@ -24,7 +24,7 @@ own_test() { # OPTION...
 # A pair made, changed, used and deleted.
 ec_test() { # CURVE
     prints '^==> OK$' user --session-rw --test-ec --key-type "EC:$1" --id 70 --label test --allow-sw &&
-        not prints '^ *ID: *70' user --list-objects
+        prints_no '^ *ID: *70' user --list-objects
 }
 
 # The child initialises the module again; the parent then goes on with its own test.
@@ -180,7 +180,7 @@ id_is_changed() {
 
 object_is_deleted() {
     user --delete-object --type privkey --id 21 &&
-        not prints 'imported' user --list-objects --type privkey
+        prints_no 'imported' user --list-objects --type privkey
 }
 
 data_comes_back() {
@@ -195,7 +195,7 @@ random_bytes() {
 }
 
 private_objects_are_hidden() {
-    not prints 'Private Key Object' tool --list-objects
+    prints_no 'Private Key Object' tool --list-objects
 }
 
 pin_is_changed_and_back() {
@@ -251,12 +251,12 @@ token_is_initialized() {
 }
 
 token_is_initialized_again() {
-    not fresh_tool --init-token --slot-index 0 --label other --so-pin wrong-so-pin &&
+    fails_with 1 CKR_PIN_INCORRECT fresh_tool --init-token --slot-index 0 --label other --so-pin wrong-so-pin &&
         prints 'gone' fresh_tool --login --pin 987654 --list-objects &&
         fresh_tool --init-token --slot-index 0 --label other --so-pin first-so-pin &&
         prints 'token label *: other' fresh_tool --list-slots &&
-        not fresh_tool --login --pin 987654 --list-objects &&
-        not prints 'gone' fresh_tool --list-objects
+        fails_with 1 CKR_USER_PIN_NOT_INITIALIZED fresh_tool --login --pin 987654 --list-objects &&
+        prints_no 'gone' fresh_tool --list-objects
 }
 
 check "the slot is listed" prints 'token label *: interop' tool --list-slots
@@ -292,7 +292,7 @@ check "a key is deleted" object_is_deleted
 check "data come back as they were written" data_comes_back
 check "random bytes come in any number" random_bytes
 check "private objects are hidden without a login" private_objects_are_hidden
-check_not "a wrong PIN is refused" tool --login --pin wrong-pin --list-objects
+check_refused "a wrong PIN is refused" 1 CKR_PIN_INCORRECT tool --login --pin wrong-pin --list-objects
 check "the PIN is changed and changed back" pin_is_changed_and_back
 if [ -n "$SO_PIN" ]; then
     check "the officer sets the user's PIN" officer_sets_the_pin

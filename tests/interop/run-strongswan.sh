@@ -187,7 +187,7 @@ passes() {
 }
 
 has_no_route() {
-    ! ip route get 10.98.0.2
+    fails_with 2 'unreachable' ip route get 10.98.0.2
 }
 
 # Each time the token signs for a new IKE_SA. The daemon removes a tunnel's route after swanctl has returned.

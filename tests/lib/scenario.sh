@@ -189,7 +189,9 @@ fails_with() { # STATUS PATTERN COMMAND...
     "${@:3}" >"$work/printed" 2>&1
     status=$?
     cat "$work/printed"
-    [ "$status" -eq "$1" ] && grep -Eq -- "$2" "$work/printed"
+    [ "$status" -eq "$1" ] && grep -Eq -- "$2" "$work/printed" && return 0
+    printf 'exit status %s, expected %s and /%s/\n' "$status" "$1" "$2"
+    return 1
 }
 
 # Inverts a byte of a file. A fixed value would leave one of 256 random files as it is.

@@ -80,7 +80,7 @@ prometheus_sees_alpha_lead() {
 }
 
 wrong_pin() {
-    not "$quadhsm" key list --partition apps --pin-file "$work/wrong"
+    fails_with 4 "wrong PIN" "$quadhsm" key list --partition apps --pin-file "$work/wrong"
 }
 
 printf 'wrong-pin' >"$work/wrong"
@@ -95,16 +95,16 @@ run nodes_catch_up alpha beta omega
 
 # --- who may read them
 check "a client that monitors reads the metrics" prints '^quadhsm_node_info\{node="alpha"' by_tls screen alpha
-check "an application may not, and is told why" prints "This client may not monitor" not by_tls www alpha
-check "nor an administrator" prints "quadhsm client enroll NAME --monitor" not by_tls admin alpha
-check_not "nor somebody without a certificate" without_certificate alpha
+check_refused "an application may not, and is told why" 22 "This client may not monitor" by_tls www alpha
+check_refused "nor an administrator" 22 "quadhsm client enroll NAME --monitor" by_tls admin alpha
+check_refused "nor somebody without a certificate" 56 'certificate required' without_certificate alpha
 check "on the machine itself no certificate is needed" by_local alpha
 check "nor at the witness" prints 'role="witness"\} 1$' by_local omega
-check_not "without metrics in its configuration a node does not listen" listens "$net.2" 7602
+check "without metrics in its configuration a node does not listen" not listens "$net.2" 7602
 check "promtool finds nothing to improve" is_clean alpha
 check "nor at the witness" is_clean omega
 check "the guide has every metric" soon guide_is_complete
-check_not "no key is named" grep -q '"key"' "$work/metrics"
+check "no key is named" not grep -q '"key"' "$work/metrics"
 
 check "Prometheus takes the guide's configuration" prometheus_start
 check "and reads the node" soon prometheus_sees_alpha_lead
@@ -129,7 +129,7 @@ check "and stands on record" soon shows alpha 'quadhsm_role_wrong_pins{partition
 check "the log is written to the disk" soon shows alpha quadhsm_log_write_duration_seconds_count '>' 0
 check "certificates end in the future" soon shows alpha 'quadhsm_certificate_expiry_timestamp_seconds{certificate="node"}' \
     '>' "$(date +%s)"
-check_not "a cluster without a backup shows no age" value alpha quadhsm_backup_age_seconds
+check "a cluster without a backup shows no age" prints_no '^quadhsm_backup_age_seconds' by_local alpha
 run officer backup key --out "$work/recovery.txt"
 run "$quadhsm" cluster backup "$work/first.qhbackup" --control "$(socket alpha)"
 check "then it shows the age of its backup" soon shows alpha quadhsm_backup_age_seconds '<' 600
@@ -147,7 +147,7 @@ check "then it has a leader again" soon shows alpha quadhsm_has_leader == 1
 # --- the owner switches the role off
 run officer cluster monitor off
 check "without the role nobody reads them over TLS" \
-    soon prints "switched the monitor role off" not by_tls screen alpha
+    soon fails_with 22 "switched the monitor role off" by_tls screen alpha
 check "the machine's own address stays" by_local alpha
 run officer cluster monitor on
 check "with it they are back" soon by_tls screen alpha

@@ -62,7 +62,7 @@ node_kill beta
 check "a dead node is named" page_says alpha "beta does not answer"
 check "the page fits a phone, also with this" fits 340
 check "it says what is left in reserve" page_says alpha "Only one node is left that can use keys. If it fails, no key can"
-check_not "and promises nothing else" grep "node fails, keys can be used" "$work/printed"
+check "and promises nothing else" not grep "node fails, keys can be used" "$work/printed"
 node_freeze omega
 check "without a majority the page says what still works" \
     page_says alpha "Keys can be used, but not changed: there is no majority"

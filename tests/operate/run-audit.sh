@@ -86,7 +86,7 @@ app_tell "keys are made, and nodes die"
 app_finish
 
 printf 'not-the-pin' >"$work/wrong"
-check_not "a wrong PIN is refused" "$quadhsm" key list --partition apps --pin-file "$work/wrong"
+check_refused "a wrong PIN is refused" 4 "wrong PIN" "$quadhsm" key list --partition apps --pin-file "$work/wrong"
 run nodes_catch_up alpha beta
 check "and is in the trail" prints 'admin.* login .* apps .*role=co.*PIN' audit list --refused
 check "a filter finds the first key" prints 'generate .*one-1' audit list --key one-1
@@ -98,7 +98,7 @@ check "and checked without the cluster" prints 'is whole: events 1 to [0-9]*,' v
 run flip "$work/trail" "$work/changed" one-1
 check_refused "a changed event is named" 1 'event [0-9]* was changed' verify "$work/changed"
 head -c -300 "$work/trail" >"$work/cut"
-check_not "a file that was cut off is refused" verify "$work/cut"
+check_refused "a file that was cut off is refused" 1 'cut off' verify "$work/cut"
 check_refused "the key of somebody else does not fit" 1 'not signed by this key' \
     "$quadhsm" audit verify "$work/trail" --public-key "$(printf '%064d' 1)"
 finish

@@ -60,7 +60,7 @@ check_refused "nor among the messages" 2 "2>&1" backup -
 check_refused "a reader that ends early is a failure" 1 "broken pipe" line 'backup - | head -c 10 >/dev/null'
 check_refused "so is a full disk" 1 "No space" line 'backup - >/dev/full'
 check "a backup may go nowhere" line 'backup - >/dev/null'
-check_not "none of these is recorded" is_recorded
+check "none of these is recorded" prints_no "backup_age=" "$quadhsm" cluster check
 check "a backup goes to standard output" prints "standard output has" line 'backup - | cat >"$file"'
 check "which gets nothing else" verify "$file"
 check "the cluster records it" is_recorded
@@ -80,6 +80,8 @@ if unshare -rm mount -t tmpfs none /proc 2>/dev/null; then
     check "a backup needs no /proc" unshare -rm sh -c 'mount -t tmpfs none /proc && exec "$@"' sh \
         "$quadhsm" cluster backup "$work/bare.qhbackup"
     check "and is whole" verify "$work/bare.qhbackup"
+else
+    skip_part "a backup without /proc" "no user and mount namespace can be made here"
 fi
 
 # ---- a folder with wrong dates

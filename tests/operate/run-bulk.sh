@@ -98,7 +98,7 @@ run nodes_catch_up alpha beta
 
 check "all kinds, keys and errors work in one call" bulk mixed
 check "the metrics count each item" soon has_counted encrypt ok 1000
-check "and far fewer requests" not has_counted use_many ok 200
+check "and far fewer requests" eval 'has_counted use_many ok 1 && not has_counted use_many ok 200'
 check "uses by name leave no memory behind in the nodes" keeps_no_memory
 
 run officer partition rules apps --audit all

@@ -31,9 +31,10 @@ client = next(one for one in json.load(sys.stdin) if one["name"] == "admin")
 sys.exit(str(client[sys.argv[1]]) != sys.argv[2])' "$1" "$2"
 }
 has_leader() { prints '"leader": *"[a-z]' node_status "$1" && grep -q '"alone": *false' "$work/printed"; } # NODE
-was_seen() { ! client_is last_seen_unix_s None; }
-headline() { # PATTERN
-    "$quadhsm" cluster status | head -n 1 | grep -E -- "$1"
+was_seen() { "$quadhsm" client list --json | python3 -c 'import json, sys
+sys.exit(next(one for one in json.load(sys.stdin) if one["name"] == "admin")["last_seen_unix_s"] is None)'; }
+headline_lacks() { # PATTERN
+    "$quadhsm" cluster status >"$work/status" && head -n 1 "$work/status" | not grep -E -- "$1"
 }
 
 # The daily job of the guide, with the folder of the client "web".
@@ -86,7 +87,7 @@ check "the witness is accepted" soon voters 3
 app_tell "all connections are new"
 app_finish
 app_kill
-check "the headline has no warning" not headline certificate
+check "the headline has no warning" headline_lacks certificate
 
 # --- a server that has lost its files, as in a chroot, and whose parent only forks
 if [ "${QH_SANITIZE:-no}" = no ]; then
@@ -130,7 +131,7 @@ check "a key can be made" key generate --type ec:P-256 --label later
 check "a request" "$quadhsm" client request shop --dir "$work/shop" --out "$work/shop.csr"
 sed -i 's/^/> /; s/$/\r/' "$work/shop.csr" # as a mail quotes it
 check "is enrolled" officer client enroll shop --partition apps --csr "$work/shop.csr" --out "$work/shop.new"
-check_not "without its key" test -e "$work/shop.new/client.key"
+check "without its key" not test -e "$work/shop.new/client.key"
 cp "$work"/shop.new/* "$work/shop"
 run nodes_catch_up alpha beta
 check "and connects with the key that it has made" env QUADHSM_CONFIG="$work/shop/client.yaml" "$quadhsm" cluster status

@@ -95,10 +95,6 @@ upgrade() { # NODE OPTION...
     node_stop "$1"
     node_start "$1" && rm "$work/$1.restart" && process_wait upgrade
 }
-is_drained() {
-    "$quadhsm" cluster status --json | grep -q '"drained": *true'
-}
-
 mkdir "$work/packages"
 touch "$work/packages"/quadhsm{,-node}_1_all.deb
 node_config alpha east hsm
@@ -136,7 +132,7 @@ check "a generated configuration that now unlocks by members is kept" prints 'be
 run officer node drain beta
 echo beta >"$work/drained-by-deploy"
 check "a key without a passphrase finishes an upgrade" upgrade beta --user ben --user-key "$officers/ben.pem"
-check "the node serves clients again" soon not is_drained
+check "the node serves clients again" soon prints_no '"drained": *true' "$quadhsm" cluster status --json
 
 cat >"$work/plan.yaml" <<END
 cluster: test

@@ -236,7 +236,8 @@ all_catch_up() {
 
 owner_is_in_control() {
     all_catch_up || return 1
-    soon application_signs && soon officer_alone user list && not officer_alone cluster token && officer cluster token
+    soon application_signs && soon officer_alone user list &&
+        fails_with 1 "must approve" officer_alone cluster token && officer cluster token
 }
 
 try_row() { # LOST

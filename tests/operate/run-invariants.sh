@@ -7,8 +7,13 @@ set -u
 # shellcheck source=tests/operate/lib.sh
 . "$(dirname "$0")/lib.sh"
 
+# The check may still warn, and its status is then 1.
+is_not_critical() {
+    "$quadhsm" cluster check | grep -E '^(QUADHSM )?(OK|WARNING)'
+}
+
 no_approval_waits() {
-    ! "$quadhsm" approval list --json | grep '"id"'
+    prints_no '"id"' "$quadhsm" approval list --json
 }
 
 run cluster_pair
@@ -40,7 +45,7 @@ check "the check finds nothing" soon "$quadhsm" cluster check
 # ---- the released build accepts what this one refuses
 
 if ! released_find 4bab16c; then
-    echo "$released"
+    skip_part "a cluster of the release" "$released"
     finish
 fi
 run node_kill gamma
@@ -62,5 +67,5 @@ check_refused "the check names the breach and its remedy" 2 'CRITICAL: nothing u
     "$quadhsm" cluster check
 rm -rf "$unlock_shares"
 check "the remedy works" officer cluster unlock-shares --need 2 --of 3 --out "$unlock_shares"
-check "and the check no longer reports it" soon eval "! '$quadhsm' cluster check | grep CRITICAL"
+check "and the check no longer reports it" soon is_not_critical
 finish

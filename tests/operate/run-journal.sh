@@ -49,6 +49,7 @@ check "and by its fields" journal 'info leading: node=alpha' QUADHSM_NODE=alpha 
 check "other lines are in the journal, too" soon journal '^[^ ]+ info started: node=alpha' --identifier=quadhsmd
 chmod 644 "$work/alpha.key"
 node_stop alpha
-check_not "a node that cannot start says why" node_restart alpha
-check "as an error" soon journal 'error the key file is open to others' --priority=err --identifier=quadhsmd
+process_start alpha "$work/journaled" --config "$work/alpha.yaml"
+check "a node whose key file others may read does not start" eval 'soon not process_runs alpha && not process_wait alpha'
+check "it says why, as an error" soon journal 'error the key file is open to others' --priority=err --identifier=quadhsmd
 finish

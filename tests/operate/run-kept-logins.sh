@@ -63,7 +63,7 @@ check "which its users do not need" prints key by till key list --user una --pin
 # ---- the security officer
 
 check_refused "at first nobody is logged in" 4 "no kept login" q login --status
-check_not "and no command has made the folder" test -e "$logins"
+check "and no command has made the folder" not test -e "$logins"
 check_refused "login asks for the user's partition" 4 "give --partition" q login --user una --password-file "$secret"
 check_refused "a wrong password gives no login" 4 "wrong" q login --password-file "$secret"
 check_refused "a login lasts at most 12 hours" 2 "1s to 12h" q login --ttl 12h1s
@@ -72,7 +72,7 @@ check_refused "a password is not tried as a PIN" 2 "give --pin-file" q login --r
 check "the longest login is accepted" q login --ttl 12h --password-file "$so_password"
 check "the officer logs in for 15 minutes" prints "as security officer for 1(5m|4m)" \
     q login --password-file "$so_password"
-check_not "the file has no password" grep -rqF "$(cat "$so_password")" "$logins"
+check "the file has no password" not grep -rqF "$(cat "$so_password")" "$logins"
 check "commands need no password" q user add eve --role auditor --new-password-file "$secret"
 check "another login only shows it" prints "logged in as security officer" q login
 check_refused "a password on the command line wins" 4 "wrong" q user list --password-file "$secret"
@@ -133,21 +133,17 @@ check_refused "a revoked client loses its logins" 1 "login of co of apps is remo
 check "logout --all needs no configuration" with QUADHSM_CONFIG=/nonexistent q logout --all
 check "no file is left" kept 0
 
-# `role init` logs in, and then opens the file of the new PIN. That PIN comes only after the login has expired. A busy
-# machine may need more time to start the command.
+# `role init` logs in, and then opens the file of the new PIN. That PIN comes only after the login has expired.
 outlives_ticket() {
-    local ttl writer
+    local writer
 
-    mkfifo "$work/pin.pipe" || return 1
-    for ttl in 1 4 16 64; do
-        q login --role po --partition apps --pin-file "$pins/po" --ttl "${ttl}s" || continue
+    mkfifo "$work/pin.pipe" && q login --role po --partition apps --pin-file "$pins/po" --ttl 4s &&
         cp "$logins"/* "$work/ticket" && ticket_name=$(ls "$logins") || return 1
-        { wait_for 70 not q login --status >/dev/null && cat "$pins/cu"; } >"$work/pin.pipe" &
-        writer=$!
-        q role init --role cu --partition apps --new-pin-file "$work/pin.pipe" --yes && return 0
-        kill "$writer"
-        wait "$writer"
-    done
+    { soon fails_with 4 "no kept login" q login --status >&2 && cat "$pins/cu"; } >"$work/pin.pipe" &
+    writer=$!
+    q role init --role cu --partition apps --new-pin-file "$work/pin.pipe" --yes && return 0
+    kill "$writer"
+    wait "$writer"
     return 1
 }
 # Puts the expired ticket back, in a file that says that it has minutes left.

@@ -106,6 +106,8 @@ if [ -r "$softhsm" ] && command -v softhsm2-util >/dev/null; then
     export SOFTHSM2_CONF=$work/softhsm.conf
     run make_token
     kinds+=(token)
+else
+    skip_part "logins with a key in a token" "SoftHSM is not installed"
 fi
 for kind in "${kinds[@]:1}"; do
     run openssl pkey -in "$work/$kind.pem" -passin "file:$secret" -pubout -out "$work/$kind.pub"
@@ -178,11 +180,13 @@ if command -v pkcs11-tool >/dev/null; then
     run so client grant shop "${apps[@]}" --role cu --yes
     run po user add shop "${apps[@]}" --role cu --new-password-file "$secret"
     for _ in {1..10}; do
-        run not key list --role cu --config "$work/shop/client.yaml"
+        run fails_with 4 "wrong PIN" key list --role cu --config "$work/shop/client.yaml"
     done
     check "the token's flags show that the shared PIN is locked" prints 'user PIN locked' token_flags
     echo 'user: shop' >>"$work/shop/client.yaml"
     check "that does not concern an application with a user" prints 'initialized, readonly, other' token_flags
+else
+    skip_part "the token's flags" "pkcs11-tool is not installed"
 fi
 does po role unlock "${apps[@]}" --role cu
 does so role unlock "${apps[@]}" --role po

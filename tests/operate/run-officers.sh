@@ -36,12 +36,13 @@ officers_are() { # NAME...
     [ "$(users | tr '\n' ' ')" = "$* " ] || { users; return 1; }
 }
 
-enroll_monitors() { # Does it work at any node?
+# The older node gives the first answer, and the newer node the second.
+too_early='does not know the operation|all nodes must run the new version'
+refuses_monitors() { # Each command may ask another node.
     local i
     for i in 1 2 3 4 5 6; do
-        officer client enroll "screen$i" --monitor --out "$work/screen$i" && return 0
+        fails_with 1 "$too_early" officer client enroll "screen$i" --monitor --out "$work/screen$i" || return 1
     done
-    return 1
 }
 
 # --- a cluster of the release
@@ -54,12 +55,12 @@ run by_release cluster_make alpha beta
 run by_release app_prepare
 app_start
 app_tell "the release runs"
-check_refused "its nodes know no users, which is told" 1 "" add ann
+check_refused "its nodes know no users, which is told" 1 "does not know the operation" add ann
 
 # --- one node is upgraded, then the other
 run upgrade beta
-check_refused "users wait for all nodes" 1 "" add ann
-check_not "so do monitors, whichever node is asked" enroll_monitors
+check_refused "users wait for all nodes" 1 "$too_early" add ann
+check "so do monitors, whichever node is asked" refuses_monitors
 check "the officer works as before" officer partition create before
 app_tell "one node is upgraded"
 run upgrade alpha
@@ -72,7 +73,7 @@ app_tell "all nodes are upgraded"
 
 # --- the shared password is not needed any more
 check "ann removes the shared password" ann user remove --role so --yes
-check_refused "the release's command says that it is gone" 4 "" \
+check_refused "the release's command says that it is gone" 4 "share no password" \
     "$released/quadhsm" partition create none --password-file "$so_password"
 check "two officers are left" officers_are ann bob
 for node in alpha beta; do

@@ -31,7 +31,7 @@ hold() { # NAME CLIENT ARGUMENT...: a login that signs until it ends
 }
 
 has_ended() { # NAME
-    soon grep -q '^ETICKET' "$work/$1.log" && ! process_wait "$1"
+    soon grep -q '^ETICKET' "$work/$1.log" && not process_wait "$1"
 }
 
 grows() { # FILE SIZE
@@ -129,8 +129,8 @@ check_refused "one officer does not get its certificate" 1 "acts for users" \
 # ---- the trail, backups, and a lost majority
 check "the trail names the user at the gateway" soon prints 'shop at gw' officer audit list
 check "and the credential that was removed" prints "credential_remove.*user=\"shop\", id=\"$(cat first.id)" officer audit list
-check_not "no token is in the trail, a log or a data directory" \
-    grep -rqaF -f first.token -f third.token printed alpha* beta*
+check "no token is in the trail, a log or a data directory" \
+    not grep -rqaF -f first.token -f third.token printed alpha* beta*
 run "$quadhsm" backup create backup
 run hold removed gw token third.token
 run as_po user remove shop --role cu --yes
@@ -170,5 +170,7 @@ if command -v pkcs11-tool >/dev/null; then
     QUADHSM_CONFIG=$work/batch/client.yaml run pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --init-token \
         --label empty --so-pin "$(cat "$pins/po")"
     check "C_InitToken ends the credentials" soon fails_with 1 ^EPIN at batch client empty job
+else
+    skip_part "C_InitToken" "pkcs11-tool is not installed"
 fi
 finish

@@ -19,7 +19,8 @@ guess() { as_web "$quadhsm" key list --partition apps --pin-file "$pins/po"; }
 
 # Each attempt costs a login, so the node's status is asked first.
 is_too_stale() { # NODE
-    prints '"heard_ms_ago": *[0-9]{5}' node_status "$1" && prints 'not heard from a majority' not at "$1" in_short hastily sign
+    prints '"heard_ms_ago": *[0-9]{5}' node_status "$1" &&
+        fails_with 1 'not heard from a majority' at "$1" in_short hastily sign
 }
 
 run cluster_with_replicas
@@ -40,7 +41,7 @@ check "it is purged at a replica" at rho as_po key purge doomed --yes
 run nodes_catch_up "${all[@]}"
 check_refused "and cannot be brought back at the other one" 1 "not found" at sigma as_po key undelete doomed
 for node in rho sigma rho sigma rho sigma rho sigma rho sigma; do
-    run fails_with 4 PIN at $node guess
+    run fails_with 4 "wrong PIN" at $node guess
 done
 run nodes_catch_up "${all[@]}"
 check_refused "wrong PINs at two replicas add up" 4 "locked" at rho as_web sign

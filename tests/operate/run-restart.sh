@@ -52,7 +52,7 @@ check "the other node gets its key from it" node_restart beta
 check "all three vote again" soon voters 3
 
 run power_cut alpha beta omega
-check_not "after a power failure everywhere a node is not ready" node_is_ready alpha
+check "after a power failure everywhere a node is locked" soon node_is alpha locked
 check "shares unlock one node, and the other one follows" cluster_unlock beta alpha
 check "all three vote after that" soon voters 3
 run app_ask

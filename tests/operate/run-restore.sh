@@ -128,7 +128,7 @@ check "also after an undelete" events_name kept_restore '"site-certificate"' '"w
 run as_user paula user remove cora --role co --yes
 check "a user who was removed is left out, and named" prints "left out: user cora" \
     officer backup restore-partition "$file" web "${recovery[@]}" --yes
-check_not "and cannot log in" as_user cora key list
+check_refused "and cannot log in" 4 "no user of this name" as_user cora key list
 check "unless the officers want her back" officer backup restore-partition "$file" web "${recovery[@]}" --yes --users
 check "then all is there" web_is_whole
 
@@ -139,7 +139,7 @@ run as_user cora key generate --type ec:P-256 --name token
 run as_user cora key rotate token
 run as_user cora key public token --out "$work/token.pem"
 run "$quadhsm" cluster backup "$named"
-check "a name that stands for the same key is no news" not prints "the name token" \
+check "a name that stands for the same key is no news" prints_no "the name token" \
     officer backup restore-partition "$named" web "${recovery[@]}" --yes
 run as_user cora key destroy token --yes
 run as_user cora key generate --type ec:P-256 --name token

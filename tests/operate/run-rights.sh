@@ -44,7 +44,8 @@ unset "node_daemon[alpha]" "node_command[alpha]"
 run node_restart alpha
 check "once all nodes are upgraded a client can be limited" soon limit
 check "its module logs in as cu" as_www "$pins/cu"
-check_not "the release's module cannot, because it wants to be co" as_www "$pins/cu" "$released"
+check_refused "the release's module cannot, because it wants to be co" 1 'C_Login failed.*CKR_USER_NOT_LOGGED_IN' \
+    as_www "$pins/cu" "$released"
 check "a PIN changes with an overlap" passwd "$work/next" "$pins/co" --overlap 1h
 app_tell "all nodes are upgraded"
 app_finish

@@ -114,7 +114,7 @@ run "$quadhsm" cluster backup "$work/backup"
 run key generate --type aes:128 --label data --id 5157
 run key destroy 5157 --yes
 check "a name is destroyed with all its versions" key destroy data --yes
-check_not "none is left" key show data:v1
+check_refused "none is left" 1 "not found" key show data:v1
 check "it is undeleted as a whole" approved as_po undelete data
 check "and opens the old data" opens data first.cms
 run key destroy data --yes

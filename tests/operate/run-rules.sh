@@ -67,18 +67,18 @@ check "po sees them with a client of its own" rules_po
 check "po makes a rule stricter" rules_po --rsa-min 4096
 check_refused "po cannot loosen one" 1 "only the security officer" rules_po --rsa-min 3072
 
-check_refused "a short RSA key is refused" 1 CKR_ generate rsa:2048 another
+check_refused "a short RSA key is refused" 1 CKR_ATTRIBUTE_VALUE_INVALID generate rsa:2048 another
 # CKR_CURVE_NOT_SUPPORTED
 check_refused "a curve that is not approved, too" 1 "0x140" generate EC:secp256k1 another
 check "an approved one is not" generate EC:prime256v1 good
 check_refused "the short key signs no more" 1 CKR_KEY_SIZE_RANGE sign SHA256-RSA-PKCS short
-check_refused "SHA-1 is not signed" 1 CKR_ sign ECDSA-SHA1 good
+check_refused "SHA-1 is not signed" 1 CKR_MECHANISM_INVALID sign ECDSA-SHA1 good
 check "SHA-256 is" sign ECDSA-SHA256 good
 check_refused "the command says which rule it is" 1 '"rsa-min".*security officer' key generate --type rsa:2048 --label x
 
 check "only some mechanisms are allowed" rules --fips off --rsa-min none --mechanisms ECDSA_SHA256,0x1040
 check_refused "others are refused" 1 CKR_MECHANISM_INVALID sign SHA256-RSA-PKCS short
-check_refused "another hash as well" 1 CKR_ sign ECDSA-SHA384 good
+check_refused "another hash as well" 1 CKR_MECHANISM_INVALID sign ECDSA-SHA384 good
 check "the allowed one works" sign ECDSA-SHA256 good
 run nodes_catch_up alpha beta
 node_kill alpha
@@ -87,7 +87,7 @@ check_refused "which refuses the same" 1 CKR_MECHANISM_INVALID sign SHA256-RSA-P
 run node_restart alpha
 
 check "the module lists only what is allowed" prints "ECDSA-SHA256" token --list-mechanisms
-check_not "and nothing else" prints "ECDSA-SHA384|RSA-PKCS" token --list-mechanisms
+check "and nothing else" prints_no "ECDSA-SHA384|RSA-PKCS" token --list-mechanisms
 check "any mechanism is allowed again" rules --mechanisms any
 check "the short key signs" sign SHA256-RSA-PKCS short
 check "a limit for objects" rules --objects 1

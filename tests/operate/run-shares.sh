@@ -74,7 +74,7 @@ check_refused "a node cannot rely on members that give no key" 1 'members allow'
 check "shares for three people are made" make_shares "$shares"
 check "each has a file that only its owner reads" test "$(stat -c %a "$shares"/share-*.txt | sort | uniq -c | tr -s ' ')" = " 3 600"
 check_refused "shares are not replaced by mistake" 1 'replace' make_shares "$work/second"
-check_not "shares that the cluster does not know are not left behind" test -e "$work/second"
+check "shares that the cluster does not know are not left behind" not test -e "$work/second"
 check "members may give the key" officer cluster unlock-policy --members allow
 run nodes_catch_up alpha beta
 check "the policy says so" policy_says '"members": *true'
@@ -105,7 +105,7 @@ check_refused "what is no share is told from one" 1 'line 1' pass_share alpha "$
 check "one person passes a share" pass_share alpha "$shares/share-1.txt"
 check "one share does not unlock a node" node_is alpha locked
 check_refused "the same share again does not count" 1 'given before' pass_share alpha "$shares/share-1.txt"
-check_not "the application waits" waiter_has_signed
+check "the application waits" eval 'process_runs waiter && not waiter_has_signed'
 cat "$shares/share-1.txt" "$shares/share-3.txt" >"$work/two-shares.txt"
 check "another person's share counts, also after one that was given before" pass_share alpha "$work/two-shares.txt"
 check "alpha is ready" soon node_is_ready alpha

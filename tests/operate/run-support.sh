@@ -94,7 +94,7 @@ check "and the file says why" grep 'quadhsmd is frozen' "$bundle/node.json"
 node_thaw alpha
 node_kill alpha
 check "a warning of cluster check is an answer" prints 'Read it before' support "$work/degraded.tar.gz" beta
-check_not "and is not called incomplete" grep 'incomplete: check.json' "$work/printed"
+check "and is not called incomplete" not grep 'incomplete: check.json' "$work/printed"
 node_kill beta
 check "and when all nodes are down" prints 'incomplete: node.json: no answer' support "$work/four.tar.gz" beta \
     --lines 3

@@ -29,7 +29,7 @@ restart() {
 
 # systemd would try again and again.
 start_fails() {
-    not on_machine alpha systemctl restart quadhsmd && node_stop alpha
+    fails_with 1 'control process exited with error' on_machine alpha systemctl restart quadhsmd && node_stop alpha
 }
 
 journal_has() { # PATTERN
@@ -51,7 +51,8 @@ check_audit() {
     local number
 
     check "a member of the node's group reads the audit file" soon shipper_reads '"partition_create"'
-    check_not "another user does not" on_machine alpha setpriv --reuid=4000 --regid=4000 --clear-groups cat "$audit"
+    check_refused "another user does not" 1 'Permission denied' \
+        on_machine alpha setpriv --reuid=4000 --regid=4000 --clear-groups cat "$audit"
     run on_machine alpha mv "$audit" "$audit.1"
     for number in 1 2 3 4 5 6 7 8; do
         run key generate --type aes:128 --label "key-$number"
@@ -119,8 +120,8 @@ check_credential() {
     run rm "$root/etc/quadhsm/unlock.key"
     check "the node starts with a credential that the TPM opens" restart
     check "it has its keys" soon key show key-8
-    check_not "the key is nowhere in clear" on_machine alpha test -e /run/quadhsm/new.key
-    check_not "the node still keeps its counters" journal_has 'no second copy'
+    check "the key is nowhere in clear" on_machine alpha test ! -e /run/quadhsm/new.key
+    check "the node still keeps its counters" prints_no 'no second copy' on_machine alpha journalctl --output=cat
     check_refused "it does not replace the credential" 1 'name a new file with --file' node_control rekey alpha
 
     run tpm_start other-chip
@@ -204,6 +205,6 @@ check_credential
 if quota_make; then
     check_quota
 else
-    echo "skipped: the CPU quota, because no control group can have one here"
+    skip_part "the CPU quota" "no control group can have one here"
 fi
 finish

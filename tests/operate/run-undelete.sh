@@ -93,7 +93,7 @@ run key destroy many-5 --yes
 run officer partition delete web --yes
 check "then they are gone for good" soon none_deleted
 check "the audit trail says so" soon prints 'partition_expired .*name="(tmp|web|old)"' officer audit list
-run soon not prints '^many-5 ' as_po key deleted
+run soon prints_no '^many-5 ' as_po key deleted
 check_refused "keys, too" 1 "not found" as_po key undelete many-5
 check "without a period the command says where copies remain" prints "copies remain" officer backup keep none
 finish

@@ -50,7 +50,7 @@ check_refused "a wrong password is refused" 4 "wrong" \
 check_refused "and a name that nobody has" 4 "user list" \
     "$quadhsm" partition create other --user joe --password-file "$people/bob"
 check "the shared password is removed" as ann user remove --role so --yes
-check_refused "it opens nothing any more" 4 "" officer partition create other
+check_refused "it opens nothing any more" 4 "share no password" officer partition create other
 check "the list names who is left" prints '"name": *"bob"' as ann user list --json
 cat "$work/check.out"
 app_tell "officers have names"
@@ -61,9 +61,9 @@ check "pat becomes officer of the partition" as ann user add pat --role po --par
 check "pat adds the shop's application" by_pat user add shop --role cu --new-password-file "$people/shop"
 echo "user: shop" >>"$work/shop/client.yaml"
 check "it logs in with a password of its own" as_shop "$people/shop"
-check_not "the PIN of the role is not its password" as_shop "$pins/cu"
+check_refused "the PIN of the role is not its password" 1 CKR_PIN_INCORRECT as_shop "$pins/cu"
 check "pat gives it another password" by_pat user reset shop --role cu --new-password-file "$people/other"
-check_not "the old one ends" as_shop "$people/shop"
+check_refused "the old one ends" 1 CKR_PIN_INCORRECT as_shop "$people/shop"
 check "the new one is valid" as_shop "$people/other"
 wrong_until_locked() {
     local try
@@ -75,7 +75,7 @@ wrong_until_locked() {
     grep -q CKR_PIN_LOCKED "$work/try"
 }
 check "wrong passwords lock it" wrong_until_locked
-check_not "then the right one is refused" as_shop "$people/other"
+check_refused "then the right one is refused" 1 CKR_PIN_LOCKED as_shop "$people/other"
 check "pat unlocks it" by_pat user unlock shop --role cu
 check "it logs in again" as_shop "$people/other"
 app_tell "an application has a name"
@@ -111,8 +111,7 @@ check_refused "and no key" 1 "only monitors" status_of screen key list --partiti
 check_refused "nor who has access" 1 "only monitors" status_of screen client list
 check "mia becomes monitor" as ann user add mia --role monitor --new-password-file "$people/mia"
 sees_all() { # The shop's client may use one partition, and mia sees the others there, too.
-    status_of shop cluster status --json >"$work/status"
-    ! grep -q '"more"' "$work/status" &&
+    prints_no '"more"' status_of shop cluster status --json &&
         status_of shop cluster status --json --user mia --password-file "$people/mia" >"$work/status" &&
         grep -q '"more"' "$work/status"
 }

@@ -41,19 +41,23 @@ ended() { # NODE: has the daemon ended by itself?
 }
 
 in_memory() { # FILE NODE...
-    local node
+    local node status
 
     for node in "${@:2}"; do
-        "$search" "$1" --pid "${node_pid[$node]}" >/dev/null && return 0
+        "$search" "$1" --pid "${node_pid[$node]}" >/dev/null
+        status=$?
+        [ "$status" -eq 1 ] || return "$status"
     done
     return 1
 }
 
 on_disk() { # FILE NODE...
-    local node
+    local node status
 
     for node in "${@:2}"; do
-        "$search" "$1" --dir "$work/$node" >/dev/null && return 0
+        "$search" "$1" --dir "$work/$node" >/dev/null
+        status=$?
+        [ "$status" -eq 1 ] || return "$status"
     done
     return 1
 }
@@ -93,9 +97,11 @@ check "a key is on the disk of a node, encrypted" on_disk "$work/first.sealed" a
 check "and on the witness's" soon on_disk "$work/first.sealed" omega
 check "never in clear" not on_disk "$work/first" alpha beta omega
 
+searches_memory=true
 "$search" "$work/first" --pid "${node_pid[omega]}" >/dev/null
 if [ $? -eq 77 ]; then
-    echo "memory cannot be searched here (needs root or ptrace): it is not"
+    skip_part "the search of memory" "it needs root or ptrace"
+    searches_memory=false
 else
     check "the key is used" use first
     check "then it is in a node's memory" in_memory "$work/first" alpha beta
@@ -110,7 +116,9 @@ run nodes_catch_up alpha beta
 check_refused "it is gone" 1 "not found" key show first
 check_refused "and cannot be restored" 1 "not found" approved "$quadhsm" key undelete first --partition apps --pin-file "$pins/po"
 check "no disk has it any more" soon not on_disk "$work/first.sealed" alpha beta omega
-check "nor any memory" not in_memory "$work/first" alpha beta omega
+if $searches_memory; then
+    check "nor any memory" not in_memory "$work/first" alpha beta omega
+fi
 check "another key is still there" on_disk "$work/second.sealed" alpha
 app_tell "a key zeroized"
 

@@ -25,6 +25,7 @@ treasure_make() {
 
 # Is this text in a file of the folder, as it is, in UTF-16 or as hexadecimal digits? Prints where.
 has_text() { # FOLDER TEXT
+    [ -d "$1" ] || return 2
     python3 - "$1" "$2" <<'END2'
 import os, sys
 
@@ -46,6 +47,6 @@ check_hidden() { # WHERE FOLDER [WORD...]
 
     check_refused "no key is $1" 1 none "$search" "$treasure" --dir "$2"
     for word in treasure "$(cat "$pins/co")" "$(cat "$pins/po")" "$(cat "$so_password")" "${@:3}"; do
-        check_not "nor is \"$word\"" has_text "$2" "$word"
+        check "nor is \"$word\"" not has_text "$2" "$word"
     done
 }

@@ -31,8 +31,9 @@ run client_make web apps
 # --- what was granted
 check "it uses the keys of its partition" web_key list "$pins/co"
 check "and signs what it likes with them" as_web treasure_use
-check_not "but does not get their bytes" as_web as_co --read-object --type secrkey --id 77 --output-file "$work/stolen"
-check_not "nothing of them was written" "$search" "$treasure" --dir "$work/web"
+check_refused "but does not get their bytes" 1 CKR_ATTRIBUTE_SENSITIVE \
+    as_web as_co --read-object --type secrkey --id 77 --output-file "$work/stolen"
+check_refused "nothing of them was written" 1 ^none "$search" "$treasure" --dir "$work/web"
 
 # --- what was not
 check_refused "the PIN of another partition opens nothing" 1 "payments" as_web "$quadhsm" key list --partition payments \

@@ -42,9 +42,9 @@ node_config gamma west hsm
 run node_start gamma
 check_refused "the token lets no node in" 1 "login has ended" node_control join gamma --token-file "$work/kept/token"
 check_refused "the old PIN is wrong" 4 "wrong" "$quadhsm" key list --partition apps --pin-file "$pins/co"
-printf '%064d\n' 1 >"$work/kept/guess"
-check_not "the backup does not open without the recovery secret" "$quadhsm" backup verify "$work/kept/backup" \
-    --recovery "$work/kept/guess"
+run officer backup key --replace --out "$work/other.txt"
+check_refused "the backup does not open without the recovery secret" 1 'another recovery secret' \
+    "$quadhsm" backup verify "$work/kept/backup" --recovery "$work/other.txt"
 rm "$work/kept/password"
 check_hidden "in what the officer kept" "$work/kept" bookkeeping
 finish

@@ -23,6 +23,7 @@ finds() { # FILE: are its bytes in the record?
     "$search" "$1" --dir "$work/record"
 }
 says() { # TEXT: is it in the record, as text, UTF-16 or hexadecimal?
+    [ -s "$record" ] || return 2
     python3 - "$record" "$1" <<'END2'
 import sys
 
@@ -65,7 +66,7 @@ check "also between the nodes" grep -q "$net.10[12]" "$work/alpha.log" "$work/be
 check_refused "a key that was put in is not in it" 1 none finds "$work/aes.bin"
 check_refused "nor is the data that it encrypted" 1 none finds "$so_password"
 for word in "$(cat "$pins/co")" "$(cat "$pins/po")" "$(cat "$so_password")" "$(cat "$work/token")" treasure; do
-    check_not "nor is \"${word:0:24}\"" says "$word"
+    check "nor is \"${word:0:24}\"" not says "$word"
 done
 
 # --- who gets an answer
@@ -88,17 +89,17 @@ run mkdir "$work/misled"
 run cp "$work/admin"/{ca.crt,client.crt,client.key} "$work/misled"
 sed "s#$work/admin#$work/misled#; s/$net\.[0-9]*:7600/$host:7600/" "$work/admin/client.yaml" >"$work/misled/client.yaml"
 printf 'timeout_ms: 3000\n' >>"$work/misled/client.yaml"
-refused_by_client() { # CERTIFICATE KEY: a server with these is where the client expects its node
+refused_by_client() { # CERTIFICATE KEY REASON: a server with these is where the client expects its node
     process_start impostor openssl s_server -accept "$host:7600" -alpn quadhsm-client/1 -www -cert "$1" -key "$2"
     soon listens "$host" 7600
-    ! QUADHSM_CONFIG=$work/misled/client.yaml "$quadhsm" key list --partition apps --pin-file "$pins/co" >"$work/misled/said" 2>&1
+    QUADHSM_CONFIG=$work/misled/client.yaml fails_with 1 "$3" key list
     status=$?
     process_stop impostor
-    cat "$work/misled/said"
-    [ "$status" -eq 0 ] && grep -E 'TLS|peer|certificate' "$work/misled/said"
+    return "$status"
 }
 check "a client does not talk to a server with a certificate of its own making" \
-    refused_by_client "$work/other/client.crt" "$work/other/client.key"
+    refused_by_client "$work/other/client.crt" "$work/other/client.key" "self-signed certificate"
 run client_make thief apps
-check "nor to one with the certificate of another client" refused_by_client "$work/thief/client.crt" "$work/thief/client.key"
+check "nor to one with the certificate of another client" \
+    refused_by_client "$work/thief/client.crt" "$work/thief/client.key" "unsuitable certificate purpose"
 finish

@@ -56,8 +56,8 @@ waits "eve's removal needs two others" as ann user remove eve --role so --yes
 run sign ann
 run sign dan
 check "they remove her" as ann user remove eve --role so --yes
-check_refused "her password opens nothing any more" 4 '' as eve partition create more
+check_refused "her password opens nothing any more" 4 'no user of this name' as eve partition create more
 waits "what two have to approve" as ann partition delete apps --force --yes
-check_not "she does not approve" sign eve
+check_refused "she does not approve" 1 'not made with the key of an officer' sign eve
 check "the keys are still there" treasure_use
 finish

@@ -36,8 +36,11 @@ if [ "$(id -u)" = 0 ]; then
     chmod 711 "$work" "$work/alpha"
     check "root opens the control socket" connects env
     check_refused "other users do not" 1 'PermissionError' connects as_nobody
-    check_not "nor do they read the node's memory" as_nobody head -c 1 "/proc/${node_pid[alpha]}/environ"
+    check_refused "nor do they read the node's memory" 1 'Permission denied' \
+        as_nobody head -c 1 "/proc/${node_pid[alpha]}/environ"
     chmod 700 "$work" "$work/alpha"
+else
+    skip_part "what other users may do" "it needs root"
 fi
 check "a crash leaves no memory on the disk" grep -E 'Max core file size +0 +0 ' "/proc/${node_pid[alpha]}/limits"
 

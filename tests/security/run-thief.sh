@@ -51,7 +51,7 @@ backup_opens() { "$quadhsm" backup verify "$work/loot/monday.qhbackup" --recover
 run node_restart alpha
 run node_restart beta
 run officer backup key --replace --out "$work/other.txt"
-check_not "another recovery secret does not open it" backup_opens "$work/other.txt"
-check_not "nor does a node's key file" backup_opens "$work/thief/alpha.key"
+check_refused "another recovery secret does not open it" 1 'another recovery secret' backup_opens "$work/other.txt"
+check_refused "nor does a node's key file" 1 'no secret was found' backup_opens "$work/thief/alpha.key"
 check "the right one does, also after it was replaced" backup_opens "$work/recovery.txt"
 finish

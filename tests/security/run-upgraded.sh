@@ -39,7 +39,7 @@ check "both are listed" prints 'ann' officer user list
 check "the keys are there, with their PINs" treasure_use
 check "ann administers" as_ann partition create more
 check "the shared password can go" officer user remove --role so --yes
-check_refused "and does not work any more" 4 '' officer partition create again
+check_refused "and does not work any more" 4 'share no password' officer partition create again
 check "the trail names ann" prints 'ann' as_ann audit list --operation partition_create
 check "a partition gets rules" as_ann partition rules apps --fips on
 check "the owner gets shares that unlock nodes" as_ann cluster unlock-shares --need 2 --of 3 --out "$work/shares"
