@@ -151,7 +151,6 @@ check "osslsigncode finds the certificate in the token" finds_certificate
 check "sbsign signs a boot loader" signs_boot_loader
 check "sbverify takes what osslsigncode signed" sbverify_takes_osslsigncode
 check "RSA PSS signs an update" signs_update rsa -md sha256 -keyopt rsa_padding_mode:pss
-run cp "$work/rsa.crt" "$work/nothing.crt" # osslsigncode reads the certificate first
 check_refused "a key that is not there does not sign" 255 'private key was not found' sign_program nothing "$work/nothing.exe"
 check "signing goes on while each node is killed once" steady_outlives signs_release
 steady_say "osslsigncode, sbsign and openssl cms, a signature each"
