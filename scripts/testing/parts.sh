@@ -84,9 +84,10 @@ row chaos all wait in_gcc cluster,host \
     'quadhsm-chaos and quadhsm-history' tests/chaos/run-{chaos,faults,hosts}.sh 'tests/history/*'
 row conform default,all wait in_gcc cluster \
     'the PKCS#11 conformance program on real nodes' tests/interop/run-conform.sh
+row main default alone in_gcc cluster '' tests/integration/run-failover.sh
 row main default wait in_gcc cluster \
     'the main scenarios, from the parts integration, operate, security and interop' \
-    tests/integration/run-{single,pair,witness,failover,keys,library,unlock}.sh \
+    tests/integration/run-{single,pair,witness,keys,library,unlock}.sh \
     tests/operate/run-{approvals,audit,backup,region,restore}.sh \
     tests/security/run-roles.sh tests/interop/run-pkcs11-tool.sh
 row gateway all wait in_gcc cluster,gateway \
@@ -99,6 +100,7 @@ row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row operate all wait in_gcc cluster,released,host,tpm \
     'what operators do, on clusters as the guides advise' 'tests/operate/*'
+row integration all alone in_gcc cluster '' tests/integration/run-{failover,frozen}.sh
 row integration all wait in_gcc cluster,released \
     'clusters of real daemons, also of the releases' 'tests/integration/!(run-debian.sh)'
 row security all wait in_gcc cluster,released \

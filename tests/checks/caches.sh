@@ -47,7 +47,7 @@ edit() { # FILE SED-SCRIPT
 # Prints the program's exit status, and whether the object came from the cache.
 builds() ( # FLAG...
     cache_open "$tree" && cd "$tree/build/gcc" && ccache --zero-stats >/dev/null &&
-        gcc -g1 -fdebug-prefix-map="$tree=." -I"$tree/src" -I. "$@" -MD -MF one.d -c "$tree/src/base/one.c" &&
+        gcc -g1 -fdebug-prefix-map="$tree=." -I../../src -I. "$@" -MD -MF one.d -c ../../src/base/one.c &&
         gcc -o one one.o || exit
     ./one
     echo "status $?, $(ccache --print-stats | awk '/^(direct|preprocessed)_cache_hit/ { n += $2 } END { print n }') from the cache"

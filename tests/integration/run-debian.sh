@@ -3,16 +3,15 @@
 # Post-quantum keys can be made as soon as the last host has OpenSSL 3.5. If a host goes back, its node
 # leaves these keys to the others.
 #
-# Needs root, and in QH_DEBIAN13 the folder of a Debian 13 system with this tree, built in
-# /quadhsm/build/quickstart. scripts/debian13 makes the system and runs this scenario. Ends with
-# "N passed, N failed".
+# Needs root, in QH_DEBIAN13 the folder of a Debian 13 system, and in QH_DEBIAN13_COPY a copy of this tree that was built
+# there. `scripts/test debian13` makes both and runs this scenario. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
 system=${QH_DEBIAN13:-}
-[ -n "$system" ] || skip "QH_DEBIAN13 names no Debian 13 system: scripts/debian13 runs this"
-[ -x "$system/quadhsm/build/quickstart/quadhsmd" ] || give_up "$system has no quadhsmd: run scripts/debian13"
+[ -n "$system" ] || skip "QH_DEBIAN13 names no Debian 13 system: run scripts/test debian13"
+[ -x "${QH_DEBIAN13_COPY-}/build/quickstart/quadhsmd" ] || give_up "no quadhsmd was built there: run scripts/test debian13"
 ! openssl list -signature-algorithms | grep -q ML-DSA || skip "this host has OpenSSL 3.5, too"
 
 # The daemon in the other system, as the same process. It sees the files of this scenario.
@@ -20,6 +19,7 @@ cat >"$work/quadhsmd13" <<'END'
 #!/bin/bash
 exec unshare --mount --propagation private bash -c '
     mkdir -p "$0$1" && mount --bind "$1" "$0$1" && mount --rbind /dev "$0/dev" &&
+        mount --bind "$QH_DEBIAN13_COPY" "$0/quadhsm" &&
         exec chroot "$0" /quadhsm/build/quickstart/quadhsmd "${@:2}"' \
     "$QH_DEBIAN13" "$(dirname "$0")" "$@"
 END

@@ -133,11 +133,6 @@ check() { # SENTENCE COMMAND...
     count_check $? "$@"
 }
 
-# The command must fail.
-check_not() { # SENTENCE COMMAND...
-    check "$1" not "${@:2}"
-}
-
 # The command must fail with this exit status, and its output must match.
 check_refused() { # SENTENCE STATUS PATTERN COMMAND...
     local sentence=$1 expected=$2 pattern=$3 status

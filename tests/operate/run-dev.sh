@@ -108,7 +108,7 @@ check "nothing is left of it" is_empty "$TMPDIR"
 
 # ---- the README
 
-# The first command would build the tree in build/, and then start this shell. scripts/debian13 runs the block with that
+# The first command would build the tree in build/, and then start this shell. tests/package/run-quickstart.sh runs the block with that
 # command.
 first_signature() {
     cp "$top_srcdir/README.md" . && mkdir build || return 1
@@ -124,7 +124,7 @@ check "the others make a signature that OpenSSL accepts" prints '^Verified OK$' 
 for command in "${readme[@]}"; do
     guide_done "$command"
 done
-guide_exempt scripts/quickstart "it builds the tree; scripts/debian13 runs it"
+guide_exempt scripts/quickstart "it builds the tree; tests/package/run-quickstart.sh runs it"
 guide_exempt scripts/test "it runs this scenario"
 guide_close
 

@@ -332,7 +332,7 @@ guide_open doc/guides/install.md
 guide_exempt 'editor /etc/quadhsm/node.yaml' "the scenario edits with sed"
 for command in 'scripts/install-deps --client' 'autoreconf -fi && mkdir build && cd build' \
     '../configure --disable-node && make && sudo make install && sudo ldconfig'; do
-    guide_exempt "$command" "this system has no compiler; scripts/testing/debian13 makes such a build"
+    guide_exempt "$command" "this system has no compiler; scripts/test debian13 makes such a build"
 done
 run system_enter
 check_without_systemd
