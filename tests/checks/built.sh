@@ -85,10 +85,10 @@ check_file() { # FILE
 
 grep -Ev '^[ \t]*(#|$)' "$exports" >"$work/exports"
 : >"$work/seen"
-# distcheck's trees are checked from within; configure's attempts are no products, nor is the release,
-# which tests of upgrades build.
-find "$top_builddir" -type d \( -name 'quadhsm-[0-9]*' -o -name released \) -prune -o \
-    -type f \( -perm -100 -o -name '*.so*' \) ! -name '*.la' ! -name '*.lo' ! -name '*.o' \
+# distcheck's trees are checked from within; configure's attempts are no products, nor are the releases,
+# the Go programs and the check of the client for Windows, which tests build.
+find "$top_builddir" -type d \( -name 'quadhsm-[0-9]*' -o -name released -o -name go -o -name compile-windows \) \
+    -prune -o -type f \( -perm -100 -o -name '*.so*' \) ! -name '*.la' ! -name '*.lo' ! -name '*.o' \
     ! -name 'conftest*' -print | LC_ALL=C sort >"$work/files"
 while read -r file; do
     if is_elf "$file"; then

@@ -108,8 +108,8 @@ check "nothing is left of it" is_empty "$TMPDIR"
 
 # ---- the README
 
-# The first command would build the tree in build/, and then start this shell. tests/package/run-quickstart.sh runs the block with that
-# command.
+# The first command would build the tree in build/, and then start this shell.
+# tests/package/run-quickstart.sh runs the block with that command.
 first_signature() {
     cp "$top_srcdir/README.md" . && mkdir build || return 1
     printf '%s\n' "${readme[@]:1}" | "$quadhsm" dev -- sh -e
