@@ -119,7 +119,8 @@ plant tests/two/a "echo \"two \$QH_SEED\" >>'$work/order'; [ -e '$work/mended' ]
 check "--long fails in its second piece" ends 2 1 --long
 seed=$(sed -n 's/^two //p' "$work/order")
 check "the command that repeats the test has its seed" end_has "repeat: QH_SEED=$seed scripts/test --long two tests/two/a$"
-: >"$work/order" >"$work/mended"
+: >"$work/order"
+: >"$work/mended"
 check "--long goes on, and counts both pieces" ends 3 0 --long
 check "only the second piece has run, with the same seed" prints "^build two $seed\$" xargs -a "$work/order"
 : >"$work/order"
