@@ -156,9 +156,11 @@ check "a query of the node's user gets no answer" looks_up alpha 1 124
 check "another user of that host gets one" looks_up alpha 60 0 65534
 check "so does another node" looks_up gamma 60 0
 check_refused "DNS has one fault at a time" 1 'such a fault lasts already' "$chaos" fault "$plan" dns-fail alpha
-run soon is_healthy
+# Once the nodes notice that their lookups hang, the cluster is degraded and no longer healthy.
+has_all_voters() { status_says '5 of 5 voters.*can lose 2 more'; }
+run soon has_all_voters
 check "the cluster can still lose two nodes" "$chaos" fault "$plan" cut west --to alpha --clients --for 1s
-run soon is_healthy
+run soon has_all_voters
 check "a node without DNS can be cut off" "$chaos" fault "$plan" cut alpha --allow-loss --for 1s
 check "undo brings DNS back" prints '2 faults undone' "$chaos" undo "$plan"
 check "the query is answered again" looks_up alpha 60 0
