@@ -3,6 +3,7 @@
 # The functions that the rows name get one test, and print its job. $row is the row, and $log the folder of this run.
 # shellcheck shell=bash disable=SC2154
 
+python=/usr/bin/python3 # the wrapper of a version manager would change the PATH of all tests
 seconds_max=900         # a job that takes longer is ended, and fails
 build_seconds_max=3600  # for builds, and for all jobs of --long
 runner=                 # the process id of the stage under way
@@ -52,13 +53,13 @@ in_debian13() { # TEST
 
 # Each run begins with the corpus of the tree, so that the seed decides what libFuzzer tries.
 with_libfuzzer() { # TEST
-    local name=${1##*/fuzz_} given=() found=$build/clang/corpus/${1##*/fuzz_}
+    local name=${1##*/fuzz_} given=() found=$log/fuzz/found/${1##*/fuzz_}
 
-    rm -rf "$found" && mkdir -p "$found"
+    mkdir -p "$found"
     [ ! -d "tests/fuzz/corpus/$name" ] || given=("tests/fuzz/corpus/$name")
     job step "${part_lanes[row]}" fuzz "libfuzzer/$name" "fuzz $1" "${no_aslr[@]}" "$build/clang/$1" \
         -seed="${QH_SEED:-1}" -runs="$FUZZ_RUNS" -max_total_time="$FUZZ_SECONDS" -reload=0 -timeout=120 \
-        -rss_limit_mb=2048 -artifact_prefix="build/clang/failed-$name-" "$found" "${given[@]}"
+        -rss_limit_mb=2048 -artifact_prefix="$log/fuzz/failed-$name-" "$found" "${given[@]}"
 }
 
 # The runtimes of gcc 12 and clang 14 cannot place their shadow memory under the
@@ -137,7 +138,7 @@ stage_run() { # STAGE
 
     [ -n "${jobs_of[$1]-}" ] || return 0
     say "== $1, after $((SECONDS / 60)) min $((SECONDS % 60)) s"
-    python3 -B scripts/testing/runner.py "$log/journal" "${lane_widths[@]}" <<<"${jobs_of[$1]%$'\n'}" &
+    "$python" -B scripts/testing/runner.py "$log/journal" "${lane_widths[@]}" <<<"${jobs_of[$1]%$'\n'}" &
     runner=$!
     wait "$runner"
     status=$?
@@ -168,5 +169,5 @@ rows_run() { # ROW...
 }
 
 summary() { # JOURNAL...
-    python3 -B scripts/testing/summary.py "$SECONDS" "$@"
+    "$python" -B scripts/testing/summary.py "$SECONDS" "$@"
 }

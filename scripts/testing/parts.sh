@@ -17,8 +17,8 @@ lane() { # NAME STAGE JOBS-AT-A-TIME
 # processors busy, and a node rightly takes a stall for a fault. So they have ended before a test with a deadline begins.
 lane first build 1
 lane compile compile 2
-lane unit unit $((2 * $(nproc) + 1)) # unit tests wait half of their time
-lane wait scenarios 4                # scenarios mostly wait, and each has addresses of its own
+lane unit unit $((3 * $(nproc)))     # unit tests wait most of their time
+lane wait scenarios 5                # scenarios mostly wait, and each has addresses of its own
 lane idle scenarios 3                # long scenarios that hardly compute
 lane compute scenarios "$(nproc)"    # at the lowest priority; no deadlines, and nothing for the disk
 lane alone alone 1                   # tests that judge times, or that compile for themselves
@@ -50,28 +50,28 @@ row checks default,all compile in_gcc check,lint \
 row tarball all compile in_gcc cluster \
     'make dist leaves out no file' tests/checks/tarball.sh
 
+row tsan all unit in_tsan unit,tsan \
+    'the unit tests with threads under ThreadSanitizer' 'tests/unit/*'
 row unit quick,default,all unit in_gcc unit \
     'the unit tests' 'tests/unit/*' tests/security/test_rights
 row asan all unit in_clang unit,clang \
     'the unit tests under AddressSanitizer and UBSan' 'tests/unit/*' tests/security/test_rights
-row tsan all unit in_tsan unit,tsan \
-    'the unit tests with threads under ThreadSanitizer' 'tests/unit/*'
 row hostile long unit in_clang unit,clang \
     '1,000 hosts that fork, cancel and exit around the module, under each sanitizer' tests/unit/host/unit
 row hostile long unit in_tsan unit,tsan '' tests/unit/host/unit
-row debian13 all,long unit in_debian13 cluster,system,debian13 \
-    'build, unit tests, conformance and post-quantum keys on Debian 13; needs root' \
-    'tests/unit/'{crypto,hsm,pkcs11,cli/keyfile,client/net,node/object}'/*'
-row debian13 all,long wait in_debian13 cluster,system,debian13 '' \
+row debian13 long unit in_debian13 cluster,system,debian13 \
+    'on Debian 13: the builds, unit tests, conformance, post-quantum keys and the quickstart; needs root' \
+    'tests/unit/*' tests/security/test_rights
+row debian13 long wait in_debian13 cluster,system,debian13 '' \
     tests/interop/run-{conform,postquantum}.sh tests/integration/run-debian.sh
-row debian13 all,long alone in_debian13 cluster,system,debian13 '' tests/package/run-quickstart.sh
-row trixie long unit in_debian13 cluster,system,debian13 \
-    'all unit tests on Debian 13; needs root' 'tests/unit/*' tests/security/test_rights
+row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run-quickstart.sh
 
 row package all wait with_packages cluster,host,system,debian \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
 row torture all,long wait in_gcc cluster \
-    'kills processes of the log on real disks' 'tests/torture/*'
+    'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}
+row damage long alone in_gcc cluster \
+    'cuts, changes and removes each file of a large log' tests/torture/run-damage.sh
 row rounds all,long idle in_gcc cluster,host \
     'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
 row year all,long idle in_gcc cluster \
@@ -142,8 +142,8 @@ piece_parts=(
     [2]='rounds search fuzz'
     [3]='torture year'
     [4]='ceph hostile many kube transit tools'
-    [5]='debian13 trixie distcheck'
-    [6]='portable'
+    [5]='debian13 distcheck'
+    [6]='damage portable'
     [7]='windows'
 )
 
@@ -160,7 +160,6 @@ FUZZ_RUNS 5000 999999999
 FUZZ_SECONDS 0 15
 QH_FUZZ_RUNS - 40000
 QH_HOST_ROUNDS - 1000
-QH_QUICKSTART_DRILL - 1
 QH_NODES - 64'
 
 part_matches() { # ROW TEST

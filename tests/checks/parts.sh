@@ -1,13 +1,14 @@
 #!/bin/bash
 # The check that no test is forgotten: each test in the tree is in a Makefile, and each test of the Makefile
-# belongs to a part that `scripts/test --all` runs. Only tests of the ports and of the gateway, which download
-# large programs, may be left to `--long`.
+# belongs to a part that `scripts/test --all` runs. Only the tests of $long_only may be left to `--long`.
 #
 # Reads top_srcdir and top_builddir. Prints each breach, then "N passed, N failed".
 set -u
 top_builddir=$(cd "${top_builddir:-.}" && pwd)
 cd "${top_srcdir:-.}" || exit 1
 . scripts/testing/parts.sh
+# These need large downloads, another system, or more time than CI has.
+long_only='^tests/(ports|kubernetes|gateway)/|/run-(debian|quickstart)\.sh$|^tests/torture/run-damage\.sh$'
 
 # The options of a make that runs this check must not reach the inner make.
 words() { # VARIABLE
@@ -22,7 +23,7 @@ in_no_part() {
         for row in "${!part_names[@]}"; do
             part_matches "$row" "$test" || continue
             part_in_size "$row" all && continue 2
-            [[ $test =~ ^tests/(ports|kubernetes|gateway)/ ]] && part_in_size "$row" long && continue 2
+            [[ $test =~ $long_only ]] && part_in_size "$row" long && continue 2
         done
         echo "$test belongs to no part of scripts/test --all: add it to a row of scripts/testing/parts.sh"
     done

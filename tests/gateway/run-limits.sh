@@ -64,6 +64,7 @@ fi
 check "the gateway dumps no core" grep -Eq '^Max core file size +0 +0' "/proc/${process_pid[gateway]}/limits"
 check "the guide has each metric" metrics_are_documented
 check "a request in progress survives SIGTERM" python3 "$steps" stopping "${process_pid[gateway]}"
+run soon not process_runs gateway
 check "and the gateway then exits with 0" process_wait gateway
 check "its log has no token" not grep -qFf "$work/shop.token" "$work/gateway.log"
 finish

@@ -1,6 +1,6 @@
 #!/bin/bash
-# The README's first signature, and with QH_QUICKSTART_DRILL=1 also `scripts/quickstart --quick`. These commands build in
-# the tree, so the scenario runs only in the copy that scripts/testing/debian13 has built.
+# The README's first signature, and `scripts/quickstart --quick`. These commands build in the tree, so the
+# scenario runs only in the copy that scripts/testing/debian13 has built.
 #
 # Ends with "N passed, N failed".
 set -u
@@ -19,5 +19,5 @@ first_signature() {
 # Without config.status, the first command configures as in a new clone, and finds the objects up to date.
 rm -f build/site.* build/quickstart/config.status
 check "the README's first signature is verified" prints '^Verified OK$' first_signature
-[ "${QH_QUICKSTART_DRILL:-0}" = 0 ] || check "the drill of scripts/quickstart passes" scripts/quickstart --quick
+check "the drill of scripts/quickstart passes" scripts/quickstart --quick
 finish

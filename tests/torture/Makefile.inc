@@ -34,8 +34,8 @@ tests_torture_qh_faults_SOURCES = \
 	tests/torture/faults_scenario.c
 tests_torture_qh_faults_LDADD = libqh-cluster.la libqh-base.la libqh-test.la $(OPENSSL_LIBS) $(SODIUM_LIBS)
 
-dist_check_SCRIPTS += tests/torture/run-torture.sh
-TESTS += tests/torture/qh-faults tests/torture/run-torture.sh
+dist_check_SCRIPTS += tests/torture/run-damage.sh tests/torture/run-torture.sh
+TESTS += tests/torture/qh-faults tests/torture/run-damage.sh tests/torture/run-torture.sh
 
 # Known keys are searched for on disks and in memory: tests/operate/run-zeroize.sh
 check_PROGRAMS += tests/torture/qh-record

@@ -16,8 +16,10 @@
 
 #define LOG_LINES 20u
 
-static const struct faults_entry *const lists[] = {faults_member_cases, faults_peer_cases,
-                                                   faults_damage_cases, faults_disk_cases};
+static const struct faults_entry *const usual_lists[] = {faults_member_cases, faults_peer_cases,
+                                                         faults_disk_cases, NULL};
+/* These cases copy and read gigabytes, so they run only with --damage. */
+static const struct faults_entry *const damage_lists[] = {faults_damage_cases, NULL};
 
 struct totals {
     unsigned passed, failed, skipped;
@@ -92,20 +94,23 @@ int main(int argc, char **argv)
 {
     const char *given = getenv("QH_SEED");
     const uint64_t seed = given != NULL ? strtoull(given, NULL, 10) : 1;
+    const bool damage = argc > 1 && strcmp(argv[1], "--damage") == 0;
+    const struct faults_entry *const *lists = damage ? damage_lists : usual_lists;
+    const int first = damage ? 2 : 1;
     struct totals totals = {0};
 
     if (sodium_init() < 0) {
         return 2;
     }
-    if (argc > 1 && argv[1][0] == '-') {
-        (void)fprintf(stderr, "usage: qh-faults [PART-OF-A-NAME...]\n");
+    if (argc > first && argv[first][0] == '-') {
+        (void)fprintf(stderr, "usage: qh-faults [--damage] [PART-OF-A-NAME...]\n");
         return 2;
     }
     (void)printf("qh-faults: seed %llu\n", (unsigned long long)seed);
     leave_mounts();
-    for (unsigned i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+    for (unsigned i = 0; lists[i] != NULL; i++) {
         for (const struct faults_entry *entry = lists[i]; entry->name != NULL; entry++) {
-            if (is_wanted(entry->name, argc - 1, argv + 1)) {
+            if (is_wanted(entry->name, argc - first, argv + first)) {
                 run_case(entry, seed, &totals);
             }
         }
