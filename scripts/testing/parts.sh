@@ -57,8 +57,9 @@ row unit quick,default,all unit in_gcc unit \
 row asan all unit in_clang unit,clang \
     'the unit tests under AddressSanitizer and UBSan' 'tests/unit/*' tests/security/test_rights
 row hostile long unit in_clang unit,clang \
-    '1,000 hosts that fork, cancel and exit around the module, under each sanitizer' tests/unit/host/unit
-row hostile long unit in_tsan unit,tsan '' tests/unit/host/unit
+    '1,000 hosts that fork, cancel and exit around the module, under AddressSanitizer' tests/unit/host/unit
+row hostile-tsan long unit in_tsan unit,tsan \
+    'the same under ThreadSanitizer' tests/unit/host/unit
 row debian13 long unit in_debian13 cluster,system,debian13 \
     'on Debian 13: the builds, unit tests, conformance, post-quantum keys and the quickstart; needs root' \
     'tests/unit/*' tests/security/test_rights
@@ -105,7 +106,9 @@ row integration all wait in_gcc cluster,released \
     'clusters of real daemons, also of the releases' 'tests/integration/!(run-debian.sh)'
 row security all wait in_gcc cluster,released \
     'the claims of the threat model' 'tests/security/run-*'
-row interop all wait in_gcc cluster,host,interop,go \
+row module all wait in_gcc cluster \
+    'the module in pkcs11-tool, and in hosts that fork, cancel and exit' tests/interop/run-{hostile,pkcs11-tool}.sh
+row interop long wait in_gcc cluster,host,interop,go \
     "other people's programs on real nodes" 'tests/interop/*'
 row ceph long wait in_gcc cluster,kmip,ceph \
     "Ceph's object gateway on KMIP" tests/gateway/run-ceph.sh
@@ -141,10 +144,10 @@ piece_parts=(
     [1]='rounds sim replay'
     [2]='rounds search fuzz'
     [3]='torture year'
-    [4]='ceph hostile many kube transit tools'
+    [4]='ceph hostile hostile-tsan many kube transit tools'
     [5]='debian13 distcheck'
     [6]='damage portable'
-    [7]='windows'
+    [7]='interop windows'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

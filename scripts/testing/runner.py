@@ -108,7 +108,10 @@ class Stage:
 
 def main() -> int:
     widths = {lane: int(width) for lane, width in (word.split("=") for word in sys.argv[2:])}
-    stage = Stage([job_parse(line) for line in sys.stdin], widths)
+    jobs = [job_parse(line) for line in sys.stdin]
+    if shared := [log for log, count in Counter(job.record.log for job in jobs).items() if count > 1]:
+        sys.exit(f"two jobs would write {shared[0]}: give their rows of parts.sh different names")
+    stage = Stage(jobs, widths)
     for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
         signal.signal(number, stage.interrupt)
     try:
