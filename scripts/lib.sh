@@ -40,7 +40,7 @@ debian_packages=(build-essential debhelper dpkg-dev lintian)
 # For the parts of scripts/test; scripts/testing/parts.sh says which part needs which.
 runner_packages=(ccache python3)
 unit_packages=(softhsm2)
-check_packages=(clang-format groff-base man-db mandoc zsh fish python3)
+check_packages=(clang-format groff-base man-db mandoc zsh fish procps python3)
 lint_packages=(clang-tidy clang-tools shellcheck mypy)
 clang_packages=(clang)
 cluster_packages=(git python3 openssl xxd faketime opensc softhsm2 iproute2 procps jose)
@@ -239,6 +239,11 @@ packages_install() { # PACKAGE...
     services_disable "$before"
     mapfile -t missing < <(packages_missing "$@")
     [ "${#missing[@]}" -eq 0 ] || die "still missing after apt-get: ${missing[*]}"
+}
+
+# autoreconf writes Makefile.in last, so an interrupted run is repeated.
+tree_is_generated() {
+    [ -x configure ] && [ -f Makefile.in ]
 }
 
 # A clone may belong to another user, which git refuses without safe.directory.

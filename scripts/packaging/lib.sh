@@ -34,5 +34,5 @@ logged() { # LOG WHAT COMMAND...
 # For builds that use the tree itself as their source folder.
 need_configure() {
     mkdir -p "$ports" || exit 1
-    [ -x configure ] || logged "$ports/autoreconf.log" autoreconf autoreconf -fi
+    tree_is_generated || logged "$ports/autoreconf.log" autoreconf autoreconf -fi
 }

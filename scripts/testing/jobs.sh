@@ -77,7 +77,7 @@ find_no_aslr() {
 plan_add() { # LANE FUNCTION ARGUMENT...
     local line
 
-    line=$("${@:2}")
+    line=$("${@:2}") || die "there is no job for \"${*:2}\": correct its row in scripts/testing/parts.sh"
     [ -z "$line" ] || jobs_of[${lane_stages[$1]}]+=$line$'\n'
 }
 
@@ -98,7 +98,7 @@ plan_needs() { # ROW...
 
 # A test that several rows would run in the same way runs in the first.
 plan_tests() { # ROW...
-    local row test tsan_programs
+    local row test part tsan_programs
     local -a tests
     local -A planned=()
 
@@ -119,6 +119,10 @@ plan_tests() { # ROW...
     done
     for test in "${chosen_tests[@]}"; do
         [[ ${jobs_of[*]} == *" $test"$'\t'* ]] || refuse "The part ${chosen_parts[*]} does not run $test"
+    done
+    for part in "${chosen_parts[@]}"; do
+        [[ ${#chosen_tests[@]} -eq 0 || ${jobs_of[*]} == *$'\t'"$part"$'\t'* ]] ||
+            refuse "The part $part has none of these tests: run it by itself"
     done
 }
 
@@ -143,7 +147,7 @@ stage_run() { # STAGE
     wait "$runner"
     status=$?
     runner=
-    [[ $status == [03] ]] || die "the stage $1 has not run to its end: see above"
+    [[ $status == [03] ]] || die "the stage $1 was stopped before its end, with status $status"
     return "$status"
 }
 

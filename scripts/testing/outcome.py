@@ -15,8 +15,9 @@ STATUS_SKIPPED = 77
 SKIPS = Path(__file__).with_name("skips.txt")
 CHECK_COUNT = re.compile(r"\d+%: Checks: (\d+), Failures: (\d+), Errors: (\d+)")
 OWN_COUNT = re.compile(r"(\d+) passed, (\d+) failed")
-# Check marks a failure with F, an error with E, and either with S if it happened in a fixture.
-FAILED_CHECK = re.compile(r"^FAILED\b:? *|^(?=\S+:\d+:[FES]:)")
+# Check marks a failure with F, an error with E, and either with S if it happened in a fixture. Bash goes on after a
+# command that it does not know, which may have been a check.
+FAILED_CHECK = re.compile(r"^FAILED\b:? *|^(?=\S+:\d+:[FES]:)|^(?=\S+: line \d+: .*: command not found$)")
 DIAGNOSIS = re.compile(r"^SUMMARY: |\b(error|warning|note): |undefined reference")
 LAST_LINES = 4  # stand for the cause if a log has no known form
 
@@ -32,6 +33,7 @@ class Record:
     processor_seconds: float = 0.0
     passed: int = 0
     failed: int = 0
+    complete: bool = True  # it has skipped only what skips.txt lists
     skips: list[str] = field(default_factory=list)
     failures: list[str] = field(default_factory=list)
 
@@ -98,8 +100,10 @@ def judge(record: Record, status: int, timed_out: bool) -> None:
         record.failures.append("it ended without a count of its checks")
     record.failed = record.failed or int(ended_badly or bool(record.failures))
 
+    unlisted = [reason for reason in record.skips if not skip_is_listed(record, reason)]
+    record.complete = not unlisted
     if os.environ.get("CI", "false") not in ("", "0", "false"):
-        for reason in [reason for reason in record.skips if not skip_is_listed(record, reason)]:
+        for reason in unlisted:
             record.skips.remove(reason)
             record.failures.append(f"a skip that scripts/testing/skips.txt does not allow in CI: {reason}")
             record.failed += 1

@@ -57,7 +57,7 @@ row unit quick,default,all unit in_gcc unit \
 row asan all unit in_clang unit,clang \
     'the unit tests under AddressSanitizer and UBSan' 'tests/unit/*' tests/security/test_rights
 row hostile long unit in_clang unit,clang \
-    '1,000 hosts that fork, cancel and exit around the module, under AddressSanitizer' tests/unit/host/unit
+    'hosts that fork, cancel and exit around the module, under AddressSanitizer' tests/unit/host/unit
 row hostile-tsan long unit in_tsan unit,tsan \
     'the same under ThreadSanitizer' tests/unit/host/unit
 row debian13 long unit in_debian13 cluster,system,debian13 \

@@ -112,8 +112,10 @@ def main() -> int:
     if shared := [log for log, count in Counter(job.record.log for job in jobs).items() if count > 1]:
         sys.exit(f"two jobs would write {shared[0]}: give their rows of parts.sh different names")
     stage = Stage(jobs, widths)
-    for number in signal.SIGINT, signal.SIGTERM, signal.SIGHUP:
-        signal.signal(number, stage.interrupt)
+    signal.signal(signal.SIGINT, stage.interrupt)
+    signal.signal(signal.SIGTERM, stage.interrupt)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as under nohup
+        signal.signal(signal.SIGHUP, stage.interrupt)
     try:
         good = stage.run(Path(sys.argv[1]))
     except OSError as error:

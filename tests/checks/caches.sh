@@ -9,6 +9,7 @@ set -u
 # shellcheck source=scripts/testing/cache.sh
 . "$top_srcdir/scripts/testing/cache.sh"
 need ccache clang-tidy shellcheck mypy
+unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES
 export QH_CACHE=$work/cache
 PATH=${PATH#*/build/compilers:}
 
@@ -70,6 +71,26 @@ edit "$tree/build/gcc/config.h" 's/0/1/'
 CCACHE_SLOPPINESS=file_stat_matches CCACHE_IGNOREHEADERS=. \
     check "so is a generated header, whatever the person's settings" prints '^status 5, 0 from' builds
 
+# The real scripts/testing/prepare, on a tree with a small configure.
+prepares() { env -C "$tree" scripts/testing/prepare build; }
+tree_make prepared
+cp -r "$top_srcdir/scripts" "$tree" && chmod -R u+w "$tree"
+printf '#!/bin/sh\ncp ../../Makefile.in Makefile\n' >"$tree/configure" && chmod +x "$tree/configure"
+cat >"$tree/Makefile.in" <<'END'
+AM_CFLAGS = -Wall \
+    -DFLAG=1
+everything: two.o
+two.o: ../../two.c ; gcc $(AM_CFLAGS) $(CFLAGS) -c $<
+Makefile: ../../Makefile.in ; cp $< $@
+END
+echo '_Static_assert(FLAG == 1, "the flag has changed");' >"$tree/two.c"
+check "a build directory is made" prints '^gcc ' prepares
+check "and is then up to date" prints_no '^gcc ' prepares
+touch -d '1 minute ago' "$tree/build/gcc/Makefile" && sed -i s/FLAG=1/FLAG=2/ "$tree/Makefile.in"
+check_refused "a changed flag of the Makefile compiles it again" 2 'the flag has changed' prepares
+echo 'static int unused;' >"$tree/two.c"
+check_refused "a make by hand cannot hide a warning" 2 'Werror=unused' make -C "$tree/build/gcc"
+
 tree_make third
 check "the first lint reads the C file" prints '^clang-tidy read 1 of 1' lints
 tree_make fourth
@@ -96,6 +117,8 @@ check_refused "so does a new file of settings" 1 "undeclared identifier 'none'" 
 tree_make tenth
 edit "$tree/scripts/lib.sh" 's/word=/name=/'
 check_refused "a script is read when a file that it sources changes" 1 'scripts/one:.*SC2154' lints
+mkdir "$work/home" && echo disable=SC2154 >"$work/home/.shellcheckrc"
+HOME=$work/home check_refused "whatever the person's settings" 1 'scripts/one:.*SC2154' lints
 tree_make eleventh
 mkdir "$work/other"
 # shellcheck disable=SC2016 # the stand-in expands it

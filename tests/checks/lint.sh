@@ -80,6 +80,7 @@ shells() {
     grep -rlE --exclude-dir=corpus '^#!/bin/(ba|da)?sh|^# shellcheck shell=' scripts tests tools packaging .ci |
         LC_ALL=C sort >"$work/scripts"
     mkdir "$work/tree"
+    : >"$work/tree/.shellcheckrc" # or the settings in the home folder would count
     find tests -name .shellcheckrc | cat - "$work/scripts" | xargs -r cp --parents -t "$work/tree" 2>&1
     while read -r file; do
         mv "$work/tree/$file" "$work/tree/$file.whole"

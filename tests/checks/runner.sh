@@ -7,9 +7,9 @@
 set -u
 # shellcheck source=tests/lib/scenario.sh
 . "$(dirname "$0")/../lib/scenario.sh"
-need ccache python3
+need ccache pkill python3
 tree=$work/tree
-unset CI "${!QH_@}" "${!SIM_@}" "${!SEARCH_@}" "${!FUZZ_@}" "${!TORTURE_@}" CHAOS_ROUNDS YEAR_SEEDS
+unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CI "${!QH_@}" "${!SIM_@}" "${!SEARCH_@}" "${!FUZZ_@}" "${!TORTURE_@}" CHAOS_ROUNDS YEAR_SEEDS
 export QH_CACHE=$work/cache
 
 tree_make() {
@@ -22,9 +22,9 @@ tree_make() {
     {
         sed '/^row /,/^$/d' "$top_srcdir/scripts/testing/parts.sh"
         cat <<'END'
-row build default,all,long first - build text
-row one default,all,long wait in_gcc none text 'tests/one/*'
+row build quick,default,all,long first - build text
 row again all unit in_clang clang text 'tests/one/*'
+row one quick,default,all,long wait in_gcc none text 'tests/one/*'
 row two long wait in_gcc none text 'tests/two/*'
 piece_parts=([1]=one [2]=two)
 part_packages() { echo ccache; }
@@ -73,12 +73,16 @@ counts "so has one that counts nothing" 1 1 'echo "0 passed, 0 failed"'
 counts "so has one that dies after its count" 13 1 'echo "12 passed, 0 failed"; kill -SEGV $$' 'without a count of its failures'
 counts "so has one that ends well after a failure" 8 1 'echo "7 passed, 1 failed"'
 counts "so has one that has lost count of a failure" 8 1 'echo "FAILED: in a subshell"; echo "7 passed, 0 failed"' '- in a subshell'
+counts "so has one with an unknown command" 8 1 'check_it "it works"; echo "7 passed, 0 failed"' 'check_it: command not found'
+counts "a skip hides no failure" 1 1 ". '$top_srcdir/tests/lib/scenario.sh'; check one false; skip why" '- one$'
+counts "a check needs a command" 1 1 ". '$top_srcdir/tests/lib/scenario.sh'; check one; finish" 'has no command'
 counts "a log without a known line shows its end" 1 1 'seq 10; exit 1' '- 10$'
 only 'echo "12 passed, 0 failed"'
 check "a test counts once, however many builds run it" ends 14 0 --all
 only 'if [[ $PWD == */clang ]]; then echo "11 passed, 1 failed"; else echo "12 passed, 0 failed"; fi'
 check "and fails if it fails in one of them" ends 13 1 --all
 check "the end names that build" end_has 'repeat: scripts/test again tests/one/a$'
+check "a test without a part runs in the smallest size's build" ends 13 0 tests/one/a
 
 counts "outside CI a skip is told" 1 0 'echo "skipped: this needs root"; exit 77' 'this needs root: tests/one/a'
 CI=true check "in CI a skip fails" ends 1 1
@@ -102,8 +106,11 @@ plant tests/one/b 'echo "1 passed, 0 failed"'
 SIM_SEEDS=7 check "a failed test has a long log" ends 2 2
 check "the end names its checks, its log and the command that repeats it" end_has '- the first$' '- the second$' \
     'tests/one/a, log: build/log/test/one/one/a.log$' 'repeat: SIM_SEEDS=7 scripts/test one tests/one/a$'
-check "that log is there" grep -x 500 "$tree/build/log/test/one/one/a.log"
 check "that command runs only this test" ends 1 2 one tests/one/a
+check "and leaves that log" grep -x 500 "$tree/build/log/test/one/one/a.log"
+check_refused "a part is not dropped beside a test" 2 'part two has none of these tests' "$tree/scripts/test" one two tests/one/a
+echo "row three all wait in_gc none text 'tests/one/*'" >>"$tree/scripts/testing/parts.sh"
+check_refused "a row with an unknown function stops the run" 1 'correct its row' "$tree/scripts/test" --all
 tree_make
 for number in $(seq 25); do
     plant "tests/one/t$number" "printf 'FAILED: check $number.%s\n' 1 2 3 4; echo '0 passed, 4 failed'; exit 1"
@@ -125,9 +132,18 @@ check "--long goes on, and counts both pieces" ends 3 0 --long
 check "only the second piece has run, with the same seed" prints "^build two $seed\$" xargs -a "$work/order"
 : >"$work/order"
 check "a piece runs by itself" ends 2 0 --long 1
+QH_SEED=5 check "a piece runs with a given seed" ends 2 0 --long 2
+check "and the other piece still counts" not grep 'have not passed' "$work/said"
+check "the first piece runs again" ends 2 0 --long 1
+: >"$work/order"
 echo '# changed' >>"$tree/tests/one/a"
 check "after a change of the tree, --long passes" ends 3 0 --long
-check "and has run the first piece again" test "$(grep -c '^one [0-9]' "$work/order")" -eq 2
+check "and has run the first piece again" test "$(grep -c '^one [0-9]' "$work/order")" -eq 1
+plant tests/two/a 'echo "skipped: this needs root"; exit 77'
+check "a piece that skips a test does not fail" ends 1 0 --long 2
+check "and does not count" end_has 'piece 2 has skipped tests' 'have not passed on this tree: 1 2'
+plant tests/two/a 'echo "# changed" >>"$top_srcdir/tests/one/a"; echo "1 passed, 0 failed"'
+check "neither does one that ran while the tree changed" eval 'ends 2 0 --long 2 && end_has "piece 2 ran while the tree changed"'
 
 only "echo \$\$ >'$work/sleeper'; exec sleep 600"
 process_start interrupted "$tree/scripts/test"
@@ -135,6 +151,12 @@ run soon test -s "$work/sleeper"
 check_refused "a second run in the checkout is refused" 1 'already runs in this checkout' "$tree/scripts/test"
 check_refused "an interrupted run fails" 1 '^interrupted$' process_result interrupted
 check "and has ended its tests" test ! -e "/proc/$(cat "$work/sleeper")"
+rm "$work/sleeper"
+process_start detached nohup "$tree/scripts/test"
+run soon test -s "$work/sleeper"
+run pkill -HUP -P "${process_pid[detached]}"
+kill "$(cat "$work/sleeper")"
+check_refused "under nohup a run outlasts a hangup" 1 '^1 passed, 1 failed$' eval 'process_wait detached || ! cat "$work/detached.log"'
 sed -i 's/^seconds_max=[0-9]*/seconds_max=1/' "$tree/scripts/testing/jobs.sh"
 check "a test that hangs fails" ends 1 1
 check "and the end says so" end_has 'it was ended after'

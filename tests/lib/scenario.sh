@@ -57,6 +57,8 @@ scenario_end() {
     [ -n "${QH_KEEP:-}" ] || rm -rf "$work"
 }
 trap scenario_end EXIT
+# timeout signals the scenario and then its group. The second signal must not cut the tidying short.
+trap 'trap "" HUP INT TERM; exit 1' HUP INT TERM
 
 finish() {
     scenario_end
@@ -74,6 +76,7 @@ give_up() { # WHY
 # The scenario cannot run here. This is neither a success nor a failure.
 skip() { # WHY
     printf 'skipped: %s\n' "$*"
+    [ "$failed" -eq 0 ] || finish
     exit 77
 }
 
@@ -129,6 +132,7 @@ count_check() { # STATUS SENTENCE COMMAND...
 }
 
 check() { # SENTENCE COMMAND...
+    [ $# -gt 1 ] || give_up "the check \"$*\" has no command"
     "${@:2}" >"$work/check.out" 2>&1 </dev/null
     count_check $? "$@"
 }

@@ -27,7 +27,7 @@
 #define SANITIZED false
 #endif
 
-#define ROUNDS 24u /* tests/interop/run-hostile.sh has 300 */
+#define ROUNDS 24u /* tests/interop/run-hostile.sh has 1,000 */
 #define CALLERS 2u
 #define HANG_S 100u
 #define EXIT_STATUS 42
