@@ -264,8 +264,7 @@ static struct verdict check_partition(struct request *request, const struct oper
                                  "majority of the voters: try again later");
     }
     /* Only marked operations count, so officers can change a limit that an application exhausts. */
-    if (operation->ticket_optional &&
-        !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
+    if (operation->rated && !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
         return refused(
             QH_EBUSY,
             explain_text(

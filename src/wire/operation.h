@@ -65,6 +65,7 @@ struct operation {
     const char *harmless;           /* why it leads to no effect, in full sentences */
     bool ticket_optional;           /* a ticket is checked if there is one, though none is needed */
     bool objects;                   /* it reads or changes the objects of the named partition */
+    bool rated;                     /* it counts against the partition's rule "operations" */
     bool monitors;                  /* clients that only monitor may ask for it */
     bool admin;                     /* the client must be enrolled as administrator */
     bool waits;                     /* it waits until the node has the request's min_revision */
