@@ -16,6 +16,10 @@
  * version one more byte follows, an enum key_name_part. */
 #define KEY_NAME_SERIES_SIZE 16u
 
+/* A restored or recovered name may have had later versions. Its next rotation leaves out this many
+ * numbers, and one more for each period that its schedule has missed. */
+#define KEY_NAME_MARGIN 100u
+
 /* The refusal of a name that does not exist, as a format for the name. */
 #define KEY_NAME_ABSENT                                                                           \
     "no key has the name %s: make one with quadhsm key generate --name, or give an existing key " \

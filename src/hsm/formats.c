@@ -78,6 +78,8 @@ static const struct {
     [FEATURE_TAG_NAMES] = {11, UPGRADE_BEFORE("objects can have the tag Name, or be replaced")},
     /* Older builds would not know this kind of credential. */
     [FEATURE_ACCESS_KEYS] = {11, UPGRADE_BEFORE("users can have access keys")},
+    /* An older node computes the id of a version, and would not find the key. */
+    [FEATURE_VERSION_IDS] = {12, UPGRADE_BEFORE("a version can come back under another name")},
 };
 
 unsigned formats_version(enum feature feature)

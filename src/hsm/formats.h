@@ -19,7 +19,7 @@
 #ifndef FORMAT_AHEAD
 #define FORMAT_AHEAD 0u
 #endif
-#define FORMAT_CURRENT (11u + FORMAT_AHEAD)
+#define FORMAT_CURRENT (12u + FORMAT_AHEAD)
 
 /* What a node of an older version would misread, drop or ignore. */
 enum feature {
@@ -56,6 +56,7 @@ enum feature {
     FEATURE_HAND_OUT,          /* the rule hand-out, and its keys */
     FEATURE_TAG_NAMES,         /* unique tags, and keys that replace others */
     FEATURE_ACCESS_KEYS,       /* credentials for SigV4 */
+    FEATURE_VERSION_IDS,       /* versions of keys with random ids */
     FEATURE_COUNT
 };
 

@@ -129,7 +129,11 @@ enum object_use {
     OBJECT_DERIVE,
     OBJECT_ENCAPSULATE,
     OBJECT_DECAPSULATE,
-    OBJECT_HAND_OUT /* only states judge it; it has no mechanism */
+    /* The following have no mechanism of their own, so object_may() does not take them. */
+    OBJECT_JOIN, /* the second key of a derivation */
+    OBJECT_READ, /* the key's value leaves, in the clear or wrapped */
+    OBJECT_COPY,
+    OBJECT_HAND_OUT
 };
 /* Does this use only open or check data that exists already? */
 bool object_use_opens(enum object_use use);

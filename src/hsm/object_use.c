@@ -44,7 +44,8 @@ static bool is_recovered(const struct object *object, enum object_use use, CK_ME
 bool object_use_opens(enum object_use use)
 {
     return use == OBJECT_VERIFY || use == OBJECT_DECRYPT || use == OBJECT_UNWRAP ||
-           use == OBJECT_DECAPSULATE || use == OBJECT_HAND_OUT;
+           use == OBJECT_DECAPSULATE || use == OBJECT_READ || use == OBJECT_COPY ||
+           use == OBJECT_HAND_OUT;
 }
 
 QH_RESULT object_may(const struct object *object, enum object_use use,

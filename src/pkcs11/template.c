@@ -34,6 +34,8 @@ static enum kind other_kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_QUADHSM_COMPROMISED_AT:
     case CKA_QUADHSM_DISABLED_AT:
     case CKA_QUADHSM_ROTATED_AT:
+    case CKA_QUADHSM_HIGHEST_VERSION:
+    case CKA_QUADHSM_GENERATION:
         return NUMBER;
     case CKA_QUADHSM_NAME:
     case CKA_QUADHSM_TAGS:
