@@ -21,9 +21,9 @@
 #define KEY_NAME_MARGIN 100u
 
 /* The refusal of a name that does not exist, as a format for the name. */
-#define KEY_NAME_ABSENT                                                                           \
-    "no key has the name %s: make one with quadhsm key generate --name, or give an existing key " \
-    "this name with quadhsm key name"
+#define KEY_NAME_ABSENT                                                                          \
+    "no key has the name %s: if it was destroyed, restore it with quadhsm key undelete or from " \
+    "a backup; otherwise make one with quadhsm key generate --name, or quadhsm key name"
 
 /* The objects of one version. */
 enum key_name_part {

@@ -1,5 +1,6 @@
 noinst_LIBRARIES += libqh-hsm.a
 libqh_hsm_a_SOURCES = \
+	src/hsm/amendment.c src/hsm/amendment.h \
 	src/hsm/audit_jump.c src/hsm/audit_jump.h \
 	src/hsm/backup_origin.c src/hsm/backup_origin.h \
 	src/hsm/access_key.c src/hsm/access_key.h \
@@ -28,6 +29,7 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/object_nested.c \
 	src/hsm/lifecycle.c src/hsm/lifecycle.h \
 	src/hsm/named.c src/hsm/named.h \
+	src/hsm/named_return.c src/hsm/named_return.h \
 	src/hsm/named_next.c src/hsm/named_next.h \
 	src/hsm/object_private.h \
 	src/hsm/object_split.c src/hsm/object_split.h \

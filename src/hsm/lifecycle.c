@@ -82,8 +82,9 @@ static const char *why_not(const struct object *key, enum object_use use, uint64
     if (object_flag(key, CKA_QUADHSM_DISABLED)) {
         return "the key is disabled: run quadhsm key enable";
     }
-    /* KMIP clients fetch keys that they never activate. */
-    if (use == OBJECT_HAND_OUT || object_attribute(key, CKA_QUADHSM_STATE) == NULL) {
+    /* KMIP clients fetch keys that they never activate. A copy has the state of its key. */
+    if (use == OBJECT_HAND_OUT || use == OBJECT_COPY ||
+        object_attribute(key, CKA_QUADHSM_STATE) == NULL) {
         return NULL;
     }
     state = lifecycle_state(key);
@@ -109,6 +110,54 @@ QH_RESULT lifecycle_may(const struct object *key, enum object_use use, uint64_t 
     }
     *ret_why = why;
     return QH_EKEYUSE;
+}
+
+void lifecycle_mark(struct amendment *amendment)
+{
+    CK_OBJECT_CLASS object_class = amendment->object->object_class;
+
+    if (object_class == CKO_SECRET_KEY || object_class == CKO_PRIVATE_KEY) {
+        amendment_put_flag(amendment, CKA_EXTRACTABLE, false);
+        amendment_put_flag(amendment, CKA_QUADHSM_APPROVAL, true);
+    }
+}
+
+void lifecycle_share(struct amendment *amendment, const struct attribute *change, bool from_key)
+{
+    bool is_set = change->value.size == 1 && change->value.base[0] != 0;
+
+    if (change->type == CKA_QUADHSM_STATE &&
+        object_number_of(change->value) > lifecycle_state(amendment->object)) {
+        amendment_put(amendment, change->type, change->value);
+    } else if (change->type == CKA_QUADHSM_DISABLED) {
+        amendment_put_flag(amendment, change->type, is_set);
+    } else if (change->type == CKA_QUADHSM_APPROVAL && is_set) {
+        lifecycle_mark(amendment);
+    } else if ((change->type == CKA_START_DATE || change->type == CKA_END_DATE) && from_key) {
+        amendment_put(amendment, change->type, change->value);
+    }
+}
+
+void lifecycle_restrict(struct amendment *amendment, const struct object *by, bool from_key)
+{
+    static const CK_ATTRIBUTE_TYPE dates[] = {CKA_START_DATE, CKA_END_DATE};
+    CK_ULONG state = lifecycle_state(by), own = lifecycle_state(amendment->object);
+
+    if ((state >= LIFECYCLE_DEACTIVATED && state > own) ||
+        (state == LIFECYCLE_PRE_ACTIVE && own == LIFECYCLE_ACTIVE && from_key)) {
+        amendment_put_ulong(amendment, CKA_QUADHSM_STATE, state);
+    }
+    if (object_flag(by, CKA_QUADHSM_DISABLED)) {
+        amendment_put_flag(amendment, CKA_QUADHSM_DISABLED, true);
+    }
+    if (object_flag(by, CKA_QUADHSM_APPROVAL)) {
+        lifecycle_mark(amendment);
+    }
+    for (size_t i = 0; from_key && i < sizeof dates / sizeof dates[0]; i++) {
+        if (object_bytes(by, dates[i]).size > 0) {
+            amendment_put(amendment, dates[i], object_bytes(by, dates[i]));
+        }
+    }
 }
 
 /* Put the object of @draft in place of *object, unless @err is an error. */

@@ -7,7 +7,7 @@
 #ifndef QH_HSM_LIFECYCLE_H
 #define QH_HSM_LIFECYCLE_H
 
-#include "hsm/object.h"
+#include "hsm/amendment.h"
 
 /* The numbers of KMIP's State, and of enum quadhsm_state. */
 enum lifecycle_state {
@@ -27,6 +27,17 @@ struct bytes lifecycle_tags(const struct object *object);
 /* May @key do this now? Errors: QH_EKEYUSE, with *ret_why. */
 QH_RESULT lifecycle_may(const struct object *key, enum object_use use, uint64_t now_unix_s,
                         const char **ret_why);
+
+/* The parts of a version share their state, CKA_QUADHSM_DISABLED and the mark for approvals. The
+ * dates of the version's key also bind the others.
+ *
+ * lifecycle_share() passes a client's @change of one part on to another, and leaves other
+ * attributes out. lifecycle_restrict() makes a part at least as restricted as the part @by.
+ * @from_key: the first part is the version's secret or private key. */
+void lifecycle_share(struct amendment *amendment, const struct attribute *change, bool from_key);
+void lifecycle_restrict(struct amendment *amendment, const struct object *by, bool from_key);
+/* Mark a secret or private key for approvals. Other objects stay as they are. */
+void lifecycle_mark(struct amendment *amendment);
 
 /* Set CKA_QUADHSM_REPLACES or CKA_QUADHSM_REPLACED_BY (@type) to @id. *object is replaced.
  * Errors: as below. */

@@ -20,20 +20,12 @@ static const CK_ATTRIBUTE_TYPE settings[] = {CKA_QUADHSM_MIN_DECRYPT_VERSION,
                                              CKA_QUADHSM_ROTATE_EVERY, CKA_QUADHSM_WITH_HMAC};
 #define SETTING_COUNT (sizeof settings / sizeof settings[0])
 
-static struct bytes value_of(const struct object *object, CK_ATTRIBUTE_TYPE type)
+static const uint8_t *series_of(const struct object *member)
 {
-    const struct attribute *attribute = object_attribute(object, type);
+    struct bytes series = object_bytes(member, CKA_QUADHSM_SERIES);
 
-    return attribute != NULL ? attribute->value : (struct bytes){NULL, 0};
-}
-
-static const uint8_t *series_of(const struct object *head)
-{
-    const struct attribute *series = object_attribute(head, CKA_QUADHSM_SERIES);
-
-    QH_ASSERT(series != NULL);
-    QH_ASSERT(series->value.size == HEAD_SERIES_SIZE);
-    return series->value.base;
+    QH_ASSERT(series.size > KEY_NAME_SERIES_SIZE);
+    return series.base;
 }
 
 /* ---- ids ---- */
@@ -54,6 +46,7 @@ void named_version_id(const struct object *head, uint64_t version, enum key_name
     uint8_t data[KEY_NAME_SERIES_SIZE + sizeof version + 1];
     struct bytes_writer writer;
 
+    QH_ASSERT(named_is_head(head));
     if (version == 1) {
         memcpy(ret_id, series + KEY_NAME_SERIES_SIZE + (size_t)part * OBJECT_ID_SIZE,
                OBJECT_ID_SIZE);
@@ -70,7 +63,7 @@ void named_version_id(const struct object *head, uint64_t version, enum key_name
 
 struct bytes named_name(const struct object *object)
 {
-    return value_of(object, CKA_QUADHSM_NAME);
+    return object_bytes(object, CKA_QUADHSM_NAME);
 }
 
 uint64_t named_version(const struct object *object)
@@ -81,21 +74,83 @@ uint64_t named_version(const struct object *object)
 bool named_is_head(const struct object *object)
 {
     return object->object_class == CKO_DATA &&
-           value_of(object, CKA_QUADHSM_SERIES).size == HEAD_SERIES_SIZE;
+           object_bytes(object, CKA_QUADHSM_SERIES).size == HEAD_SERIES_SIZE;
 }
 
-bool named_same_series(const struct object *head, const struct object *other)
+enum key_name_part named_part(const struct object *object)
 {
-    return memcmp(series_of(head), series_of(other), KEY_NAME_SERIES_SIZE) == 0;
+    struct bytes series = object_bytes(object, CKA_QUADHSM_SERIES);
+
+    return series.size == KEY_NAME_SERIES_SIZE + 1 &&
+                   series.base[KEY_NAME_SERIES_SIZE] < KEY_NAME_PARTS
+               ? (enum key_name_part)series.base[KEY_NAME_SERIES_SIZE]
+               : KEY_NAME_PARTS;
 }
 
-bool named_has(const struct object *head, const struct object *key)
+bool named_same_series(const struct object *one, const struct object *other)
 {
-    struct bytes own = value_of(key, CKA_QUADHSM_SERIES);
+    struct bytes first = object_bytes(one, CKA_QUADHSM_SERIES);
+    struct bytes second = object_bytes(other, CKA_QUADHSM_SERIES);
 
-    return own.size == KEY_NAME_SERIES_SIZE + 1 &&
-           memcmp(own.base, series_of(head), KEY_NAME_SERIES_SIZE) == 0;
+    return first.size > KEY_NAME_SERIES_SIZE && second.size > KEY_NAME_SERIES_SIZE &&
+           memcmp(first.base, second.base, KEY_NAME_SERIES_SIZE) == 0;
 }
+
+/* ---- places and numbers ---- */
+
+struct named_place named_beside(const struct object *key, enum key_name_part part)
+{
+    return (struct named_place){key, named_version(key), part};
+}
+
+bool named_is_at(const struct object *key, struct named_place place)
+{
+    return named_part(key) == place.part && named_version(key) == place.version &&
+           named_same_series(key, place.member) &&
+           bytes_compare(named_name(key), named_name(place.member)) == 0;
+}
+
+struct bytes named_place_bytes(struct named_place place, uint8_t room[NAMED_PLACE_ROOM])
+{
+    struct bytes name = named_name(place.member);
+    struct bytes_writer writer;
+
+    bytes_writer_init(&writer, room, NAMED_PLACE_ROOM);
+    bytes_write_span(&writer, series_of(place.member), KEY_NAME_SERIES_SIZE);
+    bytes_write_u64(&writer, place.version);
+    bytes_write_u8(&writer, (uint8_t)place.part);
+    bytes_write_span(&writer, name.base, name.size);
+    return (struct bytes){room, writer.size};
+}
+
+/* An older node raises only the newest version. */
+uint64_t named_highest(const struct object *head)
+{
+    uint64_t highest = object_ulong(head, CKA_QUADHSM_HIGHEST_VERSION, 0);
+
+    return highest > named_version(head) ? highest : named_version(head);
+}
+
+/* A name object of an older build states no generation, and is trusted only in the first one. The
+ * gap takes at most half of the numbers that are left, because a short period misses millions. */
+uint64_t named_next_number(const struct object *head, uint64_t generation, uint64_t now_unix_s)
+{
+    uint64_t every_s = object_ulong(head, CKA_QUADHSM_ROTATE_EVERY, 0);
+    uint64_t last = object_ulong(head, CKA_QUADHSM_ROTATED_AT, 0);
+    uint64_t highest = named_highest(head);
+    uint64_t left = highest < KEY_VERSIONS_MAX ? KEY_VERSIONS_MAX - highest : 0;
+    uint64_t gap = KEY_NAME_MARGIN;
+
+    if (object_ulong(head, CKA_QUADHSM_GENERATION, 1) == generation) {
+        return highest + 1;
+    }
+    if (every_s > 0 && now_unix_s > last) {
+        gap += (now_unix_s - last) / every_s;
+    }
+    return highest + 1 + (gap < left / 2 ? gap : left / 2);
+}
+
+/* ---- judging ---- */
 
 QH_RESULT named_may(const struct object *head, const struct object *key, enum object_use use,
                     bool was_newest, const char **ret_why)
@@ -110,16 +165,14 @@ QH_RESULT named_may(const struct object *head, const struct object *key, enum ob
                                 (const char *)name.base);
         return QH_EKEYUSE;
     }
-    if (was_newest) {
-        return QH_OK;
-    }
     if (version < least) {
         *ret_why = explain_text("version %" PRIu64 " is too old, the minimum is %" PRIu64
                                 ": lower it with quadhsm key set %.*s --min-decrypt-version",
                                 version, least, (int)name.size, (const char *)name.base);
         return QH_EKEYUSE;
     }
-    if (!object_use_opens(use) && version < (least_new > 0 ? least_new : named_version(head))) {
+    if (!object_use_opens(use) && !was_newest &&
+        version < (least_new > 0 ? least_new : named_version(head))) {
         *ret_why = explain_text("version %" PRIu64 " was rotated, and only decrypts and verifies: "
                                 "use the newest version, or allow this one with quadhsm key set "
                                 "%.*s --min-encrypt-version",
@@ -177,31 +230,78 @@ bool named_same_kind(const struct object *key, const struct object *other)
                                              CKA_PARAMETER_SET};
 
     for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
-        if (bytes_compare(value_of(key, same[i]), value_of(other, same[i])) != 0) {
+        if (bytes_compare(object_bytes(key, same[i]), object_bytes(other, same[i])) != 0) {
             return false;
         }
     }
-    return key->key_type != CKK_RSA ||
-           material_bits(value_of(key, CKA_MODULUS)) == material_bits(value_of(other, CKA_MODULUS));
+    return key->key_type != CKK_RSA || material_bits(object_bytes(key, CKA_MODULUS)) ==
+                                           material_bits(object_bytes(other, CKA_MODULUS));
 }
 
-/* ---- making ---- */
-
-static void put_id(struct draft *draft, const uint8_t id[OBJECT_ID_SIZE])
-{
-    (void)sodium_bin2hex(draft->unique_id, sizeof draft->unique_id, id, OBJECT_ID_SIZE);
-    draft_put(draft, CKA_UNIQUE_ID,
-              (struct bytes){(const uint8_t *)draft->unique_id, sizeof draft->unique_id - 1});
-}
+/* ---- changing ---- */
 
 /* The label is the name with @suffix, and then @version unless that is 0. */
-static void put_label(struct draft *draft, struct bytes name, const char *suffix, uint64_t version,
-                      char room[KEY_NAME_LABEL_ROOM])
+static struct bytes write_label(struct bytes name, const char *suffix, uint64_t version,
+                                char room[KEY_NAME_LABEL_ROOM])
 {
     /* With a precision of zero, printf() writes no digit for 0. */
     (void)snprintf(room, KEY_NAME_LABEL_ROOM, "%.*s%s%.0" PRIu64, (int)name.size,
                    (const char *)name.base, suffix, version);
-    draft_put(draft, CKA_LABEL, (struct bytes){(const uint8_t *)room, strlen(room)});
+    return (struct bytes){(const uint8_t *)room, strlen(room)};
+}
+
+static struct bytes retired_label(struct named_place place, char room[KEY_NAME_LABEL_ROOM])
+{
+    return write_label(named_name(place.member), place.part == KEY_NAME_HMAC ? ":hmac:v" : ":v",
+                       place.version, room);
+}
+
+void named_retire(struct amendment *amendment, struct named_place place)
+{
+    char room[KEY_NAME_LABEL_ROOM];
+
+    amendment_put(amendment, CKA_LABEL, retired_label(place, room));
+}
+
+bool named_is_retired(const struct object *key)
+{
+    char room[KEY_NAME_LABEL_ROOM];
+
+    return bytes_compare(object_bytes(key, CKA_LABEL),
+                         retired_label(named_beside(key, named_part(key)), room)) == 0;
+}
+
+void named_join(struct amendment *amendment, struct named_place place)
+{
+    uint8_t series[KEY_NAME_SERIES_SIZE + 1];
+
+    memcpy(series, series_of(place.member), KEY_NAME_SERIES_SIZE);
+    series[KEY_NAME_SERIES_SIZE] = (uint8_t)place.part;
+    amendment_put(amendment, CKA_QUADHSM_SERIES, (struct bytes){series, sizeof series});
+    amendment_put(amendment, CKA_QUADHSM_NAME, named_name(place.member));
+    amendment_put_ulong(amendment, CKA_QUADHSM_VERSION, place.version);
+    amendment_put_ulong(amendment, CKA_QUADHSM_STATE, lifecycle_state(amendment->object));
+}
+
+void named_rename(struct amendment *amendment, const struct secret *partition_key,
+                  struct bytes name)
+{
+    char room[KEY_NAME_LABEL_ROOM];
+    uint8_t id[OBJECT_ID_SIZE];
+
+    named_id(partition_key, name, id);
+    amendment_put_id(amendment, id);
+    amendment_put(amendment, CKA_QUADHSM_NAME, name);
+    amendment_put(amendment, CKA_LABEL, write_label(name, KEY_NAME_SUFFIX, 0, room));
+}
+
+/* ---- making ---- */
+
+static void put_all(struct draft *draft, const struct amendment *amendment)
+{
+    for (unsigned i = 0; i < amendment->count; i++) {
+        draft_put(draft, amendment->list[i].type, amendment->list[i].value);
+    }
 }
 
 static QH_RESULT finish(struct draft *draft, enum qh_err err, struct object **ret_object)
@@ -214,75 +314,60 @@ static QH_RESULT finish(struct draft *draft, enum qh_err err, struct object **re
 }
 
 QH_RESULT named_begin(const struct secret *partition_key, struct bytes name,
-                      const struct object *first, const struct object *public, uint64_t now_unix_s,
-                      struct object **ret_head)
+                      const struct object *first, const struct object *public, bool keeps_series,
+                      uint64_t now_unix_s, struct object **ret_head)
 {
     static const uint8_t application[] = KEY_NAME_APPLICATION;
+    static const struct object nothing;
     const struct object *parts[] = {[KEY_NAME_KEY] = first, [KEY_NAME_PUBLIC] = public};
-    uint8_t id[OBJECT_ID_SIZE], series[HEAD_SERIES_SIZE];
-    char label[KEY_NAME_LABEL_ROOM];
+    struct amendment naming = {.object = &nothing};
+    uint8_t series[HEAD_SERIES_SIZE];
     struct draft draft;
 
     randombytes_buf(series, sizeof series);
-    for (size_t i = 0; i < 2 && parts[i] != NULL; i++) {
-        QH_ASSERT(object_unique_id(value_of(parts[i], CKA_UNIQUE_ID),
-                                   series + KEY_NAME_SERIES_SIZE + i * OBJECT_ID_SIZE));
+    if (keeps_series) {
+        memcpy(series, series_of(first), KEY_NAME_SERIES_SIZE);
     }
-    named_id(partition_key, name, id);
+    for (size_t i = 0; i < 2 && parts[i] != NULL; i++) {
+        object_id(parts[i], series + KEY_NAME_SERIES_SIZE + i * OBJECT_ID_SIZE);
+    }
+    named_rename(&naming, partition_key, name);
     draft_init(&draft, CKO_DATA, CK_UNAVAILABLE_INFORMATION);
-    put_id(&draft, id);
-    put_label(&draft, name, KEY_NAME_SUFFIX, 0, label);
+    put_all(&draft, &naming);
     draft_put_flag(&draft, CKA_TOKEN, true);
     draft_put_flag(&draft, CKA_PRIVATE, true);
     draft_put_flag(&draft, CKA_COPYABLE, false);
     draft_put(&draft, CKA_APPLICATION, (struct bytes){application, sizeof application - 1});
-    draft_put(&draft, CKA_QUADHSM_NAME, name);
     draft_put(&draft, CKA_QUADHSM_SERIES, (struct bytes){series, sizeof series});
     draft_put_ulong(&draft, CKA_QUADHSM_CREATED_AT, now_unix_s);
     for (size_t i = 0; i < SETTING_COUNT; i++) {
         if (object_attribute(first, settings[i]) != NULL) {
-            draft_put(&draft, settings[i], value_of(first, settings[i]));
+            draft_put(&draft, settings[i], object_bytes(first, settings[i]));
         }
     }
     return finish(&draft, QH_OK, ret_head);
 }
 
-QH_RESULT named_advance(const struct object *head, uint64_t version, uint64_t now_unix_s,
-                        struct object **ret_head)
+QH_RESULT named_make_part(const struct object *key, struct named_place place, const uint8_t *id,
+                          uint64_t now_unix_s, struct object **ret_key)
 {
-    struct draft draft;
-    enum qh_err err = draft_init_from(&draft, head);
-
-    draft_put_ulong(&draft, CKA_QUADHSM_VERSION, version);
-    draft_put_ulong(&draft, CKA_QUADHSM_ROTATED_AT, now_unix_s);
-    return finish(&draft, err, ret_head);
-}
-
-QH_RESULT named_join(const struct object *head, const struct object *key, uint64_t version,
-                     enum key_name_part part, uint64_t now_unix_s, struct object **ret_key)
-{
-    uint8_t id[OBJECT_ID_SIZE], series[KEY_NAME_SERIES_SIZE + 1];
-    char label[KEY_NAME_LABEL_ROOM];
-    struct bytes name = named_name(head);
+    struct amendment amendment = {.object = key};
     struct object *joined = NULL;
     struct draft draft;
     enum qh_err err = draft_init_from(&draft, key);
 
-    named_version_id(head, version, part, id);
-    put_id(&draft, id);
-    memcpy(series, series_of(head), KEY_NAME_SERIES_SIZE);
-    series[KEY_NAME_SERIES_SIZE] = (uint8_t)part;
-    draft_put(&draft, CKA_QUADHSM_SERIES, (struct bytes){series, sizeof series});
-    draft_put(&draft, CKA_QUADHSM_NAME, name);
-    draft_put_ulong(&draft, CKA_QUADHSM_VERSION, version);
-    draft_put_ulong(&draft, CKA_QUADHSM_STATE, lifecycle_state(key));
+    named_join(&amendment, place);
+    if (id != NULL) {
+        amendment_put_id(&amendment, id);
+    }
+    if (place.part == KEY_NAME_HMAC || place.version < named_version(place.member)) {
+        named_retire(&amendment, place);
+    } else if (object_bytes(key, CKA_LABEL).size == 0) {
+        amendment_put(&amendment, CKA_LABEL, named_name(place.member));
+    }
+    put_all(&draft, &amendment);
     for (size_t i = 0; i < SETTING_COUNT; i++) {
         draft_remove(&draft, settings[i]);
-    }
-    if (part == KEY_NAME_HMAC || version < named_version(head)) {
-        put_label(&draft, name, part == KEY_NAME_HMAC ? ":hmac:v" : ":v", version, label);
-    } else if (value_of(key, CKA_LABEL).size == 0) {
-        draft_put(&draft, CKA_LABEL, name);
     }
     err = finish(&draft, err, &joined);
     if (err == QH_OK) {
@@ -294,14 +379,4 @@ QH_RESULT named_join(const struct object *head, const struct object *key, uint64
     }
     *ret_key = joined;
     return QH_OK;
-}
-
-QH_RESULT named_retire(const struct object *key, struct object **ret_key)
-{
-    char label[KEY_NAME_LABEL_ROOM];
-    struct draft draft;
-    enum qh_err err = draft_init_from(&draft, key);
-
-    put_label(&draft, named_name(key), ":v", named_version(key), label);
-    return finish(&draft, err, ret_key);
 }

@@ -4,24 +4,29 @@
  * the trash and C_InitToken treat it like its keys. Its id is a keyed hash of the name. Two nodes
  * that make the same name therefore write the same record, and one of them fails.
  *
- * A version is up to three ordinary keys (base/key_name.h). Their ids follow from the name object's
- * CKA_QUADHSM_SERIES, so a use by name needs no search:
+ * A version is up to three ordinary keys, its parts (base/key_name.h). Each has a random id. It
+ * states its place: the name, the series, the version and the part. The series tells names of one
+ * spelling apart. It is the start of the name object's CKA_QUADHSM_SERIES:
  *
- *   16 random bytes, then the 3 ids of version 1, which may be older than the name
+ *   16 random bytes, then the 3 ids that version 1 has without FEATURE_VERSION_IDS
  *
- * The ids of other versions are hashes of the random bytes. A key with another series, for example
- * from the trash, belongs to an earlier name of the same spelling and counts as an ordinary key.
+ * CKA_QUADHSM_VERSION of the name object is the newest version, and only this one has the label
+ * that applications know. CKA_QUADHSM_HIGHEST_VERSION is the highest number that was ever given.
+ * That is certain only while the cluster has the generation CKA_QUADHSM_GENERATION.
  *
- * Only the newest version has the label that applications know. Pure. Thread: any. */
+ * Pure. Thread: any. */
 #ifndef QH_HSM_NAMED_H
 #define QH_HSM_NAMED_H
 
-#include "base/key_name.h"
-#include "hsm/object.h"
+#include "hsm/amendment.h"
+
+#define NAMED_PLACE_ROOM (KEY_NAME_SIZE_MAX + KEY_NAME_SERIES_SIZE + sizeof(uint64_t) + 1u)
+#define NAMED_NO_GENERATION UINT64_MAX /* of a name object that came from a backup */
 
 /* The id of the name object of @name. */
 void named_id(const struct secret *partition_key, struct bytes name,
               uint8_t ret_id[OBJECT_ID_SIZE]);
+/* The id that a node without FEATURE_VERSION_IDS gives a part, and by which it finds the part. */
 void named_version_id(const struct object *head, uint64_t version, enum key_name_part part,
                       uint8_t ret_id[OBJECT_ID_SIZE]);
 
@@ -31,10 +36,26 @@ struct bytes named_name(const struct object *object);
 uint64_t named_version(const struct object *object);
 /* Is it a name object? The parameters @head of this module are such objects. */
 bool named_is_head(const struct object *object);
-/* Do two name objects of one spelling stand for the same keys? */
-bool named_same_series(const struct object *head, const struct object *other);
-/* Is @key a part of a version of @head? */
-bool named_has(const struct object *head, const struct object *key);
+/* KEY_NAME_PARTS if @object is not a part of a version. */
+enum key_name_part named_part(const struct object *object);
+/* Have two name objects or parts the same series? False if one of them is neither. */
+bool named_same_series(const struct object *one, const struct object *other);
+
+struct named_place {
+    const struct object *member; /* the name object, or any part of one of its versions */
+    uint64_t version;
+    enum key_name_part part;
+};
+/* The place of another part of the version of @key. */
+struct named_place named_beside(const struct object *key, enum key_name_part part);
+bool named_is_at(const struct object *key, struct named_place place);
+/* Encode a place for an index. */
+struct bytes named_place_bytes(struct named_place place, uint8_t room[NAMED_PLACE_ROOM]);
+
+/* The highest number that @head is known to have given. */
+uint64_t named_highest(const struct object *head);
+/* The number for the next rotation in a cluster of this generation. */
+uint64_t named_next_number(const struct object *head, uint64_t generation, uint64_t now_unix_s);
 
 /* May @key, a part of @head, do this? With @was_newest the caller has asked for the newest version,
  * so a rotation since then does not matter. Errors: QH_EKEYUSE, with *ret_why. */
@@ -50,21 +71,26 @@ bool named_has_settings(const struct object *key);
 /* Do two keys have the same class, type and size, so that one name can have both? */
 bool named_same_kind(const struct object *key, const struct object *other);
 
+/* Give a part of @version the label NAME:vN or NAME:hmac:vN. */
+void named_retire(struct amendment *amendment, struct named_place place);
+/* Has this part such a label? */
+bool named_is_retired(const struct object *key);
+/* Make a key the part at @place. Its label stays. */
+void named_join(struct amendment *amendment, struct named_place place);
+/* Make a name object that of @name. */
+void named_rename(struct amendment *amendment, const struct secret *partition_key,
+                  struct bytes name);
+
 /* The functions below make new objects.
  * Errors: QH_ELIMIT, QH_ENOMEM, QH_ESYSTEM. Owns: object_free(). */
 
-/* Make the name object of @name without a version, with the settings of @first. Version 1 gets the
- * ids of @first and of @public, which may be NULL. */
+/* Make the name object of @name without a version, with the settings of @first. It has the series
+ * of @first if @keeps_series, and otherwise a new one. @public may be NULL. */
 QH_RESULT named_begin(const struct secret *partition_key, struct bytes name,
-                      const struct object *first, const struct object *public, uint64_t now_unix_s,
-                      struct object **ret_head);
-/* Make @version the newest one of @head. */
-QH_RESULT named_advance(const struct object *head, uint64_t version, uint64_t now_unix_s,
-                        struct object **ret_head);
-/* Make @key this part of a version of @head, which has advanced already. */
-QH_RESULT named_join(const struct object *head, const struct object *key, uint64_t version,
-                     enum key_name_part part, uint64_t now_unix_s, struct object **ret_key);
-/* Give @key the label of an older version, NAME:vN. */
-QH_RESULT named_retire(const struct object *key, struct object **ret_key);
+                      const struct object *first, const struct object *public, bool keeps_series,
+                      uint64_t now_unix_s, struct object **ret_head);
+/* Make a part of a new or unnamed @key. It keeps its id unless @id is given. */
+QH_RESULT named_make_part(const struct object *key, struct named_place place, const uint8_t *id,
+                          uint64_t now_unix_s, struct object **ret_key);
 
 #endif

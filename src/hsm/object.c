@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/tags.h"
 #include "crypto/key/pq.h"
 #include "crypto/key/pq_set.h"
@@ -23,6 +24,12 @@ void object_free(struct object *object)
         free(object->block);
     }
     free(object);
+}
+
+void object_drop_material(struct object *object)
+{
+    secret_free(object->material);
+    object->material = NULL;
 }
 
 static const struct attribute *find_own(const struct object *object, CK_ATTRIBUTE_TYPE type)
@@ -66,6 +73,13 @@ const struct attribute *object_next(const struct object *object, struct object_w
     }
     walk->own++;
     return own;
+}
+
+struct bytes object_bytes(const struct object *object, CK_ATTRIBUTE_TYPE type)
+{
+    const struct attribute *attribute = object_attribute(object, type);
+
+    return attribute != NULL ? attribute->value : (struct bytes){NULL, 0};
 }
 
 bool object_flag(const struct object *object, CK_ATTRIBUTE_TYPE type)
@@ -130,6 +144,11 @@ bool object_unique_id(struct bytes value, uint8_t ret_id[OBJECT_ID_SIZE])
     }
     memcpy(ret_id, id, sizeof id);
     return true;
+}
+
+void object_id(const struct object *object, uint8_t ret_id[OBJECT_ID_SIZE])
+{
+    QH_ASSERT(object_unique_id(object_bytes(object, CKA_UNIQUE_ID), ret_id));
 }
 
 /* The readable parts of key material, sorted by type. */

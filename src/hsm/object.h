@@ -61,9 +61,13 @@ struct object {
     const struct object *common;
 };
 void object_free(struct object *object); /* NULL is allowed */
+/* Wipe the key material, and keep the attributes. */
+void object_drop_material(struct object *object);
 
 /* NULL if the object has no such attribute. */
 const struct attribute *object_attribute(const struct object *object, CK_ATTRIBUTE_TYPE type);
+/* Empty if the object has no such attribute. */
+struct bytes object_bytes(const struct object *object, CK_ATTRIBUTE_TYPE type);
 bool object_flag(const struct object *object, CK_ATTRIBUTE_TYPE type);
 CK_ULONG object_ulong(const struct object *object, CK_ATTRIBUTE_TYPE type, CK_ULONG otherwise);
 /* The CK_ULONG in the value of an attribute; 0 if it is too short. */
@@ -80,6 +84,9 @@ bool object_is_stored(const struct object *object);
  * digits, and the record of a token object has these bytes in its key. False: @value does not have
  * this form. */
 bool object_unique_id(struct bytes value, uint8_t ret_id[OBJECT_ID_SIZE]);
+
+/* The id in the CKA_UNIQUE_ID of @object, which every object has. */
+void object_id(const struct object *object, uint8_t ret_id[OBJECT_ID_SIZE]);
 
 /* How keys with CKA_EXTRACTABLE may leave a partition; numbers as in records.proto.
  *

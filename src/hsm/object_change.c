@@ -175,10 +175,22 @@ static QH_RESULT change_all(const struct object *object, struct attributes chang
     return err;
 }
 
+/* The owner must be able to stop any key. */
+static bool changes_only_state(struct attributes changes)
+{
+    for (unsigned i = 0; i < changes.count; i++) {
+        if (changes.list[i].type != CKA_QUADHSM_STATE &&
+            changes.list[i].type != CKA_QUADHSM_DISABLED) {
+            return false;
+        }
+    }
+    return changes.count > 0;
+}
+
 QH_RESULT object_change(const struct object *object, struct attributes changes, bool officer,
                         struct object **ret_object)
 {
-    if (!object_flag(object, CKA_MODIFIABLE)) {
+    if (!object_flag(object, CKA_MODIFIABLE) && !changes_only_state(changes)) {
         return QH_EREADONLY;
     }
     return change_all(object, changes, false, officer, ret_object);

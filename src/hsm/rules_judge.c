@@ -37,6 +37,10 @@ static const struct {
     [OBJECT_DERIVE] = {CKF_DERIVE, false},
     [OBJECT_ENCAPSULATE] = {CKF_ENCAPSULATE, false},
     [OBJECT_DECAPSULATE] = {CKF_DECAPSULATE, true},
+    [OBJECT_JOIN] = {CKF_DERIVE, false},
+    [OBJECT_READ] = {0, true},
+    [OBJECT_COPY] = {0, true},
+    [OBJECT_HAND_OUT] = {0, true},
 };
 
 /* ---- mechanisms ---- */

@@ -9,6 +9,7 @@ libqh_node_a_SOURCES = \
 	src/node/admin/access.h \
 	src/node/admin/admin.c src/node/admin/admin.h \
 	src/node/admin/bring_back.c src/node/admin/bring_back.h \
+	src/node/admin/bring_back_name.c src/node/admin/bring_back_name.h \
 	src/node/admin/candidates.c src/node/admin/candidates.h \
 	src/node/admin/client_times.c src/node/admin/client_times.h \
 	src/node/admin/handle_access.c \
@@ -96,6 +97,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/sample.c src/node/control/sample.h \
 	src/node/control/trail.c src/node/control/trail.h \
 	src/node/control/trash.c src/node/control/trash.h \
+	src/node/control/trash_index.c src/node/control/trash_index.h \
 	src/node/control/votes.c src/node/control/votes.h \
 	src/node/control/wait.c src/node/control/wait.h \
 	src/node/control/witnesses.c src/node/control/witnesses.h \
@@ -158,6 +160,7 @@ libqh_node_a_SOURCES = \
 	src/node/login/sealed_pin.c src/node/login/sealed_pin.h \
 	src/node/login/ticket_judge.c src/node/login/ticket_judge.h \
 	src/node/login/user_list.c src/node/login/user_list.h \
+	src/node/object/edits.c src/node/object/edits.h \
 	src/node/object/handle_find.c \
 	src/node/object/handle_hand_out.c \
 	src/node/object/handle_make.c \
@@ -166,6 +169,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/handle_use_stream.c \
 	src/node/object/handle_wrap_derive.c \
 	src/node/object/handlers.h \
+	src/node/object/key_gate.c src/node/object/key_gate.h \
 	src/node/object/key_use.c src/node/object/key_use.h \
 	src/node/object/mech_message.c src/node/object/mech_message.h \
 	src/node/object/handle_name.c \
@@ -176,6 +180,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/object_answer.c src/node/object/object_answer.h \
 	src/node/object/object_context.c src/node/object/object_context.h \
 	src/node/object/object_pack.c src/node/object/object_pack.h \
+	src/node/object/parts.c src/node/object/parts.h \
 	src/node/object/replaced.c src/node/object/replaced.h \
 	src/node/object/slot_list.c src/node/object/slot_list.h \
 	src/node/object/tag_names.c src/node/object/tag_names.h \

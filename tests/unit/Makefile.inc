@@ -581,6 +581,8 @@ tests_unit_node_unit_LDFLAGS = $(AM_LDFLAGS) $(EMULATED_WRAPS)
 
 UNIT_TESTS += tests/unit/node/admin/unit
 tests_unit_node_admin_unit_SOURCES = \
+	tests/unit/node/admin/naming.c tests/unit/node/admin/naming.h \
+	tests/unit/node/admin/test_bring_back.c \
 	tests/unit/node/admin/test_duties.c \
 	tests/unit/node/admin/test_handle_access.c \
 	tests/unit/node/admin/test_handle_cluster.c \
@@ -593,6 +595,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_trash.c \
 	tests/unit/node/admin/test_handle_unlock.c \
 	tests/unit/node/admin/test_handle_zeroize.c \
+	tests/unit/node/admin/test_parts.c \
 	tests/unit/node/admin/test_witnesses.c \
 	tests/unit/node/admin/test_handlers.c \
 	tests/unit/node/admin/test_many_nodes.c \
@@ -719,6 +722,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_handle_pq.c \
 	tests/unit/node/object/test_handle_rejection.c \
 	tests/unit/node/object/test_handle_wrap_derive.c \
+	tests/unit/node/object/test_key_gate.c \
 	tests/unit/node/object/test_origin.c \
 	tests/unit/node/object/test_rules_objects.c \
 	tests/unit/node/object/test_tag_names.c \

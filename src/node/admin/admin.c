@@ -152,9 +152,12 @@ QH_RESULT admin_item_describe(Quadhsm__KeptInfo *info, const struct object *obje
     const struct attribute *series = object_attribute(object, CKA_QUADHSM_SERIES);
 
     info->object_class = object->object_class;
+    info->created_unix_s = object_ulong(object, CKA_QUADHSM_CREATED_AT, 0);
     if (series != NULL && series->value.size >= KEY_NAME_SERIES_SIZE) {
         info->key_name = wire_bytes(named_name(object));
         info->series = wire_bytes((struct bytes){series->value.base, KEY_NAME_SERIES_SIZE});
+        info->version = (uint32_t)named_version(object);
+        info->part = named_is_head(object) ? 0 : named_part(object);
         if (info->key_name.data == NULL || info->series.data == NULL) {
             return QH_ENOMEM;
         }

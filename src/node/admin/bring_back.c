@@ -1,58 +1,365 @@
-/* Puts an old record of an object back, with the mark that the key has got since. */
+/* Tells which key an old record is, and what the cluster has said about it since. */
 #include "node/admin/bring_back.h"
 
-#include "base/cryptoki.h"
-#include "crypto/core/seal.h"
-#include "hsm/record.h"
-#include "node/control/change_list.h"
+#include <string.h>
+
+#include "base/explain.h"
+#include "hsm/lifecycle.h"
+#include "hsm/named_return.h"
+#include "node/admin/admin.h"
+#include "node/admin/bring_back_name.h"
+#include "node/change/room.h"
+#include "node/object/parts.h"
+#include "node/request/node.h"
 #include "node/view/view_origin.h"
+#include "wire/frame.h"
 
-/* Seal the object of @value again, with the mark. *ret_value is untouched if it has the mark.
- * Owns: buffer_free(). */
-static QH_RESULT seal_marked(const struct view *view, const struct directory_partition *partition,
-                             const uint8_t id[OBJECT_ID_SIZE], struct bytes value,
-                             struct buffer *ret_value)
+/* An object that is asked for, other than a name object. */
+struct arrival {
+    const struct object *asked;
+    struct bytes sealed;
+    uint8_t asked_id[OBJECT_ID_SIZE];
+    uint8_t other_id[OBJECT_ID_SIZE]; /* named_return_id(), once @has_other_id is set */
+    bool has_other_id;
+    uint8_t id[OBJECT_ID_SIZE]; /* one of the two */
+};
+
+QH_RESULT bring_back_open(struct bring_back *back, const struct request *request,
+                          const struct directory_partition *partition, const struct store *store,
+                          bool from_backup, const char **ret_detail)
 {
-    static const uint8_t yes = 1, no = 0;
-    const struct attribute mark[] = {{CKA_EXTRACTABLE, {&no, 1}},
-                                     {CKA_QUADHSM_APPROVAL, {&yes, 1}}};
-    const uint8_t *cluster = keyring_cluster(view_keyring(view));
-    struct object *object = NULL, *marked = NULL;
-    uint64_t counter = 0;
-    enum qh_err err = seal_counter(value, &counter);
+    const struct object_context context = object_context_of(request, partition);
 
-    if (err == QH_OK) {
-        err = object_open(partition->key, cluster, partition->id, id, value, true, &object);
+    edits_init(&back->edits, request, &context, store);
+    back->from_backup = from_backup;
+    back->detail = ret_detail;
+    back->answer_count = 0;
+    return trash_index_open(&back->trash, store, partition->id);
+}
+
+void bring_back_close(struct bring_back *back)
+{
+    edits_close(&back->edits);
+    trash_index_close(&back->trash);
+}
+
+/* ---- which key it is ---- */
+
+static QH_RESULT open_sealed(const struct bring_back *back, const uint8_t *id, struct bytes sealed,
+                             bool with_material, struct object **ret_object)
+{
+    const struct object_context *context = &back->edits.context;
+
+    return object_open(context->partition->key, context->cluster, context->partition->id, id,
+                       sealed, with_material, ret_object);
+}
+
+static QH_RESULT find_other_id(const struct bring_back *back, struct arrival *arrival)
+{
+    struct object *opened = NULL;
+    enum qh_err err = arrival->has_other_id
+                          ? QH_OK
+                          : open_sealed(back, arrival->asked_id, arrival->sealed, true, &opened);
+
+    if (opened != NULL) {
+        named_return_id(back->edits.context.partition->key, opened, arrival->other_id);
+        arrival->has_other_id = true;
     }
-    if (err == QH_OK && !object_flag(object, CKA_QUADHSM_APPROVAL)) {
-        err = object_change(object, (struct attributes){mark, 2}, false, &marked);
-    }
-    if (err == QH_OK && marked != NULL) {
-        err = object_seal(partition->key, cluster, partition->id, id, counter + 1, marked,
-                          object->was_compact ? OBJECT_COMPACT : OBJECT_WIDE, ret_value);
-    }
-    object_free(object);
-    object_free(marked);
+    object_free(opened);
     return err;
 }
 
-QH_RESULT bring_back_object(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
-                            const uint8_t id[OBJECT_ID_SIZE], struct bytes value,
-                            struct change_list *list)
+/* Is @opened, which has the id that is asked for, the same key? Owns: takes @opened. */
+static QH_RESULT compare_key(const struct bring_back *back, struct arrival *arrival,
+                             struct object *opened, bool *ret_same)
 {
-    struct record_key key = record_key_object(partition, id);
-    struct buffer marked = {NULL, 0};
+    uint8_t id[OBJECT_ID_SIZE];
+    enum qh_err err = find_other_id(back, arrival);
 
-    if (view_origin_was_marked(view, partition, id)) {
-        enum qh_err err = seal_marked(view, directory_partition(view_directory(view), partition),
-                                      id, value, &marked);
+    named_return_id(back->edits.context.partition->key, opened, id);
+    object_free(opened);
+    *ret_same = memcmp(id, arrival->other_id, sizeof id) == 0;
+    return err;
+}
 
-        if (err != QH_OK) {
-            return err;
+/* Older builds gave the id of a version to other keys. The second key that claims such an id gets
+ * another one, and keeps it from then on. */
+static QH_RESULT choose_id(const struct bring_back *back, struct arrival *arrival)
+{
+    const struct object *holder = edits_get(&back->edits, arrival->asked_id);
+    struct object *opened = NULL;
+    struct store_record record;
+    size_t position = 0;
+    bool keeps = true;
+    enum qh_err err;
+
+    memcpy(arrival->id, arrival->asked_id, sizeof arrival->id);
+    if (named_part(arrival->asked) == KEY_NAME_PARTS &&
+        (holder == NULL || named_part(holder) == KEY_NAME_PARTS)) {
+        return QH_OK;
+    }
+    err = find_other_id(back, arrival);
+    if (err == QH_OK && (edits_get(&back->edits, arrival->other_id) != NULL ||
+                         trash_index_next(&back->trash, arrival->other_id, &position, &record))) {
+        keeps = false;
+    } else if (err == QH_OK && holder != NULL) {
+        err = edits_open(&back->edits, holder, &opened);
+        err = err == QH_OK ? compare_key(back, arrival, opened, &keeps) : err;
+    }
+    if (err == QH_OK && !keeps) {
+        memcpy(arrival->id, arrival->other_id, sizeof arrival->id);
+        if (!parts_have_own_ids(back->edits.request)) {
+            err = view_require(back->edits.request->node->view, FEATURE_VERSION_IDS, back->detail);
         }
     }
-    change_compare(list, TXN_ABSENT, record_key_bytes(&key), 0);
-    change_put(list, record_key_bytes(&key), marked.size > 0 ? buffer_bytes(marked) : value);
-    buffer_free(&marked);
+    return err;
+}
+
+/* Find the latest record of the key that the trash has under @id. *sealed stays if there is none.
+ */
+static QH_RESULT find_latest(const struct bring_back *back, struct arrival *arrival,
+                             const uint8_t id[OBJECT_ID_SIZE], struct bytes *sealed)
+{
+    bool is_asked_id = memcmp(id, arrival->asked_id, OBJECT_ID_SIZE) == 0;
+    struct store_record record;
+    uint64_t latest = 0;
+    size_t position = 0;
+
+    while (trash_index_next(&back->trash, id, &position, &record)) {
+        struct object *opened = NULL;
+        enum qh_err err = QH_OK;
+        bool same = !is_asked_id || bytes_compare(record.value, arrival->sealed) == 0;
+
+        if (!same) {
+            err = open_sealed(back, id, record.value, true, &opened);
+            err = err == QH_OK ? compare_key(back, arrival, opened, &same) : err;
+        }
+        if (err == QH_ENOMEM || err == QH_ESYSTEM) {
+            return err;
+        }
+        if (same && record.mod_revision > latest) {
+            latest = record.mod_revision;
+            *sealed = record.value;
+        }
+    }
     return QH_OK;
+}
+
+/* Open the key as the cluster knew it last, with the id that it is to have. *ret_sealed is its
+ * record, or empty if the id is new. */
+static QH_RESULT open_latest(const struct bring_back *back, struct arrival *arrival,
+                             struct object **ret_object, struct bytes *ret_sealed)
+{
+    bool is_asked_id = memcmp(arrival->id, arrival->asked_id, OBJECT_ID_SIZE) == 0;
+    struct bytes sealed = arrival->sealed;
+    struct amendment amendment = {.count = 0};
+    struct object *opened = NULL;
+    enum qh_err err;
+
+    *ret_sealed = is_asked_id ? sealed : (struct bytes){NULL, 0};
+    err = find_latest(back, arrival, arrival->id, ret_sealed);
+    if (err != QH_OK || ret_sealed->size > 0) {
+        return err == QH_OK ? open_sealed(back, arrival->id, *ret_sealed, false, ret_object) : err;
+    }
+    err = find_latest(back, arrival, arrival->asked_id, &sealed);
+    if (err == QH_OK) {
+        err = open_sealed(back, arrival->asked_id, sealed, true, &opened);
+    }
+    if (err == QH_OK) {
+        amendment.object = opened;
+        amendment_put_id(&amendment, arrival->id);
+        err = amendment_apply(&amendment, opened, ret_object);
+    }
+    object_free(opened);
+    return err;
+}
+
+/* ---- where it belongs ---- */
+
+/* The member is NULL for a key without a name. A record from before a key became version 1 has
+ * only the label, and the name object knows the id. */
+static struct named_place place_of(const struct bring_back *back, const struct arrival *arrival,
+                                   const struct object *key)
+{
+    const struct object *known =
+        named_part(arrival->asked) != KEY_NAME_PARTS ? arrival->asked : key;
+    struct named_place place = {
+        NULL, 1, key->object_class == CKO_PUBLIC_KEY ? KEY_NAME_PUBLIC : KEY_NAME_KEY};
+    uint8_t id[OBJECT_ID_SIZE];
+
+    if (named_part(known) != KEY_NAME_PARTS) {
+        return named_beside(known, named_part(known));
+    }
+    place.member = edits_head(&back->edits, object_bytes(key, CKA_LABEL));
+    if (place.member != NULL) {
+        named_version_id(place.member, place.version, place.part, id);
+        place.member = memcmp(id, arrival->asked_id, sizeof id) == 0 ? place.member : NULL;
+    }
+    return place;
+}
+
+/* A key of the partition moves only if it has no name, or a spare one. */
+static QH_RESULT move_present(struct bring_back *back, const struct arrival *arrival,
+                              const struct object *present, bool *ret_moved)
+{
+    struct named_place place = place_of(back, arrival, present);
+    const struct object *before = edits_head_of(&back->edits, present), *home = NULL;
+    enum qh_err err = QH_OK;
+
+    if (place.member != NULL &&
+        (before == NULL || named_return_is_spare(named_name(before), named_name(place.member)))) {
+        err = bring_back_name_find(back, present, present, place, &home);
+    }
+    *ret_moved = home != NULL && home != before;
+    return err == QH_OK && *ret_moved
+               ? bring_back_name_settle(back, present, object_bytes(arrival->asked, CKA_LABEL),
+                                        place, home)
+               : err;
+}
+
+static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
+{
+    const struct view *view = back->edits.request->node->view;
+    const struct object *key = NULL, *home = NULL;
+    struct amendment mark = {.count = 0};
+    struct object *latest = NULL;
+    struct named_place place;
+    struct bytes sealed;
+    enum qh_err err = open_latest(back, arrival, &latest, &sealed);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    place = place_of(back, arrival, latest);
+    if (place.member != NULL) {
+        err = bring_back_name_find(back, latest, NULL, place, &home);
+    }
+    if (err != QH_OK) {
+        object_free(latest);
+        return err;
+    }
+    mark.object = latest;
+    if (view_origin_was_marked(view, back->edits.context.partition->id, arrival->asked_id)) {
+        lifecycle_mark(&mark);
+    }
+    err = edits_put(&back->edits, latest, sealed);
+    if (err == QH_OK) {
+        err = edits_amend(&back->edits, &mark, &key);
+    }
+    return err == QH_OK && home != NULL
+               ? bring_back_name_settle(back, key, object_bytes(arrival->asked, CKA_LABEL), place,
+                                        home)
+               : err;
+}
+
+static QH_RESULT bring_key(struct bring_back *back, struct arrival *arrival,
+                           struct brought_back *result)
+{
+    const struct object *present;
+    struct store_record record;
+    struct record_key key;
+    bool moved = false;
+    enum qh_err err = choose_id(back, arrival);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    memcpy(result->id, arrival->id, sizeof result->id);
+    key = record_key_object(back->edits.context.partition->id, arrival->id);
+    present = edits_get(&back->edits, arrival->id);
+    if (present != NULL) {
+        err = move_present(back, arrival, present, &moved);
+    } else if (!store_get(back->edits.store, record_key_bytes(&key), &record)) {
+        moved = true;
+        err = put_absent(back, arrival);
+    }
+    result->was_there = !moved;
+    return err;
+}
+
+QH_RESULT bring_back_object(struct bring_back *back, const struct object *object,
+                            struct bytes sealed, struct brought_back *ret_result)
+{
+    struct arrival arrival = {.asked = object, .sealed = sealed};
+    struct brought_back result = {.was_there = false};
+    const struct object *now = NULL;
+    enum qh_err err;
+
+    if (named_is_head(object)) {
+        err = bring_back_name_head(back, object, &now, &result.was_there);
+    } else {
+        object_id(object, arrival.asked_id);
+        err = bring_key(back, &arrival, &result);
+        now = edits_get(&back->edits, result.id);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (now != NULL && named_name(now).size > 0) {
+        object_id(now, result.id);
+        back->edits.returns_names = true;
+        result.is_displaced = named_return_is_spare(named_name(now), named_name(object));
+    }
+    *ret_result = result;
+    return QH_OK;
+}
+
+/* ---- the answer ---- */
+
+static bool allows(const struct bring_back *back, const struct object *key, enum object_use use)
+{
+    const struct object *head = edits_head_of(&back->edits, key);
+    const char *why = NULL;
+
+    return (head == NULL || named_may(head, key, use, false, &why) == QH_OK) &&
+           lifecycle_may(key, use, node_unix_ms(back->edits.request->node) / 1000u, &why) == QH_OK;
+}
+
+static QH_RESULT describe(const struct bring_back *back, const struct object *object,
+                          Quadhsm__KeptInfo *info)
+{
+    if (object->key_type != CK_UNAVAILABLE_INFORMATION) {
+        info->usable = allows(back, object, OBJECT_SIGN)      ? QUADHSM__USABLE__USABLE_FULLY
+                       : allows(back, object, OBJECT_DECRYPT) ? QUADHSM__USABLE__USABLE_OPENS
+                                                              : QUADHSM__USABLE__USABLE_NOT;
+    }
+    return admin_item_describe(info, object);
+}
+
+QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object,
+                            const struct brought_back *result, Quadhsm__KeptInfoList *answer)
+{
+    Quadhsm__KeptInfo *info;
+
+    if (back->answer_count == EDITS_MAX) {
+        return explain_limit(NULL, "a change alters at most %u objects: ask for less at once",
+                             EDITS_MAX);
+    }
+    info = admin_items_add(answer, back->edits.context.partition->id);
+    if (info == NULL) {
+        return QH_ENOMEM;
+    }
+    memcpy(back->answers[back->answer_count].id, result->id, OBJECT_ID_SIZE);
+    back->answers[back->answer_count++].info = info;
+    info->object = wire_bytes((struct bytes){result->id, OBJECT_ID_SIZE});
+    if (result->is_displaced) {
+        info->former_name = wire_bytes(named_name(object));
+    }
+    return info->object.len > 0 && (info->former_name.len > 0) == result->is_displaced ? QH_OK
+                                                                                       : QH_ENOMEM;
+}
+
+/* A later object can change the label of an earlier one, so all are described at the end. */
+QH_RESULT bring_back_commit(const struct bring_back *back, struct request *request,
+                            struct change_list *changes)
+{
+    enum qh_err err = edits_commit(&back->edits, changes);
+
+    for (unsigned i = 0; err == QH_OK && i < back->answer_count; i++) {
+        err = describe(back, edits_get(&back->edits, back->answers[i].id), back->answers[i].info);
+    }
+    return err == QH_OK
+               ? room_for_objects(request, back->edits.store, back->edits.context.partition,
+                                  edits_count_new(&back->edits), changes)
+               : err;
 }

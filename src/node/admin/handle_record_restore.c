@@ -24,6 +24,8 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     uint64_t generation;      /* of this partition after the change */
     unsigned users_added;
     bool names_change;
+    struct bring_back back;
+    bool has_objects; /* @back is open */
 };
 
 /* ---- the partition ---- */
@@ -105,7 +107,7 @@ static QH_RESULT restore_partition(struct restoring *restoring, struct bytes key
     ProtobufCMessage *message;
     enum qh_err err;
 
-    if (restoring->partition != NULL || restoring->answer->n_kept > 0) {
+    if (restoring->partition != NULL || restoring->has_objects) {
         *restoring->ret_detail = "a request has one partition, and its record comes first";
         return QH_EINVAL;
     }
@@ -215,11 +217,11 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
 /* ---- objects ---- */
 
 static bool is_asked_for(const Quadhsm__RecordRestore *restore, const struct object *object,
-                         const uint8_t *object_id)
+                         const uint8_t *own_id)
 {
     const struct attribute *label = object_attribute(object, CKA_LABEL);
     const struct attribute *id = object_attribute(object, CKA_ID);
-    struct bytes own = {object_id, OBJECT_ID_SIZE};
+    struct bytes own = {own_id, OBJECT_ID_SIZE};
     struct bytes wanted = {(const uint8_t *)restore->label, strlen(restore->label)};
 
     if (restore->n_ids == 0 && wanted.size == 0) {
@@ -243,15 +245,14 @@ static bool is_asked_for(const Quadhsm__RecordRestore *restore, const struct obj
 }
 
 static QH_RESULT put_object(struct restoring *restoring, const struct object *object,
-                            const uint8_t *partition, const uint8_t *id, struct bytes value)
+                            struct bytes value)
 {
-    const struct view *view = restoring->request->node->view;
-    const struct directory *directory = view_directory(view);
-    Quadhsm__KeptInfo *info = admin_items_add(restoring->answer, partition);
-    enum qh_err err;
+    const struct directory *directory = view_directory(restoring->request->node->view);
+    struct brought_back result;
+    enum qh_err err = bring_back_object(&restoring->back, object, value, &result);
 
-    if (info == NULL) {
-        return QH_ENOMEM;
+    if (err != QH_OK || result.was_there) {
+        return err;
     }
     /* A cluster that was restored from an older backup may be behind the one that made this key. */
     if (object_format(object) > formats_writable(directory) ||
@@ -261,66 +262,60 @@ static QH_RESULT put_object(struct restoring *restoring, const struct object *ob
             "quadhsm cluster status names those that do not";
         return QH_EUNSUPPORTED;
     }
-    info->object = wire_bytes((struct bytes){id, OBJECT_ID_SIZE});
-    err = bring_back_object(view, partition, id, value, restoring->list);
-    return err == QH_OK ? admin_item_describe(info, object) : err;
+    return bring_back_answer(&restoring->back, object, &result, restoring->answer);
 }
 
-/* The partition has a name object with the id of the backup's @object. */
-static QH_RESULT note_if_taken(struct restoring *restoring, const struct object *object,
-                               const struct object *present)
+static QH_RESULT open_partition(struct restoring *restoring, const uint8_t id[PARTITION_ID_SIZE])
 {
-    Quadhsm__KeptInfoList *answer = restoring->answer;
+    const struct directory_partition *partition =
+        directory_partition(view_directory(restoring->request->node->view), id);
 
-    if (!named_is_head(object) || named_same_series(object, present)) {
-        return QH_OK;
-    }
-    if (answer->taken_names == NULL) {
-        answer->taken_names = wire_zalloc(restoring->request->message->record_restore->n_records *
-                                          sizeof *answer->taken_names);
-    }
-    if (answer->taken_names == NULL) {
-        return QH_ENOMEM;
-    }
-    answer->taken_names[answer->n_taken_names] = wire_bytes(named_name(object));
-    return answer->taken_names[answer->n_taken_names++].data != NULL ? QH_OK : QH_ENOMEM;
-}
-
-static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, struct bytes value)
-{
-    const struct view *view = restoring->request->node->view;
-    const struct directory_partition *partition;
-    const struct view_object *present = NULL;
-    const uint8_t *partition_id, *id;
-    struct store_record record;
-    struct object *object;
-    enum qh_err err;
-
-    if (!record_key_is_object(key, &partition_id, &id)) {
-        *restoring->ret_detail =
-            "only partitions, their users and their objects can be restored one by one";
-        return QH_EINVAL;
-    }
-    partition = directory_partition(view_directory(view), partition_id);
     if (partition == NULL) {
         *restoring->ret_detail = "the key's partition does not exist: restore the partition first";
         return QH_ENOTFOUND;
     }
-    if (store_get(restoring->store, key, &record)) {
-        present = view_object(view, partition_id, id);
-        if (present == NULL || !named_is_head(present->object)) {
-            return QH_OK;
-        }
+    if (partition->returning) {
+        *restoring->ret_detail = "the partition's keys are still being restored: try again later";
+        return QH_EBUSY;
     }
-    err = object_open(partition->key, keyring_cluster(view_keyring(view)), partition_id, id, value,
-                      false, &object);
+    if ((restoring->partition != NULL &&
+         memcmp(restoring->partition, id, PARTITION_ID_SIZE) != 0) ||
+        (restoring->has_objects && restoring->back.edits.context.partition != partition)) {
+        *restoring->ret_detail = "a request has the records of one partition";
+        return QH_EINVAL;
+    }
+    if (restoring->has_objects) {
+        return QH_OK;
+    }
+    restoring->has_objects = true;
+    return bring_back_open(&restoring->back, restoring->request, partition, restoring->store, true,
+                           restoring->ret_detail);
+}
+
+static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, struct bytes value)
+{
+    const struct object_context *context = &restoring->back.edits.context;
+    const uint8_t *partition, *id;
+    struct object *object;
+    enum qh_err err;
+
+    if (!record_key_is_object(key, &partition, &id)) {
+        *restoring->ret_detail =
+            "only partitions, their users and their objects can be restored one by one";
+        return QH_EINVAL;
+    }
+    err = open_partition(restoring, partition);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = object_open(context->partition->key, context->cluster, partition, id, value, false,
+                      &object);
     if (err != QH_OK) {
         *restoring->ret_detail = "the key does not belong to this partition, or is damaged";
         return err;
     }
     if (is_asked_for(restoring->request->message->record_restore, object, id)) {
-        err = present != NULL ? note_if_taken(restoring, object, present->object)
-                              : put_object(restoring, object, partition_id, id, value);
+        err = put_object(restoring, object, value);
     }
     object_free(object);
     return err;
@@ -333,26 +328,21 @@ static bool is_key_of(struct bytes key, char letter, size_t id_size)
     return key.size == 2 + id_size && key.base[0] == (uint8_t)letter && key.base[1] == '/';
 }
 
-/* Refuse the restore if the partition would be too full, or is deleted concurrently. */
-static QH_RESULT compare_partition(struct restoring *restoring, ProtobufCBinaryData id)
+/* Refuse the restore if the partition would be too full, or is deleted concurrently. A partition
+ * that is itself being restored gets its objects from later requests. */
+static QH_RESULT finish(const struct restoring *restoring)
 {
     struct request *request = restoring->request;
     const struct directory_partition *partition =
-        directory_partition(view_directory(request->node->view), id.data);
-    size_t count = 0;
+        restoring->partition != NULL
+            ? directory_partition(view_directory(request->node->view), restoring->partition)
+            : NULL;
 
-    for (size_t i = 0; i < restoring->answer->n_kept; i++) {
-        const Quadhsm__KeptInfo *info = restoring->answer->kept[i];
-
-        if (bytes_compare(wire_span(info->partition), wire_span(id)) != 0) {
-            *restoring->ret_detail = "a request has the records of one partition";
-            return QH_EINVAL;
-        }
-        count += info->object.len > 0;
+    if (restoring->has_objects) {
+        return bring_back_commit(&restoring->back, request, restoring->list);
     }
-    /* A partition that is itself being restored gets its objects from later requests. */
     return partition != NULL
-               ? room_for_objects(request, restoring->store, partition, count, restoring->list)
+               ? room_for_objects(request, restoring->store, partition, 0, restoring->list)
                : QH_OK;
 }
 
@@ -383,8 +373,11 @@ static enum qh_err build_record_restore(struct request *request, const struct st
     if (err == QH_OK && restoring.names_change) {
         err = role_record_touch_settings(view_keyring(request->node->view), store, list);
     }
-    if (err == QH_OK && restoring.answer->n_kept > 0) {
-        err = compare_partition(&restoring, restoring.answer->kept[0]->partition);
+    if (err == QH_OK) {
+        err = finish(&restoring);
+    }
+    if (restoring.has_objects) {
+        bring_back_close(&restoring.back);
     }
     return err;
 }

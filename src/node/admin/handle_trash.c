@@ -178,6 +178,8 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     const char **ret_detail;
     struct record_key trash; /* the item's place under d/ or k/ */
     struct store_record record;
+    Quadhsm__KeptInfoList *answer;
+    struct bring_back *back; /* NULL unless objects are restored */
 };
 
 /* Delete the record in the trash. For a partition that is not restored, sweep.h then removes the
@@ -189,35 +191,37 @@ static void forget(struct restoring *restoring)
     change_delete(restoring->list, record_key_bytes(&restoring->trash));
 }
 
-/* The id of a name or a version does not stand for one key for ever, so the destroyed object may be
- * the only copy of another key. */
-static const char *explain_taken(const struct restoring *restoring, const uint8_t *id)
+/* The record of a key under a spare name stays, so that the key can move to its own name later. */
+static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__KeptItem *item)
 {
-    const struct view_object *present = view_object(
-        restoring->request->node->view, restoring->request->message->partition.data, id);
+    const struct object_context *context = &restoring->back->edits.context;
+    Quadhsm__KeptInfoList *answer = restoring->answer;
+    struct brought_back result = {.was_there = false};
+    struct object *object = NULL;
+    enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
+                                  item->id.data, restoring->record.value, false, &object);
 
-    return present != NULL && named_name(present->object).size > 0
-               ? "this name or version exists again, perhaps with another key, so do not purge the "
-                 "destroyed one: undelete missing versions by their ids from `quadhsm key "
-                 "deleted`, "
-                 "or destroy the present name first"
-               : "the key is there already, for example from a backup: remove its destroyed copy "
-                 "with `quadhsm key purge`";
-}
-
-static QH_RESULT restore_object(struct restoring *restoring, const uint8_t *id)
-{
-    struct record_key key = record_key_object(restoring->request->message->partition.data, id);
-    struct store_record found;
-
-    if (store_get(restoring->store, record_key_bytes(&key), &found)) {
-        *restoring->ret_detail = explain_taken(restoring, id);
-        return QH_EEXIST;
+    if (err != QH_OK) {
+        *restoring->ret_detail = "its record is damaged: purge it, and restore it from a backup";
+        return err;
     }
-    forget(restoring);
-    return bring_back_object(restoring->request->node->view,
-                             restoring->request->message->partition.data, id,
-                             restoring->record.value, restoring->list);
+    err = bring_back_object(restoring->back, object, restoring->record.value, &result);
+    if (err == QH_OK && result.was_there && !result.is_displaced && !named_is_head(object)) {
+        *restoring->ret_detail = "the key is there already, for example from a backup: remove its "
+                                 "destroyed copy with `quadhsm key purge`";
+        err = QH_EEXIST;
+    }
+    if (err == QH_OK) {
+        err = bring_back_answer(restoring->back, object, &result, answer);
+    }
+    if (err == QH_OK) {
+        answer->kept[answer->n_kept - 1]->until_unix_s = item->until_unix_s;
+    }
+    if (err == QH_OK && !result.is_displaced) {
+        forget(restoring);
+    }
+    object_free(object);
+    return err;
 }
 
 /* Put the partition's record back, under a new name if the request has one. */
@@ -279,51 +283,12 @@ static QH_RESULT restore_partition(struct restoring *restoring, const uint8_t *i
     return err;
 }
 
-static QH_RESULT restore_item(struct restoring *restoring, const Quadhsm__KeptItem *item)
-{
-    const Quadhsm__Request *message = restoring->request->message;
-    bool is_object = message->partition.len > 0;
-
-    restoring->trash =
-        is_object ? record_key_destroyed(item->until_unix_s, message->partition.data, item->id.data)
-                  : record_key_deleted(item->until_unix_s, item->id.data);
-    if (!store_get(restoring->store, record_key_bytes(&restoring->trash), &restoring->record)) {
-        *restoring->ret_detail =
-            "it cannot be restored: the period for which it was kept may be over";
-        return QH_ENOTFOUND;
-    }
-    if (message->kept_restore->discard) {
-        forget(restoring);
-        return QH_OK;
-    }
-    return is_object ? restore_object(restoring, item->id.data)
-                     : restore_partition(restoring, item->id.data);
-}
-
-/* Refuse the restore if the partition would be too full, or is deleted concurrently. The objects
- * then stay in the trash. */
-static QH_RESULT compare_owner(const struct restoring *restoring, size_t count)
-{
-    struct request *request = restoring->request;
-    const Quadhsm__Request *message = request->message;
-    const struct directory_partition *partition;
-
-    if (message->partition.len == 0) {
-        return QH_OK;
-    }
-    partition = directory_partition(view_directory(request->node->view), message->partition.data);
-    return partition != NULL
-               ? room_for_objects(request, restoring->store, partition,
-                                  message->kept_restore->discard ? 0 : count, restoring->list)
-               : QH_ENOTFOUND;
-}
-
 /* The answer describes the item as the list does, and the audit event takes its names from there.
  */
-static QH_RESULT answer_item(const struct restoring *restoring, Quadhsm__KeptInfoList *answer,
-                             const Quadhsm__KeptItem *item)
+static QH_RESULT answer_item(const struct restoring *restoring, const Quadhsm__KeptItem *item)
 {
     const struct request *request = restoring->request;
+    Quadhsm__KeptInfoList *answer = restoring->answer;
     const ProtobufCBinaryData *owner = &request->message->partition;
     struct listing listing = {.request = request, .store = restoring->store, .list = answer};
     struct record_trash trash = {item->until_unix_s, item->id.data, NULL};
@@ -347,25 +312,93 @@ static QH_RESULT answer_item(const struct restoring *restoring, Quadhsm__KeptInf
     return info->object.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
+static QH_RESULT restore_item(struct restoring *restoring, const Quadhsm__KeptItem *item)
+{
+    const Quadhsm__Request *message = restoring->request->message;
+    bool is_object = message->partition.len > 0;
+    enum qh_err err = QH_OK;
+
+    restoring->trash =
+        is_object ? record_key_destroyed(item->until_unix_s, message->partition.data, item->id.data)
+                  : record_key_deleted(item->until_unix_s, item->id.data);
+    if (!store_get(restoring->store, record_key_bytes(&restoring->trash), &restoring->record)) {
+        *restoring->ret_detail =
+            "it cannot be restored: the period for which it was kept may be over";
+        return QH_ENOTFOUND;
+    }
+    if (restoring->back != NULL) {
+        return restore_object(restoring, item);
+    }
+    if (message->kept_restore->discard) {
+        forget(restoring);
+    } else {
+        err = restore_partition(restoring, item->id.data);
+    }
+    return err == QH_OK ? answer_item(restoring, item) : err;
+}
+
+/* The caller repeats the request for the items that do not fit into this change. Each item also
+ * takes a place in the transaction for its record in the trash. */
+static QH_RESULT restore_items(struct restoring *restoring)
+{
+    const Quadhsm__KeptRestore *restore = restoring->request->message->kept_restore;
+    const struct bring_back *back = restoring->back;
+    enum qh_err err = QH_OK;
+    size_t size = 0;
+
+    for (size_t i = 0; err == QH_OK && i < restore->n_items && size < RESTORE_SIZE_MAX &&
+                       (back == NULL || i + back->edits.count + BRING_BACK_EDITS_MAX <= EDITS_MAX);
+         i++) {
+        err = restore_item(restoring, restore->items[i]);
+        size += restoring->record.value.size;
+    }
+    return err;
+}
+
+/* The objects stay in the trash if the partition would be too full, or is deleted concurrently. */
+static QH_RESULT change_objects(struct restoring restoring)
+{
+    struct request *request = restoring.request;
+    const struct directory_partition *partition =
+        directory_partition(view_directory(request->node->view), request->message->partition.data);
+    struct bring_back back;
+    enum qh_err err;
+
+    if (partition == NULL) {
+        return QH_ENOTFOUND;
+    }
+    if (request->message->kept_restore->discard) {
+        err = restore_items(&restoring);
+        return err == QH_OK
+                   ? room_for_objects(request, restoring.store, partition, 0, restoring.list)
+                   : err;
+    }
+    restoring.back = &back;
+    err = bring_back_open(&back, request, partition, restoring.store, false, restoring.ret_detail);
+    if (err == QH_OK) {
+        err = restore_items(&restoring);
+    }
+    if (err == QH_OK) {
+        err = bring_back_commit(&back, request, restoring.list);
+    }
+    bring_back_close(&back);
+    return err;
+}
+
 static enum qh_err build_restore(struct request *request, const struct store *store,
                                  struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__KeptRestore *restore = request->message->kept_restore;
-    struct restoring restoring = {request, store, list, ret_detail, {.size = 0}, {.expires_at = 0}};
-    Quadhsm__KeptInfoList *answer = admin_items_begin(request, restore->n_items);
-    size_t size = 0;
-    enum qh_err err = answer != NULL ? QH_OK : QH_ENOMEM;
+    struct restoring restoring = {.request = request,
+                                  .store = store,
+                                  .list = list,
+                                  .ret_detail = ret_detail,
+                                  .answer = admin_items_begin(request, restore->n_items)};
+    enum qh_err err = restoring.answer != NULL ? QH_OK : QH_ENOMEM;
 
-    /* The caller repeats the request for the items that do not fit into this change. */
-    for (size_t i = 0; err == QH_OK && i < restore->n_items && size < RESTORE_SIZE_MAX; i++) {
-        err = restore_item(&restoring, restore->items[i]);
-        if (err == QH_OK) {
-            size += restoring.record.value.size;
-            err = answer_item(&restoring, answer, restore->items[i]);
-        }
-    }
     if (err == QH_OK) {
-        err = compare_owner(&restoring, answer->n_kept);
+        err = request->message->partition.len > 0 ? change_objects(restoring)
+                                                  : restore_items(&restoring);
     }
     /* The compact record erases discarded data from the disks. Older nodes do not know it. */
     if (err == QH_OK && restore->discard && view_allows(request->node->view, FEATURE_COMPACTION)) {

@@ -13,6 +13,7 @@
 #include "node/audit/event.h"
 #include "node/control/control.h"
 #include "node/life/zeroize.h"
+#include "node/object/parts.h"
 #include "node/request/node.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
@@ -66,48 +67,28 @@ static QH_RESULT name_destroyed(Quadhsm__KeptInfoList *list, ProtobufCBinaryData
     return object != NULL ? admin_item_describe(info, object) : QH_OK;
 }
 
-/* An object that does not open may be removed. */
-static QH_RESULT remove_object(struct request *request, ProtobufCBinaryData id,
-                               const struct store_record *record, struct change_list *list,
-                               const char **ret_detail)
+static QH_RESULT remove_key(struct request *request, struct edits *edits, ProtobufCBinaryData id,
+                            struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__Request *message = request->message;
-    const struct view_object *found =
-        view_object(request->node->view, message->partition.data, id.data);
-
-    if (found != NULL && !object_flag(found->object, CKA_DESTROYABLE)) {
-        *ret_detail = "its CKA_DESTROYABLE is false: only the whole partition can be zeroized";
-        return QH_EREADONLY;
-    }
-    change_compare(list, TXN_AT_REVISION, record->key, record->mod_revision);
-    change_delete(list, record->key);
-    return name_destroyed(request->response->kept, id, found != NULL ? found->object : NULL, NULL);
-}
-
-static QH_RESULT remove_key(struct request *request, const struct store *store,
-                            ProtobufCBinaryData id, struct change_list *list,
-                            const char **ret_detail)
-{
-    const Quadhsm__Request *message = request->message;
+    const struct object *object = edits_get(edits, id.data);
     struct record_key key = record_key_object(message->partition.data, id.data);
     struct record_key prefix = record_prefix("k");
     struct trash_places places = {message->partition.data, id.data, list, 0};
     struct store_record record;
-    enum qh_err err = QH_OK;
-    bool found = store_get(store, record_key_bytes(&key), &record);
+    bool found = store_get(edits->store, record_key_bytes(&key), &record);
+    enum qh_err err = found ? parts_remove(edits, id.data, ret_detail) : QH_OK;
 
-    if (found) {
-        err = remove_object(request, id, &record, list, ret_detail);
-    }
     if (err != QH_OK) {
         return err;
     }
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash, &places);
+    store_scan(edits->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash,
+               &places);
     if (!found && places.count == 0) {
         *ret_detail = "the partition has no such key, nor is one kept to be restored";
         return QH_ENOTFOUND;
     }
-    return found ? QH_OK : name_destroyed(request->response->kept, id, NULL, NULL);
+    return name_destroyed(request->response->kept, id, object, NULL);
 }
 
 static enum qh_err build_key(struct request *request, const struct store *store,
@@ -116,14 +97,25 @@ static enum qh_err build_key(struct request *request, const struct store *store,
     const Quadhsm__Zeroize *zeroize = request->message->zeroize;
     const ProtobufCBinaryData *ids = zeroize->n_pair > 0 ? zeroize->pair : &zeroize->key;
     size_t count = zeroize->n_pair > 0 ? zeroize->n_pair : 1;
-    enum qh_err err = admin_items_begin(request, count) != NULL ? QH_OK : QH_ENOMEM;
+    struct object_context context;
+    struct edits edits;
+    enum qh_err err = object_context_open(request, &context);
 
+    if (err != QH_OK) {
+        return err;
+    }
+    edits_init(&edits, request, &context, store);
+    err = admin_items_begin(request, count) != NULL ? QH_OK : QH_ENOMEM;
     if (err == QH_OK && zeroize->n_pair > 0) {
         err = view_require(request->node->view, FEATURE_BOUND_APPROVALS, ret_detail);
     }
     for (size_t i = 0; err == QH_OK && i < count; i++) {
-        err = remove_key(request, store, ids[i], list, ret_detail);
+        err = remove_key(request, &edits, ids[i], list, ret_detail);
     }
+    if (err == QH_OK) {
+        err = edits_commit(&edits, list);
+    }
+    edits_close(&edits);
     change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
     return err;
 }

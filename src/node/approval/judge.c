@@ -11,6 +11,7 @@
 #include "node/approval/record.h"
 #include "node/control/change_list_private.h"
 #include "node/control/trash.h"
+#include "node/control/trash_index.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
@@ -171,18 +172,38 @@ static bool ends_key(const Quadhsm__SetAttributes *set, const struct view_object
     return false;
 }
 
+/* The key of the version of @part, if the change passes on to that key. */
+static const struct view_object *find_sharer(const struct trial *trial, const struct object *part)
+{
+    const Quadhsm__SetAttributes *set = trial->message->set_attributes;
+    const struct view_object *key =
+        view_named_key_of(trial->request->node->view, trial->message->partition.data, part);
+    struct amendment amendment = {.object = key != NULL ? key->object : NULL};
+
+    for (size_t i = 0; key != NULL && i < set->n_template_; i++) {
+        const Quadhsm__Attribute *change = set->template_[i];
+
+        lifecycle_share(&amendment, &(struct attribute){change->type, wire_span(change->value)},
+                        false);
+    }
+    return amendment.count > 0 ? key : NULL;
+}
+
 /* Other attributes would let an approved use do something else than the officers expect. */
 static struct verdict judge_set_attributes(const struct trial *trial)
 {
     const Quadhsm__SetAttributes *set = trial->message->set_attributes;
     const struct view_object *stored =
         view_object(trial->request->node->view, trial->message->partition.data, set->ref->id.data);
+    const struct view_object *sharer = stored != NULL ? find_sharer(trial, stored->object) : NULL;
 
-    if (stored != NULL && named_is_head(stored->object) ? is_name_marked(trial, stored)
-                                                        : is_marked(trial, set->ref->id.data)) {
+    if (stored != NULL && named_is_head(stored->object)
+            ? is_name_marked(trial, stored)
+            : is_marked(trial, set->ref->id.data) ||
+                  (sharer != NULL && is_marked(trial, sharer->id))) {
         return trial->worst;
     }
-    return ends_key(set, stored) ? loses : harmless;
+    return ends_key(set, stored) || (sharer != NULL && ends_key(set, sharer)) ? loses : harmless;
 }
 
 static struct verdict judge_key_name(const struct trial *trial)
@@ -229,15 +250,32 @@ static struct verdict judge_copy(const struct trial *trial)
                                   !is_marked(trial, copy->ref->id.data));
 }
 
+/* Zeroizing also takes the records that the object has in the trash. */
+static bool zeroizes_marked(const struct trial *trial, const uint8_t *id)
+{
+    const uint8_t *partition = trial->message->partition.data;
+    struct trash_index trash;
+    struct store_record record;
+    bool marked =
+        trash_index_open(&trash, trial->store, partition) != QH_OK || is_marked(trial, id);
+    size_t position = 0;
+
+    while (!marked && trash_index_next(&trash, id, &position, &record)) {
+        marked = is_sealed_marked(trial, partition, id, record.value);
+    }
+    trash_index_close(&trash);
+    return marked;
+}
+
 static struct verdict judge_zeroize(const struct trial *trial)
 {
     const Quadhsm__Zeroize *zeroize = trial->message->zeroize;
     struct verdict verdict;
 
     if (trial->message->partition.len > 0) {
-        bool marked = zeroize->n_pair > 0 ? is_marked(trial, zeroize->pair[0].data) ||
-                                                is_marked(trial, zeroize->pair[1].data)
-                                          : is_marked(trial, zeroize->key.data);
+        bool marked = zeroize->n_pair > 0 ? zeroizes_marked(trial, zeroize->pair[0].data) ||
+                                                zeroizes_marked(trial, zeroize->pair[1].data)
+                                          : zeroizes_marked(trial, zeroize->key.data);
 
         return marked ? loses_marked : loses;
     }

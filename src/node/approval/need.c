@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/cryptoki.h"
+#include "hsm/named.h"
 #include "node/approval/legacy.h"
 #include "node/request/node.h"
 #include "node/view/view_origin.h"
@@ -32,7 +33,7 @@ static bool verifies(const Quadhsm__Request *message)
 
 bool approval_guards(const struct request *request, const struct object *object)
 {
-    if (!object_was_token(object)) {
+    if (!object_was_token(object) && named_part(object) != KEY_NAME_HMAC) {
         return object_flag(object, CKA_QUADHSM_APPROVAL);
     }
     return (view_origin_marks(request->node->view, request->message->partition.data, object) &

@@ -147,10 +147,19 @@ static void say_template(struct draft *draft, const struct object *object,
 void sentence_set_attributes(struct draft *draft)
 {
     const Quadhsm__SetAttributes *set = draft->message->set_attributes;
+    const struct object *object = find(draft, set->ref->id);
+    const struct view_object *key =
+        object != NULL
+            ? view_named_key_of(draft->request->node->view, draft->message->partition.data, object)
+            : NULL;
 
     SAY(draft, "change ");
     say_stored(draft, set->ref->id);
-    say_template(draft, find(draft, set->ref->id), set->template_, set->n_template_);
+    if (key != NULL) {
+        SAY(draft, ", which shares its state and its mark with ");
+        phrase_object(draft, key->object, key->id);
+    }
+    say_template(draft, object, set->template_, set->n_template_);
 }
 
 void sentence_copy(struct draft *draft)

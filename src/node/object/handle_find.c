@@ -5,7 +5,8 @@
  * The first slice is small, and enough for most searches. Workers do the rest in slices of about a
  * millisecond, and serve other connections between them. The size of a page is limited by the
  * client's request, FIND_PAGE_OBJECTS and FIND_PAGE_SIZE. If the partition records each use, a page
- * also has no more values of keys than one event can name. */
+ * also has no more values of keys than one event can name. Each value counts against the
+ * partition's rate, and the page ends where that is used up. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,6 +37,7 @@ struct find {
     uint64_t after_created;
     bool from_start; /* after is not set */
     bool more;
+    bool has_value; /* of a key; the request itself has counted for the first one */
 };
 
 static void find_free(void *state)
@@ -50,38 +52,40 @@ static void find_free(void *state)
 static QH_RESULT add_shown(struct request *request, const struct object_context *context,
                            const struct view_object *found)
 {
-    const struct rules *rules = &context->partition->rules;
     struct find *find = request->state;
     struct object *opened = NULL;
     enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
                                   found->id, found->sealed, true, &opened);
 
-    if (err == QH_OK && rules->uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL) {
+    if (err == QH_OK && context->partition->rules.uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL) {
         err = used_keys_add(request, NULL, opened);
     }
     if (err == QH_OK) {
-        err = object_pack_add(&find->pack, opened, rules->export, found, FIND_PAGE_SIZE);
+        find->has_value = true;
+        err = object_pack_add(&find->pack, object_context_show(context, opened), found,
+                              FIND_PAGE_SIZE);
     }
     object_free(opened);
     return err;
 }
 
-/* Key material is decrypted only if the object's attributes, the marks of its origins and the
- * partition allow it to be read. */
+/* Key material is decrypted only if the gate allows it to be read. Errors: also QH_EBUSY, if the
+ * partition's rate allows no further value. */
 static QH_RESULT add_found(struct request *request, const struct object_context *context,
                            const struct view_object *found)
 {
-    enum object_export export = context->partition->rules.export;
     struct find *find = request->state;
     struct object *marked = NULL;
-    enum qh_err err =
-        view_origin_apply(request->node->view, context->partition->id, found->object, &marked);
-    const struct object *object = marked != NULL ? marked : found->object;
+    enum qh_err err = key_gate_read(request, context->partition, found->object, find->has_value);
 
+    if (err == QH_OK || err == QH_EBUSY) {
+        return err == QH_OK ? add_shown(request, context, found) : err;
+    }
+    err = view_origin_apply(request->node->view, context->partition->id, found->object, &marked);
     if (err == QH_OK) {
-        err = object_shows(object, export)
-                  ? add_shown(request, context, found)
-                  : object_pack_add(&find->pack, object, export, found, FIND_PAGE_SIZE);
+        err = object_pack_add(&find->pack,
+                              object_context_show(context, marked != NULL ? marked : found->object),
+                              found, FIND_PAGE_SIZE);
     }
     object_free(marked);
     return err;
@@ -103,7 +107,7 @@ static QH_RESULT add_page(struct request *request, const struct object_context *
     for (unsigned i = 0; i < page->count; i++) {
         enum qh_err err = add_found(request, context, page->list[i]);
 
-        if (err == QH_ELIMIT && find->count > 0) {
+        if ((err == QH_ELIMIT || err == QH_EBUSY) && find->count > 0) {
             *ret_full = true;
             return QH_OK;
         }

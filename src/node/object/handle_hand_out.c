@@ -1,6 +1,5 @@
 /* Hands out the value of a key that was made for it. The usage log has each such answer before the
  * client does (usage/usage.h). */
-#include "hsm/rules_judge.h"
 #include "node/change/approval_use.h"
 #include "node/object/handlers.h"
 #include "node/object/key_use.h"
@@ -8,22 +7,9 @@
 #include "node/request/node.h"
 #include "wire/frame.h"
 
-/* Call this inside view_enter(). Owns: the caller frees *ret_key, also after an error. */
-static QH_RESULT open_key(struct request *request, const struct object_context *context,
-                          struct object **ret_key, const char **ret_detail)
-{
-    enum qh_err err = key_use_to_hand_out(request, request->message->hand_out->key, ret_key);
-
-    if (err == QH_EUNEXTRACTABLE) {
-        *ret_detail = "this key was not made to be handed out, and cannot become such a key: use "
-                      "it in the cluster, or make a new one in a partition with the rule hand-out";
-    }
-    return err == QH_OK ? rules_judge_hand_out(&context->partition->rules, ret_detail) : err;
-}
-
 /* Call this inside view_enter(). */
 static QH_RESULT put_answer(struct request *request, const struct object_context *context,
-                            const struct object *key)
+                            struct bytes value)
 {
     const uint8_t *id = request->message->hand_out->key->id.data;
     const struct view_object *found = view_object(request->node->view, context->partition->id, id);
@@ -34,7 +20,7 @@ static QH_RESULT put_answer(struct request *request, const struct object_context
 
     /* The attributes and the revision are of one moment, even if the key has changed just now. */
     if (err == QH_OK) {
-        err = object_answer_add(&list, found->object, OBJECT_EXPORT_NEVER, id,
+        err = object_answer_add(&list, object_context_show(context, found->object), id,
                                 (struct bytes){NULL, 0}, found->mod_revision);
     }
     answer = err == QH_OK ? wire_message_new(&quadhsm__handed_out__descriptor) : NULL;
@@ -46,8 +32,7 @@ static QH_RESULT put_answer(struct request *request, const struct object_context
     wire_message_free(&list.list->base);
     response->result_case = QUADHSM__RESPONSE__RESULT_HANDED_OUT;
     response->handed_out = answer;
-    answer->value =
-        wire_bytes((struct bytes){secret_view(key->material), secret_size(key->material)});
+    answer->value = wire_bytes(value);
     return answer->value.len > 0 ? QH_OK : QH_ENOMEM;
 }
 
@@ -57,30 +42,29 @@ void handle_hand_out(struct request *request)
 {
     struct approval_export *export = NULL;
     struct object_context context;
-    struct object *key = NULL;
-    const char *detail = NULL;
+    struct key_value key = {.object = NULL};
     size_t lacking = 0; /* the room that the caller needs, if it has less */
     enum qh_err err;
 
     view_enter();
     err = object_context_open(request, &context);
     if (err == QH_OK) {
-        err = open_key(request, &context, &key, &detail);
+        err = key_use_value(request, request->message->hand_out->key, OBJECT_HAND_OUT, NULL, &key);
     }
-    if (err == QH_OK && secret_size(key->material) > request->message->hand_out->room) {
-        lacking = secret_size(key->material);
-    } else if (err == QH_OK && approval_use_needed(request, key)) {
-        err = approval_export_describe(request, key, NULL, &export);
+    if (err == QH_OK && key.bytes.size > request->message->hand_out->room) {
+        lacking = key.bytes.size;
+    } else if (err == QH_OK && approval_use_needed(request, key.object)) {
+        err = approval_export_describe(request, key.object, NULL, &export);
     } else if (err == QH_OK) {
-        err = put_answer(request, &context, key);
+        err = put_answer(request, &context, key.bytes);
     }
     view_leave();
-    object_free(key);
+    object_free(key.object);
     if (export != NULL) {
         approval_export_take(request, export, handle_hand_out);
     } else if (lacking > 0) {
         object_context_answer_size(request, lacking);
     } else {
-        request_answer(request, err, detail);
+        request_answer(request, err, NULL);
     }
 }

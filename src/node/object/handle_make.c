@@ -8,6 +8,7 @@
 #include "hsm/rules_judge.h"
 #include "node/change/change.h"
 #include "node/object/handlers.h"
+#include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/new_objects.h"
 #include "node/object/object_context.h"
@@ -258,39 +259,13 @@ void handle_replace(struct request *request)
 
 /* ---- copy ---- */
 
-static QH_RESULT open_source(const struct request *request, const struct object_context *context,
-                             struct new_objects *new_objects, struct object **ret_object)
-{
-    const Quadhsm__ObjectRef *ref = request->message->copy->ref;
-    const struct view_object *source;
-    enum qh_err err;
-
-    if (ref->session.len > 0) {
-        return object_context_session(request, context, ref, ret_object);
-    }
-    source = view_object(request->node->view, context->partition->id, ref->id.data);
-    if (source == NULL) {
-        return QH_ENOTFOUND;
-    }
-    err = object_context_may_read(request, source->object->is_private);
-    if (err != QH_OK) {
-        return err;
-    }
-    new_objects->has_source = true;
-    memcpy(new_objects->source, source->id, OBJECT_ID_SIZE);
-    new_objects->source_revision = source->mod_revision;
-    return object_open(context->partition->key, context->cluster, context->partition->id,
-                       source->id, source->sealed, true, ret_object);
-}
-
 static QH_RESULT copy(struct request *request)
 {
     const Quadhsm__CopyObject *message = request->message->copy;
     struct new_objects *new_objects = new_objects_new(request);
     struct attribute room[ATTRIBUTES_MAX];
-    struct object *object = NULL;
+    struct key_value source = {.object = NULL};
     struct attributes template;
-    struct object_context context;
     enum qh_err err;
 
     if (new_objects == NULL) {
@@ -298,22 +273,21 @@ static QH_RESULT copy(struct request *request)
     }
     err = object_answer_template(message->template_, message->n_template_, room, &template);
     if (err == QH_OK) {
-        err = object_context_open(request, &context);
-    }
-    if (err == QH_OK) {
         new_objects->once = object_answer_flag(message->template_, message->n_template_, CKA_TOKEN,
                                                message->ref->id.len > 0) &&
                             object_context_may_change(request, true, true) == QH_OK;
-        err = open_source(request, &context, new_objects, &object);
+        err = key_use_value(request, message->ref, OBJECT_COPY, NULL, &source);
+    }
+    if (err == QH_OK && source.revision != 0) {
+        new_objects->has_source = true;
+        memcpy(new_objects->source, message->ref->id.data, OBJECT_ID_SIZE);
+        new_objects->source_revision = source.revision;
     }
     if (err == QH_OK) {
-        err = object_context_trace(request, message->ref, &object);
-    }
-    if (err == QH_OK) {
-        err = object_copy(object, template, &new_objects->objects[0]);
+        err = object_copy(source.object, template, &new_objects->objects[0]);
         new_objects->count = err == QH_OK ? 1 : 0;
     }
-    object_free(object);
+    object_free(source.object);
     return err;
 }
 

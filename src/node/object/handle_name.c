@@ -159,8 +159,8 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
         return QH_ENOTFOUND;
     }
     model->is_newest = named_version(key->object) == named_version(head->object);
-    public = view_named_version(view, context.partition, head->object, named_version(key->object),
-                                KEY_NAME_PUBLIC);
+    public =
+        view_named_part(view, context.partition->id, named_beside(key->object, KEY_NAME_PUBLIC));
     err = judge_rules(&context, key->object, ret_detail);
     if (err == QH_OK) {
         err = open_model(request, &context, key, &model->key);

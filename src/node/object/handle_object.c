@@ -8,62 +8,66 @@
 #include "node/audit/details.h"
 #include "node/control/trash.h"
 #include "node/object/handlers.h"
+#include "node/object/parts.h"
 #include "node/object/tag_names.h"
-#include "node/object/versions.h"
 #include "node/request/node.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
 
 /* ---- destroy ---- */
 
+/* A name object keeps its id when the name is made again, so a record that expires in the same
+ * second may be there already. */
+static void put_in_trash(const struct object_context *context, const struct store *store,
+                         const uint8_t *id, struct bytes value, struct change_list *changes)
+{
+    uint64_t until_unix_s = trash_until_unix_s(context->request->node);
+    struct store_record record;
+    struct record_key key;
+
+    if (until_unix_s == 0) {
+        return;
+    }
+    do {
+        key = record_key_destroyed(until_unix_s++, context->partition->id, id);
+    } while (store_get(store, record_key_bytes(&key), &record));
+    change_compare(changes, TXN_ABSENT, record_key_bytes(&key), 0);
+    change_put(changes, record_key_bytes(&key), value);
+}
+
 static enum qh_err build_destroy(struct request *request, const struct store *store,
                                  struct change_list *changes, const char **ret_detail)
 {
-    const uint8_t *id = request->message->destroy->id.data;
-    uint64_t if_revision = request->message->destroy->if_revision;
-    uint64_t until_unix_s = trash_until_unix_s(request->node);
-    struct object *object = NULL;
+    const Quadhsm__Destroy *destroy = request->message->destroy;
+    const struct object *object;
+    struct object_context context;
     struct store_record record;
     struct record_key key;
-    struct object_context context;
-    enum qh_err err;
+    struct edits edits;
+    enum qh_err err = object_context_open(request, &context);
 
-    err = object_context_open(request, &context);
     if (err != QH_OK) {
-        goto out;
+        return err;
     }
-    key = record_key_object(context.partition->id, id);
+    key = record_key_object(context.partition->id, destroy->id.data);
     if (!store_get(store, record_key_bytes(&key), &record)) {
-        err = QH_ENOTFOUND;
-        goto out;
+        return QH_ENOTFOUND;
     }
-    err = object_open(context.partition->key, context.cluster, context.partition->id, id,
-                      record.value, false, &object);
-    if (object_context_is_officer(request) && (err != QH_OK || object->is_private)) {
+    edits_init(&edits, request, &context, store);
+    object = edits_get(&edits, destroy->id.data);
+    if (object_context_is_officer(request) && (object == NULL || object->is_private)) {
         err = QH_EPERM;
-    } else if (if_revision != 0 && if_revision != record.mod_revision) {
+    } else if (destroy->if_revision != 0 && destroy->if_revision != record.mod_revision) {
         *ret_detail = object_context_changed;
         err = QH_ECONFLICT;
-    } else if (err == QH_OK && !object_flag(object, CKA_DESTROYABLE)) {
-        *ret_detail = "its CKA_DESTROYABLE is false";
-        err = QH_EREADONLY;
-    } else if (err == QH_OK && named_is_head(object)) {
-        err = versions_check_empty(request, context.partition, object, ret_detail);
-    } else if (err == QH_ECORRUPT || err == QH_EMALFORMED) {
-        err = QH_OK; /* a damaged object may be destroyed */
+    } else {
+        err = parts_remove(&edits, destroy->id.data, ret_detail);
     }
     if (err == QH_OK) {
-        change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
-        change_delete(changes, record_key_bytes(&key));
-        if (until_unix_s > 0) {
-            struct record_key in_trash =
-                record_key_destroyed(until_unix_s, context.partition->id, id);
-
-            change_put(changes, record_key_bytes(&in_trash), record.value);
-        }
+        err = edits_commit(&edits, changes);
+        put_in_trash(&context, store, destroy->id.data, record.value, changes);
     }
-out:
-    object_free(object);
+    edits_close(&edits);
     return err;
 }
 
@@ -177,16 +181,15 @@ static QH_RESULT put_marked(const struct keyring *keyring, const struct store *s
 /* Copies from before the mark may exist, and no node knows the session objects among them. The
  * partition therefore remembers the mark, for the time when the key is destroyed. */
 static QH_RESULT remember_mark(const struct request *request, const struct object_context *context,
-                               const struct store *store, struct change_list *changes,
-                               const char **ret_detail)
+                               const struct store *store, struct bytes ids,
+                               struct change_list *changes, const char **ret_detail)
 {
-    const uint8_t *id = request->message->set_attributes->ref->id.data;
     struct bytes before = buffer_bytes(context->partition->marked);
     struct bytes_writer writer;
     struct buffer marked;
     enum qh_err err;
 
-    if (before.size >= VIEW_ORIGIN_MARKED_MAX * OBJECT_ID_SIZE) {
+    if (before.size + ids.size > VIEW_ORIGIN_MARKED_MAX * OBJECT_ID_SIZE) {
         return explain_limit(
             ret_detail,
             "%u existing keys of this partition were already marked, which is the limit, and "
@@ -194,16 +197,67 @@ static QH_RESULT remember_mark(const struct request *request, const struct objec
             "or copy this key with the mark and destroy the original",
             VIEW_ORIGIN_MARKED_MAX);
     }
-    err = buffer_new(before.size + OBJECT_ID_SIZE, &marked);
+    err = buffer_new(before.size + ids.size, &marked);
     if (err != QH_OK) {
         return err;
     }
     bytes_writer_init(&writer, marked.base, marked.size);
     bytes_write_span(&writer, before.base, before.size);
-    bytes_write_span(&writer, id, OBJECT_ID_SIZE);
+    bytes_write_span(&writer, ids.base, ids.size);
     err = put_marked(view_keyring(request->node->view), store, context->partition->id,
                      buffer_bytes(marked), changes);
     buffer_free(&marked);
+    return err;
+}
+
+static void note_if_marked(struct bytes_writer *ids, const uint8_t *id, const struct object *before,
+                           const struct object *after)
+{
+    if ((object_marks(after) & ~object_marks(before) & OBJECT_MARK_APPROVAL) != 0) {
+        bytes_write_span(ids, id, OBJECT_ID_SIZE);
+    }
+}
+
+/* Write what follows from the change of one object: the other parts of its version, and the
+ * partition's list of marked keys. */
+static QH_RESULT change_others(const struct object_context *context, const struct store *store,
+                               const struct object *before, const struct object *after,
+                               struct change_list *changes, const char **ret_detail)
+{
+    const struct request *request = context->request;
+    const Quadhsm__SetAttributes *set = request->message->set_attributes;
+    uint8_t ids[KEY_NAME_PARTS * OBJECT_ID_SIZE];
+    struct attribute room[ATTRIBUTES_MAX];
+    struct attributes template;
+    struct bytes_writer marked;
+    struct edits edits;
+    enum qh_err err = object_answer_template(set->template_, set->n_template_, room, &template);
+
+    edits_init(&edits, request, context, store);
+    if (err == QH_OK) {
+        err = parts_share(&edits, after, template);
+    }
+    if (err == QH_OK && edits.count > 0 && object_context_is_officer(request)) {
+        *ret_detail = "this would change all keys of the version: log in as co";
+        err = QH_EPERM;
+    }
+    bytes_writer_init(&marked, ids, sizeof ids);
+    note_if_marked(&marked, set->ref->id.data, before, after);
+    for (unsigned i = 0; i < edits.count; i++) {
+        const struct edit *edit = &edits.list[i];
+
+        note_if_marked(&marked, edit->id,
+                       view_object(request->node->view, context->partition->id, edit->id)->object,
+                       edit->object);
+    }
+    if (err == QH_OK && marked.size > 0) {
+        err = remember_mark(request, context, store, (struct bytes){ids, marked.size}, changes,
+                            ret_detail);
+    }
+    if (err == QH_OK) {
+        err = edits_commit(&edits, changes);
+    }
+    edits_close(&edits);
     return err;
 }
 
@@ -236,9 +290,8 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
                               &(struct tag_names_claim){.before = object, .after = changed},
                               changes, ret_detail);
     }
-    if (err == QH_OK &&
-        (object_marks(changed) & ~object_marks(object) & OBJECT_MARK_APPROVAL) != 0) {
-        err = remember_mark(request, context, store, changes, ret_detail);
+    if (err == QH_OK) {
+        err = change_others(context, store, object, changed, changes, ret_detail);
     }
     if (err == QH_OK) {
         char details[AUDIT_DETAILS_LENGTH_MAX + 1];

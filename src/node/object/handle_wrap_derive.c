@@ -46,11 +46,11 @@ static struct bytes view_of(const struct secret *secret)
  * view_enter(). */
 static QH_RESULT open_both(struct request *request, const struct mech_params *params,
                            struct key **ret_opened, const struct object **ret_wrapping,
-                           struct object **ret_key)
+                           struct key_value *ret_key)
 {
     const Quadhsm__Wrap *wrap = request->message->wrap;
     const struct object *wrapping = NULL;
-    struct object *key = NULL;
+    struct key_value key = {.object = NULL};
     struct object_context context;
     enum qh_err err = object_context_open(request, &context);
 
@@ -62,13 +62,13 @@ static QH_RESULT open_both(struct request *request, const struct mech_params *pa
                            ret_opened, &wrapping);
     }
     if (err == QH_OK) {
-        err = key_use_material(request, wrap->key, &key);
+        err = key_use_value(request, wrap->key, OBJECT_READ, NULL, &key);
     }
     if (err == QH_OK) {
-        err = object_may_wrap(wrapping, key, params);
+        err = object_may_wrap(wrapping, key.object, params);
     }
     if (err != QH_OK) {
-        object_free(key);
+        object_free(key.object);
         return err;
     }
     *ret_wrapping = wrapping;
@@ -86,7 +86,7 @@ struct approvals {
  * then refused. An approval of the export names the wrapping key, and also approves its use. Call
  * this inside view_enter(). */
 static QH_RESULT open_approved(struct request *request, const struct mech_params *params,
-                               struct key **ret_opened, struct object **ret_key,
+                               struct key **ret_opened, struct key_value *ret_key,
                                struct approvals *ret_approvals)
 {
     const struct object *wrapping = NULL;
@@ -96,8 +96,8 @@ static QH_RESULT open_approved(struct request *request, const struct mech_params
     request->approved = true;
     err = open_both(request, params, ret_opened, &wrapping, ret_key);
     request->approved = approved;
-    if (err == QH_OK && approval_export_needed(request, *ret_key)) {
-        return approval_export_describe(request, *ret_key, wrapping, &ret_approvals->export);
+    if (err == QH_OK && approval_export_needed(request, ret_key->object)) {
+        return approval_export_describe(request, ret_key->object, wrapping, &ret_approvals->export);
     }
     ret_approvals->use = err == QH_OK && approval_use_needed(request, wrapping);
     return err;
@@ -121,7 +121,7 @@ static QH_RESULT wrap_material(struct request *request, struct key *wrapping,
 
 static const char *explain_wrap(const struct request *request, enum qh_err err)
 {
-    if (err == QH_EPOLICY) {
+    if (err == QH_EPOLICY && request->response->detail[0] == '\0') {
         return "no key leaves this partition: see quadhsm partition rules";
     }
     if (err == QH_EAPPROVAL && request->response->detail[0] == '\0') {
@@ -159,7 +159,7 @@ static void run_wrap(struct request *request)
 {
     struct mech_params params = mech_message_params(request->message->wrap->mechanism);
     struct approvals approvals = {.use = false};
-    struct object *key = NULL;
+    struct key_value key = {.object = NULL};
     struct key *wrapping = NULL;
     enum qh_err err;
 
@@ -167,10 +167,9 @@ static void run_wrap(struct request *request)
     err = open_approved(request, &params, &wrapping, &key, &approvals);
     view_leave();
     if (err == QH_OK) {
-        QH_ASSERT(key != NULL);
-        err = wrap_material(request, wrapping, &params, view_of(key->material));
+        err = wrap_material(request, wrapping, &params, key.bytes);
     }
-    object_free(key);
+    object_free(key.object);
     if (err == QH_OK) {
         end_wrap(request, &approvals);
     } else {
@@ -377,38 +376,6 @@ void handle_unwrap(struct request *request)
 
 /* ---- derive ---- */
 
-/* Open the second key, which is the salt of HKDF or the other key of CKM_CONCATENATE_BASE_AND_KEY.
- * This key contributes as much as the base key, so it must also allow the derivation. Call this
- * inside view_enter(). */
-static QH_RESULT open_other(struct request *request, struct object **ret_other)
-{
-    const Quadhsm__Mechanism *mechanism = request->message->derive->mechanism;
-    struct object *other = NULL;
-    enum qh_err err = key_use_material(request, mechanism->salt_key, &other);
-
-    if (err == QH_OK && (other->object_class != CKO_SECRET_KEY || other->material == NULL)) {
-        err = QH_EKEYTYPE;
-    }
-    if (err == QH_OK && !object_flag(other, CKA_DERIVE)) {
-        err = QH_EKEYUSE;
-    }
-    if (err == QH_OK && object_flag(other, CKA_QUADHSM_APPROVAL)) {
-        err = QH_EKEYUSE; /* an approval covers only the base key */
-    }
-    if (err == QH_OK && object_is_weak(other)) {
-        err = QH_EKEYSIZE; /* a weak key only decrypts, unwraps and verifies */
-    }
-    if (err == QH_OK && !object_allows(other, mechanism->type)) {
-        err = QH_EMECHANISM;
-    }
-    if (err != QH_OK) {
-        object_free(other);
-        return err;
-    }
-    *ret_other = other;
-    return QH_OK;
-}
-
 /* The inputs of a derivation, and the attributes of the new key. */
 struct derivation {
     struct attribute room[ATTRIBUTES_MAX];
@@ -416,7 +383,7 @@ struct derivation {
     struct object_merged of_base, of_other;
     struct object_inherited inherited;
     struct key *key;
-    struct object *other; /* or NULL */
+    struct key_value other; /* the second key, if there is one */
     const char *detail;
 };
 
@@ -431,9 +398,9 @@ static QH_RESULT add_template(const struct object *key, struct derivation *what,
     return err;
 }
 
-/* Add the second key, if there is one. Its template also applies, because HKDF with a key as the
- * salt and known bytes as the base key computes the same as with that key as the base key. Call
- * this inside view_enter(). */
+/* Add the second key, which is the salt of HKDF or the other key of CKM_CONCATENATE_BASE_AND_KEY.
+ * Its template also applies, because HKDF with a key as the salt and known bytes as the base key
+ * computes the same as with that key as the base key. Call this inside view_enter(). */
 static QH_RESULT add_other(struct request *request, struct mech_params *params,
                            struct derivation *what)
 {
@@ -446,12 +413,13 @@ static QH_RESULT add_other(struct request *request, struct mech_params *params,
     if ((!is_joined && params->type != CKM_HKDF_DERIVE) || params->salt.size > 0) {
         return QH_EPARAMETER;
     }
-    err = open_other(request, &what->other);
+    err = key_use_value(request, request->message->derive->mechanism->salt_key, OBJECT_JOIN, params,
+                        &what->other);
     if (err == QH_OK) {
-        err = add_template(what->other, what, &what->of_other);
+        err = add_template(what->other.object, what, &what->of_other);
     }
     if (err == QH_OK) {
-        params->salt = view_of(what->other->material);
+        params->salt = what->other.bytes;
     }
     return err;
 }
@@ -487,7 +455,7 @@ static QH_RESULT inherit(const struct request *request, const struct object_cont
     const struct object *base = marked != NULL ? marked : opened;
 
     if (err == QH_OK) {
-        err = object_inherit(base, what->other, context->partition->rules.export, params,
+        err = object_inherit(base, what->other.object, context->partition->rules.export, params,
                              what->template, &what->inherited);
     }
     if (err == QH_EKEYUSE) {
@@ -524,7 +492,7 @@ static QH_RESULT open_keys(struct request *request, struct mech_params *params,
     return err == QH_OK ? inherit(request, &context, base, params, what) : err;
 }
 
-/* Owns: the caller frees what->other, also after a failure. */
+/* Owns: the caller frees what->other.object, also after a failure. */
 static QH_RESULT open_derivation(struct request *request, struct mech_params *params,
                                  struct derivation *what)
 {
@@ -546,7 +514,7 @@ static enum qh_err check_derive(struct request *request, const char **ret_detail
     struct derivation what = {.key = NULL};
     enum qh_err err = open_derivation(request, &params, &what);
 
-    object_free(what.other);
+    object_free(what.other.object);
     *ret_detail = what.detail;
     return err;
 }
@@ -562,7 +530,7 @@ static QH_RESULT derive(struct request *request, struct new_objects *new_objects
     if (err == QH_OK) {
         err = mech_derive(what.key, &params, what.inherited.size, &value);
     }
-    object_free(what.other);
+    object_free(what.other.object);
     if (err == QH_OK) {
         err = object_derive(what.inherited.history, view_of(value), what.inherited.all,
                             &new_objects->objects[0]);

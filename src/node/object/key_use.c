@@ -1,52 +1,16 @@
-/* Finds, checks and opens the keys of requests. */
+/* Finds the keys of requests, and opens those that pass the gate. */
 #include "node/object/key_use.h"
 
 #include <string.h>
 
 #include "base/clock.h"
 #include "hsm/formats.h"
-#include "hsm/rules_judge.h"
-#include "node/change/approval_use.h"
+#include "node/object/key_gate.h"
 #include "node/object/object_context.h"
-#include "node/object/use_name.h"
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
 #include "node/view/keycache.h"
-#include "node/view/view_named.h"
 #include "wire/frame.h"
-
-static bool is_user(enum hsm_role role)
-{
-    return role == HSM_ROLE_CO || role == HSM_ROLE_CU;
-}
-
-/* Check that the client gave its PIN for this operation. The error is always QH_ENOLOGIN, because
- * QH_ETICKET would end the login that the request came with. */
-static QH_RESULT check_context(const struct request *request,
-                               const ProtobufCBinaryData *context_ticket)
-{
-    const struct view *view = request->node->view;
-    struct ticket ticket;
-
-    if (context_ticket->len == 0) {
-        object_context_explain(request, "this key needs the PIN again before each use");
-        return QH_ENOLOGIN;
-    }
-    if (ticket_open(view_keyring(view), view_directory(view), wire_span(*context_ticket),
-                    request->fingerprint, node_unix_ms(request->node), &ticket) != QH_OK ||
-        !ticket.context || !is_user(ticket.role) ||
-        memcmp(ticket.partition, request->message->partition.data, PARTITION_ID_SIZE) != 0) {
-        return QH_ENOLOGIN;
-    }
-    return QH_OK;
-}
-
-/* The requested use of a key. */
-struct wanted {
-    enum object_use use;
-    const struct mech_params *params;
-    const ProtobufCBinaryData *context_ticket; /* NULL: checked when the operation began */
-};
 
 /* A node with an older OpenSSL stores post-quantum keys, and cannot use them. Clients ask another
  * node after QH_EVERSION. */
@@ -61,86 +25,10 @@ static enum qh_err explain_unsupported(const struct request *request, enum qh_er
     return QH_EVERSION;
 }
 
-/* Return the data to be signed or encrypted if the request has all of it, or else empty bytes. */
-static struct bytes data_of(const struct request *request)
-{
-    const Quadhsm__Request *message = request->message;
-
-    return message->op_case == QUADHSM__REQUEST__OP_USE ? wire_span(message->use->data)
-                                                        : (struct bytes){NULL, 0};
-}
-
-static QH_RESULT check_rules(const struct request *request,
-                             const struct directory_partition *partition,
-                             const struct object *object, const struct wanted *wanted)
-{
-    const char *why = NULL;
-    enum qh_err err = rules_judge_use(&partition->rules, object, wanted->use, wanted->params,
-                                      data_of(request), &why);
-
-    if (err != QH_OK) {
-        object_context_explain(request, why);
-    }
-    return err;
-}
-
-static QH_RESULT check_use(const struct request *request,
-                           const struct directory_partition *partition, const struct object *object,
-                           const struct wanted *wanted)
-{
-    enum qh_err err = object_may(object, wanted->use, wanted->params);
-
-    if (err == QH_OK && object_is_weak(object) && !partition->rules.legacy) {
-        err = QH_EPOLICY;
-    }
-    if (err == QH_EPOLICY) {
-        object_context_explain(request, object_context_weak);
-    } else if (err == QH_EKEYSIZE) {
-        object_context_explain(
-            request, "it is too weak for anything new: it only decrypts, unwraps and verifies");
-    }
-    return err == QH_OK ? check_rules(request, partition, object, wanted) : err;
-}
-
-/* An officer trusts a secret key to wrap others because it cannot open what it has wrapped. A key
- * with the same bytes must not do so either. */
-static bool betrays_trust(const struct object *origin, enum object_use use)
-{
-    return origin->object_class == CKO_SECRET_KEY && object_flag(origin, CKA_TRUSTED) &&
-           ((use == OBJECT_DECRYPT && !object_flag(origin, CKA_DECRYPT)) ||
-            (use == OBJECT_UNWRAP && !object_flag(origin, CKA_UNWRAP)));
-}
-
-static QH_RESULT check_origins(const struct request *request,
-                               const struct directory_partition *partition,
-                               const struct object *object, enum object_use use)
-{
-    const char *why = NULL;
-    struct origins origins;
-    enum qh_err err = QH_OK;
-
-    object_origins(object, &origins);
-    for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
-        const struct view_object *found =
-            view_object(request->node->view, partition->id, origins.list[i].id);
-
-        if (found != NULL && betrays_trust(found->object, use)) {
-            why = "it holds the bytes of a trusted key that may not do this: use another key";
-            err = QH_EKEYUSE;
-        } else if (found != NULL) {
-            err = rules_judge_origin(&partition->rules, found->object, use, &why);
-        }
-    }
-    if (err != QH_OK) {
-        object_context_explain(request, why);
-    }
-    return err;
-}
-
 /* The event of a Use finds an ordinary token key by itself, so that counted uses cost nothing
  * here. */
 static QH_RESULT note_key(struct request *request, const Quadhsm__ObjectRef *ref,
-                          const struct object *object, const struct wanted *wanted)
+                          const struct object *object, const struct key_wish *wanted)
 {
     Quadhsm__Request__OpCase op_case = request->message->op_case;
     enum qh_err err;
@@ -156,47 +44,17 @@ static QH_RESULT note_key(struct request *request, const Quadhsm__ObjectRef *ref
     return err;
 }
 
-static QH_RESULT check_state(const struct request *request,
-                             const struct directory_partition *partition,
-                             const struct object *object, enum object_use use)
+static QH_RESULT pass_gate(const struct request *request,
+                           const struct directory_partition *partition, const struct object *object,
+                           const struct key_wish *wanted)
 {
-    const Quadhsm__Request *message = request->message;
-    bool was_newest = message->op_case == QUADHSM__REQUEST__OP_USE &&
-                      use_name_is_given(message->use) && message->use->version == 0;
     const char *why = NULL;
-    enum qh_err err = view_named_may(request->node->view, partition, object, use, was_newest,
-                                     node_unix_ms(request->node) / 1000u, &why);
+    enum qh_err err = key_gate(request, partition, object, wanted, &why);
 
-    if (err != QH_OK) {
+    if (why != NULL) {
         object_context_explain(request, why);
     }
     return err;
-}
-
-static QH_RESULT check_object(const struct request *request,
-                              const struct directory_partition *partition,
-                              const struct object *object, const struct wanted *wanted)
-{
-    enum qh_err err;
-
-    if (object->is_private && !is_user(request->ticket.role)) {
-        return QH_ENOLOGIN;
-    }
-    if (wanted->context_ticket != NULL && object_flag(object, CKA_ALWAYS_AUTHENTICATE)) {
-        err = check_context(request, wanted->context_ticket);
-        if (err != QH_OK) {
-            return err;
-        }
-    }
-    err = check_state(request, partition, object, wanted->use);
-    if (err != QH_OK) {
-        return err;
-    }
-    if (approval_use_needed(request, object)) {
-        return QH_EAPPROVAL;
-    }
-    err = check_use(request, partition, object, wanted);
-    return err == QH_OK ? check_origins(request, partition, object, wanted->use) : err;
 }
 
 /* The partition and object that a request names. The pointers are valid until view_leave(). */
@@ -232,7 +90,7 @@ static QH_RESULT find_target(const struct request *request, const Quadhsm__Objec
 }
 
 static QH_RESULT open_session(struct request *request, const struct target *target,
-                              const Quadhsm__ObjectRef *ref, const struct wanted *wanted,
+                              const Quadhsm__ObjectRef *ref, const struct key_wish *wanted,
                               struct key **ret_key, const struct object **ret_object)
 {
     const struct object *object;
@@ -245,7 +103,7 @@ static QH_RESULT open_session(struct request *request, const struct target *targ
         err = note_key(request, ref, object, wanted);
     }
     if (err == QH_OK) {
-        err = check_object(request, target->partition, object, wanted);
+        err = pass_gate(request, target->partition, object, wanted);
     }
     if (err == QH_OK) {
         *ret_key = key;
@@ -258,7 +116,7 @@ QH_RESULT key_use_open(struct request *request, const Quadhsm__ObjectRef *ref, e
                        const struct mech_params *params, const ProtobufCBinaryData *context_ticket,
                        struct key **ret_key, const struct object **ret_object)
 {
-    struct wanted wanted = {use, params, context_ticket};
+    struct key_wish wanted = {.use = use, .params = params, .context_ticket = context_ticket};
     struct target target;
     enum qh_err err = find_target(request, ref, &target);
 
@@ -270,7 +128,7 @@ QH_RESULT key_use_open(struct request *request, const Quadhsm__ObjectRef *ref, e
     }
     err = note_key(request, ref, target.stored->object, &wanted);
     if (err == QH_OK) {
-        err = check_object(request, target.partition, target.stored->object, &wanted);
+        err = pass_gate(request, target.partition, target.stored->object, &wanted);
     }
     if (err == QH_OK) {
         err = keycache_get(keycache_mine(), view_keyring(request->node->view), target.partition,
@@ -292,66 +150,54 @@ void key_use_choose_rejection(const struct request *request, struct mech_params 
         directory->node_count != 1 && !formats_allow(directory, FEATURE_CFRG_REJECTION);
 }
 
-static QH_RESULT open_material(const struct request *request, const Quadhsm__ObjectRef *ref,
-                               struct object **ret_object)
+static QH_RESULT open_material(const struct request *request, const struct object_context *context,
+                               const Quadhsm__ObjectRef *ref, struct key_value *value)
 {
-    struct object_context context;
     struct target target;
-    enum qh_err err = object_context_open(request, &context);
+    enum qh_err err = find_target(request, ref, &target);
 
-    if (err == QH_OK) {
-        err = find_target(request, ref, &target);
-    }
     if (err != QH_OK) {
         return err;
     }
     if (target.stored == NULL) {
-        return object_context_session(request, &context, ref, ret_object);
+        return object_context_session(request, context, ref, &value->object);
     }
     err = object_context_may_read(request, target.stored->object->is_private);
     if (err != QH_OK) {
         return err;
     }
-    return object_open(context.partition->key, context.cluster, context.partition->id,
-                       target.stored->id, target.stored->sealed, true, ret_object);
+    value->revision = target.stored->mod_revision;
+    return object_open(context->partition->key, context->cluster, context->partition->id,
+                       target.stored->id, target.stored->sealed, true, &value->object);
 }
 
-static QH_RESULT open_traced(struct request *request, const Quadhsm__ObjectRef *ref,
-                             enum object_use use, struct object **ret_object)
+QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
+                        const struct mech_params *params, struct key_value *ret_value)
 {
-    const struct directory_partition *partition =
-        directory_partition(view_directory(request->node->view), request->message->partition.data);
-    struct object *object = NULL;
-    enum qh_err err = partition != NULL ? open_material(request, ref, &object) : QH_ENOTFOUND;
+    struct key_value value = {.object = NULL};
+    struct object_context context;
+    enum qh_err err = object_context_open(request, &context);
 
     if (err == QH_OK) {
-        err = object_context_trace(request, ref, &object);
-    }
-    if (err == QH_OK && use == OBJECT_HAND_OUT && !object_flag(object, CKA_QUADHSM_HAND_OUT)) {
-        err = QH_EUNEXTRACTABLE;
+        err = open_material(request, &context, ref, &value);
     }
     if (err == QH_OK) {
-        err = check_state(request, partition, object, use);
+        err = object_context_trace(request, ref, &value.object);
+    }
+    if (err == QH_OK) {
+        err = pass_gate(request, context.partition, value.object,
+                        &(struct key_wish){.use = use, .params = params});
     }
     if (err != QH_OK) {
-        object_free(object);
+        object_free(value.object);
         return err;
     }
-    *ret_object = object;
+    if (value.object->material != NULL) {
+        value.bytes = (struct bytes){secret_view(value.object->material),
+                                     secret_size(value.object->material)};
+    }
+    *ret_value = value;
     return QH_OK;
-}
-
-/* The bytes of a key can decrypt, so they stay inside while the key may not. */
-QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *ref,
-                           struct object **ret_object)
-{
-    return open_traced(request, ref, OBJECT_DECRYPT, ret_object);
-}
-
-QH_RESULT key_use_to_hand_out(struct request *request, const Quadhsm__ObjectRef *ref,
-                              struct object **ret_object)
-{
-    return open_traced(request, ref, OBJECT_HAND_OUT, ret_object);
 }
 
 /* OpenSSL has a fast implementation of P-256. The other curves take ten times as long. */

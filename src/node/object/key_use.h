@@ -1,4 +1,5 @@
-/* Finds the key that a request names, checks that it may be used, and opens it for this thread. */
+/* Finds the key that a request names, and opens it if the gate allows that (key_gate.h). Handlers
+ * get key material in no other way. */
 #ifndef QH_NODE_KEY_USE_H
 #define QH_NODE_KEY_USE_H
 
@@ -25,16 +26,17 @@ QH_RESULT key_use_open(struct request *request, const Quadhsm__ObjectRef *ref, e
  * unwrapping, inside view_enter(). */
 void key_use_choose_rejection(const struct request *request, struct mech_params *params);
 
-/* Open an object with its key material and the marks of its origins, for a user who may read it.
- * The result is not cached. Inside view_enter(). Errors: QH_ELOCKED, QH_ENOTFOUND, QH_ENOLOGIN,
- * QH_EPERM, those of object_open() and object_context_trace().
- * Owns: object_free(). */
-QH_RESULT key_use_material(struct request *request, const Quadhsm__ObjectRef *ref,
-                           struct object **ret_object);
+struct key_value {
+    struct object *object; /* with the marks of its origins. Owns: object_free() */
+    struct bytes bytes;    /* its key material; empty: it has none */
+    uint64_t revision;     /* of its record; 0: a session object */
+};
 
-/* The same for a key with CKA_QUADHSM_HAND_OUT. Errors: also QH_EUNEXTRACTABLE. */
-QH_RESULT key_use_to_hand_out(struct request *request, const Quadhsm__ObjectRef *ref,
-                              struct object **ret_object);
+/* Open an object for OBJECT_JOIN with @params, or for OBJECT_READ, OBJECT_COPY or OBJECT_HAND_OUT
+ * without. The result is not cached. Inside view_enter(). Errors: QH_ELOCKED, QH_ENOTFOUND,
+ * QH_EPERM, and those of object_open(), object_context_trace() and key_gate(). */
+QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, enum object_use use,
+                        const struct mech_params *params, struct key_value *ret_value);
 
 /* Is the mechanism slow with this key, although it is quick with others? Enters the view. */
 bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *ref,

@@ -89,8 +89,7 @@ static enum qh_err add_attribute(void *data, CK_ATTRIBUTE_TYPE type, struct byte
     return copy_bytes(value, &attribute->value);
 }
 
-static QH_RESULT fill_attributes(Quadhsm__Object *message, const struct object *object,
-                                 enum object_export export)
+static QH_RESULT fill_attributes(Quadhsm__Object *message, const struct key_shown *shown)
 {
     struct filling filling = {.message = message};
     enum qh_err err;
@@ -99,7 +98,7 @@ static QH_RESULT fill_attributes(Quadhsm__Object *message, const struct object *
     if (message->attributes == NULL) {
         return QH_ENOMEM;
     }
-    err = object_read(object, export, add_attribute, &filling);
+    err = object_read(&shown->object, shown->export, add_attribute, &filling);
     if (err == QH_OK) {
         err = object_pack_move(&filling.others, &message->base);
     }
@@ -107,8 +106,8 @@ static QH_RESULT fill_attributes(Quadhsm__Object *message, const struct object *
     return err;
 }
 
-static QH_RESULT fill_object(Quadhsm__Object *message, const struct object *object,
-                             enum object_export export, const uint8_t *id, struct bytes session)
+static QH_RESULT fill_object(Quadhsm__Object *message, const struct key_shown *shown,
+                             const uint8_t *id, struct bytes session)
 {
     Quadhsm__ObjectRef *ref = wire_message_new(&quadhsm__object_ref__descriptor);
     enum qh_err err;
@@ -119,12 +118,11 @@ static QH_RESULT fill_object(Quadhsm__Object *message, const struct object *obje
     message->ref = ref;
     err = id != NULL ? copy_bytes((struct bytes){id, OBJECT_ID_SIZE}, &ref->id)
                      : copy_bytes(session, &ref->session);
-    return err == QH_OK ? fill_attributes(message, object, export) : err;
+    return err == QH_OK ? fill_attributes(message, shown) : err;
 }
 
-QH_RESULT object_answer_add(struct object_answer *answer, const struct object *object,
-                            enum object_export export, const uint8_t *id, struct bytes session,
-                            uint64_t revision)
+QH_RESULT object_answer_add(struct object_answer *answer, struct key_shown shown, const uint8_t *id,
+                            struct bytes session, uint64_t revision)
 {
     Quadhsm__Object *message = wire_message_new(&quadhsm__object__descriptor);
     enum qh_err err;
@@ -134,7 +132,7 @@ QH_RESULT object_answer_add(struct object_answer *answer, const struct object *o
         return QH_ENOMEM;
     }
     message->revision = revision;
-    err = fill_object(message, object, export, id, session);
+    err = fill_object(message, &shown, id, session);
     size = FIELD_OVERHEAD + protobuf_c_message_get_packed_size(&message->base);
     if (err == QH_OK && answer->size + size > OBJECT_ANSWER_SIZE_MAX) {
         err = explain_limit(NULL, "an answer has at most %u bytes: ask for less",

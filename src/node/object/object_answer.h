@@ -3,7 +3,7 @@
 #ifndef QH_NODE_OBJECT_ANSWER_H
 #define QH_NODE_OBJECT_ANSWER_H
 
-#include "hsm/object.h"
+#include "node/object/key_gate.h"
 #include "proto/quadhsm.pb-c.h"
 
 /* The maximum size of all objects of one answer, packed. */
@@ -29,12 +29,10 @@ struct object_answer {
 QH_RESULT object_answer_begin(struct object_answer *answer, Quadhsm__Response *response,
                               size_t room);
 
-/* Add all attributes of @object that the partition's policy @export allows to read. If @id is NULL,
- * it is a session object, and @session is its sealed form. If @revision is 0, the response's is
- * used. Errors: QH_ELIMIT (OBJECT_ANSWER_SIZE_MAX; the answer stays as it is), QH_ENOMEM,
- * QH_ESYSTEM. */
-QH_RESULT object_answer_add(struct object_answer *answer, const struct object *object,
-                            enum object_export export, const uint8_t *id, struct bytes session,
-                            uint64_t revision);
+/* Add all attributes of an object that the caller may read. If @id is NULL, it is a session object,
+ * and @session is its sealed form. If @revision is 0, the response's is used.
+ * Errors: QH_ELIMIT (OBJECT_ANSWER_SIZE_MAX; the answer stays as it is), QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT object_answer_add(struct object_answer *answer, struct key_shown shown, const uint8_t *id,
+                            struct bytes session, uint64_t revision);
 
 #endif

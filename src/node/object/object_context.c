@@ -25,6 +25,24 @@ const char *object_context_no_name(const char *name)
     return explain_text(KEY_NAME_ABSENT, name);
 }
 
+static struct object_context context_with(const struct request *request,
+                                          const struct keyring *keyring,
+                                          const struct directory_partition *partition)
+{
+    bool is_compact = formats_allow(view_directory(request->node->view), FEATURE_COMPACT_OBJECTS);
+
+    return (struct object_context){.request = request,
+                                   .cluster = keyring_cluster(keyring),
+                                   .partition = partition,
+                                   .form = is_compact ? OBJECT_COMPACT : OBJECT_WIDE};
+}
+
+struct object_context object_context_of(const struct request *request,
+                                        const struct directory_partition *partition)
+{
+    return context_with(request, view_keyring(request->node->view), partition);
+}
+
 QH_RESULT object_context_open(const struct request *request, struct object_context *ret_context)
 {
     const struct view *view = request->node->view;
@@ -37,11 +55,15 @@ QH_RESULT object_context_open(const struct request *request, struct object_conte
     if (id->len != PARTITION_ID_SIZE) {
         return QH_EINVAL;
     }
-    ret_context->cluster = keyring_cluster(keyring);
-    ret_context->form =
-        formats_allow(view_directory(view), FEATURE_COMPACT_OBJECTS) ? OBJECT_COMPACT : OBJECT_WIDE;
-    ret_context->partition = directory_partition(view_directory(view), id->data);
+    *ret_context =
+        context_with(request, keyring, directory_partition(view_directory(view), id->data));
     return ret_context->partition != NULL ? QH_OK : QH_ENOTFOUND;
+}
+
+struct key_shown object_context_show(const struct object_context *context,
+                                     const struct object *object)
+{
+    return key_gate_show(context->request, context->partition, object);
 }
 
 static enum hsm_role role_of(const struct request *request)
@@ -128,7 +150,7 @@ QH_RESULT object_context_put_session(const struct object_context *context,
                     context->partition->generation, object, OBJECT_WIDE, &sealed);
 
     if (err == QH_OK) {
-        err = object_answer_add(list, object, context->partition->rules.export, NULL,
+        err = object_answer_add(list, object_context_show(context, object), NULL,
                                 buffer_bytes(sealed), 0);
         buffer_free(&sealed);
     }
@@ -149,7 +171,7 @@ QH_RESULT object_context_put(const struct object_context *context, const struct 
         buffer_free(&sealed);
     }
     if (err == QH_OK && list != NULL) {
-        err = object_answer_add(list, object, context->partition->rules.export, id,
+        err = object_answer_add(list, object_context_show(context, object), id,
                                 (struct bytes){NULL, 0}, 0);
     }
     return err;

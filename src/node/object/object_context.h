@@ -9,6 +9,7 @@
 
 /* The cluster, partition and record format of a request's objects. Valid inside view_enter(). */
 struct object_context {
+    const struct request *request;
     const uint8_t *cluster;
     const struct directory_partition *partition;
     enum object_form form; /* of new records */
@@ -16,6 +17,12 @@ struct object_context {
 
 /* Inside view_enter(). Errors: QH_ELOCKED, QH_EINVAL, QH_ENOTFOUND. */
 QH_RESULT object_context_open(const struct request *request, struct object_context *ret_context);
+/* The same for a partition that the request does not name. The node must be unlocked. */
+struct object_context object_context_of(const struct request *request,
+                                        const struct directory_partition *partition);
+/* @object as the caller may see it (key_gate.h). */
+struct key_shown object_context_show(const struct object_context *context,
+                                     const struct object *object);
 
 /* Has the request a login as co or cu, which are the user of PKCS#11? */
 bool object_context_sees_private(const struct request *request);

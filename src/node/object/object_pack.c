@@ -110,13 +110,12 @@ static QH_RESULT grow(struct object_pack *pack, size_t size)
     return QH_OK;
 }
 
-QH_RESULT object_pack_add(struct object_pack *pack, const struct object *object,
-                          enum object_export export, const struct view_object *found,
-                          size_t size_max)
+QH_RESULT object_pack_add(struct object_pack *pack, struct key_shown shown,
+                          const struct view_object *found, size_t size_max)
 {
     size_t size = TAG_SIZE + 1 + REF_SIZE + TAG_SIZE + number_size(found->mod_revision) + TAG_SIZE +
                   number_size(found->create_revision);
-    enum qh_err err = object_read(object, export, count_attribute, &size);
+    enum qh_err err = object_read(&shown.object, shown.export, count_attribute, &size);
     size_t total = pack->size + TAG_SIZE + number_size(size) + size;
     uint8_t *at;
 
@@ -141,7 +140,7 @@ QH_RESULT object_pack_add(struct object_pack *pack, const struct object *object,
     at = put_number(at, found->mod_revision);
     *at++ = OBJECT_CREATED;
     at = put_number(at, found->create_revision);
-    err = object_read(object, export, put_attribute, &at);
+    err = object_read(&shown.object, shown.export, put_attribute, &at);
     if (err == QH_OK) {
         QH_ASSERT(at == pack->base + total);
         pack->size = total;

@@ -4,6 +4,7 @@
 #define QH_NODE_OBJECT_PACK_H
 
 #include "hsm/object.h"
+#include "node/object/key_gate.h"
 #include "node/view/view.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -13,12 +14,10 @@ struct object_pack {
     size_t size, room;
 };
 
-/* Add all attributes of @object that the partition's policy @export allows to read. @found is its
- * entry in the view; @object may have more of it opened. Errors: QH_ELIMIT (more than @size_max
- * bytes; the pack stays as it is), QH_ENOMEM, QH_ESYSTEM. */
-QH_RESULT object_pack_add(struct object_pack *pack, const struct object *object,
-                          enum object_export export, const struct view_object *found,
-                          size_t size_max);
+/* Add all attributes of an object that the caller may read. @found is its entry in the view.
+ * Errors: QH_ELIMIT (more than @size_max bytes; the pack stays as it is), QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT object_pack_add(struct object_pack *pack, struct key_shown shown,
+                          const struct view_object *found, size_t size_max);
 /* Make the pack the answer. Errors: QH_ENOMEM. Owns: on success, @response takes the packed
  * objects. */
 QH_RESULT object_pack_end(struct object_pack *pack, bool more, Quadhsm__Response *response);

@@ -54,7 +54,8 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
         return QH_ENOTFOUND;
     }
     version = use->version > 0 ? use->version : named_version(head->object);
-    key = view_named_version(view, context->partition, head->object, version, KEY_NAME_KEY);
+    key = view_named_part(view, context->partition->id,
+                          (struct named_place){head->object, version, KEY_NAME_KEY});
     if (key == NULL) {
         *ret_detail = explain_text("%s has no version %" PRIu64 ": quadhsm key versions lists its "
                                    "versions, and quadhsm key deleted the destroyed ones",
@@ -63,7 +64,7 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
     }
     part = part_for(use, key->object);
     if (part != KEY_NAME_KEY) {
-        key = view_named_version(view, context->partition, head->object, version, part);
+        key = view_named_part(view, context->partition->id, named_beside(key->object, part));
     }
     *ret_key = key;
     return key != NULL ? QH_OK : explain_missing(name, version, part, ret_detail);

@@ -6,14 +6,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "base/explain.h"
-#include "crypto/core/seal.h"
 #include "hsm/named_next.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
+#include "node/object/parts.h"
 #include "node/object/tag_names.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
@@ -27,11 +26,11 @@ struct addition {
     enum versions_way way;
     struct bytes name;
     const struct object *key, *public;
-    struct object *old_head; /* NULL: the name is new */
-    struct object *head;     /* as the change leaves it */
+    const struct object *head; /* as the change leaves it; NULL at first if the name is new */
+    bool is_new;               /* the name */
     uint64_t version;
     uint64_t now_unix_s;
-    unsigned new_count; /* of records */
+    struct edits edits;
 };
 
 static QH_RESULT refuse(const struct addition *addition, enum qh_err err, const char *detail)
@@ -65,46 +64,10 @@ QH_RESULT versions_load(const struct versions *versions, const uint8_t id[OBJECT
                        record.value, true, ret_object);
 }
 
-static QH_RESULT load_part(const struct addition *addition, uint64_t version,
-                           enum key_name_part part, struct object **ret_object)
+static const struct object *find_part(const struct addition *addition, enum key_name_part part)
 {
-    uint8_t id[OBJECT_ID_SIZE];
-
-    named_version_id(addition->old_head, version, part, id);
-    return versions_load(addition->versions, id, ret_object);
-}
-
-static bool is_taken(const struct addition *addition, uint64_t version, enum key_name_part part)
-{
-    struct store_record record;
-    uint8_t id[OBJECT_ID_SIZE];
-
-    named_version_id(addition->old_head, version, part, id);
-    return find_record(addition->versions, id, &record);
-}
-
-/* Write @object in place of its record, or as a new one. */
-static QH_RESULT put(struct addition *addition, const struct object *object)
-{
-    const struct versions *versions = addition->versions;
-    struct store_record record;
-    uint8_t id[OBJECT_ID_SIZE];
-    struct record_key key;
-    uint64_t counter = 0;
-    enum qh_err err = QH_OK;
-
-    QH_ASSERT(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id));
-    key = record_key_object(versions->context->partition->id, id);
-    change_compare_unchanged(versions->changes, versions->store, &key);
-    if (find_record(versions, id, &record)) {
-        err = seal_counter(record.value, &counter);
-        counter++;
-    } else {
-        addition->new_count++;
-    }
-    return err == QH_OK
-               ? object_context_put(versions->context, object, id, counter, versions->changes, NULL)
-               : err;
+    return edits_part(&addition->edits,
+                      (struct named_place){addition->head, addition->version, part});
 }
 
 static QH_RESULT answer(const struct addition *addition, const struct object *object)
@@ -112,9 +75,9 @@ static QH_RESULT answer(const struct addition *addition, const struct object *ob
     const struct versions *versions = addition->versions;
     uint8_t id[OBJECT_ID_SIZE];
 
-    QH_ASSERT(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id));
-    return object_answer_add(versions->answer, object, versions->context->partition->rules.export,
-                             id, (struct bytes){NULL, 0}, 0);
+    object_id(object, id);
+    return object_answer_add(versions->answer, object_context_show(versions->context, object), id,
+                             (struct bytes){NULL, 0}, 0);
 }
 
 /* ---- checks ---- */
@@ -151,7 +114,7 @@ static QH_RESULT check_against_last(const struct addition *addition)
 {
     const struct view *view = addition->versions->request->node->view;
     const struct directory_partition *partition = addition->versions->context->partition;
-    const struct view_object *last = view_named_last(view, partition, addition->old_head);
+    const struct view_object *last = view_named_last(view, partition, addition->head);
     struct record_key key;
     unsigned marks;
 
@@ -177,13 +140,23 @@ static QH_RESULT check_against_last(const struct addition *addition)
     return QH_OK;
 }
 
-static bool is_in_trash(const struct addition *addition)
+/* An older build may have restored later versions, or have left them in the trash, without noting
+ * them in the name object. */
+static bool is_used(const struct addition *addition)
 {
     const struct versions *versions = addition->versions;
     uint8_t id[OBJECT_ID_SIZE];
 
-    named_version_id(addition->old_head, addition->version, KEY_NAME_KEY, id);
-    return trash_has_object(versions->store, versions->context->partition->id, id);
+    named_version_id(addition->head, addition->version, KEY_NAME_KEY, id);
+    return find_part(addition, KEY_NAME_KEY) != NULL ||
+           find_part(addition, KEY_NAME_PUBLIC) != NULL ||
+           find_part(addition, KEY_NAME_HMAC) != NULL ||
+           trash_has_object(versions->store, versions->context->partition->id, id);
+}
+
+static uint64_t generation_of(const struct addition *addition)
+{
+    return atomic_load(&addition->versions->request->node->generation);
 }
 
 bool versions_is_scheduled(const struct request *request)
@@ -197,8 +170,7 @@ const Quadhsm__KeyRotate *versions_rotation(const struct request *request)
                                           : request->message->key_rotate;
 }
 
-/* After a restore of the name object, versions above its newest one may exist, also in the trash.
- * Ciphertexts name them by their numbers, so these numbers are not used again. */
+/* Ciphertexts name their versions by number, so a rotation gives no number again. */
 static QH_RESULT choose_next(struct addition *addition)
 {
     uint64_t if_revision = versions_rotation(addition->versions->request)->if_revision;
@@ -212,13 +184,12 @@ static QH_RESULT choose_next(struct addition *addition)
     if (if_revision != 0 && if_revision != record.mod_revision) {
         return refuse(addition, QH_ECONFLICT, object_context_changed);
     }
-    if (object_flag(addition->old_head, CKA_QUADHSM_DISABLED)) {
+    if (object_flag(addition->head, CKA_QUADHSM_DISABLED)) {
         return refuse(addition, QH_EKEYUSE, "the key is disabled: run quadhsm key enable first");
     }
-    addition->version = named_version(addition->old_head) + 1;
-    while (is_taken(addition, addition->version, KEY_NAME_KEY) ||
-           is_taken(addition, addition->version, KEY_NAME_PUBLIC) ||
-           is_taken(addition, addition->version, KEY_NAME_HMAC) || is_in_trash(addition)) {
+    addition->version =
+        named_next_number(addition->head, generation_of(addition), addition->now_unix_s);
+    while (is_used(addition)) {
         addition->version++;
     }
     return QH_OK;
@@ -232,7 +203,7 @@ static QH_RESULT choose_version(struct addition *addition)
         return choose_next(addition);
     }
     addition->version = given > 0 ? given : 1;
-    if (addition->old_head == NULL) {
+    if (addition->is_new) {
         return addition->way == VERSIONS_GIVEN ? check_label(addition) : QH_OK;
     }
     if (given == 0) {
@@ -241,7 +212,7 @@ static QH_RESULT choose_version(struct addition *addition)
                                    "version with quadhsm key rotate, or import one with --version",
                                    NAME_OF(addition->name)));
     }
-    if (is_taken(addition, given, KEY_NAME_KEY) || is_taken(addition, given, KEY_NAME_PUBLIC)) {
+    if (find_part(addition, KEY_NAME_KEY) != NULL || find_part(addition, KEY_NAME_PUBLIC) != NULL) {
         return refuse(addition, QH_EEXIST,
                       explain_text("%.*s has a version %" PRIu64 " already: give another number",
                                    NAME_OF(addition->name), given));
@@ -255,47 +226,29 @@ static QH_RESULT choose_version(struct addition *addition)
 
 /* ---- writing ---- */
 
-static QH_RESULT make_head(struct addition *addition)
+static QH_RESULT begin_name(struct addition *addition)
 {
-    const struct object *before = addition->old_head;
-    struct object *begun = NULL;
-    enum qh_err err = QH_OK;
+    struct object *head = NULL;
+    enum qh_err err =
+        named_begin(addition->versions->context->partition->key, addition->name, addition->key,
+                    addition->public, false, addition->now_unix_s, &head);
 
-    if (addition->version > KEY_VERSIONS_MAX) {
-        return explain_limit(addition->versions->detail,
-                             "a name has at most %u versions: go on with a new name",
-                             KEY_VERSIONS_MAX);
-    }
-    if (before == NULL) {
-        err = named_begin(addition->versions->context->partition->key, addition->name,
-                          addition->key, addition->public, addition->now_unix_s, &begun);
-        before = begun;
-    }
-    if (err == QH_OK && addition->version > named_version(before)) {
-        err = named_advance(before, addition->version, addition->now_unix_s, &addition->head);
-    } else if (err == QH_OK) {
-        err = named_advance(before, named_version(before),
-                            object_ulong(before, CKA_QUADHSM_ROTATED_AT, 0), &addition->head);
-    }
-    object_free(begun);
-    return err == QH_OK ? named_check_settings(addition->head, addition->versions->detail) : err;
+    addition->head = head;
+    return err == QH_OK ? edits_put(&addition->edits, head, (struct bytes){NULL, 0}) : err;
 }
 
 static QH_RESULT put_part(struct addition *addition, const struct object *key,
                           enum key_name_part part)
 {
     struct object *joined = NULL;
-    enum qh_err err =
-        named_join(addition->head, key, addition->version, part, addition->now_unix_s, &joined);
+    uint8_t id[OBJECT_ID_SIZE];
+    enum qh_err err;
 
-    if (err == QH_OK) {
-        err = put(addition, joined);
-    }
-    if (err == QH_OK && part != KEY_NAME_HMAC) {
-        err = answer(addition, joined);
-    }
-    object_free(joined);
-    return err;
+    named_version_id(addition->head, addition->version, part, id);
+    err = named_make_part(key, (struct named_place){addition->head, addition->version, part},
+                          parts_have_own_ids(addition->versions->request) ? NULL : id,
+                          addition->now_unix_s, &joined);
+    return err == QH_OK ? edits_put(&addition->edits, joined, (struct bytes){NULL, 0}) : err;
 }
 
 static QH_RESULT put_hmac(struct addition *addition)
@@ -305,7 +258,7 @@ static QH_RESULT put_hmac(struct addition *addition)
 
     if (!object_flag(addition->head, CKA_QUADHSM_WITH_HMAC) ||
         addition->key->key_type == CKK_GENERIC_SECRET ||
-        (addition->old_head != NULL && is_taken(addition, addition->version, KEY_NAME_HMAC))) {
+        find_part(addition, KEY_NAME_HMAC) != NULL) {
         return QH_OK;
     }
     err = named_next_hmac(addition->key, &hmac);
@@ -316,30 +269,32 @@ static QH_RESULT put_hmac(struct addition *addition)
     return err;
 }
 
-static QH_RESULT retire(struct addition *addition, enum key_name_part part)
+/* The name object is written in any case, so that two additions cannot take one place. */
+static QH_RESULT put_head(struct addition *addition)
 {
-    struct object *old = NULL, *retired = NULL;
-    enum qh_err err = load_part(addition, named_version(addition->old_head), part, &old);
+    struct amendment amendment = {.object = addition->head};
+    struct object *head = NULL;
+    enum qh_err err;
 
-    if (err == QH_OK) {
-        err = named_retire(old, &retired);
+    if (addition->is_new || addition->way == VERSIONS_ROTATED) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, generation_of(addition));
     }
+    err = amendment_apply(&amendment, addition->head, &head);
     if (err == QH_OK) {
-        err = put(addition, retired);
+        addition->head = head;
+        err = edits_put(&addition->edits, head, (struct bytes){NULL, 0});
     }
-    object_free(old);
-    object_free(retired);
-    /* A key that is gone or damaged is a reason to rotate, and no obstacle. */
-    return err == QH_ENOTFOUND || err == QH_ECORRUPT || err == QH_EMALFORMED ? QH_OK : err;
+    if (err == QH_OK && addition->key != NULL && addition->version > named_version(head)) {
+        err = parts_make_newest(&addition->edits, &addition->head, addition->version,
+                                addition->now_unix_s);
+    }
+    return err;
 }
 
-/* The view takes the writes in this order, so readers find the keys of the newest version, and
- * always some key with the label. */
-static QH_RESULT put_all(struct addition *addition)
+/* The keys come first, so that readers of the view find those of the newest version. */
+static QH_RESULT put_version(struct addition *addition)
 {
-    bool replaces =
-        addition->old_head != NULL && addition->version > named_version(addition->old_head);
-    enum qh_err err = addition->way != VERSIONS_GIVEN ? answer(addition, addition->head) : QH_OK;
+    enum qh_err err = addition->is_new ? begin_name(addition) : QH_OK;
 
     if (err == QH_OK && addition->public != NULL) {
         err = put_part(addition, addition->public, KEY_NAME_PUBLIC);
@@ -351,48 +306,66 @@ static QH_RESULT put_all(struct addition *addition)
         err = put_hmac(addition);
     }
     if (err == QH_OK) {
-        err = put(addition, addition->head);
+        err = put_head(addition);
     }
-    if (err == QH_OK && replaces) {
-        err = retire(addition, KEY_NAME_KEY);
-    }
-    return err == QH_OK && replaces ? retire(addition, KEY_NAME_PUBLIC) : err;
+    return err == QH_OK ? named_check_settings(addition->head, addition->versions->detail) : err;
 }
 
 static QH_RESULT add_version(struct addition *addition)
 {
     enum qh_err err = choose_version(addition);
 
-    if (err == QH_OK && addition->old_head != NULL) {
+    if (err == QH_OK && !addition->is_new) {
         err = check_against_last(addition);
     }
-    if (err == QH_OK) {
-        err = make_head(addition);
+    if (err == QH_OK && addition->version > KEY_VERSIONS_MAX) {
+        err = explain_limit(addition->versions->detail,
+                            "a name has at most %u versions: go on with a new name",
+                            KEY_VERSIONS_MAX);
     }
-    return err == QH_OK ? put_all(addition) : err;
+    return err == QH_OK ? put_version(addition) : err;
 }
 
 /* An import makes the two halves of a pair with two requests. */
 static QH_RESULT add_public(struct addition *addition)
 {
-    struct object *private = NULL;
-    enum qh_err err = QH_ENOTFOUND;
+    const struct object *private;
+    enum qh_err err;
 
     addition->version = named_version(addition->public) > 0 ? named_version(addition->public) : 1;
-    if (addition->old_head != NULL) {
-        err = load_part(addition, addition->version, KEY_NAME_KEY, &private);
+    private = !addition->is_new ? find_part(addition, KEY_NAME_KEY) : NULL;
+    if (private == NULL || !object_are_halves(private, addition->public)) {
+        return refuse(
+            addition, QH_ETEMPLATE,
+            "a public key gets the name and version of its private key: import that first");
     }
-    if (err == QH_ENOTFOUND || (err == QH_OK && !object_are_halves(private, addition->public))) {
-        err =
-            refuse(addition, QH_ETEMPLATE,
-                   "a public key gets the name and version of its private key: import that first");
-    } else if (err == QH_OK && is_taken(addition, addition->version, KEY_NAME_PUBLIC)) {
-        err = refuse(addition, QH_EEXIST, "this version has its public key already: use that one");
+    if (find_part(addition, KEY_NAME_PUBLIC) != NULL) {
+        return refuse(addition, QH_EEXIST, "this version has its public key already: use that one");
     }
-    object_free(private);
-    addition->head = addition->old_head;
-    addition->old_head = NULL;
-    return err == QH_OK ? put_part(addition, addition->public, KEY_NAME_PUBLIC) : err;
+    err = put_part(addition, addition->public, KEY_NAME_PUBLIC);
+    return err == QH_OK ? put_head(addition) : err;
+}
+
+/* The other parts begin with the restrictions of the key, and the answer shows them so. */
+static QH_RESULT finish_version(struct addition *addition)
+{
+    const struct object *public = find_part(addition, KEY_NAME_PUBLIC);
+    const struct object *hmac = find_part(addition, KEY_NAME_HMAC);
+    enum qh_err err = public != NULL ? parts_restrict(&addition->edits, &public) : QH_OK;
+
+    if (err == QH_OK && hmac != NULL) {
+        err = parts_restrict(&addition->edits, &hmac);
+    }
+    if (err == QH_OK && addition->way != VERSIONS_GIVEN) {
+        err = answer(addition, addition->head);
+    }
+    if (err == QH_OK && public != NULL) {
+        err = answer(addition, public);
+    }
+    if (err == QH_OK && addition->key != NULL) {
+        err = answer(addition, find_part(addition, KEY_NAME_KEY));
+    }
+    return err == QH_OK ? edits_commit(&addition->edits, addition->versions->changes) : err;
 }
 
 static QH_RESULT describe(const struct addition *addition)
@@ -416,12 +389,16 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
                                 .key = key,
                                 .public = public,
                                 .now_unix_s = node_unix_ms(versions->request->node) / 1000u};
+    struct object *head = NULL;
     uint8_t id[OBJECT_ID_SIZE];
     enum qh_err err;
 
+    edits_init(&addition.edits, versions->request, versions->context, versions->store);
     named_id(partition->key, name, id);
-    err = versions_load(versions, id, &addition.old_head);
-    if (err == QH_OK && !named_is_head(addition.old_head)) {
+    err = versions_load(versions, id, &head);
+    addition.head = head;
+    addition.is_new = err == QH_ENOTFOUND;
+    if (err == QH_OK && !named_is_head(head)) {
         err = QH_ECORRUPT;
     }
     if (err == QH_OK || err == QH_ENOTFOUND) {
@@ -434,32 +411,16 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
         err = key != NULL ? add_version(&addition) : add_public(&addition);
     }
     if (err == QH_OK) {
-        err = room_for_objects(versions->request, versions->store, partition, addition.new_count,
-                               versions->changes);
+        err = finish_version(&addition);
+    }
+    if (err == QH_OK) {
+        err = room_for_objects(versions->request, versions->store, partition,
+                               edits_count_new(&addition.edits), versions->changes);
     }
     if (err == QH_OK) {
         err = describe(&addition);
     }
-    object_free(addition.old_head);
-    object_free(addition.head);
+    edits_close(&addition.edits);
+    object_free(head);
     return err;
-}
-
-QH_RESULT versions_check_empty(const struct request *request,
-                               const struct directory_partition *partition,
-                               const struct object *head, const char **ret_detail)
-{
-    struct bytes name = named_name(head);
-
-    for (uint64_t version = named_version(head); version > 0; version--) {
-        for (enum key_name_part part = KEY_NAME_KEY; part < KEY_NAME_PARTS; part++) {
-            if (view_named_version(request->node->view, partition, head, version, part) != NULL) {
-                *ret_detail = explain_text("this object stands for a name that still has keys: "
-                                           "destroy them all with quadhsm key destroy %.*s",
-                                           NAME_OF(name));
-                return QH_EREADONLY;
-            }
-        }
-    }
-    return QH_OK;
 }

@@ -39,12 +39,6 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
 QH_RESULT versions_load(const struct versions *versions, const uint8_t id[OBJECT_ID_SIZE],
                         struct object **ret_object);
 
-/* Check that no key of the name object @head is left, so that it may be destroyed.
- * Errors: QH_EREADONLY, with a detail. */
-QH_RESULT versions_check_empty(const struct request *request,
-                               const struct directory_partition *partition,
-                               const struct object *head, const char **ret_detail);
-
 /* Is @request a rotation by the schedule, and not by a client? */
 bool versions_is_scheduled(const struct request *request);
 /* The message of a rotation of either kind. */

@@ -230,8 +230,7 @@ static QH_RESULT open_object(const struct keyring *keyring,
     }
     err = open_key(object, &entry->key);
     if (err == QH_OK && entry->session) {
-        secret_free(object->material); /* the key has its own copy */
-        object->material = NULL;
+        object_drop_material(object); /* the key has its own copy */
         entry->object = object;
         return QH_OK;
     }

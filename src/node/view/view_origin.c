@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "node/view/view_named.h"
+
 bool view_origin_was_marked(const struct view *view, const uint8_t partition_id[PARTITION_ID_SIZE],
                             const uint8_t id[OBJECT_ID_SIZE])
 {
@@ -17,10 +19,21 @@ bool view_origin_was_marked(const struct view *view, const uint8_t partition_id[
     return false;
 }
 
+/* An older node marks the key of a version without its HMAC key. */
+static unsigned marks_of(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
+                         const struct object *object)
+{
+    const struct view_object *key =
+        named_part(object) == KEY_NAME_HMAC ? view_named_key_of(view, partition, object) : NULL;
+
+    return object_marks(object) |
+           (key != NULL ? object_marks(key->object) & OBJECT_MARK_APPROVAL : 0);
+}
+
 unsigned view_origin_marks(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
                            const struct object *object)
 {
-    unsigned marks = object_marks(object);
+    unsigned marks = marks_of(view, partition, object);
     struct origins origins;
 
     object_origins(object, &origins);
@@ -28,7 +41,7 @@ unsigned view_origin_marks(const struct view *view, const uint8_t partition[PART
         const struct view_object *found = view_object(view, partition, origins.list[i].id);
 
         if (found != NULL) {
-            marks |= object_marks(found->object);
+            marks |= marks_of(view, partition, found->object);
         } else if (view_origin_was_marked(view, partition, origins.list[i].id)) {
             marks |= OBJECT_MARK_APPROVAL | OBJECT_MARK_UNEXTRACTABLE;
         }

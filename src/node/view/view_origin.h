@@ -18,7 +18,7 @@
 bool view_origin_was_marked(const struct view *view, const uint8_t partition_id[PARTITION_ID_SIZE],
                             const uint8_t id[OBJECT_ID_SIZE]);
 
-/* The marks of @object and of all its origins: bits of enum object_mark. */
+/* The marks of @object, of its version and of all its origins: bits of enum object_mark. */
 unsigned view_origin_marks(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
                            const struct object *object);
 

@@ -1,4 +1,4 @@
-/* Keeps the names from the tags of objects in a hash table. */
+/* Keeps the aliases of objects in a hash table. */
 #include "node/view/view_tags.h"
 
 #include <sodium.h>
@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/tags.h"
 #include "hsm/lifecycle.h"
+#include "hsm/named.h"
 
 struct holder {
     struct cds_lfht_node node;
@@ -53,14 +54,41 @@ void view_tags_close(struct view_tags *tags)
                      offsetof(struct holder, rcu) - offsetof(struct holder, node));
 }
 
+/* A walk through the aliases of an object. */
+struct aliases {
+    struct bytes_reader tags;
+    const struct object *part; /* NULL: it has no place, or the walk has passed it */
+    uint8_t room[NAMED_PLACE_ROOM];
+};
+
+static void aliases_init(struct aliases *aliases, const struct object *object)
+{
+    struct bytes all = lifecycle_tags(object);
+
+    bytes_reader_init(&aliases->tags, all.base, all.size);
+    aliases->part = named_part(object) != KEY_NAME_PARTS ? object : NULL;
+}
+
+static bool aliases_next(struct aliases *aliases, struct bytes *ret_name)
+{
+    const struct object *part = aliases->part;
+
+    if (part == NULL) {
+        return tags_read_name(&aliases->tags, ret_name);
+    }
+    aliases->part = NULL;
+    *ret_name = named_place_bytes(named_beside(part, named_part(part)), aliases->room);
+    return true;
+}
+
 QH_RESULT view_tags_add(struct view_tags *tags, const uint8_t partition[PARTITION_ID_SIZE],
                         const struct view_object *object)
 {
-    struct bytes name, all = lifecycle_tags(object->object);
-    struct bytes_reader reader;
+    struct aliases aliases;
+    struct bytes name;
 
-    bytes_reader_init(&reader, all.base, all.size);
-    while (tags_read_name(&reader, &name)) {
+    aliases_init(&aliases, object->object);
+    while (aliases_next(&aliases, &name)) {
         struct holder *holder = calloc(1, sizeof *holder);
 
         if (holder == NULL) {
@@ -75,11 +103,11 @@ QH_RESULT view_tags_add(struct view_tags *tags, const uint8_t partition[PARTITIO
 void view_tags_remove(struct view_tags *tags, const uint8_t partition[PARTITION_ID_SIZE],
                       const struct view_object *object)
 {
-    struct bytes name, all = lifecycle_tags(object->object);
-    struct bytes_reader reader;
+    struct aliases aliases;
+    struct bytes name;
 
-    bytes_reader_init(&reader, all.base, all.size);
-    while (tags_read_name(&reader, &name)) {
+    aliases_init(&aliases, object->object);
+    while (aliases_next(&aliases, &name)) {
         struct cds_lfht_node *node;
 
         urcu_memb_read_lock();

@@ -48,25 +48,67 @@ START_TEST(a_key_with_a_state_encrypts_from_its_first_day_to_its_last)
 }
 END_TEST
 
-START_TEST(a_rotation_is_due_after_its_period_and_after_a_wrong_clock)
+/* A name with a period of a minute, which was rotated to @version on the leap day. */
+static struct object *make_head(uint64_t version, uint64_t generation)
 {
     static const uint8_t bytes[32] = {1};
     const struct attribute list[] = {{CKA_VALUE_LEN, {size, 8}},
                                      {CKA_QUADHSM_ROTATE_EVERY, {minute, 8}}};
     struct object *key = generate(list, 2), *begun = NULL, *head = NULL;
     SECRET_SCOPED struct secret *partition_key = NULL;
+    struct amendment amendment = {.count = 0};
 
     ck_assert_int_eq(secret_from(bytes, sizeof bytes, &partition_key), QH_OK);
-    ck_assert_int_eq(named_begin(partition_key, (struct bytes){date, 8}, key, NULL, 0, &begun),
-                     QH_OK);
-    ck_assert_int_eq(named_advance(begun, 1, LEAP_DAY_S, &head), QH_OK);
+    ck_assert_int_eq(
+        named_begin(partition_key, (struct bytes){date, 8}, key, NULL, false, 0, &begun), QH_OK);
+    amendment.object = begun;
+    amendment_put_ulong(&amendment, CKA_QUADHSM_VERSION, version);
+    amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATED_AT, LEAP_DAY_S);
+    if (generation > 0) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, generation);
+    }
+    ck_assert_int_eq(amendment_apply(&amendment, begun, &head), QH_OK);
+    object_free(key);
+    object_free(begun);
+    return head;
+}
+
+START_TEST(a_rotation_is_due_after_its_period_and_after_a_wrong_clock)
+{
+    struct object *head = make_head(1, 1);
+
     ck_assert(!named_is_due(head, LEAP_DAY_S + 59));
     ck_assert(named_is_due(head, LEAP_DAY_S + 60));
     ck_assert(!named_is_due(head, LEAP_DAY_S - 600));
     ck_assert(named_is_due(head, LEAP_DAY_S - DAY_S));
-    object_free(key);
-    object_free(begun);
     object_free(head);
+}
+END_TEST
+
+START_TEST(a_new_generation_skips_the_margin_and_the_missed_periods)
+{
+    struct object *head = make_head(7, 2), *older = make_head(7, 0);
+
+    ck_assert_uint_eq(named_next_number(head, 2, LEAP_DAY_S + 600), 8);
+    ck_assert_uint_eq(named_next_number(head, 3, LEAP_DAY_S + 59), 8 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(named_next_number(head, 3, LEAP_DAY_S + 600), 18 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(named_next_number(head, 3, LEAP_DAY_S - 600), 8 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(named_next_number(older, 1, LEAP_DAY_S), 8);
+    ck_assert_uint_eq(named_next_number(older, 2, LEAP_DAY_S), 8 + KEY_NAME_MARGIN);
+    object_free(head);
+    object_free(older);
+}
+END_TEST
+
+START_TEST(a_gap_leaves_half_of_the_remaining_numbers)
+{
+    struct object *young = make_head(2, 1), *old = make_head(KEY_VERSIONS_MAX - 1, 1);
+
+    ck_assert_uint_eq(named_next_number(young, 2, LEAP_DAY_S + 365 * DAY_S),
+                      KEY_VERSIONS_MAX / 2 + 2);
+    ck_assert_uint_eq(named_next_number(old, 2, LEAP_DAY_S), KEY_VERSIONS_MAX);
+    object_free(young);
+    object_free(old);
 }
 END_TEST
 
@@ -77,6 +119,8 @@ TEST_MAIN()
 
     tcase_add_test(tcase, a_key_with_a_state_encrypts_from_its_first_day_to_its_last);
     tcase_add_test(tcase, a_rotation_is_due_after_its_period_and_after_a_wrong_clock);
+    tcase_add_test(tcase, a_new_generation_skips_the_margin_and_the_missed_periods);
+    tcase_add_test(tcase, a_gap_leaves_half_of_the_remaining_numbers);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

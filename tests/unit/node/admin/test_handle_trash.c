@@ -2,7 +2,7 @@
  * backups have all records and restore missing ones. */
 #include "base/clock.h"
 #include "crypto/recovery/backup_file.h"
-#include "hsm/object.h"
+#include "hsm/amendment.h"
 #include "node/control/trash.h"
 #include "node/life/zeroize.h"
 #include "node/recovery/backup.h"
@@ -106,28 +106,38 @@ static enum qh_err restore(uint8_t partition, const char *rename, bool discard)
 
 /* ---- the cluster ---- */
 
+/* The record of a data object of partition 3. Owns: buffer_free(). */
+static struct buffer seal_note(const uint8_t id[OBJECT_ID_SIZE], enum object_form form)
+{
+    struct attributes template = {data_object, sizeof data_object / sizeof data_object[0]};
+    const struct directory_partition *partition = fixture_partition(3);
+    struct amendment amendment = {.count = 0};
+    struct object *made, *object;
+    struct buffer value;
+
+    ck_assert_int_eq(object_create(template, false, &made), QH_OK);
+    amendment.object = made;
+    amendment_put_id(&amendment, id);
+    ck_assert_int_eq(amendment_apply(&amendment, made, &object), QH_OK);
+    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
+                                 id, 0, object, form, &value),
+                     QH_OK);
+    object_free(made);
+    object_free(object);
+    return value;
+}
+
 /* Objects 1 to @count of partition 3. */
 static void put_objects(unsigned count)
 {
-    struct attributes template = {data_object, sizeof data_object / sizeof data_object[0]};
-    uint8_t partition[PARTITION_ID_SIZE], id[OBJECT_ID_SIZE] = {0};
-    struct object *object;
-
-    memset(partition, 3, sizeof partition);
-    ck_assert_int_eq(object_create(template, false, &object), QH_OK);
     for (unsigned i = 1; i <= count; i++) {
-        struct record_key key;
-        struct buffer value;
+        const uint8_t id[OBJECT_ID_SIZE] = {[OBJECT_ID_SIZE - 1] = (uint8_t)i};
+        struct record_key key = record_key_object(fixture_partition(3)->id, id);
+        struct buffer value = seal_note(id, OBJECT_WIDE);
 
-        id[OBJECT_ID_SIZE - 1] = (uint8_t)i;
-        key = record_key_object(partition, id);
-        ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
-                                     partition, id, 0, object, OBJECT_WIDE, &value),
-                         QH_OK);
         hsm_put_value(fixture.store, &key, buffer_bytes(value));
         buffer_free(&value);
     }
-    object_free(object);
     ck_assert_int_eq(view_load(fixture.node.view, fixture.keyring, fixture.store), QH_OK);
 }
 
@@ -489,23 +499,14 @@ END_TEST
 
 START_TEST(a_compact_record_goes_back_only_if_all_nodes_read_it)
 {
-    struct attributes template = {data_object, sizeof data_object / sizeof data_object[0]};
-    uint8_t partition[PARTITION_ID_SIZE], id[OBJECT_ID_SIZE] = {1};
-    struct object *object;
-    struct record_key key;
-    struct buffer value;
+    const uint8_t id[OBJECT_ID_SIZE] = {1};
+    struct record_key key = record_key_object(fixture_partition(3)->id, id);
+    struct buffer value = seal_note(id, OBJECT_COMPACT);
 
-    memset(partition, 3, sizeof partition);
-    key = record_key_object(partition, id);
-    ck_assert_int_eq(object_create(template, false, &object), QH_OK);
-    ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
-                                 partition, id, 0, object, OBJECT_COMPACT, &value),
-                     QH_OK);
     fixture_write_format((unsigned)_i);
     ck_assert_int_eq(put_back(&key, buffer_bytes(value)), _i < 6 ? QH_EUNSUPPORTED : QH_OK);
     ck_assert_uint_eq(count_usable(), _i < 6 ? 0 : 1);
     buffer_free(&value);
-    object_free(object);
 }
 END_TEST
 
@@ -596,19 +597,13 @@ static void allow_objects(uint32_t objects_max)
 /* Bring an object into partition 3, from the trash or else from a backup. */
 static enum qh_err bring_back(bool from_trash)
 {
-    struct attributes template = {data_object, sizeof data_object / sizeof data_object[0]};
     const struct directory_partition *partition = fixture_partition(3);
     const uint8_t id[OBJECT_ID_SIZE] = {9};
     struct record_key key = from_trash ? record_key_destroyed(1, partition->id, id)
                                        : record_key_object(partition->id, id);
-    struct object *object;
-    struct buffer value;
+    struct buffer value = seal_note(id, OBJECT_WIDE);
     enum qh_err err;
 
-    ck_assert_int_eq(object_create(template, false, &object), QH_OK);
-    ck_assert_int_eq(object_seal(partition->key, keyring_cluster(fixture.keyring), partition->id,
-                                 id, 0, object, OBJECT_WIDE, &value),
-                     QH_OK);
     if (from_trash) {
         Quadhsm__Request *message = fixture_message(3);
         Quadhsm__KeptItem *item = wire_message_new(&quadhsm__kept_item__descriptor);
@@ -625,7 +620,6 @@ static enum qh_err bring_back(bool from_trash)
         err = put_back(&key, buffer_bytes(value));
     }
     buffer_free(&value);
-    object_free(object);
     return err;
 }
 

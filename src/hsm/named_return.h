@@ -1,0 +1,26 @@
+/* Tells where a key from the trash or a backup belongs in its name (named.h). Two keys can claim
+ * one place: an import takes any free number, and older builds gave numbers and ids again.
+ * Pure. Thread: any. */
+#ifndef QH_HSM_NAMED_RETURN_H
+#define QH_HSM_NAMED_RETURN_H
+
+#include "hsm/named.h"
+
+#define NAMED_SPARES_MAX 20u /* names for the keys whose places in one name are taken */
+
+/* Number 0 is @name itself, 1 is NAME.restored, 2 is NAME.restored-2, and so on. A long name is
+ * shortened. */
+struct bytes named_return_spare(struct bytes name, unsigned number,
+                                char room[KEY_NAME_SIZE_MAX + 1]);
+bool named_return_is_spare(struct bytes spare, struct bytes name);
+
+/* The id that @key gets if another key has its own. It is the same for the same id and value, and
+ * tells nothing about the value. @key has its key material. */
+void named_return_id(const struct secret *partition_key, const struct object *key,
+                     uint8_t ret_id[OBJECT_ID_SIZE]);
+
+/* Can @key, as this @part, be of one version with @other, which is a different part? */
+bool named_return_fits(const struct object *key, enum key_name_part part,
+                       const struct object *other);
+
+#endif

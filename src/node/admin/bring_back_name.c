@@ -1,0 +1,274 @@
+/* Brings objects back into their names. */
+#include "node/admin/bring_back_name.h"
+
+#include "base/explain.h"
+#include "hsm/named_return.h"
+#include "node/object/parts.h"
+#include "node/request/node.h"
+
+static bool is_same(struct bytes one, struct bytes other)
+{
+    return bytes_compare(one, other) == 0;
+}
+
+static QH_RESULT refuse_full(const struct bring_back *back)
+{
+    return explain_limit(back->detail,
+                         "the name stands for another key, and so do its %u spare names: destroy "
+                         "one of the names that end in .restored, and try again",
+                         NAMED_SPARES_MAX);
+}
+
+/* ---- name objects ---- */
+
+/* Open the name object of @name and of the series of @member that was destroyed last. *head stays
+ * as it is if there is none, or if it is set already. */
+static QH_RESULT find_destroyed(const struct bring_back *back, struct bytes name,
+                                const struct object *member, struct object **head)
+{
+    const struct object_context *context = &back->edits.context;
+    struct store_record record;
+    uint8_t id[OBJECT_ID_SIZE];
+    uint64_t latest = *head != NULL ? UINT64_MAX : 0;
+    size_t position = 0;
+
+    named_id(context->partition->key, name, id);
+    while (trash_index_next(&back->trash, id, &position, &record)) {
+        struct object *found = NULL;
+        enum qh_err err = object_open(context->partition->key, context->cluster,
+                                      context->partition->id, id, record.value, false, &found);
+
+        if (err == QH_ENOMEM || err == QH_ESYSTEM) {
+            return err;
+        }
+        if (found != NULL && record.mod_revision > latest && named_is_head(found) &&
+            named_same_series(found, member)) {
+            latest = record.mod_revision;
+            object_free(*head);
+            *head = found;
+        } else {
+            object_free(found);
+        }
+    }
+    return QH_OK;
+}
+
+/* Make the name object of @name like @model. A spare name only opens old data, so it has no
+ * schedule. A backup cannot tell which numbers were given after it. */
+static QH_RESULT put_head(struct bring_back *back, struct bytes name, const struct object *model,
+                          const struct object **ret_head)
+{
+    struct amendment amendment = {.object = model};
+    struct object *head = NULL;
+    enum qh_err err;
+
+    if (!is_same(name, named_name(model))) {
+        named_rename(&amendment, back->edits.context.partition->key, name);
+        amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATE_EVERY, 0);
+    }
+    if (back->from_backup) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
+    }
+    err = amendment_apply(&amendment, model, &head);
+    if (err == QH_OK) {
+        err = edits_put(&back->edits, head, (struct bytes){NULL, 0});
+    }
+    if (err == QH_OK) {
+        *ret_head = head;
+    }
+    return err;
+}
+
+/* The settings of a name that was purged are unknown, so it begins disabled. */
+static QH_RESULT invent_head(struct bring_back *back, struct bytes name, struct named_place place,
+                             const struct object **ret_head)
+{
+    struct amendment amendment = {.count = 0};
+    struct object *head = NULL;
+    enum qh_err err = named_begin(back->edits.context.partition->key, name, place.member, NULL,
+                                  true, node_unix_ms(back->edits.request->node) / 1000u, &head);
+
+    if (err == QH_OK) {
+        err = edits_put(&back->edits, head, (struct bytes){NULL, 0});
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    amendment.object = head;
+    amendment_put_ulong(&amendment, CKA_QUADHSM_VERSION, place.version);
+    amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
+    amendment_put_flag(&amendment, CKA_QUADHSM_DISABLED, true);
+    return edits_amend(&back->edits, &amendment, ret_head);
+}
+
+/* Make the missing name object of @name from the best record that there is: its own in the trash,
+ * that of a @living name of the same keys, that of the first name in the trash, or the one that
+ * was @given. Both may be NULL. */
+static QH_RESULT make_head(struct bring_back *back, struct bytes name, struct named_place place,
+                           const struct object *living, const struct object *given,
+                           const struct object **ret_head)
+{
+    struct object *destroyed = NULL;
+    enum qh_err err = find_destroyed(back, name, place.member, &destroyed);
+    const struct object *model;
+
+    if (err == QH_OK && living == NULL) {
+        err = find_destroyed(back, named_name(place.member), place.member, &destroyed);
+    }
+    model = destroyed != NULL ? destroyed : living != NULL ? living : given;
+    if (err == QH_OK && model != NULL) {
+        err = put_head(back, name, model, ret_head);
+    } else if (err == QH_OK && !back->from_backup) {
+        err = invent_head(back, name, place, ret_head);
+    }
+    object_free(destroyed);
+    return err;
+}
+
+/* A number above the highest one shows that the name object has missed rotations. */
+static QH_RESULT note_number(struct bring_back *back, const struct object **head, uint64_t number)
+{
+    struct amendment amendment = {.object = *head};
+
+    if (number > named_highest(*head)) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_HIGHEST_VERSION, number);
+        amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
+    }
+    return edits_amend(&back->edits, &amendment, head);
+}
+
+QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *head,
+                               const struct object **ret_home, bool *ret_was_there)
+{
+    for (unsigned number = 0; number <= NAMED_SPARES_MAX; number++) {
+        char room[KEY_NAME_SIZE_MAX + 1];
+        struct bytes name = named_return_spare(named_name(head), number, room);
+        enum qh_err err = QH_OK;
+
+        *ret_home = edits_head(&back->edits, name);
+        *ret_was_there = *ret_home != NULL;
+        if (*ret_home == NULL) {
+            err = make_head(back, name, (struct named_place){.member = head}, NULL, head, ret_home);
+        }
+        if (err != QH_OK || named_same_series(*ret_home, head)) {
+            return err == QH_OK ? note_number(back, ret_home, named_highest(head)) : err;
+        }
+    }
+    return refuse_full(back);
+}
+
+/* ---- parts of versions ---- */
+
+static bool has_room(const struct bring_back *back, const struct object *key,
+                     const struct object *present, struct named_place place)
+{
+    if (present != NULL && named_is_at(present, place)) {
+        return true;
+    }
+    for (enum key_name_part part = KEY_NAME_KEY; part < KEY_NAME_PARTS; part++) {
+        const struct object *other =
+            edits_part(&back->edits, (struct named_place){place.member, place.version, part});
+
+        if (other != NULL && (part == place.part || !named_return_fits(key, place.part, other))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+QH_RESULT bring_back_name_find(struct bring_back *back, const struct object *key,
+                               const struct object *present, struct named_place place,
+                               const struct object **ret_home)
+{
+    const struct object *living = NULL;
+
+    *ret_home = NULL;
+    for (unsigned number = 0; number <= NAMED_SPARES_MAX; number++) {
+        char room[KEY_NAME_SIZE_MAX + 1];
+        struct bytes name = named_return_spare(named_name(place.member), number, room);
+        const struct object *head = edits_head(&back->edits, name);
+
+        if (head == NULL) {
+            return make_head(back, name, place, living, NULL, ret_home);
+        }
+        if (!named_same_series(head, place.member)) {
+            continue;
+        }
+        if (has_room(back, key, present, (struct named_place){head, place.version, place.part})) {
+            *ret_home = head;
+            return QH_OK;
+        }
+        living = living != NULL ? living : head;
+    }
+    return refuse_full(back);
+}
+
+/* A key that leaves a spare name stays out of service if that name has stopped it. */
+static QH_RESULT move(struct bring_back *back, const struct object **key, struct bytes label,
+                      bool is_displaced, struct named_place place)
+{
+    const struct object *before = edits_head_of(&back->edits, *key);
+    struct amendment amendment = {.object = *key};
+    const char *why = NULL;
+
+    if (named_is_at(*key, place)) {
+        return QH_OK;
+    }
+    named_join(&amendment, place);
+    if (is_displaced) {
+        named_retire(&amendment, place);
+    } else {
+        amendment_put(&amendment, CKA_LABEL, label);
+    }
+    if (before != NULL && named_may(before, *key, OBJECT_READ, false, &why) != QH_OK) {
+        amendment_put_flag(&amendment, CKA_QUADHSM_DISABLED, true);
+    }
+    return edits_amend(&back->edits, &amendment, key);
+}
+
+/* Only the newest version has the label. Another label that somebody has chosen stays. */
+static QH_RESULT relabel(struct bring_back *back, const struct object *key,
+                         struct named_place place)
+{
+    const struct object *head = place.member;
+    const struct object *newest =
+        edits_part(&back->edits, (struct named_place){head, named_version(head), place.part});
+    struct bytes label = object_bytes(key, CKA_LABEL);
+    struct amendment amendment = {.object = key};
+
+    if (place.version == named_version(head)) {
+        if (place.part != KEY_NAME_HMAC && named_is_retired(key)) {
+            amendment_put(&amendment, CKA_LABEL, named_name(head));
+        }
+    } else if (is_same(label, named_name(head)) ||
+               (newest != NULL && is_same(label, object_bytes(newest, CKA_LABEL)))) {
+        named_retire(&amendment, place);
+    }
+    return edits_amend(&back->edits, &amendment, NULL);
+}
+
+QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *key,
+                                 struct bytes label, struct named_place place,
+                                 const struct object *home)
+{
+    bool is_displaced = !is_same(named_name(home), named_name(place.member));
+    uint64_t rotated_unix_s = object_ulong(home, CKA_QUADHSM_ROTATED_AT, 0);
+    uint64_t made_unix_s = object_ulong(key, CKA_QUADHSM_CREATED_AT, 0);
+    enum qh_err err = note_number(back, &home, place.version);
+
+    place.member = home;
+    if (err == QH_OK) {
+        err = move(back, &key, label, is_displaced, place);
+    }
+    if (err == QH_OK) {
+        err = parts_restrict(&back->edits, &key);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (place.part == KEY_NAME_KEY && place.version > named_version(home)) {
+        return parts_make_newest(&back->edits, &home, place.version,
+                                 made_unix_s > rotated_unix_s ? made_unix_s : rotated_unix_s);
+    }
+    return relabel(back, key, place);
+}

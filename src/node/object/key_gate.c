@@ -1,0 +1,249 @@
+/* Judges the uses of keys. */
+#include "node/object/key_gate.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "hsm/rules_judge.h"
+#include "node/change/approval_use.h"
+#include "node/object/object_context.h"
+#include "node/object/use_name.h"
+#include "node/request/node.h"
+#include "node/request/rates.h"
+#include "node/view/view_named.h"
+#include "node/view/view_origin.h"
+#include "wire/frame.h"
+
+struct question {
+    const struct request *request;
+    const struct directory_partition *partition;
+    const struct object *key;
+    const struct key_wish *wish;
+    const char **why;
+};
+
+static QH_RESULT refuse(const struct question *question, enum qh_err err, const char *why)
+{
+    *question->why = why;
+    return err;
+}
+
+/* ---- what holds for all uses ---- */
+
+static bool is_user(enum hsm_role role)
+{
+    return role == HSM_ROLE_CO || role == HSM_ROLE_CU;
+}
+
+/* Check that the client gave its PIN for this operation. The error is always QH_ENOLOGIN, because
+ * QH_ETICKET would end the login that the request came with. */
+static QH_RESULT check_context(const struct question *question)
+{
+    const struct request *request = question->request;
+    const struct view *view = request->node->view;
+    struct bytes sealed = wire_span(*question->wish->context_ticket);
+    struct ticket ticket;
+
+    if (sealed.size == 0) {
+        return refuse(question, QH_ENOLOGIN, "this key needs the PIN again before each use");
+    }
+    if (ticket_open(view_keyring(view), view_directory(view), sealed, request->fingerprint,
+                    node_unix_ms(request->node), &ticket) != QH_OK ||
+        !ticket.context || !is_user(ticket.role) ||
+        memcmp(ticket.partition, question->partition->id, PARTITION_ID_SIZE) != 0) {
+        return QH_ENOLOGIN;
+    }
+    return QH_OK;
+}
+
+static QH_RESULT check_login(const struct question *question)
+{
+    if (question->key->is_private && !is_user(question->request->ticket.role)) {
+        return QH_ENOLOGIN;
+    }
+    return question->wish->context_ticket != NULL &&
+                   object_flag(question->key, CKA_ALWAYS_AUTHENTICATE)
+               ? check_context(question)
+               : QH_OK;
+}
+
+static QH_RESULT check_state(const struct question *question)
+{
+    const struct request *request = question->request;
+    const Quadhsm__Request *message = request->message;
+    bool was_newest = message->op_case == QUADHSM__REQUEST__OP_USE &&
+                      use_name_is_given(message->use) && message->use->version == 0;
+
+    return view_named_may(request->node->view, question->partition, question->key,
+                          question->wish->use, was_newest, node_unix_ms(request->node) / 1000u,
+                          question->why);
+}
+
+/* An officer trusts a secret key to wrap others because it cannot open what it has wrapped. A key
+ * with the same bytes must not do so either. */
+static bool betrays_trust(const struct object *origin, enum object_use use)
+{
+    return origin->object_class == CKO_SECRET_KEY && object_flag(origin, CKA_TRUSTED) &&
+           ((use == OBJECT_DECRYPT && !object_flag(origin, CKA_DECRYPT)) ||
+            (use == OBJECT_UNWRAP && !object_flag(origin, CKA_UNWRAP)));
+}
+
+static QH_RESULT check_origins(const struct question *question)
+{
+    const struct directory_partition *partition = question->partition;
+    enum object_use use = question->wish->use;
+    struct origins origins;
+    enum qh_err err = QH_OK;
+
+    object_origins(question->key, &origins);
+    for (unsigned i = 0; err == QH_OK && i < origins.count; i++) {
+        const struct view_object *found =
+            view_object(question->request->node->view, partition->id, origins.list[i].id);
+
+        if (found != NULL && betrays_trust(found->object, use)) {
+            err =
+                refuse(question, QH_EKEYUSE,
+                       "it holds the bytes of a trusted key that may not do this: use another key");
+        } else if (found != NULL) {
+            err = rules_judge_origin(&partition->rules, found->object, use, question->why);
+        }
+    }
+    return err;
+}
+
+/* ---- what depends on the use ---- */
+
+static const char only_opens[] =
+    "it is too weak for anything new: it only decrypts, unwraps and verifies";
+
+static QH_RESULT check_mechanism(const struct question *question)
+{
+    const Quadhsm__Request *message = question->request->message;
+    const struct rules *rules = &question->partition->rules;
+    const struct key_wish *wish = question->wish;
+    /* Only a Use has all of its data. */
+    struct bytes data = message->op_case == QUADHSM__REQUEST__OP_USE ? wire_span(message->use->data)
+                                                                     : (struct bytes){NULL, 0};
+    enum qh_err err;
+
+    if (approval_use_needed(question->request, question->key)) {
+        return QH_EAPPROVAL;
+    }
+    err = object_may(question->key, wish->use, wish->params);
+    if (err != QH_OK) {
+        return refuse(question, err, err == QH_EKEYSIZE ? only_opens : NULL);
+    }
+    if (object_is_weak(question->key) && !rules->legacy) {
+        return refuse(question, QH_EPOLICY, object_context_weak);
+    }
+    return rules_judge_use(rules, question->key, wish->use, wish->params, data, question->why);
+}
+
+/* The second key contributes as much as the base key, so it must also allow the derivation. */
+static QH_RESULT check_join(const struct question *question)
+{
+    const struct object *key = question->key;
+
+    if (key->object_class != CKO_SECRET_KEY) {
+        return QH_EKEYTYPE;
+    }
+    /* An approval covers only the base key. */
+    if (!object_flag(key, CKA_DERIVE) || approval_guards(question->request, key)) {
+        return QH_EKEYUSE;
+    }
+    if (object_is_weak(key)) {
+        return refuse(question, QH_EKEYSIZE, only_opens);
+    }
+    return object_allows(key, question->wish->params->type)
+               ? rules_judge_origin(&question->partition->rules, key, OBJECT_JOIN, question->why)
+               : QH_EMECHANISM;
+}
+
+/* A key that was made to be handed out leaves in no way without the rule. The handlers ask for the
+ * approvals of exports, because these name the whole request. */
+static QH_RESULT check_leaving(const struct question *question)
+{
+    if (object_flag(question->key, CKA_QUADHSM_HAND_OUT)) {
+        return rules_judge_hand_out(&question->partition->rules, question->why);
+    }
+    return question->wish->use == OBJECT_READ
+               ? QH_OK
+               : refuse(
+                     question, QH_EUNEXTRACTABLE,
+                     "this key was not made to be handed out, and cannot become such a key: use "
+                     "it in the cluster, or make a new one in a partition with the rule hand-out");
+}
+
+static QH_RESULT check_use(const struct question *question)
+{
+    switch (question->wish->use) {
+    case OBJECT_SIGN:
+    case OBJECT_VERIFY:
+    case OBJECT_ENCRYPT:
+    case OBJECT_DECRYPT:
+    case OBJECT_WRAP:
+    case OBJECT_UNWRAP:
+    case OBJECT_DERIVE:
+    case OBJECT_ENCAPSULATE:
+    case OBJECT_DECAPSULATE:
+        return check_mechanism(question);
+    case OBJECT_JOIN:
+        return check_join(question);
+    case OBJECT_READ:
+    case OBJECT_HAND_OUT:
+        return check_leaving(question);
+    case OBJECT_COPY:
+        break; /* the copy keeps the key's restrictions */
+    }
+    return QH_OK;
+}
+
+/* ---- the gate ---- */
+
+QH_RESULT key_gate(const struct request *request, const struct directory_partition *partition,
+                   const struct object *key, const struct key_wish *wish, const char **ret_why)
+{
+    const struct question question = {request, partition, key, wish, ret_why};
+    enum qh_err err = check_login(&question);
+
+    if (err == QH_OK) {
+        err = check_state(&question);
+    }
+    if (err == QH_OK) {
+        err = check_use(&question);
+    }
+    if (err == QH_OK) {
+        err = check_origins(&question);
+    }
+    if (err == QH_OK && wish->is_further &&
+        !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
+        err = QH_EBUSY;
+    }
+    return err;
+}
+
+QH_RESULT key_gate_read(const struct request *request, const struct directory_partition *partition,
+                        const struct object *key, bool is_further)
+{
+    const struct key_wish wish = {.use = OBJECT_READ, .is_further = is_further};
+    const char *why = NULL;
+
+    if (!object_shows(key, partition->rules.export) ||
+        (view_origin_marks(request->node->view, partition->id, key) &
+         (OBJECT_MARK_SENSITIVE | OBJECT_MARK_UNEXTRACTABLE)) != 0) {
+        return QH_EUNEXTRACTABLE;
+    }
+    return key_gate(request, partition, key, &wish, &why);
+}
+
+struct key_shown key_gate_show(const struct request *request,
+                               const struct directory_partition *partition,
+                               const struct object *object)
+{
+    struct key_shown shown = {*object, partition->rules.export};
+
+    if (object->material != NULL && key_gate_read(request, partition, object, false) != QH_OK) {
+        shown.object.material = NULL;
+    }
+    return shown;
+}

@@ -1,0 +1,313 @@
+/* Tests that keys come back from the trash and from backups into the right name, with all that the
+ * cluster has said about them. */
+#include "hsm/named_return.h"
+#include "node/object/edits.h"
+#include "tests/unit/node/admin/naming.h"
+
+#define KEY(version) naming_part("data", version, KEY_NAME_KEY)
+#define HMAC(version) naming_part("data", version, KEY_NAME_HMAC)
+#define SPARE(version) naming_part("data.restored", version, KEY_NAME_KEY)
+
+static const Quadhsm__KeptInfo *answer_about(struct naming_id id)
+{
+    const Quadhsm__KeptInfoList *answer = fixture.answer->kept;
+
+    for (size_t i = 0; i < answer->n_kept; i++) {
+        if (memcmp(answer->kept[i]->object.data, id.base, sizeof id.base) == 0) {
+            return answer->kept[i];
+        }
+    }
+    ck_abort_msg("the answer lacks the object");
+    return NULL;
+}
+
+START_TEST(the_versions_of_a_newer_backup_fill_the_gap_of_a_rotation)
+{
+    const struct naming_backup *monday, *tuesday;
+
+    naming_generate("data", true);
+    monday = naming_back_up();
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    tuesday = naming_back_up();
+    naming_clear(true);
+    ck_assert_uint_eq(naming_restore(monday), 4);
+    ck_assert_uint_eq(naming_rotate("data"), 2 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(naming_restore(tuesday), 3);
+    ck_assert_int_eq(answer_about(KEY(2))->usable, QUADHSM__USABLE__USABLE_OPENS);
+    ASSERT_SAME_ID(naming_labelled("data:v2"), KEY(2));
+    ASSERT_SAME_ID(naming_labelled("data"), KEY(2 + KEY_NAME_MARGIN));
+    ck_assert_uint_eq(naming_restore(tuesday), 0);
+}
+END_TEST
+
+START_TEST(a_later_version_becomes_the_newest)
+{
+    const struct naming_backup *monday, *tuesday;
+
+    naming_generate("data", true);
+    monday = naming_back_up();
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    tuesday = naming_back_up();
+    naming_clear(true);
+    (void)naming_restore(monday);
+    for (unsigned i = tuesday->count; i > 0; i--) {
+        ck_assert_int_eq(naming_restore_some(tuesday, i - 1, 1), QH_OK);
+    }
+    ASSERT_SAME_ID(naming_labelled("data"), KEY(2));
+    assert_value(naming_object(naming_part("data", 2, KEY_NAME_PUBLIC)), CKA_LABEL,
+                 text_span("data"));
+    assert_value(naming_object(naming_part("data", 1, KEY_NAME_PUBLIC)), CKA_LABEL,
+                 text_span("data:v1"));
+    ck_assert(naming_may(KEY(2), OBJECT_SIGN) && !naming_may(KEY(1), OBJECT_SIGN));
+    ck_assert_uint_eq(naming_rotate("data"), 3 + KEY_NAME_MARGIN);
+}
+END_TEST
+
+START_TEST(an_undeleted_name_skips_no_number_in_any_order)
+{
+    const struct naming_backup *all;
+
+    naming_generate("data", true);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    all = naming_back_up();
+    naming_clear(false);
+    for (unsigned i = 0; i < all->count; i++) {
+        ck_assert_int_eq(naming_undelete(all->ids[_i == 0 ? i : all->count - 1 - i]), QH_OK);
+    }
+    ck_assert_uint_eq(naming_trash_count(), 0);
+    ASSERT_SAME_ID(naming_labelled("data"), KEY(2));
+    ASSERT_SAME_ID(naming_labelled("data:v1"), KEY(1));
+    ck_assert_uint_eq(naming_rotate("data"), 3);
+}
+END_TEST
+
+/* With an older format the two keys also have one id. */
+START_TEST(a_second_key_with_one_number_gets_a_spare_name_until_its_place_is_free)
+{
+    const struct naming_backup *backup;
+    struct naming_id spare;
+
+    fixture_write_format(formats_version(FEATURE_VERSION_IDS) - (unsigned)_i);
+    ck_assert_int_eq(naming_import("data", 2, 1, NULL), QH_OK);
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_zeroize(KEY(2)), QH_OK);
+    ck_assert_int_eq(naming_import("data", 2, 2, NULL), QH_OK);
+    if (_i == 1) {
+        ck_assert_int_eq(naming_restore_some(backup, 0, 2), QH_EUNSUPPORTED);
+        fixture_write_format(FORMAT_CURRENT);
+    }
+    ck_assert_uint_eq(naming_restore(backup), 1);
+    spare = SPARE(2);
+    ck_assert_uint_eq(answer_about(spare)->former_name.len, strlen("data"));
+    ck_assert_uint_eq(naming_fill(spare), 1);
+    ck_assert_uint_eq(naming_fill(naming_labelled("data")), 2);
+    ck_assert_uint_eq(naming_restore(backup), 0);
+
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    ck_assert_uint_eq(naming_restore(backup), 1);
+    ASSERT_SAME_ID(naming_labelled("data"), spare);
+    ASSERT_SAME_ID(KEY(2), spare);
+}
+END_TEST
+
+START_TEST(the_halves_of_a_displaced_pair_stay_together)
+{
+    const struct naming_backup *monday, *tuesday;
+
+    naming_generate("data", true);
+    monday = naming_back_up();
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    tuesday = naming_back_up();
+    naming_clear(true);
+    (void)naming_restore(monday);
+    naming_write_number(naming_head("data"), CKA_QUADHSM_GENERATION,
+                        atomic_load(&fixture.node.generation));
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    ck_assert_int_eq(naming_zeroize(naming_part("data", 2, KEY_NAME_PUBLIC)), QH_OK);
+    ck_assert_uint_eq(naming_restore(tuesday), 3);
+    ck_assert(object_are_halves(naming_object(SPARE(2)),
+                                naming_object(naming_part("data.restored", 2, KEY_NAME_PUBLIC))));
+    (void)naming_part("data.restored", 2, KEY_NAME_HMAC);
+}
+END_TEST
+
+START_TEST(a_version_of_an_earlier_name_keeps_the_settings_of_that_name)
+{
+    struct naming_id first, second;
+
+    naming_generate("data", false);
+    first = KEY(1);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    second = KEY(2);
+    ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_MIN_DECRYPT_VERSION, 2),
+                     QH_OK);
+    naming_clear(false);
+    naming_generate("data", false);
+    ck_assert_int_eq(naming_undelete(first), QH_OK);
+    ck_assert_int_eq(answer_about(first)->usable, QUADHSM__USABLE__USABLE_NOT);
+    ck_assert_int_eq(naming_undelete(second), QH_OK);
+    ck_assert_int_eq(naming_undelete(second), QH_OK);
+    ASSERT_SAME_ID(naming_labelled("data.restored"), second);
+    ASSERT_SAME_ID(naming_labelled("data"), KEY(1));
+    ck_assert(!naming_may(first, OBJECT_DECRYPT) && naming_may(second, OBJECT_DECRYPT));
+
+    ck_assert_int_eq(naming_set_flag(naming_head("data.restored"), CKA_QUADHSM_DISABLED, true),
+                     QH_OK);
+    ck_assert_int_eq(naming_destroy(KEY(1)), QH_OK);
+    ck_assert_int_eq(naming_destroy(HMAC(1)), QH_OK);
+    ck_assert_int_eq(naming_destroy(naming_head("data")), QH_OK);
+    ck_assert_int_eq(naming_undelete(second), QH_OK);
+    ASSERT_SAME_ID(KEY(2), second);
+    ck_assert(!naming_may(second, OBJECT_DECRYPT));
+}
+END_TEST
+
+START_TEST(a_version_whose_name_was_purged_comes_back_disabled)
+{
+    struct naming_id key;
+
+    naming_generate("data", false);
+    key = KEY(1);
+    naming_clear(false);
+    ck_assert_int_eq(naming_purge(naming_head("data")), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert(!naming_may(key, OBJECT_DECRYPT));
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, false), QH_OK);
+    ck_assert(naming_may(KEY(1), OBJECT_ENCRYPT));
+}
+END_TEST
+
+START_TEST(a_backup_does_not_loosen_what_the_trash_knows)
+{
+    const struct naming_backup *backup;
+    struct naming_id plain;
+
+    naming_generate("data", false);
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    plain = naming_labelled("plain");
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_set_number(plain, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, true), QH_OK);
+    naming_clear(false);
+    ck_assert_uint_eq(naming_restore(backup), 4);
+    ck_assert(!naming_may(plain, OBJECT_ENCRYPT) && !naming_may(KEY(1), OBJECT_DECRYPT));
+    ck_assert_int_eq(naming_undelete(plain), QH_EEXIST);
+
+    ck_assert_int_eq(naming_set_flag(plain, CKA_QUADHSM_DISABLED, true), QH_OK);
+    ck_assert_int_eq(naming_destroy(plain), QH_OK);
+    ck_assert_int_eq(naming_undelete(plain), QH_OK); /* the older of its two records */
+    ck_assert(!naming_may(plain, OBJECT_DECRYPT));
+}
+END_TEST
+
+START_TEST(a_key_from_a_backup_gets_the_state_of_the_part_that_is_left)
+{
+    const struct naming_backup *backup;
+
+    naming_generate("data", false);
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_set_number(KEY(1), CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    ck_assert_int_eq(naming_zeroize(KEY(1)), QH_OK);
+    ck_assert_uint_eq(naming_restore(backup), 1);
+    ck_assert(!naming_may(KEY(1), OBJECT_ENCRYPT));
+}
+END_TEST
+
+START_TEST(a_key_joins_the_name_that_it_got_between_two_backups)
+{
+    const struct naming_backup *before, *after;
+    struct naming_id first;
+
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    first = naming_labelled("plain");
+    before = naming_back_up();
+    ck_assert_int_eq(naming_adopt(first, "plain"), QH_OK);
+    ck_assert_uint_eq(naming_rotate("plain"), 2);
+    after = naming_back_up();
+    ck_assert_int_eq(naming_zeroize(first), QH_OK);
+    ck_assert_uint_eq(naming_restore(before), 1);
+    ASSERT_SAME_ID(naming_labelled("plain:v1"), first);
+
+    naming_clear(true);
+    ck_assert_uint_eq(naming_restore(before), 1);
+    ck_assert_uint_eq(naming_restore(after), 3);
+    ASSERT_SAME_ID(naming_part("plain", 1, KEY_NAME_KEY), first);
+    ASSERT_SAME_ID(naming_labelled("plain"), naming_part("plain", 2, KEY_NAME_KEY));
+}
+END_TEST
+
+START_TEST(a_restore_and_an_import_do_not_take_one_place)
+{
+    const struct naming_backup *backup;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    ck_assert_int_eq(naming_import("data", 2, 2, NULL), QH_OK);
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_zeroize(KEY(1)), QH_OK);
+    naming_waits = true;
+    for (int step = 0; step < 2; step++) {
+        (void)(step == _i ? naming_import("data", 1, 3, NULL)
+                          : naming_restore_some(backup, 0, backup->count));
+    }
+    fixture_apply();
+    ck_assert_int_eq(fixture.answer->error, _i == 0 ? QH_OK : QH_EEXIST);
+    ck_assert_uint_eq(naming_fill(_i == 0 ? SPARE(1) : KEY(1)), 1);
+}
+END_TEST
+
+START_TEST(a_restore_that_alters_too_many_objects_alters_none)
+{
+    const struct naming_backup *backup;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    for (unsigned i = 1; i < EDITS_MAX; i++) {
+        (void)naming_rotate("data");
+    }
+    backup = naming_back_up();
+    naming_clear(true);
+    ck_assert_int_eq(naming_restore_some(backup, 0, EDITS_MAX + 1), QH_ELIMIT);
+    ck_assert_ptr_null(naming_object(naming_head("data")));
+    ck_assert_int_eq(naming_restore_some(backup, 0, EDITS_MAX), QH_OK);
+}
+END_TEST
+
+START_TEST(a_long_name_has_a_limited_number_of_spare_names)
+{
+    char name[KEY_NAME_SIZE_MAX + 1] = "";
+
+    memset(name, 'n', KEY_NAME_SIZE_MAX);
+    ck_assert_int_eq(naming_import(name, 1, 0, NULL), QH_OK);
+    for (uint8_t fill = 1; fill <= NAMED_SPARES_MAX + 1; fill++) {
+        struct naming_id key = naming_part(name, 1, KEY_NAME_KEY);
+
+        ck_assert_int_eq(naming_destroy(key), QH_OK);
+        ck_assert_int_eq(naming_import(name, 1, fill, NULL), QH_OK);
+        ck_assert_int_eq(naming_undelete(key), fill <= NAMED_SPARES_MAX ? QH_OK : QH_ELIMIT);
+    }
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("bring_back");
+    TCase *test = tcase_create("bring_back");
+
+    tcase_add_checked_fixture(test, naming_setup, naming_teardown);
+    tcase_set_timeout(test, 60);
+    tcase_add_test(test, the_versions_of_a_newer_backup_fill_the_gap_of_a_rotation);
+    tcase_add_test(test, a_later_version_becomes_the_newest);
+    tcase_add_loop_test(test, an_undeleted_name_skips_no_number_in_any_order, 0, 2);
+    tcase_add_loop_test(
+        test, a_second_key_with_one_number_gets_a_spare_name_until_its_place_is_free, 0, 2);
+    tcase_add_test(test, the_halves_of_a_displaced_pair_stay_together);
+    tcase_add_test(test, a_version_of_an_earlier_name_keeps_the_settings_of_that_name);
+    tcase_add_test(test, a_version_whose_name_was_purged_comes_back_disabled);
+    tcase_add_test(test, a_backup_does_not_loosen_what_the_trash_knows);
+    tcase_add_test(test, a_key_from_a_backup_gets_the_state_of_the_part_that_is_left);
+    tcase_add_test(test, a_key_joins_the_name_that_it_got_between_two_backups);
+    tcase_add_loop_test(test, a_restore_and_an_import_do_not_take_one_place, 0, 2);
+    tcase_add_test(test, a_restore_that_alters_too_many_objects_alters_none);
+    tcase_add_test(test, a_long_name_has_a_limited_number_of_spare_names);
+    suite_add_tcase(suite, test);
+    return test_main(suite);
+}

@@ -1,0 +1,226 @@
+/* Tests that a version is one thing with an id of its own, also while its parts are removed. */
+#include "tests/unit/node/admin/naming.h"
+#include "wire/effect.h"
+
+#define KEY(version) naming_part("data", version, KEY_NAME_KEY)
+#define PUBLIC(version) naming_part("data", version, KEY_NAME_PUBLIC)
+#define HMAC(version) naming_part("data", version, KEY_NAME_HMAC)
+
+START_TEST(a_number_that_is_imported_again_gets_another_id)
+{
+    uint64_t version = 1 + (uint64_t)_i;
+    struct naming_id first, second;
+
+    ck_assert_int_eq(naming_import("data", version, 1, NULL), QH_OK);
+    first = KEY(version);
+    ck_assert_int_eq(naming_zeroize(first), QH_OK);
+    ck_assert_int_eq(naming_import("data", version, 2, NULL), QH_OK);
+    second = KEY(version);
+    ck_assert_mem_ne(first.base, second.base, OBJECT_ID_SIZE);
+}
+END_TEST
+
+START_TEST(an_older_node_finds_the_versions_of_a_cluster_that_it_is_in)
+{
+    struct naming_id computed;
+
+    fixture_write_format(formats_version(FEATURE_VERSION_IDS) - 1);
+    naming_generate("data", true);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    for (unsigned i = 0; i < 2 * KEY_NAME_PARTS; i++) {
+        uint64_t version = 1 + i / KEY_NAME_PARTS;
+
+        named_version_id(naming_object(naming_head("data")), version, i % KEY_NAME_PARTS,
+                         computed.base);
+        ASSERT_SAME_ID(naming_part("data", version, i % KEY_NAME_PARTS), computed);
+    }
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    ck_assert_uint_eq(named_version(naming_object(naming_head("data"))), 2);
+}
+END_TEST
+
+START_TEST(a_name_that_is_destroyed_twice_is_in_the_trash_twice)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        naming_generate("data", false);
+        naming_clear(false);
+    }
+    ck_assert_uint_eq(naming_trash_count(), 9);
+}
+END_TEST
+
+START_TEST(a_recovered_cluster_skips_the_margin_once)
+{
+    naming_generate("data", false);
+    atomic_fetch_add(&fixture.node.generation, 1);
+    ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_MIN_DECRYPT_VERSION, 1),
+                     QH_OK);
+    ck_assert_int_eq(naming_import("data", 2, 1, NULL), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 3 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(naming_rotate("data"), 4 + KEY_NAME_MARGIN);
+}
+END_TEST
+
+START_TEST(a_change_of_any_part_reaches_all_parts)
+{
+    struct naming_id changed;
+
+    naming_generate("data", true);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    changed = naming_part("data", 2, (enum key_name_part)_i);
+    ck_assert_int_eq(naming_set_flag(changed, CKA_QUADHSM_DISABLED, true), QH_OK);
+    for (enum key_name_part part = KEY_NAME_KEY; part < KEY_NAME_PARTS; part++) {
+        assert_flag(naming_object(naming_part("data", 2, part)), CKA_QUADHSM_DISABLED, true);
+        ck_assert(naming_may(naming_part("data", 1, part), OBJECT_VERIFY));
+    }
+    ck_assert_int_eq(naming_set_flag(changed, CKA_QUADHSM_DISABLED, false), QH_OK);
+    ck_assert_int_eq(naming_set_number(changed, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    for (enum key_name_part part = KEY_NAME_KEY; part < KEY_NAME_PARTS; part++) {
+        struct naming_id id = naming_part("data", 2, part);
+
+        ck_assert_uint_eq(lifecycle_state(naming_object(id)), LIFECYCLE_COMPROMISED);
+        ck_assert(naming_may(id, OBJECT_VERIFY));
+    }
+}
+END_TEST
+
+START_TEST(another_part_is_no_way_around_the_officers)
+{
+    naming_generate("data", true);
+    naming_role = HSM_ROLE_PO;
+    ck_assert_int_eq(naming_set_flag(PUBLIC(1), CKA_QUADHSM_DISABLED, true), QH_EPERM);
+    naming_role = HSM_ROLE_CO;
+    fixture_write_policy(1, EFFECT_KIND(DELETE));
+    ck_assert_int_eq(naming_set_number(PUBLIC(1), CKA_QUADHSM_STATE, LIFECYCLE_DEACTIVATED),
+                     QH_EAPPROVAL);
+    ck_assert_int_eq(naming_set_flag(KEY(1), CKA_QUADHSM_APPROVAL, true), QH_OK);
+    assert_flag(naming_object(HMAC(1)), CKA_QUADHSM_APPROVAL, true);
+    ck_assert_int_eq(naming_set_flag(PUBLIC(1), CKA_QUADHSM_DISABLED, true), QH_EAPPROVAL);
+    ck_assert_int_eq(naming_set_flag(PUBLIC(1), CKA_QUADHSM_DISABLED, false), QH_OK);
+    ck_assert(naming_may(KEY(1), OBJECT_SIGN));
+}
+END_TEST
+
+START_TEST(what_an_older_node_says_about_the_key_binds_the_parts_that_outlive_it)
+{
+    struct naming_id hmac, public;
+
+    naming_generate("data", true);
+    hmac = HMAC(1);
+    public = PUBLIC(1);
+    naming_write_number(KEY(1), CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED);
+    naming_write_flag(KEY(1), CKA_QUADHSM_APPROVAL);
+    ck_assert(!naming_may(hmac, OBJECT_SIGN));
+    ck_assert(!naming_may(public, OBJECT_ENCRYPT));
+    fixture_write_policy(1, EFFECT_KIND(EXPORT));
+    ck_assert_int_eq(naming_destroy(hmac), QH_EAPPROVAL);
+    fixture_write_policy(0, 0);
+    ck_assert_int_eq(naming_destroy(KEY(1)), QH_OK);
+    ck_assert(!naming_may(hmac, OBJECT_SIGN));
+    ck_assert(!naming_may(public, OBJECT_ENCRYPT));
+    assert_flag(naming_object(hmac), CKA_QUADHSM_APPROVAL, true);
+}
+END_TEST
+
+START_TEST(a_key_that_cannot_be_modified_takes_only_a_state)
+{
+    struct template fixed = {.count = 0}, both = {.count = 0};
+    struct naming_id id;
+
+    with_flag(&fixed, CKA_MODIFIABLE, false);
+    ck_assert_int_eq(naming_import(NULL, 0, 1, &fixed), QH_OK);
+    id = naming_labelled("plain");
+    with_flag(&both, CKA_QUADHSM_DISABLED, true);
+    with_flag(&both, CKA_WRAP, true);
+    ck_assert_int_eq(naming_set(id, &both), QH_EREADONLY);
+    ck_assert_int_eq(naming_set_flag(id, CKA_QUADHSM_DISABLED, true), QH_OK);
+    ck_assert(!naming_may(id, OBJECT_DECRYPT));
+    ck_assert_int_eq(naming_set_flag(id, CKA_QUADHSM_DISABLED, false), QH_OK);
+    ck_assert_int_eq(naming_set_number(id, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    ck_assert(naming_may(id, OBJECT_DECRYPT) && !naming_may(id, OBJECT_ENCRYPT));
+}
+END_TEST
+
+START_TEST(the_version_before_takes_over_from_a_removed_one_whose_number_stays_used)
+{
+    struct naming_id first;
+
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    first = naming_labelled("plain");
+    ck_assert_int_eq(naming_adopt(first, "data"), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    ck_assert(!naming_may(first, OBJECT_SIGN));
+    ck_assert_int_eq(_i == 0 ? naming_destroy(KEY(2)) : naming_zeroize(KEY(2)), QH_OK);
+    ASSERT_SAME_ID(naming_labelled("plain"), first);
+    ck_assert(naming_may(first, OBJECT_SIGN));
+    ck_assert_uint_eq(naming_rotate("data"), 3);
+    ASSERT_SAME_ID(naming_labelled("plain"), KEY(3));
+}
+END_TEST
+
+START_TEST(a_version_below_a_minimum_does_not_take_over)
+{
+    naming_generate("data", false);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    ck_assert_int_eq(naming_set_number(naming_head("data"),
+                                       _i == 0 ? CKA_QUADHSM_MIN_DECRYPT_VERSION
+                                               : CKA_QUADHSM_MIN_ENCRYPT_VERSION,
+                                       2),
+                     QH_OK);
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    ASSERT_SAME_ID(naming_labelled("data:v1"), KEY(1));
+    ck_assert(!naming_may(KEY(1), OBJECT_ENCRYPT));
+}
+END_TEST
+
+START_TEST(a_name_object_is_removed_only_after_all_parts)
+{
+    enum qh_err (*end)(struct naming_id id) = _i == 0 ? naming_destroy : naming_zeroize;
+
+    naming_generate("data", false);
+    ck_assert_int_eq(end(KEY(1)), QH_OK);
+    ck_assert_int_eq(end(naming_head("data")), QH_EREADONLY);
+    ck_assert_int_eq(end(HMAC(1)), QH_OK);
+    ck_assert_int_eq(end(naming_head("data")), QH_OK);
+}
+END_TEST
+
+START_TEST(zeroizing_a_marked_key_in_the_trash_needs_officers)
+{
+    struct naming_id marked, other;
+
+    naming_generate("data", false);
+    naming_generate("other", false);
+    marked = KEY(1);
+    other = naming_labelled("other");
+    naming_write_flag(marked, CKA_QUADHSM_APPROVAL);
+    naming_clear(false);
+    fixture_write_policy(1, EFFECT_KIND(EXPORT));
+    ck_assert_int_eq(naming_zeroize(marked), QH_EAPPROVAL);
+    ck_assert_int_eq(naming_zeroize(other), QH_OK);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("parts");
+    TCase *test = tcase_create("parts");
+
+    tcase_add_checked_fixture(test, naming_setup, naming_teardown);
+    tcase_set_timeout(test, 60);
+    tcase_add_loop_test(test, a_number_that_is_imported_again_gets_another_id, 0, 2);
+    tcase_add_test(test, an_older_node_finds_the_versions_of_a_cluster_that_it_is_in);
+    tcase_add_test(test, a_name_that_is_destroyed_twice_is_in_the_trash_twice);
+    tcase_add_test(test, a_recovered_cluster_skips_the_margin_once);
+    tcase_add_loop_test(test, a_change_of_any_part_reaches_all_parts, 0, KEY_NAME_PARTS);
+    tcase_add_test(test, another_part_is_no_way_around_the_officers);
+    tcase_add_test(test, what_an_older_node_says_about_the_key_binds_the_parts_that_outlive_it);
+    tcase_add_test(test, a_key_that_cannot_be_modified_takes_only_a_state);
+    tcase_add_loop_test(
+        test, the_version_before_takes_over_from_a_removed_one_whose_number_stays_used, 0, 2);
+    tcase_add_loop_test(test, a_version_below_a_minimum_does_not_take_over, 0, 2);
+    tcase_add_loop_test(test, a_name_object_is_removed_only_after_all_parts, 0, 2);
+    tcase_add_test(test, zeroizing_a_marked_key_in_the_trash_needs_officers);
+    suite_add_tcase(suite, test);
+    return test_main(suite);
+}
