@@ -45,7 +45,7 @@ row ports all compile in_gcc cluster,windows \
     'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
 row checks default,all compile in_gcc check,lint \
     'style, layers, names, documents, built files, and this runner' \
-    tests/checks/{layers,loops,names,production,style,docs,texts,manual,completion,built}.sh \
+    tests/checks/{layers,gate,loops,names,production,style,docs,texts,manual,completion,built}.sh \
     tests/checks/{caches,runner,parts,selftest}.sh
 row tarball all compile in_gcc cluster \
     'make dist leaves out no file' tests/checks/tarball.sh

@@ -4,6 +4,7 @@ TREE_CHECKS = \
 	tests/checks/layers.sh \
 	tests/checks/loops.sh \
 	tests/checks/names.sh \
+	tests/checks/gate.sh \
 	tests/checks/production.sh \
 	tests/checks/style.sh \
 	tests/checks/docs.sh \

@@ -168,6 +168,21 @@ check_production() {
     must_pass production 'the same with a reason'
 }
 
+node_with() { # FILE LINE
+    make_tree
+    mkdir -p "$work/tree/src/node/object"
+    echo "$2" >"$work/tree/src/node/object/$1"
+}
+
+check_gate() {
+    node_with key_use.c 'use(object->material);'
+    must_pass gate 'key material in the file that opens keys'
+    for line in 'use(object->material);' 'keycache_get(cache);' 'object_read(object);' 'add((struct key_shown){*key});'; do
+        node_with handle_new.c "$line"
+        must_fail gate "a handler with $line" 'handle_new.c:1: this gets at a key without the gate'
+    done
+}
+
 function_of() { # LINES: a function of so many, braces counted
     printf 'void f(void)\n{\n'
     i=2
@@ -358,6 +373,7 @@ check_stack
 check_loops
 check_names
 check_production
+check_gate
 check_style
 check_width
 check_parts
