@@ -64,7 +64,7 @@ row debian13 long unit in_debian13 cluster,system,debian13 \
     'on Debian 13: the builds, unit tests, conformance, post-quantum keys and the quickstart; needs root' \
     'tests/unit/*' tests/security/test_rights
 row debian13 long wait in_debian13 cluster,system,debian13 '' \
-    tests/interop/run-{conform,postquantum}.sh tests/integration/run-debian.sh
+    tests/interop/run-{conform,postquantum}.sh tests/integration/run-{debian,use}.sh
 row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run-quickstart.sh
 
 row package all wait with_packages cluster,host,system,debian \

@@ -75,21 +75,37 @@ CCACHE_SLOPPINESS=file_stat_matches CCACHE_IGNOREHEADERS=. \
 prepares() { env -C "$tree" scripts/testing/prepare build; }
 tree_make prepared
 cp -r "$top_srcdir/scripts" "$tree" && chmod -R u+w "$tree"
-printf '#!/bin/sh\ncp ../../Makefile.in Makefile\n' >"$tree/configure" && chmod +x "$tree/configure"
-cat >"$tree/Makefile.in" <<'END'
-AM_CFLAGS = -Wall \
-    -DFLAG=1
-everything: two.o
+printf '#!/bin/sh\ncp -p ../../Makefile.in Makefile\n' >"$tree/configure" && chmod +x "$tree/configure"
+cat >"$tree/Makefile.am" <<'END'
+AM_CFLAGS = -Wall $(more)
+more = -DFLAG=1
+objects = two.o three.o
+everything: $(objects)
+three.o: ; touch $@
 two.o: ../../two.c ; gcc $(AM_CFLAGS) $(CFLAGS) -c $<
-Makefile: ../../Makefile.in ; cp $< $@
+Makefile: ../../Makefile.am ; cp $< ../../Makefile.in && cp $< $@
 END
+sed 's/FLAG=1/FLAG=3/' "$tree/Makefile.am" >"$tree/Makefile.in" && touch -d '1 minute ago' "$tree/Makefile.in"
 echo '_Static_assert(FLAG == 1, "the flag has changed");' >"$tree/two.c"
 check "a build directory is made" prints '^gcc ' prepares
-check "and is then up to date" prints_no '^gcc ' prepares
-touch -d '1 minute ago' "$tree/build/gcc/Makefile" && sed -i s/FLAG=1/FLAG=2/ "$tree/Makefile.in"
+check "and is then up to date, although its Makefile.in was old" prints_no '^gcc ' prepares
+sed -i '/^objects/s/ three.o//' "$tree/Makefile.am"
+run prepares
+check "an object that the Makefile no longer names is gone" test ! -e "$tree/build/gcc/three.o"
+sed -i s/FLAG=1/FLAG=2/ "$tree/Makefile.am"
 check_refused "a changed flag of the Makefile compiles it again" 2 'the flag has changed' prepares
 echo 'static int unused;' >"$tree/two.c"
 check_refused "a make by hand cannot hide a warning" 2 'Werror=unused' make -C "$tree/build/gcc"
+
+# The real scripts/testing/debian13 with a stand-in for its systems.
+if [ "$EUID" -eq 0 ]; then
+    echo 'system=other; unshare() { :; }; cache_system() { echo none; }; cache_system_identity() { :; }' >>"$tree/scripts/testing/cache.sh"
+    echo 1 >"$tree/.version" && mkdir "$tree/build/debian13" && : >"$tree/build/debian13/gone.h"
+    run env CCACHE_DIR="$work/none" "$tree/scripts/testing/debian13" build
+    check "the copy for Debian 13 keeps no deleted file" test -e "$tree/build/debian13/two.c" -a ! -e "$tree/build/debian13/gone.h"
+else
+    skip_part "the copy for Debian 13" "it needs root"
+fi
 
 tree_make third
 check "the first lint reads the C file" prints '^clang-tidy read 1 of 1' lints
@@ -119,6 +135,17 @@ edit "$tree/scripts/lib.sh" 's/word=/name=/'
 check_refused "a script is read when a file that it sources changes" 1 'scripts/one:.*SC2154' lints
 mkdir "$work/home" && echo disable=SC2154 >"$work/home/.shellcheckrc"
 HOME=$work/home check_refused "whatever the person's settings" 1 'scripts/one:.*SC2154' lints
+printf '[mypy]\nshow_column_numbers = True\n' >"$work/home/.mypy.ini" && echo 'def (' >"$tree/scripts/one.py"
+HOME=$work/home check_refused "they do not count for mypy either" 1 'one.py:1: error' lints
+if clang-format --version 2>/dev/null | grep -q 'version 14\.'; then
+    styles() { env top_srcdir="$tree" "$top_srcdir/tests/checks/style.sh"; }
+    printf '/* A file. */\nint main(void) {\n  ;\n  ;\n}\n' >"$tree/src/base/one.c" && rm "$tree"/src/base/*.h
+    check "a layout is found clean" styles
+    echo 'IndentWidth: 8' >"$tree/src/_clang-format"
+    check_refused "and is read again under new settings" 1 'clang-format-violations' styles
+else
+    skip_part "the layout" "clang-format 14 is not installed"
+fi
 tree_make eleventh
 mkdir "$work/other"
 # shellcheck disable=SC2016 # the stand-in expands it

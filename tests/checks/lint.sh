@@ -96,12 +96,12 @@ shells() {
 # The programs that have no annotations yet. All others must pass.
 untyped='tests/monitoring/alerts.py tests/monitoring/dashboard.py tests/operate/find-secrets.py tests/security/record.py'
 
-# One folder at a time, because files in different folders may have the same name.
+# One folder at a time, because files in different folders may have the same name. The settings in the home folder must not count.
 pythons() {
     find scripts tests tools -name '*.py' | grep -vxF "$(echo "$untyped" | tr ' ' '\n')" | LC_ALL=C sort >"$work/typed"
     xargs -r dirname <"$work/typed" | sort -u | while read -r folder; do
         grep "^$folder/[^/]*\$" "$work/typed" |
-            xargs mypy --strict --no-error-summary --cache-dir "${QH_CACHE:-$work}/mypy" 2>&1
+            xargs env -u MYPYPATH mypy --config-file= --strict --no-error-summary --cache-dir "${QH_CACHE:-$work}/mypy" 2>&1
     done
 }
 

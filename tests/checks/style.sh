@@ -25,7 +25,8 @@ fi
 
 # The layout differs between versions of clang-format; Debian 12 has 14.
 if clang-format --version 2>/dev/null | grep -q 'version 14\.'; then
-    python3 "$checks/verdicts.py" --config .clang-format -- clang-format --dry-run -Werror {} <"$work/c" >"$work/layout" ||
+    python3 "$checks/verdicts.py" --config .clang-format --config _clang-format -- \
+        clang-format --dry-run -Werror {} <"$work/c" >"$work/layout" ||
         { grep 'error:' "$work/layout" || echo "clang-format failed: $(tail -n 3 "$work/layout")"; } |
         LC_ALL=C sort -t : -k 1,1 -k 2,2n | sort -s -u -t : -k 1,1 >>"$work/breaches"
 else

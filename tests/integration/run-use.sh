@@ -108,6 +108,8 @@ if openssl list -signature-algorithms | grep -q ML-DSA; then
     check_refused "but not more" 1 'at most 1 MiB' q key sign ml --in mib+1 --out sig
     check "SLH-DSA signs" signs slh binary ''
     post_quantum=ml
+else
+    skip_part "the post-quantum keys" "this OpenSSL has no ML-DSA"
 fi
 
 run q key sign site --in text --out sig

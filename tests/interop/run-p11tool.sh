@@ -99,8 +99,9 @@ check "objects are deleted" deletes
 check "random bytes are given" tool --generate-random=64 "$token" --outfile "$work/random"
 check_refused "a wrong PIN is refused" 1 'Wrong PIN has been provided' env GNUTLS_PIN=wrong-pin \
     p11tool --provider "$MODULE" --login --batch --list-all "$token"
-# p11-kit reads no user's configuration for root.
 if [ "$(id -u)" -ne 0 ]; then
     check "p11-kit knows the token by the module file" kit_knows
+else
+    skip_part "the module file" "p11-kit reads no user's configuration for root"
 fi
 finish
