@@ -55,7 +55,7 @@ in_debian13() { # TEST
 with_libfuzzer() { # TEST
     local name=${1##*/fuzz_} given=() found=$log/fuzz/found/${1##*/fuzz_}
 
-    mkdir -p "$found"
+    rm -rf "$found" && mkdir -p "$found"
     [ ! -d "tests/fuzz/corpus/$name" ] || given=("tests/fuzz/corpus/$name")
     job step "${part_lanes[row]}" fuzz "libfuzzer/$name" "fuzz $1" "${no_aslr[@]}" "$build/clang/$1" \
         -seed="${QH_SEED:-1}" -runs="$FUZZ_RUNS" -max_total_time="$FUZZ_SECONDS" -reload=0 -timeout=120 \
@@ -151,12 +151,22 @@ stage_run() { # STAGE
     return "$status"
 }
 
+# Succeeds if $log/journal has such a job. journal.py has the kinds.
+journal_has() { # KIND
+    local names
+
+    names=$("$python" -B scripts/testing/journal.py "$log/journal" "$1") || die "$log/journal cannot be read"
+    [ -n "$names" ]
+}
+
 # Succeeds if no job failed. $log/journal then has a record of each job.
 rows_run() { # ROW...
     local stage status=0
 
     jobs_of=()
-    rm -rf "$log" && mkdir -p "$log" && : >"$log/journal" || exit 1
+    # A command that repeats one failure leaves the logs of the others.
+    [ -n "$chosen" ] || rm -rf "$log" || exit 1
+    mkdir -p "$log" && : >"$log/journal" || exit 1
     plan_needs "$@"
     stage_run "${stages[0]}" || { say "No test has run, because the build failed." && return 1; }
     plan_tests "$@"
@@ -164,7 +174,7 @@ rows_run() { # ROW...
         stage_run "$stage" && continue
         status=1
         # The tests would fail for its sake, or pass with an older program.
-        if grep -q '^{"part": "prepare", .*"failed": [1-9]' "$log/journal"; then
+        if journal_has unprepared; then
             say "The other tests have not run, because something that they need could not be made."
             break
         fi

@@ -15,9 +15,18 @@ STATUS_SKIPPED = 77
 SKIPS = Path(__file__).with_name("skips.txt")
 CHECK_COUNT = re.compile(r"\d+%: Checks: (\d+), Failures: (\d+), Errors: (\d+)")
 OWN_COUNT = re.compile(r"(\d+) passed, (\d+) failed")
-# Check marks a failure with F, an error with E, and either with S if it happened in a fixture. Bash goes on after a
-# command that it does not know, which may have been a check.
-FAILED_CHECK = re.compile(r"^FAILED\b:? *|^(?=\S+:\d+:[FES]:)|^(?=\S+: line \d+: .*: command not found$)")
+# Check marks a failure with F, an error with E, and either with S if it happened in a fixture. Like a skip, a failure may
+# follow output that has no line end.
+FAILED_CHECK = re.compile(r"^FAILED\b:? *|(?<![\s_])FAILED: |^(?=\S+:\d+:[FES]:)")
+SKIP = re.compile(r"(?<!\s)skipped: (.*)")
+# A shell goes on after these errors, and may have dropped checks. Its other messages, such as those about killed processes
+# and failed redirections, also occur in sound scripts. Bash writes "line N:", and dash only "N:".
+BROKEN_SCRIPT = re.compile(
+    r"\S.*: line \d+: (.*: (command not found|bad substitution|unbound variable)$|.*\(error token is "
+    r"|syntax error|unexpected EOF|.*\.sh: No such file or directory$)"
+    r"|(?=\S)(.*\.sh|(.*/)?(tests|scripts)/[^:]*): \d+: (.*: (not found|parameter not set)$"
+    r"|Syntax error|Bad substitution|arithmetic expression|\.: cannot open)"
+)
 DIAGNOSIS = re.compile(r"^SUMMARY: |\b(error|warning|note): |undefined reference")
 LAST_LINES = 4  # stand for the cause if a log has no known form
 
@@ -71,6 +80,8 @@ def count(record: Record, lines: list[str]) -> None:
             record.failed += int(match[2])
         elif match := FAILED_CHECK.search(line):
             record.failures.append(line[match.end() :] or line)
+        elif BROKEN_SCRIPT.match(line):
+            record.failures.append(line)
 
 
 def causes(lines: list[str]) -> list[str]:
@@ -81,7 +92,7 @@ def causes(lines: list[str]) -> list[str]:
 
 def judge(record: Record, status: int, timed_out: bool) -> None:
     lines = log_lines(record.log)
-    record.skips = list(dict.fromkeys(line.removeprefix("skipped: ") for line in lines if line.startswith("skipped: ")))
+    record.skips = list(dict.fromkeys(match[1] for line in lines if (match := SKIP.search(line))))
     if status == STATUS_SKIPPED and not record.skips:
         record.skips = lines[-1:] or ["no reason was given"]
     if record.kind == "test":

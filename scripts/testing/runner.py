@@ -41,9 +41,12 @@ def job_parse(line: str) -> Job:
 
 def job_start(job: Job) -> subprocess.Popen[bytes]:
     """timeout gives the job a process group, and passes each signal on to the whole group."""
-    Path(job.record.log).parent.mkdir(parents=True, exist_ok=True)
+    path = Path(job.record.log)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    if path.exists():  # it may tell of a rare failure, which this job is to repeat
+        path.replace(f"{path}.before")
     job.start = time.monotonic()
-    with open(job.record.log, "wb") as log:
+    with path.open("wb") as log:
         command = ["timeout", "-k", str(KILL_AFTER_SECONDS), str(job.seconds_max), *job.command]
         return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 

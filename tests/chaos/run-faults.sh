@@ -174,7 +174,7 @@ check "another user's query does not fail" looks_up beta 60 0 65534
 kill_both dns-fail beta
 check "undo needs neither the controller nor the agent" prints '1 fault undone' "$chaos" undo "$plan"
 check "no rule of DNS is left" has_no_rules beta
-check_refused "a user that other programs of the host have keeps its DNS" 0 "no dns-hang: process [0-9]+ has the node's user" \
+check "a user that other programs of the host have keeps its DNS" prints "no dns-hang: process [0-9]+ has the node's user" \
     in_network beta "$chaos" check "$plan"
 check "the cluster is healthy with DNS" soon is_healthy
 

@@ -76,6 +76,34 @@ counts "so has one that has lost count of a failure" 8 1 'echo "FAILED: in a sub
 counts "so has one with an unknown command" 8 1 'check_it "it works"; echo "7 passed, 0 failed"' 'check_it: command not found'
 counts "a skip hides no failure" 1 1 ". '$top_srcdir/tests/lib/scenario.sh'; check one false; skip why" '- one$'
 counts "a check needs a command" 1 1 ". '$top_srcdir/tests/lib/scenario.sh'; check one; finish" 'has no command'
+counts "a failure or a skip is seen after output without a line end" 8 1 'printf "aFAILED: one\nbskipped: two\n7 passed, 0 failed\n"'
+check "and the end has both" end_has '- one$' '^  two: tests/one/a'
+
+tree_make
+plant 'tests/one/blank' 'exec bash -c "no_such; echo 1 passed, 0 failed" "/my tree/tests/a"'
+for name in 'sum=: $((1 + ))' 'source=. ./gone.sh' 'unbound=set -u; (: $none)' 'braces=(: ${a b})'; do
+    plant "tests/one/${name%%=*}" "${name#*=}"$'\necho "1 passed, 0 failed"'
+done
+plant tests/one/dash 'exec dash -c "no_such; echo 1 passed, 0 failed" "$0"'
+check "each error of a shell that drops checks fails" ends 7 6
+only 'sleep 9 & kill -KILL $!; wait $!; kill $!; : </no/file; echo "quadhsm: key 5: not found"; echo "1 passed, 0 failed"'
+check "its other messages do not" ends 2 0
+
+# As under `make check`, where nobody reads the log.
+scenario() { # CODE
+    bash -c ". '$top_srcdir/tests/lib/scenario.sh'; check one true"$'\n'"$1"$'\nfinish'
+}
+check_refused "an unknown command fails a scenario" 1 '^FAILED: .* check_it: command not found' scenario 'check_it two true'
+check_refused "also inside a check" 1 '^FAILED: .* no_such: command not found' scenario 'f() { no_such | grep a; }; check two not f'
+check "unless the scenario expects it" scenario 'no_such 2>/dev/null'
+check_refused "a check fails in a subshell" 1 '^1 passed, 1 failed' scenario 'echo a | while read -r a; do check two false; done'
+check_refused "a check that the shell breaks off fails" 1 'broken off: f$' scenario 'f() { : $((1 + )); }; check two f'
+check_refused "soon needs a command" 1 'a command is missing' scenario 'check two soon'
+check_refused "so does prints_no" 1 'a command is missing' scenario 'check two prints_no secret'
+check_refused "a success is no refusal" 1 'no refusal' scenario 'check_refused two 0 a echo a'
+
+only '[ -z "$ASAN_OPTIONS$LSAN_OPTIONS$TSAN_OPTIONS" ] && echo "1 passed, 0 failed"'
+ASAN_OPTIONS=a LSAN_OPTIONS=a TSAN_OPTIONS=a check "a person's options reach no sanitizer" ends 2 0 "$tree/tests/one/a"
 counts "a log without a known line shows its end" 1 1 'seq 10; exit 1' '- 10$'
 only 'echo "12 passed, 0 failed"'
 check "a test counts once, however many builds run it" ends 14 0 --all
@@ -108,6 +136,8 @@ check "the end names its checks, its log and the command that repeats it" end_ha
     'tests/one/a, log: build/log/test/one/one/a.log$' 'repeat: SIM_SEEDS=7 scripts/test one tests/one/a$'
 check "that command runs only this test" ends 1 2 one tests/one/a
 check "and leaves that log" grep -x 500 "$tree/build/log/test/one/one/a.log"
+check "the other test runs by itself" ends 2 0 tests/one/b
+check "and leaves the log of that command" grep -x 500 "$tree/build/log/named/one/one/a.log"
 check_refused "a part is not dropped beside a test" 2 'part two has none of these tests' "$tree/scripts/test" one two tests/one/a
 echo "row three all wait in_gc none text 'tests/one/*'" >>"$tree/scripts/testing/parts.sh"
 check_refused "a row with an unknown function stops the run" 1 'correct its row' "$tree/scripts/test" --all
@@ -119,6 +149,13 @@ check "25 tests fail with 100 checks" ends 1 100
 check "the last 60 lines name them all" test "$(grep -o 'check [0-9]*\.[1-4]' "$work/end" | sort -u | wc -l)" -eq 100
 check "each with its log and its command" test "$(grep -c 'log: build/log/.*repeat: scripts/test one' "$work/end")" -eq 25
 
+only 'echo "1 passed, 0 failed"'
+plant tests/one/timed 'echo "1 passed, 0 failed"'
+sed -i '/^row again /i row one quick alone in_gcc none text tests/one/timed' "$tree/scripts/testing/parts.sh"
+check "a test keeps its lane when it is named second" eval 'ends 3 0 tests/one/{a,timed} && grep "^== alone" "$work/said"'
+plant tests/two/a '[ -n "$QH_SEED" ] && echo "1 passed, 0 failed"'
+check "a part of --long implies that option beside another part" ends 4 0 one two
+
 only "echo \"one \${QH_SEED-fixed}\" >>'$work/order'; echo '1 passed, 0 failed'"
 check "CI draws no seed" eval 'ends 3 0 --all && grep -x "one fixed" "$work/order"'
 plant tests/two/a "echo \"two \$QH_SEED\" >>'$work/order'; [ -e '$work/mended' ] && echo '1 passed, 0 failed'"
@@ -129,9 +166,10 @@ check "the command that repeats the test has its seed" end_has "repeat: QH_SEED=
 : >"$work/order"
 : >"$work/mended"
 check "--long goes on, and counts both pieces" ends 3 0 --long
-check "only the second piece has run, with the same seed" prints "^build two $seed\$" xargs -a "$work/order"
+check "only the second piece has run, with the same seed" prints "^build build two $seed\$" xargs -a "$work/order"
 : >"$work/order"
 check "a piece runs by itself" ends 2 0 --long 1
+check "and leaves the records of a complete run" grep -x "$seed" "$tree/build/long/2.passed"
 QH_SEED=5 check "a piece runs with a given seed" ends 2 0 --long 2
 check "and the other piece still counts" not grep 'have not passed' "$work/said"
 check "the first piece runs again" ends 2 0 --long 1
@@ -140,10 +178,15 @@ echo '# changed' >>"$tree/tests/one/a"
 check "after a change of the tree, --long passes" ends 3 0 --long
 check "and has run the first piece again" test "$(grep -c '^one [0-9]' "$work/order")" -eq 1
 plant tests/two/a 'echo "skipped: this needs root"; exit 77'
-check "a piece that skips a test does not fail" ends 1 0 --long 2
+check "a piece that skips a test fails the run" ends 1 1 --long 2
 check "and does not count" end_has 'piece 2 has skipped tests' 'have not passed on this tree: 1 2'
-plant tests/two/a 'echo "# changed" >>"$top_srcdir/tests/one/a"; echo "1 passed, 0 failed"'
-check "neither does one that ran while the tree changed" eval 'ends 2 0 --long 2 && end_has "piece 2 ran while the tree changed"'
+plant tests/one/a 'touch "$top_srcdir/tests/two/a"; echo "1 passed, 0 failed"'
+check "so does an edit during a piece, even if it is taken back" ends 2 1 --long
+check "the end names the file" end_has 'piece 1 ran while the tree changed \(./tests/two/a\)'
+check "and no further piece has run" not grep '^==== piece 2' "$work/said"
+plant tests/one/a 'cd "$top_srcdir" && mkdir __pycache__ && date | tee nohup.out >__pycache__/a && echo "1 passed, 0 failed"'
+plant scripts/testing/prepare '[ -e configure ] || date >configure'
+check "what nohup, Python and autoreconf write is no change" ends 2 0 --long 1
 
 only "echo \$\$ >'$work/sleeper'; exec sleep 600"
 process_start interrupted "$tree/scripts/test"

@@ -29,7 +29,7 @@ checkup() { "${plainly[@]}" "$quadhsm" client check --config "$yaml" "$@"; }
 checkup_at() { # OFFSET
     FAKETIME=$1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 LD_PRELOAD=$clock_library checkup
 }
-finds() { check_refused "$1" "$2" "$3" checkup; } # SENTENCE STATUS PATTERN
+finds() { check "$1" fails_with "$2" "$3" checkup; } # SENTENCE STATUS PATTERN
 # The output of the last check also has this.
 advises() { cp "$work/check.out" "$work/said" && check "  and says: $1" grep -qF -- "$1" "$work/said"; }
 is_healthy() { prints_no '^(WARNING|CRITICAL)' checkup; }
@@ -117,8 +117,8 @@ check "  and names the fix" grep -qF "the cluster's own ca.crt" "$work/said"
 
 # --- the clock
 copy
-check_refused "a clock that is wrong" 0 'WARNING +clock .* (71[0-9][0-9]|72[0-9][0-9]) s behind' checkup_at -2h
-check_refused "a certificate that ends soon" 0 'WARNING +certificate .*client web ends' checkup_at +1080d
+check "a clock that is wrong" prints 'WARNING +clock .* (71[0-9][0-9]|72[0-9][0-9]) s behind' checkup_at -2h
+check "a certificate that ends soon" prints 'WARNING +certificate .*client web ends' checkup_at +1080d
 check_refused "a certificate that has ended" 1 'CRITICAL +certificate .*client web ended' checkup_at +1100d
 advises "correct this machine's clock"
 

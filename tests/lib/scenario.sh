@@ -29,6 +29,8 @@ passed=0
 failed=0
 declare -A process_pid=()
 at_end_functions=()
+commands_begun=()          # by attempt, and not yet ended
+uncounted=$work/.uncounted # failures that $failed lacks, one a line
 [ -z "${QH_KEEP:-}" ] || printf 'what this leaves is kept: %s\n' "$work"
 
 # ---- the end
@@ -60,7 +62,39 @@ trap scenario_end EXIT
 # timeout signals the scenario and then its group. The second signal must not cut the tidying short.
 trap 'trap "" HUP INT TERM; exit 1' HUP INT TERM
 
+# A failure that cannot be counted where it occurs: it may be in a subshell, or its output may be hidden.
+fail_later() { # WHY
+    printf '%s\n' "${*//$'\n'/ }" >>"$uncounted"
+}
+
+# Bash calls this in a subshell. A script that sends the message to /dev/null expects that the program may be missing.
+command_not_found_handle() { # COMMAND...
+    local message="${BASH_SOURCE[1]-$0}: line ${BASH_LINENO[0]}: $1: command not found"
+
+    [ /dev/fd/2 -ef /dev/null ] || fail_later "$message"
+    printf '%s\n' "$message" >&2
+    return 127
+}
+
+count_uncounted() {
+    local why
+
+    [ -s "$uncounted" ] || return 0
+    while IFS= read -r why; do
+        printf 'FAILED: %s\n' "$why"
+        failed=$((failed + 1))
+    done < <(awk '!seen[$0]++' "$uncounted")
+    rm -f "$uncounted"
+}
+
 finish() {
+    local command
+
+    # After a failure, give_up may have been called from one of them.
+    [ "$failed" -gt 0 ] || for command in "${commands_begun[@]}"; do
+        fail_later "an error of the shell has broken off: $command"
+    done
+    count_uncounted
     scenario_end
     printf '%s passed, %s failed\n' "$passed" "$failed"
     [ "$failed" -eq 0 ] && [ "$passed" -gt 0 ]
@@ -76,6 +110,7 @@ give_up() { # WHY
 # The scenario cannot run here. This is neither a success nor a failure.
 skip() { # WHY
     printf 'skipped: %s\n' "$*"
+    count_uncounted
     [ "$failed" -eq 0 ] || finish
     exit 77
 }
@@ -115,6 +150,17 @@ faketime_find() {
 
 # ---- checks
 
+# Runs the command of a check. After some errors, such as one in arithmetic, bash leaves all functions and goes on with the
+# script's next line, so the command is never counted.
+attempt() { # COMMAND...
+    [ $# -gt 0 ] || { fail_later "a command is missing in: ${FUNCNAME[*]:1}" && return 127; }
+    commands_begun+=("$*")
+    "$@"
+    set -- $?
+    unset 'commands_begun[-1]'
+    return "$1"
+}
+
 # Counts one check and shows what the command printed if the check failed.
 count_check() { # STATUS SENTENCE COMMAND...
     local status=$1 sentence=$2
@@ -126,6 +172,7 @@ count_check() { # STATUS SENTENCE COMMAND...
     else
         failed=$((failed + 1))
         printf 'FAILED: %s\n' "$sentence"
+        [ "$BASHPID" -eq $$ ] || fail_later "in a subshell: $sentence"
         tail -n 40 "$work/check.out" | sed 's/^/    /'
         printf '    (%s)\n' "$*"
     fi
@@ -133,7 +180,7 @@ count_check() { # STATUS SENTENCE COMMAND...
 
 check() { # SENTENCE COMMAND...
     [ $# -gt 1 ] || give_up "the check \"$*\" has no command"
-    "${@:2}" >"$work/check.out" 2>&1 </dev/null
+    attempt "${@:2}" >"$work/check.out" 2>&1 </dev/null
     count_check $? "$@"
 }
 
@@ -141,8 +188,9 @@ check() { # SENTENCE COMMAND...
 check_refused() { # SENTENCE STATUS PATTERN COMMAND...
     local sentence=$1 expected=$2 pattern=$3 status
 
+    [ "$expected" -ne 0 ] || give_up "the check \"$sentence\" expects status 0, which is no refusal: use check and prints"
     shift 3
-    "$@" >"$work/check.out" 2>&1 </dev/null
+    attempt "$@" >"$work/check.out" 2>&1 </dev/null
     status=$?
     if [ "$status" -eq "$expected" ] && grep -qE -- "$pattern" "$work/check.out"; then
         count_check 0 "$sentence" "$@"
@@ -153,7 +201,7 @@ check_refused() { # SENTENCE STATUS PATTERN COMMAND...
 }
 
 run() { # COMMAND...
-    "$@" >"$work/run.out" 2>&1 </dev/null || give_up "$*: $(cat "$work/run.out")"
+    attempt "$@" >"$work/run.out" 2>&1 </dev/null || give_up "$*: $(cat "$work/run.out")"
 }
 
 # The opposite of a condition, such as grep or test. Only status 1 means "no", so a missing file or program fails. A command
@@ -165,7 +213,7 @@ not() { # CONDITION...
 
 # Succeeds if the command does and prints a line that matches. The output stays in $work/printed.
 prints() { # PATTERN COMMAND...
-    if "${@:2}" >"$work/printed" 2>&1 && grep -Eq -- "$1" "$work/printed"; then
+    if attempt "${@:2}" >"$work/printed" 2>&1 && grep -Eq -- "$1" "$work/printed"; then
         return 0
     fi
     cat "$work/printed"
@@ -174,7 +222,7 @@ prints() { # PATTERN COMMAND...
 
 # Succeeds if the command does and prints no line that matches. "not prints" would also succeed if the command failed.
 prints_no() { # PATTERN COMMAND...
-    if "${@:2}" >"$work/printed" 2>&1 && not grep -Eq -- "$1" "$work/printed"; then
+    if attempt "${@:2}" >"$work/printed" 2>&1 && not grep -Eq -- "$1" "$work/printed"; then
         return 0
     fi
     cat "$work/printed"
@@ -214,8 +262,8 @@ wait_while_runs() { # NAME SECONDS COMMAND...
     local name=$1 end=$((SECONDS + 4 * $2)) tries=0 pause=0.05
 
     shift 2
-    until "$@" >"$work/wait.out" 2>&1 </dev/null; do
-        if [ "$SECONDS" -ge "$end" ] || { [ -n "$name" ] && ! process_runs "$name"; }; then
+    until attempt "$@" >"$work/wait.out" 2>&1 </dev/null; do
+        if [ $# -eq 0 ] || [ "$SECONDS" -ge "$end" ] || { [ -n "$name" ] && ! process_runs "$name"; }; then
             cat "$work/wait.out"
             return 1
         fi
