@@ -384,5 +384,5 @@ static enum qh_err build_record_restore(struct request *request, const struct st
 
 void handle_record_restore(struct request *request)
 {
-    change_run(request, build_record_restore);
+    change_run_contended(request, build_record_restore);
 }

@@ -417,6 +417,6 @@ void handle_trash_restore(struct request *request)
     } else if (restore->rename[0] != '\0' && !admin_name_valid(restore->rename)) {
         request_answer(request, QH_EINVAL, admin_name_rule);
     } else {
-        change_run(request, build_restore);
+        change_run_contended(request, build_restore);
     }
 }

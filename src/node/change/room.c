@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/cryptoki.h"
 #include "base/explain.h"
 #include "node/control/change_list_private.h"
 #include "node/request/node.h"
@@ -27,15 +28,30 @@ static bool writes_object(const struct change_list *list)
     return false;
 }
 
+/* The owner can always stop a key, end it, or move it back from the trash. Each may write other
+ * objects of its name. */
+static bool is_always_allowed(const Quadhsm__Request *message)
+{
+    bool is_set = message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES;
+
+    for (size_t i = 0; is_set && i < message->set_attributes->n_template_; i++) {
+        uint64_t type = message->set_attributes->template_[i]->type;
+
+        is_set = type == CKA_QUADHSM_STATE || type == CKA_QUADHSM_DISABLED;
+    }
+    return is_set || message->op_case == QUADHSM__REQUEST__OP_DESTROY ||
+           message->op_case == QUADHSM__REQUEST__OP_ZEROIZE ||
+           message->op_case == QUADHSM__REQUEST__OP_KEPT_RESTORE;
+}
+
 QH_RESULT room_gate(const struct request *request, const struct store *store,
                     const struct change_list *list, const char **ret_detail)
 {
     const struct directory *directory = view_directory(request->node->view);
 
-    /* An object that is undeleted only moves within the store. The limit is 0 if the settings are
-     * damaged. */
+    /* The limit is 0 if the settings are damaged. */
     if (directory->store_size_max == 0 || room_store_size(store) < directory->store_size_max ||
-        request->message->op_case == QUADHSM__REQUEST__OP_KEPT_RESTORE || !writes_object(list)) {
+        is_always_allowed(request->message) || !writes_object(list)) {
         return QH_OK;
     }
     return explain_limit(ret_detail,

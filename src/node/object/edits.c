@@ -10,9 +10,6 @@
 #include "node/request/node.h"
 #include "node/view/view_named.h"
 
-/* Two of the records s/name/, above those of tag_names.h. */
-static const uint8_t changed_guard[2] = {0xff, 0xfe}, returned_guard[2] = {0xff, 0xff};
-
 void edits_init(struct edits *edits, const struct request *request,
                 const struct object_context *context, const struct store *store)
 {
@@ -239,9 +236,8 @@ static bool changes_name(const struct edits *edits)
 {
     for (unsigned i = 0; i < edits->count; i++) {
         const struct view_object *before = in_view(edits, edits->list[i].id);
-        const struct object *object = before != NULL ? before->object : edits->list[i].object;
 
-        if (object != NULL && named_is_head(object)) {
+        if (before != NULL && named_is_head(before->object)) {
             return true;
         }
     }
@@ -249,12 +245,14 @@ static bool changes_name(const struct edits *edits)
 }
 
 /* The changes of a name take turns, because each writes the name object. A restore has no room to
- * write that of each version. It therefore conflicts with the changes of all names, which still do
- * not conflict with each other. */
+ * write that of each version. It therefore conflicts with the changes of all names of its
+ * partition, which still do not conflict with each other. The two records for this are above those
+ * of tag_names.h. */
 static void write_guards(const struct edits *edits, struct change_list *changes)
 {
-    struct record_key changed = record_key_name_guard(changed_guard);
-    struct record_key returned = record_key_name_guard(returned_guard);
+    uint8_t partition = edits->context.partition->id[0];
+    struct record_key changed = record_key_name_guard((const uint8_t[]){0xfe, partition});
+    struct record_key returned = record_key_name_guard((const uint8_t[]){0xff, partition});
 
     change_compare_unchanged(changes, edits->store, edits->returns_names ? &changed : &returned);
     change_put(changes, record_key_bytes(&changed), (struct bytes){NULL, 0});

@@ -7,6 +7,7 @@
 
 #include "base/explain.h"
 #include "hsm/lifecycle.h"
+#include "node/approval/need.h"
 #include "node/request/node.h"
 
 /* The only member of a cluster does not wait for the format to be raised, because a schedule
@@ -71,8 +72,8 @@ QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uin
     return err;
 }
 
-/* A version below one of the minimums stays out of service. An older node would give the number of
- * the removed version again. */
+/* A version below one of the minimums stays out of service, and so does one that would take the
+ * work of a marked key past the officers. An older node would give the removed number again. */
 static QH_RESULT fall_back(struct edits *edits, const struct object *key)
 {
     const struct object *head = edits_head_of(edits, key);
@@ -85,9 +86,14 @@ static QH_RESULT fall_back(struct edits *edits, const struct object *key)
          version > 0 && version >= object_ulong(head, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0) &&
          version >= object_ulong(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
          version--) {
-        if (edits_part(edits, (struct named_place){head, version, KEY_NAME_KEY}) != NULL) {
-            return parts_make_newest(edits, &head, version,
-                                     object_ulong(head, CKA_QUADHSM_ROTATED_AT, 0));
+        const struct object *older =
+            edits_part(edits, (struct named_place){head, version, KEY_NAME_KEY});
+
+        if (older != NULL) {
+            return approval_guards(edits->request, key) && !approval_guards(edits->request, older)
+                       ? QH_OK
+                       : parts_make_newest(edits, &head, version,
+                                           object_ulong(head, CKA_QUADHSM_ROTATED_AT, 0));
         }
     }
     return QH_OK;

@@ -98,6 +98,20 @@ void naming_setup(void)
     naming_waits = false;
 }
 
+void naming_fill_store(void)
+{
+    static uint8_t filler[STORE_VALUE_SIZE_MAX];
+    Quadhsm__Request *limits = OP(CLUSTER_LIMITS, 0, cluster_limits);
+
+    limits->cluster_limits->store_max_mib = 1;
+    ck_assert_int_eq(fixture_ask(limits, ADMIN, HSM_ROLE_SO, handle), QH_OK);
+    for (uint64_t i = 0; i < (1u << 20) / sizeof filler; i++) {
+        struct record_key key = record_key_block(1000 + i);
+
+        hsm_put_value(fixture.store, &key, span(filler, sizeof filler));
+    }
+}
+
 void naming_teardown(void)
 {
     for (; backup_count > 0; backup_count--) {

@@ -27,6 +27,8 @@ extern bool naming_waits;         /* requests only begin and give QH_OK, until f
 
 void naming_setup(void);
 void naming_teardown(void);
+/* Bring the store to its limit of size. */
+void naming_fill_store(void);
 
 /* Generate version 1 of @name, which has an HMAC key: an AES key, or a pair on P-256. */
 void naming_generate(const char *name, bool is_pair);

@@ -173,6 +173,28 @@ START_TEST(a_version_below_a_minimum_does_not_take_over)
 }
 END_TEST
 
+START_TEST(an_unmarked_version_does_not_take_over_from_a_marked_one)
+{
+    naming_generate("data", false);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    naming_write_flag(KEY(2), CKA_QUADHSM_APPROVAL);
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    ck_assert(!naming_may(KEY(1), OBJECT_ENCRYPT));
+}
+END_TEST
+
+START_TEST(a_full_store_lets_a_version_be_stopped_and_removed)
+{
+    naming_generate("data", false);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    naming_fill_store();
+    ck_assert_int_eq(naming_set_flag(KEY(2), CKA_WRAP, true), QH_ELIMIT);
+    ck_assert_int_eq(naming_set_flag(KEY(2), CKA_QUADHSM_DISABLED, true), QH_OK);
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    ASSERT_SAME_ID(naming_labelled("data"), KEY(1));
+}
+END_TEST
+
 START_TEST(a_name_object_is_removed_only_after_all_parts)
 {
     enum qh_err (*end)(struct naming_id id) = _i == 0 ? naming_destroy : naming_zeroize;
@@ -221,6 +243,8 @@ TEST_MAIN()
     tcase_add_loop_test(test, a_version_below_a_minimum_does_not_take_over, 0, 2);
     tcase_add_loop_test(test, a_name_object_is_removed_only_after_all_parts, 0, 2);
     tcase_add_test(test, zeroizing_a_marked_key_in_the_trash_needs_officers);
+    tcase_add_test(test, an_unmarked_version_does_not_take_over_from_a_marked_one);
+    tcase_add_test(test, a_full_store_lets_a_version_be_stopped_and_removed);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }
