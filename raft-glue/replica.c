@@ -426,7 +426,7 @@ static void fill_view(struct replica_peer_status *peer, struct peer_view view)
     peer->connected = view.connected;
     peer->format = view.format;
     if (view.says != NULL) {
-        peer->clock_known = true;
+        peer->clock_known = !view.clock_stepped;
         peer->clock_ms = view.clock_ms;
         peer->space_few = view.says->space_few;
         peer->ended = view.says->ended;

@@ -131,9 +131,11 @@ struct replica_peer_status {
     unsigned round_trip_us; /* 0: unknown */
     char group[32];         /* key exchange group of its connection; "": not connected */
     bool clock_known;
-    int64_t clock_ms; /* how far its clock is ahead of this node's */
-    bool space_few;   /* its disk is almost full */
-    bool ended;       /* it has reported that it destroyed its keys and ends */
+    /* How far its clock is ahead of this node's. Without @clock_known this is 0, or an estimate
+     * from a report that came before the last step of this node's clock. */
+    int64_t clock_ms;
+    bool space_few; /* its disk is almost full */
+    bool ended;     /* it has reported that it destroyed its keys and ends */
     /* Records that were deleted before this revision are gone from its log and snapshots. 0: not
      * reported. */
     uint64_t compacted;

@@ -77,7 +77,7 @@ enum rpc_type { RPC_FORWARD = 1, RPC_REJECT = 2, RPC_REPORT = 3, RPC_RELAY = 4 }
 /* The last report of a peer about itself. */
 struct peer_report {
     uint64_t received_ms;       /* loop time */
-    int64_t clock_ms;           /* its clock minus ours */
+    uint64_t own_offset_ms;     /* replica_reports_offset_ms() at that time */
     uint64_t over_monotonic_ms; /* its clock minus our monotonic one, modulo 2^64 */
     uint64_t changes;           /* of @says */
     struct report says;
@@ -89,6 +89,7 @@ struct peer_view {
     unsigned format;
     const struct report *says; /* NULL: no recent report */
     int64_t clock_ms;
+    bool clock_stepped; /* This node's clock has stepped since the report. */
 };
 
 /* replica_relay.c */
@@ -173,6 +174,7 @@ struct replica {
     struct peer_report reports[NODES_MAX];
     struct relay relay;
     uint64_t report_due_ms;
+    uint64_t told_offset_ms;            /* replica_reports_offset_ms() at the last report */
     bool told_patient;                  /* in the last report */
     struct replica_condition condition; /* of this node; each module sets its own fields */
     bool ended;                         /* replica_tell_ended() was called */
@@ -239,6 +241,12 @@ unsigned replica_reports_silence_ms(const struct replica *replica, uint64_t peer
 const struct peer_report *replica_reports_find(const struct replica *replica, uint64_t peer);
 /* The view by this node's own connections. */
 struct peer_view replica_reports_view(const struct replica *replica, uint64_t peer);
+/* This node's time of day minus its monotonic clock. Only a step of the clock changes it. */
+uint64_t replica_reports_offset_ms(void);
+/* Set the clock of @view from a reading: the peer's time of day minus this node's monotonic clock,
+ * and replica_reports_offset_ms() when the reading came. */
+void replica_reports_view_clock(struct peer_view *view, uint64_t over_monotonic_ms,
+                                uint64_t own_offset_ms);
 void replica_reports_describe_self(const struct replica *replica, struct report *ret_report);
 
 /* replica_relay.c */

@@ -143,10 +143,11 @@ void replica_relay_connected(struct replica *replica, uint64_t peer)
 struct relay_table {
     struct relay_table *next;
     uint64_t voter;
-    uint64_t received_ms; /* loop time of the last frame */
-    uint64_t clock_ms;    /* the voter's monotonic clock minus our time of day, modulo 2^64 */
-    bool valid;           /* The sender is a voting data node, and its last frame is not old. */
-    bool current;         /* This node also hears the sender. */
+    uint64_t received_ms;   /* loop time of the last frame */
+    uint64_t clock_ms;      /* the voter's monotonic clock minus ours, modulo 2^64 */
+    uint64_t own_offset_ms; /* replica_reports_offset_ms() at the last frame */
+    bool valid;             /* The sender is a voting data node, and its last frame is not old. */
+    bool current;           /* This node also hears the sender. */
     unsigned count;
     struct report_row rows[NODES_MAX];
     struct report reports[NODES_MAX];
@@ -195,8 +196,9 @@ enum qh_err replica_relay_receive(struct replica *replica, uint64_t peer, struct
     }
     table->count = count;
     table->received_ms = uv_now(replica->loop);
-    table->clock_ms =
-        sent_ms + transport_peer_round_trip_us(replica->transport, peer) / 2000 - clock_unix_ms();
+    table->clock_ms = sent_ms + transport_peer_round_trip_us(replica->transport, peer) / 2000 -
+                      clock_monotonic_ms();
+    table->own_offset_ms = replica_reports_offset_ms();
     return QH_OK;
 }
 
@@ -231,16 +233,18 @@ static struct peer_view view_row(const struct relay_table *table, uint64_t id)
         const struct report_row *row = &table->rows[i];
 
         if (row->id == id) {
-            int64_t clock_ms = (int64_t)(row->clock_ms + table->clock_ms);
-
-            return (struct peer_view){
+            struct peer_view view = {
                 .connected = table->current && row->connected,
                 .heard = table->current && row->heard,
                 .format = table->current ? row->format : 0,
                 .says = row->reported ? &table->reports[i] : NULL,
-                /* Callers negate the value. */
-                .clock_ms = row->reported && clock_ms != INT64_MIN ? clock_ms : 0,
             };
+
+            if (row->reported) {
+                replica_reports_view_clock(&view, row->clock_ms + table->clock_ms,
+                                           table->own_offset_ms);
+            }
+            return view;
         }
     }
     return (struct peer_view){0};

@@ -11,8 +11,31 @@
 #define REPORT_INTERVAL_MS 1000u
 #define REPORT_FORGOTTEN_MS 600000u /* the fault is over when it is found, so it is remembered */
 #define REPORT_HEAD_SIZE 9u
+/* A clock that moves by more against the monotonic one has stepped. */
+#define REPORT_STEP_MS 1000u
 /* After this time a report no longer shows which election time-out its sender has. */
 #define REPORT_FRESH_MS (REPORT_INTERVAL_MS + REPORT_INTERVAL_MS / 2)
+
+uint64_t replica_reports_offset_ms(void)
+{
+    return clock_unix_ms() - clock_monotonic_ms();
+}
+
+static bool is_step(uint64_t offset_ms, uint64_t before_ms)
+{
+    return offset_ms - before_ms + REPORT_STEP_MS > 2ull * REPORT_STEP_MS;
+}
+
+/* The peer's clock may have made the same step, so the reading then proves nothing. */
+void replica_reports_view_clock(struct peer_view *view, uint64_t over_monotonic_ms,
+                                uint64_t own_offset_ms)
+{
+    uint64_t offset_ms = replica_reports_offset_ms();
+    int64_t clock_ms = (int64_t)(over_monotonic_ms - offset_ms);
+
+    view->clock_ms = clock_ms != INT64_MIN ? clock_ms : 0; /* Callers negate the value. */
+    view->clock_stepped = is_step(offset_ms, own_offset_ms);
+}
 
 /* Returns NODES_MAX if @id has sent no report. */
 static unsigned find_place(const struct replica *replica, uint64_t id)
@@ -58,7 +81,7 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
     unix_ms += transport_peer_round_trip_us(replica->transport, peer) / 2000; /* its travel */
     report = make_place(replica, peer);
     report->received_ms = uv_now(replica->loop);
-    report->clock_ms = (int64_t)unix_ms - (int64_t)clock_unix_ms();
+    report->own_offset_ms = replica_reports_offset_ms();
     report->over_monotonic_ms = unix_ms - clock_monotonic_ms();
     report->changes += !report_equal(&report->says, &says);
     report->says = says;
@@ -124,7 +147,7 @@ struct peer_view replica_reports_view(const struct replica *replica, uint64_t pe
     view.heard = view.connected && !is_silent(replica, peer, last);
     if (is_valid(replica, last)) {
         view.says = &last->says;
-        view.clock_ms = last->clock_ms;
+        replica_reports_view_clock(&view, last->over_monotonic_ms, last->own_offset_ms);
     }
     return view;
 }
@@ -233,9 +256,11 @@ void replica_reports_describe_self(const struct replica *replica, struct report 
 
 void replica_reports_tick(struct replica *replica, uint64_t now_ms)
 {
+    uint64_t offset_ms = replica_reports_offset_ms();
     /* An old list would make a node that has just died or started look like a cut link. */
     bool due = note_unheard(replica) || now_ms >= replica->report_due_ms ||
-               (!replica->told_patient && is_patient(replica));
+               (!replica->told_patient && is_patient(replica)) ||
+               is_step(offset_ms, replica->told_offset_ms);
     uint8_t frame[REPORT_HEAD_SIZE + REPORT_SIZE_MAX];
     struct bytes_writer writer;
     struct report report;
@@ -246,6 +271,7 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
     }
     note_forgotten(replica, now_ms);
     replica->told_patient = is_patient(replica);
+    replica->told_offset_ms = offset_ms;
     replica->report_due_ms = now_ms + REPORT_INTERVAL_MS;
     bytes_writer_init(&writer, frame, sizeof frame);
     bytes_write_u8(&writer, RPC_REPORT);

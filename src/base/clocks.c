@@ -18,6 +18,12 @@ bool clocks_agree(int64_t ahead_ms)
     return ahead_ms <= CLOCKS_TOLERANCE_MS && ahead_ms >= -CLOCKS_TOLERANCE_MS;
 }
 
+int64_t clocks_median(int64_t *ahead, unsigned count)
+{
+    qsort(ahead, count, sizeof ahead[0], compare);
+    return ahead[count / 2];
+}
+
 int64_t clocks_error(int64_t *ahead, unsigned count)
 {
     unsigned agreeing = 0;
@@ -26,8 +32,7 @@ int64_t clocks_error(int64_t *ahead, unsigned count)
     if (count < JUDGES_MIN) {
         return 0;
     }
-    qsort(ahead, count, sizeof ahead[0], compare);
-    middle = ahead[count / 2];
+    middle = clocks_median(ahead, count);
     for (unsigned i = 0; i < count; i++) {
         agreeing += clocks_agree(ahead[i] - middle);
     }

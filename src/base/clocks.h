@@ -10,6 +10,10 @@
 
 bool clocks_agree(int64_t ahead_ms);
 
+/* Sort the @count differences, of which there is at least one, and return the middle one, or the
+ * higher one of the two in the middle. */
+int64_t clocks_median(int64_t *ahead, unsigned count);
+
 /* Returns by how many milliseconds a clock is behind the majority (negative: ahead of it). @ahead
  * has the difference of each of the @count clocks to it, including its own 0, and is sorted by this
  * function. Returns 0 unless more than half of the clocks agree that this one is wrong. There must

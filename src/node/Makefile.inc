@@ -95,6 +95,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/quorum_contact_tick.c src/node/control/quorum_contact_tick.h \
 	src/node/control/recovered.c src/node/control/recovered.h src/node/control/recovered_note.h \
 	src/node/control/sample.c src/node/control/sample.h \
+	src/node/control/shared_time.c src/node/control/shared_time.h \
 	src/node/control/trail.c src/node/control/trail.h \
 	src/node/control/trash.c src/node/control/trash.h \
 	src/node/control/trash_index.c src/node/control/trash_index.h \
@@ -126,6 +127,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/clocks.c src/node/jobs/clocks.h \
 	src/node/jobs/events.c src/node/jobs/events.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
+	src/node/jobs/grace.c src/node/jobs/grace.h \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \
 	src/node/jobs/membership.c src/node/jobs/membership.h \
 	src/node/jobs/names.c src/node/jobs/names.h \

@@ -1,6 +1,7 @@
 #!/bin/bash
 # One node with a wrong clock or with old records: it must neither end the login of an application nor
-# lock the security officer out. An application here logs in once and never again, as a web server does.
+# lock the security officer out, empty the trash or rotate a key.
+# An application here logs in once and never again, as a web server does.
 # beta's clock is ten days ahead. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/cluster.sh
@@ -11,10 +12,13 @@ preload=$(faketime_find)
 [ -n "$preload" ] || give_up "libfaketimeMT.so.1 is not where Debian has it"
 cat >"$work/quadhsmd-ahead" <<END
 #!/bin/sh
-exec env LD_PRELOAD='$preload${LD_PRELOAD:+:$LD_PRELOAD}' FAKETIME=+10d FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 DONT_FAKE_MONOTONIC=1 \\
+exec env LD_PRELOAD='$preload${LD_PRELOAD:+:$LD_PRELOAD}' FAKETIME_TIMESTAMP_FILE='$work/clock' FAKETIME_NO_CACHE=1 \\
+    FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 DONT_FAKE_MONOTONIC=1 \\
     '$bin/quadhsmd' "\$@"
 END
 chmod +x "$work/quadhsmd-ahead"
+beta_clock() { echo "$1" >"$work/clock.new" && mv "$work/clock.new" "$work/clock"; }
+beta_clock +10d
 
 # --- an application that logs in once. Its calls fail soon, so that its log tells what nodes answer.
 app_start() {
@@ -94,8 +98,21 @@ app_end
 app_start
 run node_kill beta
 check "a login at that node is good at the other one" app_signs_without_failure
+: >"$work/beta.log"
 run node_restart beta
 app_end
+
+# --- beta leads, and its clock steps over the end of a period of the trash and of a schedule
+run soon grep -q "the clocks of two nodes differ" "$work/beta.log"
+beta_clock +0
+run soon grep -q "agrees with this node's again" "$work/beta.log"
+run "$quadhsm" backup keep 7d --password-file "$so_password"
+run key generate --type aes:256 --name timed --rotate-every 15d
+run key generate --type aes:256 --label precious
+run key destroy precious --yes
+run "$quadhsm" cluster transfer beta --password-file "$so_password"
+beta_clock +30d
+export QUADHSM_CONFIG=$work/admin/east.yaml
 
 # --- wrong passwords of the security officer are counted by the node whose clock is ahead
 for _ in 1 2; do
@@ -105,4 +122,7 @@ check_refused "the third one locks the officer out" 4 "wait a minute" officer_in
 check_refused "at the other node, too" 4 "wait a minute" officer_in east "$so_password" none
 check "after a minute the officer gets in there" wait_for 80 officer_in east "$so_password" late
 check "and at the node whose clock is ahead" officer_in west "$so_password" later
+check "a leader without a shared time says so" soon grep -q "share no time" "$work/beta.log"
+check "it has kept the destroyed key" prints precious "$quadhsm" key deleted --partition apps --pin-file "$pins/po"
+check "and has rotated nothing" prints_no '"version": 2' key versions timed --json
 finish

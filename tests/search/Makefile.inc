@@ -21,7 +21,7 @@ tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=approval_gate,--wrap=approval_judge,--wrap=duties_gate,--wrap=invariants_gate \
 	-Wl,--wrap=audit_event_put,--wrap=usage_event_describe,--wrap=trash_until_unix_s \
 	-Wl,--wrap=object_inherit,--wrap=view_origin_marks,--wrap=witnesses_check_token \
-	-Wl,--wrap=clock_monotonic_ms,--wrap=clock_monotonic_ns,--wrap=clock_unix_ms \
+	-Wl,--wrap=clock_monotonic_ms,--wrap=clock_monotonic_ns,--wrap=clock_unix_ms,--wrap=grace_watch \
 	-Wl,--wrap=password_check,--wrap=password_make,--wrap=signer_mechanism,--wrap=signer_verify \
 	-Wl,--wrap=pki_cert_life,--wrap=pki_fingerprint \
 	-Wl,--wrap=pki_issue_client,--wrap=pki_issue_node,--wrap=pki_issue_witness \

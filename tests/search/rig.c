@@ -184,6 +184,7 @@ void __wrap_replica_status(const struct replica *replica, struct replica_status 
         peer->id = directory->nodes[i].raft_id;
         peer->voter = node_kind_votes(directory->nodes[i].kind);
         peer->standby = !peer->voter;
+        peer->clock_known = true;
         peer->connected = __wrap_replica_hears(replica, peer->id);
         memcpy(peer->name, directory->nodes[i].name, sizeof peer->name);
     }
@@ -265,10 +266,21 @@ uint64_t __wrap_clock_monotonic_ns(void)
     return __wrap_clock_monotonic_ms() * 1000000;
 }
 
+/* The time of a move has really passed, so no record is overdue. */
+WRAPS(grace_watch);
+void __wrap_grace_watch(struct grace *grace, const struct store *store, uint64_t unix_ms,
+                        uint64_t now_ms, uint32_t keep_s)
+{
+    (void)store;
+    (void)now_ms;
+    (void)keep_s;
+    *grace = (struct grace){.now_unix_s = unix_ms / 1000};
+}
+
 /* ---- the node ---- */
 
-static const struct job_type *const periodic[] = {&sweep_job, &approval_expire_job,
-                                                  &audit_blocks_job, &audit_retention_job};
+static const struct job_type *const periodic[] = {
+    &sweep_expired_job, &sweep_job, &approval_expire_job, &audit_blocks_job, &audit_retention_job};
 
 static void drop_line(void *data, enum log_level level, const char *line)
 {

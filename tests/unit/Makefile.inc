@@ -670,6 +670,7 @@ tests_unit_node_disk_unit_LDFLAGS = $(AM_LDFLAGS) \
 
 UNIT_TESTS += tests/unit/node/jobs/unit
 tests_unit_node_jobs_unit_SOURCES = \
+	tests/unit/node/jobs/test_grace.c \
 	tests/unit/node/jobs/test_rotation.c \
 	tests/unit/node/jobs/test_sweep.c \
 	tests/unit/node/jobs/test_votes.c \
@@ -728,6 +729,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_tag_names.c \
 	tests/unit/fixture/handler_fixture.c
 tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
+tests_unit_node_object_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=shared_time_estimate_unix_ms
 
 UNIT_TESTS += tests/unit/node/port/unit
 tests_unit_node_port_unit_SOURCES = \

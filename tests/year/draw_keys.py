@@ -88,8 +88,8 @@ def loosen(owner: Owner, name: str) -> None:
 
 def destroyed(owner: Owner, partition: Partition, label: str) -> None:
     key = partition.keys.pop(label)
-    if owner.records.kept() > 0:
-        partition.destroyed[label] = (key, owner.model.hour + owner.records.kept())
+    if owner.records.has_trash():
+        partition.destroyed[label] = key
 
 
 def partition_init(owner: Owner) -> None:
@@ -109,8 +109,8 @@ def partition_delete(owner: Owner, force: bool = False) -> None:
     elif not owner.may(command):
         return
     partition = records.partitions.pop(name)
-    if records.kept() > 0:
-        records.deleted[name] = (partition, owner.model.hour + records.kept())
+    if records.has_trash():
+        records.deleted[name] = partition
 
 
 def any_deleted(owner: Owner) -> str:
@@ -127,7 +127,7 @@ def partition_undelete(owner: Owner) -> None:
         owner.change(command, is_listed(name))
     elif not owner.may(command):
         return
-    owner.records.partitions[name] = owner.records.deleted.pop(name)[0]
+    owner.records.partitions[name] = owner.records.deleted.pop(name)
 
 
 def partition_purge(owner: Owner) -> None:
@@ -212,7 +212,7 @@ def key_undelete(owner: Owner) -> None:
     partition = owner.records.partitions[name]
     proof = has_key(label, owner.role(name, "co"))
     owner.change(f"key undelete {label} {owner.role(name, 'po')}", proof)
-    partition.keys[label] = partition.destroyed.pop(label)[0]
+    partition.keys[label] = partition.destroyed.pop(label)
 
 
 def key_purge(owner: Owner) -> None:

@@ -23,7 +23,6 @@ def jump(owner: Owner, hours: int) -> None:
     if off:
         owner.shell.must(f"power_off {' '.join(names)}")
     model.hour += hours
-    model.forget_expired()
     owner.shell.must(f"clock {model.hour}")
     if off:
         machines.start(owner, names)

@@ -225,7 +225,6 @@ def restore(owner: Owner) -> None:
     assert model.backup is not None
     gone(owner, list(model.nodes))
     model.records = copy.deepcopy(model.backup.records)
-    model.forget_expired()
     name = free_name(owner)
     node = new_machine(owner, name, owner.pick(["file", "passphrase"]), replica=owner.chance(0.2))
     with_daemon(owner, f"backup restore {model.backup.file} {owner.recovery(owner.records.recovery)} "

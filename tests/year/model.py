@@ -48,7 +48,7 @@ class Partition:
     pins: dict[str, str] = field(default_factory=dict)  # by role
     users: dict[str, User] = field(default_factory=dict)  # of the role co
     keys: dict[str, Key] = field(default_factory=dict)
-    destroyed: dict[str, tuple[Key, int]] = field(default_factory=dict)  # and until when it is kept
+    destroyed: dict[str, Key] = field(default_factory=dict)
     strict: bool = False  # its rules may forbid new keys or signatures
 
 
@@ -61,7 +61,7 @@ class Records:
     approvals: int = 0
     clients: dict[str, Client] = field(default_factory=dict)
     partitions: dict[str, Partition] = field(default_factory=dict)
-    deleted: dict[str, tuple[Partition, int]] = field(default_factory=dict)
+    deleted: dict[str, Partition] = field(default_factory=dict)
     keep: int = 0
     partitions_max: int = 10
     recovery: Optional[Shares] = None
@@ -70,9 +70,9 @@ class Records:
     guards_loss: bool = False  # the policy on approvals has the kind delete
     keeps_so_out: bool = False  # a partition has had the rule `--so-reset deny`, and may still have it
 
-    def kept(self) -> int:
-        """How long deleted partitions and keys can be restored."""
-        return max(self.keep, 7 * DAY) if self.guards_loss else self.keep
+    def has_trash(self) -> bool:
+        """Can deleted partitions and keys be restored? They never expire, because a year is shorter than the grace after a jump."""
+        return self.guards_loss or self.keep > 0
 
 
 @dataclass
@@ -172,10 +172,3 @@ class Model:
     def is_dead_end(self) -> bool:
         unlocks = any(self.unlocks_alone(name) or self.nodes[name].former for name in self.data_nodes())
         return not unlocks or not self.can_administer(self.records)
-
-    def forget_expired(self) -> None:
-        records = self.records
-        records.deleted = {name: kept for name, kept in records.deleted.items() if kept[1] > self.hour + 1}
-        for partition in [*records.partitions.values(), *(kept[0] for kept in records.deleted.values())]:
-            partition.destroyed = {
-                label: kept for label, kept in partition.destroyed.items() if kept[1] > self.hour + 1}

@@ -9,6 +9,7 @@
 
 struct search {
     const struct node *node;
+    uint64_t unix_ms;
     struct store_record found;
     bool any;
 };
@@ -24,8 +25,8 @@ static bool visit(void *data, const struct store_record *record)
     if (err == QH_ENOMEM || err == QH_ESYSTEM) {
         return false;
     }
-    search->any = err != QH_OK || !approval_record_lasts((const Quadhsm__Approval *)message,
-                                                         node_unix_ms(search->node));
+    search->any =
+        err != QH_OK || !approval_record_lasts((const Quadhsm__Approval *)message, search->unix_ms);
     if (err == QH_OK) {
         wire_message_free(message);
     }
@@ -36,7 +37,7 @@ static bool visit(void *data, const struct store_record *record)
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     struct record_key prefix = record_prefix("q");
-    struct search search = {.node = job->node};
+    struct search search = {.node = job->node, .unix_ms = job->unix_ms};
     char details[64] = "id=";
 
     store_scan(control_store(job->control), record_key_bytes(&prefix), (struct bytes){NULL, 0},
@@ -58,4 +59,8 @@ static void done(struct job *job, bool applied)
 }
 
 const struct job_type approval_expire_job = {
-    .every_ms = 10000, .needs = JOB_LEADER | JOB_UNLOCKED, .build = build, .done = done};
+    .every_ms = 10000,
+    .needs = JOB_LEADER | JOB_UNLOCKED | JOB_TIME,
+    .build = build,
+    .done = done,
+};

@@ -20,15 +20,19 @@ enum job_needs {
     /* The node has the master key, and is not joining. A job that is due meanwhile runs later. */
     JOB_UNLOCKED = 1 << 0,
     /* The node leads and has applied all committed changes. Other nodes skip the run. */
-    JOB_LEADER = 1 << 1
+    JOB_LEADER = 1 << 1,
+    /* Most voters share a time (shared_time.h), which the job gets as @unix_ms. Otherwise the run
+     * is skipped. A job that destroys, expires or rotates anything reads no other wall clock. */
+    JOB_TIME = 1 << 2
 };
 
 struct job {
     const struct job_type *type;
     struct control *control;
     struct node *node;
-    void *state;     /* the module's; all zero at first */
-    uint64_t now_ms; /* clock_monotonic_ms() when the last run began */
+    void *state;      /* the module's; all zero at first */
+    uint64_t now_ms;  /* clock_monotonic_ms() when the last run began */
+    uint64_t unix_ms; /* with JOB_TIME: the shared time when the last run began */
     /* The job is due from then on. The runner sets this before each run, and the module may change
      * it at any time. */
     uint64_t next_ms;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "hsm/formats.h"
+#include "node/control/shared_time.h"
 #include "wire/effect.h"
 
 bool trash_is_guarded(const struct directory *directory)
@@ -23,7 +24,7 @@ uint64_t trash_until_unix_s(const struct node *node)
     uint32_t keep_s = trash_keep_s(directory);
 
     return keep_s > 0 && formats_allow(directory, FEATURE_TRASH)
-               ? node_unix_ms(node) / 1000 + keep_s
+               ? shared_time_estimate_unix_ms(node) / 1000 + keep_s
                : 0;
 }
 

@@ -5,10 +5,15 @@
 
 #include "base/clocks.h"
 #include "base/log.h"
+#include "node/control/shared_time.h"
+
+/* The time is also not shared for a moment after a step or a start. */
+#define PAUSE_TOLD_RUNS 10u
 
 struct clocks {              /* as last logged */
     bool differs[NODES_MAX]; /* by the peer's index in the membership */
     bool wrong;              /* this node's own clock */
+    unsigned paused_runs;    /* in a row, in which this node led without a shared time */
 };
 
 static void tell_peer(struct clocks *clocks, const struct replica_peer_status *peer, unsigned place)
@@ -54,6 +59,18 @@ static void judge_own(struct clocks *clocks, struct node *node, int64_t error_ms
     }
 }
 
+static void tell_pause(struct clocks *clocks, const struct job *job)
+{
+    uint64_t unix_ms;
+
+    if (!control_is_leader(job->control) || shared_time_now(job->node, &unix_ms)) {
+        clocks->paused_runs = 0;
+    } else if (++clocks->paused_runs == PAUSE_TOLD_RUNS) {
+        log_warning("most voters share no time with this leader, so nothing expires and no key is "
+                    "rotated on schedule: set their clocks, for example with NTP");
+    }
+}
+
 static void run(struct job *job)
 {
     struct replica_status status;
@@ -68,6 +85,7 @@ static void run(struct job *job)
         }
     }
     judge_own(job->state, job->node, clocks_error(ahead, count));
+    tell_pause(job->state, job);
 }
 
 const struct job_type clocks_job = {

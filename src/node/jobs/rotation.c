@@ -59,7 +59,7 @@ static uint64_t find_due(struct job *job, const struct directory_partition *part
                                      .limit = STEPS,
                                      .steps = 2 * STEPS,
                                      .patient = true};
-    uint64_t now_unix_s = node_unix_ms(job->node) / 1000u, revision = 0;
+    uint64_t now_unix_s = job->unix_ms / 1000u, revision = 0;
     struct view_page page = {.list = NULL};
     bool more =
         !partition->returning && view_find(job->node->view, &query, &page) == QH_OK && page.more;
@@ -165,7 +165,7 @@ static void answered(struct job *job, enum qh_err err, const char *detail)
 }
 
 const struct job_type rotation_job = {.every_ms = 1000,
-                                      .needs = JOB_LEADER | JOB_UNLOCKED,
+                                      .needs = JOB_LEADER | JOB_UNLOCKED | JOB_TIME,
                                       .state_size = sizeof(struct walk),
                                       .run = run,
                                       .answered = answered};

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/log.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
 #include "node/audit/own.h"
@@ -107,7 +108,7 @@ struct removal {
     const struct keyring *keyring; /* opens partition names; NULL: no event is recorded */
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
     size_t length;
-    uint64_t until_unix_s; /* records that expire after this time stay */
+    const struct grace *grace; /* NULL: the records go before their time */
     unsigned count, count_max;
 };
 
@@ -152,10 +153,14 @@ static void describe(struct removal *removal, const struct record_trash *trash, 
 static bool visit_trash(void *data, const struct store_record *record)
 {
     struct removal *removal = data;
+    const struct grace *grace = removal->grace;
     struct record_trash trash;
 
-    if (!record_key_is_trash(record->key, &trash) || trash.until_unix_s > removal->until_unix_s) {
+    if (!record_key_is_trash(record->key, &trash)) {
         return false;
+    }
+    if (grace != NULL && !grace_releases(grace, trash.until_unix_s, record->mod_revision)) {
+        return trash.until_unix_s <= grace->now_unix_s;
     }
     if (removal->keyring != NULL) {
         describe(removal, &trash, record->value);
@@ -164,48 +169,66 @@ static bool visit_trash(void *data, const struct store_record *record)
     return ++removal->count < removal->count_max;
 }
 
-/* Return how many records under "@letter/" may be removed now, at most SWEEP_DELETES_MAX.
- * *ret_until_unix_s is the latest expiry time that they may have. */
-static unsigned count_over(const struct store *store, const char *letter, uint64_t count_max,
-                           uint64_t now_unix_s, uint64_t *ret_until_unix_s)
-{
-    struct record_key first = first_of(store, letter);
-    struct record_key prefix = record_prefix(letter);
-    uint64_t count = store_count_prefix(store, record_key_bytes(&prefix));
-    struct record_trash trash;
-
-    if (!record_key_is_trash(record_key_bytes(&first), &trash)) {
-        return 0;
-    }
-    *ret_until_unix_s = now_unix_s;
-    if (trash.until_unix_s <= now_unix_s) {
-        return SWEEP_DELETES_MAX;
-    }
-    *ret_until_unix_s = UINT64_MAX;
-    count = count > count_max ? count - count_max : 0;
-    return count < SWEEP_DELETES_MAX ? (unsigned)count : SWEEP_DELETES_MAX;
-}
-
-static QH_RESULT build_over(const struct node *node, const struct store *store, const char *letter,
-                            uint64_t now_unix_s, struct change_list *list)
+/* Remove the records under "@letter/" that follow the key @after. */
+static QH_RESULT build_removal(const struct node *node, const struct store *store,
+                               const char *letter, struct bytes after, struct removal *removal)
 {
     struct record_key prefix = record_prefix(letter);
-    struct removal removal = {.list = list,
-                              .keyring = node != NULL ? view_keyring(node->view) : NULL};
-    /* Otherwise an application could push a key out of the trash by destroying many others. */
-    bool guarded = node != NULL && trash_is_guarded(view_directory(node->view));
-    uint64_t count_max = letter[0] == 'k' && !guarded ? TRASH_OBJECTS_MAX : UINT64_MAX;
 
-    removal.count_max = count_over(store, letter, count_max, now_unix_s, &removal.until_unix_s);
-    if (removal.count_max == 0) {
+    removal->keyring = node != NULL ? view_keyring(node->view) : NULL;
+    store_scan(store, record_key_bytes(&prefix), after, visit_trash, removal);
+    if (removal->count == 0) {
         return QH_ENOTFOUND;
     }
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_trash, &removal);
-    if (removal.keyring == NULL) {
+    if (removal->keyring == NULL) {
         return QH_OK;
     }
-    return audit_own_put(list, node, letter[0] == 'd' ? "partition_expired" : "objects_expired",
-                         removal.details);
+    return audit_own_put(removal->list, node,
+                         letter[0] == 'd' ? "partition_expired" : "objects_expired",
+                         removal->details);
+}
+
+static QH_RESULT build_expired(const struct node *node, const struct store *store,
+                               const char *letter, const struct grace *grace,
+                               struct change_list *list)
+{
+    struct removal removal = {.list = list, .grace = grace, .count_max = SWEEP_DELETES_MAX};
+    struct record_key after = {.size = 0};
+    uint8_t last_id[OBJECT_ID_SIZE];
+
+    _Static_assert(PARTITION_ID_SIZE == OBJECT_ID_SIZE, "one id serves for both");
+    if (!grace_is_over(grace)) { /* The scan skips the overdue records, which may be very many. */
+        memset(last_id, 0xff, sizeof last_id);
+        after = letter[0] == 'd' ? record_key_deleted(grace->overdue_unix_s, last_id)
+                                 : record_key_destroyed(grace->overdue_unix_s, last_id, last_id);
+    }
+    return build_removal(node, store, letter, record_key_bytes(&after), &removal);
+}
+
+QH_RESULT sweep_build_expired(const struct node *node, const struct store *store,
+                              const struct grace *grace, struct change_list *list)
+{
+    enum qh_err err = build_expired(node, store, "d", grace, list);
+
+    return err == QH_ENOTFOUND ? build_expired(node, store, "k", grace, list) : err;
+}
+
+static QH_RESULT build_surplus(const struct node *node, const struct store *store,
+                               struct change_list *list)
+{
+    struct record_key prefix = record_prefix("k");
+    uint64_t count = store_count_prefix(store, record_key_bytes(&prefix));
+    struct removal removal = {.list = list, .count_max = SWEEP_DELETES_MAX};
+
+    /* An application must not push a key out of a guarded trash by destroying many others. */
+    if (count <= TRASH_OBJECTS_MAX ||
+        (node != NULL && trash_is_guarded(view_directory(node->view)))) {
+        return QH_ENOTFOUND;
+    }
+    if (count - TRASH_OBJECTS_MAX < SWEEP_DELETES_MAX) {
+        removal.count_max = (unsigned)(count - TRASH_OBJECTS_MAX);
+    }
+    return build_removal(node, store, "k", (struct bytes){NULL, 0}, &removal);
 }
 
 /* ---- objects without a partition ---- */
@@ -347,16 +370,12 @@ static QH_RESULT build_users(const struct node *node, const struct store *store,
     return QH_ENOTFOUND;
 }
 
-QH_RESULT sweep_build(const struct node *node, const struct store *store, uint64_t now_unix_s,
-                      struct change_list *list)
+QH_RESULT sweep_build(const struct node *node, const struct store *store, struct change_list *list)
 {
     enum qh_err err = build_returning(store, list);
 
     if (err == QH_ENOTFOUND) {
-        err = build_over(node, store, "d", now_unix_s, list);
-    }
-    if (err == QH_ENOTFOUND) {
-        err = build_over(node, store, "k", now_unix_s, list);
+        err = build_surplus(node, store, list);
     }
     if (err == QH_ENOTFOUND) {
         err = build_orphans(store, list);
@@ -364,12 +383,12 @@ QH_RESULT sweep_build(const struct node *node, const struct store *store, uint64
     return err == QH_ENOTFOUND && node != NULL ? build_users(node, store, list) : err;
 }
 
-/* ---- the job ---- */
+/* ---- the jobs ---- */
 
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     const struct store *store = control_store(job->control);
-    enum qh_err err = sweep_build(job->node, store, node_unix_ms(job->node) / 1000, list);
+    enum qh_err err = sweep_build(job->node, store, list);
 
     return err == QH_ENOTFOUND ? sweep_build_destroyed(store, job->state, list) : err;
 }
@@ -387,5 +406,34 @@ const struct job_type sweep_job = {
     .needs = JOB_LEADER | JOB_UNLOCKED,
     .state_size = sizeof(struct record_key),
     .build = build,
+    .done = done,
+};
+
+/* Every node watches the time, because it may become the leader. */
+static enum qh_err expire(struct job *job, struct change_list *list)
+{
+    const struct store *store = control_store(job->control);
+    struct grace *grace = job->state;
+
+    grace_watch(grace, store, job->unix_ms, job->now_ms,
+                trash_keep_s(view_directory(job->node->view)));
+    if (!control_is_leader(job->control)) {
+        return QH_ENOTFOUND;
+    }
+    if (grace->hold.left_s > 0 && !grace->hold.logged) {
+        grace->hold.logged = true;
+        log_warning("the clocks have jumped, or the cluster was off: deleted keys and partitions "
+                    "whose period has ended this way stay in the trash for a grace of %u s; check "
+                    "the clocks, and undelete what you still need",
+                    (unsigned)grace->hold.left_s);
+    }
+    return sweep_build_expired(job->node, store, grace, list);
+}
+
+const struct job_type sweep_expired_job = {
+    .every_ms = 1000,
+    .needs = JOB_UNLOCKED | JOB_TIME,
+    .state_size = sizeof(struct grace),
+    .build = expire,
     .done = done,
 };

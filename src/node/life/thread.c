@@ -57,7 +57,7 @@ static const struct job_type *const jobs[] = {
     &announce_job,       &certificates_job,    &certificates_witness_job,
     &client_seen_job, /* after the certificates, whose check makes it write */
     &left_out_job,       &zeroize_job,         &repair_job,
-    &prefer_job,         &rotation_job,
+    &prefer_job,         &rotation_job,        &sweep_expired_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

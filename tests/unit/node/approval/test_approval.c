@@ -378,6 +378,14 @@ START_TEST(an_approval_expires)
     fixture_apply();
     ck_assert_uint_eq(count_approvals(), 2); /* somebody else leads */
     fixture.status.ready = true;
+    fixture.status.peer_count = 2;
+    fixture.status.peers[0] = (struct replica_peer_status){.voter = true, .clock_known = true};
+    fixture.status.peers[1] = fixture.status.peers[0];
+    fixture.status.peers[1].clock_ms = -60000;
+    job_tick_all(&fixture.control, 1500000);
+    fixture_apply();
+    ck_assert_uint_eq(count_approvals(), 2); /* the clocks of the pair differ */
+    fixture.status.peers[1].clock_ms = 0;
     job_tick_all(&fixture.control, 2000000);
     fixture_apply();
     job_tick_all(&fixture.control, 3000000);

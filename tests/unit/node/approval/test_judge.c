@@ -542,7 +542,11 @@ static enum qh_err sweep(uint64_t now_unix_s)
     enum qh_err err;
 
     view_enter();
-    err = sweep_build(&fixture.node, fixture.store, now_unix_s, &list);
+    err = sweep_build(&fixture.node, fixture.store, &list);
+    if (err == QH_ENOTFOUND) {
+        err = sweep_build_expired(&fixture.node, fixture.store,
+                                  &(struct grace){.now_unix_s = now_unix_s}, &list);
+    }
     view_leave();
     change_list_clear(&list);
     return err;

@@ -58,7 +58,7 @@ static bool step(void)
     struct change_list list = {0};
     struct buffer transaction;
 
-    if (sweep_build(NULL, store, 0, &list) != QH_OK) {
+    if (sweep_build(NULL, store, &list) != QH_OK) {
         return false;
     }
     transaction = take_transaction(&list, store);
@@ -114,7 +114,7 @@ START_TEST(a_partition_that_is_there_again_keeps_its_objects)
     struct buffer transaction;
 
     put_objects(4, 1);
-    ck_assert_int_eq(sweep_build(NULL, store, 0, &list), QH_OK);
+    ck_assert_int_eq(sweep_build(NULL, store, &list), QH_OK);
     transaction = take_transaction(&list, store);
     put_record(4);
     ck_assert_int_eq(store_apply(store, buffer_bytes(transaction)).status, STORE_COMPARE_FAILED);

@@ -734,7 +734,7 @@ START_TEST(users_go_with_their_partition)
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_AUDITOR, "eve", "password"), QH_OK);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "dan", "secret"), QH_OK);
     view_enter();
-    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, 0, &changes), QH_ENOTFOUND);
+    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, &changes), QH_ENOTFOUND);
     view_leave();
     txn_build_plain(&builder, id, 0);
     txn_build_delete(&builder, record_key_bytes(&key));
@@ -742,12 +742,12 @@ START_TEST(users_go_with_their_partition)
     apply(transaction);
     ck_assert_uint_eq(count_users(), 2);
     view_enter();
-    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, 0, &changes), QH_OK);
+    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, &changes), QH_OK);
     view_leave();
     apply(take_transaction(&changes, fixture.store));
     ck_assert_uint_eq(count_users(), 1);
     view_enter();
-    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, 0, &changes), QH_ENOTFOUND);
+    ck_assert_int_eq(sweep_build(&fixture.node, fixture.store, &changes), QH_ENOTFOUND);
     view_leave();
 }
 END_TEST

@@ -1,0 +1,45 @@
+/* Compares this node's time with the clocks of the other members. */
+#include "node/control/shared_time.h"
+
+#include "base/clocks.h"
+#include "node/control/control.h"
+
+bool shared_time_now(const struct node *node, uint64_t *ret_unix_ms)
+{
+    int64_t error_ms = atomic_load(&node->clock_error_ms);
+    uint64_t unix_ms = node_unix_ms(node);
+    unsigned voters = 0, agreeing = 0;
+    struct replica_status status;
+
+    replica_status(control_replica(node->control), &status);
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        const struct replica_peer_status *peer = &status.peers[i];
+
+        voters += peer->voter;
+        agreeing += peer->voter && peer->clock_known && clocks_agree(peer->clock_ms - error_ms);
+    }
+    /* The clock may have stepped during the comparison. */
+    if (agreeing <= voters / 2 || !clocks_agree((int64_t)(node_unix_ms(node) - unix_ms))) {
+        return false;
+    }
+    *ret_unix_ms = unix_ms;
+    return true;
+}
+
+uint64_t shared_time_estimate_unix_ms(const struct node *node)
+{
+    int64_t error_ms = atomic_load(&node->clock_error_ms), off_ms;
+    struct replica_status status;
+    int64_t ahead[NODES_MAX];
+    unsigned count = 0;
+
+    replica_status(control_replica(node->control), &status);
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        if (status.peers[i].clock_known || status.peers[i].clock_ms != 0) {
+            ahead[count++] = status.peers[i].clock_ms;
+        }
+    }
+    off_ms = count > 0 ? clocks_median(ahead, count) - error_ms : 0;
+    /* The readings jitter, and the times of successive changes should not. */
+    return node_unix_ms(node) + (clocks_agree(off_ms) ? 0 : (uint64_t)off_ms);
+}
