@@ -1,6 +1,7 @@
 # All of the gateway but its main function, so that tests can link it.
 noinst_LIBRARIES += libqh-gateway.a
 libqh_gateway_a_SOURCES = \
+	src/gateway/core/absence.h \
 	src/gateway/core/chain.c src/gateway/core/chain.h \
 	src/gateway/core/gateway.h \
 	src/gateway/core/identity.c src/gateway/core/identity.h \

@@ -308,6 +308,11 @@ def rekey() -> None:
         kmip.ask("Rekey", old)
     later = kmip.ask("Rekey", new, field("Offset", 9999, "Interval"))["UniqueIdentifier"]
     assert has(kmip, later, "State", "PreActive")
+    old = create(kmip, attribute("Name", "disk"), attribute("Name", "volume"))
+    names = [attribute("Name", name) for name in ("disk-2", "volume")]
+    new = kmip.ask("Rekey", old, field("TemplateAttribute", names))["UniqueIdentifier"]
+    assert all(locate(kmip, attribute("Name", name)) == [new] for name in ("disk", "disk-2", "volume"))
+    assert len(attributes_of(kmip, new, "Name")) == 3
 
 
 @step
@@ -355,6 +360,30 @@ def foreign(label: str) -> None:
         kmip.ask("Get", uid)
     with refused("PermissionDenied", "quadhsm key"):
         kmip.ask("Revoke", uid, REASON)
+    own, taken = create(kmip), attribute("Name", label)
+    for operation, fields in (("Create", creation(*AES, taken)), ("AddAttribute", [own, taken]),
+                              ("Rekey", [own, field("TemplateAttribute", [taken])])):
+        with refused("InvalidField", "name or label"):
+            kmip.ask(operation, *fields)
+
+
+@step
+def wrapping(label: str) -> None:
+    kmip = client()
+    (uid,) = locate(kmip, attribute("Name", label))
+    with refused("PermissionDenied", "may wrap"):
+        kmip.ask("Decrypt", uid, parameters("ECB"), field("Data", bytes(16)))
+
+
+@step
+def unreadable() -> None:
+    kmip = client()
+    both = [attribute("Sensitive", True), attribute("Extractable", True)]
+    for attributes in both, both[:1], [attribute("Extractable", False)]:
+        with refused("InvalidField", "Sensitive"):
+            register_secret(kmip, b"passphrase", *attributes)
+    with refused("InvalidField", "does not wrap"):
+        create(kmip, *both)
 
 
 @step

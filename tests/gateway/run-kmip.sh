@@ -7,7 +7,7 @@
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/lib/production.sh"
 # shellcheck source=tests/gateway/kmip.sh
 . "$top_srcdir/tests/gateway/kmip.sh"
-need ss
+need ss pkcs11-tool
 python3 -c 'import ctypes; ctypes.CDLL("libmongocrypt.so.0")' 2>/dev/null || skip "libmongocrypt0 is not installed"
 
 step() { # NAME [ARGUMENT...]
@@ -47,6 +47,8 @@ run kmip_user shop co east west
 run kmip_user reader cu east west
 partition=closed run kmip_user closed co east
 run key generate --type aes:256 --label native
+run pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
+    --keygen --key-type aes:32 --label wrapper --usage-decrypt --usage-wrap
 run key generate --type aes:128 --label prepared --hand-out
 run nodes_catch_up alpha beta
 
@@ -66,7 +68,9 @@ check "Encrypt and Decrypt give the known answers" step ciphers
 check "Re-key moves the name and links both keys" step rekey
 check "two gateways neither undo nor miss each other's changes" step race
 check "a key from the command encrypts, and stays in the cluster" step foreign native
-check "one that it has made to be handed out is fetched and replaced" step prepared prepared
+check "a key that wraps others does not decrypt" step wrapping wrapper
+check "an object that Get could never return is refused" step unreadable
+check "a key that the command has made to be handed out is fetched and replaced" step prepared prepared
 check "a partition without the rule hands out nothing" step without_rule
 check "each limit has two sides" step limits
 check "bad input gets a reason" step bad_input

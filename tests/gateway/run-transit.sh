@@ -68,7 +68,20 @@ check "and the gateway has forgotten both logins" gateway_metric 'logins 1$'
 run key disable app
 run nodes_catch_up alpha beta
 check "a disabled key is refused with the reason" gateway_answers 400 disabled shop POST transit/encrypt/app "$text"
+check "and reading it says so" gateway_answers 200 'the key is disabled' shop GET transit/keys/app
 run key enable app
+run key state ecdsa-p521 compromised --yes
+run nodes_catch_up alpha beta
+check "reading shows a compromised version" gateway_answers 200 'version 1 is compromised' shop GET transit/keys/ecdsa-p521
+run gateway_answers 200 rsa shop POST transit/keys/longer '{"type": "rsa-2048"}'
+run gateway_answers 200 vault:v1: shop POST transit/sign/longer '{"input": ""}'
+run key destroy longer --yes
+run openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:3072 -out "$work/longer.pem"
+run key import "$work/longer.pem" --name longer --version 1
+run nodes_catch_up alpha beta
+signature=$(openssl dgst -sha256 -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:max -sign "$work/longer.pem" </dev/null | base64 -w 0)
+check "a name that comes back with a longer key verifies" gateway_answers 200 '"valid":true' shop POST transit/verify/longer \
+    "{\"input\": \"\", \"signature\": \"vault:v1:$signature\"}"
 run key destroy ecdsa-p384 --yes
 run gateway_answers 200 ed25519 shop POST transit/keys/ecdsa-p384 '{"type": "ed25519"}'
 check "a name that comes back with another type signs" gateway_answers 200 vault:v1: shop POST transit/sign/ecdsa-p384
@@ -103,6 +116,9 @@ check "without a node a use gets 503" gateway_answers 503 errors shop POST trans
 check "and so does the health path" soon gateway_answers 503 '"sealed":true' shop GET sys/health
 node_start alpha
 node_start beta
+run soon gateway_answers 200 ed25519 shop GET transit/keys/ed25519
+run soon officer partition delete apps --force --yes
+check "a deleted partition is not reported as a missing key" soon gateway_answers 403 'partition was deleted' shop GET transit/keys/ed25519
 run soon officer client revoke gateway --yes
 check "a revoked gateway says so" soon gateway_answers 503 'not enrolled' shop POST transit/encrypt/app "$text"
 check "without the path of its configuration" not grep client.yaml "$work/printed"

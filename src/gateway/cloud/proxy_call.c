@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/key_name.h"
 #include "client/core/error.h"
+#include "gateway/core/absence.h"
 
 /* The gateway sends only mechanisms that the nodes know, so EMECHANISM means that a rule of the
  * partition or of the key forbids one. */
@@ -73,16 +73,6 @@ bool proxy_call_fail(struct proxy_call *call, enum proxy_fault fault, const char
     return false;
 }
 
-/* The cluster's advice for a missing name is to make a key, but a cloud may have data under a key
- * that was destroyed. The gateway's users cannot see destroyed keys. */
-static bool lacks_name(const struct proxy_call *call, int err, const char *detail)
-{
-    char usual[sizeof KEY_NAME_ABSENT + sizeof call->key];
-
-    (void)snprintf(usual, sizeof usual, KEY_NAME_ABSENT, call->key);
-    return err == QUADHSM_ENOTFOUND && strncmp(detail, usual, strlen(usual)) == 0;
-}
-
 /* The cloud logs the message, so it gets neither the addresses of nodes nor the path of a file. */
 bool proxy_call_fail_with(struct proxy_call *call, int err, const char *detail)
 {
@@ -94,7 +84,8 @@ bool proxy_call_fail_with(struct proxy_call *call, int err, const char *detail)
         return false;
     }
     call->err = err;
-    if (lacks_name(call, err, detail)) {
+    /* A cloud may have data under a destroyed key, so the advice is never to make a new one. */
+    if (absence_is_of_name(err, detail)) {
         return proxy_call_fail(call, fault,
                                "no key has the name %s; if it was destroyed, restore it with "
                                "quadhsm key undelete, because a new key opens no old data",

@@ -60,6 +60,13 @@ static bool check_key(struct item *item, bool encrypts)
         return fault_set(&item->fault, FAULT_USAGE_MASK,
                          "the key's Cryptographic Usage Mask lacks %s; use another key", verb);
     }
+    /* Decrypt would open the keys that were exported under such a key. */
+    if (quadhsm_object_flag(item->object, QUADHSM_CKA_WRAP) ||
+        quadhsm_object_flag(item->object, QUADHSM_CKA_UNWRAP)) {
+        return fault_set(&item->fault, FAULT_USAGE_MASK,
+                         "this key may wrap or unwrap keys of the cluster; use a key that only "
+                         "encrypts and decrypts");
+    }
     if (state == QUADHSM_PRE_ACTIVE || (encrypts && state != QUADHSM_ACTIVE)) {
         return fault_set(&item->fault, FAULT_WRONG_STATE, "the key is %s; %s",
                          managed_state_name(state),

@@ -7,9 +7,9 @@
 
 #include "client/core/error.h"
 #include "client/quadhsm.h"
+#include "gateway/core/absence.h"
 
 #define AGAIN "try again, or use another gateway"
-#define NO_PARTITION "there is no such partition"
 
 /* All other errors are a General Failure with the advice AGAIN. The gateway sends only mechanisms
  * that the nodes know, so EMECHANISM means that a rule forbids one. */
@@ -86,15 +86,9 @@ bool fault_set(struct fault *fault, enum fault_reason reason, const char *format
     return false;
 }
 
-/* Only the detail tells a missing partition from a missing object. */
-static bool lacks_partition(int err, const char *detail)
-{
-    return err == QUADHSM_ENOTFOUND && strncmp(detail, NO_PARTITION, strlen(NO_PARTITION)) == 0;
-}
-
 bool fault_is_no_object(int err)
 {
-    return err == QUADHSM_ENOTFOUND && !lacks_partition(err, quadhsm_error_detail());
+    return err == QUADHSM_ENOTFOUND && !absence_is_of_partition(err, quadhsm_error_detail());
 }
 
 bool fault_of_call(struct fault *fault, int err, const char *detail)
@@ -115,10 +109,8 @@ bool fault_of_call(struct fault *fault, int err, const char *detail)
         }
     }
     fault->err = err;
-    if (lacks_partition(err, detail)) {
-        return fault_set(fault, FAULT_PERMISSION_DENIED,
-                         "the user's partition was deleted, or this gateway may no longer use it; "
-                         "see quadhsm partition deleted and quadhsm client list");
+    if (absence_is_of_partition(err, detail)) {
+        return fault_set(fault, FAULT_PERMISSION_DENIED, ABSENCE_OF_PARTITION);
     }
     return fault_set(fault, reason, "%s%s%.*s%s%s", quadhsm_error_message(err),
                      length > 0 ? ": " : "", length, detail, advice != NULL ? "; " : "",

@@ -36,6 +36,12 @@ static bool merge_given(struct item *item, struct attrs *attrs)
             return false;
         }
     }
+    if (attrs_number(&item->given, KMIP_SENSITIVE, 0) == 1 &&
+        attrs_number(&item->given, KMIP_EXTRACTABLE, 0) == 1) {
+        return fault_set(&item->fault, FAULT_INVALID_FIELD,
+                         "an object that is Sensitive and Extractable leaves only wrapped, and Get "
+                         "does not wrap; send Sensitive false, or Extractable false for a key");
+    }
     return true;
 }
 
@@ -274,6 +280,11 @@ static bool register_object(struct item *item)
         return false;
     }
     leaves = wish_of(&item->given) != WISH_STAYS;
+    if (!is_key && !leaves) {
+        return fault_set(&item->fault, FAULT_INVALID_FIELD,
+                         "Get could never return this Secret Data, which has no other use; leave "
+                         "out Sensitive and Extractable");
+    }
     managed_put(&item->template, quadhsm_bytes(QUADHSM_CKA_VALUE, value.base, value.size));
     if (!put_key(item, attrs, leaves) ||
         !check_made(
@@ -322,10 +333,14 @@ const struct item_operation make_register = {0x03, "register", register_object, 
 
 /* ---- Re-key ---- */
 
+/* A given attribute replaces those of the old key, but a given Name is added to the old names. */
 static bool is_given(const struct item *item, const struct attr *attr)
 {
     for (size_t i = 0; i < item->given.count; i++) {
-        if (attrs_same_name(&item->given.list[i], attr)) {
+        const struct attr *given = &item->given.list[i];
+
+        if (attr->rule != NULL && attr->rule->tag == KMIP_NAME ? attrs_same(given, attr)
+                                                               : attrs_same_name(given, attr)) {
             return true;
         }
     }

@@ -9,6 +9,7 @@
 
 #include "client/core/error.h"
 #include "gateway/transit/flat.h"
+#include "gateway/core/absence.h"
 
 /* All other errors of the library are faults of the request, with the status 400. The gateway
  * sends only mechanisms that the nodes know, so EMECHANISM means that a rule forbids one. */
@@ -67,6 +68,10 @@ bool call_fail_with(struct call *call, int err, const char *detail)
 
     if (call->failed) {
         return false;
+    }
+    if (absence_is_of_partition(err, detail)) {
+        call->err = QUADHSM_EPERM;
+        return call_fail(call, 403, "permission denied: " ABSENCE_OF_PARTITION);
     }
     call->err = err;
     if (err == QUADHSM_ENOTFOUND) {

@@ -7,6 +7,7 @@
 #include "gateway/transit/field.h"
 #include "gateway/transit/kind.h"
 #include "gateway/transit/operations.h"
+#include "base/key_name.h"
 
 #define CONFLICTS_MAX 8u /* attempts to change the settings of a name that others also change */
 #define HMAC_SIZE_MIN 32u
@@ -68,6 +69,31 @@ static json_t *describe_version(const struct quadhsm_object *key, const struct k
                      public_key_of(key, kind));
 }
 
+/* Vault has no states, and its clients show warnings. @object is a name object or a version. */
+static void warn_of_state(struct call *call, const struct quadhsm_object *object, bool is_version)
+{
+    bool disabled = quadhsm_object_flag(object, QUADHSM_CKA_DISABLED);
+    uint64_t state = QUADHSM_ACTIVE;
+    char subject[32] = "the key";
+
+    if (is_version) {
+        (void)quadhsm_object_number(object, QUADHSM_CKA_STATE, &state);
+        (void)snprintf(subject, sizeof subject, "version %lld",
+                       (long long)integer_of(object, QUADHSM_CKA_VERSION));
+    }
+    if (state == QUADHSM_ACTIVE && !disabled) {
+        return;
+    }
+    call->warnings = call->warnings != NULL ? call->warnings : json_array();
+    if (json_array_append_new(
+            call->warnings,
+            json_sprintf("%s is %s%s", subject,
+                         state != QUADHSM_ACTIVE ? key_name_state(state) : "disabled",
+                         state != QUADHSM_ACTIVE && disabled ? " and disabled" : "")) != 0) {
+        (void)call_fail_with(call, QUADHSM_ENOMEM, "");
+    }
+}
+
 static void describe(struct call *call, const struct quadhsm_object *name,
                      struct quadhsm_object *const *versions, size_t count)
 {
@@ -89,6 +115,12 @@ static void describe(struct call *call, const struct quadhsm_object *name,
         "supports_decryption", encrypts, "supports_signing", signs, "supports_derivation", false,
         "derived", false, "exportable", false, "allow_plaintext_backup", false, "deletion_allowed",
         false);
+    warn_of_state(call, name, false);
+    for (size_t i = 0; i < count; i++) {
+        if (integer_of(versions[i], QUADHSM_CKA_VERSION) >= lowest) {
+            warn_of_state(call, versions[i], true);
+        }
+    }
     if (kind->family == KIND_HMAC) {
         call_put(call, call->data, "key_size",
                  json_integer(integer_of(newest, QUADHSM_CKA_VALUE_LEN)));
@@ -134,6 +166,7 @@ static void answer_change(struct call *call, const struct quadhsm_object *name)
     if (!call->failed) {
         return;
     }
+    json_decref(call->warnings);
     call->warnings = json_pack(
         "[s+]", "the change was made, but the key could not be read again: ", call->error);
     call_recover(call);

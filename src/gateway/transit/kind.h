@@ -2,7 +2,8 @@
  *
  * The mechanism of a signature depends on the key's type, and a request does not state it. All
  * versions of a name have one type, so the gateway remembers it. A hint is wrong only after the
- * name was destroyed and made again, and the node then refuses the mechanism. Thread: any. */
+ * name was destroyed and made again, and the node then refuses the mechanism, or a signature has
+ * another size. Thread: any. */
 #ifndef QH_GATEWAY_TRANSIT_KIND_H
 #define QH_GATEWAY_TRANSIT_KIND_H
 

@@ -226,6 +226,13 @@ static void hmac_item(struct task *task)
 
 static void put_validity(struct task *task)
 {
+    const struct kind *kind = task->kind;
+
+    /* The length of the salt may have come from the hint of an earlier key with this name. */
+    if (task->err == QUADHSM_ESIGNATURE && kind != NULL && kind->family == KIND_RSA &&
+        task->use.signature_size != kind->size) {
+        task->err = QUADHSM_ESIGNATURESIZE;
+    }
     if (!try_other_salt(task, put_validity) &&
         (task->err == QUADHSM_ESIGNATURE || task_check(task))) {
         call_put(&task->call, task->result, "valid", json_boolean(task->err == QUADHSM_OK));

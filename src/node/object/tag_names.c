@@ -1,6 +1,8 @@
 /* Gives the names in tags to objects. */
 #include "node/object/tag_names.h"
 
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
@@ -82,6 +84,70 @@ static enum qh_err refuse_holder(void *data, const uint8_t id[OBJECT_ID_SIZE])
     return tags_have_name(lifecycle_tags(holder), search->name) ? QH_EEXIST : QH_OK;
 }
 
+static bool has_same(const struct object *left, const struct object *right, CK_ATTRIBUTE_TYPE type)
+{
+    const struct attribute *a = object_attribute(left, type), *b = object_attribute(right, type);
+
+    return a != NULL && b != NULL && a->value.size > 0 && bytes_compare(a->value, b->value) == 0;
+}
+
+/* Refuse the name if it is the attribute @type of another key of the class @object_class. */
+static QH_RESULT refuse_bearer(const struct search *search, CK_ATTRIBUTE_TYPE type,
+                               uint8_t object_class)
+{
+    const uint8_t number[sizeof(uint64_t)] = {object_class};
+    const struct attribute wanted[] = {{type, search->name}, {CKA_CLASS, {number, sizeof number}}};
+    const struct view_query query = {.partition = search->request->message->partition.data,
+                                     .template = {wanted, 2},
+                                     .with_private = true,
+                                     .limit = 3, /* The object and the giver do not count. */
+                                     .steps = UINT_MAX};
+    const struct tag_names_claim *claim = search->claim;
+    struct view_page page = {.list = NULL};
+    enum qh_err err = view_find(search->request->node->view, &query, &page);
+
+    for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
+        if (!has_id(claim->after, page.list[i]->id) && !has_id(claim->giver, page.list[i]->id) &&
+            !has_same(claim->after, page.list[i]->object, CKA_PUBLIC_KEY_INFO)) {
+            err = QH_EEXIST;
+        }
+    }
+    free(page.list);
+    return err;
+}
+
+/* Does the name only move from a key to its replacement? */
+static bool is_moved(const struct search *search)
+{
+    const struct object *giver = search->claim->giver;
+    const struct attribute *unique = giver != NULL ? object_attribute(giver, CKA_UNIQUE_ID) : NULL;
+    const struct view_object *stored;
+    uint8_t id[OBJECT_ID_SIZE];
+
+    if (unique == NULL || !object_unique_id(unique->value, id)) {
+        return false;
+    }
+    stored = view_object(search->request->node->view, search->request->message->partition.data, id);
+    return stored != NULL && tags_have_name(lifecycle_tags(stored->object), search->name);
+}
+
+/* KMIP shows the label of a key as its Name, and commands find keys by labels and by the names of
+ * versions. Any key can get such a label later, which must not keep a key from being replaced. */
+static QH_RESULT refuse_other_keys(const struct search *search)
+{
+    static const uint8_t classes[] = {CKO_SECRET_KEY, CKO_PRIVATE_KEY, CKO_PUBLIC_KEY};
+    enum qh_err err;
+
+    if (search->name.size == 0 || is_moved(search)) {
+        return QH_OK;
+    }
+    err = refuse_bearer(search, CKA_QUADHSM_NAME, CKO_DATA);
+    for (size_t i = 0; err == QH_OK && i < sizeof classes; i++) {
+        err = refuse_bearer(search, CKA_LABEL, classes[i]);
+    }
+    return err;
+}
+
 /* The hash has a key, so that the record tells nothing about the name. */
 static unsigned guard_of(const struct request *request, struct bytes name)
 {
@@ -138,11 +204,13 @@ QH_RESULT tag_names_claim(const struct request *request, const struct store *sto
             guards[guard_of(request, search.name)] = true;
             err = view_name_holders(request->node->view, request->message->partition.data,
                                     search.name, refuse_holder, &search);
+            err = err == QH_OK ? refuse_other_keys(&search) : err;
         }
     }
     if (err == QH_EEXIST) {
-        *ret_detail = "another object of the partition has this name: choose another one, or "
-                      "rename or destroy that object";
+        *ret_detail =
+            "another object of the partition has this name or label: choose another one, or "
+            "rename or destroy that object";
     }
     if (err == QH_OK) {
         write_guards(guards, store, changes);

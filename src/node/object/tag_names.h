@@ -1,4 +1,5 @@
-/* Keeps the names in the tags of objects (base/tags.h) unique in their partition.
+/* Keeps the names in the tags of objects (base/tags.h) unique in their partition. A new name also
+ * differs from the label of each other key, and from each name with versions.
  *
  * The view tells whether a name is taken. Another node may give the name away at the same time, so
  * each change that gives a name also compares and writes the record s/name/<hash of the name>. One

@@ -93,6 +93,27 @@ START_TEST(a_name_belongs_to_one_object_until_it_is_given_up)
 }
 END_TEST
 
+START_TEST(a_name_is_refused_if_another_key_has_it_as_label_or_name)
+{
+    struct kept first, second;
+    struct template template;
+    struct bytes labelled, other = make(&second, "", QH_OK);
+
+    begin_key(&template, "");
+    with(&template, CKA_LABEL, text_span("a"));
+    run_generate(HSM_ROLE_CO, CKM_AES_KEY_GEN, &template, &empty, QH_OK);
+    labelled = keep_id(&first);
+    begin_key(&template, "");
+    with(&template, CKA_LABEL, text_span("c"));
+    with(&template, CKA_QUADHSM_NAME, text_span("b"));
+    run_generate(HSM_ROLE_CO, CKM_AES_KEY_GEN, &template, &empty, QH_OK);
+    make(NULL, "da", QH_EEXIST);
+    make(NULL, "b", QH_EEXIST);
+    rename_key(other, "a", QH_EEXIST);
+    rename_key(labelled, "a", QH_OK);
+}
+END_TEST
+
 /* A search that examines more than 128 objects goes to a worker. */
 START_TEST(a_search_for_a_name_examines_no_other_objects)
 {
@@ -225,6 +246,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, begin_test, teardown);
     tcase_add_test(tcase, a_name_belongs_to_one_object_until_it_is_given_up);
+    tcase_add_test(tcase, a_name_is_refused_if_another_key_has_it_as_label_or_name);
     tcase_add_test(tcase, a_search_for_a_name_examines_no_other_objects);
     tcase_add_loop_test(tcase, a_change_that_races_for_a_name_is_built_again, 0, 2);
     tcase_add_test(tcase, names_have_a_limit_and_need_a_format_and_no_versions);
