@@ -21,6 +21,7 @@ libqh_client_la_SOURCES = \
 	src/client/api/use_item.c src/client/api/use_item.h \
 	src/client/api/use_many.c \
 	src/client/api/use_stream.c src/client/api/use_stream.h \
+	src/client/api/verdict.c src/client/api/verdict.h \
 	src/client/api/wrap_derive.c \
 	src/client/call/attempt.c src/client/call/attempt.h \
 	src/client/call/begin.c \

@@ -21,6 +21,7 @@ struct keypair {
     struct local_key local;
     /* NULL in a draft and an imported public key, and until first use if there was no PIN. */
     struct quadhsm_object *private;
+    struct verdict verdicts[VERDICT_KINDS]; /* These need no lock. */
 };
 
 /* A key stays usable after its provider was freed.

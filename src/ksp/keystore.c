@@ -392,3 +392,35 @@ enum cng_status keystore_use(struct keystore_use *use)
 {
     return connection_run(CONNECTION_USE, request_use, use);
 }
+
+static int request_public_use(struct quadhsm_token *token, void *data)
+{
+    struct keystore_question *question = data;
+    const struct quadhsm_attribute wanted[] = {
+        quadhsm_number(QUADHSM_CKA_CLASS, QUADHSM_CKO_PUBLIC_KEY), question->mark,
+        quadhsm_bytes(QUADHSM_CKA_PUBLIC_KEY_INFO, question->spki.base, question->spki.size)};
+    struct keystore_list list = {.objects = NULL};
+    int error = quadhsm_find(token, wanted, 3, 1, &list.objects, &list.count);
+
+    if (error == QUADHSM_OK && list.count > 0) {
+        question->use.key = list.objects[0];
+        error = verdict_request_use(token, &question->use);
+    }
+    keystore_list_close(&list);
+    return error;
+}
+
+static int request_verdict(struct quadhsm_token *token, void *data)
+{
+    struct keystore_question *question = data;
+
+    (void)verdict_ask(question->verdict, token, request_public_use, question);
+    return QUADHSM_OK;
+}
+
+void keystore_judge(struct keystore_question *question)
+{
+    enum cng_status status = connection_run(CONNECTION_PUBLIC, request_verdict, question);
+
+    (void)status; /* Without a connection the last verdict stays. */
+}

@@ -6,6 +6,7 @@
 #ifndef QH_KSP_KEYSTORE_H
 #define QH_KSP_KEYSTORE_H
 
+#include "client/api/verdict.h"
 #include "ksp/local.h"
 
 /* A zeroed struct is an empty list. Release the others with keystore_list_close(). */
@@ -55,5 +56,16 @@ struct keystore_use {
 };
 
 CNG_RESULT keystore_use(struct keystore_use *use);
+
+/* A use of a stored pair's public half in the process. */
+struct keystore_question {
+    struct quadhsm_attribute mark; /* the pair's CKA_ID or CKA_LABEL */
+    struct bytes spki;
+    struct verdict *verdict;
+    struct verdict_use use; /* without its key */
+};
+
+/* Renew the verdict, if a node answers. A pair without a stored public half is not refused. */
+void keystore_judge(struct keystore_question *question);
 
 #endif

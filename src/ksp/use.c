@@ -39,6 +39,26 @@ static CNG_RESULT use_private(struct keypair *key, struct keystore_use use,
     return status;
 }
 
+/* The state of a stored key also binds the operations that run in the process. */
+static CNG_RESULT may_use_public(struct keypair *key, struct verdict_use use)
+{
+    struct keystore_question question = {
+        .spki = key->local.public.spki, .verdict = &key->verdicts[use.kind], .use = use};
+
+    if (key->label != NULL && verdict_is_due(question.verdict)) {
+        const struct quadhsm_attribute *id;
+
+        /* A rotation changes the label, but not the id. */
+        opened_lock(&key->base.opened.lock);
+        id = key->private != NULL ? quadhsm_object_attribute(key->private, QUADHSM_CKA_ID) : NULL;
+        opened_unlock(&key->base.opened.lock);
+        question.mark =
+            id != NULL && id->size > 0 ? *id : quadhsm_text(QUADHSM_CKA_LABEL, key->label);
+        keystore_judge(&question);
+    }
+    return status_of(verdict_refusal(question.verdict));
+}
+
 enum cng_status ksp_sign_hash(uintptr_t provider, uintptr_t handle, const void *padding,
                               const uint8_t *hash, uint32_t hash_size, uint8_t *signature,
                               uint32_t room, uint32_t *ret_size, uint32_t flags)
@@ -73,6 +93,8 @@ enum cng_status ksp_verify_signature(uintptr_t provider, uintptr_t handle, const
 {
     KEYPAIR_SCOPED struct keypair *key = NULL;
     struct padding_signature padded;
+    struct verdict_use use = {
+        .kind = VERDICT_VERIFY, .mechanism = &padded.mechanism, .signature = {signature, size}};
     enum cng_status status = keypair_take_final(provider, handle, &key);
 
     if (status != CNG_OK || signature == NULL) {
@@ -83,8 +105,10 @@ enum cng_status ksp_verify_signature(uintptr_t provider, uintptr_t handle, const
     if (status != CNG_OK) {
         return explain_padding(status, flags);
     }
-    return local_verify(&key->local, &padded.mechanism, (struct bytes){padded.data, padded.size},
-                        (struct bytes){signature, size});
+    use.data = (struct bytes){padded.data, padded.size};
+    status = may_use_public(key, use);
+    return status != CNG_OK ? status
+                            : local_verify(&key->local, use.mechanism, use.data, use.signature);
 }
 
 static CNG_RESULT prepare_cipher(const struct keypair *key, struct bytes input, const void *padding,
@@ -121,7 +145,11 @@ enum cng_status ksp_encrypt(uintptr_t provider, uintptr_t handle, const uint8_t 
     if (status != CNG_OK || ciphertext == NULL) {
         return status;
     }
-    status = local_encrypt(&key->local, &mechanism, input, result);
+    status =
+        may_use_public(key, (struct verdict_use){.kind = VERDICT_ENCRYPT, .mechanism = &mechanism});
+    if (status == CNG_OK) {
+        status = local_encrypt(&key->local, &mechanism, input, result);
+    }
     return status != CNG_OK ? status
                             : status_deliver(output, result, local_output_size(&key->local));
 }

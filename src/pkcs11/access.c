@@ -177,6 +177,74 @@ static CKR_RESULT read_again(struct session *session, CK_OBJECT_HANDLE handle, c
     return renew(session, handle, object, ahead.sequence, about, ret_value);
 }
 
+/* ---- verdicts ---- */
+
+static void ask_node(struct session *session, struct verdict *verdict,
+                     int (*request)(struct quadhsm_token *token, void *data), void *data)
+{
+    uint64_t login = login_current(session->slot);
+
+    if (verdict_ask(verdict, session->slot->token, request, data) == QUADHSM_ETICKET) {
+        login_lost(session->slot, login);
+    }
+}
+
+CKR_RESULT access_may_use(struct session *session, CK_OBJECT_HANDLE handle,
+                          struct objects_value *value, struct verdict_use use)
+{
+    struct verdict *verdict = &value->verdicts[use.kind];
+    int error;
+
+    use.key = value->object;
+    if (use.key->session_size > 0 && !value->is_copy &&
+        quadhsm_object_attribute(use.key, QUADHSM_CKA_STATE) == NULL &&
+        !objects_flag(use.key, QUADHSM_CKA_DISABLED, false)) {
+        return CKR_OK;
+    }
+    if (verdict_is_due(verdict)) {
+        ask_node(session, verdict, verdict_request_use, &use);
+    }
+    error = verdict_refusal(verdict);
+    /* access_failed() would drop the value of a refused key, and the verdict with it. */
+    return error == QUADHSM_ENOTFOUND
+               ? access_failed(session, login_current(session->slot), handle, error, ABOUT_KEY)
+               : ckr_from_error(error, ABOUT_KEY);
+}
+
+struct showing {
+    const struct quadhsm_object *object;
+    struct quadhsm_object *shown;
+};
+
+/* No request reads a session object, but the answer to a change without effect shows it. A key that
+ * cannot be modified takes only a change of its state. */
+static int request_showing(struct quadhsm_token *token, void *data)
+{
+    struct showing *showing = data;
+    const struct quadhsm_object *object = showing->object;
+    const struct quadhsm_attribute same =
+        quadhsm_flag(QUADHSM_CKA_DISABLED, objects_flag(object, QUADHSM_CKA_DISABLED, false));
+
+    return quadhsm_set_attributes(token, object, &same, !objects_flag(object, CKA_MODIFIABLE, true),
+                                  &showing->shown);
+}
+
+/* Let a node show a session copy again, with or without its bytes. Returns NULL if @value stays. */
+static struct quadhsm_object *show_again(struct session *session, struct objects_value *value)
+{
+    struct showing showing = {.object = value->object};
+    struct verdict *verdict = &value->verdicts[0]; /* A key with hidden parts has no other use. */
+
+    if (value->is_copy && objects_flag(value->object, CKA_EXTRACTABLE, false) &&
+        !objects_flag(value->object, CKA_SENSITIVE, true) &&
+        module_now_ms() - value->read_at_ms >= ACCESS_FRESH_MS && verdict_is_due(verdict)) {
+        ask_node(session, verdict, request_showing, &showing);
+    }
+    return showing.shown;
+}
+
+/* ---- handles ---- */
+
 CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
                          bool fresh, struct objects_value **ret_value)
 {
@@ -199,6 +267,15 @@ CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum 
     }
     if (good && known.is_token && fresh) {
         good = module_now_ms() - known.value->read_at_ms < ACCESS_FRESH_MS;
+    }
+    if (good && !known.is_token && fresh) {
+        uint64_t sequence = known.value->sequence;
+        struct quadhsm_object *shown = show_again(session, known.value);
+
+        if (shown != NULL) {
+            objects_value_unref(known.value);
+            return renew(session, handle, shown, sequence, about, ret_value);
+        }
     }
     if (!good) {
         objects_value_unref(known.value);
@@ -249,7 +326,7 @@ CK_RV access_failed(struct session *session, uint64_t login, CK_OBJECT_HANDLE ha
     return ckr_from_error(error, about);
 }
 
-CKR_RESULT access_add(struct session *session, struct quadhsm_object *object,
+static CKR_RESULT add(struct session *session, struct quadhsm_object *object, bool is_copy,
                       CK_OBJECT_HANDLE *ret_handle)
 {
     uint64_t owner = object->session_size > 0 ? session->item.handle : 0;
@@ -264,6 +341,9 @@ CKR_RESULT access_add(struct session *session, struct quadhsm_object *object,
         err = objects_put(module_objects(), session->slot->id, owner, object, module_now_ms(),
                           &handle);
     }
+    if (!closed && err == QH_OK && owner != 0) {
+        module_objects()->session.newest->value->is_copy = is_copy;
+    }
     module_unlock();
     if (closed) {
         quadhsm_object_free(object);
@@ -274,6 +354,18 @@ CKR_RESULT access_add(struct session *session, struct quadhsm_object *object,
     }
     template_set_ulong(ret_handle, (CK_OBJECT_HANDLE)handle);
     return CKR_OK;
+}
+
+CKR_RESULT access_add(struct session *session, struct quadhsm_object *object,
+                      CK_OBJECT_HANDLE *ret_handle)
+{
+    return add(session, object, false, ret_handle);
+}
+
+CKR_RESULT access_add_copy(struct session *session, struct quadhsm_object *object,
+                           CK_OBJECT_HANDLE *ret_handle)
+{
+    return add(session, object, true, ret_handle);
 }
 
 bool access_may_make(const struct session *session, const struct template *template)

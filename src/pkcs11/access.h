@@ -9,12 +9,19 @@
 /* For this time, attributes that were read are used again without asking a node. */
 #define ACCESS_FRESH_MS 3000u
 
-/* Get the value of an object. With @fresh it is at most ACCESS_FRESH_MS old, otherwise of any age.
+/* Get the value of an object. With @fresh a token object is at most ACCESS_FRESH_MS old, and a node
+ * has lately allowed the readable bytes of a session copy. Otherwise the value is of any age.
  * Errors: CKR_OBJECT_HANDLE_INVALID or CKR_KEY_HANDLE_INVALID as @about says,
  *   CKR_USER_NOT_LOGGED_IN, and those of a call.
  * Owns: release *ret_value with objects_value_unref(). */
 CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
                          bool fresh, struct objects_value **ret_value);
+
+/* May the module use the public key @value by itself? A node decides this for stored keys, their
+ * copies and keys with a state (client/api/verdict.h). This fills in the key of @use.
+ * Errors: CKR_KEY_FUNCTION_NOT_PERMITTED, CKR_KEY_HANDLE_INVALID. */
+CKR_RESULT access_may_use(struct session *session, CK_OBJECT_HANDLE handle,
+                          struct objects_value *value, struct verdict_use use);
 
 /* Translate the result of a call that was made under @login (login_current()), and possibly used
  * @handle. If the object no longer exists, its handle becomes invalid. If the login has ended in
@@ -28,6 +35,9 @@ CK_RV access_failed(struct session *session, uint64_t login, CK_OBJECT_HANDLE ha
  * Owns: takes over @object. */
 CKR_RESULT access_add(struct session *session, struct quadhsm_object *object,
                       CK_OBJECT_HANDLE *ret_handle);
+/* The same for an object that was copied or derived from another one. */
+CKR_RESULT access_add_copy(struct session *session, struct quadhsm_object *object,
+                           CK_OBJECT_HANDLE *ret_handle);
 /* A read-only session makes only session objects. */
 bool access_may_make(const struct session *session, const struct template *template);
 

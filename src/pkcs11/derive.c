@@ -63,7 +63,7 @@ static CKR_RESULT derive_in_cluster(struct session *session, const struct mechan
                        what->other_key == NULL || error != QUADHSM_ENOTFOUND ? what->base
                                                                              : CK_INVALID_HANDLE,
                        error, ABOUT_KEY);
-    return rv == CKR_OK ? access_add(session, object, what->ret_handle) : rv;
+    return rv == CKR_OK ? access_add_copy(session, object, what->ret_handle) : rv;
 }
 
 static CKR_RESULT find_keys(struct session *session, struct mechanism *mechanism,

@@ -107,7 +107,7 @@ static CKR_RESULT digest_key(struct session *session, CK_OBJECT_HANDLE key)
     if (!operation_is_active(session, OPERATION_DIGEST)) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
-    rv = access_object(session, key, ABOUT_KEY, false, &value);
+    rv = access_object(session, key, ABOUT_KEY, true, &value);
     if (rv != CKR_OK) {
         return rv;
     }

@@ -61,7 +61,7 @@ static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
     error = quadhsm_copy(session->slot->token, value->object, template->attributes, template->count,
                          &object);
     rv = access_failed(session, login, from, error, ABOUT_OBJECT);
-    return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
+    return rv == CKR_OK ? access_add_copy(session, object, ret_handle) : rv;
 }
 
 static CKR_RESULT copy(struct session *session, CK_OBJECT_HANDLE from, const CK_ATTRIBUTE *list,

@@ -505,13 +505,19 @@ void operation_show_context_login(const struct session *session, const struct op
     token_put_context(session->slot->token, &operation->context_login);
 }
 
-static CKR_RESULT use_here(struct operation *operation, const struct quadhsm_mechanism *params,
-                           struct bytes data, void *out, size_t room, size_t *ret_size)
+static CKR_RESULT use_here(struct session *session, struct operation *operation,
+                           const struct quadhsm_mechanism *params, struct bytes data, void *out,
+                           size_t room, size_t *ret_size)
 {
     struct mech_params local = mechanism_local(params);
-    enum qh_err err = publickey_encrypt(operation->key, &local, data, out, room, ret_size);
+    CK_RV rv = access_may_use(session, operation->key_handle, operation->key,
+                              (struct verdict_use){.kind = VERDICT_ENCRYPT, .mechanism = params});
 
-    return ckr_from_error((int)err, ABOUT_KEY);
+    if (rv != CKR_OK) {
+        return rv;
+    }
+    return ckr_from_error((int)publickey_encrypt(operation->key, &local, data, out, room, ret_size),
+                          ABOUT_KEY);
 }
 
 CKR_RESULT operation_use(struct session *session, struct operation *operation,
@@ -527,7 +533,8 @@ CKR_RESULT operation_use(struct session *session, struct operation *operation,
         return too_long(operation);
     }
     if (objects_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY) {
-        return use_here(operation, params, (struct bytes){data, size}, out, room, ret_size);
+        return use_here(session, operation, params, (struct bytes){data, size}, out, room,
+                        ret_size);
     }
     operation_show_context_login(session, operation);
     if (operation->kind == OPERATION_ENCRYPT || operation->kind == OPERATION_MESSAGE_ENCRYPT) {

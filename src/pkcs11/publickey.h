@@ -1,4 +1,4 @@
-/* Uses public keys in the module, without asking a node. A key is made from the object's
+/* Uses public keys in the module, if access_may_use() allows it. A key is made from the object's
  * attributes, and is kept with the object's value for the next use. */
 #ifndef QH_PKCS11_PUBLICKEY_H
 #define QH_PKCS11_PUBLICKEY_H

@@ -3,6 +3,7 @@
  * locally. */
 #include <string.h>
 
+#include "pkcs11/access.h"
 #include "pkcs11/publickey.h"
 #include "pkcs11/sign.h"
 #include "pkcs11/template.h"
@@ -74,8 +75,8 @@ static CKR_RESULT recover(const struct operation *operation, struct bytes signat
     return CKR_OK;
 }
 
-static CKR_RESULT recover_into(const struct operation *operation, struct bytes signature,
-                               CK_BYTE *out, CK_ULONG *out_size)
+static CKR_RESULT recover_into(struct session *session, const struct operation *operation,
+                               struct bytes signature, CK_BYTE *out, CK_ULONG *out_size)
 {
     uint8_t room[KEY_RSA_BITS_MAX / 8];
     size_t size = mechanism_modulus_size(operation->key->object);
@@ -86,6 +87,11 @@ static CKR_RESULT recover_into(const struct operation *operation, struct bytes s
         return CKR_SIGNATURE_LEN_RANGE;
     }
     rv = recover(operation, signature, room, size, &data);
+    if (rv == CKR_OK) {
+        rv = access_may_use(session, operation->key_handle, operation->key,
+                            (struct verdict_use){VERDICT_VERIFY, NULL, &operation->mechanism.params,
+                                                 data, signature});
+    }
     if (rv != CKR_OK || operation_answer_size(out, out_size, data.size, data.size, &rv)) {
         return rv;
     }
@@ -106,7 +112,7 @@ static CKR_RESULT verify_recover(struct session *session, struct bytes signature
         return CKR_OPERATION_NOT_INITIALIZED;
     }
     if (signature.base != NULL && out_size != NULL) {
-        rv = recover_into(operation, signature, out, out_size);
+        rv = recover_into(session, operation, signature, out, out_size);
     }
     operation_finish(session, operation, operation_goes_on(rv, out));
     return rv;

@@ -8,8 +8,8 @@
 #include "pkcs11/publickey.h"
 
 /* Returns false if this machine's OpenSSL does not have the mechanism. A node then verifies. */
-static bool verify_here(struct operation *operation, const struct operation_input *input,
-                        struct bytes signature, CK_RV *ret_rv)
+static bool verify_here(struct session *session, struct operation *operation,
+                        const struct operation_input *input, struct bytes signature, CK_RV *ret_rv)
 {
     struct mech_params params = mechanism_local(input->params);
     struct bytes data = {input->data, input->size};
@@ -19,7 +19,12 @@ static bool verify_here(struct operation *operation, const struct operation_inpu
         (err == QH_EMECHANISM || err == QH_EUNSUPPORTED)) {
         return false;
     }
-    *ret_rv = ckr_from_error((int)err, ABOUT_KEY);
+    *ret_rv =
+        access_may_use(session, operation->key_handle, operation->key,
+                       (struct verdict_use){VERDICT_VERIFY, NULL, input->params, data, signature});
+    if (*ret_rv == CKR_OK) {
+        *ret_rv = ckr_from_error((int)err, ABOUT_KEY);
+    }
     return true;
 }
 
@@ -48,7 +53,7 @@ CK_RV verify_finish(struct session *session, struct operation *operation, const 
         return rv;
     }
     if (objects_number(key, CKA_CLASS, CKO_DATA) == CKO_PUBLIC_KEY &&
-        verify_here(operation, &input, signature, &rv)) {
+        verify_here(session, operation, &input, signature, &rv)) {
         return rv;
     }
     error = quadhsm_verify(session->slot->token, key, input.params, input.data, input.size,

@@ -20,6 +20,14 @@ p11_sign() { # LABEL
         --sign --mechanism ECDSA-SHA256 --id "$id" --input-file "$work/data" --output-file "$work/p11.sig"
 }
 
+p11_verify() { # LABEL
+    local id
+
+    id=$(key show "$1" --json | sed -n 's/.*"id": "\(.*\)".*/\1/p' | head -n 1)
+    pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --verify --mechanism ECDSA-SHA256 --id "$id" \
+        --input-file "$work/data" --signature-file "$work/p11.sig"
+}
+
 as_po() { # ACTION ARGUMENT...
     "$quadhsm" key "$1" --partition apps --pin-file "$pins/po" "${@:2}"
 }
@@ -68,11 +76,13 @@ check_refused "the new one says where to look" 1 "NAME:vN" key verify site --in 
 run key disable site
 run nodes_catch_up alpha beta
 check_refused "a disabled name stops PKCS#11" 1 CKR_KEY_FUNCTION_NOT_PERMITTED p11_sign site
+check_refused "also where the module uses the public key itself" 1 CKR_KEY_FUNCTION_NOT_PERMITTED p11_verify site
 check_refused "and its old versions" 1 "key enable site" key verify site:v1 --in "$work/data" --signature "$work/first.sig"
 check_refused "and its rotation" 1 "key enable" key rotate site
 run key enable site
 run nodes_catch_up alpha beta
 check "it works again" p11_sign site
+check "and verifies" prints "is valid" p11_verify site
 run key tag site --set owner=web --set note=a=b
 run key rotate site
 check "a new version has the tags" prints "note=a=b" key show site:v3

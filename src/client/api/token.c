@@ -68,6 +68,21 @@ void impl_quadhsm_token_close(struct quadhsm_token *token)
     free(token);
 }
 
+bool token_has_ready_node(const struct quadhsm_token *token)
+{
+    const struct endpoints *endpoints = &token->handle->endpoints;
+    bool ready = false;
+
+    handle_lock(token->handle);
+    for (size_t i = 0; !ready && i < endpoints->count; i++) {
+        const struct health *health = &endpoints->list[i]->health;
+
+        ready = health->state == HEALTH_UP && health_readiness(health) == QUADHSM_READY;
+    }
+    handle_unlock(token->handle);
+    return ready;
+}
+
 struct quadhsm *token_handle(const struct quadhsm_token *token)
 {
     return token->handle;

@@ -34,6 +34,8 @@ QH_RESULT token_call_collect(struct quadhsm_token *token, struct token_ahead *ah
 void token_call_cancel(struct quadhsm_token *token, struct token_ahead *ahead);
 
 struct quadhsm *token_handle(const struct quadhsm_token *token);
+/* Was any node ready when the handle last heard of it? This asks no node. */
+bool token_has_ready_node(const struct quadhsm_token *token);
 
 /* A copy of the token's partition and ticket, for requests that have no public function.
  * Owns: the caller wipes it. */

@@ -222,6 +222,14 @@ struct objects_value *objects_renew(struct objects *objects, struct objects_entr
         }
         list_append(&objects->kept, entry);
     }
+    if (entry->value != NULL) {
+        bool changed = entry->session != 0 || entry->value->object->revision != object->revision;
+
+        value->is_copy = entry->value->is_copy;
+        for (unsigned i = 0; i < VERDICT_KINDS; i++) {
+            verdict_inherit(&value->verdicts[i], &entry->value->verdicts[i], changed);
+        }
+    }
     objects_value_unref(entry->value);
     value->sequence = ++objects->sequence;
     entry->value = value;

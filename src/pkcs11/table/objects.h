@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "client/api/verdict.h"
 #include "client/quadhsm.h"
 #include "crypto/key/key.h"
 #include "pkcs11/table/handle.h"
@@ -18,13 +19,15 @@
  * recently used objects are dropped, and read again when needed. */
 #define OBJECTS_VALUES_MAX 32768u
 
-/* Attributes as they were read. Immutable except for @key. */
+/* Attributes as they were read. Immutable except for @key and @verdicts. */
 struct objects_value {
     atomic_uint references;
     struct quadhsm_object *object;
     uint64_t read_at_ms;
     uint64_t sequence;         /* in the order of all values; later values have higher numbers */
     _Atomic(struct key *) key; /* a public key that is ready for use; NULL while a thread uses it */
+    bool is_copy; /* It was copied or derived, so the state of another key may bind it. */
+    struct verdict verdicts[VERDICT_KINDS];
 };
 
 struct objects_entry {

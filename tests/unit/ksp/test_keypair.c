@@ -146,6 +146,26 @@ START_TEST(asking_for_a_size_is_no_use_of_the_key)
 }
 END_TEST
 
+START_TEST(verifying_obeys_the_verdict_of_a_node)
+{
+    uintptr_t keys[] = {ksp_fixture_make(u"allowed", 0), ksp_fixture_make(u"refused", 0)};
+    uint8_t hash[32] = {0}, signature[64];
+    uint32_t size = 0;
+    unsigned calls;
+
+    ASSERT_DONE(
+        entry_sign_hash(ksp_fixture.provider, keys[0], NULL, hash, 32, signature, 64, &size, 0));
+    calls = pocket_calls();
+    ASSERT_DONE(
+        entry_verify_signature(ksp_fixture.provider, keys[0], NULL, hash, 32, signature, 64, 0));
+    ck_assert_uint_eq(pocket_calls(), calls + 2); /* the search for the public half, and its use */
+    pocket_fail(QUADHSM_EKEYUSE, 1);
+    ASSERT_STATUS(
+        entry_verify_signature(ksp_fixture.provider, keys[1], NULL, hash, 32, signature, 64, 0),
+        CNG_PERM);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("keypair");
@@ -159,6 +179,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_handle_is_freed_only_by_a_deletion_that_succeeds);
     tcase_add_test(tcase, a_listing_goes_over_pages_and_on_after_a_failure);
     tcase_add_test(tcase, asking_for_a_size_is_no_use_of_the_key);
+    tcase_add_test(tcase, verifying_obeys_the_verdict_of_a_node);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

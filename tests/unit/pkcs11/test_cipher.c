@@ -288,6 +288,7 @@ START_TEST(public_keys_encrypt_here_and_private_keys_decrypt_there)
         OK(C_Encrypt(session, large, 48, NULL, &size));
         ck_assert_uint_eq(size, 256);
         OK(C_Encrypt(session, large, 48, one, &size));
+        calls += i == 0; /* the first use gets a verdict */
         ck_assert_uint_eq(pocket_calls(), calls);
         OK(C_DecryptInit(session, &mechanisms[i], pair.private));
         OK(C_Decrypt(session, one, 256, NULL, &size));

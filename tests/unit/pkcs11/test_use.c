@@ -1,6 +1,7 @@
 /* Tests single-part and multi-part signatures and digests through the module's API. */
 #include <pthread.h>
 
+#include "client/api/verdict.h"
 #include "tests/unit/fixture/pkcs11_fixture.h"
 
 #define LARGE (3u << 20) /* more than one use of a key may have */
@@ -111,7 +112,7 @@ START_TEST(signatures_in_parts_are_those_in_one_piece_whatever_the_size)
         calls = pocket_calls();
         OK(verify(&mechanism, pair.public, large, sizes[i], one, 256));
         OK(verify_in_parts(&mechanism, pair.public, large, sizes[i], one, 256));
-        ck_assert_uint_eq(pocket_calls(), calls);
+        ck_assert_uint_eq(pocket_calls(), calls + (i == 0)); /* the first use gets a verdict */
         one[7] ^= 1;
         GIVES(CKR_SIGNATURE_INVALID, verify(&mechanism, pair.public, large, sizes[i], one, 256));
     }
@@ -574,12 +575,77 @@ START_TEST(threads_that_log_in_at_the_same_time_all_see_private_keys)
 }
 END_TEST
 
+/* ---- the nodes' verdict on public keys ---- */
+
+/* Use @key in one of the ways that run in the module. */
+static CK_RV use_public(int way, CK_OBJECT_HANDLE key, CK_BYTE signature[256])
+{
+    CK_MECHANISM mechanism = {CKM_RSA_PKCS, NULL, 0};
+    CK_BYTE out[256];
+    CK_ULONG size = sizeof out;
+
+    switch (way) {
+    case 0:
+        return verify(&mechanism, key, large, 32, signature, 256);
+    case 1:
+        OK(C_VerifyRecoverInit(session, &mechanism, key));
+        return C_VerifyRecover(session, signature, 256, out, &size);
+    default:
+        OK(C_EncryptInit(session, &mechanism, key));
+        return C_Encrypt(session, large, 32, out, &size);
+    }
+}
+
+static CK_OBJECT_HANDLE copy_of(CK_OBJECT_HANDLE key, CK_BBOOL token)
+{
+    CK_OBJECT_HANDLE copy;
+
+    OK(C_CopyObject(session, key, &(CK_ATTRIBUTE){CKA_TOKEN, &token, 1}, 1, &copy));
+    return copy;
+}
+
+START_TEST(public_key_obeys_the_last_verdict_of_a_node)
+{
+    CK_MECHANISM mechanism = {CKM_RSA_PKCS, NULL, 0};
+    struct key_pair pair = make_rsa();
+    CK_OBJECT_HANDLE key = copy_of(pair.public, _i < 3);
+    CK_BYTE signature[256];
+    CK_ULONG size = sizeof signature;
+    int way = _i % 3;
+    unsigned calls;
+
+    OK(C_SetAttributeValue(session, key, &(CK_ATTRIBUTE){CKA_VERIFY_RECOVER, &yes, 1}, 1));
+    OK(sign(&mechanism, pair.private, large, 32, signature, &size));
+    calls = pocket_calls();
+    OK(use_public(way, key, signature));
+    OK(use_public(way, key, signature));
+    ck_assert_uint_eq(pocket_calls(), calls + 1);
+
+    fake_clock_advance(VERDICT_VALID_MS);
+    pocket_fail(QUADHSM_ETIMEOUT, 1);
+    OK(use_public(way, key, signature));
+    OK(use_public(way, key, signature));
+    ck_assert_uint_eq(pocket_calls(), calls + 2);
+
+    fake_clock_advance(VERDICT_PAUSE_MS);
+    pocket_fail(QUADHSM_EKEYUSE, 1);
+    GIVES(CKR_KEY_FUNCTION_NOT_PERMITTED, use_public(way, key, signature));
+    GIVES(CKR_KEY_FUNCTION_NOT_PERMITTED, use_public(way, key, signature));
+    fake_clock_advance(VERDICT_VALID_MS);
+    pocket_fail(QUADHSM_ECONN, 1);
+    GIVES(CKR_KEY_FUNCTION_NOT_PERMITTED, use_public(way, key, signature));
+    fake_clock_advance(VERDICT_PAUSE_MS);
+    OK(use_public(way, key, signature));
+}
+END_TEST
+
 static TCase *sign_cases(void)
 {
     TCase *tcase = tcase_create("sign");
 
     tcase_add_checked_fixture(tcase, setup, fixture_stop);
     tcase_set_timeout(tcase, 60);
+    tcase_add_loop_test(tcase, public_key_obeys_the_last_verdict_of_a_node, 0, 6);
     tcase_add_test(tcase, asking_for_the_size_costs_nothing_and_a_small_buffer_ends_nothing);
     tcase_add_test(tcase, signatures_in_parts_are_those_in_one_piece_whatever_the_size);
     tcase_add_test(tcase, every_hash_can_be_sent_alone);
