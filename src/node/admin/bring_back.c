@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/tags.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named_return.h"
 #include "node/admin/admin.h"
@@ -326,6 +327,51 @@ static QH_RESULT describe(const struct bring_back *back, const struct object *ob
     return admin_item_describe(info, object);
 }
 
+struct holders {
+    const struct bring_back *back;
+    const uint8_t *own_id;
+    struct bytes name;
+};
+
+static enum qh_err refuse_other(void *data, const uint8_t id[OBJECT_ID_SIZE])
+{
+    const struct holders *holders = data;
+
+    return memcmp(id, holders->own_id, OBJECT_ID_SIZE) != 0 &&
+                   tags_have_name(lifecycle_tags(edits_get(&holders->back->edits, id)),
+                                  holders->name)
+               ? QH_EEXIST
+               : QH_OK;
+}
+
+/* A key keeps its tags Name (object/tag_names.h). The answer has the first that is now taken. */
+static QH_RESULT note_taken_name(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
+                                 Quadhsm__KeptInfoList *answer)
+{
+    struct bytes tags = lifecycle_tags(edits_get(&back->edits, id));
+    struct holders holders = {.back = back, .own_id = id};
+    struct bytes_reader reader;
+    enum qh_err err = QH_OK;
+
+    bytes_reader_init(&reader, tags.base, tags.size);
+    while (err == QH_OK && tags_read_name(&reader, &holders.name)) {
+        err = view_name_holders(back->edits.request->node->view, back->edits.context.partition->id,
+                                holders.name, refuse_other, &holders);
+    }
+    if (err != QH_EEXIST) {
+        return err;
+    }
+    if (answer->taken_names == NULL) {
+        answer->taken_names = wire_zalloc(EDITS_MAX * sizeof *answer->taken_names);
+    }
+    if (answer->taken_names == NULL) {
+        return QH_ENOMEM;
+    }
+    answer->taken_names[answer->n_taken_names] = wire_bytes(holders.name);
+    return answer->taken_names[answer->n_taken_names++].len == holders.name.size ? QH_OK
+                                                                                 : QH_ENOMEM;
+}
+
 QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object,
                             const struct brought_back *result, Quadhsm__KeptInfoList *answer)
 {
@@ -345,8 +391,9 @@ QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object
     if (result->is_displaced) {
         info->former_name = wire_bytes(named_name(object));
     }
-    return info->object.len > 0 && (info->former_name.len > 0) == result->is_displaced ? QH_OK
-                                                                                       : QH_ENOMEM;
+    return info->object.len > 0 && (info->former_name.len > 0) == result->is_displaced
+               ? note_taken_name(back, result->id, answer)
+               : QH_ENOMEM;
 }
 
 /* A later object can change the label of an earlier one, so all are described at the end. */

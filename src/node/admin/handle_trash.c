@@ -206,7 +206,8 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
         return err;
     }
     err = bring_back_object(restoring->back, object, restoring->record.value, &result);
-    if (err == QH_OK && result.was_there && !result.is_displaced && !named_is_head(object)) {
+    /* A version that a backup has brought back must not keep the rest of its name in the trash. */
+    if (err == QH_OK && result.was_there && named_name(object).size == 0) {
         *restoring->ret_detail = "the key is there already, for example from a backup: remove its "
                                  "destroyed copy with `quadhsm key purge`";
         err = QH_EEXIST;
