@@ -15,6 +15,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/file.c src/cli/audit/file.h \
 	src/cli/audit/filter.c src/cli/audit/filter.h \
 	src/cli/audit/kept.c src/cli/audit/kept.h \
+	src/cli/audit/keys.c src/cli/audit/keys.h \
 	src/cli/audit/list.c \
 	src/cli/audit/live.c src/cli/audit/live.h \
 	src/cli/audit/merge.c src/cli/audit/merge.h \
@@ -28,6 +29,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/verify_older.c src/cli/audit/verify_older.h \
 	src/cli/backup/ask.c src/cli/backup/ask.h \
 	src/cli/backup/backup.c \
+	src/cli/backup/contents.c src/cli/backup/contents.h \
 	src/cli/backup/keep.c src/cli/backup/keep.h \
 	src/cli/backup/make.c src/cli/backup/make.h \
 	src/cli/backup/part.c src/cli/backup/part.h \
@@ -102,6 +104,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \
 	src/cli/foreign/module_use.c \
+	src/cli/key/destroy.c src/cli/key/destroy.h \
 	src/cli/key/export.c src/cli/key/export.h \
 	src/cli/key/import.c src/cli/key/import.h \
 	src/cli/key/key.c \
@@ -144,10 +147,13 @@ libqh_cli_a_SOURCES = \
 	src/cli/object/attrlist.c src/cli/object/attrlist.h \
 	src/cli/object/describe.c src/cli/object/describe.h \
 	src/cli/object/find.c src/cli/object/find.h \
+	src/cli/object/keyref.c src/cli/object/keyref.h \
 	src/cli/object/listing.c src/cli/object/listing.h \
+	src/cli/object/returned.c src/cli/object/returned.h \
 	src/cli/object/template.c src/cli/object/template.h \
 	src/cli/object/transfer.c src/cli/object/transfer.h \
 	src/cli/object/trash.c src/cli/object/trash.h \
+	src/cli/object/trash_keys.c src/cli/object/trash_private.h \
 	src/cli/partition/partition.c \
 	src/cli/partition/rules.c src/cli/partition/rules.h \
 	src/cli/partition/rules_text.c src/cli/partition/rules_text.h \

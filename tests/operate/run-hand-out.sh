@@ -61,6 +61,9 @@ check_refused "but only once" 1 "approval [0-9a-f]* needs" fetch marked
 run "$quadhsm" cluster backup "$work/backup"
 run key destroy first --yes
 check "a destroyed key gives up its name" key generate --type aes:128 --label first --hand-out
+check "a restore says that another key has the name" prints "KMIP Name first also belongs" \
+    officer backup restore-key "$work/backup" "$uuid" --partition apps --recovery "$recovery_secret"
+run key destroy "$uuid" --yes
 run key destroy first --yes
 run officer backup restore-key "$work/backup" "$uuid" --partition apps --recovery "$recovery_secret"
 run nodes_catch_up alpha beta

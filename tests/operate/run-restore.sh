@@ -139,22 +139,21 @@ run as_user cora key generate --type ec:P-256 --name token
 run as_user cora key rotate token
 run as_user cora key public token --out "$work/token.pem"
 run "$quadhsm" cluster backup "$named"
-check "a name that stands for the same key is no news" prints_no "the name token" \
+check "a name that stands for the same key is no news" prints_no "renamed" \
     officer backup restore-partition "$named" web "${recovery[@]}" --yes
 run as_user cora key destroy token --yes
 run as_user cora key generate --type ec:P-256 --name token
 run as_user cora key public token --out "$work/token-new.pem"
-check "a name that stands for another key is named" prints "left out: the name token, which now" \
+check "a name that stands for another key comes back under another one" prints "token:v1 is back as token.restored:v1" \
     officer backup restore-partition "$named" web "${recovery[@]}" --yes
+check "the command warns of the states that come back" grep -q "states of the backup" "$work/printed"
 for version in token token:v1; do
     run as_user cora key public $version --out "$work/$version-now.pem"
     check "$version means the new key, and none of the backup" cmp "$work/token-new.pem" "$work/$version-now.pem"
 done
 check "the name object is still found by its label" as_user cora key show token:versions
-check "a second restore names it too, also for scripts" prints '"the name token, which now' \
-    officer backup restore-partition "$named" web "${recovery[@]}" --yes --json
-check_refused "and so does the restore of the key" 1 "destroy it by its name" \
-    officer backup restore-key "$named" token --partition web "${recovery[@]}"
+run as_user cora key public token.restored --out "$work/token-aside.pem"
+check "the other name has the backup's key" cmp "$work/token.pem" "$work/token-aside.pem"
 run as_user cora key destroy token --yes
 run officer backup restore-key "$named" token --partition web "${recovery[@]}"
 run as_user cora key public token --out "$work/token-again.pem"

@@ -44,6 +44,18 @@ has_reached() { # NAME VERSION
     [ "$(newest "$1")" -ge "$2" ]
 }
 
+offered() { # WHAT: the first id for such a key in the last refusal
+    sed -n "s/^ *\([0-9a-f]*\)  $1.*/\1/p" "$work/check.out" | head -n 1
+}
+
+restore() { # KEY
+    officer backup restore-key "$work/backup" "$1" --partition apps --recovery "$recovery_secret"
+}
+
+zeroize() { # KEY [OPTION...]
+    "$quadhsm" zeroize key "$@" --partition apps --pin-file "$pins/co" --yes
+}
+
 leader() {
     if node_leads alpha >/dev/null; then echo alpha; else echo beta; fi
 }
@@ -125,28 +137,53 @@ run key generate --type aes:128 --label data --id 5157
 run key destroy 5157 --yes
 check "a name is destroyed with all its versions" key destroy data --yes
 check_refused "none is left" 1 "not found" key show data:v1
-check "it is undeleted as a whole" approved as_po undelete data
+check_refused "an undelete does not choose between a name and a label" 1 "^ *5157  a key without" as_po undelete data
+name=$(offered "a name with 2 versions")
+check "it is undeleted as a whole" prints "usable: data:v1 .*only to decrypt" approved as_po undelete "$name"
 check "and opens the old data" opens data first.cms
 run key destroy data --yes
-run approved as_po purge data --yes
+check_refused "nor does a purge" 1 "$name  a name" as_po purge data --yes
+run approved as_po purge "$name" --yes
 check "another key with its label has stayed in the trash" prints '"id": "5157"' as_po deleted --json
-check "it is restored from a backup as a whole" prints "5 objects" \
-    officer backup restore-key "$work/backup" data --partition apps --recovery "$recovery_secret"
-check "and opens the old data" opens data first.cms
-check "and the newer data" opens data second.cms
-run key destroy data:v2 --yes
+run approved as_po purge 5157 --yes
+check "the backup lists its versions" prints " data .* active +data:v2$" \
+    "$quadhsm" backup contents "$work/backup" --recovery "$recovery_secret"
+check "one version is restored with its HMAC key and its name" prints "3 objects" restore data:v1
+check "and opens the old data" opens data:v1 first.cms
 check_refused "a name without its newest version says so" 1 "newest version" key encrypt data --in "$work/data" --out "$work/no.cms"
-check "it is rotated" prints "version 3" key rotate data
+check "the name brings the rest" prints "^usable: data \(version 2 of data\)$" restore data
+check "and opens the newer data" opens data second.cms
+check "a version is destroyed with its HMAC key" prints "data:hmac:v2 is destroyed" key destroy data:v2 --yes
+check "and the one before is the newest again" grep -q "version 1 is the newest of data again" "$work/printed"
+check "a rotation after a restore skips numbers" prints "numbers 3 to 102 are skipped" key rotate data
+check "a name brings back the versions that the trash has" prints "data:hmac:v2 is restored" approved as_po undelete data
+check "the list folds them" prints " active +data:v103 and 2 more$" key list
 run key encrypt data --in "$work/data" --out "$work/third.cms"
-third=$(key show data --json | sed -n 's/.*"object": "\(.*\)".*/\1/p')
-run key destroy data --yes
-run officer backup restore-key "$work/backup" data --partition apps --recovery "$recovery_secret"
-check "after a restore, a version in the trash keeps its number" prints "version 4" key rotate data
-check_refused "nobody is told to purge it" 1 "do not purge" approved as_po undelete data
-check "it is undeleted" approved as_po undelete "$third"
-check "and opens its data" opens data third.cms
-run key generate --type aes:128 --label data
+run key destroy data:v1 --yes
+run restore data:v1
+run key destroy data:v2 --yes
+check "a version that is back already does not keep others in the trash" prints "key data:v2 is restored" approved as_po undelete data
+run key destroy data:v103 --yes
+check "the newest version is undeleted by its number" approved as_po undelete data:v103
+run key generate --type aes:128 --label data --id 5158
 check "a name wins over another key's label" opens data third.cms
+check_refused "but not for a destruction" 1 "5158  a key" key destroy data --yes
+check_refused "or a state" 1 "5158  a key" key state data compromised --yes
+run approved zeroize 5158
+check "the trail has the first version under its later label" prints " generate " officer audit list --key data:v1
+check_refused "a zeroize does not leave versions behind" 1 "add --whole" zeroize data
+check_refused "or an HMAC key" 1 "add --whole" zeroize data:v1
+run key destroy data:v2 --yes
+check "it takes live and destroyed versions, and then the name" approved approved zeroize data --whole
+check "none is live" prints_no " data:" key list --versions
+check "or in the trash" prints_no "^data" as_po deleted
+
+run key generate --type rsa:2048 --name mail --label inbox
+run key encrypt mail --in "$work/data" --out "$work/mail.rsa"
+run key rotate inbox
+check_refused "RSA says where to look for an older version" 1 "NAME:vN" opens mail mail.rsa
+run key disable inbox
+check_refused "the label of a name disables all its versions" 1 "key enable mail" opens mail:v1 mail.rsa
 
 # ---- approvals and rules
 

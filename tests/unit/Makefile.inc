@@ -155,6 +155,7 @@ tests_unit_cli_object_unit_SOURCES = \
 	tests/unit/cli/object/test_keyfind.c \
 	tests/unit/cli/object/test_keyinfo.c \
 	tests/unit/cli/object/test_keyplan.c \
+	tests/unit/cli/object/test_keyref.c \
 	tests/unit/cli/object/test_trash.c \
 	$(CLIENT_FIXTURE)
 tests_unit_cli_object_unit_LDADD = $(CLI_TEST_LIBS)
@@ -509,6 +510,7 @@ UNIT_TESTS += tests/unit/cli/audit/unit
 tests_unit_cli_audit_unit_SOURCES = \
 	tests/unit/cli/audit/test_audit_chains.c \
 	tests/unit/cli/audit/test_audit_export.c \
+	tests/unit/cli/audit/test_audit_keys.c \
 	tests/unit/cli/audit/test_audit_stream.c \
 	tests/unit/fixture/audit_cluster.c
 tests_unit_cli_audit_unit_LDFLAGS = $(AM_LDFLAGS) \

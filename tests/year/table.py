@@ -122,7 +122,8 @@ EXEMPT = {
         "partition show", "partition deleted", "user list", "credential list",
         "approval list", "approval show", "client list",
         "client check", "client request", "key list", "key versions", "key show", "key deleted", "key export", "audit list", "audit export",
-        "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "deploy plan", "deploy status",
+        "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "backup contents",
+        "deploy plan", "deploy status",
         "key sign", "key verify", "key encrypt", "key decrypt", "key public", "key request", "random",
         "support", "bench", "doctor", "status", "version"], READS),
 }

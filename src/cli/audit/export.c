@@ -39,7 +39,7 @@ static int write_line(struct staged *file, const struct output *output,
 }
 
 /* Filtered events cannot be verified, so write them as JSON lines for other programs. */
-static int export_lines(struct cli *cli, const struct audit_filter *filter, struct staged *file)
+static int export_lines(struct cli *cli, struct audit_filter *filter, struct staged *file)
 {
     const struct output *output = &cli->output;
     struct audit_live live;

@@ -14,7 +14,7 @@ const struct option_spec audit_filter_options[] = {
     OPT_TEXT("by-user", "NAME", "what this user did"),
     OPT_TEXT("role", "so|auditor|monitor|po|co|cu", "what this role did"),
     OPT_TEXT("partition", "P", "in this partition"),
-    OPT_TEXT("key", "LABEL|ID", "about this key"),
+    OPT_TEXT("key", "LABEL|ID", "about this key, all versions of a name, or NAME:vN"),
     OPT_TEXT("operation", "NAME", "such as login, generate, client_revoke or sign"),
     OPT_FLAG("refused", "only refused requests, such as wrong PINs"),
     OPT_END,
@@ -90,15 +90,17 @@ int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter)
                      filter.operation != NULL || filter.key != NULL || filter.refused ||
                      filter.role >= 0 || filter.since_unix_ms > 0 ||
                      filter.until_unix_ms < UINT64_MAX;
+    keyref_read(filter.key != NULL ? filter.key : "", &filter.keys.ref);
     *ret_filter = filter;
     return status;
 }
 
 bool audit_filter_wants_usage(const struct audit_filter *filter)
 {
-    static const char *const uses[] = {"sign",        "verify",   "encrypt",    "decrypt",
-                                       "wrap",        "unwrap",   "derive",     "encapsulate",
-                                       "decapsulate", "hand_out", "read_value", "uses_gap"};
+    static const char *const uses[] = {"sign",        "verify",        "encrypt",    "decrypt",
+                                       "wrap",        "unwrap",        "derive",     "encapsulate",
+                                       "decapsulate", "hand_out",      "read_value", "uses_gap",
+                                       "copy",        "set_attributes"};
 
     for (size_t i = 0; filter->operation != NULL && i < sizeof uses / sizeof uses[0]; i++) {
         if (strcmp(filter->operation, uses[i]) == 0) {
@@ -106,24 +108,6 @@ bool audit_filter_wants_usage(const struct audit_filter *filter)
         }
     }
     return filter->operation == NULL;
-}
-
-static bool is_text(ProtobufCBinaryData bytes, const char *text)
-{
-    return bytes.len == strlen(text) && memcmp(bytes.data, text, bytes.len) == 0;
-}
-
-static bool has_key(const Quadhsm__AuditEvent *event, const char *key)
-{
-    for (size_t i = 0; i < event->n_objects; i++) {
-        const Quadhsm__AuditObject *object = event->objects[i];
-
-        if (is_text(object->label, key) || cli_is_hex_of(key, object->id) ||
-            cli_is_hex_of(key, object->object)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 static bool is_same(const char *wanted, const char *found)
@@ -137,7 +121,7 @@ static bool is_noise(const struct audit_filter *filter, const Quadhsm__AuditEven
     return filter->operation == NULL && strcmp(event->operation, "uses_anchor") == 0;
 }
 
-bool audit_filter_has(const struct audit_filter *filter, const Quadhsm__AuditEvent *event)
+bool audit_filter_may_have(const struct audit_filter *filter, const Quadhsm__AuditEvent *event)
 {
     return !is_noise(filter, event) && event->unix_ms >= filter->since_unix_ms &&
            event->unix_ms <= filter->until_unix_ms && is_same(filter->client, event->client) &&
@@ -145,6 +129,11 @@ bool audit_filter_has(const struct audit_filter *filter, const Quadhsm__AuditEve
            is_same(filter->partition, event->partition_name) &&
            is_same(filter->operation, event->operation) &&
            (filter->role < 0 || (int)event->role == filter->role) &&
-           (!filter->refused || event->error != 0) &&
-           (filter->key == NULL || has_key(event, filter->key));
+           (!filter->refused || event->error != 0);
+}
+
+bool audit_filter_has(const struct audit_filter *filter, const Quadhsm__AuditEvent *event)
+{
+    return audit_filter_may_have(filter, event) &&
+           (filter->key == NULL || audit_keys_have(&filter->keys, event));
 }

@@ -2,8 +2,8 @@
 #ifndef QH_CLI_AUDIT_FILTER_H
 #define QH_CLI_AUDIT_FILTER_H
 
+#include "cli/audit/keys.h"
 #include "cli/core/cli.h"
-#include "proto/audit.pb-c.h"
 
 struct audit_filter {
     uint64_t since_unix_ms, until_unix_ms;
@@ -11,13 +11,17 @@ struct audit_filter {
     int role;                                                /* -1: any */
     bool refused;                                            /* only refused requests */
     bool chooses;                                            /* at least one field is set */
+    struct audit_keys keys; /* Only if @key is set. It must learn the whole trail first. */
 };
 
 extern const struct option_spec audit_filter_options[];
 
-/* Read the filter from the command's options. Returns an exit status. */
+/* Read the filter from the command's options. Returns an exit status.
+ * Owns: audit_keys_close() of its keys. */
 int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter);
 bool audit_filter_has(const struct audit_filter *filter, const Quadhsm__AuditEvent *event);
+/* The same, whatever the keys of the event are. */
+bool audit_filter_may_have(const struct audit_filter *filter, const Quadhsm__AuditEvent *event);
 /* Can a use of a key be among the events? */
 bool audit_filter_wants_usage(const struct audit_filter *filter);
 

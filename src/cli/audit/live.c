@@ -6,13 +6,41 @@
 #include "cli/audit/anchor.h"
 #include "cli/audit/verify_file.h"
 
-int audit_live_open(struct audit_live *live, struct cli *cli, const struct audit_filter *filter)
+static void learn_event(void *keys, const Quadhsm__AuditEvent *event)
+{
+    audit_keys_learn(keys, event);
+}
+
+/* A damaged block ends this early, and the second reading reports it. */
+static int learn_keys(struct audit_live *live)
+{
+    struct audit_checker checker = {.public = live->source.public};
+    struct audit_keys *keys = &live->filter->keys;
+    const Quadhsm__AuditBlock *block;
+    struct audit_feed feed;
+    int status;
+
+    audit_feed_init_trail(&feed, live->source.cli);
+    do {
+        status = audit_feed_next(&feed, &block);
+    } while (status == EXIT_DONE && block != NULL &&
+             audit_checker_add(&checker, block, learn_event, keys) == QH_OK);
+    audit_feed_close(&feed);
+    return status == EXIT_DONE && keys->err != QH_OK
+               ? output_fail(&live->source.cli->output, keys->err, NULL, "looking for the key")
+               : status;
+}
+
+int audit_live_open(struct audit_live *live, struct cli *cli, struct audit_filter *filter)
 {
     int status;
 
     memset(live, 0, sizeof *live);
     live->filter = filter;
     status = audit_source_open(cli, audit_filter_wants_usage(filter), &live->source);
+    if (status == EXIT_DONE && filter->key != NULL) {
+        status = learn_keys(live);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -42,6 +70,7 @@ void audit_live_close(struct audit_live *live)
         spool_close(&live->chains[i].spool);
         audit_feed_close(&live->chains[i].feed);
     }
+    audit_keys_close(&live->filter->keys);
 }
 
 static int fail_check(const struct audit_live *live, const struct audit_checker *checker,

@@ -17,7 +17,7 @@ struct audit_live_chain {
 };
 
 struct audit_live { /* must not move after audit_live_open() */
-    const struct audit_filter *filter;
+    struct audit_filter *filter;
     struct audit_source source;
     struct audit_live_chain chains[1 + NODES_MAX]; /* the trail comes first */
     struct audit_lane lanes[1 + NODES_MAX];
@@ -26,8 +26,9 @@ struct audit_live { /* must not move after audit_live_open() */
     uint64_t read_count;      /* events that were read, chosen or not */
     bool ended;
 };
-/* Call audit_live_close() also after a failure. */
-int audit_live_open(struct audit_live *live, struct cli *cli, const struct audit_filter *filter);
+/* With a key in @filter, this reads the trail once in advance. Call audit_live_close() also after a
+ * failure. It releases the keys of @filter. */
+int audit_live_open(struct audit_live *live, struct cli *cli, struct audit_filter *filter);
 void audit_live_close(struct audit_live *live);
 
 /* Do one step, which gives an event or NULL. Call it until live->ended is true.

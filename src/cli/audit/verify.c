@@ -46,14 +46,20 @@ static void note_restore(struct verify *verify, const Quadhsm__AuditEvent *event
                   cli_json_text(event->details), "skipped", (json_int_t)skipped));
 }
 
+/* The trail comes first in a file. Its events wait for the choice by key until all are known. */
 static void choose_event(void *data, const Quadhsm__AuditEvent *event)
 {
     struct verify *verify = data;
     struct audit_lane *lane = &verify->lanes[verify->chains.use_count];
+    bool in_trail = verify->chains.use_count == 0;
 
     note_restore(verify, event);
+    if (verify->err == QH_OK && in_trail && verify->filter.key != NULL) {
+        audit_keys_learn(&verify->filter.keys, event);
+        verify->err = verify->filter.keys.err;
+    }
     if (!verify->filter.chooses || verify->err != QH_OK ||
-        !audit_filter_has(&verify->filter, event)) {
+        !(in_trail ? audit_filter_may_have : audit_filter_has)(&verify->filter, event)) {
         return;
     }
     if (lane->spool == NULL) {
@@ -274,7 +280,9 @@ static int show_chosen(struct verify *verify)
         if (err != QH_OK) {
             status = spool_fail(output, err);
         } else if (index < count) {
-            status = audit_rows_add(&rows, verify->lanes[index].head);
+            if (audit_filter_has(&verify->filter, verify->lanes[index].head)) {
+                status = audit_rows_add(&rows, verify->lanes[index].head);
+            }
             audit_merge_drop(&verify->lanes[index]);
         } else {
             status = audit_rows_end(&rows, "\n}\n");
@@ -310,6 +318,7 @@ int audit_verify_run(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE])
         }
     }
     json_decref(verify.restores);
+    audit_keys_close(&verify.filter.keys);
     spool_close(&verify.chosen);
     audit_chains_close(&verify.chains);
     return status;

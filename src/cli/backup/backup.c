@@ -5,6 +5,7 @@
 
 #include "base/duration.h"
 #include "cli/backup/ask.h"
+#include "cli/backup/contents.h"
 #include "cli/backup/make.h"
 #include "cli/backup/part.h"
 #include "cli/backup/restore.h"
@@ -386,6 +387,12 @@ const struct command backup_commands[] = {
      "in the commands that restore, the secret comes from a file or from the terminal.",
      "quadhsm backup verify monday.qhbackup --recovery recovery.txt", backup_verify_options, NULL,
      backup_verify_run},
+    {"backup", "contents", "FILE", 1, 1, "List the keys and versions in a backup.",
+     "Needs the recovery secret, and no cluster. Each version has a row, with its state at the\n"
+     "time of the backup. With --json there is an element for each object. Destroyed keys are\n"
+     "left out. Only `quadhsm backup verify` proves who made the file.",
+     "quadhsm backup contents monday.qhbackup --recovery recovery.txt", backup_contents_options,
+     NULL, backup_contents_run},
     {"backup", "keep", "TIME", 1, 1, "Set how long deleted partitions and keys can be restored.",
      "TIME is a duration of up to a year, such as 7d or 12h, or none. A new cluster keeps\n"
      "nothing. While the policy on approvals has delete, the period is at least 7 days, and a\n"
@@ -400,7 +407,9 @@ const struct command backup_commands[] = {
      "quadhsm backup restore-partition monday.qhbackup payments --recovery recovery.txt",
      backup_part_partition_options, cli_so_options, backup_part_partition},
     {"backup", "restore-key", "FILE LABEL|ID", 2, 2, "Restore a key from a backup of this cluster.",
-     "Brings back both halves and the certificates of a key that its partition no longer has.",
+     "Brings back both halves and the certificates of a key that its partition no longer has.\n"
+     "A name means all its versions, and NAME:vN all parts of one. The command says which keys\n"
+     "are usable again, and which have got another name because their place is taken.",
      "quadhsm backup restore-key monday.qhbackup signing --partition payments --recovery "
      "recovery.txt",
      backup_part_key_options, cli_so_options, backup_part_key},

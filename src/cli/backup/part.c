@@ -10,7 +10,7 @@
 #include "cli/core/backup_input.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/share_input.h"
-#include "cli/object/template.h"
+#include "cli/object/returned.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
 
@@ -24,9 +24,10 @@ struct restoring {
     const struct directory_partition *partition; /* in the backup */
     struct backup_plan plan;
     const char *key; /* the label or id of the key to restore; NULL: the whole partition */
-    uint8_t id[KEYPLAN_ID_SIZE_MAX];
-    size_t id_size;    /* 0 if @key is not an id */
+    struct keyref ref;
     bool exists;       /* the partition is in the cluster */
+    bool has_namesake; /* a partition has its name there */
+    struct returned returned;
     uint64_t restored; /* objects */
     uint64_t taken;    /* names that stand for other keys than in the backup */
     json_t *labels, *users, *left_out;
@@ -70,13 +71,15 @@ static QH_RESULT send_batch(struct restoring *restoring, struct batch *batch,
                             Quadhsm__Response **ret_response)
 {
     ProtobufCBinaryData ids[BACKUP_PLAN_COMPANIONS_MAX + 1];
-    Quadhsm__RecordRestore restore = {.records = batch->list,
-                                      .n_records = batch->count,
-                                      .label = wire_borrow(restoring->key),
-                                      .ids = ids};
+    Quadhsm__RecordRestore restore = {
+        .records = batch->list,
+        .n_records = batch->count,
+        .label =
+            wire_borrow(restoring->plan.label[0] != '\0' ? restoring->plan.label : restoring->key),
+        .ids = ids};
 
-    if (restoring->id_size > 0) {
-        ids[restore.n_ids++] = (ProtobufCBinaryData){restoring->id_size, restoring->id};
+    if (restoring->ref.id_size > 0) {
+        ids[restore.n_ids++] = (ProtobufCBinaryData){restoring->ref.id_size, restoring->ref.id};
     }
     for (size_t i = 0; i < restoring->plan.companion_count; i++) {
         ids[restore.n_ids++] = (ProtobufCBinaryData){OBJECT_ID_SIZE, restoring->plan.companions[i]};
@@ -90,6 +93,7 @@ static int fail_batch(struct restoring *restoring, enum qh_err err)
     return cli_fail(restoring->cli, (int)err, "restoring from the backup");
 }
 
+/* An older node leaves a name out if it stands for other keys. */
 static void note_taken(struct restoring *restoring, const Quadhsm__KeptInfoList *answer)
 {
     for (size_t i = 0; i < answer->n_taken_names; i++) {
@@ -100,27 +104,44 @@ static void note_taken(struct restoring *restoring, const Quadhsm__KeptInfoList 
     restoring->taken += answer->n_taken_names;
 }
 
+static void note_answer(struct restoring *restoring, const Quadhsm__KeptInfoList *answer)
+{
+    restoring->restored += answer->n_kept;
+    if (!returned_add_shared(&restoring->returned, answer)) {
+        note_taken(restoring, answer);
+    }
+    for (size_t i = 0; i < answer->n_kept; i++) {
+        returned_add(&restoring->returned, answer->kept[i]);
+        if (restoring->key != NULL) {
+            (void)json_array_append_new(restoring->labels, cli_json_text(answer->kept[i]->label));
+        }
+    }
+}
+
+/* Versions change other records too, so a batch may not fit into one change. It is then halved.
+ * Any other limit also refuses a single record. */
 static int send_objects(struct restoring *restoring)
 {
     const struct backup_plan *plan = &restoring->plan;
     struct progress *progress = progress_begin(&restoring->cli->output, true, "restoring");
     char text[PROGRESS_TEXT_ROOM];
+    size_t count_max = BATCH_MAX;
     enum qh_err err = QH_OK;
 
     for (size_t sent = 0; err == QH_OK && sent < plan->object_count;) {
         struct batch batch = {.count = 0};
         ANSWER_SCOPED Quadhsm__Response *response = NULL;
+        size_t left = plan->object_count - sent;
+        size_t taken = batch_add(&batch, plan->objects + sent, left < count_max ? left : count_max);
 
-        sent += batch_add(&batch, plan->objects + sent, plan->object_count - sent);
         err = send_batch(restoring, &batch, &response);
-        if (err != QH_OK) {
-            break;
-        }
-        restoring->restored += response->kept->n_kept;
-        note_taken(restoring, response->kept);
-        for (size_t i = 0; restoring->key != NULL && i < response->kept->n_kept; i++) {
-            (void)json_array_append_new(restoring->labels,
-                                        cli_json_text(response->kept->kept[i]->label));
+        if (err == QH_ELIMIT && taken > 1) {
+            count_max = taken / 2;
+            err = QH_OK;
+        } else if (err == QH_OK) {
+            sent += taken;
+            count_max = count_max < BATCH_MAX ? count_max + 1 : BATCH_MAX;
+            note_answer(restoring, response->kept);
         }
         (void)snprintf(text, sizeof text, "restoring: %zu of %zu objects", sent,
                        plan->object_count);
@@ -300,6 +321,7 @@ static int find_partition(struct restoring *restoring, const char *name)
     for (size_t i = 0; i < count; i++) {
         restoring->exists = restoring->exists ||
                             memcmp(present[i].id, restoring->partition->id, PARTITION_ID_SIZE) == 0;
+        restoring->has_namesake = restoring->has_namesake || strcmp(present[i].name, name) == 0;
     }
     free(present);
     return EXIT_DONE;
@@ -347,9 +369,7 @@ static int make_plan(struct restoring *restoring)
     const char *key = restoring->key;
     enum qh_err err = key == NULL
                           ? backup_plan_partition(&restoring->plan, backup, restoring->partition)
-                          : backup_plan_key(&restoring->plan, backup, restoring->partition,
-                                            (struct bytes){(const uint8_t *)key, strlen(key)},
-                                            (struct bytes){restoring->id, restoring->id_size});
+                          : backup_plan_key(&restoring->plan, backup, restoring->partition, key);
 
     if (err != QH_OK) {
         return output_fail(&restoring->cli->output, err, NULL, "reading the backup");
@@ -385,6 +405,7 @@ static int open_all(struct restoring *restoring, const char *partition)
 static void close_all(struct restoring *restoring)
 {
     backup_plan_close(&restoring->plan);
+    returned_close(&restoring->returned);
     backup_input_close(&restoring->input);
     json_decref(restoring->labels);
     json_decref(restoring->users);
@@ -398,8 +419,9 @@ static const char taken_advice[] =
     "find them by their ids. If nothing needs the new key, destroy it by its name and restore "
     "again";
 
-static void say_left_out(struct restoring *restoring)
+static void say_details(struct restoring *restoring)
 {
+    returned_say(&restoring->returned, &restoring->cli->output);
     backup_input_say(&restoring->cli->output, "left out", restoring->left_out);
     if (restoring->taken > 0) {
         cli_notice(restoring->cli, "%s", taken_advice);
@@ -414,11 +436,13 @@ static void say_partition(struct restoring *restoring)
     char usable[LISTING_COUNT_ROOM];
 
     (void)trash_wait(restoring->cli, name, restoring->plan.object_count, usable);
-    output_json_only(output,
-                     json_pack("{s:o, s:b, s:I, s:I, s:O, s:O}", "partition", cli_json_text(name),
-                               "made", !restoring->exists, "restored",
-                               (json_int_t)restoring->restored, "there_already", (json_int_t)there,
-                               "users", restoring->users, "left_out", restoring->left_out));
+    output_json_only(
+        output,
+        returned_json(&restoring->returned,
+                      json_pack("{s:o, s:b, s:I, s:I, s:O, s:O}", "partition", cli_json_text(name),
+                                "made", !restoring->exists, "restored",
+                                (json_int_t)restoring->restored, "there_already", (json_int_t)there,
+                                "users", restoring->users, "left_out", restoring->left_out)));
     if (restoring->exists) {
         output_say(output, "partition %s: %" PRIu64 " objects are restored, %" PRIu64 " were there",
                    name, restoring->restored, there);
@@ -427,7 +451,7 @@ static void say_partition(struct restoring *restoring)
                    usable);
     }
     backup_input_say(output, "user", restoring->users);
-    say_left_out(restoring);
+    say_details(restoring);
 }
 
 /* A user that an existing partition lacks was probably removed on purpose. */
@@ -454,6 +478,17 @@ static int restore_partition(struct restoring *restoring)
     return status;
 }
 
+static void warn_of_old_states(const struct restoring *restoring)
+{
+    cli_notice(restoring->cli,
+               "keys come back with the states of the backup, unless the cluster still knows "
+               "later ones: check those that are listed as usable, and disable them again");
+    if (!restoring->exists || options_flag(&restoring->cli->options, "users")) {
+        cli_notice(restoring->cli, "users come back with the passwords and tokens of the backup, "
+                                   "also if they were removed since: remove those again");
+    }
+}
+
 int backup_part_partition(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 1);
@@ -464,6 +499,7 @@ int backup_part_partition(struct cli *cli)
         status = share_input_override(cli, "present-recovery");
     }
     if (status == EXIT_DONE) {
+        warn_of_old_states(&restoring);
         status = cli_confirm(cli,
                              restoring.exists ? "partition %s is there: restore those of its %zu "
                                                 "objects that are missing"
@@ -493,31 +529,38 @@ static int say_key(struct restoring *restoring)
                            restoring->taken > 0 ? taken_advice
                            : restoring->plan.object_count > 0
                                ? "the partition still has it, and nothing is overwritten"
-                               : "the backup has no such key: write a label or an id",
+                               : "the backup has no such key: `quadhsm backup contents` lists its "
+                                 "keys",
                            "restoring key %s", restoring->key);
     }
     (void)output_result(
         output,
-        json_pack("{s:o, s:O, s:O}", "partition", cli_json_text(restoring->partition->name),
-                  "restored", restoring->labels, "left_out", restoring->left_out),
+        returned_json(&restoring->returned,
+                      json_pack("{s:o, s:O, s:O}", "partition",
+                                cli_json_text(restoring->partition->name), "restored",
+                                restoring->labels, "left_out", restoring->left_out)),
         "key %s is restored: %" PRIu64 " objects", restoring->key, restoring->restored);
-    say_left_out(restoring);
+    say_details(restoring);
     return EXIT_DONE;
 }
 
 int backup_part_key(struct cli *cli)
 {
     struct restoring restoring = {.cli = cli, .key = options_argument(&cli->options, 1)};
-    const char *problem;
     int status;
 
     if (restoring.key[0] == '\0') {
         return output_misuse(&cli->output, "name the key by its label or id");
     }
-    if (keyplan_id(restoring.key, restoring.id, &restoring.id_size, &problem) != QH_OK) {
-        restoring.id_size = 0;
-    }
+    keyref_read(restoring.key, &restoring.ref);
     status = open_all(&restoring, options_text(&cli->options, "partition"));
+    if (status == EXIT_DONE && !restoring.exists && restoring.has_namesake) {
+        status = output_fail(&cli->output, QH_ENOTFOUND,
+                             "the partition of this name is another one than in the backup, and a "
+                             "key returns only to its own: bring that back with `quadhsm partition "
+                             "undelete --name`, or delete the new one and restore the partition",
+                             "restoring key %s", restoring.key);
+    }
     if (status == EXIT_DONE) {
         status = log_in(&restoring);
     }

@@ -1,129 +1,107 @@
 /* Chooses records of a backup. */
 #include "cli/backup/plan.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
-#include "cli/object/trash.h"
+#include "cli/object/find.h"
 
-#define NAMED_MAX 64u /* halves and certificates with the given name whose companions are found */
+/* ---- walking ---- */
 
-struct search;
-typedef bool (*search_wants)(struct search *search, const struct object *object, const uint8_t *id);
-
-struct search {
-    struct backup_plan *plan;
+struct walk {
     const struct restored *backup;
     const struct directory_partition *partition;
-    struct bytes label, id;
-    search_wants wants;
-    struct object *named[NAMED_MAX];
-    unsigned named_count;
+    backup_plan_visit visit;
+    void *data;
     struct secret *room;
+    uint64_t damaged_count;
     enum qh_err err;
 };
 
-/* ---- which objects ---- */
-
-static struct bytes value_of(const struct object *object, CK_ATTRIBUTE_TYPE type)
+/* Give the object the form that the client library gives it, which the other commands know. */
+static QH_RESULT visit_opened(struct walk *walk, const struct store_record *record,
+                              const uint8_t *id, const struct object *from)
 {
-    const struct attribute *attribute = object_attribute(object, type);
+    struct quadhsm_attribute *attributes = calloc(from->attribute_count + 1u, sizeof *attributes);
+    struct quadhsm_object object = {.attributes = attributes,
+                                    .attribute_count = from->attribute_count};
+    enum qh_err err;
 
-    return attribute != NULL ? attribute->value : (struct bytes){NULL, 0};
-}
-
-static bool is_same(struct bytes one, struct bytes other)
-{
-    return one.size > 0 && bytes_compare(one, other) == 0;
-}
-
-static bool is_any(struct search *search, const struct object *object, const uint8_t *id)
-{
-    (void)search;
-    (void)object;
-    (void)id;
-    return true;
-}
-
-static bool is_named(struct search *search, const struct object *object, const uint8_t *id)
-{
-    return is_same(search->label, value_of(object, CKA_LABEL)) ||
-           is_same(search->label, value_of(object, CKA_QUADHSM_NAME)) ||
-           is_same(search->id, value_of(object, CKA_ID)) ||
-           is_same(search->id, (struct bytes){id, OBJECT_ID_SIZE});
-}
-
-/* A second private or public key with the same CKA_ID is another key. */
-static bool is_companion(struct search *search, const struct object *object, const uint8_t *id)
-{
-    struct backup_plan *plan = search->plan;
-    bool related = false;
-
-    if (is_named(search, object, id) || !trash_is_of_pair(object->object_class)) {
-        return false;
+    if (attributes == NULL) {
+        return QH_ENOMEM;
     }
-    for (unsigned i = 0; i < search->named_count; i++) {
-        const struct object *named = search->named[i];
-
-        if (is_same(value_of(named, CKA_ID), value_of(object, CKA_ID))) {
-            if (named->object_class == object->object_class &&
-                object->object_class != CKO_CERTIFICATE) {
-                return false;
-            }
-            related = true;
-        }
+    memcpy(object.id, id, sizeof object.id);
+    for (unsigned i = 0; i < from->attribute_count; i++) {
+        attributes[i] = quadhsm_bytes(from->attributes[i].type, from->attributes[i].value.base,
+                                      from->attributes[i].value.size);
     }
-    if (related && plan->companion_count == BACKUP_PLAN_COMPANIONS_MAX) {
-        search->err = explain_limit(
-            NULL, "more than %u objects have this key's id, which is the limit: name it by its id",
-            BACKUP_PLAN_COMPANIONS_MAX);
-    } else if (related) {
-        memcpy(plan->companions[plan->companion_count++], id, OBJECT_ID_SIZE);
-    }
-    return related;
+    err = walk->visit(walk->data, record, &object);
+    free(attributes);
+    return err;
 }
 
-/* ---- scanning ---- */
-
-static bool visit_object(void *data, const struct store_record *record)
+static bool visit_record(void *data, const struct store_record *record)
 {
-    struct search *search = data;
-    struct backup_plan *plan = search->plan;
+    struct walk *walk = data;
     struct object *object = NULL;
     const uint8_t *partition, *id;
     enum qh_err err = QH_ECORRUPT;
 
     if (record_key_is_object(record->key, &partition, &id)) {
-        err = object_open_in(search->partition->key, search->backup->head.cluster, partition, id,
-                             record->value, false, search->room, &object);
+        err = object_open_in(walk->partition->key, walk->backup->head.cluster, partition, id,
+                             record->value, false, walk->room, &object);
     }
-    if (err == QH_ENOMEM || err == QH_ESYSTEM) {
-        search->err = err;
-    } else if (err != QH_OK) {
-        plan->damaged_count++;
-    } else if (search->wants(search, object, id)) {
-        plan->objects[plan->object_count++] = *record;
-        if (search->wants == is_named && trash_is_of_pair(object->object_class) &&
-            search->named_count < NAMED_MAX) {
-            search->named[search->named_count++] = object;
-            object = NULL;
-        }
+    if (err == QH_OK) {
+        walk->err = visit_opened(walk, record, id, object);
+    } else if (err == QH_ENOMEM || err == QH_ESYSTEM) {
+        walk->err = err;
+    } else {
+        walk->damaged_count++;
     }
     object_free(object);
-    return search->err == QH_OK;
+    return walk->err == QH_OK;
 }
 
-static void scan_objects(struct search *search, search_wants wants)
+QH_RESULT backup_plan_walk(const struct restored *backup,
+                           const struct directory_partition *partition, backup_plan_visit visit,
+                           void *data, uint64_t *ret_damaged_count)
 {
-    struct record_key prefix = record_prefix_objects(search->partition->id);
+    struct walk walk = {.backup = backup, .partition = partition, .visit = visit, .data = data};
+    struct record_key prefix = record_prefix_objects(partition->id);
 
-    search->wants = wants;
-    search->plan->damaged_count = 0;
-    if (search->err == QH_OK) {
-        store_scan(search->backup->store, record_key_bytes(&prefix), (struct bytes){NULL, 0},
-                   visit_object, search);
+    walk.err = secret_new(STORE_VALUE_SIZE_MAX, &walk.room);
+    if (walk.err == QH_OK) {
+        store_scan(backup->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_record,
+                   &walk);
     }
+    secret_free(walk.room);
+    *ret_damaged_count = walk.damaged_count;
+    return walk.err;
+}
+
+/* ---- searching ---- */
+
+struct search {
+    struct backup_plan *plan;
+    const struct directory_partition *partition;
+    bool whole;            /* all objects are chosen */
+    struct keyref_set set; /* The sources are elements of plan->objects. */
+};
+
+/* The order matters only within names, so a whole partition needs no other descriptions. */
+static QH_RESULT note_object(void *data, const struct store_record *record,
+                             struct quadhsm_object *object)
+{
+    struct search *search = data;
+    struct keyref_object described;
+
+    keyfind_describe(object, &described);
+    described.source = &search->plan->objects[search->plan->object_count++];
+    described.mark = KEYREF_NAMED;
+    *(struct store_record *)described.source = *record;
+    return search->whole && described.name.size == 0 ? QH_OK : keyref_add(&search->set, &described);
 }
 
 static bool visit_destroyed(void *data, const struct store_record *record)
@@ -137,28 +115,50 @@ static bool visit_destroyed(void *data, const struct store_record *record)
     return true;
 }
 
-static void search_begin(struct search *search)
+static QH_RESULT search_all(struct search *search, const struct restored *backup)
 {
-    const struct store *store = search->backup->store;
     struct record_key objects = record_prefix_objects(search->partition->id);
     struct record_key destroyed = record_prefix("k");
     struct backup_plan *plan = search->plan;
 
-    store_scan(store, record_key_bytes(&destroyed), (struct bytes){NULL, 0}, visit_destroyed,
-               search);
-    plan->objects =
-        calloc(store_count_prefix(store, record_key_bytes(&objects)) + 1, sizeof *plan->objects);
-    search->err =
-        plan->objects != NULL ? secret_new(STORE_VALUE_SIZE_MAX, &search->room) : QH_ENOMEM;
+    store_scan(backup->store, record_key_bytes(&destroyed), (struct bytes){NULL, 0},
+               visit_destroyed, search);
+    plan->objects = calloc(store_count_prefix(backup->store, record_key_bytes(&objects)) + 1,
+                           sizeof *plan->objects);
+    return plan->objects != NULL ? backup_plan_walk(backup, search->partition, note_object, search,
+                                                    &plan->damaged_count)
+                                 : QH_ENOMEM;
 }
 
-static QH_RESULT search_end(struct search *search)
+/* Put the marked objects first, in the order of keyref_sort(). Those without a description follow.
+ */
+static QH_RESULT order_objects(struct search *search)
 {
-    for (unsigned i = 0; i < search->named_count; i++) {
-        object_free(search->named[i]);
+    struct backup_plan *plan = search->plan;
+    struct store_record *ordered = calloc(plan->object_count + 1, sizeof *ordered);
+    size_t count = 0;
+
+    if (ordered == NULL) {
+        return QH_ENOMEM;
     }
-    secret_free(search->room);
-    return search->err;
+    keyref_sort(&search->set);
+    for (size_t i = 0; i < search->set.count; i++) {
+        struct store_record *record = search->set.list[i].source;
+
+        if (search->set.list[i].mark != KEYREF_UNRELATED) {
+            ordered[count++] = *record;
+        }
+        record->key.size = 0;
+    }
+    for (size_t i = 0; i < plan->object_count; i++) {
+        if (plan->objects[i].key.size > 0) {
+            ordered[count++] = plan->objects[i];
+        }
+    }
+    free(plan->objects);
+    plan->objects = ordered;
+    plan->object_count = count;
+    return QH_OK;
 }
 
 /* ---- plans ---- */
@@ -167,8 +167,9 @@ QH_RESULT backup_plan_partition(struct backup_plan *plan, const struct restored 
                                 const struct directory_partition *partition)
 {
     const struct directory *directory = backup->directory;
-    struct search search = {.plan = plan, .backup = backup, .partition = partition};
+    struct search search = {.plan = plan, .partition = partition, .whole = true};
     struct record_key key = record_key_partition(partition->id);
+    enum qh_err err;
 
     (void)store_get(backup->store, record_key_bytes(&key), &plan->partition);
     plan->users = calloc(directory->user_count + 1u, sizeof *plan->users);
@@ -184,24 +185,74 @@ QH_RESULT backup_plan_partition(struct backup_plan *plan, const struct restored 
             plan->user_count++;
         }
     }
-    search_begin(&search);
-    scan_objects(&search, is_any);
-    return search_end(&search);
+    err = search_all(&search, backup);
+    err = err == QH_OK ? order_objects(&search) : err;
+    keyref_close(&search.set);
+    return err;
+}
+
+/* A version comes back into its name, which the cluster may lack. */
+static void mark_heads(struct keyref_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *key = &set->list[i];
+        bool lacks_head = key->name.size > 0 && key->hits != 0 &&
+                          (key->hits & KEYREF_BY_SERIES) == 0 && key->mark != KEYREF_UNRELATED;
+
+        for (size_t k = 0; lacks_head && k < set->count; k++) {
+            if (keyref_is_head(&set->list[k]) && set->list[k].mark == KEYREF_UNRELATED &&
+                memcmp(set->list[k].series, key->series, sizeof key->series) == 0) {
+                set->list[k].mark = KEYREF_COMPANION;
+            }
+        }
+    }
+}
+
+/* A node passes only the objects that a request names, because officers approve these names. */
+static QH_RESULT note_companions(struct backup_plan *plan, const struct keyref_set *set,
+                                 const char *text)
+{
+    const struct keyref_object *member = set->kind == KEYREF_NAME ? keyref_member(set) : NULL;
+    struct bytes label = {(const uint8_t *)text, strlen(text)};
+
+    if (member != NULL && bytes_compare(member->name, label) != 0) {
+        label = member->name;
+        (void)snprintf(plan->label, sizeof plan->label, "%.*s", (int)label.size,
+                       (const char *)label.base);
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if (object->mark == KEYREF_UNRELATED ||
+            (object->hits & (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT)) != 0 ||
+            bytes_compare(object->label, label) == 0 || bytes_compare(object->name, label) == 0) {
+            continue;
+        }
+        if (plan->companion_count == BACKUP_PLAN_COMPANIONS_MAX) {
+            return explain_limit(
+                NULL,
+                "more than %u objects have this key's id, which is the limit: name it by its id",
+                BACKUP_PLAN_COMPANIONS_MAX);
+        }
+        memcpy(plan->companions[plan->companion_count++], object->id, OBJECT_ID_SIZE);
+    }
+    return QH_OK;
 }
 
 QH_RESULT backup_plan_key(struct backup_plan *plan, const struct restored *backup,
-                          const struct directory_partition *partition, struct bytes label,
-                          struct bytes id)
+                          const struct directory_partition *partition, const char *text)
 {
-    struct search search = {
-        .plan = plan, .backup = backup, .partition = partition, .label = label, .id = id};
+    struct search search = {.plan = plan, .partition = partition};
+    enum qh_err err = search_all(&search, backup);
 
-    search_begin(&search);
-    scan_objects(&search, is_named);
-    if (search.named_count > 0) {
-        scan_objects(&search, is_companion);
+    if (err == QH_OK) {
+        keyref_resolve(&search.set, text);
+        mark_heads(&search.set);
+        err = note_companions(plan, &search.set, text);
     }
-    return search_end(&search);
+    err = err == QH_OK ? order_objects(&search) : err;
+    keyref_close(&search.set);
+    return err;
 }
 
 void backup_plan_close(struct backup_plan *plan)

@@ -3,15 +3,19 @@
 #ifndef QH_CLI_BACKUP_PLAN_H
 #define QH_CLI_BACKUP_PLAN_H
 
+#include "cli/object/keyref.h"
+#include "client/quadhsm.h"
 #include "hsm/restored.h"
 
 #define BACKUP_PLAN_COMPANIONS_MAX 64u
 
 struct backup_plan { /* all zero at first; the records point into the backup's store */
     struct store_record partition;
-    struct store_record *users, *objects;
+    struct store_record *users, *objects; /* Name objects come before their versions. */
     size_t user_count, object_count;
-    /* Objects of the key that have another label or id than the one that was named. */
+    /* For a key: the label or name by which a node passes its objects, and the objects that have
+     * neither this nor the id that was given. */
+    char label[KEY_NAME_LABEL_ROOM]; /* empty: the text that was given */
     uint8_t companions[BACKUP_PLAN_COMPANIONS_MAX][OBJECT_ID_SIZE];
     size_t companion_count;
     uint64_t damaged_count;   /* objects of the partition that do not open, and are not chosen */
@@ -23,14 +27,21 @@ struct backup_plan { /* all zero at first; the records point into the backup's s
 QH_RESULT backup_plan_partition(struct backup_plan *plan, const struct restored *backup,
                                 const struct directory_partition *partition);
 
-/* Choose the objects whose label is @label, or whose CKA_ID or own id is @id, which may be empty.
- * For a key pair, also choose its other half and its certificates, which have its CKA_ID.
+/* Choose all objects that @text fits (cli/object/keyref.h), with their other parts, their name
+ * objects and their certificates.
  * Errors: QH_ELIMIT (more than BACKUP_PLAN_COMPANIONS_MAX of these), QH_ENOMEM, QH_ESYSTEM.
  * Owns: backup_plan_close(), whatever is returned. */
 QH_RESULT backup_plan_key(struct backup_plan *plan, const struct restored *backup,
-                          const struct directory_partition *partition, struct bytes label,
-                          struct bytes id);
+                          const struct directory_partition *partition, const char *text);
 
 void backup_plan_close(struct backup_plan *plan);
+
+/* Call @visit for each object of @partition, until it fails. The object has no key material, and is
+ * valid during the call. Errors: those of @visit, QH_ENOMEM, QH_ESYSTEM. */
+typedef enum qh_err (*backup_plan_visit)(void *data, const struct store_record *record,
+                                         struct quadhsm_object *object);
+QH_RESULT backup_plan_walk(const struct restored *backup,
+                           const struct directory_partition *partition, backup_plan_visit visit,
+                           void *data, uint64_t *ret_damaged_count);
 
 #endif

@@ -13,6 +13,7 @@ static void say_what_follows(const struct cli *cli, const struct backup_input *i
                backup_reader_head(input->reader)->cluster_name, cli_json_field(done, "generation"),
                cli_json_field(done, "revision"));
     backup_input_say(&cli->output, "left out", json_object_get(done, "left_out"));
+    offline_say_skips(cli);
     output_say(&cli->output,
                "next: restart the node, unlock it if its method is not file, and join others with "
                "tokens of `quadhsm cluster token`. "

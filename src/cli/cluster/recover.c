@@ -59,6 +59,7 @@ static int recover(struct cli *cli, json_t *found)
     (void)json_object_update(found, done);
     json_decref(done);
     output_say(&cli->output, "recovered: generation %lld", cli_json_field(found, "generation"));
+    offline_say_skips(cli);
     output_say(
         &cli->output,
         "next: start the node, then `quadhsm node replace NAME` or `quadhsm node remove NAME` "

@@ -7,14 +7,13 @@
 #include "cli/core/ask.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/node_socket.h"
-#include "cli/object/attrlist.h"
-#include "cli/object/describe.h"
 #include "cli/object/find.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
 
 #define WAIT_MS 30000u /* the answer comes when the other nodes have followed */
-#define KEYS_MAX 2u    /* the halves of one pair */
+#define KEYS_MAX 2u    /* in one request */
+#define WAITING_ROOM 4000u
 
 /* ---- what remains ---- */
 
@@ -65,134 +64,262 @@ static int confirm(struct cli *cli, const char *what, const char *name)
 
 /* ---- a key ---- */
 
-struct keys {
-    uint8_t ids[KEYS_MAX][OBJECT_ID_SIZE];
-    size_t count;
+struct zeroizing {
+    struct cli *cli;
+    struct quadhsm_token *token;
+    const char *name;
+    struct keyref_set set; /* the live objects and the trash */
+    size_t count;          /* of marked objects */
+    bool head_stays;
+    char waiting[WAITING_ROOM]; /* the approvals that are missing */
+    Quadhsm__Response *newest;  /* the last answer */
 };
 
-/* Accept one key, or the two halves of one pair. Skip certificates, because they are not secret. */
-static int take_found(struct cli *cli, const struct keyfind *found, const char *name,
-                      struct keys *ret_keys)
+static int describe_all(struct zeroizing *zeroizing, const struct keyfind *found)
 {
-    struct keyinfo first = {.id = ""}, info;
+    struct keyref_set *set = &zeroizing->set;
+    enum qh_err err = QH_OK;
+    int status;
 
-    for (size_t i = 0; i < found->count; i++) {
-        if (attrlist_class_is(found->objects[i], CKO_CERTIFICATE)) {
-            continue;
-        }
-        keyinfo_of(found->objects[i], &info);
-        if (ret_keys->count == KEYS_MAX ||
-            (ret_keys->count == 1 && (first.id[0] == '\0' || strcmp(first.id, info.id) != 0 ||
-                                      strcmp(first.type, info.type) == 0))) {
-            return output_fail(
-                &cli->output, QH_EREFUSED,
-                "this label matches several keys; give the id or object of one key instead",
-                "zeroizing key %s", name);
-        }
-        first = info;
-        memcpy(ret_keys->ids[ret_keys->count++], found->objects[i]->id, OBJECT_ID_SIZE);
+    keyref_close(set);
+    for (size_t i = 0; err == QH_OK && i < found->set.count; i++) {
+        err = keyref_add(set, &found->set.list[i]);
     }
-    return EXIT_DONE;
-}
-
-/* Search the existing keys first, then the destroyed keys that could be restored. */
-static int choose_keys(struct cli *cli, struct quadhsm_token *token, const char *name,
-                       struct keys *ret_keys)
-{
-    struct keyfind found;
-    int status = keyfind_open(cli, token, name, &found);
-
-    if (status == EXIT_DONE) {
-        status = take_found(cli, &found, name, ret_keys);
-    }
-    keyfind_close(&found);
-    if (status == EXIT_DONE && ret_keys->count == 0) {
-        status = trash_find_keys(cli, token, ret_keys->ids, KEYS_MAX, &ret_keys->count);
-    }
+    status = err == QH_OK
+                 ? trash_describe_keys(zeroizing->cli, zeroizing->token, zeroizing->name, set)
+                 : output_fail(&zeroizing->cli->output, err, NULL, "looking for the key");
+    keyref_resolve(set, zeroizing->name);
     return status;
 }
 
-/* In separate requests, each half of a pair needs an approval of its own. Ask for both at once, so
- * that the officers need to meet only once. *newest is the last answer. */
-static int send_each(struct cli *cli, struct quadhsm_token *token, struct keys *keys,
-                     Quadhsm__Response **newest)
+/* The live keys and the trash count together, because a version can have parts in both. */
+static int find_keys(struct zeroizing *zeroizing)
 {
-    const char *name = options_argument(&cli->options, 0);
-    char waiting[KEYS_MAX * OPTIONS_ERROR_ROOM] = "";
-    size_t done = 0;
+    struct cli *cli = zeroizing->cli;
+    const struct keyref_object *member;
+    struct keyfind found;
+    int status = keyfind_open_parts(cli, zeroizing->token, zeroizing->name, &found);
 
-    for (size_t i = 0; i < keys->count; i++) {
-        Quadhsm__Zeroize zeroize = {.key = {OBJECT_ID_SIZE, keys->ids[i]}};
-        struct cli_request request = CLI_OP(zeroize, &zeroize);
-        size_t length = strlen(waiting);
-        enum qh_err err;
-
-        request.token = token;
-        cli_answer_cleanup(newest);
-        err = cli_try(cli, request, CLI_RESULT(ZEROIZED), newest);
-        if (err == QH_OK) {
-            done++;
-        } else if (err == QH_EAPPROVAL) {
-            (void)snprintf(waiting + length, sizeof(waiting) - length, "%s%.300s",
-                           length > 0 ? "\n" : "", quadhsm_error_detail());
-        } else {
-            return cli_fail(cli, (int)err, "zeroizing key %s", name);
-        }
+    if (status == EXIT_DONE) {
+        status = found.more ? keyfind_fail_none(cli, &found, zeroizing->name)
+                            : describe_all(zeroizing, &found);
     }
-    return done == keys->count
-               ? EXIT_DONE
-               : output_fail(&cli->output, QH_EAPPROVAL, waiting, "zeroizing key %s", name);
+    member = status == EXIT_DONE ? keyref_member(&zeroizing->set) : NULL;
+    if (member != NULL) {
+        status = keyfind_add_versions(cli, zeroizing->token, member->name, zeroizing->name, &found);
+        status = status == EXIT_DONE ? describe_all(zeroizing, &found) : status;
+    }
+    keyfind_close(&found);
+    return status;
 }
 
-/* A cluster with older nodes refuses a pair in one request. */
-static int send_keys(struct cli *cli, struct quadhsm_token *token, struct keys *keys,
-                     Quadhsm__Response **newest)
+/* A node removes all records with an id. Is one of them another key? */
+static bool shares_id(const struct keyref_set *set, const struct keyref_object *object)
 {
-    ProtobufCBinaryData pair[KEYS_MAX] = {{OBJECT_ID_SIZE, keys->ids[0]},
-                                          {OBJECT_ID_SIZE, keys->ids[1]}};
-    Quadhsm__Zeroize zeroize = {.n_pair = KEYS_MAX, .pair = pair};
-    struct cli_request request = CLI_OP(zeroize, &zeroize);
-    enum qh_err err = QH_EUNSUPPORTED;
+    for (size_t i = 0; object->name.size > 0 && i < set->count; i++) {
+        if (memcmp(set->list[i].id, object->id, OBJECT_ID_SIZE) == 0 &&
+            !keyref_is_copy(&set->list[i], object) && set->list[i].mark < KEYREF_PART) {
+            return true;
+        }
+    }
+    return false;
+}
 
-    if (keys->count == KEYS_MAX) {
-        request.token = token;
-        err = cli_try(cli, request, CLI_RESULT(ZEROIZED), newest);
+/* Return why the text is not enough, or NULL. Without --whole, no further key is destroyed. */
+static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
+                                 char detail[KEYREF_DETAIL_ROOM])
+{
+    const struct keyref_set *set = &zeroizing->set;
+
+    if (set->several) {
+        return keyref_explain(set, detail);
     }
-    if (err == QH_EINVAL || err == QH_EUNSUPPORTED) {
-        return send_each(cli, token, keys, newest);
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if (object->mark < KEYREF_PART || object->object_class == CKO_DATA) {
+            continue;
+        }
+        if (!whole && object->mark == KEYREF_PART && object->part != KEY_NAME_PUBLIC) {
+            return set->kind == KEYREF_NAME
+                       ? "nothing was destroyed, because this name has several versions or an HMAC "
+                         "key: add --whole to zeroize them all, or give one version as NAME:vN"
+                       : "nothing was destroyed, because this version has an HMAC key: add --whole "
+                         "to zeroize all its parts";
+        }
+        if (shares_id(set, object)) {
+            return "nothing was destroyed, because an older node gave its object id to another key "
+                   "as well: purge one of them by its id from `quadhsm key deleted`";
+        }
     }
-    return err == QH_OK
+    return NULL;
+}
+
+/* Certificates stay, because they are not secret. A destroyed name object goes with its only key.
+ */
+static bool is_doomed(const struct keyref_set *set, const struct keyref_object *object, bool whole)
+{
+    return keyref_is_meant(set, object) && object->object_class != CKO_CERTIFICATE &&
+           (whole || object->mark == KEYREF_NAMED ||
+            (keyref_is_head(object) && object->until_unix_s > 0));
+}
+
+static const char head_advice[] =
+    "the name object stays, because another name of this spelling has the same object id. It has "
+    "no key, and `quadhsm key destroy` or `quadhsm key purge` removes it";
+
+/* Take the mark from name objects whose id is also that of one which stays. */
+static bool spare_shared_heads(struct keyref_set *set)
+{
+    bool other_name = false;
+
+    for (size_t i = 0; i < set->count; i++) {
+        struct keyref_object *head = &set->list[i];
+
+        for (size_t k = 0; keyref_is_head(head) && head->mark >= KEYREF_PART && k < set->count;
+             k++) {
+            if (set->list[k].mark < KEYREF_PART &&
+                memcmp(set->list[k].id, head->id, OBJECT_ID_SIZE) == 0) {
+                head->mark = KEYREF_UNRELATED;
+                other_name = !keyref_is_copy(head, &set->list[k]);
+            }
+        }
+    }
+    return other_name;
+}
+
+/* Leave a mark on one record of each object to destroy. */
+static int choose_keys(struct zeroizing *zeroizing)
+{
+    const bool whole = options_flag(&zeroizing->cli->options, "whole");
+    const struct output *output = &zeroizing->cli->output;
+    struct keyref_set *set = &zeroizing->set;
+    char detail[KEYREF_DETAIL_ROOM];
+    const char *obstacle = find_obstacle(zeroizing, whole, detail);
+
+    if (obstacle != NULL) {
+        return output_fail(output, QH_EREFUSED, obstacle, "zeroizing key %s", zeroizing->name);
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        if (!is_doomed(set, &set->list[i], whole)) {
+            set->list[i].mark = KEYREF_UNRELATED;
+        }
+    }
+    zeroizing->head_stays = spare_shared_heads(set);
+    keyref_drop_copies(set, true);
+    for (size_t i = 0; i < set->count; i++) {
+        zeroizing->count += set->list[i].mark != KEYREF_UNRELATED;
+    }
+    return zeroizing->count > 0
                ? EXIT_DONE
-               : cli_fail(cli, (int)err, "zeroizing key %s", options_argument(&cli->options, 0));
+               : output_fail(
+                     output, zeroizing->head_stays ? QH_EREFUSED : QH_ENOTFOUND,
+                     zeroizing->head_stays
+                         ? head_advice
+                         : "\n`quadhsm key list` and `quadhsm key deleted` show which exist",
+                     "key %s", zeroizing->name);
+}
+
+/* Send one object, or two with one approval. A cluster with older nodes refuses two. Missing
+ * approvals are collected, so that the officers need to meet only once. */
+static QH_RESULT try_keys(struct zeroizing *zeroizing, ProtobufCBinaryData *ids, size_t count)
+{
+    Quadhsm__Zeroize one = {.key = ids[0]}, pair = {.n_pair = KEYS_MAX, .pair = ids};
+    struct cli_request request = CLI_OP(zeroize, count == KEYS_MAX ? &pair : &one);
+    size_t length = strlen(zeroizing->waiting);
+    enum qh_err err;
+
+    request.token = zeroizing->token;
+    cli_answer_cleanup(&zeroizing->newest);
+    err = cli_try(zeroizing->cli, request, CLI_RESULT(ZEROIZED), &zeroizing->newest);
+    if (err == QH_EAPPROVAL) {
+        (void)snprintf(zeroizing->waiting + length, sizeof zeroizing->waiting - length, "%s%.300s",
+                       length > 0 ? "\n" : "", quadhsm_error_detail());
+    }
+    return err == QH_EAPPROVAL ? QH_OK : err;
+}
+
+static QH_RESULT send_some(struct zeroizing *zeroizing, ProtobufCBinaryData *ids, size_t count)
+{
+    enum qh_err err = count > 0 ? try_keys(zeroizing, ids, count) : QH_OK;
+
+    if (count == KEYS_MAX && (err == QH_EINVAL || err == QH_EUNSUPPORTED)) {
+        err = try_keys(zeroizing, ids, 1);
+        err = err == QH_OK ? try_keys(zeroizing, ids + 1, 1) : err;
+    }
+    return err;
+}
+
+/* The name object is sorted first and goes last, so that a repeated command finds what is left. */
+static int send_keys(struct zeroizing *zeroizing)
+{
+    struct keyref_set *set = &zeroizing->set;
+    ProtobufCBinaryData ids[KEYS_MAX], head = {0, NULL};
+    enum qh_err err = QH_OK;
+    size_t count = 0;
+
+    for (size_t i = set->count; err == QH_OK && i-- > 0;) {
+        if (set->list[i].mark != KEYREF_UNRELATED) {
+            *(keyref_is_head(&set->list[i]) ? &head : &ids[count++]) =
+                (ProtobufCBinaryData){OBJECT_ID_SIZE, set->list[i].id};
+        }
+        if (count == KEYS_MAX) {
+            err = send_some(zeroizing, ids, count);
+            count = 0;
+        }
+    }
+    err = err == QH_OK ? send_some(zeroizing, ids, count) : err;
+    if (err == QH_OK && zeroizing->waiting[0] == '\0') {
+        err = send_some(zeroizing, &head, head.len > 0 ? 1 : 0);
+    }
+    if (err != QH_OK) {
+        return cli_fail(zeroizing->cli, (int)err, "zeroizing key %s", zeroizing->name);
+    }
+    return zeroizing->waiting[0] == '\0'
+               ? EXIT_DONE
+               : output_fail(&zeroizing->cli->output, QH_EAPPROVAL, zeroizing->waiting,
+                             "zeroizing key %s", zeroizing->name);
+}
+
+static int confirm_keys(const struct zeroizing *zeroizing)
+{
+    struct cli *cli = zeroizing->cli;
+
+    cli_notice(cli, "running applications lose their handles of this key");
+    return options_flag(&cli->options, "whole")
+               ? cli_confirm(cli, "zeroize key %s with %zu objects, for ever and on all nodes",
+                             zeroizing->name, zeroizing->count)
+               : cli_confirm(cli, "zeroize key %s, for ever and on all nodes", zeroizing->name);
 }
 
 static int run_key(struct cli *cli)
 {
-    const char *name = options_argument(&cli->options, 0);
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    struct zeroizing zeroizing = {.cli = cli, .name = options_argument(&cli->options, 0)};
     struct progress *progress = NULL;
-    TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    struct keys keys = {.count = 0};
-    int status = cli_open_logged_in(cli, QUADHSM_CO, &token);
+    int status = cli_open_logged_in(cli, QUADHSM_CO, &zeroizing.token);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    (void)quadhsm_set_timeout(cli->handle, WAIT_MS);
-    status = choose_keys(cli, token, name, &keys);
     if (status == EXIT_DONE) {
-        cli_notice(cli, "running applications lose their handles of this key");
-        status = cli_confirm(cli, "zeroize key %s, for ever and on all nodes", name);
+        (void)quadhsm_set_timeout(cli->handle, WAIT_MS);
+        status = find_keys(&zeroizing);
     }
+    status = status == EXIT_DONE ? choose_keys(&zeroizing) : status;
+    status = status == EXIT_DONE ? confirm_keys(&zeroizing) : status;
     if (status == EXIT_DONE) {
         progress = progress_begin(&cli->output, true, "removing the key from all nodes");
-        status = send_keys(cli, token, &keys, &response);
+        status = send_keys(&zeroizing);
     }
     progress_end(progress);
     if (status == EXIT_DONE) {
-        status = response != NULL ? say_remains(cli, response->zeroized, "key", name)
-                                  : cli_malformed(cli, "zeroizing");
+        status = zeroizing.newest != NULL
+                     ? say_remains(cli, zeroizing.newest->zeroized, "key", zeroizing.name)
+                     : cli_malformed(cli, "zeroizing");
     }
+    if (status == EXIT_DONE && zeroizing.head_stays) {
+        output_say(&cli->output, "  - %s", head_advice);
+    }
+    cli_answer_cleanup(&zeroizing.newest);
+    keyref_close(&zeroizing.set);
+    quadhsm_token_close(zeroizing.token);
     return status;
 }
 
@@ -294,7 +421,11 @@ static int run_node(struct cli *cli)
 
 /* ---- the table ---- */
 
-static const struct option_spec key_options[] = {OPT_YES, OPT_END};
+static const struct option_spec key_options[] = {
+    OPT_FLAG("whole", "all versions of a name and the name itself, or all parts of a version"),
+    OPT_YES,
+    OPT_END,
+};
 static const struct option_spec confirm_options[] = {
     OPT_TEXT("confirm", "NAME", "confirm with this name instead of typing it"),
     OPT_END,
@@ -304,7 +435,9 @@ const struct command zeroize_commands[] = {
     {"zeroize", "key", "LABEL|ID", 1, 1, "Destroy a key for ever, on all nodes.",
      "Unlike `quadhsm key destroy`, keeps no restorable copy, and makes all nodes remove the key\n"
      "from their logs and snapshots now. Reports what remains, and where. Also works on a\n"
-     "destroyed key that could still be restored. Asks for the PIN of co.",
+     "destroyed key that could still be restored. Asks for the PIN of co.\n\n"
+     "Without --whole, the command refuses a name with several versions, and a version with an\n"
+     "HMAC key. If several live or destroyed keys fit, it lists their ids.",
      "quadhsm zeroize key signing --partition payments", key_options, cli_co_options, run_key},
     {"zeroize", "partition", "NAME", 1, 1, "Destroy a partition with all its keys for ever.",
      "No restorable copy is kept. Type the partition's name, or give it with --confirm.",

@@ -1,6 +1,7 @@
 /* Runs quadhsmd on a stopped node's data. See offline.h. */
 #include "cli/core/offline.h"
 
+#include "base/key_name.h"
 #include "base/os/process_run.h"
 #include "cli/core/installed.h"
 
@@ -67,4 +68,13 @@ int offline_fail(struct cli *cli, enum qh_err err, const char *what)
     return output_fail(&cli->output, err,
                        problem[0] != '\0' ? problem : "see the message of quadhsmd above", "%s",
                        what);
+}
+
+void offline_say_skips(const struct cli *cli)
+{
+    output_say(&cli->output,
+               "the next rotation of each key with a name skips %u version numbers, and one more "
+               "for each period that its schedule has missed, because lost versions may have them. "
+               "`quadhsm backup restore-key` brings such versions back from a newer backup",
+               KEY_NAME_MARGIN);
 }

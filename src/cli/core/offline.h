@@ -23,4 +23,7 @@ QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct 
 /* Report an error of offline_ask(). Returns an exit status. */
 int offline_fail(struct cli *cli, enum qh_err err, const char *what);
 
+/* After a restore or a recovery: say that rotations will skip numbers. */
+void offline_say_skips(const struct cli *cli);
+
 #endif

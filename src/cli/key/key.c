@@ -3,9 +3,8 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
-#include "base/explain.h"
 #include "cli/core/cli.h"
-#include "cli/core/unreached.h"
+#include "cli/key/destroy.h"
 #include "cli/key/export.h"
 #include "cli/key/import.h"
 #include "cli/key/names.h"
@@ -31,34 +30,6 @@ static json_t *keys_json(struct quadhsm_object *const *objects, size_t count)
         (void)json_array_append_new(list, keyinfo_object_json(objects[i]));
     }
     return list;
-}
-
-static void print_one(const struct cli *cli, const struct quadhsm_object *object)
-{
-    struct keyinfo info;
-    struct table table;
-
-    keyinfo_of(object, &info);
-    table_init(&table, TABLE_PAIRS);
-    table_pair(&table, "label", STYLE_BOLD, "%s", info.label);
-    table_pair(&table, "id", STYLE_PLAIN, "%s", info.id);
-    table_pair(&table, "object", STYLE_PLAIN, "%s", info.handle);
-    table_pair(&table, "type", STYLE_PLAIN, "%s %s", info.type, info.size);
-    table_pair(&table, "usage", STYLE_PLAIN, "%s", info.usage);
-    if (info.check_value[0] != '\0') {
-        table_pair(&table, "check value", STYLE_PLAIN, "%s", info.check_value);
-    }
-    table_pair(&table, "access", STYLE_PLAIN, "%s, %s, %s", info.is_private ? "private" : "public",
-               info.sensitive ? "sensitive" : "not sensitive",
-               info.extractable ? "extractable" : "not extractable");
-    if (attrlist_flag_of(object, CKA_QUADHSM_HAND_OUT)) {
-        table_pair(&table, "hand-out", STYLE_PLAIN, "co and cu can fetch its value all the same");
-    }
-    if (attrlist_flag_of(object, CKA_QUADHSM_APPROVAL)) {
-        table_pair(&table, "approval", STYLE_PLAIN, "officers approve each use");
-    }
-    keyinfo_add_lifecycle(object, &table);
-    table_print(&table, &cli->output, 0, false);
 }
 
 /* Read the objects page by page, so that only one page of their attributes is in memory. */
@@ -93,7 +64,7 @@ static int read_pages(struct cli *cli, struct quadhsm_token *token, struct listi
 static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    struct listing listing = {0};
+    struct listing listing = {.unfolded = options_flag(&cli->options, "versions")};
     int status = usekey_login(cli, &token);
 
     if (status == EXIT_DONE) {
@@ -108,197 +79,27 @@ static int run_list(struct cli *cli)
     return status;
 }
 
-/* Describe the keys for people. Prints nothing with --json. */
-static void show_chosen(const struct cli *cli, struct quadhsm_object *const *chosen, size_t count)
+static int run_show(struct cli *cli)
 {
-    for (size_t i = 0; i < count && !cli->output.json; i++) {
-        output_say(&cli->output, "%s", "");
-        print_one(cli, chosen[i]);
-    }
-}
-
-/* An action on the keys that the argument matches. */
-typedef int (*with_chosen)(struct cli *cli, struct quadhsm_token *token,
-                           struct quadhsm_object *const *chosen, size_t count);
-
-/* An action on a whole name, in place of its newest version. */
-typedef int (*with_name)(struct cli *cli, struct quadhsm_token *token,
-                         const struct quadhsm_object *head);
-
-/* @act_on_name may be NULL. */
-static int run_chosen(struct cli *cli, with_chosen act, with_name act_on_name)
-{
-    struct quadhsm_object *head = NULL;
     const char *name = options_argument(&cli->options, 0);
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    struct keyfind found;
+    struct keyfind found = {.count = 0};
     int status = usekey_login(cli, &token);
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = keyfind_open(cli, token, name, &found);
     }
-    status = keyfind_open(cli, token, name, &found);
-    if (status == EXIT_DONE && act_on_name != NULL) {
-        status = keynames_head(cli, token, &found, name, &head);
+    if (status == EXIT_DONE && (found.more || found.count == 0)) {
+        status = keyfind_fail_none(cli, &found, name);
     }
-    if (head != NULL) {
-        status = act_on_name(cli, token, head);
-        quadhsm_object_free(head);
-    } else if (status == EXIT_DONE && found.more) {
-        status = output_fail(&cli->output, QH_EINVAL,
-                             explain_text("too many keys have this name; the limit is %u objects: "
-                                          "give an object's id from `quadhsm key list --json`",
-                                          KEYFIND_MAX),
-                             "key %s", name);
-    } else if (status == EXIT_DONE) {
-        status = found.count == 0 ? keyfind_fail_none(cli, &found, name)
-                                  : act(cli, token, found.objects, found.count);
+    if (status == EXIT_DONE && cli->output.json) {
+        output_json(&cli->output, keys_json(found.objects, found.count));
+    }
+    for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
+        keyinfo_print(found.objects[i], &cli->output);
     }
     keyfind_close(&found);
     return status;
-}
-
-static int act_show(struct cli *cli, struct quadhsm_token *token,
-                    struct quadhsm_object *const *chosen, size_t count)
-{
-    (void)token;
-    if (cli->output.json) {
-        output_json(&cli->output, keys_json(chosen, count));
-    }
-    show_chosen(cli, chosen, count);
-    return EXIT_DONE;
-}
-
-static int run_show(struct cli *cli)
-{
-    return run_chosen(cli, act_show, NULL);
-}
-
-/* ---- destroy ---- */
-
-/* Return true for a single key, or for the two halves of one pair. */
-static bool is_one_key(struct quadhsm_object *const *chosen, size_t count)
-{
-    struct keyinfo first;
-    struct keyinfo second;
-
-    if (count == 1) {
-        return true;
-    }
-    keyinfo_of(chosen[0], &first);
-    keyinfo_of(chosen[1], &second);
-    return count == 2 && first.id[0] != '\0' && strcmp(first.id, second.id) == 0 &&
-           strcmp(first.type, second.type) != 0;
-}
-
-static int destroy_one(struct cli *cli, struct quadhsm_token *token,
-                       const struct quadhsm_object *object)
-{
-    struct keyinfo info;
-    int err;
-
-    keyinfo_of(object, &info);
-    err = quadhsm_destroy(token, object->id);
-    if (err != QUADHSM_OK) {
-        return cli_fail(cli, err, "destroying %s key %s", info.type, info.label);
-    }
-    output_say(&cli->output, "%s key %s is destroyed", info.type, info.label);
-    return EXIT_DONE;
-}
-
-static void say_destroyed(struct cli *cli, struct quadhsm_object *const *chosen, size_t count)
-{
-    const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
-    struct unreached unreached;
-    json_t *list;
-
-    unreached_ask(cli, partitions, &unreached);
-    unreached_say(cli, &unreached);
-    if (!cli->output.json) {
-        return;
-    }
-    list = keys_json(chosen, count);
-    for (size_t i = 0; i < count; i++) {
-        (void)json_object_set_new(json_array_get(list, i), "unreached", unreached_json(&unreached));
-    }
-    output_json(&cli->output, list);
-}
-
-/* Certificates are public and may be needed longer than their key. */
-static void say_certificates(const struct cli *cli, struct quadhsm_object *const *certificates,
-                             size_t count)
-{
-    struct keyinfo info;
-
-    for (size_t i = 0; i < count; i++) {
-        keyinfo_of(certificates[i], &info);
-        output_say(&cli->output, "its certificate %s stays; `quadhsm key destroy %s` removes it",
-                   info.label, info.handle);
-    }
-}
-
-static int destroy_keys(struct cli *cli, struct quadhsm_token *token,
-                        struct quadhsm_object *const *chosen, size_t count)
-{
-    uint32_t period_s;
-    size_t first;
-    int status = EXIT_DONE;
-
-    if (!is_one_key(chosen, count)) {
-        show_chosen(cli, chosen, count);
-        return output_fail(
-            &cli->output, QH_EREFUSED,
-            "this label matches several keys; give the id or object of one key instead",
-            "destroying %s", options_argument(&cli->options, 0));
-    }
-    if (!options_flag(&cli->options, "yes")) {
-        show_chosen(cli, chosen, count);
-    }
-    period_s = trash_period(cli);
-    cli_notice(cli, "running applications lose their handles of this key");
-    status = cli_confirm(cli, "destroy this key%s", period_s > 0 ? "" : ", for ever");
-    /* Only the private half can need an approval, and the pair stays whole until it has one. */
-    first = count == 2 && attrlist_class_is(chosen[1], CKO_PRIVATE_KEY) ? 1 : 0;
-    for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
-        status = destroy_one(cli, token, chosen[(first + i) % count]);
-    }
-    if (status == EXIT_DONE) {
-        trash_say_deleted(cli, period_s, "quadhsm key undelete");
-        say_destroyed(cli, chosen, count);
-    }
-    return status;
-}
-
-/* Destroy the matching keys. Certificates are destroyed only if no key matches. */
-static int act_destroy(struct cli *cli, struct quadhsm_token *token,
-                       struct quadhsm_object *const *chosen, size_t count)
-{
-    struct quadhsm_object *keys[KEYFIND_MAX];
-    struct quadhsm_object *certificates[KEYFIND_MAX];
-    size_t key_count = 0;
-    size_t certificate_count = 0;
-    int status;
-
-    for (size_t i = 0; i < count; i++) {
-        if (attrlist_class_is(chosen[i], CKO_CERTIFICATE)) {
-            certificates[certificate_count++] = chosen[i];
-        } else {
-            keys[key_count++] = chosen[i];
-        }
-    }
-    if (key_count == 0) {
-        return destroy_keys(cli, token, chosen, count);
-    }
-    status = destroy_keys(cli, token, keys, key_count);
-    if (status == EXIT_DONE) {
-        say_certificates(cli, certificates, certificate_count);
-    }
-    return status;
-}
-
-static int run_destroy(struct cli *cli)
-{
-    return run_chosen(cli, act_destroy, keynames_destroy);
 }
 
 /* ---- generate ---- */
@@ -451,6 +252,10 @@ static const struct option_spec generate_options[] = {
     OPT_FLAG("approval", "officers must approve each use: see quadhsm approval ask"),
     OPT_END,
 };
+static const struct option_spec list_options[] = {
+    OPT_FLAG("versions", "a row for each version, HMAC key and name object"),
+    OPT_END,
+};
 static const struct option_spec destroy_options[] = {OPT_YES, OPT_END};
 
 static const struct option_spec po_options[] = {
@@ -466,9 +271,10 @@ static const struct option_spec purge_options[] = {ALL_OPTION, OPT_YES, OPT_END}
 
 const struct command key_commands[] = {
     {"key", "list", "", 0, 0, "List a partition's keys.",
-     "The list is sorted by label, and has one row for a key pair. With --json it has an\n"
-     "element for each object, so a pair has two.",
-     "quadhsm key list --partition payments", NULL, common_options, run_list},
+     "The list is sorted by label, and has one row for a key pair and one for a name with all\n"
+     "its versions. It has states unless all keys are active and without a name. With --json\n"
+     "it has an element for each object, so a pair has two.",
+     "quadhsm key list --partition payments", list_options, common_options, run_list},
     {"key", "show", "LABEL|ID", 1, 1, "Show a key.", NULL,
      "quadhsm key show signing --partition payments", NULL, common_options, run_show},
     {"key", "generate", "", 0, 0, "Make a key.",
@@ -528,13 +334,14 @@ const struct command key_commands[] = {
      "Otherwise only a backup can restore it. Asks first, unless --yes is given.\n\n"
      "The command refuses a name that means several keys. The key's certificate stays, and\n"
      "the command says how to remove it. The name of a key with versions means all of them,\n"
-     "and NAME:vN one.",
+     "and NAME:vN one with its public half and its HMAC key. If that is the newest version,\n"
+     "the highest one that is left becomes the newest again.",
      "quadhsm key destroy signing --partition payments", destroy_options, common_options,
-     run_destroy},
+     keydestroy_run},
     {"key", "rotate", "NAME|LABEL", 1, 1, "Make the next version of a key.",
      "The new version has the type, the uses and the label of the last one, whose label becomes\n"
      "NAME:vN. Older versions only decrypt and verify. A key without a name first gets its label\n"
-     "as its name.",
+     "as its name. The first rotation after a restore or a recovery skips numbers.",
      "quadhsm key rotate data --partition payments", NULL, common_options, keynames_run_rotate},
     {"key", "name", "LABEL|ID [NAME]", 1, 2, "Give a key a name, so that it can have versions.",
      "The key becomes version 1 and keeps its label, which is also the default of NAME. The\n"
@@ -547,7 +354,8 @@ const struct command key_commands[] = {
      "quadhsm key set data --rotate-every 90d --min-decrypt-version 3", keynames_set_options,
      common_options, keynames_run_set},
     {"key", "disable", "NAME|LABEL|ID", 1, 1, "Stop all uses of a key until it is enabled.",
-     "A name means all its versions, and NAME:vN one. Copies of the key stop as well.",
+     "A name or its label means all its versions, and NAME:vN or an id one. Copies of the key\n"
+     "stop as well.",
      "quadhsm key disable data --partition payments", NULL, common_options, keystate_run_disable},
     {"key", "enable", "NAME|LABEL|ID", 1, 1, "Undo `quadhsm key disable`.", NULL,
      "quadhsm key enable data --partition payments", NULL, common_options, keystate_run_enable},
@@ -601,12 +409,15 @@ const struct command key_commands[] = {
     {"key", "undelete", "LABEL|ID", 0, 1, "Restore a destroyed key, both halves of it.",
      "With --all, restores every destroyed key of the partition, for example after C_InitToken.\n"
      "Asks for the PIN of po.\n"
-     "The certificates that have the key's id are also restored.",
+     "The certificates that have the key's id are also restored. A name means all its destroyed\n"
+     "versions, and NAME:vN all parts of one. If several keys or names fit, the command lists\n"
+     "their ids. It says which keys are usable again, and which have got another name.",
      "quadhsm key undelete signing --partition payments", undelete_options, po_options,
      trash_run_key_undelete},
     {"key", "purge", "LABEL|ID", 0, 1, "Permanently remove a destroyed key now.",
      "With --all, removes every destroyed key of the partition. Asks for the PIN of po, and for\n"
-     "confirmation unless --yes is given.",
+     "confirmation unless --yes is given. A name means all its destroyed versions, and NAME:vN\n"
+     "all parts of one. If several keys or names fit, the command lists their ids.",
      "quadhsm key purge signing --partition payments", purge_options, po_options,
      trash_run_key_purge},
     {.run = NULL},

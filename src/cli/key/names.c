@@ -9,14 +9,12 @@
 #include "base/cryptoki.h"
 #include "base/duration.h"
 #include "base/key_name.h"
-#include "cli/core/unreached.h"
 #include "cli/object/describe.h"
-#include "cli/object/trash.h"
 #include "cli/term/progress.h"
 #include "cli/use/usekey.h"
 
-#define NAME_ROOM (KEY_NAME_SIZE_MAX + 1)
-#define OVERDUE_S 120u /* two tries of the leader */
+#define NAME_ROOM (KEY_NAME_SIZE_MAX + 5) /* output_safe() keeps room for an escaped byte */
+#define OVERDUE_S 120u                    /* two tries of the leader */
 
 const struct option_spec keynames_set_options[] = {
     OPT_NUMBER("min-decrypt-version", "N", 0, KEY_VERSIONS_MAX, "lower versions do nothing"),
@@ -223,7 +221,29 @@ static int list_names(struct cli *cli, struct quadhsm_token *token)
     return EXIT_DONE;
 }
 
-static int list_versions(struct cli *cli, struct quadhsm_token *token, const char *name)
+/* Read the name object of the name @text, or else of the version that it means.
+ * Owns: quadhsm_object_free(). */
+static int find_head(struct cli *cli, struct quadhsm_token *token, const char *text,
+                     struct quadhsm_object **ret_head)
+{
+    struct keyfind found = {.count = 0};
+    char name[NAME_ROOM];
+    int err = quadhsm_find_name(token, text, ret_head);
+    int status = EXIT_DONE;
+
+    if (err == QUADHSM_ENOTFOUND || err == QUADHSM_EINVAL) {
+        status = keyfind_open_parts(cli, token, text, &found);
+        if (found.head != NULL && !found.set.several) {
+            name_of(found.head, name);
+            text = name;
+        }
+        err = status == EXIT_DONE ? quadhsm_find_name(token, text, ret_head) : QUADHSM_OK;
+    }
+    keyfind_close(&found);
+    return err == QUADHSM_OK ? status : cli_fail(cli, err, "looking for the name %s", text);
+}
+
+static int list_versions(struct cli *cli, struct quadhsm_token *token, const char *text)
 {
     static const struct column columns[] = {
         {">version", "version", STYLE_PLAIN, NULL},
@@ -236,12 +256,15 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
     };
     struct quadhsm_object **keys = NULL, *head = NULL;
     size_t count = 0;
-    int err = quadhsm_find_name(token, name, &head);
+    int status = find_head(cli, token, text, &head), err;
+    char name[NAME_ROOM];
     json_t *rows;
 
-    if (err == QUADHSM_OK) {
-        err = quadhsm_find_versions(token, name, &keys, &count);
+    if (status != EXIT_DONE) {
+        return status;
     }
+    name_of(head, name);
+    err = quadhsm_find_versions(token, name, &keys, &count);
     if (err != QUADHSM_OK) {
         quadhsm_object_free(head);
         return cli_fail(cli, err, "listing the versions of %s", name);
@@ -274,24 +297,6 @@ int keynames_run_versions(struct cli *cli)
 }
 
 /* ---- changing ---- */
-
-int keynames_head(struct cli *cli, struct quadhsm_token *token, const struct keyfind *found,
-                  const char *text, struct quadhsm_object **ret_head)
-{
-    struct bytes wanted = {(const uint8_t *)text, strlen(text)};
-
-    *ret_head = NULL;
-    for (size_t i = 0; wanted.size > 0 && i < found->count; i++) {
-        if (bytes_compare(attrlist_bytes_of(found->objects[i], CKA_QUADHSM_NAME), wanted) == 0) {
-            int err = quadhsm_find_name(token, text, ret_head);
-
-            return err == QUADHSM_OK || err == QUADHSM_ENOTFOUND
-                       ? EXIT_DONE
-                       : cli_fail(cli, err, "looking for %s", text);
-        }
-    }
-    return EXIT_DONE;
-}
 
 static int adopt(const struct usekey *key, const char *name, struct quadhsm_object **ret_head)
 {
@@ -329,79 +334,81 @@ int keynames_run_name(struct cli *cli)
     return status;
 }
 
-static int rotate(struct cli *cli, struct quadhsm_token *token, const char *name)
+/* A small gap can also come from rotations by others, so only the margin counts as skipped. */
+static uint64_t count_skipped(const struct quadhsm_object *before, uint64_t version)
+{
+    uint64_t highest = number_of(before, CKA_QUADHSM_VERSION);
+
+    (void)attrlist_number_of(before, CKA_QUADHSM_HIGHEST_VERSION, &highest);
+    return version > highest + KEY_NAME_MARGIN ? version - highest - 1 : 0;
+}
+
+static int rotate(struct cli *cli, struct quadhsm_token *token, const struct quadhsm_object *before)
 {
     struct progress *progress = progress_begin(&cli->output, true, "making the next version");
     struct quadhsm_object *head = NULL;
-    int err = quadhsm_rotate(token, name, 0, &head), status;
+    uint64_t version, skipped;
+    char name[NAME_ROOM];
+    json_t *json;
+    int err;
 
+    name_of(before, name);
+    err = quadhsm_rotate(token, name, 0, &head);
     progress_end(progress);
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "rotating %s", name);
     }
-    status = output_result(
-        &cli->output, head_json(head), "%s has version %" PRIu64 " now; %s", name,
-        number_of(head, CKA_QUADHSM_VERSION),
+    version = number_of(head, CKA_QUADHSM_VERSION);
+    skipped = count_skipped(before, version);
+    json = head_json(head);
+    (void)json_object_set_new(json, "skipped", json_integer((json_int_t)skipped));
+    (void)output_result(
+        &cli->output, json, "%s has version %" PRIu64 " now; %s", name, version,
         number_of(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION) > 0
             ? "applications get it when they look for the key again"
             : "older versions only decrypt and verify, so applications that hold one must look "
               "for the key again");
+    if (skipped > 0) {
+        output_say(&cli->output,
+                   "the numbers %" PRIu64 " to %" PRIu64 " are skipped: the name was restored or "
+                   "recovered, and lost versions may have them",
+                   version - skipped, version - 1);
+    }
     quadhsm_object_free(head);
-    return status;
+    return EXIT_DONE;
 }
 
-static int find_head(struct cli *cli, struct quadhsm_token *token, const char *text,
-                     struct quadhsm_object **ret_head)
+static void warn_of_certificates(const struct usekey *key)
 {
-    struct keyfind found;
-    int status = keyfind_open(cli, token, text, &found);
-
-    if (status == EXIT_DONE) {
-        status = keynames_head(cli, token, &found, text, ret_head);
-    }
-    for (size_t i = 0; i < found.count; i++) {
-        if (attrlist_class_is(found.objects[i], CKO_CERTIFICATE)) {
-            cli_notice(cli,
+    for (size_t i = 0; i < key->found.count; i++) {
+        if (attrlist_class_is(key->found.objects[i], CKO_CERTIFICATE)) {
+            cli_notice(key->cli,
                        "a certificate with this label will not fit the new key: get another one "
                        "with `quadhsm key request`");
         }
     }
-    keyfind_close(&found);
-    return status;
 }
 
-/* Find the name of the key with this label or id. A key without one gets its label as its name. */
-static int find_or_adopt(struct usekey *key, struct quadhsm_object **ret_head)
-{
-    char name[NAME_ROOM];
-    int status = usekey_find(key);
-
-    if (status == EXIT_DONE) {
-        name_of(key->hidden != NULL ? key->hidden : key->public, name);
-        status = keynames_head(key->cli, key->token, &key->found, name, ret_head);
-    }
-    return status == EXIT_DONE && *ret_head == NULL ? adopt(key, key->info.label, ret_head)
-                                                    : status;
-}
-
+/* A key without a name gets its label as its name. */
 int keynames_run_rotate(struct cli *cli)
 {
-    struct usekey key = {.cli = cli, .name = options_argument(&cli->options, 0)};
-    struct quadhsm_object *head = NULL;
-    char name[NAME_ROOM];
-    int status = usekey_login(cli, &key.token);
+    struct quadhsm_object *adopted = NULL;
+    struct usekey key;
+    int status = usekey_open_parts(cli, &key);
 
-    if (status == EXIT_DONE) {
-        status = find_head(cli, key.token, key.name, &head);
-    }
-    if (status == EXIT_DONE && head == NULL) {
-        status = find_or_adopt(&key, &head);
+    if (status == EXIT_DONE && key.found.set.kind != KEYREF_NAME) {
+        status = usekey_pick(&key);
     }
     if (status == EXIT_DONE) {
-        name_of(head, name);
-        status = rotate(cli, key.token, name);
+        warn_of_certificates(&key);
     }
-    quadhsm_object_free(head);
+    if (status == EXIT_DONE && key.found.head == NULL) {
+        status = adopt(&key, key.info.label, &adopted);
+    }
+    if (status == EXIT_DONE) {
+        status = rotate(cli, key.token, adopted != NULL ? adopted : key.found.head);
+    }
+    quadhsm_object_free(adopted);
     usekey_close(&key);
     return status;
 }
@@ -421,13 +428,13 @@ int keynames_run_set(struct cli *cli)
     if (status == EXIT_DONE) {
         status = usekey_login(cli, &token);
     }
+    if (status == EXIT_DONE) {
+        status = find_head(cli, token, name, &head);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    err = quadhsm_find_name(token, name, &head);
-    if (err == QUADHSM_OK) {
-        err = quadhsm_set_attributes(token, head, changes.list, changes.count, &changed);
-    }
+    err = quadhsm_set_attributes(token, head, changes.list, changes.count, &changed);
     quadhsm_object_free(head);
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "changing the settings of %s", name);
@@ -435,101 +442,4 @@ int keynames_run_set(struct cli *cli)
     print_head(cli, changed);
     quadhsm_object_free(changed);
     return EXIT_DONE;
-}
-
-/* ---- destroying ---- */
-
-static int destroy_one(struct cli *cli, struct quadhsm_token *token,
-                       const struct quadhsm_object *object, json_t *destroyed, int *ret_err)
-{
-    struct keyinfo info;
-
-    keyinfo_of(object, &info);
-    *ret_err = quadhsm_destroy(token, object->id);
-    if (*ret_err != QUADHSM_OK) {
-        return cli_fail(cli, *ret_err, "destroying %s", info.label);
-    }
-    if (!attrlist_class_is(object, CKO_DATA)) {
-        output_say(&cli->output, "%s key %s is destroyed", info.type, info.label);
-    }
-    (void)json_array_append_new(destroyed, keyinfo_object_json(object));
-    return EXIT_DONE;
-}
-
-/* Each marked key needs an approval of its own. One run asks for all of them, except with --json,
- * which has room for one error. Public keys and the name stay until the other keys are gone. */
-static int destroy_all(struct cli *cli, struct quadhsm_token *token,
-                       const struct quadhsm_object *head, struct quadhsm_object *const *objects,
-                       size_t count, json_t *destroyed)
-{
-    int status = EXIT_DONE, err = QUADHSM_OK;
-
-    for (size_t i = 0;
-         i < count && (err == QUADHSM_OK || (err == QUADHSM_EAPPROVAL && !cli->output.json)); i++) {
-        if (keyfind_is_version(head, objects[i]) &&
-            !attrlist_class_is(objects[i], CKO_PUBLIC_KEY)) {
-            int one = destroy_one(cli, token, objects[i], destroyed, &err);
-
-            status = one != EXIT_DONE ? one : status;
-        }
-    }
-    for (size_t i = 0; i < count && status == EXIT_DONE; i++) {
-        if (keyfind_is_version(head, objects[i]) && attrlist_class_is(objects[i], CKO_PUBLIC_KEY)) {
-            status = destroy_one(cli, token, objects[i], destroyed, &err);
-        }
-    }
-    return status == EXIT_DONE ? destroy_one(cli, token, head, destroyed, &err) : status;
-}
-
-static void say_destroyed(struct cli *cli, const char *name, uint32_t period_s, json_t *destroyed)
-{
-    const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
-    struct unreached unreached;
-
-    output_say(&cli->output, "%s is destroyed, with all its versions", name);
-    trash_say_deleted(cli, period_s, "quadhsm key undelete");
-    unreached_ask(cli, partitions, &unreached);
-    unreached_say(cli, &unreached);
-    for (size_t i = 0; i < json_array_size(destroyed); i++) {
-        (void)json_object_set_new(json_array_get(destroyed, i), "unreached",
-                                  unreached_json(&unreached));
-    }
-    output_json_only(&cli->output, json_incref(destroyed));
-}
-
-int keynames_destroy(struct cli *cli, struct quadhsm_token *token,
-                     const struct quadhsm_object *head)
-{
-    uint32_t period_s = trash_period(cli);
-    struct quadhsm_object **objects = NULL;
-    struct quadhsm_attribute wanted;
-    char name[NAME_ROOM];
-    json_t *destroyed;
-    size_t count = 0;
-    int status, err;
-
-    name_of(head, name);
-    wanted = quadhsm_text(CKA_QUADHSM_NAME, name);
-    cli_notice(cli, "applications can then decrypt nothing that any version of %s has encrypted",
-               name);
-    status = cli_confirm(cli, "destroy all versions of %s, up to version %" PRIu64 "%s", name,
-                         number_of(head, CKA_QUADHSM_VERSION), period_s > 0 ? "" : ", for ever");
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    err = keyfind_catch_up(cli, token);
-    if (err == QUADHSM_OK) {
-        err = quadhsm_find(token, &wanted, 1, 0, &objects, &count);
-    }
-    if (err != QUADHSM_OK) {
-        return cli_fail(cli, err, "listing the versions of %s", name);
-    }
-    destroyed = json_array();
-    status = destroy_all(cli, token, head, objects, count, destroyed);
-    quadhsm_objects_free(objects, count);
-    if (status == EXIT_DONE) {
-        say_destroyed(cli, name, period_s, destroyed);
-    }
-    json_decref(destroyed);
-    return status;
 }

@@ -25,12 +25,4 @@ void keynames_add_name(const struct cli *cli, struct attrlist *template);
 /* Add the settings that the options give. */
 int keynames_add_settings(struct cli *cli, struct attrlist *list);
 
-/* If @found was found by the name @text, read its name object. Otherwise *ret_head is NULL.
- * Owns: quadhsm_object_free(). */
-int keynames_head(struct cli *cli, struct quadhsm_token *token, const struct keyfind *found,
-                  const char *text, struct quadhsm_object **ret_head);
-/* Ask, and then destroy all versions of @head and the name itself. */
-int keynames_destroy(struct cli *cli, struct quadhsm_token *token,
-                     const struct quadhsm_object *head);
-
 #endif

@@ -6,7 +6,6 @@
 #include "base/cryptoki.h"
 #include "base/key_name.h"
 #include "cli/core/unreached.h"
-#include "cli/key/names.h"
 #include "cli/use/usekey.h"
 
 #define TAGS_MAX (QUADHSM_TAGS_SIZE_MAX / 6u + OPTIONS_VALUES_MAX) /* a tag has 6 bytes or more */
@@ -33,48 +32,146 @@ static int say_changed(struct cli *cli, const char *key, const char *word)
     return status;
 }
 
-/* The first object is the one that matters, and the only one that can need an approval. */
-static int change_objects(struct usekey *key, const struct quadhsm_object *first,
-                          const struct quadhsm_object *second, struct quadhsm_attribute change,
-                          const char *word)
+static int change_object(const struct usekey *key, const struct quadhsm_object *object,
+                         uint64_t type, uint64_t value)
 {
-    const struct quadhsm_object *objects[] = {first, second};
+    struct attrlist change = {.count = 0};
+    struct quadhsm_object *changed = NULL;
+    int err;
 
-    for (size_t i = 0; i < 2; i++) {
-        struct quadhsm_object *changed = NULL;
-        int err = objects[i] != NULL
-                      ? quadhsm_set_attributes(key->token, objects[i], &change, 1, &changed)
-                      : QUADHSM_OK;
-
-        quadhsm_object_free(changed);
-        if (err != QUADHSM_OK) {
-            return cli_fail(key->cli, err, "changing key %s", key->name);
-        }
+    if (type == CKA_QUADHSM_DISABLED) {
+        attrlist_add_flag(&change, type, value != 0);
+    } else {
+        attrlist_add_number(&change, type, value);
     }
-    return say_changed(key->cli, key->name, word);
+    err = quadhsm_set_attributes(key->token, object, change.list, change.count, &changed);
+    quadhsm_object_free(changed);
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(key->cli, err, "changing key %s", key->name);
 }
 
-/* A name stands for all its versions. */
+/* A node from format version 12 on has changed all parts of a version with the first one. A second
+ * change could need a second approval. */
+static int change_if_behind(const struct usekey *key, const uint8_t *id, uint64_t type,
+                            uint64_t value)
+{
+    struct quadhsm_object *object = NULL;
+    uint64_t state = 0;
+    int err = quadhsm_read(key->token, id, &object), status = EXIT_DONE;
+
+    if (err != QUADHSM_OK) {
+        return err == QUADHSM_ENOTFOUND ? EXIT_DONE
+                                        : cli_fail(key->cli, err, "changing key %s", key->name);
+    }
+    (void)attrlist_number_of(object, CKA_QUADHSM_STATE, &state);
+    if (type == CKA_QUADHSM_DISABLED ? attrlist_flag_of(object, type) != (value != 0)
+                                     : state < value) {
+        status = change_object(key, object, type, value);
+    }
+    quadhsm_object_free(object);
+    return status;
+}
+
+/* Change the picked key, and then its other half and the other parts of its version. */
+static int change_key(const struct usekey *key, uint64_t type, uint64_t value)
+{
+    const struct quadhsm_object *first = key->hidden != NULL ? key->hidden : key->public;
+    const struct keyref_set *set = &key->found.set;
+    int status = change_object(key, first, type, value);
+    struct keyref_object own;
+
+    keyfind_describe(first, &own);
+    for (size_t i = 0; status == EXIT_DONE && i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+        bool is_part = object->mark >= KEYREF_COMPANION && object->name.size > 0 &&
+                       !keyref_is_head(object) && object->version == own.version;
+
+        if (object->source != first && (object->source == key->public || is_part)) {
+            status = change_if_behind(key, object->id, type, value);
+        }
+    }
+    return status;
+}
+
+/* Has the text found the newest version by the label that each rotation passes on? */
+static bool is_label_of_name(const struct usekey *key)
+{
+    const struct keyref_object *member = keyref_member(&key->found.set);
+    uint64_t newest = 0;
+
+    for (size_t i = 0; member != NULL && i < key->found.set.count; i++) {
+        const struct keyref_object *object = &key->found.set.list[i];
+
+        (void)attrlist_number_of(key->found.head, CKA_QUADHSM_VERSION, &newest);
+        if (object->mark == KEYREF_NAMED && object->hits == KEYREF_BY_LABEL &&
+            object->name.size > 0 && object->version == newest && object->part != KEY_NAME_HMAC) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void warn_if_still_disabled(const struct usekey *key)
+{
+    struct keyinfo info;
+
+    for (size_t i = 0; i < key->found.count; i++) {
+        const struct quadhsm_object *object = key->found.objects[i];
+
+        if (!attrlist_class_is(object, CKO_DATA) && !attrlist_class_is(object, CKO_PUBLIC_KEY) &&
+            attrlist_flag_of(object, CKA_QUADHSM_DISABLED)) {
+            keyinfo_of(object, &info);
+            cli_notice(key->cli,
+                       "its newest version is disabled by itself: run quadhsm key enable %s",
+                       info.id[0] != '\0' ? info.id : info.handle);
+        }
+    }
+}
+
+static int disable_name(struct usekey *key, bool disabled)
+{
+    int status = change_object(key, key->found.head, CKA_QUADHSM_DISABLED, disabled);
+
+    if (status == EXIT_DONE && !disabled) {
+        warn_if_still_disabled(key);
+    }
+    return status;
+}
+
+/* The label of a name stands for the name. Earlier commands have disabled the version for it. */
+static int disable_key(struct usekey *key, bool disabled)
+{
+    int status = usekey_pick(key);
+
+    if (status != EXIT_DONE || !is_label_of_name(key)) {
+        return status == EXIT_DONE ? change_key(key, CKA_QUADHSM_DISABLED, disabled) : status;
+    }
+    if (disabled || attrlist_flag_of(key->found.head, CKA_QUADHSM_DISABLED)) {
+        return disable_name(key, disabled);
+    }
+    return change_key(key, CKA_QUADHSM_DISABLED, disabled);
+}
+
 static int set_disabled(struct cli *cli, bool disabled)
 {
-    struct quadhsm_object *head = NULL;
+    char detail[KEYREF_DETAIL_ROOM];
     struct usekey key;
-    int status = usekey_open(cli, 0, &key);
+    int status = usekey_open_parts(cli, &key);
 
-    if (status == EXIT_DONE) {
-        status = keynames_head(cli, key.token, &key.found, key.name, &head);
+    if (status == EXIT_DONE && key.found.set.kind != KEYREF_NAME) {
+        status = disable_key(&key, disabled);
+    } else if (status == EXIT_DONE && key.found.set.several && !key.found.set.contested) {
+        status = output_fail(&cli->output, QH_EINVAL, keyref_explain(&key.found.set, detail),
+                             "changing key %s", key.name);
+    } else if (status == EXIT_DONE) {
+        status = disable_name(&key, disabled);
+    }
+    if (status == EXIT_DONE && key.found.set.contested) {
+        cli_notice(cli, "another key with this label or name is not changed: find its id with "
+                        "`quadhsm key list`");
     }
     if (status == EXIT_DONE) {
-        status = change_objects(
-            &key, head != NULL ? head : key.hidden, head != NULL ? NULL : key.public,
-            quadhsm_flag(CKA_QUADHSM_DISABLED, disabled), disabled ? "disabled" : "enabled");
+        status = say_changed(cli, key.name, disabled ? "disabled" : "enabled");
     }
-    if (status == EXIT_DONE && !disabled && head != NULL && key.hidden != NULL &&
-        attrlist_flag_of(key.hidden, CKA_QUADHSM_DISABLED)) {
-        cli_notice(cli, "its newest version is disabled by itself: run quadhsm key enable %s",
-                   key.info.id[0] != '\0' ? key.info.id : key.info.handle);
-    }
-    quadhsm_object_free(head);
     usekey_close(&key);
     return status;
 }
@@ -105,16 +202,17 @@ static int change_state(struct usekey *key, uint64_t state)
         cli_notice(key->cli, "this cannot be undone, unlike `quadhsm key disable`");
         status = cli_confirm(key->cli, "never sign or encrypt with %s again", key->info.label);
     }
-    return status == EXIT_DONE
-               ? change_objects(key, key->hidden, key->public,
-                                quadhsm_number(CKA_QUADHSM_STATE, state), key_name_state(state))
-               : status;
+    if (status == EXIT_DONE) {
+        status = change_key(key, CKA_QUADHSM_STATE, state);
+    }
+    return status == EXIT_DONE ? say_changed(key->cli, key->name, key_name_state(state)) : status;
 }
 
 int keystate_run_state(struct cli *cli)
 {
     const char *word = options_argument(&cli->options, 1);
     uint64_t state = QUADHSM_ACTIVE;
+    char detail[KEYREF_DETAIL_ROOM];
     struct usekey key;
     int status;
 
@@ -124,7 +222,14 @@ int keystate_run_state(struct cli *cli)
     if (state > QUADHSM_COMPROMISED) {
         return output_misuse(&cli->output, "the state is active, deactivated or compromised");
     }
-    status = usekey_open(cli, 0, &key);
+    status = usekey_open_parts(cli, &key);
+    if (status == EXIT_DONE && key.found.set.contested) {
+        status = output_fail(&cli->output, QH_EINVAL, keyref_explain(&key.found.set, detail),
+                             "changing key %s", key.name);
+    }
+    if (status == EXIT_DONE) {
+        status = usekey_pick(&key);
+    }
     if (status == EXIT_DONE) {
         status = change_state(&key, state);
     }

@@ -232,7 +232,7 @@ json_t *keyinfo_object_json(const struct quadhsm_object *object)
     return json;
 }
 
-void keyinfo_add_lifecycle(const struct quadhsm_object *object, struct table *table)
+static void add_lifecycle(const struct quadhsm_object *object, struct table *table)
 {
     struct bytes name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
     char time[OUTPUT_TIME_ROOM];
@@ -257,6 +257,38 @@ void keyinfo_add_lifecycle(const struct quadhsm_object *object, struct table *ta
         word_tag(&tag, &words);
         table_pair(table, "tag", STYLE_PLAIN, "%s=%s", words.name, words.value);
     }
+}
+
+void keyinfo_print(const struct quadhsm_object *object, const struct output *output)
+{
+    struct keyinfo info;
+    struct table table;
+
+    if (output->json) {
+        return;
+    }
+    output_say(output, "%s", "");
+    keyinfo_of(object, &info);
+    table_init(&table, TABLE_PAIRS);
+    table_pair(&table, "label", STYLE_BOLD, "%s", info.label);
+    table_pair(&table, "id", STYLE_PLAIN, "%s", info.id);
+    table_pair(&table, "object", STYLE_PLAIN, "%s", info.handle);
+    table_pair(&table, "type", STYLE_PLAIN, "%s %s", info.type, info.size);
+    table_pair(&table, "usage", STYLE_PLAIN, "%s", info.usage);
+    if (info.check_value[0] != '\0') {
+        table_pair(&table, "check value", STYLE_PLAIN, "%s", info.check_value);
+    }
+    table_pair(&table, "access", STYLE_PLAIN, "%s, %s, %s", info.is_private ? "private" : "public",
+               info.sensitive ? "sensitive" : "not sensitive",
+               info.extractable ? "extractable" : "not extractable");
+    if (attrlist_flag_of(object, CKA_QUADHSM_HAND_OUT)) {
+        table_pair(&table, "hand-out", STYLE_PLAIN, "co and cu can fetch its value all the same");
+    }
+    if (attrlist_flag_of(object, CKA_QUADHSM_APPROVAL)) {
+        table_pair(&table, "approval", STYLE_PLAIN, "officers approve each use");
+    }
+    add_lifecycle(object, &table);
+    table_print(&table, output, 0, false);
 }
 
 /* ---- lists ---- */

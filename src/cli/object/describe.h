@@ -26,8 +26,8 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info);
 json_t *keyinfo_json(const struct keyinfo *info);
 /* keyinfo_json(), and the name, version, state, times and tags that @object has. */
 json_t *keyinfo_object_json(const struct quadhsm_object *object);
-/* Add the same to a table of pairs. */
-void keyinfo_add_lifecycle(const struct quadhsm_object *object, struct table *table);
+/* Print the same for people, after an empty line. Prints nothing with --json. */
+void keyinfo_print(const struct quadhsm_object *object, const struct output *output);
 /* Add the cells id, label, type, size and usage. */
 void keyinfo_add_cells(const struct keyinfo *info, struct table *table);
 

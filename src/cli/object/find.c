@@ -1,7 +1,6 @@
 /* Finds objects by the name that a command was given. See find.h. */
 #include "cli/object/find.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,241 +10,294 @@
 #include "base/explain.h"
 #include "base/key_name.h"
 #include "cli/object/describe.h"
-#include "cli/object/template.h"
 #include "client/api/client.h"
 
 /* For the request and a barrier, which take three round trips. It is constant, because the command
  * does not know how far its node is from the leader. */
 #define CATCH_UP_MS DISTANCE_FARTHEST_MS(3)
 
-/* Add @object unless it is a duplicate. Takes ownership of @object. */
-static void take(struct keyfind *found, struct quadhsm_object *object)
-{
-    for (size_t i = 0; i < found->count; i++) {
-        if (memcmp(found->objects[i]->id, object->id, QUADHSM_OBJECT_ID_SIZE) == 0) {
-            quadhsm_object_free(object);
-            return;
-        }
-    }
-    if (found->count == KEYFIND_MAX) {
-        found->more = true;
-        quadhsm_object_free(object);
-        return;
-    }
-    found->objects[found->count++] = object;
-}
+/* ---- asking ---- */
 
-static int add_all(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
-                   const char *name, struct keyfind *found)
+int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
+                  const char *name, struct keyfind *ret_found)
 {
     struct quadhsm_object **list = NULL;
     size_t count = 0;
     int err = quadhsm_find(token, query->list, query->count, KEYFIND_MAX + 1, &list, &count);
 
-    if (err != QUADHSM_OK) {
-        return cli_fail(cli, err, "looking for %s", name);
-    }
+    *ret_found = (struct keyfind){.more = count > KEYFIND_MAX};
     for (size_t i = 0; i < count; i++) {
-        take(found, list[i]);
+        if (i < KEYFIND_MAX) {
+            ret_found->objects[ret_found->count++] = list[i];
+        } else {
+            quadhsm_object_free(list[i]);
+        }
     }
     free(list);
-    return EXIT_DONE;
+    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);
 }
 
-int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
-                  const char *name, struct keyfind *ret_found)
+/* The first error ends a search. Later steps then do nothing. */
+struct search {
+    struct quadhsm_token *token;
+    struct keyref ref;
+    struct keyfind *found;
+    int err;
+};
+
+/* Move the objects of @list into the pool, except those that it has already. */
+static void take(struct search *search, struct quadhsm_object **list, size_t count)
 {
-    *ret_found = (struct keyfind){.count = 0};
-    return add_all(cli, token, query, name, ret_found);
+    struct keyfind *found = search->found;
+    const size_t before = found->pool_count;
+    struct quadhsm_object **pool =
+        reallocarray(found->pool, before + count + 1, sizeof(struct quadhsm_object *));
+
+    found->pool = pool != NULL ? pool : found->pool;
+    search->err = pool != NULL ? search->err : QUADHSM_ENOMEM;
+    for (size_t i = 0; i < count; i++) {
+        bool is_new = pool != NULL;
+
+        for (size_t k = 0; is_new && k < before; k++) {
+            is_new = memcmp(pool[k]->id, list[i]->id, QUADHSM_OBJECT_ID_SIZE) != 0;
+        }
+        if (is_new) {
+            pool[found->pool_count++] = list[i];
+        } else {
+            quadhsm_object_free(list[i]);
+        }
+    }
 }
 
-static int find_by(struct cli *cli, struct quadhsm_token *token, uint64_t type, struct bytes value,
-                   const char *name, struct keyfind *found)
+/* Read up to @limit objects with these attributes, or all of them if @limit is 0. */
+static void read_with(struct search *search, const struct quadhsm_attribute *wanted,
+                      size_t wanted_count, size_t limit)
 {
-    struct attrlist query = {.count = 0};
+    struct quadhsm_object **list = NULL;
+    size_t count = 0;
 
-    attrlist_add_bytes(&query, type, value);
-    return add_all(cli, token, &query, name, found);
+    if (search->err == QUADHSM_OK) {
+        search->err = quadhsm_find(search->token, wanted, wanted_count, limit, &list, &count);
+    }
+    take(search, list, count);
+    free(list);
 }
 
-/* Find an object by its object id, as opposed to CKA_ID. */
-static int find_object(struct cli *cli, struct quadhsm_token *token, const uint8_t *id,
-                       const char *name, struct keyfind *found)
+static void read_by(struct search *search, uint64_t type, struct bytes value, size_t limit)
+{
+    const struct quadhsm_attribute wanted = quadhsm_bytes(type, value.base, value.size);
+
+    read_with(search, &wanted, 1, limit);
+}
+
+static void read_object(struct search *search)
 {
     struct quadhsm_object *object = NULL;
-    int err = quadhsm_read(token, id, &object);
+    int err = search->err == QUADHSM_OK ? quadhsm_read(search->token, search->ref.id, &object)
+                                        : search->err;
 
-    if (err == QUADHSM_OK) {
-        take(found, object);
+    search->err = err == QUADHSM_ENOTFOUND ? QUADHSM_OK : err;
+    take(search, &object, object != NULL ? 1 : 0);
+}
+
+/* ---- names ---- */
+
+void keyfind_describe(const struct quadhsm_object *object, struct keyref_object *ret_object)
+{
+    struct bytes series = attrlist_bytes_of(object, CKA_QUADHSM_SERIES);
+    uint64_t version = 0;
+
+    *ret_object = (struct keyref_object){.object_class = CK_UNAVAILABLE_INFORMATION,
+                                         .label = attrlist_bytes_of(object, CKA_LABEL),
+                                         .key_id = attrlist_bytes_of(object, CKA_ID)};
+    memcpy(ret_object->id, object->id, sizeof ret_object->id);
+    (void)attrlist_number_of(object, CKA_CLASS, &ret_object->object_class);
+    if (series.size > KEY_NAME_SERIES_SIZE) {
+        memcpy(ret_object->series, series.base, KEY_NAME_SERIES_SIZE);
+        ret_object->name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
+        (void)attrlist_number_of(object, CKA_QUADHSM_VERSION, &version);
+        (void)attrlist_number_of(object, CKA_QUADHSM_CREATED_AT, &ret_object->created_unix_s);
+        ret_object->version = (uint32_t)version;
     }
-    return err == QUADHSM_OK || err == QUADHSM_ENOTFOUND
-               ? EXIT_DONE
-               : cli_fail(cli, err, "looking for %s", name);
+    if (series.size == KEY_NAME_SERIES_SIZE + 1) {
+        ret_object->part = (enum key_name_part)series.base[KEY_NAME_SERIES_SIZE];
+    }
 }
 
-bool keyfind_is_version(const struct quadhsm_object *head, const struct quadhsm_object *object)
+static const struct quadhsm_object *head_of(const struct keyfind *found, struct bytes name)
 {
-    struct bytes series = attrlist_bytes_of(head, CKA_QUADHSM_SERIES);
-    struct bytes own = attrlist_bytes_of(object, CKA_QUADHSM_SERIES);
-
-    return own.size == KEY_NAME_SERIES_SIZE + 1 && series.size > own.size &&
-           memcmp(own.base, series.base, KEY_NAME_SERIES_SIZE) == 0;
+    for (size_t i = 0; name.size > 0 && i < found->pool_count; i++) {
+        if (attrlist_class_is(found->pool[i], CKO_DATA) &&
+            bytes_compare(attrlist_bytes_of(found->pool[i], CKA_QUADHSM_NAME), name) == 0) {
+            return found->pool[i];
+        }
+    }
+    return NULL;
 }
 
-/* Find the name object of @name, which must be valid. @text is for the error message. */
-static int find_head(struct cli *cli, struct quadhsm_token *token, struct bytes name,
-                     const char *text, struct keyfind *ret_head)
+/* Read the name object of @name and the parts of @version, which is 0 for the newest one. */
+static void read_version(struct search *search, struct bytes name, uint64_t version)
 {
+    struct quadhsm_attribute wanted[2] = {quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size)};
     struct attrlist query = {.count = 0};
+    const struct quadhsm_object *head;
     char label[KEY_NAME_LABEL_ROOM];
 
     (void)snprintf(label, sizeof label, "%.*s" KEY_NAME_SUFFIX, (int)name.size,
                    (const char *)name.base);
-    attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
-    attrlist_add_text(&query, CKA_LABEL, label);
-    return keyfind_query(cli, token, &query, text, ret_head);
-}
-
-/* Find the halves of the version that NAME or NAME:vN means. A name without its newest version
- * gives its name object. */
-static int find_version(struct cli *cli, struct quadhsm_token *token, const char *text,
-                        struct keyfind *found)
-{
-    struct bytes name = {(const uint8_t *)text, strcspn(text, ":")};
-    const char *rest = text + name.size;
-    uint8_t series[KEY_NAME_SERIES_SIZE + 1] = {0};
-    struct attrlist query = {.count = 0};
-    char *end = NULL;
-    uint64_t version = strncmp(rest, ":v", 2) == 0 ? strtoull(rest + 2, &end, 10) : 0;
-    struct keyfind head;
-    int status;
-
-    if (!key_name_valid(name) || (*rest != '\0' && (version == 0 || *end != '\0'))) {
-        return EXIT_DONE;
-    }
-    status = find_head(cli, token, name, text, &head);
-    if (status == EXIT_DONE && head.count > 0 &&
-        attrlist_bytes_of(head.objects[0], CKA_QUADHSM_SERIES).size > sizeof series) {
-        memcpy(series, attrlist_bytes_of(head.objects[0], CKA_QUADHSM_SERIES).base, sizeof series);
-        if (version == 0) {
-            (void)attrlist_number_of(head.objects[0], CKA_QUADHSM_VERSION, &version);
-        }
+    wanted[1] = quadhsm_text(CKA_LABEL, label);
+    read_with(search, wanted, 2, KEYFIND_MAX);
+    head = head_of(search->found, name);
+    if (head != NULL && (version > 0 || attrlist_number_of(head, CKA_QUADHSM_VERSION, &version))) {
         attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
         attrlist_add_number(&query, CKA_QUADHSM_VERSION, version);
-        attrlist_add(&query, CKA_QUADHSM_SERIES, series, sizeof series);
-        for (uint8_t part = KEY_NAME_KEY; status == EXIT_DONE && part <= KEY_NAME_PUBLIC; part++) {
-            series[KEY_NAME_SERIES_SIZE] = part;
-            status = add_all(cli, token, &query, text, found);
-        }
-        if (found->count == 0 && *rest == '\0') {
-            take(found, head.objects[--head.count]);
-        }
+        read_with(search, query.list, query.count, KEYFIND_MAX);
     }
-    keyfind_close(&head);
-    return status;
 }
 
-/* The version that @object is of @name, or 0. */
-static uint64_t version_of(const struct quadhsm_object *object, struct bytes name)
+/* No index has the series, but a partition has few names. */
+static void read_series(struct search *search)
 {
-    uint64_t version = 0;
+    struct quadhsm_object **heads = NULL;
+    struct keyref_object head;
+    size_t count = 0;
 
-    if (bytes_compare(attrlist_bytes_of(object, CKA_QUADHSM_NAME), name) == 0) {
-        (void)attrlist_number_of(object, CKA_QUADHSM_VERSION, &version);
+    if (search->err == QUADHSM_OK) {
+        search->err = quadhsm_find_names(search->token, &heads, &count);
     }
-    return version;
-}
-
-/* The versions of an earlier name of the same spelling keep their labels when they come back from
- * the trash or a backup. They must not pass for those of the present name. */
-static int drop_earlier(struct cli *cli, struct quadhsm_token *token, const char *text,
-                        struct keyfind *found)
-{
-    struct bytes name = {(const uint8_t *)text, strcspn(text, ":")};
-    struct keyfind head = {.count = 0};
-    int status = EXIT_DONE;
-    bool named = false;
-    size_t kept = 0;
-
-    for (size_t i = 0; i < found->count; i++) {
-        named = named || version_of(found->objects[i], name) > 0;
-    }
-    if (named && key_name_valid(name)) {
-        status = find_head(cli, token, name, text, &head);
-    }
-    for (size_t i = 0; i < found->count; i++) {
-        struct quadhsm_object *object = found->objects[i];
-
-        if (head.count > 0 && !attrlist_class_is(object, CKO_DATA) &&
-            version_of(object, name) > 0 && !keyfind_is_version(head.objects[0], object)) {
-            quadhsm_object_free(object);
-        } else {
-            found->objects[kept++] = object;
+    for (size_t i = 0; i < count; i++) {
+        keyfind_describe(heads[i], &head);
+        if ((keyref_hits(&search->ref, &head) & KEYREF_BY_SERIES) != 0 &&
+            search->found->pool_count == 0) {
+            read_version(search, head.name, 0);
         }
     }
-    found->count = kept;
-    keyfind_close(&head);
-    return status;
+    quadhsm_objects_free(heads, count);
 }
 
-/* A name is unique, so its newest version wins over other keys that have the name as their label.
- * One of them can be an older version that was destroyed while it was the newest. */
-static void prefer_name(struct keyfind *found, struct bytes name)
+/* ---- choosing ---- */
+
+/* Older nodes bring the versions of an earlier name back as ordinary keys with their labels. Beside
+ * the present name, only an id finds such a key. */
+static QH_RESULT add_described(struct keyfind *found, struct quadhsm_object *object)
 {
-    uint64_t newest = 0;
-    size_t kept = 0;
+    struct keyref_object described, head;
 
-    for (size_t i = 0; i < found->count; i++) {
-        uint64_t version = version_of(found->objects[i], name);
+    keyfind_describe(object, &described);
+    described.source = object;
+    if (described.name.size > 0) {
+        const struct quadhsm_object *present = head_of(found, described.name);
 
-        newest = version > newest ? version : newest;
-    }
-    for (size_t i = 0; i < found->count; i++) {
-        struct quadhsm_object *object = found->objects[i];
-
-        if (quadhsm_object_attribute(object, CKA_KEY_TYPE) != NULL &&
-            version_of(object, name) < newest) {
-            quadhsm_object_free(object);
-        } else {
-            found->objects[kept++] = object;
+        if (present != NULL) {
+            keyfind_describe(present, &head);
+        }
+        if (present == NULL || memcmp(head.series, described.series, sizeof head.series) != 0) {
+            described.label.size = present == NULL ? described.label.size : 0;
+            described.name.size = 0;
         }
     }
-    found->count = kept;
+    return keyref_add(&found->set, &described);
 }
 
-static int find_named(struct cli *cli, struct quadhsm_token *token, const char *name,
+static void choose(struct search *search)
+{
+    struct keyfind *found = search->found;
+    const struct keyref_object *member;
+
+    keyref_close(&found->set);
+    for (size_t i = 0; search->err == QUADHSM_OK && i < found->pool_count; i++) {
+        search->err = (int)add_described(found, found->pool[i]);
+    }
+    keyref_resolve(&found->set, (const char *)search->ref.text.base);
+    member = keyref_member(&found->set);
+    found->head = member != NULL ? head_of(found, member->name) : NULL;
+    found->count = 0;
+    for (size_t i = 0; i < found->set.count; i++) {
+        if (found->set.list[i].mark == KEYREF_NAMED && found->count == KEYFIND_MAX) {
+            found->more = true;
+        } else if (found->set.list[i].mark == KEYREF_NAMED) {
+            found->objects[found->count++] = found->set.list[i].source;
+        }
+    }
+}
+
+/* A key with the label and without this name wins for a use, which then takes one request. */
+static bool needs_name(const struct search *search)
+{
+    bool has_other = false;
+
+    for (size_t i = 0; i < search->found->pool_count; i++) {
+        const struct quadhsm_object *object = search->found->pool[i];
+
+        if (bytes_compare(attrlist_bytes_of(object, CKA_QUADHSM_NAME), search->ref.name) == 0) {
+            return true;
+        }
+        has_other = has_other || !(attrlist_class_is(object, CKO_CERTIFICATE) ||
+                                   attrlist_class_is(object, CKO_DATA));
+    }
+    return !has_other;
+}
+
+/* An id or a label may stand for a part of a version, whose name has not been read yet. */
+static void read_rest(struct search *search)
+{
+    const size_t count = search->found->pool_count;
+    struct keyref_object object;
+
+    for (size_t i = 0; i < count; i++) {
+        unsigned hits;
+
+        keyfind_describe(search->found->pool[i], &object);
+        hits = keyref_hits(&search->ref, &object);
+        if (object.name.size > 0 && hits != 0 && (hits & KEYREF_BY_NAME) == 0) {
+            read_version(search, object.name, object.version);
+            return;
+        }
+    }
+}
+
+static int find_named(struct cli *cli, struct quadhsm_token *token, const char *name, bool parts,
                       struct keyfind *ret_found)
 {
-    struct bytes label = {(const uint8_t *)name, strlen(name)};
-    uint8_t id[KEYPLAN_ID_SIZE_MAX];
-    const char *problem;
-    size_t size = 0;
-    int status = EXIT_DONE;
+    struct search search = {.token = token, .found = ret_found};
+    const struct keyref *ref = &search.ref;
 
     *ret_found = (struct keyfind){.count = 0};
-    if (label.size == 0) {
+    keyref_read(name, &search.ref);
+    if (ref->text.size == 0) {
         return EXIT_DONE;
     }
-    status = find_by(cli, token, CKA_LABEL, label, name, ret_found);
-    if (status == EXIT_DONE) {
-        status = drop_earlier(cli, token, name, ret_found);
+    read_by(&search, CKA_LABEL, ref->text, KEYFIND_MAX + 1);
+    ret_found->more = ret_found->pool_count > KEYFIND_MAX;
+    if (ref->name.size > 0 && (parts || needs_name(&search))) {
+        read_version(&search, ref->name, ref->version);
     }
-    prefer_name(ret_found, label);
-    if (status == EXIT_DONE && ret_found->count == 0) {
-        status = find_version(cli, token, name, ret_found);
+    if (ref->id_size > 0) {
+        read_by(&search, CKA_ID, (struct bytes){ref->id, ref->id_size}, KEYFIND_MAX + 1);
     }
-    /* A label such as "db 01" is taken for a pasted id only if no key has it. */
-    if (keyplan_id(name, id, &size, &problem) != QH_OK ||
-        (ret_found->count > 0 && label.size != 2 * size)) {
-        return status;
+    if (ref->id_size == QUADHSM_OBJECT_ID_SIZE) {
+        read_object(&search);
     }
-    if (status == EXIT_DONE) {
-        status = find_by(cli, token, CKA_ID, (struct bytes){id, size}, name, ret_found);
+    if (parts && ref->id_size == KEY_NAME_SERIES_SIZE && ret_found->pool_count == 0) {
+        read_series(&search);
     }
-    if (status == EXIT_DONE && size == QUADHSM_OBJECT_ID_SIZE) {
-        status = find_object(cli, token, id, name, ret_found);
+    if (parts) {
+        read_rest(&search);
     }
-    return status;
+    choose(&search);
+    return search.err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, search.err, "looking for %s", name);
+}
+
+int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
+                         const char *name, struct keyfind *found)
+{
+    struct search search = {.token = token, .found = found, .err = keyfind_catch_up(cli, token)};
+
+    keyref_read(name, &search.ref);
+    read_by(&search, CKA_QUADHSM_NAME, key_name, 0);
+    choose(&search);
+    return search.err == QUADHSM_OK ? EXIT_DONE
+                                    : cli_fail(cli, search.err, "listing the versions of %s", name);
 }
 
 int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token)
@@ -273,22 +325,37 @@ static bool catch_up_briefly(struct cli *cli, struct quadhsm_token *token)
     return err == QUADHSM_OK;
 }
 
-int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
-                 struct keyfind *ret_found)
+static int open_named(struct cli *cli, struct quadhsm_token *token, const char *name, bool parts,
+                      struct keyfind *ret_found)
 {
-    int status = find_named(cli, token, name, ret_found);
+    int status = find_named(cli, token, name, parts, ret_found);
 
     if (status == EXIT_DONE && ret_found->count == 0 && catch_up_briefly(cli, token)) {
-        status = find_named(cli, token, name, ret_found);
+        keyfind_close(ret_found);
+        status = find_named(cli, token, name, parts, ret_found);
     }
     return status;
 }
 
+int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
+                 struct keyfind *ret_found)
+{
+    return open_named(cli, token, name, false, ret_found);
+}
+
+int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
+                       struct keyfind *ret_found)
+{
+    return open_named(cli, token, name, true, ret_found);
+}
+
 void keyfind_close(struct keyfind *found)
 {
-    for (size_t i = 0; i < found->count; i++) {
+    for (size_t i = 0; found->pool == NULL && i < found->count; i++) {
         quadhsm_object_free(found->objects[i]);
     }
+    quadhsm_objects_free(found->pool, found->pool_count);
+    keyref_close(&found->set);
     *found = (struct keyfind){.count = 0};
 }
 
@@ -321,11 +388,18 @@ int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *
     const char *detail = "\n`quadhsm key list` shows which exist; write a label or an id";
     struct keyinfo info;
 
+    if (found->more) {
+        return output_fail(&cli->output, QH_EINVAL,
+                           explain_text("too many keys have this name; the limit is %u objects: "
+                                        "give an object's id from `quadhsm key list --json`",
+                                        KEYFIND_MAX),
+                           "key %s", name);
+    }
     if (found->count > 0 && attrlist_class_is(found->objects[0], CKO_DATA) &&
         attrlist_bytes_of(found->objects[0], CKA_QUADHSM_NAME).size > 0) {
         detail =
             "the newest version of this name is destroyed: make the next one with `quadhsm key "
-            "rotate`, or restore it with `quadhsm key undelete`";
+            "rotate`, restore it with `quadhsm key undelete`, or name an older one as NAME:vN";
     } else if (found->count > 0) {
         keyinfo_of(found->objects[0], &info);
         detail = explain_text("this name matches an object of the type \"%s\", but no key that the "

@@ -1,11 +1,11 @@
-/* Finds objects by the name that the user gave: a label, the name of a key, NAME:vN for one of its
- * versions, a CKA_ID in hexadecimal, or an object's own id. Each search uses the cluster's index,
- * so its cost does not depend on the number of objects. */
+/* Reads the live objects that a user's text can mean, and lets keyref.h choose among them. Each
+ * search uses the cluster's index, so its cost does not depend on the number of objects. */
 #ifndef QH_CLI_OBJECT_FIND_H
 #define QH_CLI_OBJECT_FIND_H
 
 #include "cli/core/cli.h"
 #include "cli/object/attrlist.h"
+#include "cli/object/keyref.h"
 
 #define KEYFIND_MAX 64u
 
@@ -13,6 +13,12 @@ struct keyfind {
     struct quadhsm_object *objects[KEYFIND_MAX];
     size_t count;
     bool more; /* there are more than KEYFIND_MAX */
+    /* Except after keyfind_query(), @objects are those that are marked KEYREF_NAMED in @set. The
+     * pool owns them, and the source of each description. */
+    struct keyref_set set;
+    const struct quadhsm_object *head; /* the name object of the version or name, or NULL */
+    struct quadhsm_object **pool;
+    size_t pool_count;
 };
 
 /* Find the objects of any class with this name. Finding none is not an error. Returns an exit
@@ -24,6 +30,13 @@ struct keyfind {
  * Owns: keyfind_close(), whatever was returned. */
 int keyfind_open(struct cli *cli, struct quadhsm_token *token, const char *name,
                  struct keyfind *ret_found);
+/* The same for a command that changes the key. It also reads the other parts of a version, its name
+ * object, and a name that only rivals the key. */
+int keyfind_open_parts(struct cli *cli, struct quadhsm_token *token, const char *name,
+                       struct keyfind *ret_found);
+/* Also read all objects of @key_name after keyfind_catch_up(), and choose again for @name. */
+int keyfind_add_versions(struct cli *cli, struct quadhsm_token *token, struct bytes key_name,
+                         const char *name, struct keyfind *found);
 /* Find the objects with all these attributes. @name is for the error message. */
 int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
                   const char *name, struct keyfind *ret_found);
@@ -33,13 +46,14 @@ void keyfind_close(struct keyfind *found);
  * error of quadhsm_find(), and reports nothing. */
 int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token);
 
-/* Is @object a key of @head, and not of an earlier name with the same spelling? */
-bool keyfind_is_version(const struct quadhsm_object *head, const struct quadhsm_object *object);
+/* The description borrows from @object. */
+void keyfind_describe(const struct quadhsm_object *object, struct keyref_object *ret_object);
 
 /* Does the object agree with all attributes in @wanted? Attributes that it lacks are ignored. */
 bool keyfind_agrees(const struct quadhsm_object *object, const struct attrlist *wanted);
 
-/* Report that @found is empty, or has only objects of the wrong class. Returns an exit status. */
+/* Report that @found is empty, has too many objects, or has only objects of the wrong class.
+ * Returns an exit status. */
 int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *name);
 /* Return the only object of these @classes, a set of KEYFIND_... If there is none or more than one,
  * report that and return NULL. */

@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/cryptoki.h"
-#include "cli/object/attrlist.h"
 #include "cli/object/describe.h"
+#include "cli/object/find.h"
 
 #define PAGE_ROWS 4096u /* The table is printed in parts, because a cell is larger than a row. */
 
@@ -26,9 +27,77 @@ static const size_t text_offsets[] = {
 struct listing_row {
     enum half half;
     bool extractable, sensitive, is_private;
+    uint8_t state; /* 0: it is no key */
+    bool disabled, outside_dates, is_head, is_hmac;
+    uint32_t version; /* 0: it belongs to no name */
+    uint8_t series[KEY_NAME_SERIES_SIZE];
     bool shown;   /* The row of its private half shows this public key. */
     char texts[]; /* Each text ends with a zero byte. */
 };
+
+struct listing_name {
+    uint8_t series[KEY_NAME_SERIES_SIZE]; /* It comes first, because it is the key of the search. */
+    char text[KEY_NAME_SIZE_MAX + 1];
+    uint64_t newest, least;
+    bool disabled, has_newest;
+    size_t version_count, compromised_count; /* The second leaves out the newest version. */
+};
+
+/* Only a key with a state obeys its dates, which have the form YYYYMMDD. */
+static bool is_outside_dates(const struct quadhsm_object *object)
+{
+    struct bytes start = attrlist_bytes_of(object, CKA_START_DATE);
+    struct bytes end = attrlist_bytes_of(object, CKA_END_DATE);
+    char day[OUTPUT_TIME_ROOM] = "", today[8];
+
+    if (quadhsm_object_attribute(object, CKA_QUADHSM_STATE) == NULL) {
+        return false;
+    }
+    (void)output_time(clock_unix_ms() / 1000u, TIME_DAY, day);
+    memcpy(today, day, 4);
+    memcpy(today + 4, day + 5, 2);
+    memcpy(today + 6, day + 8, 2);
+    return (start.size == sizeof today && memcmp(today, start.base, sizeof today) < 0) ||
+           (end.size == sizeof today && memcmp(today, end.base, sizeof today) > 0);
+}
+
+static void pack_state(const struct quadhsm_object *object, struct listing_row *row)
+{
+    uint64_t state = quadhsm_object_attribute(object, CKA_KEY_TYPE) != NULL ? QUADHSM_ACTIVE : 0;
+    struct keyref_object described;
+
+    keyfind_describe(object, &described);
+    (void)attrlist_number_of(object, CKA_QUADHSM_STATE, &state);
+    row->state = (uint8_t)state;
+    row->disabled = attrlist_flag_of(object, CKA_QUADHSM_DISABLED);
+    row->outside_dates = state == QUADHSM_ACTIVE && is_outside_dates(object);
+    row->is_head = keyref_is_head(&described);
+    row->is_hmac = described.part == KEY_NAME_HMAC;
+    row->version = described.version;
+    memcpy(row->series, described.series, sizeof row->series);
+}
+
+static QH_RESULT add_name(struct listing *listing, const struct quadhsm_object *head,
+                          const struct listing_row *row)
+{
+    struct bytes text = attrlist_bytes_of(head, CKA_QUADHSM_NAME);
+    struct listing_name *name = listing->names;
+
+    /* The array doubles whenever its count is a power of two. */
+    if ((listing->name_count & (listing->name_count - 1)) == 0) {
+        name = reallocarray(name, 2 * listing->name_count + 1, sizeof *name);
+    }
+    if (name == NULL) {
+        return QH_ENOMEM;
+    }
+    listing->names = name;
+    name += listing->name_count++;
+    *name = (struct listing_name){.newest = row->version, .disabled = row->disabled};
+    memcpy(name->series, row->series, sizeof name->series);
+    (void)snprintf(name->text, sizeof name->text, "%.*s", (int)text.size, (const char *)text.base);
+    (void)attrlist_number_of(head, CKA_QUADHSM_MIN_DECRYPT_VERSION, &name->least);
+    return QH_OK;
+}
 
 static struct listing_row *pack(const struct quadhsm_object *object)
 {
@@ -52,6 +121,7 @@ static struct listing_row *pack(const struct quadhsm_object *object)
         row->extractable = info.extractable;
         row->sensitive = info.sensitive;
         row->is_private = info.is_private;
+        pack_state(object, row);
         memcpy(row->texts, texts, size);
     }
     return row;
@@ -82,11 +152,18 @@ QH_RESULT listing_add(struct listing *listing, struct quadhsm_object *const *obj
         listing->room = room;
     }
     for (size_t i = 0; i < count; i++) {
-        listing->rows[listing->count] = pack(objects[i]);
-        if (listing->rows[listing->count] == NULL) {
+        struct listing_row *row = pack(objects[i]);
+
+        if (row == NULL) {
             return QH_ENOMEM;
         }
-        listing->count++;
+        listing->rows[listing->count++] = row;
+        listing->has_states = listing->has_states || row->is_head || row->disabled ||
+                              row->outside_dates ||
+                              (row->state != 0 && row->state != QUADHSM_ACTIVE);
+        if (row->is_head && add_name(listing, objects[i], row) != QH_OK) {
+            return QH_ENOMEM;
+        }
     }
     return QH_OK;
 }
@@ -97,6 +174,7 @@ void listing_close(struct listing *listing)
         free(listing->rows[i]);
     }
     free(listing->rows);
+    free(listing->names);
     *listing = (struct listing){0};
 }
 
@@ -164,18 +242,106 @@ static size_t join_public(struct listing *listing, size_t from, struct keyinfo *
     return from + 1;
 }
 
+/* ---- names and states ---- */
+
+static int compare_series(const void *left, const void *right)
+{
+    return memcmp(left, right, KEY_NAME_SERIES_SIZE);
+}
+
+/* Returns NULL for an ordinary key, and for a version whose name object is not in the list. */
+static struct listing_name *name_of(const struct listing *listing, const struct listing_row *row)
+{
+    return row->version > 0 && listing->name_count > 0
+               ? bsearch(row->series, listing->names, listing->name_count, sizeof *listing->names,
+                         compare_series)
+               : NULL;
+}
+
+static void count_versions(struct listing *listing)
+{
+    if (listing->name_count > 1) {
+        qsort(listing->names, listing->name_count, sizeof *listing->names, compare_series);
+    }
+    for (size_t i = 0; i < listing->count; i++) {
+        const struct listing_row *row = listing->rows[i];
+        struct listing_name *name = name_of(listing, row);
+
+        if (name != NULL && !row->is_head && !row->is_hmac && row->half != HALF_PUBLIC) {
+            name->version_count++;
+            name->has_newest = name->has_newest || row->version == name->newest;
+            name->compromised_count +=
+                row->state == QUADHSM_COMPROMISED && row->version != name->newest;
+        }
+    }
+}
+
+/* The newest version stands for its name. Without that version, the name object does. */
+static bool is_folded(const struct listing *listing, const struct listing_row *row)
+{
+    const struct listing_name *name = listing->unfolded ? NULL : name_of(listing, row);
+
+    if (name == NULL) {
+        return false;
+    }
+    return name->has_newest ? row->is_head || row->is_hmac || row->version != name->newest
+                            : !row->is_head;
+}
+
+static void add_state(const struct listing_row *row, const struct listing_name *name,
+                      struct table *table)
+{
+    bool disabled = row->disabled || (name != NULL && name->disabled);
+    const char *word = row->state == 0                              ? ""
+                       : row->state != QUADHSM_ACTIVE               ? key_name_state(row->state)
+                       : name != NULL && row->version < name->least ? "too-old"
+                       : row->outside_dates                         ? "outside-dates"
+                       : disabled                                   ? ""
+                                                                    : "active";
+
+    table_cell(table,
+               strcmp(word, "active") == 0 || (word[0] == '\0' && !disabled) ? STYLE_PLAIN
+                                                                             : STYLE_BAD,
+               "%s%s%s", word, disabled && word[0] != '\0' ? "," : "",
+               disabled          ? "disabled"
+               : word[0] != '\0' ? ""
+                                 : "-");
+}
+
+static void add_version(const struct listing *listing, const struct listing_row *row,
+                        const struct listing_name *name, struct table *table)
+{
+    char older[48] = "";
+
+    if (name == NULL || (row->is_head && listing->unfolded)) {
+        table_cell(table, STYLE_PLAIN, "-");
+    } else if (listing->unfolded || (name->version_count == 1 && name->has_newest)) {
+        table_cell(table, STYLE_PLAIN, "%s:v%" PRIu32, name->text, row->version);
+    } else {
+        if (name->compromised_count > 0) {
+            (void)snprintf(older, sizeof older, ", %zu compromised", name->compromised_count);
+        }
+        table_cell(table, STYLE_PLAIN, "%s:v%" PRIu32 "%s and %zu more%s", name->text, row->version,
+                   name->has_newest ? "" : " (destroyed)",
+                   name->version_count - (name->has_newest ? 1 : 0), older);
+    }
+}
+
 /* ---- printing ---- */
 
 static void print_table(struct listing *listing, const struct output *output)
 {
-    static const char *const heads[] = {"id", "label", "type", "size", "usage", NULL};
+    const char *const heads[] = {"id",      "label", "type",
+                                 "size",    "usage", listing->has_states ? "state" : NULL,
+                                 "version", NULL};
     size_t search = 0, printed = 0;
     struct keyinfo info;
     struct table table;
 
+    count_versions(listing);
     table_init(&table, heads);
     for (size_t i = 0; i < listing->count; i++) {
-        if (listing->rows[i]->shown) {
+        if (listing->rows[i]->shown || is_folded(listing, listing->rows[i])) {
             continue;
         }
         if (printed > 0 && printed % PAGE_ROWS == 0) {
@@ -186,6 +352,10 @@ static void print_table(struct listing *listing, const struct output *output)
             search = join_public(listing, search > i ? search : i, &info);
         }
         keyinfo_add_cells(&info, &table);
+        if (listing->has_states) {
+            add_state(listing->rows[i], name_of(listing, listing->rows[i]), &table);
+            add_version(listing, listing->rows[i], name_of(listing, listing->rows[i]), &table);
+        }
         printed++;
     }
     table_print(&table, output, 0, printed <= PAGE_ROWS);

@@ -8,15 +8,21 @@
 #include "proto/quadhsm.pb-c.h"
 
 struct listing_row;
-struct listing { /* all zero at first */
+struct listing_name;
+struct listing {   /* all zero at first, except @unfolded */
+    bool unfolded; /* Each object of a name has a row, and not only its newest version. */
     struct listing_row **rows;
     size_t count, room;
+    struct listing_name *names;
+    size_t name_count;
+    bool has_states; /* There is a name object, or a key that is not simply active. */
 };
 
-/* Remember the description of each object, which takes about 150 bytes. Errors: QH_ENOMEM. */
+/* Remember the description of each object, which takes about 180 bytes. Errors: QH_ENOMEM. */
 QH_RESULT listing_add(struct listing *listing, struct quadhsm_object *const *objects, size_t count);
 /* Print a table, or an array with --json. A private and a public key share a row of the table if
- * they have the same label, id, type and size. */
+ * they have the same label, id, type and size. The table has states and versions only with
+ * @has_states. */
 void listing_print(struct listing *listing, const struct output *output);
 void listing_close(struct listing *listing);
 

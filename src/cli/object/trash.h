@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "cli/core/cli.h"
+#include "cli/object/keyref.h"
 #include "cli/object/listing.h"
 
 /* `quadhsm partition deleted`, `undelete` and `purge`, and the same commands for keys. */
@@ -24,14 +25,11 @@ uint32_t trash_period(struct cli *cli);
  * the result of trash_period() before the deletion. */
 void trash_say_deleted(const struct cli *cli, uint32_t period_s, const char *command);
 
-/* Is this CKO_... a half of a key pair or a certificate? CKA_ID ties such objects together. */
-bool trash_is_of_pair(uint64_t object_class);
-
-/* Find the destroyed key that the command's first argument names and that can still be restored:
- * one object, or the halves and certificates of a pair. @token must be logged in. Returns an exit
- * status. If it is not EXIT_DONE, the error was reported. */
-int trash_find_keys(struct cli *cli, struct quadhsm_token *token,
-                    uint8_t (*ret_ids)[OBJECT_ID_SIZE], size_t room, size_t *ret_count);
+/* Add the destroyed objects of the partition to @set, without sources. @token must be logged in.
+ * This fails if @name seems to be a name, and the node does not tell which keys it has. Returns an
+ * exit status. If it is not EXIT_DONE, the error was reported. */
+int trash_describe_keys(struct cli *cli, struct quadhsm_token *token, const char *name,
+                        struct keyref_set *set);
 
 /* Wait until applications can use @wanted objects of the restored partition @name, because the
  * nodes read them in step by step. Returns the number of usable objects, and writes what

@@ -26,6 +26,7 @@ const struct guess_phrase guess_phrases[] = {
     {"snapshot backup", "save", "backup", "create"},
     {"snapshot", "status inspect", "backup", "verify"},
     {"key", "csr req certificate cert", "key", "request"},
+    {"backup snapshot", "list ls keys", "backup", "contents"},
     {"key", "restore", "key", "undelete"},
     {"partition", "restore", "partition", "undelete"},
     {"role", "password", "role", "passwd"},
@@ -198,6 +199,12 @@ void guess_command(const char *first, const char *second, char ret_text[GUESS_RO
 {
     struct guesses guesses = {.count = 0};
 
+    /* The nearest spelling is `key name`, which cannot be undone and leaves the label as it is. */
+    if (is_among(first, "key keys") && is_among(second, "rename relabel")) {
+        (void)snprintf(ret_text, GUESS_ROOM,
+                       "No command renames a key; an application can change its CKA_LABEL.");
+        return;
+    }
     find(&guesses, first, second);
     ret_text[0] = '\0';
     for (unsigned i = 0; i < guesses.count; i++) {

@@ -120,12 +120,42 @@ const char *output_time(uint64_t unix_s, enum time_form form, char ret_text[OUTP
     return ret_text;
 }
 
-void output_json(const struct output *output, json_t *value)
+/* Jansson leaves DEL, C1 controls and the characters that reorder text as they are. It passes
+ * whole, valid sequences, and these characters have at most three bytes. */
+static int write_escaped(const char *text, size_t size, void *file)
+{
+    const unsigned char *at = (const unsigned char *)text;
+    size_t plain = 0;
+
+    for (size_t i = 0, length; i < size; i += length) {
+        length = at[i] < 0x7f ? 1 : sequence_length(at + i, size - i);
+        if (length == 0) {
+            unsigned code = at[i] < 0x80 ? at[i] : at[i] & (at[i] < 0xe0 ? 0x1fu : 0x0fu);
+
+            for (length = 1; i + length < size && (at[i + length] & 0xc0) == 0x80; length++) {
+                code = code << 6 | (at[i + length] & 0x3fu);
+            }
+            (void)fwrite(text + plain, 1, i - plain, file);
+            (void)fprintf(file, "\\u%04x", code);
+            plain = i + length;
+        }
+    }
+    (void)fwrite(text + plain, 1, size - plain, file);
+    return 0;
+}
+
+void output_json_part(const struct output *output, json_t *value)
 {
     QH_ASSERT(value != NULL);
-    (void)json_dumpf(value, output->out, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-    (void)fputc('\n', output->out);
+    (void)json_dump_callback(value, write_escaped, output->out,
+                             JSON_INDENT(2) | JSON_PRESERVE_ORDER);
     json_decref(value);
+}
+
+void output_json(const struct output *output, json_t *value)
+{
+    output_json_part(output, value);
+    (void)fputc('\n', output->out);
 }
 
 void output_json_only(const struct output *output, json_t *value)

@@ -62,9 +62,11 @@ enum time_form {
 /* Write a time in UTC, or "-" if it is out of range. Returns @ret_text. */
 const char *output_time(uint64_t unix_s, enum time_form form, char ret_text[OUTPUT_TIME_ROOM]);
 
-/* Print @value and release it. */
+/* Print @value and release it. Characters that output_safe() replaces are escaped. */
 void output_json(const struct output *output, json_t *value);
-/* The same, but print only with --json. It is the counterpart of output_say(). */
+/* The same without a line end, for an element of a long array. */
+void output_json_part(const struct output *output, json_t *value);
+/* Like output_json(), but print only with --json. It is the counterpart of output_say(). */
 void output_json_only(const struct output *output, json_t *value);
 
 /* Print "quadhsm: what: first line of @detail", the other lines and a hint on stderr, or an object

@@ -44,15 +44,18 @@ static int crypt_rsa(struct usekey *key, struct data_in *in, struct data_out *ou
     SECRET_SCOPED struct secret *data = NULL;
     SECRET_SCOPED struct secret *result = NULL;
     char invalid[DETAIL_ROOM];
+    uint64_t version = 0;
     size_t size = 0;
     int status = new_secret(key, (size_t)key->scheme.size_max + 1, &data);
 
+    (void)attrlist_number_of(key->object, CKA_QUADHSM_VERSION, &version);
     (void)snprintf(invalid, sizeof(invalid),
-                   "it is damaged, or was not encrypted for this key by %s; give another --hash, "
+                   "it is damaged, or was not encrypted for this key by %s; %sgive another --hash, "
                    "or encrypt with\n"
                    "openssl pkeyutl -encrypt -pubin -inkey PUBLIC.pem -pkeyopt "
                    "rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:%s",
-                   key->algorithm, key->scheme.hash->name);
+                   key->algorithm, version > 1 ? "name an older version as NAME:vN, " : "",
+                   key->scheme.hash->name);
     if (status == EXIT_DONE) {
         status = new_secret(key, RESULT_ROOM, &result);
     }

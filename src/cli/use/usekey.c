@@ -140,7 +140,7 @@ static int fail_several(const struct usekey *key)
 }
 
 /* Certificates and data objects with the same name do not count. */
-static int pick(struct usekey *key)
+int usekey_pick(struct usekey *key)
 {
     bool several = key->found.more;
 
@@ -166,11 +166,15 @@ static int pick(struct usekey *key)
     return EXIT_DONE;
 }
 
-int usekey_find(struct usekey *key)
+int usekey_open_parts(struct cli *cli, struct usekey *ret_key)
 {
-    int status = keyfind_open(key->cli, key->token, key->name, &key->found);
+    int status;
 
-    return status == EXIT_DONE ? pick(key) : status;
+    *ret_key = (struct usekey){.cli = cli, .name = options_argument(&cli->options, 0)};
+    status = usekey_login(cli, &ret_key->token);
+    return status == EXIT_DONE
+               ? keyfind_open_parts(cli, ret_key->token, ret_key->name, &ret_key->found)
+               : status;
 }
 
 int usekey_public_info(const struct usekey *key, struct bytes *ret_der)
@@ -307,7 +311,10 @@ int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
     }
     status = usekey_login(cli, &key->token);
     if (status == EXIT_DONE) {
-        status = usekey_find(key);
+        status = keyfind_open(cli, key->token, key->name, &key->found);
+    }
+    if (status == EXIT_DONE) {
+        status = usekey_pick(key);
     }
     return status == EXIT_DONE && use != 0 ? choose(key, hash) : status;
 }

@@ -35,8 +35,10 @@ int usekey_login(struct cli *cli, struct quadhsm_token **ret_token);
  * and --pss. Owns: usekey_close(), whatever was returned. */
 int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key);
 void usekey_close(struct usekey *key);
-/* The step of usekey_open() that finds the key, for a caller that has set cli, name and token. */
-int usekey_find(struct usekey *key);
+/* Log in and call keyfind_open_parts(). Owns: usekey_close(), whatever was returned. */
+int usekey_open_parts(struct cli *cli, struct usekey *ret_key);
+/* Then set the halves and the description, or fail unless the named objects are one key. */
+int usekey_pick(struct usekey *key);
 
 /* Open --in, --out with these @flags, and the key, and call @act with them. The files come first,
  * so that a wrong name costs neither a PIN nor an approved use. */

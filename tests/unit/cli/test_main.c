@@ -225,6 +225,7 @@ START_TEST(unknown_command_gets_a_suggestion)
         {"-V", "", "version"},
         {"frobnicate", "", NULL},
         {"key", "frobnicate", NULL},
+        {"backup", "list", "backup contents"},
         {"", "", NULL},
     };
     char text[GUESS_ROOM], wanted[GUESS_ROOM];
@@ -247,6 +248,8 @@ START_TEST(unknown_command_gets_a_suggestion)
          "list`?");
     ck_assert_int_eq(RUN("key", "delete", "site"), 2);
     says("Did you mean `quadhsm key destroy`?");
+    ck_assert_int_eq(RUN("key", "rename", "site"), 2);
+    says("No command renames a key");
     ck_assert_int_eq(RUN("--config=c.yaml", "key", "list"), 2);
     says("the option --config stands before the command");
 }

@@ -34,11 +34,18 @@ static uint32_t give_list(Quadhsm__Response *response, bool with_key)
     response->result_case = QUADHSM__RESPONSE__RESULT_OBJECTS;
     response->objects = list;
     if (with_key) {
+        Quadhsm__Attribute *label = wire_zalloc(sizeof *label);
+
         object = wire_zalloc(sizeof *object);
         quadhsm__object__init(object);
         object->ref = wire_zalloc(sizeof *object->ref);
         quadhsm__object_ref__init(object->ref);
         object->ref->id = wire_bytes((struct bytes){id, sizeof id});
+        object->attributes = wire_zalloc(sizeof object->attributes[0]);
+        object->attributes[object->n_attributes++] = label;
+        quadhsm__attribute__init(label);
+        label->type = QUADHSM_CKA_LABEL;
+        label->value = wire_bytes((struct bytes){(const uint8_t *)"web", 3});
         list->objects = wire_zalloc(sizeof list->objects[0]);
         list->objects[list->n_objects++] = object;
     }

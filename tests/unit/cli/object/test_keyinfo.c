@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/key_name.h"
+#include "cli/object/attrlist.h"
 #include "cli/object/describe.h"
 #include "cli/object/listing.h"
 #include "tests/lib/test.h"
@@ -150,6 +152,64 @@ START_TEST(list_is_sorted_and_has_one_row_for_a_pair)
 }
 END_TEST
 
+static int compare_types(const void *left, const void *right)
+{
+    const struct quadhsm_attribute *a = left, *b = right;
+
+    return (a->type > b->type) - (a->type < b->type);
+}
+
+/* A secret key of the name "data", or its name object if @part is KEY_NAME_PARTS. */
+static void add_part(const char *label, uint64_t version, uint8_t part, uint64_t type,
+                     uint64_t value)
+{
+    const bool is_head = part == KEY_NAME_PARTS;
+    const uint8_t series[KEY_NAME_SERIES_SIZE + 2] = {[KEY_NAME_SERIES_SIZE] = part};
+    struct quadhsm_object object = {.session = NULL}, *objects[] = {&object};
+    struct attrlist list = {.count = 0};
+
+    attrlist_add_number(&list, CKA_CLASS, is_head ? CKO_DATA : CKO_SECRET_KEY);
+    attrlist_add_text(&list, CKA_LABEL, label);
+    if (!is_head) {
+        attrlist_add_number(&list, CKA_KEY_TYPE, CKK_AES);
+    }
+    attrlist_add_text(&list, CKA_QUADHSM_NAME, "data");
+    attrlist_add_number(&list, CKA_QUADHSM_VERSION, version);
+    attrlist_add(&list, CKA_QUADHSM_SERIES, series, sizeof series - (is_head ? 0 : 1));
+    if (type == CKA_QUADHSM_DISABLED) {
+        attrlist_add_flag(&list, type, value != 0);
+    } else {
+        attrlist_add_number(&list, type, value);
+    }
+    qsort(list.list, list.count, sizeof list.list[0], compare_types);
+    object.attributes = list.list;
+    object.attribute_count = list.count;
+    ck_assert_int_eq(listing_add(&listing, objects, 1), QH_OK);
+}
+
+START_TEST(list_shows_states_and_folds_the_versions_of_a_name)
+{
+    static const char *const wanted[] = {
+        "id  label  type  size  usage  state     version\n"
+        "-   web    AES                disabled  data:v104 and 1 more, 1 compromised\n",
+        "id  label           type  size  usage  state                 version\n"
+        "-   data:hmac:v104  AES                disabled              data:v104\n"
+        "-   data:v1         AES                compromised,disabled  data:v1\n"
+        "-   data:versions   data               disabled              -\n"
+        "-   web             AES                disabled              data:v104\n"};
+    char *text;
+
+    listing.unfolded = _i == 1;
+    add_part("data:v1", 1, KEY_NAME_KEY, CKA_QUADHSM_STATE, QUADHSM_COMPROMISED);
+    add_part("web", 104, KEY_NAME_KEY, CKA_QUADHSM_STATE, QUADHSM_ACTIVE);
+    add_part("data:hmac:v104", 104, KEY_NAME_HMAC, CKA_QUADHSM_STATE, QUADHSM_ACTIVE);
+    add_part("data:versions", 104, KEY_NAME_PARTS, CKA_QUADHSM_DISABLED, true);
+    text = print_listing(false);
+    ck_assert_str_eq(text, wanted[_i]);
+    free(text);
+}
+END_TEST
+
 /* The table is printed in parts of 4096 rows. */
 START_TEST(long_list_has_one_head_and_its_json_has_each_object)
 {
@@ -199,6 +259,7 @@ TEST_MAIN()
     tcase_add_test(tcase, public_rsa_key_is_shown_with_its_bits);
     tcase_add_test(tcase, post_quantum_key_is_shown_with_its_parameter_set);
     tcase_add_test(tcase, object_without_attributes_is_shown_all_the_same);
+    tcase_add_loop_test(tcase, list_shows_states_and_folds_the_versions_of_a_name, 0, 2);
     tcase_add_test(tcase, list_is_sorted_and_has_one_row_for_a_pair);
     tcase_add_loop_test(tcase, long_list_has_one_head_and_its_json_has_each_object, 0, 4);
     tcase_add_test(tcase, count_names_objects_where_they_are_not_keys);

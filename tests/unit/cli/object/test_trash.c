@@ -5,7 +5,7 @@
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
 
-/* The bytes of an object's id are all its index, and those of its series are all @series. */
+/* The bytes of an object's id are all its index, and those of its series 0xa0 + @series. */
 static const struct row {
     const char *label;
     uint64_t object_class, until_unix_s;
@@ -45,7 +45,7 @@ static uint32_t give_list(Quadhsm__Response *response, bool with_names)
         info->until_unix_s = rows[i].until_unix_s;
         if (with_names && rows[i].series != 0) {
             info->key_name = wire_bytes((struct bytes){(const uint8_t *)"data", 4});
-            info->series = filled(rows[i].series);
+            info->series = filled(0xa0u + rows[i].series);
         }
         list->kept[list->n_kept++] = info;
     }
@@ -74,23 +74,19 @@ static uint32_t tells_labels(unsigned asked, const Quadhsm__Request *request,
 static unsigned chosen(const char *argument)
 {
     static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
-    static const struct command command = {.arguments_max = 1};
-    struct cli cli = {
-        .handle = handle,
-        .output = {.out = stdout, .err = stderr},
-        .options = {.command = &command, .arguments = {argument}, .argument_count = 1}};
-    uint8_t ids[ROWS][OBJECT_ID_SIZE];
+    struct cli cli = {.handle = handle, .output = {.out = stdout, .err = stderr}};
+    struct keyref_set set = {0};
     struct quadhsm_token *token;
     unsigned bits = 0;
-    size_t count = 0;
 
     ck_assert_int_eq(quadhsm_token_open(handle, partition, &token), QUADHSM_OK);
-    if (trash_find_keys(&cli, token, ids, ROWS, &count) == EXIT_DONE) {
-        ck_assert_uint_gt(count, 0);
+    if (trash_describe_keys(&cli, token, argument, &set) == EXIT_DONE) {
+        keyref_resolve(&set, argument);
     }
-    for (size_t i = 0; i < count; i++) {
-        bits |= 1u << ids[i][0];
+    for (size_t i = 0; !set.several && i < set.count; i++) {
+        bits |= keyref_is_meant(&set, &set.list[i]) ? 1u << set.list[i].id[0] : 0;
     }
+    keyref_close(&set);
     quadhsm_token_close(token);
     return bits;
 }
@@ -99,7 +95,10 @@ START_TEST(a_name_stands_for_its_own_versions_whatever_labels_other_keys_have)
 {
     open_ready(1);
     peer_set_answer(peers[0], tells_names);
-    ck_assert_uint_eq(chosen("data"), 1u << 4 | 1u << 5 | 1u << 6);
+    ck_assert_uint_eq(chosen("data"), REFUSED);
+    ck_assert_uint_eq(chosen("06060606060606060606060606060606"),
+                      1u << 4 | 1u << 5 | 1u << 6 | 1u << 7);
+    ck_assert_uint_eq(chosen("data:v3"), 1u << 7);
     ck_assert_uint_eq(chosen("plain"), 1u << 9);
 }
 END_TEST

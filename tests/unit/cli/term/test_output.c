@@ -44,6 +44,13 @@ static void safe_is(const char *text, size_t length, const char *wanted)
 
 #define SAFE_IS(text, wanted) safe_is(text, sizeof(text) - 1, wanted)
 
+START_TEST(json_escapes_what_could_move_the_cursor)
+{
+    output_json(&output, json_pack("[s]", "\xc3\xa4\x7f-\xc2\x9b-\xe2\x80\xae\xe2\x82\xac"));
+    printed("[\n  \"\xc3\xa4\\u007f-\\u009b-\\u202e\xe2\x82\xac\"\n]\n");
+}
+END_TEST
+
 START_TEST(text_from_outside_cannot_move_the_cursor)
 {
     SAFE_IS("plain text", "plain text");
@@ -334,6 +341,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("output");
 
     tcase_add_checked_fixture(tcase, open_output, close_output);
+    tcase_add_test(tcase, json_escapes_what_could_move_the_cursor);
     tcase_add_test(tcase, text_from_outside_cannot_move_the_cursor);
     tcase_add_test(tcase, safe_text_is_cut_between_characters);
     tcase_add_test(tcase, table_aligns_its_columns);

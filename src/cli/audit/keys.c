@@ -1,0 +1,166 @@
+/* Knows which objects of the audit trail --key means. See keys.h. */
+#include "cli/audit/keys.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cryptoki.h"
+#include "wire/frame.h"
+
+#define NAME_FIELD "name=\""
+#define VERSION_FIELD "\", version="
+
+/* An event that adds a version has its name and number in the details. Its objects begin with those
+ * of the version, of which the secret or private key is the last. */
+static void add_details(const Quadhsm__AuditEvent *event, size_t index,
+                        struct keyref_object *object)
+{
+    const char *name = event->details, *rest;
+
+    if (strncmp(name, NAME_FIELD, strlen(NAME_FIELD)) != 0) {
+        return;
+    }
+    name += strlen(NAME_FIELD);
+    rest = name + strcspn(name, "\"");
+    for (size_t i = 0; i < index; i++) {
+        if (event->objects[i]->object_class == CKO_SECRET_KEY ||
+            event->objects[i]->object_class == CKO_PRIVATE_KEY) {
+            return;
+        }
+    }
+    if (strncmp(rest, VERSION_FIELD, strlen(VERSION_FIELD)) == 0) {
+        object->name = (struct bytes){(const uint8_t *)name, (size_t)(rest - name)};
+        object->version = (uint32_t)strtoul(rest + strlen(VERSION_FIELD), NULL, 10);
+    }
+}
+
+static void describe(const Quadhsm__AuditEvent *event, size_t index,
+                     struct keyref_object *ret_object)
+{
+    const Quadhsm__AuditObject *from = event->objects[index];
+
+    *ret_object = (struct keyref_object){.object_class = from->object_class,
+                                         .label = wire_span(from->label),
+                                         .key_id = wire_span(from->id)};
+    if (from->object.len == OBJECT_ID_SIZE) {
+        memcpy(ret_object->id, from->object.data, OBJECT_ID_SIZE);
+    }
+    keyref_guess(ret_object);
+    add_details(event, index, ret_object);
+}
+
+static bool has_name(const struct audit_keys *keys, struct bytes name)
+{
+    for (size_t i = 0; i < keys->name_count; i++) {
+        if (name.size == strlen(keys->names[i]) &&
+            memcmp(name.base, keys->names[i], name.size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The trail has no series. */
+static unsigned hits_of(const struct audit_keys *keys, const struct keyref_object *object)
+{
+    return (keyref_hits(&keys->ref, object) & ~KEYREF_BY_SERIES) |
+           (has_name(keys, object->name) ? KEYREF_BY_NAME : 0);
+}
+
+/* Returns true if @id is known. *ret_index is its place in any case. */
+static bool find(const struct audit_keys *keys, const uint8_t *id, size_t *ret_index)
+{
+    size_t low = 0, high = keys->count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (memcmp(keys->ids[middle], id, OBJECT_ID_SIZE) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    *ret_index = low;
+    return low < keys->count && memcmp(keys->ids[low], id, OBJECT_ID_SIZE) == 0;
+}
+
+static void note_id(struct audit_keys *keys, ProtobufCBinaryData id)
+{
+    size_t index;
+
+    if (id.len != OBJECT_ID_SIZE || find(keys, id.data, &index)) {
+        return;
+    }
+    if (keys->count == keys->room) {
+        void *ids = reallocarray(keys->ids, 2 * keys->room + 16, OBJECT_ID_SIZE);
+
+        if (ids == NULL) {
+            keys->err = QH_ENOMEM;
+            return;
+        }
+        keys->ids = ids;
+        keys->room = 2 * keys->room + 16;
+    }
+    memmove(keys->ids + index + 1, keys->ids + index, (keys->count++ - index) * OBJECT_ID_SIZE);
+    memcpy(keys->ids[index], id.data, OBJECT_ID_SIZE);
+}
+
+/* The nodes' own labels have a colon, and stand for one object of a name. */
+static void note_name(struct audit_keys *keys, const struct keyref_object *object)
+{
+    if (keys->name_count < AUDIT_KEYS_NAMES_MAX && key_name_valid(object->name) &&
+        !has_name(keys, object->name) &&
+        !(object->label.size > object->name.size && object->label.base[object->name.size] == ':' &&
+          memcmp(object->label.base, object->name.base, object->name.size) == 0)) {
+        (void)snprintf(keys->names[keys->name_count++], sizeof keys->names[0], "%.*s",
+                       (int)object->name.size, (const char *)object->name.base);
+    }
+}
+
+void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
+{
+    struct keyref_object object;
+    bool by_label = false;
+
+    for (size_t i = 0; i < event->n_objects; i++) {
+        unsigned hits;
+
+        describe(event, i, &object);
+        hits = hits_of(keys, &object);
+        if (hits != 0) {
+            note_id(keys, event->objects[i]->object);
+        }
+        if ((hits & KEYREF_BY_LABEL) != 0) {
+            note_name(keys, &object);
+            by_label = true;
+        }
+    }
+    /* Re-key has moved the label from the old key, whose earlier events may be gone. */
+    for (size_t i = 0; by_label && strcmp(event->operation, "replace") == 0 && i < event->n_objects;
+         i++) {
+        note_id(keys, event->objects[i]->object);
+    }
+}
+
+bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)
+{
+    struct keyref_object object;
+    size_t index;
+
+    for (size_t i = 0; i < event->n_objects; i++) {
+        describe(event, i, &object);
+        if (hits_of(keys, &object) != 0 || find(keys, object.id, &index)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void audit_keys_close(struct audit_keys *keys)
+{
+    free(keys->ids);
+    keys->ids = NULL;
+    keys->count = keys->room = 0;
+}

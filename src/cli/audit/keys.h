@@ -1,0 +1,26 @@
+/* Knows which objects of the audit trail --key means. An event has only the label of its moment,
+ * and rotations and Re-key change labels. An object therefore counts in all its events if it fits
+ * in one event of the cluster's trail. Pure. Thread: one. */
+#ifndef QH_CLI_AUDIT_KEYS_H
+#define QH_CLI_AUDIT_KEYS_H
+
+#include "cli/object/keyref.h"
+#include "proto/audit.pb-c.h"
+
+#define AUDIT_KEYS_NAMES_MAX 8u
+
+struct audit_keys { /* all zero at first, except @ref */
+    struct keyref ref;
+    uint8_t (*ids)[OBJECT_ID_SIZE]; /* sorted */
+    size_t count, room;
+    /* The names whose newest version has had the text as its label. */
+    char names[AUDIT_KEYS_NAMES_MAX][KEY_NAME_SIZE_MAX + 1];
+    size_t name_count;
+    enum qh_err err; /* QH_ENOMEM if an object could not be noted */
+};
+
+void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event);
+bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event);
+void audit_keys_close(struct audit_keys *keys);
+
+#endif

@@ -1,0 +1,232 @@
+/* Destroys a key, a version with all its parts, or a name with all its versions. */
+#include "cli/key/destroy.h"
+
+#include <inttypes.h>
+
+#include "base/cryptoki.h"
+#include "cli/core/unreached.h"
+#include "cli/object/trash.h"
+#include "cli/use/usekey.h"
+
+struct destroying {
+    struct cli *cli;
+    struct quadhsm_token *token;
+    const char *text;
+    struct keyfind found;
+    bool has_key; /* something else than a certificate is meant */
+    /* Of a version or a name: */
+    char name[KEY_NAME_SIZE_MAX + 1];
+    uint64_t newest;
+    json_t *destroyed;
+};
+
+/* Certificates are public and may be needed longer than their key. */
+static bool is_doomed(const struct destroying *destroying, const struct keyref_object *object)
+{
+    return keyref_is_meant(&destroying->found.set, object) &&
+           (object->object_class != CKO_CERTIFICATE || !destroying->has_key);
+}
+
+static void show_doomed(const struct destroying *destroying)
+{
+    const struct keyref_set *set = &destroying->found.set;
+
+    for (size_t i = 0; i < set->count; i++) {
+        if (is_doomed(destroying, &set->list[i])) {
+            keyinfo_print(set->list[i].source, &destroying->cli->output);
+        }
+    }
+}
+
+static int choose(struct destroying *destroying)
+{
+    struct cli *cli = destroying->cli;
+    struct keyfind *found = &destroying->found;
+    char detail[KEYREF_DETAIL_ROOM];
+    int status = keyfind_open_parts(cli, destroying->token, destroying->text, found);
+
+    if (status == EXIT_DONE && found->head != NULL) {
+        struct bytes name = attrlist_bytes_of(found->head, CKA_QUADHSM_NAME);
+
+        (void)snprintf(destroying->name, sizeof destroying->name, "%.*s", (int)name.size,
+                       (const char *)name.base);
+        (void)attrlist_number_of(found->head, CKA_QUADHSM_VERSION, &destroying->newest);
+        if (found->set.kind == KEYREF_NAME) {
+            status = keyfind_add_versions(cli, destroying->token, name, destroying->text, found);
+        }
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (found->more || found->set.kind == KEYREF_NOTHING) {
+        return keyfind_fail_none(cli, found, destroying->text);
+    }
+    for (size_t i = 0; i < found->set.count; i++) {
+        destroying->has_key =
+            destroying->has_key || (keyref_is_meant(&found->set, &found->set.list[i]) &&
+                                    found->set.list[i].object_class != CKO_CERTIFICATE);
+    }
+    return found->set.several
+               ? output_fail(&cli->output, QH_EREFUSED, keyref_explain(&found->set, detail),
+                             "destroying %s", destroying->text)
+               : EXIT_DONE;
+}
+
+static int confirm(const struct destroying *destroying, uint32_t period_s)
+{
+    struct cli *cli = destroying->cli;
+    const char *ever = period_s > 0 ? "" : ", for ever";
+
+    if (destroying->found.set.kind == KEYREF_NAME) {
+        cli_notice(cli,
+                   "applications can then decrypt nothing that any version of %s has encrypted",
+                   destroying->name);
+        return cli_confirm(cli, "destroy all versions of %s, up to version %" PRIu64 "%s",
+                           destroying->name, destroying->newest, ever);
+    }
+    if (!options_flag(&cli->options, "yes")) {
+        show_doomed(destroying);
+    }
+    cli_notice(cli, "running applications lose their handles of this key");
+    return cli_confirm(cli, "destroy this key%s", ever);
+}
+
+/* ---- destroying ---- */
+
+static int destroy_one(struct destroying *destroying, const struct keyref_object *object,
+                       int *ret_err)
+{
+    struct cli *cli = destroying->cli;
+    struct keyinfo info;
+
+    keyinfo_of(object->source, &info);
+    *ret_err = quadhsm_destroy(destroying->token, object->id);
+    if (*ret_err != QUADHSM_OK) {
+        return cli_fail(cli, *ret_err, "destroying %s key %s", info.type, info.label);
+    }
+    if (!keyref_is_head(object)) {
+        output_say(&cli->output, "%s key %s is destroyed", info.type, info.label);
+    }
+    (void)json_array_append_new(destroying->destroyed, keyinfo_object_json(object->source));
+    return EXIT_DONE;
+}
+
+enum turn { TURN_SECRET, TURN_PUBLIC, TURN_HEAD, TURNS };
+
+static enum turn turn_of(const struct keyref_object *object)
+{
+    return keyref_is_head(object)                   ? TURN_HEAD
+           : object->object_class == CKO_PUBLIC_KEY ? TURN_PUBLIC
+                                                    : TURN_SECRET;
+}
+
+/* Each marked key needs an approval of its own. One run asks for all of them, except with --json,
+ * which has room for one error. Public keys and the name stay until the other keys are gone. */
+static int destroy_all(struct destroying *destroying)
+{
+    struct keyref_set *set = &destroying->found.set;
+    int status = EXIT_DONE, err = QUADHSM_OK;
+
+    keyref_sort(set);
+    for (enum turn turn = TURN_SECRET; turn < TURNS && status == EXIT_DONE; turn++) {
+        for (size_t i = set->count;
+             i-- > 0 &&
+             (err == QUADHSM_OK || (err == QUADHSM_EAPPROVAL && !destroying->cli->output.json));) {
+            if (is_doomed(destroying, &set->list[i]) && turn_of(&set->list[i]) == turn) {
+                int one = destroy_one(destroying, &set->list[i], &err);
+
+                status = one != EXIT_DONE ? one : status;
+            }
+        }
+    }
+    return status;
+}
+
+/* ---- the result ---- */
+
+/* Return the version that has become the newest one again, or 0. */
+static uint64_t say_newest(const struct destroying *destroying)
+{
+    struct quadhsm_object *head = NULL;
+    uint64_t newest = 0;
+
+    if (destroying->found.set.kind == KEYREF_VERSION &&
+        quadhsm_find_name(destroying->token, destroying->name, &head) == QUADHSM_OK) {
+        (void)attrlist_number_of(head, CKA_QUADHSM_VERSION, &newest);
+        quadhsm_object_free(head);
+    }
+    if (newest == 0 || newest >= destroying->newest) {
+        return 0;
+    }
+    output_say(&destroying->cli->output,
+               "version %" PRIu64 " is the newest of %s again, and has its label; if it must not "
+               "encrypt or sign, run `quadhsm key rotate %s`",
+               newest, destroying->name, destroying->name);
+    return newest;
+}
+
+static void say_certificates(const struct destroying *destroying)
+{
+    const struct keyfind *found = &destroying->found;
+    struct keyinfo info;
+
+    for (size_t i = 0; destroying->has_key && i < found->count; i++) {
+        if (attrlist_class_is(found->objects[i], CKO_CERTIFICATE)) {
+            keyinfo_of(found->objects[i], &info);
+            output_say(&destroying->cli->output,
+                       "its certificate %s stays; `quadhsm key destroy %s` removes it", info.label,
+                       info.handle);
+        }
+    }
+}
+
+static void say_destroyed(const struct destroying *destroying, uint32_t period_s)
+{
+    struct cli *cli = destroying->cli;
+    const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
+    uint64_t newest = say_newest(destroying);
+    struct unreached unreached;
+
+    if (destroying->found.set.kind == KEYREF_NAME) {
+        output_say(&cli->output, "%s is destroyed, with all its versions", destroying->name);
+    }
+    trash_say_deleted(cli, period_s, "quadhsm key undelete");
+    unreached_ask(cli, partitions, &unreached);
+    unreached_say(cli, &unreached);
+    say_certificates(destroying);
+    for (size_t i = 0; i < json_array_size(destroying->destroyed); i++) {
+        json_t *row = json_array_get(destroying->destroyed, i);
+
+        (void)json_object_set_new(row, "unreached", unreached_json(&unreached));
+        if (newest > 0) {
+            (void)json_object_set_new(row, "newest_version", json_integer((json_int_t)newest));
+        }
+    }
+    output_json_only(&cli->output, json_incref(destroying->destroyed));
+}
+
+int keydestroy_run(struct cli *cli)
+{
+    struct destroying destroying = {
+        .cli = cli, .text = options_argument(&cli->options, 0), .destroyed = json_array()};
+    int status = usekey_login(cli, &destroying.token);
+    uint32_t period_s = 0;
+
+    if (status == EXIT_DONE) {
+        status = choose(&destroying);
+    }
+    if (status == EXIT_DONE) {
+        period_s = trash_period(cli);
+        status = confirm(&destroying, period_s);
+    }
+    if (status == EXIT_DONE) {
+        status = destroy_all(&destroying);
+    }
+    if (status == EXIT_DONE) {
+        say_destroyed(&destroying, period_s);
+    }
+    json_decref(destroying.destroyed);
+    keyfind_close(&destroying.found);
+    quadhsm_token_close(destroying.token);
+    return status;
+}

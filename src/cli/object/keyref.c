@@ -1,0 +1,714 @@
+/* Decides which objects a text means. See keyref.h. */
+#include "cli/object/keyref.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/cryptoki.h"
+#include "base/paste.h"
+#include "cli/term/output.h"
+
+#define SHOWN_MAX 8u          /* keys that an error lists */
+#define SHOWN_ID_SIZE_MAX 64u /* as in the lists of keys */
+#define BY_ID (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT | KEYREF_BY_SERIES)
+
+/* ---- texts ---- */
+
+static bool is_same(struct bytes one, struct bytes other)
+{
+    return one.size > 0 && bytes_compare(one, other) == 0;
+}
+
+/* Split @text at its first colon. Returns false if no valid name comes first. */
+static bool split(struct bytes text, struct bytes *ret_name, struct bytes *ret_rest)
+{
+    size_t size = 0;
+
+    while (size < text.size && text.base[size] != ':') {
+        size++;
+    }
+    if (size == 0 || !key_name_valid((struct bytes){text.base, size})) {
+        return false;
+    }
+    *ret_name = (struct bytes){text.base, size};
+    *ret_rest = (struct bytes){text.base + size, text.size - size};
+    return true;
+}
+
+/* Return N if @rest is @prefix and then N, and otherwise 0. */
+static uint32_t version_after(struct bytes rest, const char *prefix)
+{
+    uint32_t version = 0;
+
+    if (rest.size < strlen(prefix) || memcmp(rest.base, prefix, strlen(prefix)) != 0) {
+        return 0;
+    }
+    for (size_t i = strlen(prefix); i < rest.size; i++) {
+        if (rest.base[i] < '0' || rest.base[i] > '9' || version > KEY_VERSIONS_MAX) {
+            return 0;
+        }
+        version = 10 * version + (uint32_t)(rest.base[i] - '0');
+    }
+    return version;
+}
+
+void keyref_read(const char *text, struct keyref *ret_ref)
+{
+    struct bytes name, rest;
+
+    *ret_ref = (struct keyref){.text = {(const uint8_t *)text, strlen(text)}};
+    ret_ref->id_size = paste_id(text, ret_ref->id, sizeof ret_ref->id);
+    if (split(ret_ref->text, &name, &rest) && (rest.size == 0 || version_after(rest, ":v") > 0)) {
+        ret_ref->name = name;
+        ret_ref->version = version_after(rest, ":v");
+    }
+}
+
+void keyref_guess(struct keyref_object *object)
+{
+    const struct bytes suffix = {(const uint8_t *)KEY_NAME_SUFFIX, strlen(KEY_NAME_SUFFIX)};
+    struct bytes name, rest;
+
+    object->part = object->object_class == CKO_PUBLIC_KEY ? KEY_NAME_PUBLIC : KEY_NAME_KEY;
+    if (!split(object->label, &name, &rest)) {
+        return;
+    }
+    if (object->object_class == CKO_DATA) {
+        object->name = is_same(rest, suffix) ? name : object->name;
+    } else if (version_after(rest, ":v") > 0) {
+        object->name = name;
+        object->version = version_after(rest, ":v");
+    } else if (version_after(rest, ":hmac:v") > 0) {
+        object->name = name;
+        object->version = version_after(rest, ":hmac:v");
+        object->part = KEY_NAME_HMAC;
+    }
+}
+
+/* ---- objects ---- */
+
+bool keyref_is_head(const struct keyref_object *object)
+{
+    return object->name.size > 0 && object->object_class == CKO_DATA;
+}
+
+static bool is_version(const struct keyref_object *object)
+{
+    return object->name.size > 0 && object->object_class != CKO_DATA;
+}
+
+static bool is_certificate(const struct keyref_object *object)
+{
+    return object->object_class == CKO_CERTIFICATE;
+}
+
+/* CKA_ID ties the halves of a pair and their certificates together. */
+static bool is_of_pair(const struct keyref_object *object)
+{
+    return object->object_class == CKO_PRIVATE_KEY || object->object_class == CKO_PUBLIC_KEY ||
+           is_certificate(object);
+}
+
+static bool is_key(const struct keyref_object *object)
+{
+    return object->object_class == CKO_SECRET_KEY ||
+           (is_of_pair(object) && !is_certificate(object));
+}
+
+static bool same_id(const struct keyref_object *object, const struct keyref_object *other)
+{
+    return memcmp(object->id, other->id, OBJECT_ID_SIZE) == 0;
+}
+
+static bool same_name(const struct keyref_object *object, const struct keyref_object *other)
+{
+    return is_same(object->name, other->name) &&
+           memcmp(object->series, other->series, KEY_NAME_SERIES_SIZE) == 0;
+}
+
+static bool same_version(const struct keyref_object *object, const struct keyref_object *other)
+{
+    return is_version(object) && is_version(other) && object->version > 0 &&
+           object->version == other->version && same_name(object, other);
+}
+
+bool keyref_is_copy(const struct keyref_object *object, const struct keyref_object *other)
+{
+    if (keyref_is_head(object) && keyref_is_head(other)) {
+        return same_name(object, other);
+    }
+    return same_id(object, other) && (!is_version(object) || !is_version(other) ||
+                                      bytes_compare(object->key_id, other->key_id) == 0);
+}
+
+unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *object)
+{
+    const struct bytes id = {ref->id, ref->id_size};
+    bool by_name = is_same(ref->name, object->name) &&
+                   (ref->version == 0 || (is_version(object) && ref->version == object->version));
+    bool by_series =
+        object->name.size > 0 && is_same(id, (struct bytes){object->series, sizeof object->series});
+
+    return (by_name ? KEYREF_BY_NAME : 0) | (by_series ? KEYREF_BY_SERIES : 0) |
+           (is_same(ref->text, object->label) ? KEYREF_BY_LABEL : 0) |
+           (is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
+           (is_same(id, (struct bytes){object->id, sizeof object->id}) ? KEYREF_BY_OBJECT : 0);
+}
+
+/* ---- sets ---- */
+
+static struct bytes copy_to(uint8_t **at, struct bytes bytes)
+{
+    if (bytes.size > 0) {
+        memcpy(*at, bytes.base, bytes.size);
+    }
+    *at += bytes.size;
+    return (struct bytes){*at - bytes.size, bytes.size};
+}
+
+QH_RESULT keyref_add(struct keyref_set *set, const struct keyref_object *object)
+{
+    struct keyref_object added = *object;
+    uint8_t *at;
+
+    if (set->count == set->room) {
+        struct keyref_object *list = reallocarray(set->list, 2 * set->room + 4, sizeof *list);
+
+        if (list == NULL) {
+            return QH_ENOMEM;
+        }
+        set->list = list;
+        set->room = 2 * set->room + 4;
+    }
+    added.copy = at = malloc(object->label.size + object->key_id.size + object->name.size + 1);
+    if (at == NULL) {
+        return QH_ENOMEM;
+    }
+    added.label = copy_to(&at, object->label);
+    added.key_id = copy_to(&at, object->key_id);
+    added.name = copy_to(&at, object->name);
+    set->list[set->count++] = added;
+    return QH_OK;
+}
+
+void keyref_close(struct keyref_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        free(set->list[i].copy);
+    }
+    free(set->list);
+    *set = (struct keyref_set){0};
+}
+
+/* ---- what the text fits ---- */
+
+/* Note the hits. A label such as "db 01" is taken for a pasted id only if no object has it.
+ * Returns true if the text is a name, which wins over other keys with this label. It loses if none
+ * of its own versions has the label, because applications then get the other key. */
+static bool note_hits(struct keyref_set *set, const struct keyref *ref)
+{
+    bool own_label = false, other_label = false;
+    unsigned seen = 0;
+
+    for (size_t i = 0; i < set->count; i++) {
+        struct keyref_object *object = &set->list[i];
+
+        object->mark = KEYREF_UNRELATED;
+        object->hits = keyref_hits(ref, object);
+        seen |= object->hits;
+        if ((object->hits & KEYREF_BY_LABEL) != 0 && is_key(object)) {
+            *((object->hits & KEYREF_BY_NAME) != 0 ? &own_label : &other_label) = true;
+        }
+    }
+    if ((seen & ~BY_ID) != 0 && ref->text.size != 2 * ref->id_size) {
+        for (size_t i = 0; i < set->count; i++) {
+            set->list[i].hits &= ~BY_ID;
+        }
+    }
+    return (seen & KEYREF_BY_NAME) != 0 && (own_label || !other_label);
+}
+
+/* Does the text stand for the whole name of @object, which it fits? */
+static bool is_whole(const struct keyref *ref, const struct keyref_object *object)
+{
+    return (object->hits & KEYREF_BY_SERIES) != 0 ||
+           ((object->hits & KEYREF_BY_OBJECT) != 0 && keyref_is_head(object)) ||
+           ((object->hits & KEYREF_BY_NAME) != 0 && ref->version == 0);
+}
+
+static enum keyref_mark first_mark(const struct keyref *ref, const struct keyref_object *object,
+                                   bool name_wins)
+{
+    if ((object->hits & (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT)) != 0) {
+        return KEYREF_NAMED;
+    }
+    if ((object->hits & KEYREF_BY_SERIES) != 0) {
+        return KEYREF_PART;
+    }
+    if ((object->hits & KEYREF_BY_NAME) != 0) {
+        return !name_wins                                          ? KEYREF_RIVAL
+               : ref->version > 0 && object->part != KEY_NAME_HMAC ? KEYREF_NAMED
+                                                                   : KEYREF_PART;
+    }
+    if ((object->hits & KEYREF_BY_LABEL) != 0) {
+        return name_wins && is_key(object) ? KEYREF_RIVAL : KEYREF_NAMED;
+    }
+    return KEYREF_UNRELATED;
+}
+
+/* ---- a name ---- */
+
+/* Applications get the live version with the label. Otherwise the live name object knows best, then
+ * one in the trash, and then the keys. */
+static uint32_t newest_of(const struct keyref_set *set, const struct keyref_object *member)
+{
+    uint32_t newest[4] = {0};
+
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+        bool live = object->until_unix_s == 0;
+        unsigned rank = keyref_is_head(object)                          ? (live ? 1 : 2)
+                        : live && (object->hits & KEYREF_BY_LABEL) != 0 ? 0
+                                                                        : 3;
+
+        if (same_name(member, object) && object->version > newest[rank]) {
+            newest[rank] = object->version;
+        }
+    }
+    return newest[0] > 0   ? newest[0]
+           : newest[1] > 0 ? newest[1]
+           : newest[2] > 0 ? newest[2]
+                           : newest[3];
+}
+
+/* A name without its newest version stands for its name object. */
+static void mark_name(struct keyref_set *set, const struct keyref_object *member)
+{
+    uint32_t newest = newest_of(set, member);
+    bool has_named = false;
+
+    for (size_t i = 0; i < set->count; i++) {
+        struct keyref_object *object = &set->list[i];
+
+        if (!same_name(member, object)) {
+            object->mark = object->mark == KEYREF_PART ? KEYREF_RIVAL : object->mark;
+            set->several = set->several || (object->mark == KEYREF_NAMED &&
+                                            (is_key(object) || keyref_is_head(object)));
+            continue;
+        }
+        if (object->mark == KEYREF_PART && is_version(object) && object->version == newest &&
+            object->part != KEY_NAME_HMAC) {
+            object->mark = KEYREF_NAMED;
+        }
+        object->mark = object->mark == KEYREF_NAMED ? KEYREF_NAMED : KEYREF_PART;
+        has_named = has_named || object->mark == KEYREF_NAMED;
+    }
+    for (size_t i = 0; !has_named && i < set->count; i++) {
+        if (keyref_is_head(&set->list[i]) && same_name(member, &set->list[i])) {
+            set->list[i].mark = KEYREF_NAMED;
+        }
+    }
+}
+
+/* ---- a key or a version ---- */
+
+/* Do two objects that the text fits make one key? Live halves need a CKA_ID to prove it. */
+static bool is_one_key(const struct keyref_object *object, const struct keyref_object *other)
+{
+    bool kept = object->until_unix_s > 0 && other->until_unix_s > 0;
+
+    if (keyref_is_copy(object, other)) {
+        return true;
+    }
+    if (is_version(object) && is_version(other)) {
+        return same_name(object, other) && object->version == other->version &&
+               object->part != other->part;
+    }
+    if (bytes_compare(object->key_id, other->key_id) != 0) {
+        return false;
+    }
+    if (object->object_class == other->object_class) {
+        return kept && is_certificate(object);
+    }
+    return object->key_id.size > 0 || (kept && is_of_pair(object) && is_of_pair(other));
+}
+
+/* A live certificate stays when its key goes, so it does not count beside a key. */
+static bool are_one_key(struct keyref_object *const *named, size_t count)
+{
+    bool has_other = false;
+
+    for (size_t i = 0; i < count; i++) {
+        has_other = has_other || !is_certificate(named[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        for (size_t k = 0; k < i; k++) {
+            bool stays = (is_certificate(named[i]) && named[i]->until_unix_s == 0) ||
+                         (is_certificate(named[k]) && named[k]->until_unix_s == 0);
+
+            if (!(stays && has_other) && !is_one_key(named[i], named[k])) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+static bool is_kin(const struct keyref_object *object, const struct keyref_object *other)
+{
+    return is_same(object->key_id, other->key_id) ||
+           (other->part != KEY_NAME_PUBLIC && object->part != KEY_NAME_PUBLIC &&
+            object->created_unix_s > 0 && object->created_unix_s == other->created_unix_s);
+}
+
+/* Return the only object that is this @part of the version of @named, or NULL. With @kin it must
+ * also have been made together with @named. Sets *several if there is more than one. */
+static const struct keyref_object *only_part(const struct keyref_set *set,
+                                             const struct keyref_object *named,
+                                             enum key_name_part part, bool kin, bool *several)
+{
+    const struct keyref_object *only = NULL;
+
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if (object->part != part || !same_version(named, object) ||
+            (kin && !is_kin(named, object))) {
+            continue;
+        }
+        if (only != NULL && !keyref_is_copy(only, object)) {
+            *several = true;
+            return NULL;
+        }
+        only = object;
+    }
+    return only;
+}
+
+/* Only the key stands for its whole version. If two keys have one number, a part stays out unless
+ * it is clear whose it is. */
+static void mark_parts(struct keyref_set *set, const struct keyref_object *named)
+{
+    enum keyref_mark mark = named->part == KEY_NAME_KEY ? KEYREF_PART : KEYREF_COMPANION;
+    bool twins = false;
+
+    for (enum key_name_part part = KEY_NAME_KEY; part < KEY_NAME_PARTS; part++) {
+        (void)only_part(set, named, part, false, &twins);
+    }
+    for (enum key_name_part part = KEY_NAME_KEY; part < KEY_NAME_PARTS; part++) {
+        const struct keyref_object *only =
+            part != named->part ? only_part(set, named, part, twins, &twins) : NULL;
+
+        for (size_t i = 0; only != NULL && i < set->count; i++) {
+            if (set->list[i].mark < mark && keyref_is_copy(only, &set->list[i])) {
+                set->list[i].mark = mark;
+            }
+        }
+    }
+}
+
+/* A second private or public key with the same CKA_ID is another key. */
+static bool is_companion(struct keyref_object *const *chosen, size_t count,
+                         const struct keyref_object *object)
+{
+    bool related = false;
+
+    for (size_t i = 0; i < count; i++) {
+        if (is_of_pair(chosen[i]) && is_same(chosen[i]->key_id, object->key_id)) {
+            if (chosen[i]->object_class == object->object_class && !is_certificate(object)) {
+                return false;
+            }
+            related = true;
+        }
+    }
+    return related;
+}
+
+/* Append the objects with @mark to @list, as far as they fit. Returns false if some do not. */
+static bool collect(struct keyref_set *set, enum keyref_mark mark,
+                    struct keyref_object *list[KEYREF_KEYS_MAX], size_t *count)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->list[i].mark == mark) {
+            if (*count == KEYREF_KEYS_MAX) {
+                return false;
+            }
+            list[(*count)++] = &set->list[i];
+        }
+    }
+    return true;
+}
+
+static void mark_companions(struct keyref_set *set)
+{
+    struct keyref_object *chosen[KEYREF_KEYS_MAX];
+    size_t count = 0;
+
+    (void)collect(set, KEYREF_NAMED, chosen, &count);
+    (void)collect(set, KEYREF_RIVAL, chosen, &count);
+    (void)collect(set, KEYREF_PART, chosen, &count);
+    for (size_t i = 0; i < set->count; i++) {
+        struct keyref_object *object = &set->list[i];
+
+        if (object->mark == KEYREF_UNRELATED && is_of_pair(object) &&
+            is_companion(chosen, count, object)) {
+            object->mark = KEYREF_COMPANION;
+        }
+    }
+}
+
+static void mark_key(struct keyref_set *set)
+{
+    struct keyref_object *named[KEYREF_KEYS_MAX];
+    size_t count = 0;
+    bool fit = collect(set, KEYREF_NAMED, named, &count);
+
+    if (count == 0) { /* Of a version, only the HMAC key may be left. */
+        fit = collect(set, KEYREF_PART, named, &count);
+    }
+    set->kind = count > 0 ? KEYREF_KEY : KEYREF_NOTHING;
+    set->several = !fit || !are_one_key(named, count);
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->list[i].mark == KEYREF_PART && named[0]->mark == KEYREF_NAMED) {
+            set->list[i].mark = KEYREF_UNRELATED; /* until it is clear whose part it is */
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (is_version(named[i])) {
+            set->kind = KEYREF_VERSION;
+            mark_parts(set, named[i]);
+        }
+    }
+}
+
+/* ---- the result ---- */
+
+/* Of two names of one spelling, a use takes the live one. */
+static const struct keyref_object *choose_whole(const struct keyref_set *set,
+                                                const struct keyref *ref)
+{
+    const struct keyref_object *chosen = NULL;
+
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if (object->mark >= KEYREF_PART && is_whole(ref, object) &&
+            (chosen == NULL || object->until_unix_s == 0)) {
+            chosen = object;
+        }
+    }
+    return chosen;
+}
+
+void keyref_resolve(struct keyref_set *set, const char *text)
+{
+    const struct keyref_object *whole;
+    struct keyref ref;
+    bool name_wins;
+
+    keyref_read(text, &ref);
+    name_wins = note_hits(set, &ref);
+    for (size_t i = 0; i < set->count; i++) {
+        set->list[i].mark = first_mark(&ref, &set->list[i], name_wins);
+    }
+    set->several = set->contested = false;
+    whole = choose_whole(set, &ref);
+    if (whole != NULL) {
+        set->kind = KEYREF_NAME;
+        mark_name(set, whole);
+    } else {
+        mark_key(set);
+    }
+    mark_companions(set);
+    for (size_t i = 0; i < set->count; i++) {
+        struct keyref_object *object = &set->list[i];
+
+        set->contested = set->contested || object->mark == KEYREF_RIVAL;
+        if (is_whole(&ref, object)) {
+            object->hits |= KEYREF_BY_SERIES;
+        }
+    }
+    set->several = set->several || set->contested;
+}
+
+const struct keyref_object *keyref_member(const struct keyref_set *set)
+{
+    for (size_t i = 0; set->kind >= KEYREF_VERSION && i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if (object->mark >= KEYREF_PART &&
+            (set->kind == KEYREF_NAME ? (object->hits & KEYREF_BY_SERIES) != 0
+                                      : is_version(object))) {
+            return object;
+        }
+    }
+    return NULL;
+}
+
+bool keyref_is_meant(const struct keyref_set *set, const struct keyref_object *object)
+{
+    return object->mark >= KEYREF_PART &&
+           (set->kind == KEYREF_KEY || object->name.size > 0 || is_key(object));
+}
+
+/* ---- several keys ---- */
+
+static bool is_shown_whole(const struct keyref_object *object)
+{
+    return keyref_is_head(object) || (object->hits & KEYREF_BY_SERIES) != 0;
+}
+
+static bool is_shown_with(const struct keyref_object *object, const struct keyref_object *shown)
+{
+    return is_shown_whole(object) || is_shown_whole(shown) ? same_name(object, shown)
+                                                           : is_one_key(object, shown);
+}
+
+/* Return an id that stands only for the key or name of @shown. */
+static struct bytes id_among(const struct keyref_set *set, const struct keyref_object *shown)
+{
+    const struct bytes own = {shown->id, sizeof shown->id};
+    const struct bytes series = {shown->series, sizeof shown->series};
+    bool whole = is_shown_whole(shown);
+
+    if (whole ? !keyref_is_head(shown)
+              : shown->key_id.size == 0 || shown->key_id.size > SHOWN_ID_SIZE_MAX) {
+        return whole ? series : own;
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *other = &set->list[i];
+
+        if (whole && same_id(shown, other) && !same_name(shown, other)) {
+            return series;
+        }
+        if (!whole && is_same(shown->key_id, other->key_id) && !is_one_key(shown, other)) {
+            return own;
+        }
+    }
+    return whole ? own : shown->key_id;
+}
+
+static void show(const struct keyref_set *set, const struct keyref_object *shown,
+                 char detail[KEYREF_DETAIL_ROOM])
+{
+    char hex[2 * SHOWN_ID_SIZE_MAX + 1], until[OUTPUT_TIME_ROOM] = "", what[64];
+    struct bytes id = id_among(set, shown);
+    size_t length = strlen(detail), versions = 0;
+
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *other = &set->list[i];
+
+        versions += is_version(other) && other->part == KEY_NAME_KEY && same_name(shown, other);
+    }
+    if (is_shown_whole(shown) && shown->until_unix_s > 0) {
+        (void)snprintf(what, sizeof what, "a name with %zu version%s", versions,
+                       versions == 1 ? "" : "s");
+    } else {
+        (void)snprintf(what, sizeof what, "%s",
+                       is_shown_whole(shown) ? "a name with all its versions"
+                       : is_version(shown)   ? "a version of a name"
+                       : is_key(shown)       ? "a key without a name"
+                                             : "an object that is no key");
+    }
+    if (shown->until_unix_s > 0) {
+        (void)output_time(shown->until_unix_s, TIME_SECOND, until);
+    }
+    (void)snprintf(detail + length, KEYREF_DETAIL_ROOM - length, "\n%s  %s%s%s%s",
+                   sodium_bin2hex(hex, sizeof hex, id.base, id.size), what,
+                   until[0] != '\0' ? ", destroyed and kept until " : "", until,
+                   until[0] != '\0' ? " UTC" : "");
+}
+
+/* A key is shown by its most telling object. */
+static unsigned rank_of(const struct keyref_object *object)
+{
+    return keyref_is_head(object)                                     ? 0
+           : is_key(object) && object->object_class != CKO_PUBLIC_KEY ? 1
+                                                                      : 2;
+}
+
+const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM])
+{
+    const struct keyref_object *shown[SHOWN_MAX];
+    size_t count = 0;
+
+    (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
+                   "this name matches several keys; give one of these ids instead:");
+    for (unsigned rank = 0; rank < 3; rank++) {
+        for (size_t i = 0; i < set->count && count < SHOWN_MAX; i++) {
+            const struct keyref_object *object = &set->list[i];
+            bool is_new =
+                object->hits != 0 && object->mark != KEYREF_UNRELATED && rank_of(object) == rank;
+
+            for (size_t k = 0; is_new && k < count; k++) {
+                is_new = !is_shown_with(object, shown[k]);
+            }
+            if (is_new) {
+                shown[count++] = object;
+                show(set, object, ret_detail);
+            }
+        }
+    }
+    return ret_detail;
+}
+
+/* ---- order ---- */
+
+static int compare_numbers(uint64_t left, uint64_t right)
+{
+    return (left > right) - (left < right);
+}
+
+/* A live object comes first, because its time 0 wraps around. */
+static int compare_ends(const struct keyref_object *a, const struct keyref_object *b)
+{
+    return compare_numbers(b->until_unix_s - 1, a->until_unix_s - 1);
+}
+
+static int compare_copies(const void *left, const void *right)
+{
+    const struct keyref_object *a = left, *b = right;
+    int order = memcmp(a->id, b->id, OBJECT_ID_SIZE);
+
+    return order != 0 ? order : compare_ends(a, b);
+}
+
+static int compare_for_restore(const void *left, const void *right)
+{
+    const struct keyref_object *a = left, *b = right;
+    int order = keyref_is_head(b) - keyref_is_head(a);
+
+    order = order != 0 ? order : bytes_compare(a->name, b->name);
+    if (order == 0 && !keyref_is_head(a)) {
+        order = compare_numbers(b->version, a->version);
+        order = order != 0 ? order : compare_numbers(a->part, b->part);
+    }
+    order = order != 0 ? order : compare_ends(a, b);
+    return order != 0 ? order : memcmp(a->id, b->id, OBJECT_ID_SIZE);
+}
+
+void keyref_sort(struct keyref_set *set)
+{
+    if (set->count > 1) {
+        qsort(set->list, set->count, sizeof *set->list, compare_for_restore);
+    }
+}
+
+void keyref_drop_copies(struct keyref_set *set, bool by_id)
+{
+    if (set->count > 1) {
+        qsort(set->list, set->count, sizeof *set->list, compare_copies);
+    }
+    for (size_t i = 1; i < set->count; i++) {
+        struct keyref_object *object = &set->list[i];
+
+        for (size_t k = i; k-- > 0 && same_id(object, &set->list[k]);) {
+            if (set->list[k].mark != KEYREF_UNRELATED &&
+                (by_id || keyref_is_copy(object, &set->list[k]))) {
+                object->mark = KEYREF_UNRELATED;
+            }
+        }
+    }
+    keyref_sort(set);
+}

@@ -1,0 +1,166 @@
+/* Tells which restored keys work again, and which have another name. See returned.h. */
+#include "cli/object/returned.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/cryptoki.h"
+#include "base/key_name.h"
+
+static json_t *name_json(ProtobufCBinaryData name)
+{
+    char text[4 * KEY_NAME_SIZE_MAX + 5];
+
+    output_safe((const char *)name.data, name.len, text, sizeof text);
+    return json_string(text);
+}
+
+json_t *returned_describe(const Quadhsm__KeptInfo *info, json_t *json)
+{
+    if (info->key_name.len > 0) {
+        (void)json_object_set_new(json, "name", name_json(info->key_name));
+    }
+    if (info->version > 0) {
+        (void)json_object_set_new(json, "version", json_integer(info->version));
+    }
+    if (info->usable != QUADHSM__USABLE__USABLE_UNKNOWN) {
+        (void)json_object_set_new(
+            json, "usable",
+            json_string(info->usable == QUADHSM__USABLE__USABLE_FULLY   ? "fully"
+                        : info->usable == QUADHSM__USABLE__USABLE_OPENS ? "opens"
+                                                                        : "no"));
+    }
+    if (info->former_name.len > 0) {
+        (void)json_object_set_new(json, "former_name", name_json(info->former_name));
+    }
+    return json;
+}
+
+static void append(json_t **list, uint64_t *count, const Quadhsm__KeptInfo *info)
+{
+    if (*list == NULL) {
+        *list = json_array();
+    }
+    if ((*count)++ < RETURNED_LISTED_MAX) {
+        (void)json_array_append_new(
+            *list, returned_describe(
+                       info, json_pack("{s:o, s:o}", "label", cli_json_text(info->label), "object",
+                                       cli_json_hex(info->object.data, info->object.len))));
+    }
+}
+
+/* A public half is no news beside its private half. */
+void returned_add(struct returned *returned, const Quadhsm__KeptInfo *info)
+{
+    if (info->object_class != CKO_PRIVATE_KEY && info->object_class != CKO_SECRET_KEY) {
+        return;
+    }
+    returned->unusable_count += info->usable == QUADHSM__USABLE__USABLE_NOT;
+    if (info->usable >= QUADHSM__USABLE__USABLE_OPENS) {
+        append(&returned->usable, &returned->usable_count, info);
+    }
+    if (info->former_name.len > 0 && info->part == KEY_NAME_KEY) {
+        append(&returned->renamed, &returned->renamed_count, info);
+    }
+}
+
+bool returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList *answer)
+{
+    bool is_newer = false;
+
+    for (size_t i = 0; i < answer->n_kept; i++) {
+        is_newer = is_newer || answer->kept[i]->usable != QUADHSM__USABLE__USABLE_UNKNOWN;
+    }
+    for (size_t i = 0; is_newer && i < answer->n_taken_names &&
+                       json_array_size(returned->shared) < RETURNED_LISTED_MAX;
+         i++) {
+        returned->shared = returned->shared != NULL ? returned->shared : json_array();
+        (void)json_array_append_new(returned->shared, name_json(answer->taken_names[i]));
+    }
+    return is_newer;
+}
+
+void returned_close(struct returned *returned)
+{
+    json_decref(returned->shared);
+    json_decref(returned->usable);
+    json_decref(returned->renamed);
+    *returned = (struct returned){0};
+}
+
+static const char *text_of(const json_t *row, const char *field)
+{
+    const char *text = json_string_value(json_object_get(row, field));
+
+    return text != NULL ? text : "";
+}
+
+static void say_usable(const json_t *row, const struct output *output)
+{
+    const char *label = text_of(row, "label");
+    char version[KEY_NAME_LABEL_ROOM + 16] = "";
+
+    if (json_object_get(row, "version") != NULL) {
+        (void)snprintf(version, sizeof version, " (version %lld of %s)",
+                       cli_json_field(row, "version"), text_of(row, "name"));
+    }
+    output_say(output, "usable: %s%s%s", label[0] != '\0' ? label : text_of(row, "object"), version,
+               strcmp(text_of(row, "usable"), "opens") == 0 ? ", only to decrypt and verify" : "");
+}
+
+void returned_say(const struct returned *returned, const struct output *output)
+{
+    for (size_t i = 0; i < returned->usable_count && i < RETURNED_SAID_MAX; i++) {
+        say_usable(json_array_get(returned->usable, i), output);
+    }
+    if (returned->usable_count > RETURNED_SAID_MAX) {
+        output_say(output, "usable: %" PRIu64 " more keys, which `quadhsm key list` shows",
+                   returned->usable_count - RETURNED_SAID_MAX);
+    }
+    if (returned->unusable_count > 0) {
+        output_say(output,
+                   "not usable: %" PRIu64 " of the keys; `quadhsm key list --versions` shows why",
+                   returned->unusable_count);
+    }
+    for (size_t i = 0; i < json_array_size(returned->shared) && i < RETURNED_SAID_MAX; i++) {
+        output_say(output,
+                   "the KMIP Name %s also belongs to another key, so Locate finds both: take it "
+                   "from one with `quadhsm key tag ID --remove Name`",
+                   json_string_value(json_array_get(returned->shared, i)));
+    }
+    for (size_t i = 0; i < returned->renamed_count && i < RETURNED_SAID_MAX; i++) {
+        const json_t *row = json_array_get(returned->renamed, i);
+
+        output_say(
+            output,
+            "renamed: %s:v%lld is back as %s:v%lld, because another key has its name or number",
+            text_of(row, "former_name"), cli_json_field(row, "version"), text_of(row, "name"),
+            cli_json_field(row, "version"));
+    }
+    if (returned->renamed_count > RETURNED_SAID_MAX) {
+        output_say(output, "renamed: %" PRIu64 " more keys, which `quadhsm key versions` shows",
+                   returned->renamed_count - RETURNED_SAID_MAX);
+    }
+    if (returned->renamed_count > 0) {
+        output_say(output, "next: use the new name. If nothing needs the other key, destroy it and "
+                           "repeat this command, which moves the key back");
+    }
+}
+
+static json_t *list_json(json_t *list)
+{
+    return list != NULL ? json_incref(list) : json_array();
+}
+
+json_t *returned_json(const struct returned *returned, json_t *json)
+{
+    json_t *more =
+        json_pack("{s:o, s:I, s:o, s:I, s:o}", "usable", list_json(returned->usable),
+                  "usable_count", (json_int_t)returned->usable_count, "renamed",
+                  list_json(returned->renamed), "renamed_count",
+                  (json_int_t)returned->renamed_count, "shared_names", list_json(returned->shared));
+
+    (void)json_object_update(json, more);
+    json_decref(more);
+    return json;
+}

@@ -1,0 +1,35 @@
+/* The requests and rows that trash.c and trash_keys.c share. Functions that return an int have
+ * reported their error, and return an exit status. Thread: one. */
+#ifndef QH_CLI_OBJECT_TRASH_PRIVATE_H
+#define QH_CLI_OBJECT_TRASH_PRIVATE_H
+
+#include "cli/core/cli.h"
+
+/* A query for the destroyed keys in the partition of @token or, without @token, for the deleted
+ * partitions. */
+struct trash_asking {
+    struct cli *cli;
+    struct quadhsm_token *token;
+    Quadhsm__KeptInfo **found; /* borrowed from the responses */
+    size_t count;
+    Quadhsm__Response **responses;
+    size_t response_count;
+};
+
+int trash_ask_all(struct trash_asking *asking);
+/* This also closes the token. */
+void trash_close_asking(struct trash_asking *asking);
+/* Restore the items of @list, or purge them if @discard is set. Where the node tells what a key has
+ * become, its answer replaces the item. */
+int trash_send_restore(struct trash_asking *asking, Quadhsm__KeptInfo **list, size_t count,
+                       bool discard, const char *rename);
+
+/* The first @count items as a JSON array. */
+json_t *trash_rows_of(const struct trash_asking *asking, size_t count,
+                      json_t *(*row)(const Quadhsm__KeptInfo *info));
+int trash_compare_ids(const Quadhsm__KeptInfo *a, const Quadhsm__KeptInfo *b);
+/* For qsort(). Partitions have a name, and keys have a label. */
+int trash_compare_rows(const void *left, const void *right);
+void trash_cell_until(struct table *table, const json_t *unix_s);
+
+#endif
