@@ -50,12 +50,13 @@ def replace_lost_keys(owner: Owner) -> None:
 
 
 def user_reset(owner: Owner) -> None:
-    """Also one that leaves the officer without a key."""
+    """The officer keeps a password or key that the command does not give."""
     name = owner.pick(owner.records.officers)
     replace_lost_keys(owner)
     user, options = any_user(owner)
     if owner.may(f"user reset {name} --role so{options} {owner.officer()}"):
-        owner.records.officers[name] = user
+        old = owner.records.officers[name]
+        owner.records.officers[name] = User(user.password or old.password, user.key or old.key)
 
 
 def user_passwd(owner: Owner) -> None:
