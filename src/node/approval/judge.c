@@ -172,21 +172,34 @@ static bool ends_key(const Quadhsm__SetAttributes *set, const struct view_object
     return false;
 }
 
-/* The key of the version of @part, if the change passes on to that key. */
-static const struct view_object *find_sharer(const struct trial *trial, const struct object *part)
+/* The part @which of the version of @part, if the change passes on to that part. */
+static const struct view_object *find_sharer(const struct trial *trial, const struct object *part,
+                                             enum key_name_part which)
 {
     const Quadhsm__SetAttributes *set = trial->message->set_attributes;
-    const struct view_object *key =
-        view_named_key_of(trial->request->node->view, trial->message->partition.data, part);
-    struct amendment amendment = {.object = key != NULL ? key->object : NULL};
+    const struct view_object *other =
+        named_part(part) != KEY_NAME_PARTS
+            ? view_named_part(trial->request->node->view, trial->message->partition.data,
+                              named_beside(part, which))
+            : NULL;
+    struct amendment amendment = {.object = other != NULL ? other->object : NULL};
 
-    for (size_t i = 0; key != NULL && i < set->n_template_; i++) {
+    for (size_t i = 0; other != NULL && i < set->n_template_; i++) {
         const Quadhsm__Attribute *change = set->template_[i];
 
         lifecycle_share(&amendment, &(struct attribute){change->type, wire_span(change->value)},
                         false);
     }
-    return amendment.count > 0 ? key : NULL;
+    return amendment.count > 0 ? other : NULL;
+}
+
+/* A destroyed key takes the state of its public half when it comes back. */
+static bool ends_destroyed_key(const struct trial *trial, const struct object *part)
+{
+    return named_part(part) == KEY_NAME_PUBLIC && lifecycle_state(part) < LIFECYCLE_DEACTIVATED &&
+           view_named_key_of(trial->request->node->view, trial->message->partition.data, part) ==
+               NULL &&
+           ends_key(trial->message->set_attributes, NULL);
 }
 
 /* Other attributes would let an approved use do something else than the officers expect. */
@@ -195,15 +208,22 @@ static struct verdict judge_set_attributes(const struct trial *trial)
     const Quadhsm__SetAttributes *set = trial->message->set_attributes;
     const struct view_object *stored =
         view_object(trial->request->node->view, trial->message->partition.data, set->ref->id.data);
-    const struct view_object *sharer = stored != NULL ? find_sharer(trial, stored->object) : NULL;
+    bool marked = stored != NULL && named_is_head(stored->object)
+                      ? is_name_marked(trial, stored)
+                      : is_marked(trial, set->ref->id.data);
+    bool ends =
+        ends_key(set, stored) || (stored != NULL && ends_destroyed_key(trial, stored->object));
 
-    if (stored != NULL && named_is_head(stored->object)
-            ? is_name_marked(trial, stored)
-            : is_marked(trial, set->ref->id.data) ||
-                  (sharer != NULL && is_marked(trial, sharer->id))) {
+    for (enum key_name_part part = KEY_NAME_KEY; stored != NULL && part < KEY_NAME_PARTS; part++) {
+        const struct view_object *sharer = find_sharer(trial, stored->object, part);
+
+        marked = marked || (sharer != NULL && is_marked(trial, sharer->id));
+        ends = ends || (sharer != NULL && ends_key(set, sharer));
+    }
+    if (marked) {
         return trial->worst;
     }
-    return ends_key(set, stored) || (sharer != NULL && ends_key(set, sharer)) ? loses : harmless;
+    return ends ? loses : harmless;
 }
 
 static struct verdict judge_key_name(const struct trial *trial)

@@ -101,6 +101,23 @@ START_TEST(another_part_is_no_way_around_the_officers)
 }
 END_TEST
 
+START_TEST(a_public_half_without_its_key_is_no_way_around_the_officers)
+{
+    naming_generate("data", true);
+    ck_assert_int_eq(naming_destroy(KEY(1)), QH_OK);
+    if (_i == 1) {
+        ck_assert_int_eq(naming_destroy(HMAC(1)), QH_OK);
+    }
+    fixture_write_policy(1, EFFECT_KIND(DELETE));
+    ck_assert_int_eq(naming_set_number(PUBLIC(1), CKA_QUADHSM_STATE, LIFECYCLE_DEACTIVATED),
+                     QH_EAPPROVAL);
+    if (_i == 0) {
+        ck_assert_int_eq(naming_set_flag(HMAC(1), CKA_QUADHSM_APPROVAL, true), QH_OK);
+        ck_assert_int_eq(naming_set_flag(PUBLIC(1), CKA_QUADHSM_DISABLED, true), QH_EAPPROVAL);
+    }
+}
+END_TEST
+
 START_TEST(what_an_older_node_says_about_the_key_binds_the_parts_that_outlive_it)
 {
     struct naming_id hmac, public;
@@ -236,6 +253,7 @@ TEST_MAIN()
     tcase_add_test(test, a_recovered_cluster_skips_the_margin_once);
     tcase_add_loop_test(test, a_change_of_any_part_reaches_all_parts, 0, KEY_NAME_PARTS);
     tcase_add_test(test, another_part_is_no_way_around_the_officers);
+    tcase_add_loop_test(test, a_public_half_without_its_key_is_no_way_around_the_officers, 0, 2);
     tcase_add_test(test, what_an_older_node_says_about_the_key_binds_the_parts_that_outlive_it);
     tcase_add_test(test, a_key_that_cannot_be_modified_takes_only_a_state);
     tcase_add_loop_test(
