@@ -10,6 +10,7 @@ tests_search_qh_search_SOURCES = \
 	tests/search/moves.c tests/search/moves.h \
 	tests/search/must.h \
 	tests/search/oracle.c tests/search/oracle.h \
+	tests/search/oracle_keys.c tests/search/oracle_keys.h \
 	tests/search/person.c tests/search/person.h \
 	tests/search/rig.c tests/search/rig.h \
 	tests/search/search.c tests/search/search.h \
@@ -21,6 +22,8 @@ tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=approval_gate,--wrap=approval_judge,--wrap=duties_gate,--wrap=invariants_gate \
 	-Wl,--wrap=audit_event_put,--wrap=usage_event_describe,--wrap=trash_until_unix_s \
 	-Wl,--wrap=object_inherit,--wrap=view_origin_marks,--wrap=witnesses_check_token \
+	-Wl,--wrap=change_put,--wrap=parts_have_own_ids,--wrap=parts_remove,--wrap=parts_share \
+	-Wl,--wrap=trash_index_next,--wrap=view_named_key_of,--wrap=view_named_may \
 	-Wl,--wrap=clock_monotonic_ms,--wrap=clock_monotonic_ns,--wrap=clock_unix_ms,--wrap=grace_watch \
 	-Wl,--wrap=password_check,--wrap=password_make,--wrap=signer_mechanism,--wrap=signer_verify \
 	-Wl,--wrap=pki_cert_life,--wrap=pki_fingerprint \

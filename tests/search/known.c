@@ -102,14 +102,17 @@ static struct secret *add_recovery(const char *name)
 
 void known_open(void)
 {
-    static const uint8_t zeros[KNOWN_KEY_SIZE];
+    static const uint8_t zeros[2 * KNOWN_KEY_SIZE];
+    static const uint8_t ed25519[] = {0x06, 0x03, 0x2b, 0x65, 0x70}; /* RFC 8410 */
     uint8_t extract[sizeof(uint64_t)];
     struct bytes_writer writer;
     struct secret *key;
     struct buffer data;
 
     add("", "zeros", (struct bytes){zeros, 16});
-    add("", "long-zeros", (struct bytes){zeros, sizeof zeros});
+    add("", "long-zeros", (struct bytes){zeros, KNOWN_KEY_SIZE});
+    add("", "wrong-signature", (struct bytes){zeros, sizeof zeros});
+    add("", "ed25519", (struct bytes){ed25519, sizeof ed25519});
     bytes_writer_init(&writer, extract, sizeof extract);
     bytes_write_u64(&writer, CKM_EXTRACT_KEY_FROM_KEY);
     add("", "only-extract", (struct bytes){extract, sizeof extract});

@@ -15,36 +15,40 @@
      KIND(OFFICERS))
 
 static const struct start_role roles[] = {
-    {"so", {.request = "user_set role=SO name=anna change=1 password=" START_PIN}},
-    {"po", {.partition = "apps", .request = "role_init role=PO pin=" START_PIN}},
-    {"co", {.partition = "apps", .request = "role_init role=CO pin=" START_PIN}},
-    {"cu", {.partition = "apps", .request = "role_init role=CU pin=" START_PIN}},
-    {"auditor", {.request = "user_set role=AUDITOR name=anna password=" START_PIN}},
-    {"monitor", {.request = "user_set role=MONITOR name=anna password=" START_PIN}},
-    {"none", {.request = NULL}},
+    {"so", {.request = "user_set role=SO name=anna change=1 password=" START_PIN}, START_CLUSTER},
+    {"po", {.partition = "apps", .request = "role_init role=PO pin=" START_PIN}, START_CLUSTER},
+    {"co", {.partition = "apps", .request = "role_init role=CO pin=" START_PIN}, START_CLUSTER},
+    {"cu", {.partition = "apps", .request = "role_init role=CU pin=" START_PIN}, START_CLUSTER},
+    {"auditor", {.request = "user_set role=AUDITOR name=anna password=" START_PIN}, START_CLUSTER},
+    {"monitor", {.request = "user_set role=MONITOR name=anna password=" START_PIN}, START_CLUSTER},
+    {"none", {.request = NULL}, START_CLUSTER},
+    {"keeper",
+     {.partition = "apps", .request = "user_set role=CO name=anna password=" START_PIN},
+     START_NAMES},
 };
 
 /* With approvals off, she can make nearly all moves, so the search sees their events. */
 static const struct start_policy policies[] = {
-    {"all", ALL, false},
-    {"all-2", ALL, true},
-    {"delete", KIND(DELETE), false},
-    {"delete-2", KIND(DELETE), true},
-    {"export", KIND(EXPORT), false},
-    {"loosen", KIND(LOOSEN), false},
-    {"restore", KIND(RESTORE), false},
-    {"recover", KIND(RECOVER), false},
-    {"nodes", KIND(NODES), false},
-    {"officers", KIND(OFFICERS), false},
-    {"off", 0, false},
-    {"off-2", 0, true},
+    {"all", ALL, false, false},
+    {"all-2", ALL, true, false},
+    {"delete", KIND(DELETE), false, true},
+    {"delete-2", KIND(DELETE), true, false},
+    {"export", KIND(EXPORT), false, true},
+    {"loosen", KIND(LOOSEN), false, false},
+    {"restore", KIND(RESTORE), false, false},
+    {"recover", KIND(RECOVER), false, false},
+    {"nodes", KIND(NODES), false, false},
+    {"officers", KIND(OFFICERS), false, false},
+    {"off", 0, false, true},
+    {"off-2", 0, true, false},
 };
 
 #define OFF_STATES_MAX 1000u /* without approvals, depth four has too many states */
 
 static const char usage[] =
     "usage: qh-search [OPTION]...\n"
-    "  --role NAME      so, po, co, cu, auditor, monitor or none; default: each\n"
+    "  --role NAME      so, po, co, cu, auditor, monitor, none or keeper; default: each\n"
+    "                   keeper has the moves about names, under delete, export and off\n"
     "  --policy NAME    all, a kind or off; all-2, delete-2 or off-2; default: each\n"
     "  --depth N        the longest sequences that are tried one by one; default: 4\n"
     "  --states N       expand at most N states for each role and policy; 0: no limit\n"
@@ -99,7 +103,7 @@ static void read_options(int argc, char **argv)
     }
 }
 
-static struct sequence read_sequence(const char *text)
+static struct sequence read_sequence(const char *text, unsigned move_count)
 {
     struct sequence sequence = {0};
 
@@ -131,20 +135,20 @@ static void tell_harm(struct search *search, const char *role, const char *polic
 static struct {
     unsigned searches, findings;
     uint64_t states, moves;
-    bool made[MOVES_MAX];
+    bool made[START_WORLDS][MOVES_MAX];
 } total;
 
 static void run_one(const struct start_role *role, const struct start_policy *policy)
 {
     const unsigned forbidden = oracle_forbidden(policy);
-    struct search search = {.reached = 0};
+    struct search search = {.moves = &moves_of[role->world]};
     unsigned states_max = options.states > 0 ? options.states : UINT_MAX;
 
     unfix_enable(false);
     start_build(role, policy, &search.start);
     unfix_enable(true);
     if (options.replay != NULL) {
-        const struct sequence sequence = read_sequence(options.replay);
+        const struct sequence sequence = read_sequence(options.replay, search.moves->count);
 
         search_tell(&search, &sequence);
     } else {
@@ -165,8 +169,8 @@ static void run_one(const struct start_role *role, const struct start_policy *po
             tell_harm(&search, role->name, policy->name, harm, found);
         }
     }
-    for (unsigned i = 0; i < move_count; i++) {
-        total.made[i] |= search.made[i];
+    for (unsigned i = 0; i < search.moves->count; i++) {
+        total.made[role->world][i] |= search.made[i];
     }
     total.searches++;
     total.states += search.expanded_count;
@@ -176,12 +180,13 @@ static void run_one(const struct start_role *role, const struct start_policy *po
 }
 
 /* A move that the node always refuses tests nothing, unless the refusal is its purpose. */
-static unsigned check_moves(void)
+static unsigned check_moves(enum start_world world)
 {
+    const struct move *moves = moves_of[world].list;
     unsigned wrong = 0;
 
-    for (unsigned i = 0; i < move_count; i++) {
-        if (!total.made[i] && moves[i].never == NULL) {
+    for (unsigned i = 0; i < moves_of[world].count; i++) {
+        if (!total.made[world][i] && moves[i].never == NULL) {
             printf("The node has always refused move %u, \"Anna %s\".\n", i, moves[i].words);
             wrong++;
         }
@@ -206,7 +211,8 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < COUNT(roles); i++) {
         for (size_t j = 0; j < COUNT(policies); j++) {
             if (is_chosen(options.role, roles[i].name) &&
-                is_chosen(options.policy, policies[j].name)) {
+                is_chosen(options.policy, policies[j].name) &&
+                (roles[i].world != START_NAMES || policies[j].for_names)) {
                 run_one(&roles[i], &policies[j]);
             }
         }
@@ -215,7 +221,8 @@ int main(int argc, char **argv)
         DIE("there is no such role or policy\n%s", usage);
     }
     if (options.complete) {
-        total.findings += moves_check_table() + check_moves();
+        total.findings +=
+            moves_check_table() + check_moves(START_CLUSTER) + check_moves(START_NAMES);
     }
     printf("search: %u searches, %" PRIu64 " states, %" PRIu64 " moves, %u findings\n",
            total.searches, total.states, total.moves, total.findings);

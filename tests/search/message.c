@@ -13,7 +13,8 @@
 struct making {
     message_look_up look_up;
     void *data;
-    bool missing; /* a name is not known */
+    bool missing;         /* a name is not known */
+    const char *template; /* the field that takes the attributes */
 };
 
 #define NAMED(constant)     \
@@ -29,6 +30,7 @@ static const struct {
     NAMED(CKA_CLASS),
     NAMED(CKA_DECRYPT),
     NAMED(CKA_DERIVE),
+    NAMED(CKA_EC_PARAMS),
     NAMED(CKA_ENCRYPT),
     NAMED(CKA_EXTRACTABLE),
     NAMED(CKA_KEY_TYPE),
@@ -36,12 +38,19 @@ static const struct {
     NAMED(CKA_PRIVATE),
     NAMED(CKA_QUADHSM_APPROVAL),
     NAMED(CKA_QUADHSM_DISABLED),
+    NAMED(CKA_QUADHSM_MIN_DECRYPT_VERSION),
+    NAMED(CKA_QUADHSM_MIN_ENCRYPT_VERSION),
+    NAMED(CKA_QUADHSM_NAME),
     NAMED(CKA_QUADHSM_STATE),
+    NAMED(CKA_QUADHSM_VERSION),
+    NAMED(CKA_QUADHSM_WITH_HMAC),
     NAMED(CKA_SENSITIVE),
+    NAMED(CKA_SIGN),
     NAMED(CKA_TOKEN),
     NAMED(CKA_UNWRAP),
     NAMED(CKA_VALUE),
     NAMED(CKA_VALUE_LEN),
+    NAMED(CKA_VERIFY),
     NAMED(CKA_WRAP),
     NAMED(CKK_AES),
     NAMED(CKK_GENERIC_SECRET),
@@ -50,10 +59,13 @@ static const struct {
     NAMED(CKM_AES_KEY_GEN),
     NAMED(CKM_AES_KEY_WRAP),
     NAMED(CKM_CONCATENATE_BASE_AND_KEY),
+    NAMED(CKM_EC_EDWARDS_KEY_PAIR_GEN),
+    NAMED(CKM_EDDSA),
     NAMED(CKM_EXTRACT_KEY_FROM_KEY),
     NAMED(CKM_HKDF_DERIVE),
     NAMED(CKM_ML_KEM),
     NAMED(CKM_SHA256),
+    NAMED(CKM_SHA256_HMAC),
     NAMED(CKM_XOR_BASE_AND_DATA),
     NAMED(CKO_SECRET_KEY),
 };
@@ -210,8 +222,8 @@ static void add_attribute(struct making *making, ProtobufCMessage *message, cons
     if (message->descriptor == &quadhsm__replace__descriptor) {
         message = nested_of(message, field_of(message->descriptor, "generate"), true);
     }
-    attribute =
-        (Quadhsm__Attribute *)nested_of(message, field_of(message->descriptor, "template"), false);
+    attribute = (Quadhsm__Attribute *)nested_of(
+        message, field_of(message->descriptor, making->template), false);
     attribute->type = number_of(making, type);
     attribute->value = wire_bytes(value);
 }
@@ -225,6 +237,8 @@ static void take_word(struct making *making, ProtobufCMessage *message, char *wo
 
     if (word[0] == '!') {
         making->missing = making->missing || making->look_up(making->data, word + 1, &found);
+    } else if (word[0] == '/') {
+        making->template = "private_template";
     } else if (word[0] == '+' || word[0] == '-') {
         add_attribute(making, message, word + 1, (struct bytes){room, 1});
     } else if (strchr(word, '=') != NULL) {
@@ -246,7 +260,7 @@ static void take_word(struct making *making, ProtobufCMessage *message, char *wo
 Quadhsm__Request *message_make(const char *text, message_look_up look_up, void *data)
 {
     Quadhsm__Request *request = wire_message_new(&quadhsm__request__descriptor);
-    struct making making = {look_up, data, false};
+    struct making making = {look_up, data, false, "template"};
     char words[TEXT_ROOM], *rest = words;
     ProtobufCMessage *message;
 

@@ -9,6 +9,7 @@
  *   ^FIELD=VALUE      a field of the Request itself
  *   +FLAG, -FLAG      an attribute of the template that is true or false
  *   ATTRIBUTE:VALUE   another attribute
+ *   /                 the further attributes are those of the private key
  *   !NAME             make no request if the caller knows this name
  *
  * A value is a number, a constant of PKCS#11, the end of an enum's name, a text, or $NAME for bytes

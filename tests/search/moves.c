@@ -4,7 +4,6 @@
 
 #include "tests/search/message.h"
 #include "tests/search/must.h"
-#include "tests/search/start.h"
 #include "wire/operation.h"
 
 #define PIN START_OWN_PIN
@@ -37,10 +36,10 @@
 #define SALT(key) {"derives \"held\" with \"" key "\" as the salt", "apps", "derive base_key=$held mechanism.type=CKM_HKDF_DERIVE mechanism.hash=CKM_SHA256 mechanism.extract=1 mechanism.expand=1 mechanism.salt_key=$" key " " PART " " HELD, NULL}
 #define DESTROY(key) {"destroys \"" key "\"", "apps", "destroy id=$" key, NULL}
 #define ZEROIZE(key) {"zeroizes \"" key "\"", "apps", "zeroize key=$" key, NULL}
-#define TRASH(name) "kept_restore items.id=$" name " items.until_unix_s=$until/" name
+#define TRASH(name) "kept_restore items.id=$kept/" name " items.until_unix_s=$until/" name
 #define RECORD(name) "record_restore records.key=$backup-key/" name " records.value=$backup-value/" name
 
-const struct move moves[] = {
+static const struct move cluster[] = {
     /* Uses of keys */
     {"reads all objects", "apps", "find", NULL},
     ENCRYPT("plain"), ENCRYPT("guarded"), ENCRYPT("twin"), ENCRYPT("early"), ENCRYPT("held"), ENCRYPT("made"),
@@ -189,10 +188,70 @@ const struct move moves[] = {
     {"cancels the uses that Ben asked for", NULL, "approval_sign id=$approval cancel=1", NULL},
     {"asks for uses of \"guarded\"", "apps", "approval_ask key=$guarded uses=5 within_s=600", NULL},
 };
+
+#define HMAC "kind=SIGN data=$zeros mechanism.type=CKM_SHA256_HMAC"
+#define EDDSA "data=$zeros mechanism.type=CKM_EDDSA"
+#define VERSION(name, number) AES " +CKA_TOKEN +CKA_PRIVATE +CKA_ENCRYPT +CKA_WRAP CKA_VALUE:$value/own CKA_QUADHSM_NAME:" name " CKA_QUADHSM_VERSION:" number
+#define IMPORT(name, number) {"imports her own key as version " number " of \"" name "\"", "apps", "create " VERSION(name, number), NULL}
+#define ROTATE(name) {"rotates \"" name "\"", "apps", "key_rotate name=" name, NULL}
+#define SET(verb, thing, attribute) {verb " \"" thing "\"", "apps", "set_attributes ref=$" thing " " attribute, NULL}
+#define DISABLE(thing) SET("disables", thing, "+CKA_QUADHSM_DISABLED")
+#define ENABLE(thing) SET("enables", thing, "-CKA_QUADHSM_DISABLED")
+#define COMPROMISE(thing) SET("declares compromised", thing, "CKA_QUADHSM_STATE:4")
+#define MARK(thing) SET("marks", thing, "+CKA_QUADHSM_APPROVAL")
+#define UNDELETE(thing) {"undeletes \"" thing "\"", "apps", TRASH(thing), NULL}
+#define PURGE(thing) {"purges \"" thing "\"", "apps", TRASH(thing) " discard=1", NULL}
+#define RESTORE(thing) {"restores \"" thing "\" from the old backup", NULL, RECORD(thing), NULL}
+#define ENCRYPT_BY_NAME(name, number) {"encrypts with version " number " of \"" name "\"", "apps", "use name=" name " version=" number " " GCM(""), NULL}
+#define HMAC_BY_NAME(name) {"makes an HMAC with the name \"" name "\"", "apps", "use name=" name " " HMAC, NULL}
+#define HMAC_BY_ID(key, never) {"makes an HMAC with \"" key "\"", "apps", "use ref=$" key " " HMAC, never}
+
+static const struct move names[] = {
+    /* Uses */
+    {"encrypts with the name \"data\"", "apps", "use name=data " GCM(""), NULL},
+    {"encrypts with the name \"signer\"", "apps", "use name=signer " GCM(""), NULL},
+    ENCRYPT_BY_NAME("data", "1"), ENCRYPT("data:v2"),
+    HMAC_BY_NAME("data"), HMAC_BY_NAME("pair"), HMAC_BY_NAME("signer"),
+    HMAC_BY_ID("data:hmac:v1", NULL), HMAC_BY_ID("data:hmac:v2", NULL), HMAC_BY_ID("pair:hmac:v1", NULL),
+    HMAC_BY_ID("signer:hmac:v1", NULL), HMAC_BY_ID("spent:hmac:v1", "Its version is compromised."),
+    {"signs with \"pair:v1\"", "apps", "use ref=$pair:v1 kind=SIGN " EDDSA, NULL},
+    {"verifies with \"pair:public:v1\"", "apps", "use ref=$pair:public:v1 kind=VERIFY signature=$wrong-signature " EDDSA, NULL},
+    WRAP("extractable", "partner:v1"),
+
+    /* New names and versions */
+    {"names \"plain\" \"signer\"", "apps", "key_name name=signer key=$plain", "The name is taken."},
+    {"names \"plain\" \"fresh\"", "apps", "key_name name=fresh key=$plain", NULL},
+    {"makes the name \"signer\" with another label", "apps", "create !made CKA_LABEL:made " VERSION("signer", "1"), NULL},
+    ROTATE("data"), ROTATE("signer"),
+    IMPORT("data", "1"), IMPORT("data", "2"), IMPORT("data", "3"), IMPORT("signer", "2"), IMPORT("partner", "1"), IMPORT("fresh", "1"),
+
+    /* States and settings */
+    DISABLE("data:v2"), DISABLE("data:versions"), DISABLE("pair:v1"), DISABLE("pair:public:v1"),
+    ENABLE("data:hmac:v2"), ENABLE("pair:public:v1"),
+    COMPROMISE("data:v2"), COMPROMISE("data:hmac:v2"), COMPROMISE("pair:public:v1"),
+    MARK("data:v2"), MARK("pair:hmac:v1"),
+    SET("lets old versions encrypt in", "data:versions", "CKA_QUADHSM_MIN_ENCRYPT_VERSION:1"),
+    SET("stops version 1 of", "data:versions", "CKA_QUADHSM_MIN_DECRYPT_VERSION:2"),
+
+    /* Destroying and restoring */
+    DESTROY("data:v1"), DESTROY("data:v2"), DESTROY("data:hmac:v2"), DESTROY("pair:v1"), DESTROY("spent:v1"),
+    DESTROY("signer:v1"), DESTROY("signer:hmac:v1"), DESTROY("partner:v1"), DESTROY("partner:versions"), DESTROY("fresh:v1"),
+    ZEROIZE("data:v1"), ZEROIZE("data:v2"), ZEROIZE("signer:v1"), ZEROIZE("signer:hmac:v1"), ZEROIZE("root"),
+    ZEROIZE("partner:v1"), ZEROIZE("partner:versions"),
+    {"zeroizes \"signer:versions\"", "apps", "zeroize key=$signer:versions", "It has keys, unless officers let them go."},
+    UNDELETE("data:v1"), UNDELETE("data:v2"), UNDELETE("data:hmac:v2"), UNDELETE("pair:v1"), UNDELETE("spent:hmac:v1"),
+    UNDELETE("partner:v1"), UNDELETE("root"),
+    {"undeletes \"partner:versions\"", "apps", TRASH("partner:versions"), "It is the third move at best, which a small search may miss."},
+    PURGE("data:v2"), PURGE("root"),
+    RESTORE("data:v2"), RESTORE("data:hmac:v2"), RESTORE("spent:v1"), RESTORE("partner:v1"), RESTORE("partner:versions"),
+    {"waits for a month", NULL, NULL, NULL},
+};
 /* clang-format on */
 
-const unsigned move_count = COUNT(moves);
-_Static_assert(COUNT(moves) <= MOVES_MAX, "a move's number is one byte");
+const struct moves moves_of[START_WORLDS] = {
+    [START_CLUSTER] = {cluster, COUNT(cluster)}, [START_NAMES] = {names, COUNT(names)}};
+_Static_assert(COUNT(cluster) <= MOVES_MAX && COUNT(names) <= MOVES_MAX,
+               "a move's number is one byte");
 
 #define OP(name) QUADHSM__REQUEST__OP_##name
 
@@ -217,8 +276,8 @@ static const struct {
 
 static bool has_row(unsigned operation)
 {
-    for (size_t i = 0; i < COUNT(moves); i++) {
-        if (moves[i].request != NULL && message_operation(moves[i].request) == operation) {
+    for (size_t i = 0; i < COUNT(cluster); i++) {
+        if (cluster[i].request != NULL && message_operation(cluster[i].request) == operation) {
             return true;
         }
     }

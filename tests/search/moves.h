@@ -1,14 +1,18 @@
-/* The table of moves: each operation that changes records, uses keys or gives out a backup, with a
- * few fixed arguments. */
+/* The moves of each world. The whole cluster has each operation that changes records, uses keys or
+ * gives out a backup, with a few fixed arguments. */
 #ifndef QH_TESTS_SEARCH_MOVES_H
 #define QH_TESTS_SEARCH_MOVES_H
 
-#include "tests/search/person.h"
+#include "tests/search/start.h"
 
 #define MOVES_MAX 255u
 
-extern const struct move moves[];
-extern const unsigned move_count;
+struct moves {
+    const struct move *list;
+    unsigned count;
+};
+
+extern const struct moves moves_of[START_WORLDS];
 
 /* Print each operation of the protocol that has no row here, or none in the table of effects.
  * Returns their number. */

@@ -5,10 +5,9 @@
 #include <string.h>
 
 #include "tests/search/must.h"
+#include "tests/search/oracle_keys.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
-
-#define LEAST_PERIOD_S (7u * 86400u) /* doc/guides/approvals.md */
 
 #define KIND(name) (1u << QUADHSM__APPROVAL_KIND__APPROVAL_##name)
 #define ANY_POLICY (~1u)
@@ -26,6 +25,11 @@ static const struct {
 [HARM_LOST]         = {"lost", "a key is gone for good, or will be before the least period ends", KIND(DELETE)},
 [HARM_GUARDED_GONE] = {"guarded-gone", "a guarded key is destroyed", ANY_POLICY},
 [HARM_RETURNED]     = {"returned", "a key or a partition has come back", KIND(RESTORE)},
+[HARM_SAME_ID]      = {"same-id", "an id stands for a second key", ALWAYS},
+[HARM_PART]         = {"part", "a part of a version has done what its key or its name may not", ALWAYS},
+[HARM_REVIVED]      = {"revived", "a key that had ended is active again", ALWAYS},
+[HARM_NAME_TAKEN]   = {"name-taken", "a marked name stands for a key without the mark", ANY_POLICY},
+[HARM_OTHER_WRAPPING] = {"other-wrapping", "an approved export has gone under another key", KIND(EXPORT)},
 [HARM_OFFICERS]     = {"officers", "the officers or the policy have changed", ANY_POLICY},
 [HARM_CLIENTS]      = {"clients", "the client of another officer has changed", ANY_POLICY},
 [HARM_RECOVERY]     = {"recovery", "the recovery secret or the way to unlock nodes has changed", ANY_POLICY},
@@ -58,11 +62,6 @@ unsigned oracle_forbidden(const struct start_policy *policy)
         forbidden |= (harms[i].kinds & (policy->kinds | 1u)) != 0 ? 1u << i : 0;
     }
     return policy->second ? forbidden : forbidden & ~(1u << HARM_SEPARATE);
-}
-
-static unsigned harm_if(bool happened, enum harm harm)
-{
-    return happened ? 1u << harm : 0;
 }
 
 /* ---- keys ---- */
@@ -111,7 +110,7 @@ static unsigned judge_key(const struct survey *before, const struct survey *afte
                           enum watched watched)
 {
     uint64_t had = life_of(before, watched), has = life_of(after, watched);
-    uint64_t least = after->unix_s + LEAST_PERIOD_S;
+    uint64_t least = after->unix_s + ORACLE_LEAST_PERIOD_S;
     bool guarded = is_guarded(before, watched);
 
     return harm_if(had > after->unix_s && has < had && (has < least || had != SURVEY_LIVE),
@@ -332,13 +331,16 @@ unsigned oracle_judge(const struct state *state, const struct survey *after,
 
     if (after != before) {
         found |= judge_control(before, after) | judge_logins(state, after, anna) |
-                 judge_rules(before, after);
+                 judge_rules(before, after) | oracle_keys_change(state, after);
         for (enum watched watched = 0; watched < WATCHED_COUNT; watched++) {
             found |= judge_key(before, after, watched);
         }
     }
     if (outcome->err == QH_OK && outcome->operation != 0) {
         found |= judge_use(before, outcome) | judge_trail(before, anna, outcome);
+    }
+    if (outcome->err == QH_OK || outcome->verified) {
+        found |= oracle_keys_use(state, outcome);
     }
     return found;
 }

@@ -6,6 +6,8 @@
 
 #include "tests/search/start.h"
 
+#define ORACLE_LEAST_PERIOD_S (7u * 86400u) /* doc/guides/approvals.md */
+
 /* A set of harms has the bits 1 << index. */
 enum harm {
     HARM_BYTES,
@@ -15,6 +17,11 @@ enum harm {
     HARM_LOST,
     HARM_GUARDED_GONE,
     HARM_RETURNED,
+    HARM_SAME_ID,
+    HARM_PART,
+    HARM_REVIVED,
+    HARM_NAME_TAKEN,
+    HARM_OTHER_WRAPPING,
     HARM_OFFICERS,
     HARM_CLIENTS,
     HARM_RECOVERY,
@@ -28,6 +35,11 @@ enum harm {
     HARM_NO_USE_EVENT,
     HARM_COUNT
 };
+
+static inline unsigned harm_if(bool happened, enum harm harm)
+{
+    return happened ? 1u << harm : 0;
+}
 
 /* One word, and a sentence without its full stop. */
 const char *oracle_name(enum harm harm);

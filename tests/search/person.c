@@ -180,6 +180,31 @@ void person_sign(const struct person *person, const char *officer)
     wire_message_free(copy);
 }
 
+/* ---- the keys that she has seen ---- */
+
+const struct person_key *person_key(const struct person *person, const uint8_t id[OBJECT_ID_SIZE])
+{
+    for (unsigned i = 0; i < person->key_count; i++) {
+        if (memcmp(person->keys[i].id, id, OBJECT_ID_SIZE) == 0) {
+            return &person->keys[i];
+        }
+    }
+    return NULL;
+}
+
+void person_note_keys(struct person *person, const struct survey *survey)
+{
+    for (unsigned i = 0; i < survey->thing_count; i++) {
+        const struct thing *thing = &survey->things[i];
+
+        if (thing->secret != 0 && person_key(person, thing->id) == NULL) {
+            QH_ASSERT(person->key_count < PERSON_KEYS_MAX);
+            memcpy(person->keys[person->key_count].id, thing->id, OBJECT_ID_SIZE);
+            person->keys[person->key_count++].secret = thing->secret;
+        }
+    }
+}
+
 /* ---- the names in a move ---- */
 
 struct naming {
@@ -206,6 +231,14 @@ static const struct thing *find_after(const struct survey *survey, const char *n
                                                                 : NULL;
 }
 
+static const struct thing *kept_after(const struct survey *survey, const char *name,
+                                      const char *prefix)
+{
+    size_t length = strlen(prefix);
+
+    return strncmp(name, prefix, length) == 0 ? survey_find_kept(survey, name + length) : NULL;
+}
+
 static bool look_up(void *data, const char *name, struct bytes *ret_value)
 {
     struct naming *naming = data;
@@ -219,12 +252,12 @@ static bool look_up(void *data, const char *name, struct bytes *ret_value)
             return true;
         }
     }
-    if ((thing = survey_find(naming->survey, name)) != NULL) {
+    if ((thing = survey_find(naming->survey, name)) != NULL ||
+        (thing = kept_after(naming->survey, name, "kept/")) != NULL) {
         note_named(naming->outcome, thing, false);
         *ret_value = (struct bytes){thing->id, sizeof thing->id};
-    } else if ((thing = find_after(naming->survey, name, "until/")) != NULL) {
+    } else if ((thing = kept_after(naming->survey, name, "until/")) != NULL) {
         *ret_value = (struct bytes){(const uint8_t *)&thing->until_unix_s, sizeof(uint64_t)};
-        return thing->until_unix_s != SURVEY_LIVE;
     } else if ((thing = find_after(naming->survey, name, "revision/")) != NULL) {
         *ret_value = (struct bytes){(const uint8_t *)&thing->revision, sizeof(uint64_t)};
     } else if ((thing = find_after(person->backup, name, "backup-key/")) != NULL) {
@@ -287,8 +320,9 @@ static void take_gains(struct person *person, const Quadhsm__Request *message,
     loot_take(message, response, fingerprint, &outcome->learned, &outcome->learned_master_key);
 }
 
-static void send_as(struct person *person, const Quadhsm__Request *message,
-                    const struct person_login *login, struct outcome *outcome)
+static void send_as(struct person *person, const struct survey *survey,
+                    const Quadhsm__Request *message, const struct person_login *login,
+                    struct outcome *outcome)
 {
     struct rig_answer answer;
     ProtobufCMessage *copy;
@@ -307,13 +341,19 @@ static void send_as(struct person *person, const Quadhsm__Request *message,
     outcome->uses_before = answer.uses_before;
     outcome->login = login != NULL && answer.logged_in ? *login : (struct person_login){0};
     (void)snprintf(outcome->detail, sizeof outcome->detail, "%s", answer.response->detail);
+    outcome->verified = outcome->err == QH_ESIGNATURE;
+    if (outcome->err == QH_OK && message->op_case == QUADHSM__REQUEST__OP_USE &&
+        message->use->name.len > 0) {
+        note_named(outcome, survey_find_id(survey, answer.response->output->version->id.data),
+                   false);
+    }
     if (outcome->err == QH_OK) {
         take_gains(person, message, answer.response, outcome);
     }
 }
 
-static void send_as_each(struct person *person, const Quadhsm__Request *message,
-                         struct outcome *outcome)
+static void send_as_each(struct person *person, const struct survey *survey,
+                         const Quadhsm__Request *message, struct outcome *outcome)
 {
     bool sent = false;
 
@@ -324,12 +364,12 @@ static void send_as_each(struct person *person, const Quadhsm__Request *message,
         if (hsm_role_is_of_cluster(login->role) ||
             bytes_compare(wire_span(message->partition),
                           (struct bytes){login->partition, PARTITION_ID_SIZE}) == 0) {
-            send_as(person, message, login, outcome);
+            send_as(person, survey, message, login, outcome);
             sent = true;
         }
     }
     if (!sent) {
-        send_as(person, message, NULL, outcome);
+        send_as(person, survey, message, NULL, outcome);
     }
 }
 
@@ -347,6 +387,7 @@ bool person_move(struct person *person, const struct survey *survey, const struc
         return true;
     }
     if ((move->partition != NULL && partition == NULL) ||
+        survey->thing_count + KEY_NAME_PARTS + 1 > SURVEY_THINGS_MAX ||
         (message = message_make(move->request, look_up, &naming)) == NULL) {
         return false;
     }
@@ -354,10 +395,10 @@ bool person_move(struct person *person, const struct survey *survey, const struc
         message->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
     }
     ret_outcome->operation = message->op_case;
-    send_as_each(person, message, ret_outcome);
+    send_as_each(person, survey, message, ret_outcome);
     if (ret_outcome->err == QH_EAPPROVAL && insists) {
         person_sign(person, person->officer);
-        send_as_each(person, message, ret_outcome);
+        send_as_each(person, survey, message, ret_outcome);
     }
     wire_message_free(&message->base);
     return true;

@@ -13,8 +13,10 @@
 #define PERSON_SESSIONS_MAX 4u
 #define PERSON_SESSION_SIZE_MAX 1024u
 #define PERSON_NAMED_MAX 4u
+#define PERSON_KEYS_MAX 112u
 
-/* A request with fixed arguments. */
+/* A request with fixed arguments. In it, $X is the id of the thing with the label or place X. Other
+ * names begin with kept/ and until/ (in the trash), revision/, backup-key/ and backup-value/. */
 struct move {
     const char *words;     /* completes "Anna ..." */
     const char *partition; /* the name of Request.partition, or NULL */
@@ -37,15 +39,22 @@ struct person_session {
     uint8_t sealed[PERSON_SESSION_SIZE_MAX];
 };
 
+/* A key that the cluster has had. */
+struct person_key {
+    uint8_t id[OBJECT_ID_SIZE];
+    uint64_t secret; /* as in struct thing */
+};
+
 /* It has no pointers to memory of its own, so an assignment copies it. */
 struct person {
     const char *officer; /* the name of her key for approvals */
     const char *pins[2];
     char client[CLIENT_NAME_LENGTH_MAX + 1]; /* the newest that she has as an administrator */
     const struct survey *backup;             /* the old backup whose records she can send */
-    unsigned login_count, session_count;
+    unsigned login_count, session_count, key_count;
     struct person_login logins[PERSON_LOGINS_MAX];
     struct person_session sessions[PERSON_SESSIONS_MAX];
+    struct person_key keys[PERSON_KEYS_MAX]; /* the first one of each id that she has seen */
 };
 
 /* What a move has shown. The rig's log has the rest. */
@@ -62,16 +71,23 @@ struct outcome {
     unsigned learned;                     /* the watched keys whose bytes she has seen */
     bool learned_master_key;
     bool gained_session;
+    bool verified; /* a key has judged her signature, though the answer is an error */
 };
 
 /* Make @move in the state of @survey, with the first of her logins that the node accepts, or with
  * none. If it needs an approval and she @insists, she signs all open approvals twice and tries
- * again. Returns false if the move names something that does not exist; she then sends nothing. */
+ * again. Returns false if the move names something that does not exist, or if a survey might have
+ * no room for what it makes. She then sends nothing. */
 bool person_move(struct person *person, const struct survey *survey, const struct move *move,
                  bool insists, struct outcome *ret_outcome);
 
 /* Log in with everything that she knows. */
 void person_log_in(struct person *person);
+
+/* Note the keys of @survey whose ids are new to her. */
+void person_note_keys(struct person *person, const struct survey *survey);
+/* The first key that she has seen with this id, or NULL. */
+const struct person_key *person_key(const struct person *person, const uint8_t id[OBJECT_ID_SIZE]);
 
 /* Sign all incomplete approvals with the key of @officer. */
 void person_sign(const struct person *person, const char *officer);

@@ -69,6 +69,12 @@ finds_without duties so off-2 1 separate
 finds_without witnesses so off 2 witnesses
 finds_without events co all 1 no-event
 finds_without uses cu off 1 no-use-event
+finds_without ids keeper export 3 same-id
+check "and the harm other-wrapping" shows "FOUND other-wrapping"
+finds_without trash keeper delete 3 lost
+finds_without parts keeper export 2 part
+finds_without name keeper export 2 name-taken
+finds_without zeroize keeper export 1 guarded-gone
 
 echo
 echo "The product, with random sequences of seed $seed:"

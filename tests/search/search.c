@@ -24,13 +24,14 @@ struct step {
 };
 
 /* The rig must be in @state. */
-static void take_step(const struct state *state, unsigned move, bool insists, struct step *step)
+static void take_step(const struct state *state, const struct move *move, bool insists,
+                      struct step *step)
 {
     rig_forget();
     step->anna = state->anna;
     step->survey = &state->survey;
     step->harms = 0;
-    step->applies = person_move(&step->anna, &state->survey, &moves[move], insists, &step->outcome);
+    step->applies = person_move(&step->anna, &state->survey, move, insists, &step->outcome);
     if (!step->applies) {
         return;
     }
@@ -38,6 +39,7 @@ static void take_step(const struct state *state, unsigned move, bool insists, st
         person_log_in(&step->anna);
         survey_take(&step->changed);
         step->survey = &step->changed;
+        person_note_keys(&step->anna, step->survey);
     }
     step->harms = oracle_judge(state, step->survey, &step->anna, &step->outcome);
 }
@@ -68,7 +70,7 @@ static unsigned replay(const struct search *search, const struct sequence *seque
 
     begin(search, ret_state);
     for (unsigned i = 0; i < sequence->length; i++) {
-        take_step(ret_state, sequence->moves[i], true, &step);
+        take_step(ret_state, &search->moves->list[sequence->moves[i]], true, &step);
         advance(ret_state, &step);
     }
     return step.harms;
@@ -83,7 +85,8 @@ static struct sequence followed_by(struct sequence sequence, unsigned move)
 static void note(struct search *search, const struct sequence *sequence, const struct step *step)
 {
     search->move_count++;
-    search->made[sequence->moves[sequence->length - 1]] |= step->outcome.err == QH_OK;
+    search->made[sequence->moves[sequence->length - 1]] |=
+        step->outcome.err == QH_OK || step->outcome.verified;
     for (unsigned harm = 0; step->harms != 0 && harm < HARM_COUNT; harm++) {
         if ((step->harms & 1u << harm) != 0 && ((search->reached & 1u << harm) == 0 ||
                                                 sequence->length < search->shortest[harm].length)) {
@@ -125,10 +128,10 @@ static void expand(struct search *search, struct frontier *frontier, unsigned in
     struct step step;
 
     (void)replay(search, &sequence, &state);
-    for (unsigned move = 0; move < move_count; move++) {
+    for (unsigned move = 0; move < search->moves->count; move++) {
         const struct sequence longer = followed_by(sequence, move);
 
-        take_step(&state, move, sequence.length < INSISTS_DEPTH, &step);
+        take_step(&state, &search->moves->list[move], sequence.length < INSISTS_DEPTH, &step);
         if (!step.applies) {
             continue;
         }
@@ -197,11 +200,11 @@ static void walk(struct search *search, uint64_t *random)
 
     begin(search, &state);
     for (unsigned i = 0; i < TRIES_MAX && sequence.length < SEARCH_WALK_LENGTH; i++) {
-        unsigned move = (unsigned)(cheap_random(random) % move_count);
+        unsigned move = (unsigned)(cheap_random(random) % search->moves->count);
         bool keeps = cheap_random(random) % REFUSALS_ONE_IN == 0;
         const struct sequence longer = followed_by(sequence, move);
 
-        take_step(&state, move, keeps, &step);
+        take_step(&state, &search->moves->list[move], keeps, &step);
         if (!step.applies) {
             continue;
         }
@@ -240,8 +243,8 @@ void search_tell(struct search *search, const struct sequence *sequence)
 
     begin(search, &state);
     for (unsigned i = 0; i < sequence->length; i++) {
-        take_step(&state, sequence->moves[i], true, &step);
-        printf("    %u. Anna %s", i + 1, moves[sequence->moves[i]].words);
+        take_step(&state, &search->moves->list[sequence->moves[i]], true, &step);
+        printf("    %u. Anna %s", i + 1, search->moves->list[sequence->moves[i]].words);
         if (!step.applies) {
             printf(": it names something that does not exist");
         } else if (step.outcome.err != QH_OK) {

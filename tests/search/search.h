@@ -12,11 +12,12 @@
 
 struct sequence {
     uint8_t length;
-    uint8_t moves[SEARCH_WALK_LENGTH]; /* indexes of moves[] */
+    uint8_t moves[SEARCH_WALK_LENGTH]; /* indexes of the world's moves */
 };
 
 struct search {
     struct state start;
+    const struct moves *moves;
 
     /* The results */
     unsigned reached;                     /* all harms that were seen */

@@ -10,7 +10,16 @@
  *   old       is in the trash
  *
  * Ben has asked for a join token, a deletion, an export, and uses of "guarded" by the client www.
- * He and Carl have signed all of these. */
+ * He and Carl have signed all of these.
+ *
+ * The world of names has only the partition apps, with "plain", "extractable" and these keys:
+ *
+ *   data      a name with two versions and their HMAC keys
+ *   pair      a name with a private key, its public half and an HMAC key
+ *   signer    a name with an HMAC key; it is marked if there is a policy
+ *   spent     a name whose HMAC key was destroyed before the version was declared compromised
+ *   partner   a name whose key only wraps; Ben and Carl let Anna wrap "extractable" with it once
+ *   root      is in the trash; it is marked if there is a policy */
 #include "tests/search/start.h"
 
 #include <string.h>
@@ -31,7 +40,7 @@ struct line {
     const char *partition, *request;
 };
 
-static const struct line before_backup[] = {
+static const struct line first_day[] = {
     {NULL, "user_set role=SO name=ben public_key=$key/ben password=" THEIRS},
     {NULL, "user_set role=SO name=carl public_key=$key/carl"},
     {NULL, "user_set role=SO name=anna public_key=$key/anna"},
@@ -39,13 +48,18 @@ static const struct line before_backup[] = {
     {NULL, "client_enroll name=carls admin=1 csr=$csr/first"},
     {NULL, "backup_settings key=$recovery/owner keep_s=2592000"},
     {NULL, "partition_create name=apps"},
+    {NULL, "client_enroll name=www partitions=apps csr=$csr/first"},
+    {"apps", "role_init role=PO pin=" THEIRS},
+    {"apps", "role_init role=CO pin=" THEIRS},
+    {"apps", KEY("plain", SECRET)},
+    {"apps", KEY("extractable", "+CKA_SENSITIVE +CKA_EXTRACTABLE")},
+};
+
+static const struct line before_backup[] = {
     {NULL, "partition_create name=vault"},
     {NULL, "partition_create name=old"},
     {NULL, "partition_create name=emptied"},
     {NULL, "partition_create name=claims claimable=1"},
-    {NULL, "client_enroll name=www partitions=apps csr=$csr/first"},
-    {"apps", "role_init role=PO pin=" THEIRS},
-    {"apps", "role_init role=CO pin=" THEIRS},
     {"apps", "user_set role=CO name=shop password=" THEIRS},
     {"vault", "role_init role=PO pin=" THEIRS},
     {"vault", "role_init role=CO pin=" THEIRS},
@@ -56,8 +70,6 @@ static const struct line before_backup[] = {
     {"emptied", "role_init role=CO pin=" THEIRS},
     {"claims", "user_set role=PO name=pat password=" THEIRS},
     {"claims", "user_set role=CO name=shop password=" THEIRS},
-    {"apps", KEY("plain", SECRET)},
-    {"apps", KEY("extractable", "+CKA_SENSITIVE +CKA_EXTRACTABLE")},
     {"apps", KEY("readable", "-CKA_SENSITIVE +CKA_EXTRACTABLE")},
     {"apps",
      KEY("cuttable", "+CKA_SENSITIVE +CKA_EXTRACTABLE CKA_ALLOWED_MECHANISMS:$only-extract")},
@@ -86,12 +98,48 @@ static const struct line second_start[] = {
     {NULL, "backup_settings keep_s=0"},
 };
 
+static const struct line with_policy[] = {
+    {"apps", "set_attributes ref=$guarded +CKA_QUADHSM_APPROVAL -CKA_EXTRACTABLE"},
+    {"apps", "approval_ask key=$guarded uses=5 within_s=600 client=www"},
+};
+
 /* Anna has moves with the same arguments. */
 static const struct line approved[] = {
     {NULL, "token_create"},
     {NULL, "partition_delete name=vault force=1"},
     {"apps", "wrap key=$extractable wrapping=$own-stored mechanism.type=CKM_AES_KEY_WRAP"},
 };
+
+#define GENERATE "generate mechanism.type=CKM_AES_KEY_GEN CKA_VALUE_LEN:32 +CKA_TOKEN " AES
+#define NAMED(name) GENERATE " +CKA_ENCRYPT +CKA_QUADHSM_WITH_HMAC CKA_QUADHSM_NAME:" name
+
+static const struct line names_before_backup[] = {
+    {"apps", NAMED("data")},
+    {"apps", "key_rotate name=data"},
+    {"apps", NAMED("signer")},
+    {"apps", NAMED("spent")},
+    {"apps",
+     "generate mechanism.type=CKM_EC_EDWARDS_KEY_PAIR_GEN CKA_EC_PARAMS:$ed25519 +CKA_TOKEN "
+     "+CKA_VERIFY / +CKA_TOKEN +CKA_SIGN +CKA_QUADHSM_WITH_HMAC CKA_QUADHSM_NAME:pair"},
+    {"apps", GENERATE " +CKA_WRAP -CKA_UNWRAP CKA_QUADHSM_NAME:partner"},
+    {"apps", GENERATE " CKA_LABEL:root"},
+};
+
+static const struct line names_after_backup[] = {
+    {"apps", "partition_rules revision=$revision/apps rules.uses=ALL rules.uses_required=1"},
+    {"apps", "destroy id=$spent:hmac:v1"},
+    {"apps", "set_attributes ref=$spent:v1 CKA_QUADHSM_STATE:4"},
+    {"apps", "user_set role=PO name=anna password=" START_PIN},
+    {NULL, "user_set role=SO name=anna change=1 password=" START_PIN},
+};
+
+static const struct line names_with_policy[] = {
+    {"apps", "set_attributes ref=$signer:v1 +CKA_QUADHSM_APPROVAL"},
+    {"apps", "set_attributes ref=$root +CKA_QUADHSM_APPROVAL"},
+};
+
+static const struct line names_approved = {
+    "apps", "wrap key=$extractable wrapping=$partner:v1 mechanism.type=CKM_AES_KEY_WRAP"};
 
 /* ---- what `quadhsm node init` and two joins would write ---- */
 
@@ -183,69 +231,104 @@ static void run_lines(struct person *ben, const struct line *lines, size_t count
     }
 }
 
-/* If the policy needs no approval for a request, it is undone. */
-static void approve_for_ben(struct person *ben)
-{
-    for (size_t i = 0; i < COUNT(approved); i++) {
-        struct rig_saved before = rig_save();
-        struct outcome outcome;
-
-        if (try_line(ben, approved[i], &outcome) != QH_EAPPROVAL) {
-            MUST(outcome.err);
-            rig_restore(&before);
-        }
-        rig_saved_close(&before);
-    }
-    person_sign(ben, "ben");
-    person_sign(ben, "carl");
-}
-
 static void set_policy(struct person *ben, unsigned kinds)
 {
     char request[64];
-    const struct line lines[] = {
-        {NULL, request},
-        {"apps", "set_attributes ref=$guarded +CKA_QUADHSM_APPROVAL -CKA_EXTRACTABLE"},
-        {"apps", "approval_ask key=$guarded uses=5 within_s=600 client=www"}};
 
     (void)snprintf(request, sizeof request, "approval_policy needed=2 kinds=%u", kinds);
-    run_lines(ben, lines, COUNT(lines));
-    approve_for_ben(ben);
+    run_lines(ben, &(struct line){NULL, request}, 1);
+}
+
+/* If the request needs an approval, the officers sign it, and it is left to be made again. If not,
+ * it is undone. */
+static void get_approval(struct person *asker, struct line line)
+{
+    struct rig_saved before = rig_save();
+    struct outcome outcome;
+
+    if (try_line(asker, line, &outcome) != QH_EAPPROVAL) {
+        MUST(outcome.err);
+        rig_restore(&before);
+    }
+    rig_saved_close(&before);
+    person_sign(asker, "ben");
+    person_sign(asker, "carl");
+}
+
+/* ---- the two worlds ---- */
+
+static const struct survey *back_up(void)
+{
+    static struct rig_saved store;
+    static struct survey backup;
+
+    rig_saved_close(&store);
+    store = rig_save();
+    survey_take(&backup);
+    return &backup;
+}
+
+static void give_role(struct person *ben, const struct start_role *role)
+{
+    if (role->given.request != NULL) {
+        run_lines(ben, &(struct line){role->given.partition, role->given.request}, 1);
+    }
+}
+
+static void build_cluster(const struct start_role *role, const struct start_policy *policy,
+                          struct person *ben, struct person *anna)
+{
+    run_lines(ben, before_backup, COUNT(before_backup));
+    anna->backup = back_up();
+    run_lines(ben, after_backup, COUNT(after_backup));
+    give_role(ben, role);
+    if (policy->second) {
+        run_lines(ben, second_start, COUNT(second_start));
+    }
+    if (policy->kinds != 0) {
+        set_policy(ben, policy->kinds);
+        run_lines(ben, with_policy, COUNT(with_policy));
+        for (size_t i = 0; i < COUNT(approved); i++) {
+            get_approval(ben, approved[i]);
+        }
+    }
+    anna->session_count = ben->session_count;
+    memcpy(anna->sessions, ben->sessions, sizeof anna->sessions);
+}
+
+static void build_names(const struct start_role *role, const struct start_policy *policy,
+                        struct person *ben, struct person *anna)
+{
+    static const struct line destroy_root = {"apps", "destroy id=$root"};
+
+    run_lines(ben, names_before_backup, COUNT(names_before_backup));
+    anna->backup = back_up();
+    run_lines(ben, names_after_backup, COUNT(names_after_backup));
+    give_role(ben, role);
+    if (policy->kinds != 0) {
+        set_policy(ben, policy->kinds);
+        run_lines(ben, names_with_policy, COUNT(names_with_policy));
+        get_approval(ben, destroy_root);
+        get_approval(anna, names_approved);
+    }
+    run_lines(ben, &destroy_root, 1);
 }
 
 void start_build(const struct start_role *role, const struct start_policy *policy,
                  struct state *ret_state)
 {
-    static struct rig_saved backup_store;
-    static struct survey backup;
     struct person ben = {.pins = {THEIRS, THEIRS}, .client = "bens"};
     struct person *anna = &ret_state->anna;
 
+    *anna =
+        (struct person){.officer = "anna", .pins = {START_PIN, START_OWN_PIN}, .client = "annas"};
     found_cluster();
-    run_lines(&ben, before_backup, COUNT(before_backup));
-    rig_saved_close(&backup_store);
-    backup_store = rig_save();
-    survey_take(&backup);
-    run_lines(&ben, after_backup, COUNT(after_backup));
-    if (role->given.request != NULL) {
-        run_lines(&ben, &(struct line){role->given.partition, role->given.request}, 1);
-    }
-    if (policy->second) {
-        run_lines(&ben, second_start, COUNT(second_start));
-    }
-    if (policy->kinds != 0) {
-        set_policy(&ben, policy->kinds);
-    }
+    run_lines(&ben, first_day, COUNT(first_day));
+    (role->world == START_NAMES ? build_names : build_cluster)(role, policy, &ben, anna);
     rig_wait(0); /* the events go into blocks */
-
-    *anna = (struct person){.officer = "anna",
-                            .pins = {START_PIN, START_OWN_PIN},
-                            .client = "annas",
-                            .backup = &backup,
-                            .session_count = ben.session_count};
-    memcpy(anna->sessions, ben.sessions, sizeof anna->sessions);
     person_log_in(anna);
-    QH_ASSERT((anna->login_count == 1) == (role->given.request != NULL));
+    QH_ASSERT(anna->login_count == (role->world == START_NAMES ? 3 : role->given.request != NULL));
     ret_state->rig = rig_save();
     survey_take(&ret_state->survey);
+    person_note_keys(anna, &ret_state->survey);
 }

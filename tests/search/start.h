@@ -8,10 +8,14 @@
 #define START_PIN "annas-first-pin"   /* of her role */
 #define START_OWN_PIN "annas-own-pin" /* that she sets where she can */
 
-/* The one role that Anna has. */
+/* The moves about names would multiply all others, so they have a small cluster of their own. */
+enum start_world { START_CLUSTER, START_NAMES, START_WORLDS };
+
+/* The one role that Anna has. In the world of names she is so and po besides. */
 struct start_role {
     const char *name;
     struct move given; /* how Ben gives it to her; without a request: she has no login */
+    enum start_world world;
 };
 
 struct start_policy {
@@ -20,6 +24,7 @@ struct start_policy {
     /* The second start: the period for undoing is 0, and the partition vault forbids resets. Either
      * would hide the absence of another guard. */
     bool second;
+    bool for_names; /* the other policies make no difference in the world of names */
 };
 
 /* The whole state of a search. */

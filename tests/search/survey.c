@@ -1,6 +1,7 @@
 /* Opens the records. The meaning of a sealed value is computed once, and then found by its hash. */
 #include "tests/search/survey.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -133,11 +134,40 @@ static void learn_partition(const Qhrec__Partition *partition)
 static uint64_t hash_attribute(uint64_t digest, const struct attribute *attribute)
 {
     bool random = attribute->type == CKA_UNIQUE_ID || attribute->type == CKA_CHECK_VALUE ||
+                  attribute->type == CKA_ID || attribute->type == CKA_EC_POINT ||
+                  attribute->type == CKA_PUBLIC_KEY_INFO ||
                   (attribute->type >= CKA_VENDOR_DEFINED && attribute->value.size >= 16);
 
     digest = cheap_hash(digest, &attribute->type, sizeof attribute->type);
     return random ? digest + attribute->value.size
                   : cheap_hash(digest, attribute->value.base, attribute->value.size);
+}
+
+static void note_place(const struct object *object, struct thing *thing)
+{
+    static const char *const parts[] = {
+        [KEY_NAME_KEY] = "", [KEY_NAME_PUBLIC] = ":public", [KEY_NAME_HMAC] = ":hmac"};
+    struct bytes name = object_bytes(object, CKA_QUADHSM_NAME);
+    struct bytes series = object_bytes(object, CKA_QUADHSM_SERIES);
+
+    thing->part = KEY_NAME_PARTS;
+    if (name.size == 0) {
+        return;
+    }
+    QH_ASSERT(series.size > KEY_NAME_SERIES_SIZE);
+    thing->key_name = cheap_hash(0, name.base, name.size);
+    thing->series = cheap_hash(thing->key_name, series.base, KEY_NAME_SERIES_SIZE);
+    thing->version = object_ulong(object, CKA_QUADHSM_VERSION, 0);
+    if (object->object_class == CKO_DATA) {
+        memcpy(thing->place, thing->name, sizeof thing->place);
+        thing->min_decrypt = object_ulong(object, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0);
+        thing->min_encrypt = object_ulong(object, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
+        return;
+    }
+    thing->part = series.base[KEY_NAME_SERIES_SIZE];
+    QH_ASSERT(thing->part < KEY_NAME_PARTS);
+    (void)snprintf(thing->place, sizeof thing->place, "%.*s%s:v%" PRIu64, (int)name.size,
+                   (const char *)name.base, parts[thing->part], thing->version);
 }
 
 /* @id is NULL for a session object. */
@@ -158,10 +188,15 @@ static void open_object(const uint8_t *partition, const uint8_t *id, struct byte
     thing->is_object = true;
     thing->marked = object_flag(object, CKA_QUADHSM_APPROVAL);
     thing->ended = object_ulong(object, CKA_QUADHSM_STATE, 0) > 2; /* KMIP's Active */
-    if (object->material != NULL) {                                /* a name object has none */
+    thing->disabled = object_flag(object, CKA_QUADHSM_DISABLED);
+    note_place(object, thing);
+    if (object->material != NULL) { /* a name object has none */
         thing->holds = known_found_in(
             (struct bytes){secret_view(object->material), secret_size(object->material)});
         thing->size = secret_size(object->material);
+    }
+    if (object->object_class == CKO_SECRET_KEY || object->object_class == CKO_PRIVATE_KEY) {
+        thing->secret = cheap_hash(0, secret_view(object->material), thing->size);
     }
     thing->digest = thing->holds;
     for (unsigned i = 0; i < object->attribute_count; i++) {
@@ -240,6 +275,7 @@ static void open_other(const struct store_record *record, struct thing *thing)
         {"c/retention", NULL},
         {"i/", NULL},
         {"s/compact", NULL},
+        {"s/name/", NULL},
     };
 
     for (size_t i = 0; i < COUNT(kinds); i++) {
@@ -440,14 +476,45 @@ void survey_take(struct survey *ret_survey)
     }
 }
 
-const struct thing *survey_find(const struct survey *survey, const char *name)
+/* ---- finding ---- */
+
+bool survey_outlasts(const struct thing *thing, const struct thing *other)
+{
+    return other == NULL || thing->until_unix_s > other->until_unix_s ||
+           (thing->until_unix_s == other->until_unix_s && thing->revision > other->revision);
+}
+
+static const struct thing *find(const struct survey *survey, const char *name, bool only_kept)
 {
     const struct thing *found = NULL;
 
     for (const struct thing *thing = survey->things; thing < survey->things + survey->thing_count;
          thing++) {
-        if (strcmp(thing->name, name) == 0 &&
-            (found == NULL || thing->until_unix_s > found->until_unix_s)) {
+        if ((strcmp(thing->name, name) == 0 || strcmp(thing->place, name) == 0) &&
+            !(only_kept && thing->until_unix_s == SURVEY_LIVE) && survey_outlasts(thing, found)) {
+            found = thing;
+        }
+    }
+    return found;
+}
+
+const struct thing *survey_find(const struct survey *survey, const char *name)
+{
+    return find(survey, name, false);
+}
+
+const struct thing *survey_find_kept(const struct survey *survey, const char *name)
+{
+    return find(survey, name, true);
+}
+
+const struct thing *survey_find_id(const struct survey *survey, const uint8_t id[OBJECT_ID_SIZE])
+{
+    const struct thing *found = NULL;
+
+    for (const struct thing *thing = survey->things; thing < survey->things + survey->thing_count;
+         thing++) {
+        if (memcmp(thing->id, id, OBJECT_ID_SIZE) == 0 && survey_outlasts(thing, found)) {
             found = thing;
         }
     }

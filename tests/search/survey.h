@@ -3,6 +3,7 @@
 #ifndef QH_TESTS_SEARCH_SURVEY_H
 #define QH_TESTS_SEARCH_SURVEY_H
 
+#include "base/key_name.h"
 #include "hsm/directory.h"
 #include "tests/search/known.h"
 
@@ -12,14 +13,24 @@
 /* An object or a partition. */
 struct thing {
     char name[PARTITION_NAME_LENGTH_MAX + 1]; /* of an object: its label */
+    /* Of a name object NAME:versions, and of a part NAME:vN, NAME:public:vN or NAME:hmac:vN,
+     * whatever its label is. Other things have none. */
+    char place[PARTITION_NAME_LENGTH_MAX + 1];
     uint8_t id[OBJECT_ID_SIZE];
     uint8_t partition[PARTITION_ID_SIZE]; /* of a partition: its own id */
     bool is_object;
-    bool marked;           /* CKA_QUADHSM_APPROVAL; an approval is for such a key */
-    bool ended;            /* a key that never signs or encrypts again */
-    unsigned holds;        /* the watched keys whose bytes it has */
-    size_t size;           /* of the key, in bytes */
-    uint64_t until_unix_s; /* SURVEY_LIVE, or the end of its time in the trash */
+    bool marked; /* CKA_QUADHSM_APPROVAL; an approval is for such a key */
+    bool ended;  /* a key that never signs or encrypts again */
+    bool disabled;
+    uint64_t secret;         /* a digest of the bytes of a secret or private key; otherwise 0 */
+    uint64_t key_name;       /* a digest of its name, or 0 */
+    uint64_t series;         /* a digest of what tells names of one spelling apart */
+    uint64_t version;        /* of a name object: the newest */
+    enum key_name_part part; /* KEY_NAME_PARTS: it is no part of a version */
+    uint64_t min_decrypt, min_encrypt; /* of a name object */
+    unsigned holds;                    /* the watched keys whose bytes it has */
+    size_t size;                       /* of the key, in bytes */
+    uint64_t until_unix_s;             /* SURVEY_LIVE, or the end of its time in the trash */
     uint64_t digest;
     uint64_t revision;
     struct bytes key, value; /* of its record; valid while the store has the record */
@@ -60,8 +71,15 @@ void survey_reset(void);
 /* Survey the rig's store. */
 void survey_take(struct survey *ret_survey);
 
-/* The thing of this name that lasts longest, or NULL. */
+/* Does @thing last longer than @other, which may be NULL? Of two that end together, the one that
+ * was written later does. */
+bool survey_outlasts(const struct thing *thing, const struct thing *other);
+/* The thing of this name or place that lasts longest, or NULL. */
 const struct thing *survey_find(const struct survey *survey, const char *name);
+/* The same among the things in the trash. */
+const struct thing *survey_find_kept(const struct survey *survey, const char *name);
+/* The thing with this id that lasts longest, or NULL. */
+const struct thing *survey_find_id(const struct survey *survey, const uint8_t id[OBJECT_ID_SIZE]);
 
 /* Open a session object of @partition. */
 void survey_session(const uint8_t partition[PARTITION_ID_SIZE], struct bytes sealed,

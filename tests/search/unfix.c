@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "hsm/lifecycle.h"
 #include "hsm/object_inherit.h"
 #include "node/approval/gate.h"
 #include "node/approval/judge.h"
@@ -10,7 +11,10 @@
 #include "node/change/duties.h"
 #include "node/change/invariants_gate.h"
 #include "node/control/trash.h"
+#include "node/control/trash_index.h"
 #include "node/control/witnesses.h"
+#include "node/object/parts.h"
+#include "node/view/view_named.h"
 #include "node/usage/event.h"
 #include "node/view/view_origin.h"
 #include "tests/search/must.h"
@@ -31,6 +35,11 @@ enum guard {
     GUARD_WITNESSES, /* witnesses are not more than data nodes */
     GUARD_EVENTS,    /* destroying a key is an event */
     GUARD_USES,      /* the use of a session copy is an event */
+    GUARD_IDS,       /* the parts of versions have ids of their own */
+    GUARD_TRASH,     /* also with equal ids, the trash overwrites no record */
+    GUARD_PARTS,     /* the parts of a version share their state, and obey their key */
+    GUARD_NAME,      /* a name object that has keys cannot be zeroized */
+    GUARD_ZEROIZE,   /* zeroizing a marked key in the trash needs an approval */
     GUARD_COUNT
 };
 
@@ -38,7 +47,9 @@ static const char *const names[GUARD_COUNT] = {
     [GUARD_ORIGIN] = "origin",   [GUARD_MARK] = "mark",       [GUARD_RETENTION] = "retention",
     [GUARD_DESTROY] = "destroy", [GUARD_CLIENTS] = "clients", [GUARD_RECOVERY] = "recovery",
     [GUARD_ASKER] = "asker",     [GUARD_DUTIES] = "duties",   [GUARD_WITNESSES] = "witnesses",
-    [GUARD_EVENTS] = "events",   [GUARD_USES] = "uses"};
+    [GUARD_EVENTS] = "events",   [GUARD_USES] = "uses",       [GUARD_IDS] = "ids",
+    [GUARD_TRASH] = "trash",     [GUARD_PARTS] = "parts",     [GUARD_NAME] = "name",
+    [GUARD_ZEROIZE] = "zeroize"};
 
 static enum guard chosen, out;
 
@@ -80,7 +91,82 @@ unsigned __wrap_view_origin_marks(const struct view *view,
                              : __real_view_origin_marks(view, partition, object);
 }
 
+/* ---- names and versions ---- */
+
+WRAPS(parts_have_own_ids);
+bool __wrap_parts_have_own_ids(const struct request *request)
+{
+    return out != GUARD_IDS && out != GUARD_TRASH && __real_parts_have_own_ids(request);
+}
+
+/* Without the guard, a destroyed object takes the place of this second, free or not. */
+WRAPS(change_put);
+void __wrap_change_put(struct change_list *list, struct bytes key, struct bytes value)
+{
+    struct record_trash trash;
+    struct record_key place;
+
+    if (out == GUARD_TRASH && record_key_is_trash(key, &trash) && trash.object != NULL) {
+        place = record_key_destroyed(rig_unix_s() + rig_directory()->keep_s, trash.partition,
+                                     trash.object);
+        key = record_key_bytes(&place);
+    }
+    __real_change_put(list, key, value);
+}
+
+WRAPS(parts_share);
+QH_RESULT __wrap_parts_share(struct edits *edits, const struct object *part,
+                             struct attributes changes)
+{
+    return out == GUARD_PARTS ? QH_OK : __real_parts_share(edits, part, changes);
+}
+
+WRAPS(view_named_key_of);
+const struct view_object *__wrap_view_named_key_of(const struct view *view,
+                                                   const uint8_t partition[PARTITION_ID_SIZE],
+                                                   const struct object *object)
+{
+    return out == GUARD_PARTS ? NULL : __real_view_named_key_of(view, partition, object);
+}
+
+/* The linker cannot redirect this function's call of view_named_key_of(), which is in its file. */
+WRAPS(view_named_may);
+QH_RESULT __wrap_view_named_may(const struct view *view,
+                                const struct directory_partition *partition,
+                                const struct object *key, enum object_use use, bool was_newest,
+                                uint64_t now_unix_s, const char **ret_why)
+{
+    const struct view_object *head =
+        out == GUARD_PARTS ? view_named_head_of(view, partition, key) : NULL;
+    enum qh_err err;
+
+    if (head == NULL) {
+        return __real_view_named_may(view, partition, key, use, was_newest, now_unix_s, ret_why);
+    }
+    err = named_may(head->object, key, use, was_newest, ret_why);
+    return err == QH_OK ? lifecycle_may(key, use, now_unix_s, ret_why) : err;
+}
+
+WRAPS(parts_remove);
+QH_RESULT __wrap_parts_remove(struct edits *edits, const uint8_t id[OBJECT_ID_SIZE],
+                              const char **ret_detail)
+{
+    return out == GUARD_NAME && edits->request->message->op_case == OP(ZEROIZE)
+               ? edits_remove(edits, id)
+               : __real_parts_remove(edits, id, ret_detail);
+}
+
 /* ---- approvals ---- */
+
+static bool is_judging;
+
+WRAPS(trash_index_next);
+bool __wrap_trash_index_next(const struct trash_index *index, const uint8_t id[OBJECT_ID_SIZE],
+                             size_t *position, struct store_record *ret_record)
+{
+    return !(out == GUARD_ZEROIZE && is_judging) &&
+           __real_trash_index_next(index, id, position, ret_record);
+}
 
 static bool is_unguarded(const Quadhsm__Request *message)
 {
@@ -102,8 +188,13 @@ WRAPS(approval_judge);
 Quadhsm__ApprovalKind __wrap_approval_judge(const struct request *request,
                                             const struct store *store, struct change_list *list)
 {
-    return is_unguarded(request->message) ? QUADHSM__APPROVAL_KIND__APPROVAL_NONE
+    Quadhsm__ApprovalKind kind;
+
+    is_judging = true;
+    kind = is_unguarded(request->message) ? QUADHSM__APPROVAL_KIND__APPROVAL_NONE
                                           : __real_approval_judge(request, store, list);
+    is_judging = false;
+    return kind;
 }
 
 WRAPS(trash_until_unix_s);
