@@ -527,6 +527,9 @@ static int say_key(struct restoring *restoring)
     if (restoring->restored == 0) {
         return output_fail(output, QH_ENOTFOUND,
                            restoring->taken > 0 ? taken_advice
+                           : restoring->plan.has_name
+                               ? "the partition still has it, as NAME.restored if its place is "
+                                 "taken, and nothing is overwritten: see `quadhsm key versions`"
                            : restoring->plan.object_count > 0
                                ? "the partition still has it, and nothing is overwritten"
                                : "the backup has no such key: `quadhsm backup contents` lists its "

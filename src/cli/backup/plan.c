@@ -201,6 +201,7 @@ static void mark_heads(struct keyref_set *set)
 
         for (size_t k = 0; lacks_head && k < set->count; k++) {
             if (keyref_is_head(&set->list[k]) && set->list[k].mark == KEYREF_UNRELATED &&
+                bytes_compare(set->list[k].name, key->name) == 0 &&
                 memcmp(set->list[k].series, key->series, sizeof key->series) == 0) {
                 set->list[k].mark = KEYREF_COMPANION;
             }
@@ -248,6 +249,7 @@ QH_RESULT backup_plan_key(struct backup_plan *plan, const struct restored *backu
     if (err == QH_OK) {
         keyref_resolve(&search.set, text);
         mark_heads(&search.set);
+        plan->has_name = search.set.kind >= KEYREF_VERSION;
         err = note_companions(plan, &search.set, text);
     }
     err = err == QH_OK ? order_objects(&search) : err;

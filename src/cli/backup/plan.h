@@ -18,6 +18,7 @@ struct backup_plan { /* all zero at first; the records point into the backup's s
     char label[KEY_NAME_LABEL_ROOM]; /* empty: the text that was given */
     uint8_t companions[BACKUP_PLAN_COMPANIONS_MAX][OBJECT_ID_SIZE];
     size_t companion_count;
+    bool has_name;
     uint64_t damaged_count;   /* objects of the partition that do not open, and are not chosen */
     uint64_t destroyed_count; /* objects in the trash; not chosen */
 };

@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/explain.h"
 #include "cli/core/ask.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/node_socket.h"
+#include "cli/object/describe.h"
 #include "cli/object/find.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
@@ -220,6 +222,36 @@ static int choose_keys(struct zeroizing *zeroizing)
                      "key %s", zeroizing->name);
 }
 
+/* A version that came back under another name is in the trash too, with the same id. */
+static int check_not_back(const struct zeroizing *zeroizing)
+{
+    for (size_t i = 0; i < zeroizing->set.count; i++) {
+        const struct keyref_object *object = &zeroizing->set.list[i];
+        struct quadhsm_object *live = NULL;
+        struct keyinfo info;
+        int err =
+            object->mark != KEYREF_UNRELATED && object->until_unix_s > 0 && object->name.size > 0
+                ? quadhsm_read(zeroizing->token, object->id, &live)
+                : QUADHSM_ENOTFOUND;
+
+        if (err == QUADHSM_OK) {
+            keyinfo_of(live, &info);
+            quadhsm_object_free(live);
+            return output_fail(
+                &zeroizing->cli->output, QH_EREFUSED,
+                explain_text("nothing was destroyed, because the key is in use again "
+                             "as %s: zeroize it by its present name, or remove only "
+                             "the destroyed copy with `quadhsm key purge`",
+                             info.label),
+                "zeroizing key %s", zeroizing->name);
+        }
+        if (err != QUADHSM_ENOTFOUND) {
+            return cli_fail(zeroizing->cli, err, "looking for %s", zeroizing->name);
+        }
+    }
+    return EXIT_DONE;
+}
+
 /* Send one object, or two with one approval. A cluster with older nodes refuses two. Missing
  * approvals are collected, so that the officers need to meet only once. */
 static QH_RESULT try_keys(struct zeroizing *zeroizing, ProtobufCBinaryData *ids, size_t count)
@@ -303,6 +335,7 @@ static int run_key(struct cli *cli)
         status = find_keys(&zeroizing);
     }
     status = status == EXIT_DONE ? choose_keys(&zeroizing) : status;
+    status = status == EXIT_DONE ? check_not_back(&zeroizing) : status;
     status = status == EXIT_DONE ? confirm_keys(&zeroizing) : status;
     if (status == EXIT_DONE) {
         progress = progress_begin(&cli->output, true, "removing the key from all nodes");

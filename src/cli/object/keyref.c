@@ -229,6 +229,23 @@ static bool note_hits(struct keyref_set *set, const struct keyref *ref)
     return (seen & KEYREF_BY_NAME) != 0 && (own_label || !other_label);
 }
 
+/* NAME.restored has the series of NAME, and an object id of its own. */
+static void drop_spare_names(struct keyref_set *set)
+{
+    size_t shortest = SIZE_MAX;
+
+    for (size_t i = 0; i < set->count; i++) {
+        if ((set->list[i].hits & KEYREF_BY_SERIES) != 0 && set->list[i].name.size < shortest) {
+            shortest = set->list[i].name.size;
+        }
+    }
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->list[i].name.size > shortest) {
+            set->list[i].hits &= ~KEYREF_BY_SERIES;
+        }
+    }
+}
+
 /* Does the text stand for the whole name of @object, which it fits? */
 static bool is_whole(const struct keyref *ref, const struct keyref_object *object)
 {
@@ -509,6 +526,7 @@ void keyref_resolve(struct keyref_set *set, const char *text)
 
     keyref_read(text, &ref);
     name_wins = note_hits(set, &ref);
+    drop_spare_names(set);
     for (size_t i = 0; i < set->count; i++) {
         set->list[i].mark = first_mark(&ref, &set->list[i], name_wins);
     }

@@ -2,6 +2,7 @@
 #include "cli/object/listing.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +12,7 @@
 #include "cli/object/find.h"
 
 #define PAGE_ROWS 4096u /* The table is printed in parts, because a cell is larger than a row. */
+#define NAME_HASH_SIZE 16u
 
 enum half { HALF_NONE, HALF_PRIVATE, HALF_PUBLIC };
 
@@ -30,13 +32,13 @@ struct listing_row {
     uint8_t state; /* 0: it is no key */
     bool disabled, outside_dates, is_head, is_hmac;
     uint32_t version; /* 0: it belongs to no name */
-    uint8_t series[KEY_NAME_SERIES_SIZE];
+    uint8_t name_hash[NAME_HASH_SIZE];
     bool shown;   /* The row of its private half shows this public key. */
     char texts[]; /* Each text ends with a zero byte. */
 };
 
 struct listing_name {
-    uint8_t series[KEY_NAME_SERIES_SIZE]; /* It comes first, because it is the key of the search. */
+    uint8_t name_hash[NAME_HASH_SIZE]; /* It comes first, because it is the key of the search. */
     char text[KEY_NAME_SIZE_MAX + 1];
     uint64_t newest, least;
     bool disabled, has_newest;
@@ -74,7 +76,11 @@ static void pack_state(const struct quadhsm_object *object, struct listing_row *
     row->is_head = keyref_is_head(&described);
     row->is_hmac = described.part == KEY_NAME_HMAC;
     row->version = described.version;
-    memcpy(row->series, described.series, sizeof row->series);
+    /* NAME and NAME.restored have one series. */
+    if (row->version > 0) {
+        (void)crypto_generichash(row->name_hash, sizeof row->name_hash, described.name.base,
+                                 described.name.size, described.series, sizeof described.series);
+    }
 }
 
 static QH_RESULT add_name(struct listing *listing, const struct quadhsm_object *head,
@@ -93,7 +99,7 @@ static QH_RESULT add_name(struct listing *listing, const struct quadhsm_object *
     listing->names = name;
     name += listing->name_count++;
     *name = (struct listing_name){.newest = row->version, .disabled = row->disabled};
-    memcpy(name->series, row->series, sizeof name->series);
+    memcpy(name->name_hash, row->name_hash, sizeof name->name_hash);
     (void)snprintf(name->text, sizeof name->text, "%.*s", (int)text.size, (const char *)text.base);
     (void)attrlist_number_of(head, CKA_QUADHSM_MIN_DECRYPT_VERSION, &name->least);
     return QH_OK;
@@ -244,24 +250,24 @@ static size_t join_public(struct listing *listing, size_t from, struct keyinfo *
 
 /* ---- names and states ---- */
 
-static int compare_series(const void *left, const void *right)
+static int compare_hashes(const void *left, const void *right)
 {
-    return memcmp(left, right, KEY_NAME_SERIES_SIZE);
+    return memcmp(left, right, NAME_HASH_SIZE);
 }
 
 /* Returns NULL for an ordinary key, and for a version whose name object is not in the list. */
 static struct listing_name *name_of(const struct listing *listing, const struct listing_row *row)
 {
     return row->version > 0 && listing->name_count > 0
-               ? bsearch(row->series, listing->names, listing->name_count, sizeof *listing->names,
-                         compare_series)
+               ? bsearch(row->name_hash, listing->names, listing->name_count,
+                         sizeof *listing->names, compare_hashes)
                : NULL;
 }
 
 static void count_versions(struct listing *listing)
 {
     if (listing->name_count > 1) {
-        qsort(listing->names, listing->name_count, sizeof *listing->names, compare_series);
+        qsort(listing->names, listing->name_count, sizeof *listing->names, compare_hashes);
     }
     for (size_t i = 0; i < listing->count; i++) {
         const struct listing_row *row = listing->rows[i];

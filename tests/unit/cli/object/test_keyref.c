@@ -146,6 +146,10 @@ START_TEST(two_names_of_one_spelling_are_told_apart_by_their_series)
     ck_assert(offers(OBJECT("a1")));
     ck_assert(offers(OBJECT("a2")));
     ck_assert_str_eq(marks(OBJECT("a2")), "..PN name");
+    set.list[0].name = set.list[1].name = text("data.restored");
+    memset(set.list[0].series, 0xa2, KEY_NAME_SERIES_SIZE);
+    memset(set.list[1].series, 0xa2, KEY_NAME_SERIES_SIZE);
+    ck_assert_str_eq(marks(OBJECT("a2")), "..PN name");
 }
 END_TEST
 
