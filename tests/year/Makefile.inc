@@ -9,6 +9,8 @@ EXTRA_DIST += \
 	tests/year/draw_mishaps.py \
 	tests/year/draw_nodes.py \
 	tests/year/draw_people.py \
+	tests/year/draw_versions.py \
+	tests/year/evidence.py \
 	tests/year/machines.py \
 	tests/year/model.py \
 	tests/year/owner.py \

@@ -2,10 +2,11 @@
 
 import copy
 
+import evidence
 from draw_keys import ensure_key, has_key, has_room, loosen
 from machines import share_numbers
 from model import Backup, Shares
-from owner import NotNow, Owner
+from owner import Owner
 
 
 def backup_key(owner: Owner) -> None:
@@ -20,24 +21,23 @@ def cluster_backup(owner: Owner) -> None:
     if not owner.model.parts(owner.records.recovery):
         backup_key(owner)
     ensure_key(owner)
+    evidence.keep_scheduled(owner)
     owner.administrator()
     file = owner.name("backup")
     verify = f"backup verify {file} {owner.recovery(owner.records.recovery)}"
     owner.change(f"backup create {file}{f' {owner.control()}' * owner.chance(0.5)}", f"qh {verify}")
     owner.must(verify, settle=False)
-    owner.model.backup = Backup(file, copy.deepcopy(owner.records))
-
-
-def last_backup(owner: Owner) -> tuple[Backup, str]:
-    backup = owner.model.backup
-    if backup is None:
-        raise NotNow
-    return backup, owner.recovery(backup.records.recovery)
+    owner.model.backups.append(Backup(file, copy.deepcopy(owner.records)))
 
 
 def restore_partition(owner: Owner) -> None:
-    (backup, recovery), records = last_backup(owner), owner.records
-    name = owner.pick(name for name in backup.records.partitions if name in records.partitions or has_room(owner))
+    backup = owner.pick(owner.model.readable_backups())
+    bring_partition(owner, backup, owner.pick(
+        name for name in backup.records.partitions if name in owner.records.partitions or has_room(owner)))
+
+
+def bring_partition(owner: Owner, backup: Backup, name: str) -> None:
+    records, recovery = owner.records, owner.recovery(backup.records.recovery)
     saved = copy.deepcopy(backup.records.partitions[name])
     if name in records.partitions:
         loosen(owner, name)
@@ -49,14 +49,18 @@ def restore_partition(owner: Owner) -> None:
     else:
         owner.change(command)
     records.deleted.pop(name, None)
-    saved.destroyed = {}
+    records.keeps_so_out |= backup.records.keeps_so_out
+    saved.destroyed, saved.names = {}, {}
     partition = records.partitions.setdefault(name, saved)
     partition.keys.update(saved.keys)
     partition.destroyed = {label: kept for label, kept in partition.destroyed.items() if label not in saved.keys}
+    for key_name, its in backup.records.partitions[name].names.items():
+        partition.merge(key_name, its)
 
 
 def restore_key(owner: Owner) -> None:
-    (backup, recovery), partitions = last_backup(owner), owner.records.partitions
+    backup, partitions = owner.pick(owner.model.readable_backups()), owner.records.partitions
+    recovery = owner.recovery(backup.records.recovery)
     name, label = owner.pick((name, label) for name, saved in backup.records.partitions.items() if name in partitions
                              for label in saved.keys if label not in partitions[name].keys)
     loosen(owner, name)

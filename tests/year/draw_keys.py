@@ -99,6 +99,8 @@ def partition_init(owner: Owner) -> None:
     partition.pins, partition.users = {"po": partition.pins["po"]}, {}
     for label in list(partition.keys):
         destroyed(owner, partition, label)
+    for its in partition.names.values():
+        its.destroy(owner.records.has_trash() and not its.merged)  # the model lacks the spare names
 
 
 def partition_delete(owner: Owner, force: bool = False) -> None:
@@ -120,8 +122,8 @@ def any_deleted(owner: Owner) -> str:
     return owner.pick(owner.records.deleted)
 
 
-def partition_undelete(owner: Owner) -> None:
-    name = any_deleted(owner)
+def partition_undelete(owner: Owner, name: str = "") -> None:
+    name = name or any_deleted(owner)
     command = f"partition undelete {name} {owner.officer()}"
     if has_room(owner):
         owner.change(command, is_listed(name))

@@ -6,7 +6,7 @@ A loss never takes the last thing that the guides say the owner needs.
 from typing import Iterable, Optional
 
 import machines
-from draw_backups import backup_key, last_backup
+from draw_backups import backup_key
 from model import DAY
 from owner import NotNow, Owner
 
@@ -109,7 +109,8 @@ def lose_voters(owner: Owner) -> None:
 
 
 def lose_everything(owner: Owner, zeroize: bool = False) -> None:
-    last_backup(owner)
+    model = owner.model
+    backup = owner.pick(backup for backup in model.readable_backups() if model.can_administer(backup.records))
     if zeroize:
         owner.must(f"zeroize cluster --confirm year {owner.officer()}", settle=False)
-    machines.restore(owner)
+    machines.restore(owner, backup)

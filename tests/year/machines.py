@@ -2,7 +2,7 @@
 
 import copy
 
-from model import Node, Shares, Unlock
+from model import Backup, Node, Shares, Unlock
 from owner import Owner
 
 NAMES = ["alpha", "beta", "gamma", "delta", "epsilon", "zeta", "eta", "theta"]
@@ -219,15 +219,14 @@ def recover(owner: Owner, survivor: str) -> None:
     all_vote(owner)
 
 
-def restore(owner: Owner) -> None:
-    """All machines are lost, and a new one starts from the last backup. It votes, whatever its configuration says."""
+def restore(owner: Owner, backup: Backup) -> None:
+    """All machines are lost, and a new one starts from the backup. It votes, whatever its configuration says."""
     model = owner.model
-    assert model.backup is not None
     gone(owner, list(model.nodes))
-    model.records = copy.deepcopy(model.backup.records)
+    model.records = copy.deepcopy(backup.records)
     name = free_name(owner)
     node = new_machine(owner, name, owner.pick(["file", "passphrase"]), replica=owner.chance(0.2))
-    with_daemon(owner, f"backup restore {model.backup.file} {owner.recovery(owner.records.recovery)} "
+    with_daemon(owner, f"backup restore {backup.file} {owner.recovery(owner.records.recovery)} "
                 f"--config {name}.yaml{passphrase_option(node)}")
     model.nodes[name] = node
     start(owner, [name])

@@ -43,13 +43,43 @@ class Key:
 
 
 @dataclass
+class Name:
+    """The model knows a version only by its evidence: a file with a ciphertext or a signature.
+
+    The cluster may have more versions than these.
+    """
+
+    signs: bool
+    scheduled: bool
+    live: list[str] = field(default_factory=list)
+    destroyed: list[str] = field(default_factory=list)  # in the trash
+    merged: bool = False  # a backup has added versions, which may have come under a spare name
+
+    def destroy(self, to_trash: bool) -> None:
+        """No version can come back without the name."""
+        self.destroyed = self.destroyed + self.live if to_trash else []
+        self.live = []
+
+    def bring_back(self, files: list[str]) -> None:
+        self.live += [file for file in files if file not in self.live]
+        self.destroyed = [file for file in self.destroyed if file not in files]
+
+
+@dataclass
 class Partition:
     serial: int  # the same in backups, and after `undelete`
     pins: dict[str, str] = field(default_factory=dict)  # by role
     users: dict[str, User] = field(default_factory=dict)  # of the role co
     keys: dict[str, Key] = field(default_factory=dict)
     destroyed: dict[str, Key] = field(default_factory=dict)
+    names: dict[str, Name] = field(default_factory=dict)
     strict: bool = False  # its rules may forbid new keys or signatures
+
+    def merge(self, name: str, saved: Name) -> None:
+        """Add the versions that a backup has."""
+        own = self.names.setdefault(name, Name(saved.signs, saved.scheduled))
+        own.merged = True
+        own.bring_back(saved.live)
 
 
 @dataclass
@@ -101,11 +131,19 @@ class Backup:
 class Model:
     records: Records = field(default_factory=Records)
     nodes: dict[str, Node] = field(default_factory=dict)
-    backup: Optional[Backup] = None  # the last one
+    backups: list[Backup] = field(default_factory=list)  # the oldest first
     dropped: Optional[Shares] = None  # shares that the product has been told to forget
     lost: set[str] = field(default_factory=set)
     locked: set[str] = field(default_factory=set)  # nodes that are off or wait for their key
     hour: int = 0
+
+    @property
+    def backup(self) -> Optional[Backup]:
+        """The last one. No loss makes it useless."""
+        return self.backups[-1] if self.backups else None
+
+    def readable_backups(self) -> list[Backup]:
+        return [backup for backup in self.backups if self.parts(backup.records.recovery)]
 
     def holds(self, file: Optional[str]) -> bool:
         return file is not None and file not in self.lost

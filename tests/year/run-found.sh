@@ -41,4 +41,22 @@ done
 must qh key destroy twice --yes "${co[@]}"
 must qh zeroize key twice --yes "${co[@]}"
 must prints '^none' qh key deleted "${po[@]}"
+
+# ---- the cluster comes from an older backup and rotates a key, and then the newer backup brings the lost version
+must qh key generate --type aes:256 --name data "${co[@]}"
+must qh backup create monday
+must qh key rotate data "${co[@]}"
+must keep_evidence encrypt tuesdays data "${co[@]}"
+must qh backup create tuesday
+must machine_gone alpha
+must machine beta east file beta-1.key
+must qh backup restore monday --recovery recovery --config beta.yaml --daemon "$bin/quadhsmd" --yes
+must power_on beta
+must becomes_ready beta
+must settle
+must qh key rotate data "${co[@]}"
+must keep_evidence encrypt wednesdays data "${co[@]}"
+must qh backup restore-key tuesday data --partition apps --recovery recovery "${so[@]}"
+must opens decrypt tuesdays data "${co[@]}"
+must opens decrypt wednesdays data "${co[@]}"
 finish

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Generated years: drawn commands, interruptions, clock jumps and losses on real clusters. Afterwards the owner must
-# still unlock, administer and restore, and sign with every key. HACKING.md explains it.
+# still unlock, administer and restore, sign with every key, and open the data of every version. HACKING.md explains it.
 #
 #   run-year.sh            the fixed seeds, or with YEAR_SEEDS=N the seeds 1 to N
 #   run-year.sh SEED...    these seeds
@@ -14,10 +14,11 @@ need python3 openssl pkcs11-tool faketime
 export top_builddir PYTHONDONTWRITEBYTECODE=1
 year=$top_srcdir/tests/year
 
-# Seed 11 begins with a simple cluster. In seed 686 officers have only keys, get a client at a control socket and restore
-# a backup without a shared password. It also tries to drop the shares while all nodes depend on them. A repair and commands
-# move its votes, and a replica is the survivor of a recovery.
-seeds=(11 686)
+# Seed 337 begins with a simple cluster. It restores the cluster from an older backup, rotates a key, and gets the lost version
+# from the newer backup. In seed 2194 officers begin with only keys, get a client at a control socket and restore a backup
+# without a shared password. It also tries to drop the shares while all nodes depend on them. A repair and a command move its
+# votes, and a replica is the survivor of a recovery.
+seeds=(337 2194)
 base=$((${QH_SEED:-0} * 1000))
 [ -z "${YEAR_SEEDS:-}${QH_SEED:-}" ] || mapfile -t seeds < <(seq $((base + 1)) $((base + ${YEAR_SEEDS:-${#seeds[@]}})))
 [ $# -eq 0 ] || seeds=("$@")

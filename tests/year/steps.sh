@@ -316,6 +316,38 @@ signs() { # PARTITION PIN-FILE LABEL ID MECHANISM
         --output-file signature && openssl dgst -sha256 -verify "$3.pub" -signature signature message
 }
 
+# ---- the evidence of a version is FILE, with the data in FILE.data and the version's number in FILE.version
+
+# A schedule may rotate the key between the two commands.
+keep_evidence() { # encrypt|sign FILE NAME LOGIN...
+    echo "the data of $2" >"$2.data"
+    soon use_newest "$@"
+}
+
+use_newest() { # encrypt|sign FILE NAME LOGIN...
+    qh key versions "$3" --json "${@:4}" | sed -n 's/.*"version": \([0-9]*\).*/\1/p' | tail -n 1 >"$2.version"
+    qh key "$1" "$3:v$(<"$2.version")" --in "$2.data" --out "$2" "${@:4}"
+}
+
+# After a restore, rotations skip 100 numbers, and no year reaches that number otherwise. Two restores can lead to the same
+# higher number, and only then may a version be under a spare name.
+opens() { # decrypt|verify FILE NAME LOGIN...
+    local version name
+
+    version=$(<"$2.version")
+    for name in "$3"{,.restored,.restored-{2..4}}; do
+        if [ "$1" = verify ]; then
+            qh key verify "$name:v$version" --in "$2.data" --signature "$2" "${@:4}" && return
+        else
+            rm -f opened
+            qh key decrypt "$name:v$version" --in "$2" --out opened "${@:4}" && cmp opened "$2.data" && return
+        fi
+        [ "$version" -gt 100 ] || break
+    done
+    qh key list "${@:4}"
+    return 1
+}
+
 lock_out() { # PARTITION
     local try
 

@@ -3,12 +3,14 @@
 import draw_backups
 import draw_keys
 import draw_people
+import draw_versions
 import machines
 from model import Client
 from owner import NotNow, Owner
-from table import DRAWS
+from table import DRAWS, VERSION_DRAWS, Draw
 
 DRAWS_A_YEAR = 24
+VERSIONS_EVERY = 4  # so many draws are followed by one about versions
 INTERRUPTED = 0.3
 
 
@@ -60,9 +62,9 @@ def begin_as_advised(owner: Owner) -> None:
     draw_backups.cluster_backup(owner)
 
 
-def draw(owner: Owner) -> None:
+def draw(owner: Owner, table: list[Draw]) -> None:
     while True:
-        row = owner.random.choices(DRAWS, [row.weight for row in DRAWS])[0]
+        row = owner.random.choices(table, [row.weight for row in table])[0]
         owner.interrupt = owner.chance(INTERRUPTED)
         owner.commands.clear()
         owner.shell.comment(row.name)
@@ -87,6 +89,7 @@ def prove(owner: Owner) -> None:
         name = owner.enroll_administrator()
     records.clients = {name: records.clients[name]}
     draw_people.add_officer(owner, only_key=True)
+    draw_versions.open_all(owner)
     for partition, its in records.partitions.items():
         for label in its.keys:
             draw_keys.sign(owner, partition, label)
@@ -104,7 +107,7 @@ def end(owner: Owner) -> None:
         draw_backups.cluster_backup(owner)
     owner.shell.comment("the end: the last backup is restored on new nodes")
     owner.interrupt = owner.chance(INTERRUPTED)
-    machines.restore(owner)
+    machines.restore(owner, owner.model.backups[-1])
     machines.add_node(owner, machines.data_method(owner))
     prove(owner)
 
@@ -116,7 +119,9 @@ def live(owner: Owner, seed: int) -> None:
     (begin_simply if seed % 2 else begin_as_advised)(owner)
     for index in range(DRAWS_A_YEAR):
         owner.random.seed(f"{seed} {index}")
-        draw(owner)
+        draw(owner, DRAWS)
+        if index % VERSIONS_EVERY == 0 and not owner.model.is_dead_end():
+            draw(owner, VERSION_DRAWS)
         if owner.model.is_dead_end():
             break  # a later draw might mend it by luck
     owner.random.seed(f"{seed} end")

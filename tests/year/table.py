@@ -8,6 +8,7 @@ import draw_keys as keys
 import draw_mishaps as mishaps
 import draw_nodes as nodes
 import draw_people as people
+import draw_versions as versions
 import machines
 from owner import Owner
 
@@ -96,12 +97,25 @@ DRAWS = [
     Draw("all nodes are lost", 1, mishaps.lose_everything, "backup restore"),
 ]
 
+# Each year also has some of these, so that it ends with versions to look for.
+VERSION_DRAWS = [
+    Draw("a new name", 2, versions.generate, "key generate"),
+    command("key rotate", 6, versions.rotate),
+    Draw("a version is destroyed", 2, versions.destroy_version, "key destroy"),
+    Draw("a name is destroyed", 2, versions.destroy_name, "key destroy"),
+    Draw("versions are undeleted", 4, versions.undelete, "key undelete"),
+    Draw("versions are restored", 4, versions.restore, "backup restore-key"),
+    Draw("a name comes from an older backup, and is rotated", 1, versions.restore_older_name, "key rotate"),
+    Draw("the cluster comes from an older backup, and a name is rotated", 1, versions.restore_older_cluster,
+         "key rotate"),
+]
+
 READS = "it changes nothing in a cluster"
 EXEMPT = {
     "credential add": "a credential is a further way to the keys, and no way of the owner depends on it",
     "credential remove": "the partition's officer can add another credential",
     "user gateways": "the partition's officer can name the gateways again",
-    **dict.fromkeys(["key name", "key rotate", "key set", "key disable", "key enable", "key tag"],
+    **dict.fromkeys(["key name", "key set", "key disable", "key enable", "key tag"],
                     "co can undo its effect on each use, and tests/operate/run-rotation.sh combines it with backups"),
     "key state": "it ends a key on purpose, as `zeroize key` does",
     "node init": "each year begins with it",
