@@ -107,9 +107,8 @@ static void note_taken(struct restoring *restoring, const Quadhsm__KeptInfoList 
 static void note_answer(struct restoring *restoring, const Quadhsm__KeptInfoList *answer)
 {
     restoring->restored += answer->n_kept;
-    if (!returned_add_shared(&restoring->returned, answer)) {
-        note_taken(restoring, answer);
-    }
+    returned_add_shared(&restoring->returned, answer);
+    note_taken(restoring, answer);
     for (size_t i = 0; i < answer->n_kept; i++) {
         returned_add(&restoring->returned, answer->kept[i]);
         if (restoring->key != NULL) {

@@ -64,20 +64,14 @@ void returned_add(struct returned *returned, const Quadhsm__KeptInfo *info)
     }
 }
 
-bool returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList *answer)
+void returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList *answer)
 {
-    bool is_newer = false;
-
-    for (size_t i = 0; i < answer->n_kept; i++) {
-        is_newer = is_newer || answer->kept[i]->usable != QUADHSM__USABLE__USABLE_UNKNOWN;
-    }
-    for (size_t i = 0; is_newer && i < answer->n_taken_names &&
-                       json_array_size(returned->shared) < RETURNED_LISTED_MAX;
+    for (size_t i = 0;
+         i < answer->n_shared_names && json_array_size(returned->shared) < RETURNED_LISTED_MAX;
          i++) {
         returned->shared = returned->shared != NULL ? returned->shared : json_array();
-        (void)json_array_append_new(returned->shared, name_json(answer->taken_names[i]));
+        (void)json_array_append_new(returned->shared, name_json(answer->shared_names[i]));
     }
-    return is_newer;
 }
 
 void returned_close(struct returned *returned)

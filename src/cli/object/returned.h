@@ -14,9 +14,8 @@ struct returned { /* all zero at first */
 };
 
 void returned_add(struct returned *returned, const Quadhsm__KeptInfo *info);
-/* Note the KMIP Names of @answer that other keys have too. Returns false for the answer of an older
- * node, whose taken names are names with versions. */
-bool returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList *answer);
+/* Note the KMIP Names of @answer that other keys have too. */
+void returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList *answer);
 void returned_close(struct returned *returned);
 
 /* Print the lines for people. */

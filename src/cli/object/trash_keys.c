@@ -279,7 +279,7 @@ static void say_changed(struct trash_asking *asking, bool discard)
         returned_add(&returned, asking->found[i]);
     }
     for (size_t i = 0; i < asking->response_count; i++) {
-        (void)returned_add_shared(&returned, asking->responses[i]->kept);
+        returned_add_shared(&returned, asking->responses[i]->kept);
     }
     if (output->json) {
         output_json(output, trash_rows_of(asking, asking->count, key_json));

@@ -344,9 +344,9 @@ static enum qh_err refuse_other(void *data, const uint8_t id[OBJECT_ID_SIZE])
                : QH_OK;
 }
 
-/* A key keeps its tags Name (object/tag_names.h). The answer has the first that is now taken. */
-static QH_RESULT note_taken_name(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
-                                 Quadhsm__KeptInfoList *answer)
+/* A key keeps its tags Name (object/tag_names.h). The answer has the first that is shared now. */
+static QH_RESULT note_shared_name(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
+                                  Quadhsm__KeptInfoList *answer)
 {
     struct bytes tags = lifecycle_tags(edits_get(&back->edits, id));
     struct holders holders = {.back = back, .own_id = id};
@@ -361,15 +361,15 @@ static QH_RESULT note_taken_name(const struct bring_back *back, const uint8_t id
     if (err != QH_EEXIST) {
         return err;
     }
-    if (answer->taken_names == NULL) {
-        answer->taken_names = wire_zalloc(EDITS_MAX * sizeof *answer->taken_names);
+    if (answer->shared_names == NULL) {
+        answer->shared_names = wire_zalloc(EDITS_MAX * sizeof *answer->shared_names);
     }
-    if (answer->taken_names == NULL) {
+    if (answer->shared_names == NULL) {
         return QH_ENOMEM;
     }
-    answer->taken_names[answer->n_taken_names] = wire_bytes(holders.name);
-    return answer->taken_names[answer->n_taken_names++].len == holders.name.size ? QH_OK
-                                                                                 : QH_ENOMEM;
+    answer->shared_names[answer->n_shared_names] = wire_bytes(holders.name);
+    return answer->shared_names[answer->n_shared_names++].len == holders.name.size ? QH_OK
+                                                                                   : QH_ENOMEM;
 }
 
 QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object,
@@ -392,7 +392,7 @@ QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object
         info->former_name = wire_bytes(named_name(object));
     }
     return info->object.len > 0 && (info->former_name.len > 0) == result->is_displaced
-               ? note_taken_name(back, result->id, answer)
+               ? note_shared_name(back, result->id, answer)
                : QH_ENOMEM;
 }
 
