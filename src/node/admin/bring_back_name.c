@@ -261,7 +261,7 @@ QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *k
         err = move(back, &key, label, is_displaced, place);
     }
     if (err == QH_OK) {
-        err = parts_restrict(&back->edits, &key);
+        err = parts_restrict_returned(&back->edits, &key);
     }
     if (err != QH_OK) {
         return err;

@@ -7,6 +7,7 @@
 
 #include "base/explain.h"
 #include "hsm/lifecycle.h"
+#include "hsm/named_removed.h"
 #include "node/approval/need.h"
 #include "node/request/node.h"
 
@@ -147,7 +148,32 @@ QH_RESULT parts_restrict(struct edits *edits, const struct object **part)
     return err;
 }
 
+QH_RESULT parts_restrict_returned(struct edits *edits, const struct object **part)
+{
+    struct amendment amendment = {.object = *part};
+    bool is_alone = true;
+    enum qh_err err;
+
+    for (enum key_name_part other = KEY_NAME_KEY; other < KEY_NAME_PARTS; other++) {
+        is_alone = is_alone && other_part(edits, *part, other) == NULL;
+    }
+    named_removed_apply(&amendment, edits_head_of(edits, *part), is_alone);
+    err = edits_amend(edits, &amendment, part);
+    return err == QH_OK ? parts_restrict(edits, part) : err;
+}
+
 /* ---- removing ---- */
+
+static QH_RESULT note_removed(struct edits *edits, const struct object *part)
+{
+    struct amendment amendment = {.object = edits_head_of(edits, part)};
+    uint8_t room[NAMED_REMOVED_ROOM];
+
+    if (amendment.object != NULL) {
+        named_removed_note(&amendment, part, room);
+    }
+    return edits_amend(edits, &amendment, NULL);
+}
 
 /* The other parts may lack what an older node has said only about the key. */
 static QH_RESULT leave_version(struct edits *edits, const struct object *key)
@@ -218,6 +244,9 @@ QH_RESULT parts_remove(struct edits *edits, const uint8_t id[OBJECT_ID_SIZE],
         err = check_empty(edits, object, ret_detail);
     } else if (object != NULL && named_part(object) == KEY_NAME_KEY) {
         err = leave_version(edits, object);
+    }
+    if (err == QH_OK && object != NULL) {
+        err = note_removed(edits, object);
     }
     return err == QH_OK ? edits_remove(edits, id) : err;
 }

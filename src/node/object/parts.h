@@ -18,6 +18,8 @@ QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uin
 QH_RESULT parts_share(struct edits *edits, const struct object *part, struct attributes changes);
 /* Give *part the restrictions of the other parts of its version. */
 QH_RESULT parts_restrict(struct edits *edits, const struct object **part);
+/* The same for a part that has come back into its name, which also remembers removed parts. */
+QH_RESULT parts_restrict_returned(struct edits *edits, const struct object **part);
 
 /* Remove the object @id, which may be damaged. Every path that ends a single object calls this. If
  * it is the key of the newest version, the highest one that is left takes over.

@@ -1,7 +1,7 @@
 /* Tests the dates of keys and the schedules of names, which depend on the time. */
 #include "hsm/lifecycle.h"
 
-#include "hsm/named.h"
+#include "hsm/named_removed.h"
 #include "tests/lib/test.h"
 
 #define LEAP_DAY_S 1709164800u /* 2024-02-29 00:00 UTC */
@@ -112,6 +112,46 @@ START_TEST(a_gap_leaves_half_of_the_remaining_numbers)
 }
 END_TEST
 
+static struct object *make_version(uint64_t version, bool disabled)
+{
+    const uint8_t flag = disabled, number[8] = {(uint8_t)version, (uint8_t)(version >> 8)};
+    const struct attribute list[] = {{CKA_VALUE_LEN, {size, 8}},
+                                     {CKA_QUADHSM_VERSION, {number, 8}},
+                                     {CKA_QUADHSM_DISABLED, {&flag, 1}}};
+
+    return generate(list, 3);
+}
+
+static bool is_remembered(const struct object *head, uint64_t version)
+{
+    struct object *key = make_version(version, false);
+    struct amendment amendment = {.object = key};
+
+    named_removed_apply(&amendment, head, true);
+    object_free(key);
+    return amendment.count > 0;
+}
+
+START_TEST(a_name_forgets_the_oldest_removed_version_only_above_the_limit)
+{
+    struct object *head = make_head(1, 1);
+
+    for (uint64_t version = 1; version <= NAMED_REMOVED_MAX + 1; version++) {
+        struct object *key = make_version(version, true), *before = head;
+        struct amendment amendment = {.object = before};
+        uint8_t room[NAMED_REMOVED_ROOM];
+
+        named_removed_note(&amendment, key, room);
+        ck_assert_int_eq(amendment_apply(&amendment, before, &head), QH_OK);
+        ck_assert(is_remembered(head, 1) == (version <= NAMED_REMOVED_MAX));
+        object_free(before);
+        object_free(key);
+    }
+    ck_assert(is_remembered(head, 2) && is_remembered(head, NAMED_REMOVED_MAX + 1));
+    object_free(head);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("lifecycle");
@@ -121,6 +161,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_rotation_is_due_after_its_period_and_after_a_wrong_clock);
     tcase_add_test(tcase, a_new_generation_skips_the_margin_and_the_missed_periods);
     tcase_add_test(tcase, a_gap_leaves_half_of_the_remaining_numbers);
+    tcase_add_test(tcase, a_name_forgets_the_oldest_removed_version_only_above_the_limit);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -213,6 +213,39 @@ START_TEST(a_key_from_a_backup_gets_the_state_of_the_part_that_is_left)
 }
 END_TEST
 
+START_TEST(a_part_gets_what_was_said_about_its_version_while_it_was_away)
+{
+    const struct naming_backup *backup;
+    struct naming_id hmac;
+
+    naming_generate("data", false);
+    backup = naming_back_up();
+    hmac = HMAC(1);
+    ck_assert_int_eq(naming_destroy(hmac), QH_OK);
+    ck_assert_int_eq(naming_set_number(KEY(1), CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    naming_write_flag(KEY(1), CKA_QUADHSM_APPROVAL);
+    ck_assert_int_eq(naming_zeroize(KEY(1)), QH_OK);
+    ck_assert_int_eq(_i == 0 ? naming_undelete(hmac) : naming_restore_some(backup, 0, 3), QH_OK);
+    ck_assert(!naming_may(hmac, OBJECT_SIGN));
+    assert_flag(naming_object(hmac), CKA_QUADHSM_APPROVAL, true);
+}
+END_TEST
+
+START_TEST(a_part_that_was_enabled_since_another_one_left_stays_enabled)
+{
+    struct naming_id key;
+
+    naming_generate("data", false);
+    key = KEY(1);
+    ck_assert_int_eq(naming_set_flag(key, CKA_QUADHSM_DISABLED, true), QH_OK);
+    ck_assert_int_eq(naming_destroy(HMAC(1)), QH_OK);
+    ck_assert_int_eq(naming_set_flag(key, CKA_QUADHSM_DISABLED, false), QH_OK);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert(naming_may(key, OBJECT_ENCRYPT));
+}
+END_TEST
+
 START_TEST(a_key_joins_the_name_that_it_got_between_two_backups)
 {
     const struct naming_backup *before, *after;
@@ -308,6 +341,8 @@ TEST_MAIN()
     tcase_add_loop_test(test, a_restore_and_an_import_do_not_take_one_place, 0, 2);
     tcase_add_test(test, a_restore_that_alters_too_many_objects_alters_none);
     tcase_add_test(test, a_long_name_has_a_limited_number_of_spare_names);
+    tcase_add_loop_test(test, a_part_gets_what_was_said_about_its_version_while_it_was_away, 0, 2);
+    tcase_add_test(test, a_part_that_was_enabled_since_another_one_left_stays_enabled);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }
