@@ -260,7 +260,8 @@ tree_files() {
     if tree_is_clone; then
         tree_git ls-files -z --cached --others --exclude-standard
     else
-        find . \( -path ./build -o -name __pycache__ -o -name nohup.out \) -prune -o -type f -print0
+        find . \( -path ./build -o -name __pycache__ -o -name nohup.out -o -name '.*.sw[a-p]' -o -name '*~' \
+            -o -name '*.bak' -o -name '#*#' -o -name '.#*' \) -prune -o -type f -print0
     fi
 }
 

@@ -51,7 +51,12 @@ debian_libraries() { # NAME PROCESSOR PACKAGE...
 
 # ---- build folders
 
-# Configure $built with $libraries, anew if the arguments or the libraries have changed. Only unit tests need Check.
+# Bring the Makefile up to date, and print its hash. make would keep the objects of an older one.
+cross_rules() {
+    make -C "$built" Makefile >>"$built.log" 2>&1 </dev/null && sha256sum <"$built/Makefile"
+}
+
+# Configure $built with $libraries, anew if the arguments, the libraries or the Makefile have changed. Only unit tests need Check.
 cross_configure() { # PROCESSOR COMPILER ARGUMENT...
     local triplet=$1-linux-gnu wanted
     local -a arguments=(
@@ -63,10 +68,11 @@ cross_configure() { # PROCESSOR COMPILER ARGUMENT...
 
     wanted=$(say "${arguments[*]}" && cat "$libraries/../versions")
     : >"$built.log"
-    [ "$(cat "$built/arguments" 2>/dev/null)" != "$wanted" ] || return 0
+    [[ ! -f $built/arguments || $(cat "$built/arguments") != "$(say "$wanted" && cross_rules)" ]] || return 0
     need_configure
     rm -rf "$built" && mkdir -p "$built" || exit 1
     logged "$built.log" "configuring for $1" env -C "$built" "$top/configure" "${arguments[@]}"
+    wanted=$(say "$wanted" && cross_rules) || die "updating the Makefile failed: see $built.log"
     say "$wanted" >"$built/arguments"
 }
 

@@ -96,10 +96,10 @@ plan_needs() { # ROW...
     done
 }
 
-# A test that several rows would run in the same way runs in the first.
+# A test that several rows would run in the same way runs in the first. Rows of the lane "alone" come before all others.
 plan_tests() { # ROW...
     local row test part tsan_programs
-    local -a tests
+    local -a tests alone=() others=()
     local -A planned=()
 
     tsan_programs=$(thread_programs | xargs)
@@ -110,6 +110,9 @@ plan_tests() { # ROW...
     done
     [ "${#chosen_tests[@]}" -eq 0 ] || tests=("${chosen_tests[@]}")
     for row in "$@"; do
+        if [ "${part_lanes[row]}" = alone ]; then alone+=("$row"); else others+=("$row"); fi
+    done
+    for row in "${alone[@]}" "${others[@]}"; do
         for test in "${tests[@]}"; do
             if [ -z "${planned[${part_functions[row]} $test]-}" ] && part_matches "$row" "$test"; then
                 planned[${part_functions[row]} $test]=1

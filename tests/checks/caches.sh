@@ -89,6 +89,10 @@ sed 's/FLAG=1/FLAG=3/' "$tree/Makefile.am" >"$tree/Makefile.in" && touch -d '1 m
 echo '_Static_assert(FLAG == 1, "the flag has changed");' >"$tree/two.c"
 check "a build directory is made" prints '^gcc ' prepares
 check "and is then up to date, although its Makefile.in was old" prints_no '^gcc ' prepares
+touch "$tree/Makefile.am"
+check "also after a touch of Makefile.am" prints_no '^gcc ' prepares
+sed -i s/-Wall/-w/ "$tree/Makefile.am" && run make -C "$tree/build/gcc" && sed -i 's/= -w/= -Wall/' "$tree/Makefile.am"
+check "but not after a make by hand with a change that is taken back" prints '^gcc ' prepares
 sed -i '/^objects/s/ three.o//' "$tree/Makefile.am"
 run prepares
 check "an object that the Makefile no longer names is gone" test ! -e "$tree/build/gcc/three.o"
@@ -96,6 +100,7 @@ sed -i s/FLAG=1/FLAG=2/ "$tree/Makefile.am"
 check_refused "a changed flag of the Makefile compiles it again" 2 'the flag has changed' prepares
 echo 'static int unused;' >"$tree/two.c"
 check_refused "a make by hand cannot hide a warning" 2 'Werror=unused' make -C "$tree/build/gcc"
+check_refused "not even with flags of its own" 2 'Werror=unused' make -C "$tree/build/gcc" CFLAGS=-O0
 
 # The real scripts/testing/debian13 with a stand-in for its systems.
 if [ "$EUID" -eq 0 ]; then
@@ -130,6 +135,9 @@ check_refused "so does a new flag" 1 "undeclared identifier 'none'" lints
 tree_make ninth
 echo "ExtraArgs: ['-DFLAG=none']" >"$tree/src/.clang-tidy"
 check_refused "so does a new file of settings" 1 "undeclared identifier 'none'" lints
+tree_make above/tree
+echo "ExtraArgs: ['-DFLAG=none']" >"$work/above/.clang-tidy"
+check "settings above the tree do not count" lints
 tree_make tenth
 edit "$tree/scripts/lib.sh" 's/word=/name=/'
 check_refused "a script is read when a file that it sources changes" 1 'scripts/one:.*SC2154' lints

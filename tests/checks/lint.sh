@@ -29,6 +29,16 @@ for check in branch-clone easily-swappable-parameters implicit-widening-of-multi
     checks=$checks,-bugprone-$check
 done
 
+# Settings above the tree, as in the home folder, must not count. Only then is the option given, because it also turns off
+# settings in the tree.
+no_settings=
+for folder in "$PWD" "$(pwd -P)"; do
+    while [ -n "$folder" ]; do
+        folder=${folder%/*}
+        [ ! -e "$folder/.clang-tidy" ] || no_settings='--config={}'
+    done
+done
+
 # The files that compile only for Windows.
 windows='_windows\.c$|/win32[a-z_]*\.c$|^tests/ports/windows/'
 
@@ -48,7 +58,7 @@ tidy_files() { # FLAGS; the names come from standard input
     includes "$flags" "$work/files" >"$work/includes"
     # shellcheck disable=SC2086 # the flags are words
     python3 "$verdicts" --batch 24 --config .clang-tidy --includes "$work/includes" --build "$top_builddir" -- \
-        clang-tidy --quiet "--checks=$checks" '--warnings-as-errors=*' {} -- $flags <"$work/files" >"$work/found" ||
+        clang-tidy --quiet $no_settings "--checks=$checks" '--warnings-as-errors=*' {} -- $flags <"$work/files" >"$work/found" ||
         { grep -E ': (warning|error): ' "$work/found" || echo "clang-tidy failed: $(tail -n 3 "$work/found")"; } | LC_ALL=C sort -u
 }
 

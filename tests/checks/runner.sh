@@ -85,7 +85,10 @@ for name in 'sum=: $((1 + ))' 'source=. ./gone.sh' 'unbound=set -u; (: $none)' '
     plant "tests/one/${name%%=*}" "${name#*=}"$'\necho "1 passed, 0 failed"'
 done
 plant tests/one/dash 'exec dash -c "no_such; echo 1 passed, 0 failed" "$0"'
-check "each error of a shell that drops checks fails" ends 7 6
+plant tests/one/number '[ "" -gt 0 ]; echo "1 passed, 0 failed"'
+plant tests/one/program '"$top_builddir/gone"; echo "1 passed, 0 failed"'
+plant tests/one/mode ': >mode.sh; ./mode.sh; echo "1 passed, 0 failed"'
+check "each error of a shell that drops checks fails" ends 10 9
 only 'sleep 9 & kill -KILL $!; wait $!; kill $!; : </no/file; echo "quadhsm: key 5: not found"; echo "1 passed, 0 failed"'
 check "its other messages do not" ends 2 0
 
@@ -101,6 +104,20 @@ check_refused "a check that the shell breaks off fails" 1 'broken off: f$' scena
 check_refused "soon needs a command" 1 'a command is missing' scenario 'check two soon'
 check_refused "so does prints_no" 1 'a command is missing' scenario 'check two prints_no secret'
 check_refused "a success is no refusal" 1 'no refusal' scenario 'check_refused two 0 a echo a'
+check_refused "nor is it one to wait for" 1 'no refusal' scenario 'check two fails_with 0 a echo a'
+check_refused "a step that fails in a subshell leaves the scenario's folder" 1 '^2 passed, 1 failed' \
+    scenario 'a=$(run false); check two test -d "$work"'
+
+# Bash names the file in its messages.
+scenario_file() { # CODE
+    cp "$top_srcdir/tests/lib/scenario.sh" "$tree/tests/lib" &&
+        plant tests/one/a "set -u; . '$tree/tests/lib/scenario.sh'; check one true; $1; finish" && "$tree/tests/one/a"
+}
+for use in 'check two' run 'check two soon prints_no secret'; do
+    check_refused "an error of the shell is seen in: $use" 1 '^FAILED: .*none: unbound' scenario_file "f() { echo \$none | cat; }; $use f"
+done
+check "but not in an attempt that is repeated" scenario_file 'f() { [ "${n-}" -gt 0 ] || { n=1 && false; }; }; check two soon f'
+check "and a check may expect a missing file" scenario_file 'f() { cat <"$work/gone"; }; check_refused two 1 "No such" f'
 
 only '[ -z "$ASAN_OPTIONS$LSAN_OPTIONS$TSAN_OPTIONS" ] && echo "1 passed, 0 failed"'
 ASAN_OPTIONS=a LSAN_OPTIONS=a TSAN_OPTIONS=a check "a person's options reach no sanitizer" ends 2 0 "$tree/tests/one/a"
@@ -155,6 +172,8 @@ sed -i '/^row again /i row one quick alone in_gcc none text tests/one/timed' "$t
 check "a test keeps its lane when it is named second" eval 'ends 3 0 tests/one/{a,timed} && grep "^== alone" "$work/said"'
 plant tests/two/a '[ -n "$QH_SEED" ] && echo "1 passed, 0 failed"'
 check "a part of --long implies that option beside another part" ends 4 0 one two
+echo "row late long alone in_gcc none text tests/two/a" >>"$tree/scripts/testing/parts.sh"
+check "the lane alone wins over an earlier row" eval 'ends 2 0 two late && grep "^== alone" "$work/said"'
 
 only "echo \"one \${QH_SEED-fixed}\" >>'$work/order'; echo '1 passed, 0 failed'"
 check "CI draws no seed" eval 'ends 3 0 --all && grep -x "one fixed" "$work/order"'
@@ -184,9 +203,9 @@ plant tests/one/a 'touch "$top_srcdir/tests/two/a"; echo "1 passed, 0 failed"'
 check "so does an edit during a piece, even if it is taken back" ends 2 1 --long
 check "the end names the file" end_has 'piece 1 ran while the tree changed \(./tests/two/a\)'
 check "and no further piece has run" not grep '^==== piece 2' "$work/said"
-plant tests/one/a 'cd "$top_srcdir" && mkdir __pycache__ && date | tee nohup.out >__pycache__/a && echo "1 passed, 0 failed"'
+plant tests/one/a 'cd "$top_srcdir" && mkdir __pycache__ && date | tee nohup.out .a.swp a~ >__pycache__/a && echo "1 passed, 0 failed"'
 plant scripts/testing/prepare '[ -e configure ] || date >configure'
-check "what nohup, Python and autoreconf write is no change" ends 2 0 --long 1
+check "what nohup, editors, Python and autoreconf write is no change" ends 2 0 --long 1
 
 only "echo \$\$ >'$work/sleeper'; exec sleep 600"
 process_start interrupted "$tree/scripts/test"

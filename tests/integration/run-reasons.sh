@@ -29,7 +29,10 @@ checkup() { "${plainly[@]}" "$quadhsm" client check --config "$yaml" "$@"; }
 checkup_at() { # OFFSET
     FAKETIME=$1 FAKETIME_DONT_FAKE_MONOTONIC=1 FAKETIME_FORCE_MONOTONIC_FIX=0 LD_PRELOAD=$clock_library checkup
 }
-finds() { check "$1" fails_with "$2" "$3" checkup; } # SENTENCE STATUS PATTERN
+passes_with() { prints "$1" checkup && cat "$work/printed"; } # PATTERN
+finds() { # SENTENCE STATUS PATTERN
+    if [ "$2" -eq 0 ]; then check "$1" passes_with "$3"; else check "$1" fails_with "$2" "$3" checkup; fi
+}
 # The output of the last check also has this.
 advises() { cp "$work/check.out" "$work/said" && check "  and says: $1" grep -qF -- "$1" "$work/said"; }
 is_healthy() { prints_no '^(WARNING|CRITICAL)' checkup; }

@@ -25,6 +25,7 @@ work=$(mktemp -d "${TMPDIR:-/tmp}/qh-test.XXXXXX") || exit 1
 # ones of the network. A server that the scenario starts itself listens at $host.
 net=127.$((64 + $$ % 160)).$(($$ / 160 % 250))
 host=$net.250
+scenario_pid=$BASHPID
 passed=0
 failed=0
 declare -A process_pid=()
@@ -42,6 +43,8 @@ at_end() { # FUNCTION
 scenario_end() {
     local name log
 
+    # Bash also runs the trap in a command of a pipe that has an unset variable.
+    [ "$BASHPID" -eq "$scenario_pid" ] || return 0
     trap - EXIT
     for name in "${at_end_functions[@]}"; do
         "$name"
@@ -90,6 +93,7 @@ count_uncounted() {
 finish() {
     local command
 
+    [ "$BASHPID" -eq "$scenario_pid" ] || give_up "finish was called"
     # After a failure, give_up may have been called from one of them.
     [ "$failed" -gt 0 ] || for command in "${commands_begun[@]}"; do
         fail_later "an error of the shell has broken off: $command"
@@ -101,7 +105,9 @@ finish() {
     exit
 }
 
+# A subshell ends only itself. The scenario still needs its directory, and fails at its end.
 give_up() { # WHY
+    [ "$BASHPID" -eq "$scenario_pid" ] || { fail_later "in a subshell: $*"; exit 1; }
     printf 'FAILED: %s\n' "$*"
     failed=$((failed + 1))
     finish
@@ -161,6 +167,35 @@ attempt() { # COMMAND...
     return "$1"
 }
 
+# Prints the lines of FILE in which bash says that a script of tests/ is broken. What other shells and programs say, and a
+# failed redirection, may be just what a check expects. scripts/testing/outcome.py looks for the same in the log.
+shell_errors() { # FILE
+    local line
+
+    [ -s "$1" ] || return 0
+    command -p grep -aE '^[^:]*tests/[^:]*: line [0-9]+: ' "$1" 2>/dev/null | while IFS= read -r line; do
+        [[ $line == "$top_srcdir"/tests/* || $line =~ ^(\.\.?/)*tests/ ]] || continue
+        case ${line#*: line *: } in
+        *': command not found' | *': unbound variable' | *': bad substitution' | *'(error token is '* | 'syntax error'*) ;;
+        *': integer expression expected') ;;
+        "$work"/*) continue ;;
+        *'.sh: No such file or directory' | *'.sh: Permission denied') ;;
+        "$bin"/*': No such file or directory' | "$top_srcdir"/tests/*': No such file or directory') ;;
+        *) continue ;;
+        esac
+        printf '%s\n' "$line"
+    done
+    return 0
+}
+
+# Only check and run judge. Conditions pass such lines on, because an attempt that is repeated does not count.
+fail_if_broken() { # FILE
+    local errors
+
+    [ ! -s "$1" ] || errors=$(shell_errors "$1")
+    [ -z "${errors-}" ] || fail_later "${errors%%$'\n'*}"
+}
+
 # Counts one check and shows what the command printed if the check failed.
 count_check() { # STATUS SENTENCE COMMAND...
     local status=$1 sentence=$2
@@ -169,10 +204,11 @@ count_check() { # STATUS SENTENCE COMMAND...
     if [ "$status" -eq 0 ]; then
         passed=$((passed + 1))
         printf 'ok: %s\n' "$sentence"
+        fail_if_broken "$work/check.out"
     else
         failed=$((failed + 1))
         printf 'FAILED: %s\n' "$sentence"
-        [ "$BASHPID" -eq $$ ] || fail_later "in a subshell: $sentence"
+        [ "$BASHPID" -eq "$scenario_pid" ] || fail_later "in a subshell: $sentence"
         tail -n 40 "$work/check.out" | sed 's/^/    /'
         printf '    (%s)\n' "$*"
     fi
@@ -202,6 +238,7 @@ check_refused() { # SENTENCE STATUS PATTERN COMMAND...
 
 run() { # COMMAND...
     attempt "$@" >"$work/run.out" 2>&1 </dev/null || give_up "$*: $(cat "$work/run.out")"
+    fail_if_broken "$work/run.out"
 }
 
 # The opposite of a condition, such as grep or test. Only status 1 means "no", so a missing file or program fails. A command
@@ -214,6 +251,7 @@ not() { # CONDITION...
 # Succeeds if the command does and prints a line that matches. The output stays in $work/printed.
 prints() { # PATTERN COMMAND...
     if attempt "${@:2}" >"$work/printed" 2>&1 && grep -Eq -- "$1" "$work/printed"; then
+        shell_errors "$work/printed" >&2
         return 0
     fi
     cat "$work/printed"
@@ -223,6 +261,7 @@ prints() { # PATTERN COMMAND...
 # Succeeds if the command does and prints no line that matches. "not prints" would also succeed if the command failed.
 prints_no() { # PATTERN COMMAND...
     if attempt "${@:2}" >"$work/printed" 2>&1 && not grep -Eq -- "$1" "$work/printed"; then
+        shell_errors "$work/printed" >&2
         return 0
     fi
     cat "$work/printed"
@@ -233,6 +272,7 @@ prints_no() { # PATTERN COMMAND...
 fails_with() { # STATUS PATTERN COMMAND...
     local status
 
+    [ "$1" -ne 0 ] || { fail_later "fails_with expects status 0, which is no refusal: use prints" && return 127; }
     "${@:3}" >"$work/printed" 2>&1
     status=$?
     cat "$work/printed"
@@ -275,6 +315,7 @@ wait_while_runs() { # NAME SECONDS COMMAND...
         esac
         sleep "$pause"
     done
+    shell_errors "$work/wait.out" >&2
 }
 
 soon() { # COMMAND...
