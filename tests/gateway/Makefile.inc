@@ -6,6 +6,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-cosign.sh \
 	tests/gateway/run-limits.sh \
 	tests/gateway/run-opentofu.sh \
+	tests/gateway/run-restrictions.sh \
 	tests/gateway/run-sops.sh \
 	tests/gateway/run-transit.sh \
 	tests/gateway/run-unseal.sh \
@@ -15,6 +16,8 @@ TESTS += $(GATEWAY_SCENARIOS)
 EXTRA_DIST += tests/gateway/lib.sh tests/gateway/client.sh tests/gateway/compare.py tests/gateway/compare_cases.py \
 	tests/gateway/bulk.py tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
 EXTRA_DIST += tests/gateway/clouds.sh tests/gateway/clouds.py
+EXTRA_DIST += tests/gateway/doors.sh tests/gateway/doors.py tests/gateway/native.py tests/gateway/restrictions.py \
+	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py
 
 # The gateway beside `vault server -dev`.
 EXTRA_PROGRAMS += tests/gateway/qh-https-load

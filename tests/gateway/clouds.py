@@ -292,4 +292,5 @@ def late(node: str) -> None:
     assert "alpha" not in answer.body["message"]
 
 
-main(globals())
+if __name__ == "__main__":
+    main(globals())

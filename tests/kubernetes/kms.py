@@ -12,10 +12,8 @@ import sys
 from typing import Any
 
 grpc: Any = importlib.import_module("grpc")  # It has no types for mypy.
-PATH = sys.argv[1]
 CONNECTIONS_MAX = 64
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
-channel = grpc.insecure_channel("unix:" + PATH)
 
 
 def pack(*fields: bytes) -> bytes:
@@ -102,7 +100,10 @@ def stall() -> None:
     print("closed")
 
 
-try:
-    globals()[sys.argv[2]](*sys.argv[3:])
-except grpc.RpcError as error:
-    sys.exit(f"{error.code().name}: {error.details()}")
+if __name__ == "__main__":
+    PATH = sys.argv[1]
+    channel = grpc.insecure_channel("unix:" + PATH)
+    try:
+        globals()[sys.argv[2]](*sys.argv[3:])
+    except grpc.RpcError as error:
+        sys.exit(f"{error.code().name}: {error.details()}")
