@@ -97,9 +97,9 @@ row clouds all wait in_gcc cluster,clouds \
     'the external key stores of AWS and Azure' tests/gateway/run-clouds.sh
 row kmip all wait in_gcc cluster,kmip \
     'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-kmip.sh
-row keys all wait in_gcc cluster,clouds,kmip,grpc \
-    'each restriction of a key on each path of each interface' \
-    tests/gateway/run-restrictions.sh
+row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
+    'each restriction of a key on each path of each interface, and an upgrade with versions' \
+    tests/gateway/run-{restrictions,upgrade}.sh
 row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row operate all wait in_gcc cluster,released,host,tpm \

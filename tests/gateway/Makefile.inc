@@ -10,6 +10,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-sops.sh \
 	tests/gateway/run-transit.sh \
 	tests/gateway/run-unseal.sh \
+	tests/gateway/run-upgrade.sh \
 	tests/gateway/run-vault.sh
 dist_check_SCRIPTS += $(GATEWAY_SCENARIOS)
 TESTS += $(GATEWAY_SCENARIOS)
@@ -17,7 +18,7 @@ EXTRA_DIST += tests/gateway/lib.sh tests/gateway/client.sh tests/gateway/compare
 	tests/gateway/bulk.py tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
 EXTRA_DIST += tests/gateway/clouds.sh tests/gateway/clouds.py
 EXTRA_DIST += tests/gateway/doors.sh tests/gateway/doors.py tests/gateway/native.py tests/gateway/restrictions.py \
-	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py
+	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py tests/gateway/upgrade.py
 
 # The gateway beside `vault server -dev`.
 EXTRA_PROGRAMS += tests/gateway/qh-https-load

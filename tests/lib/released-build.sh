@@ -4,6 +4,7 @@
 #
 #   released-build.sh [f3f6a33]   quadhsmd, quadhsm, .libs/*.so, tests/integration/qh-client and qh-keys
 #   released-build.sh 4bab16c     quadhsmd and quadhsm
+#   released-build.sh f284199a    quadhsmd, quadhsm, quadhsm-gateway and .libs/libquadhsm-pkcs11.so
 #
 # Exit status 77 if this tree cannot make them, for example because it has no history; 1 if the
 # build failed. Either way the last line says why.
@@ -24,6 +25,10 @@ f3f6a33) paths=(src raft-glue proto tests/integration/client.c tests/integration
     paths=(src/{base,cli,client,config,crypto,hsm,node,store,wire} raft-glue proto)
     packages+=' libgfshare libmicrohttpd'
     ;;
+f284199a)
+    paths=(src/{base,cli,client,config,crypto,gateway,health,hsm,node,pkcs11,store,wire} raft-glue proto)
+    packages+=' libgfshare libmicrohttpd libnghttp2'
+    ;;
 *) echo "$commit is no release" && exit 1 ;;
 esac
 
@@ -38,14 +43,32 @@ compile_all() {
     mkdir -p proto .libs tests/integration
     (cd proto && protoc-c --c_out=. ./*.proto) || return
     # The check of libraft's build is this machine's, the version is that of the release.
-    { grep RAFT_BUILD_ID "$build/config.h" && echo '#define PACKAGE_VERSION "0.1.0"'; } >config.h || return
+    grep RAFT_BUILD_ID "$build/config.h" >config.h || return
+    printf '#define %s\n' 'PACKAGE_VERSION "0.1.0"' 'PRIVATE_OPENSSL 0' 'LEGACY_PROVIDER 1' >>config.h
     echo "#define VERSION_TEXT \"0.1.0+$commit\"" >src/base/version_text.h
-    # A build without optimisation has no code for AVX-512.
-    rm -f src/crypto/rsa8_[234]*.c src/crypto/p256x8_sign.c
+    # A build without optimisation has no code for AVX2 and AVX-512.
+    rm -rf src/crypto/rsa8_[234]*.c src/crypto/p256x8_sign.c src/crypto/avx2/*.c src/crypto/avx512/{rsa8_*,p256x8_sign}.c
+    # These are only for Windows.
+    rm -rf src/base/os/windows src/cli/login/kept_none.c src/cli/table/groups_client.c
+    # make writes the completion scripts into a source file, and no test asks a release for them.
+    [ ! -e src/cli/table/shells.h ] || printf 'const char shells_%s[] = "";\n' bash zsh fish >src/cli/table/shell_scripts.c
     # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
     flags=(-std=gnu11 -D_GNU_SOURCE -O0 -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
     find src raft-glue proto tests -name '*.c' -print0 |
         xargs -0 -P "$(nproc)" -I{} "${CC:-gcc}" "${flags[@]}" -c {} -o {}.o
+}
+
+link_f284199a() {
+    local -a libraries
+
+    # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
+    libraries=(common.a '-Wl,--as-needed' $(pkg-config --libs $packages) -lhttp_parser -pthread -lm)
+    find src/{base,client,config,crypto,health,hsm,store,wire} proto -name '*.o' -exec ar qcs common.a {} + &&
+        "${CC:-gcc}" -o quadhsmd src/node/*.o src/node/*/*.o raft-glue/*.o raft-glue/*/*.o "${libraries[@]}" &&
+        "${CC:-gcc}" -o quadhsm src/cli/*.o src/cli/*/*.o "${libraries[@]}" &&
+        "${CC:-gcc}" -o quadhsm-gateway src/gateway/*.o src/gateway/*/*.o "${libraries[@]}" &&
+        "${CC:-gcc}" -shared -o .libs/libquadhsm-pkcs11.so -Wl,-z,nodelete,--no-undefined \
+            -Wl,--version-script=src/pkcs11/quadhsm-pkcs11.map src/pkcs11/*.o src/pkcs11/*/*.o "${libraries[@]}" && rm common.a
 }
 
 link_4bab16c() {
