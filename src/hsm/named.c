@@ -325,11 +325,15 @@ QH_RESULT named_begin(const struct secret *partition_key, struct bytes name,
     struct draft draft;
 
     randombytes_buf(series, sizeof series);
-    if (keeps_series) {
-        memcpy(series, series_of(first), KEY_NAME_SERIES_SIZE);
-    }
     for (size_t i = 0; i < 2 && parts[i] != NULL; i++) {
         object_id(parts[i], series + KEY_NAME_SERIES_SIZE + i * OBJECT_ID_SIZE);
+    }
+    /* A key that gets its name again after a restore belongs to the versions that were lost. */
+    if (keeps_series) {
+        memcpy(series, series_of(first), KEY_NAME_SERIES_SIZE);
+    } else {
+        QH_ASSERT(crypto_generichash(series, KEY_NAME_SERIES_SIZE, series + KEY_NAME_SERIES_SIZE,
+                                     OBJECT_ID_SIZE, NULL, 0) == 0);
     }
     named_rename(&naming, partition_key, name);
     draft_init(&draft, CKO_DATA, CK_UNAVAILABLE_INFORMATION);

@@ -2,9 +2,11 @@
 #include "hsm/named_removed.h"
 
 #include "hsm/lifecycle.h"
+#include "hsm/named_return.h"
 
 struct entry {
     uint32_t version;
+    uint64_t owner; /* Keys that have had one number do not restrict each other. */
     uint8_t state;
     bool is_disabled, is_marked;
 };
@@ -12,6 +14,7 @@ struct entry {
 static bool read_entry(struct bytes_reader *reader, struct entry *entry)
 {
     entry->version = bytes_read_u32(reader);
+    entry->owner = bytes_read_u64(reader);
     entry->state = bytes_read_u8(reader);
     entry->is_disabled = bytes_read_u8(reader) != 0;
     entry->is_marked = bytes_read_u8(reader) != 0;
@@ -21,18 +24,31 @@ static bool read_entry(struct bytes_reader *reader, struct entry *entry)
 static void write_entry(struct bytes_writer *writer, const struct entry *entry)
 {
     bytes_write_u32(writer, entry->version);
+    bytes_write_u64(writer, entry->owner);
     bytes_write_u8(writer, entry->state);
     bytes_write_u8(writer, entry->is_disabled);
     bytes_write_u8(writer, entry->is_marked);
 }
 
-static bool find_entry(struct bytes all, uint64_t version, struct entry *entry)
+static struct entry entry_of(const struct object *head, const struct object *part)
+{
+    uint8_t id[OBJECT_ID_SIZE];
+
+    named_return_owner(head, part, id);
+    return (struct entry){.version = (uint32_t)named_version(part),
+                          .owner = object_number_of((struct bytes){id, sizeof id}),
+                          .state = (uint8_t)lifecycle_state(part),
+                          .is_disabled = object_flag(part, CKA_QUADHSM_DISABLED),
+                          .is_marked = object_flag(part, CKA_QUADHSM_APPROVAL)};
+}
+
+static bool find_entry(struct bytes all, struct entry wanted, struct entry *entry)
 {
     struct bytes_reader reader;
 
     bytes_reader_init(&reader, all.base, all.size);
     while (read_entry(&reader, entry)) {
-        if (entry->version == version) {
+        if (entry->owner == wanted.owner) {
             return true;
         }
     }
@@ -43,11 +59,9 @@ void named_removed_note(struct amendment *amendment, const struct object *part,
                         uint8_t room[NAMED_REMOVED_ROOM])
 {
     struct bytes all = object_bytes(amendment->object, CKA_QUADHSM_REMOVED);
-    struct entry noted = {(uint32_t)named_version(part), (uint8_t)lifecycle_state(part),
-                          object_flag(part, CKA_QUADHSM_DISABLED),
-                          object_flag(part, CKA_QUADHSM_APPROVAL)};
+    struct entry noted = entry_of(amendment->object, part);
     struct entry entry = {.is_marked = false};
-    bool is_known = find_entry(all, noted.version, &entry);
+    bool is_known = find_entry(all, noted, &entry);
     struct bytes_reader reader;
     struct bytes_writer writer;
     bool restricts;
@@ -63,7 +77,7 @@ void named_removed_note(struct amendment *amendment, const struct object *part,
         (void)read_entry(&reader, &entry);
     }
     while (read_entry(&reader, &entry)) {
-        if (entry.version != noted.version) {
+        if (entry.owner != noted.owner) {
             write_entry(&writer, &entry);
         }
     }
@@ -77,7 +91,7 @@ void named_removed_apply(struct amendment *amendment, const struct object *head,
 {
     struct entry entry;
 
-    if (!find_entry(object_bytes(head, CKA_QUADHSM_REMOVED), named_version(amendment->object),
+    if (!find_entry(object_bytes(head, CKA_QUADHSM_REMOVED), entry_of(head, amendment->object),
                     &entry)) {
         return;
     }
@@ -91,4 +105,19 @@ void named_removed_apply(struct amendment *amendment, const struct object *head,
     if (entry.is_marked) {
         lifecycle_mark(amendment);
     }
+}
+
+bool named_removed_was_marked(const struct object *head)
+{
+    struct bytes all = object_bytes(head, CKA_QUADHSM_REMOVED);
+    struct bytes_reader reader;
+    struct entry entry;
+
+    bytes_reader_init(&reader, all.base, all.size);
+    while (read_entry(&reader, &entry)) {
+        if (entry.version == named_version(head) && entry.is_marked) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/assert.h"
 
@@ -11,6 +12,20 @@
 #define MAKING_S 60u /* between the times at which the parts of one version are made */
 
 _Static_assert(NAMED_SPARES_MAX <= 99, "the number has two digits");
+
+void named_return_owner(const struct object *head, const struct object *part,
+                        uint8_t ret_id[OBJECT_ID_SIZE])
+{
+    struct bytes owner = object_bytes(part, NAMED_RETURN_OWNER);
+
+    if (named_part(part) == KEY_NAME_KEY) {
+        object_id(part, ret_id);
+    } else if (owner.size == OBJECT_ID_SIZE) {
+        memcpy(ret_id, owner.base, OBJECT_ID_SIZE);
+    } else {
+        named_version_id(head, named_version(part), KEY_NAME_KEY, ret_id);
+    }
+}
 
 struct bytes named_return_spare(struct bytes name, unsigned number,
                                 char room[KEY_NAME_SIZE_MAX + 1])
@@ -55,22 +70,34 @@ void named_return_id(const struct secret *partition_key, const struct object *ke
                   secret_size(partition_key), id, personal) == 0);
 }
 
-/* Nothing but the time ties an HMAC key to its version. It may be older than the version's key,
- * which an import has replaced, but it is never younger. */
+/* Only the time ties the HMAC key of an older build to its version. It may be older than the
+ * version's key, which an import has replaced, but it is never younger. */
 static bool fits_key(const struct object *key, const struct object *other, enum key_name_part part)
 {
     uint64_t made_unix_s = object_ulong(key, CKA_QUADHSM_CREATED_AT, UINT64_MAX - MAKING_S);
+    struct bytes owner = object_bytes(other, NAMED_RETURN_OWNER);
+    uint8_t id[OBJECT_ID_SIZE];
 
-    return part == KEY_NAME_PUBLIC
-               ? object_are_halves(key, other)
+    if (part == KEY_NAME_PUBLIC) {
+        return object_are_halves(key, other);
+    }
+    object_id(key, id);
+    return owner.size > 0
+               ? bytes_compare(owner, (struct bytes){id, sizeof id}) == 0
                : object_ulong(other, CKA_QUADHSM_CREATED_AT, 0) <= made_unix_s + MAKING_S;
 }
 
 bool named_return_fits(const struct object *key, enum key_name_part part,
                        const struct object *other)
 {
+    struct bytes owner = object_bytes(key, NAMED_RETURN_OWNER);
+    struct bytes other_owner = object_bytes(other, NAMED_RETURN_OWNER);
+
     if (part == KEY_NAME_KEY) {
         return fits_key(key, other, named_part(other));
     }
-    return named_part(other) != KEY_NAME_KEY || fits_key(other, key, part);
+    if (named_part(other) == KEY_NAME_KEY) {
+        return fits_key(other, key, part);
+    }
+    return owner.size == 0 || other_owner.size == 0 || bytes_compare(owner, other_owner) == 0;
 }

@@ -7,6 +7,12 @@
 #include "hsm/named.h"
 
 #define NAMED_SPARES_MAX 20u /* names for the keys whose places in one name are taken */
+/* In a public half and an HMAC key: the id of their version's key. Older builds did not set it. */
+#define NAMED_RETURN_OWNER (CKA_VENDOR_DEFINED | 0x51480025UL)
+
+/* The id of the key of the version that @part of @head belongs to. */
+void named_return_owner(const struct object *head, const struct object *part,
+                        uint8_t ret_id[OBJECT_ID_SIZE]);
 
 /* Number 0 is @name itself, 1 is NAME.restored, 2 is NAME.restored-2, and so on. A long name is
  * shortened. */

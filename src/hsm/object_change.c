@@ -1,5 +1,6 @@
 /* C_SetAttributeValue and C_CopyObject, which both make a changed copy. */
 #include "hsm/lifecycle.h"
+#include "hsm/named_return.h"
 #include "hsm/object_origin.h"
 #include "hsm/object_private.h"
 
@@ -143,6 +144,7 @@ static QH_RESULT make_copy(struct draft *draft, const struct object *object,
     draft_remove(draft, CKA_QUADHSM_NAME);
     draft_remove(draft, CKA_QUADHSM_VERSION);
     draft_remove(draft, CKA_QUADHSM_SERIES);
+    draft_remove(draft, NAMED_RETURN_OWNER);
     draft_remove(draft, CKA_QUADHSM_REPLACES);
     draft_remove(draft, CKA_QUADHSM_REPLACED_BY);
     if (origins.base != NULL) {

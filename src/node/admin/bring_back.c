@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/explain.h"
 #include "base/tags.h"
 #include "hsm/lifecycle.h"
@@ -177,26 +178,47 @@ static QH_RESULT open_latest(const struct bring_back *back, struct arrival *arri
 
 /* ---- where it belongs ---- */
 
-/* The member is NULL for a key without a name. A record from before a key became version 1 has
- * only the label, and the name object knows the id. */
+struct first_version {
+    const struct bring_back *back;
+    const uint8_t *id;
+    struct named_place place;
+};
+
+/* A spare name has the ids of the name that it comes from, and is longer. */
+static enum qh_err consider_head(void *data, const uint8_t head_id[OBJECT_ID_SIZE])
+{
+    struct first_version *first = data;
+    const struct object *head = edits_get(&first->back->edits, head_id);
+    const struct object *best = first->place.member;
+    uint8_t id[OBJECT_ID_SIZE];
+
+    if (head != NULL && named_is_head(head) &&
+        (best == NULL || named_name(head).size < named_name(best).size)) {
+        named_version_id(head, 1, first->place.part, id);
+        first->place.member = memcmp(id, first->id, sizeof id) == 0 ? head : best;
+    }
+    return QH_OK;
+}
+
+/* The member is NULL for a key without a name. A record from before a key became version 1 does not
+ * tell its name, but the name object knows the id. */
 static struct named_place place_of(const struct bring_back *back, const struct arrival *arrival,
                                    const struct object *key)
 {
     const struct object *known =
         named_part(arrival->asked) != KEY_NAME_PARTS ? arrival->asked : key;
-    struct named_place place = {
-        NULL, 1, key->object_class == CKO_PUBLIC_KEY ? KEY_NAME_PUBLIC : KEY_NAME_KEY};
-    uint8_t id[OBJECT_ID_SIZE];
+    struct first_version first = {
+        back,
+        arrival->asked_id,
+        {NULL, 1, key->object_class == CKO_PUBLIC_KEY ? KEY_NAME_PUBLIC : KEY_NAME_KEY}};
 
     if (named_part(known) != KEY_NAME_PARTS) {
         return named_beside(known, named_part(known));
     }
-    place.member = edits_head(&back->edits, object_bytes(key, CKA_LABEL));
-    if (place.member != NULL) {
-        named_version_id(place.member, place.version, place.part, id);
-        place.member = memcmp(id, arrival->asked_id, sizeof id) == 0 ? place.member : NULL;
-    }
-    return place;
+    QH_ASSERT(view_name_holders(back->edits.request->node->view, back->edits.context.partition->id,
+                                (struct bytes){first.id, OBJECT_ID_SIZE}, consider_head,
+                                &first) == QH_OK);
+    return first.place;
 }
 
 /* A key of the partition moves only if it has no name, or a spare one. */
@@ -222,7 +244,7 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
 {
     const struct view *view = back->edits.request->node->view;
     const struct object *key = NULL, *home = NULL;
-    struct amendment mark = {.count = 0};
+    struct amendment stricter = {.count = 0};
     struct object *latest = NULL;
     struct named_place place;
     struct bytes sealed;
@@ -239,13 +261,17 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
         object_free(latest);
         return err;
     }
-    mark.object = latest;
+    /* The trash may have an older word on the key than a backup, because a restore leaves it. */
+    stricter.object = latest;
+    if (back->from_backup) {
+        lifecycle_restrict(&stricter, arrival->asked, false);
+    }
     if (view_origin_was_marked(view, back->edits.context.partition->id, arrival->asked_id)) {
-        lifecycle_mark(&mark);
+        lifecycle_mark(&stricter);
     }
     err = edits_put(&back->edits, latest, sealed);
     if (err == QH_OK) {
-        err = edits_amend(&back->edits, &mark, &key);
+        err = edits_amend(&back->edits, &stricter, &key);
     }
     return err == QH_OK && home != NULL
                ? bring_back_name_settle(back, key, object_bytes(arrival->asked, CKA_LABEL), place,

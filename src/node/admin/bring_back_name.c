@@ -125,14 +125,18 @@ static QH_RESULT make_head(struct bring_back *back, struct bytes name, struct na
     return err;
 }
 
-/* A number above the highest one shows that the name object has missed rotations. */
-static QH_RESULT note_number(struct bring_back *back, const struct object **head, uint64_t number)
+/* A number above the highest one shows that the name object has missed rotations. A record
+ * that has seen them and @is_disabled then has the later word. */
+static QH_RESULT note_number(struct bring_back *back, const struct object **head, uint64_t number,
+                             bool is_disabled)
 {
     struct amendment amendment = {.object = *head};
 
     if (number > named_highest(*head)) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_HIGHEST_VERSION, number);
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
+        amendment_put_flag(&amendment, CKA_QUADHSM_DISABLED,
+                           is_disabled || object_flag(*head, CKA_QUADHSM_DISABLED));
     }
     return edits_amend(&back->edits, &amendment, head);
 }
@@ -151,7 +155,9 @@ QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *hea
             err = make_head(back, name, (struct named_place){.member = head}, NULL, head, ret_home);
         }
         if (err != QH_OK || named_same_series(*ret_home, head)) {
-            return err == QH_OK ? note_number(back, ret_home, named_highest(head)) : err;
+            return err == QH_OK ? note_number(back, ret_home, named_highest(head),
+                                              object_flag(head, CKA_QUADHSM_DISABLED))
+                                : err;
         }
     }
     return refuse_full(back);
@@ -209,10 +215,16 @@ static QH_RESULT move(struct bring_back *back, const struct object **key, struct
 {
     const struct object *before = edits_head_of(&back->edits, *key);
     struct amendment amendment = {.object = *key};
+    struct object *destroyed = NULL;
     const char *why = NULL;
+    enum qh_err err = QH_OK;
 
     if (named_is_at(*key, place)) {
         return QH_OK;
+    }
+    if (before == NULL && named_part(*key) != KEY_NAME_PARTS) {
+        err = find_destroyed(back, named_name(*key), *key, &destroyed);
+        before = destroyed;
     }
     named_join(&amendment, place);
     if (is_displaced) {
@@ -223,7 +235,8 @@ static QH_RESULT move(struct bring_back *back, const struct object **key, struct
     if (before != NULL && named_may(before, *key, OBJECT_READ, false, &why) != QH_OK) {
         amendment_put_flag(&amendment, CKA_QUADHSM_DISABLED, true);
     }
-    return edits_amend(&back->edits, &amendment, key);
+    object_free(destroyed);
+    return err == QH_OK ? edits_amend(&back->edits, &amendment, key) : err;
 }
 
 /* Only the newest version has the label. Another label that somebody has chosen stays. */
@@ -254,7 +267,7 @@ QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *k
     bool is_displaced = !is_same(named_name(home), named_name(place.member));
     uint64_t rotated_unix_s = object_ulong(home, CKA_QUADHSM_ROTATED_AT, 0);
     uint64_t made_unix_s = object_ulong(key, CKA_QUADHSM_CREATED_AT, 0);
-    enum qh_err err = note_number(back, &home, place.version);
+    enum qh_err err = note_number(back, &home, place.version, false);
 
     place.member = home;
     if (err == QH_OK) {

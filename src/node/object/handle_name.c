@@ -1,7 +1,9 @@
 /* Gives stored keys a name, and rotates names. */
 #include <string.h>
 
+#include "hsm/lifecycle.h"
 #include "hsm/named_next.h"
+#include "hsm/named_removed.h"
 #include "hsm/rules_judge.h"
 #include "node/object/handlers.h"
 #include "node/object/new_objects.h"
@@ -115,6 +117,22 @@ static QH_RESULT open_model(const struct request *request, const struct object_c
     return err;
 }
 
+/* The mark of the newest version outlives its key. */
+static QH_RESULT mark_model(struct object **key)
+{
+    struct amendment amendment = {.object = *key};
+    struct object *marked = NULL;
+    enum qh_err err;
+
+    lifecycle_mark(&amendment);
+    err = amendment_apply(&amendment, *key, &marked);
+    if (err == QH_OK) {
+        object_free(*key);
+        *key = marked;
+    }
+    return err;
+}
+
 static QH_RESULT judge_rules(const struct object_context *context, const struct object *key,
                              const char **ret_detail)
 {
@@ -164,6 +182,9 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     err = judge_rules(&context, key->object, ret_detail);
     if (err == QH_OK) {
         err = open_model(request, &context, key, &model->key);
+    }
+    if (err == QH_OK && named_removed_was_marked(head->object)) {
+        err = mark_model(&model->key);
     }
     return err == QH_OK && public != NULL ? open_model(request, &context, public, &model->public)
                                           : err;

@@ -8,9 +8,12 @@
 
 #include "base/explain.h"
 #include "hsm/named_next.h"
+#include "hsm/named_removed.h"
+#include "hsm/named_return.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
 #include "node/change/room.h"
+#include "node/control/shared_time.h"
 #include "node/control/trash.h"
 #include "node/object/parts.h"
 #include "node/object/tag_names.h"
@@ -115,16 +118,15 @@ static QH_RESULT check_against_last(const struct addition *addition)
     const struct view *view = addition->versions->request->node->view;
     const struct directory_partition *partition = addition->versions->context->partition;
     const struct view_object *last = view_named_last(view, partition, addition->head);
-    struct record_key key;
-    unsigned marks;
+    unsigned marks = named_removed_was_marked(addition->head) ? OBJECT_MARK_APPROVAL : 0;
 
-    if (last == NULL) {
-        return QH_OK;
+    if (last != NULL) {
+        struct record_key key = record_key_object(partition->id, last->id);
+
+        change_compare_unchanged(addition->versions->changes, addition->versions->store, &key);
+        marks |= view_origin_marks(view, partition->id, last->object);
     }
-    key = record_key_object(partition->id, last->id);
-    change_compare_unchanged(addition->versions->changes, addition->versions->store, &key);
-    marks = view_origin_marks(view, partition->id, last->object);
-    if (!named_same_kind(last->object, addition->key)) {
+    if (last != NULL && !named_same_kind(last->object, addition->key)) {
         return refuse(
             addition, QH_EKEYTYPE,
             "the other versions of this name have another type or size: use another name");
@@ -217,6 +219,12 @@ static QH_RESULT choose_version(struct addition *addition)
                       explain_text("%.*s has a version %" PRIu64 " already: give another number",
                                    NAME_OF(addition->name), given));
     }
+    if (find_part(addition, KEY_NAME_HMAC) != NULL) {
+        return refuse(addition, QH_EEXIST,
+                      explain_text("the HMAC key of another key has this number: give another one, "
+                                   "or run quadhsm key destroy %.*s:hmac:v%" PRIu64,
+                                   NAME_OF(addition->name), given));
+    }
     return named_has_settings(addition->key)
                ? refuse(addition, QH_ETEMPLATE,
                         "the name exists, and a further version cannot change its settings: "
@@ -257,8 +265,7 @@ static QH_RESULT put_hmac(struct addition *addition)
     enum qh_err err;
 
     if (!object_flag(addition->head, CKA_QUADHSM_WITH_HMAC) ||
-        addition->key->key_type == CKK_GENERIC_SECRET ||
-        find_part(addition, KEY_NAME_HMAC) != NULL) {
+        addition->key->key_type == CKK_GENERIC_SECRET) {
         return QH_OK;
     }
     err = named_next_hmac(addition->key, &hmac);
@@ -276,7 +283,10 @@ static QH_RESULT put_head(struct addition *addition)
     struct object *head = NULL;
     enum qh_err err;
 
-    if (addition->is_new || addition->way == VERSIONS_ROTATED) {
+    /* A stored key may have had this name and later versions in an earlier generation. */
+    if (addition->way == VERSIONS_ADOPTED && generation_of(addition) > 1) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
+    } else if (addition->is_new || addition->way == VERSIONS_ROTATED) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, generation_of(addition));
     }
     err = amendment_apply(&amendment, addition->head, &head);
@@ -346,15 +356,32 @@ static QH_RESULT add_public(struct addition *addition)
     return err == QH_OK ? put_head(addition) : err;
 }
 
-/* The other parts begin with the restrictions of the key, and the answer shows them so. */
+/* Another part knows its key, and begins with the key's restrictions. */
+static QH_RESULT tie_part(struct addition *addition, enum key_name_part part,
+                          const struct object **ret_part)
+{
+    struct amendment amendment = {.object = find_part(addition, part)};
+    uint8_t id[OBJECT_ID_SIZE];
+    enum qh_err err;
+
+    if (amendment.object == NULL) {
+        return QH_OK;
+    }
+    if (parts_have_own_ids(addition->versions->request)) {
+        object_id(find_part(addition, KEY_NAME_KEY), id);
+        amendment_put(&amendment, NAMED_RETURN_OWNER, (struct bytes){id, sizeof id});
+    }
+    err = edits_amend(&addition->edits, &amendment, ret_part);
+    return err == QH_OK ? parts_restrict(&addition->edits, ret_part) : err;
+}
+
 static QH_RESULT finish_version(struct addition *addition)
 {
-    const struct object *public = find_part(addition, KEY_NAME_PUBLIC);
-    const struct object *hmac = find_part(addition, KEY_NAME_HMAC);
-    enum qh_err err = public != NULL ? parts_restrict(&addition->edits, &public) : QH_OK;
+    const struct object *public = NULL, *hmac = NULL;
+    enum qh_err err = tie_part(addition, KEY_NAME_PUBLIC, &public);
 
-    if (err == QH_OK && hmac != NULL) {
-        err = parts_restrict(&addition->edits, &hmac);
+    if (err == QH_OK && addition->key != NULL) {
+        err = tie_part(addition, KEY_NAME_HMAC, &hmac);
     }
     if (err == QH_OK && addition->way != VERSIONS_GIVEN) {
         err = answer(addition, addition->head);
@@ -388,7 +415,8 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
                                 .name = name,
                                 .key = key,
                                 .public = public,
-                                .now_unix_s = node_unix_ms(versions->request->node) / 1000u};
+                                .now_unix_s =
+                                    shared_time_estimate_unix_ms(versions->request->node) / 1000u};
     struct object *head = NULL;
     uint8_t id[OBJECT_ID_SIZE];
     enum qh_err err;

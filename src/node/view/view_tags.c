@@ -57,7 +57,8 @@ void view_tags_close(struct view_tags *tags)
 /* A walk through the aliases of an object. */
 struct aliases {
     struct bytes_reader tags;
-    const struct object *part; /* NULL: it has no place, or the walk has passed it */
+    const struct object *object;
+    unsigned left; /* of those that are not in tags */
     uint8_t room[NAMED_PLACE_ROOM];
 };
 
@@ -66,18 +67,25 @@ static void aliases_init(struct aliases *aliases, const struct object *object)
     struct bytes all = lifecycle_tags(object);
 
     bytes_reader_init(&aliases->tags, all.base, all.size);
-    aliases->part = named_part(object) != KEY_NAME_PARTS ? object : NULL;
+    aliases->object = object;
+    aliases->left = named_is_head(object) ? 2 : named_part(object) != KEY_NAME_PARTS;
 }
 
+/* A name object has the ids of the two halves of version 1, which may be older than the name. */
 static bool aliases_next(struct aliases *aliases, struct bytes *ret_name)
 {
-    const struct object *part = aliases->part;
+    const struct object *object = aliases->object;
 
-    if (part == NULL) {
+    if (aliases->left == 0) {
         return tags_read_name(&aliases->tags, ret_name);
     }
-    aliases->part = NULL;
-    *ret_name = named_place_bytes(named_beside(part, named_part(part)), aliases->room);
+    aliases->left--;
+    if (named_is_head(object)) {
+        named_version_id(object, 1, (enum key_name_part)aliases->left, aliases->room);
+        *ret_name = (struct bytes){aliases->room, OBJECT_ID_SIZE};
+    } else {
+        *ret_name = named_place_bytes(named_beside(object, named_part(object)), aliases->room);
+    }
     return true;
 }
 

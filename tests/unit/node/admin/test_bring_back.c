@@ -246,6 +246,108 @@ START_TEST(a_part_that_was_enabled_since_another_one_left_stays_enabled)
 }
 END_TEST
 
+START_TEST(another_key_with_its_number_neither_ends_a_version_nor_takes_its_hmac_key)
+{
+    struct template ended = {.count = 0};
+    struct naming_id key, hmac;
+
+    with_ulong(&ended, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED);
+    naming_generate("data", false);
+    key = KEY(1);
+    hmac = HMAC(1);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(naming_import("data", 1, 1, &ended), QH_EEXIST);
+    ck_assert_int_eq(naming_destroy(hmac), QH_OK);
+    ck_assert_int_eq(naming_import("data", 1, 1, &ended), QH_OK);
+    ck_assert_int_eq(naming_destroy(HMAC(1)), QH_OK);
+    if (_i == 0) {
+        ck_assert_int_eq(naming_destroy(KEY(1)), QH_OK);
+    }
+    ck_assert_int_eq(naming_undelete(hmac), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert(naming_may(key, OBJECT_ENCRYPT) && naming_may(hmac, OBJECT_SIGN));
+    assert_value(naming_object(hmac), CKA_QUADHSM_NAME, named_name(naming_object(key)));
+}
+END_TEST
+
+START_TEST(an_older_record_in_the_trash_does_not_loosen_a_backup)
+{
+    const struct naming_backup *backup;
+    struct naming_id plain;
+
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    plain = naming_labelled("plain");
+    ck_assert_int_eq(naming_set_flag(plain, CKA_QUADHSM_DISABLED, true), QH_OK);
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_set_flag(plain, CKA_QUADHSM_DISABLED, false), QH_OK);
+    ck_assert_int_eq(naming_destroy(plain), QH_OK);
+    ck_assert_uint_eq(naming_restore(backup), 1);
+    ck_assert(!naming_may(plain, OBJECT_DECRYPT));
+}
+END_TEST
+
+START_TEST(a_key_that_leaves_a_destroyed_spare_name_stays_disabled)
+{
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    key = KEY(1);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(naming_import("data", 1, 2, NULL), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert_int_eq(naming_set_flag(naming_head("data.restored"), CKA_QUADHSM_DISABLED, true),
+                     QH_OK);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(naming_destroy(naming_head("data.restored")), QH_OK);
+    ck_assert_int_eq(naming_zeroize(KEY(1)), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ASSERT_SAME_ID(KEY(1), key);
+    ck_assert(!naming_may(key, OBJECT_DECRYPT));
+}
+END_TEST
+
+START_TEST(a_backup_that_knows_later_versions_passes_on_that_the_name_is_disabled)
+{
+    const struct naming_backup *monday, *tuesday;
+
+    naming_generate("data", false);
+    monday = naming_back_up();
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, true), QH_OK);
+    tuesday = naming_back_up();
+    naming_clear(true);
+    (void)naming_restore(monday);
+    (void)naming_restore(tuesday);
+    ck_assert(!naming_may(KEY(2), OBJECT_DECRYPT));
+}
+END_TEST
+
+START_TEST(a_key_that_gets_its_name_again_after_a_restore_takes_its_lost_versions)
+{
+    const struct naming_backup *before, *after;
+    struct naming_id first, second;
+
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    first = naming_labelled("plain");
+    before = naming_back_up();
+    ck_assert_int_eq(naming_adopt(first, "data"), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    second = KEY(2);
+    after = naming_back_up();
+    ck_assert_int_eq(naming_zeroize(first), QH_OK);
+    ck_assert_uint_eq(naming_restore(before), 1);
+    ASSERT_SAME_ID(naming_labelled("data:v1"), first);
+
+    naming_clear(true);
+    (void)naming_restore(before);
+    atomic_store(&fixture.node.generation, 2);
+    ck_assert_int_eq(naming_adopt(first, "data"), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 2 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(naming_restore(after), 1);
+    ASSERT_SAME_ID(KEY(2), second);
+}
+END_TEST
+
 START_TEST(a_key_joins_the_name_that_it_got_between_two_backups)
 {
     const struct naming_backup *before, *after;
@@ -343,6 +445,12 @@ TEST_MAIN()
     tcase_add_test(test, a_long_name_has_a_limited_number_of_spare_names);
     tcase_add_loop_test(test, a_part_gets_what_was_said_about_its_version_while_it_was_away, 0, 2);
     tcase_add_test(test, a_part_that_was_enabled_since_another_one_left_stays_enabled);
+    tcase_add_loop_test(
+        test, another_key_with_its_number_neither_ends_a_version_nor_takes_its_hmac_key, 0, 2);
+    tcase_add_test(test, an_older_record_in_the_trash_does_not_loosen_a_backup);
+    tcase_add_test(test, a_key_that_leaves_a_destroyed_spare_name_stays_disabled);
+    tcase_add_test(test, a_backup_that_knows_later_versions_passes_on_that_the_name_is_disabled);
+    tcase_add_test(test, a_key_that_gets_its_name_again_after_a_restore_takes_its_lost_versions);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }

@@ -197,6 +197,13 @@ START_TEST(an_unmarked_version_does_not_take_over_from_a_marked_one)
     naming_write_flag(KEY(2), CKA_QUADHSM_APPROVAL);
     ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
     ck_assert(!naming_may(KEY(1), OBJECT_ENCRYPT));
+    ck_assert_int_eq(naming_import("data", 3, 1, NULL), QH_EREFUSED);
+    fixture_write_policy(1, EFFECT_KIND(EXPORT));
+    ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_MIN_ENCRYPT_VERSION, 1),
+                     QH_EAPPROVAL);
+    fixture_write_policy(0, 0);
+    ck_assert_uint_eq(naming_rotate("data"), 3);
+    assert_flag(naming_object(KEY(3)), CKA_QUADHSM_APPROVAL, true);
 }
 END_TEST
 
