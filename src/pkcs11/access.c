@@ -229,18 +229,23 @@ static int request_showing(struct quadhsm_token *token, void *data)
                                   &showing->shown);
 }
 
-/* Let a node show a session copy again, with or without its bytes. Returns NULL if @value stays. */
-static struct quadhsm_object *show_again(struct session *session, struct objects_value *value)
+/* Let a node show a session copy again, with or without its bytes. *ret_shown is NULL if @value
+ * stays. Returns false if the nodes are too busy to tell. */
+static bool show_again(struct session *session, struct objects_value *value,
+                       struct quadhsm_object **ret_shown)
 {
     struct showing showing = {.object = value->object};
     struct verdict *verdict = &value->verdicts[0]; /* A key with hidden parts has no other use. */
+    bool busy = false;
 
     if (value->is_copy && objects_flag(value->object, CKA_EXTRACTABLE, false) &&
         !objects_flag(value->object, CKA_SENSITIVE, true) &&
         module_now_ms() - value->read_at_ms >= ACCESS_FRESH_MS && verdict_is_due(verdict)) {
         ask_node(session, verdict, request_showing, &showing);
+        busy = showing.shown == NULL && verdict_refusal(verdict) == QUADHSM_EBUSY;
     }
-    return showing.shown;
+    *ret_shown = showing.shown;
+    return !busy;
 }
 
 /* ---- handles ---- */
@@ -270,8 +275,12 @@ CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum 
     }
     if (good && !known.is_token && fresh) {
         uint64_t sequence = known.value->sequence;
-        struct quadhsm_object *shown = show_again(session, known.value);
+        struct quadhsm_object *shown;
 
+        if (!show_again(session, known.value, &shown)) {
+            objects_value_unref(known.value);
+            return ckr_from_error(QUADHSM_EBUSY, about);
+        }
         if (shown != NULL) {
             objects_value_unref(known.value);
             return renew(session, handle, shown, sequence, about, ret_value);

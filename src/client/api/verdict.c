@@ -8,6 +8,8 @@
 #include "crypto/key/key.h"
 
 #define EARLY_MS 500u
+/* A bit in the field refusal: the nodes were too busy for the last question. */
+#define WAS_BUSY 0x10000
 
 /* The module and the provider have one cluster in a process. */
 static _Atomic uint64_t paused_until_ms;
@@ -30,8 +32,8 @@ static bool is_paused(const struct quadhsm_token *token, uint64_t now_ms)
 static bool is_no_answer(int error)
 {
     return error == QUADHSM_ECONN || error == QUADHSM_ETLS || error == QUADHSM_ETIMEOUT ||
-           error == QUADHSM_EUNKNOWN || error == QUADHSM_EBUSY || error == QUADHSM_ELOCKED ||
-           error == QUADHSM_ESTALE || error == QUADHSM_ENOQUORUM;
+           error == QUADHSM_EUNKNOWN || error == QUADHSM_ELOCKED || error == QUADHSM_ESTALE ||
+           error == QUADHSM_ENOQUORUM;
 }
 
 /* These errors come before a node looks at the key, or in place of its result. */
@@ -50,17 +52,28 @@ int verdict_ask(struct verdict *verdict, struct quadhsm_token *token,
     int first, error;
 
     if (is_paused(token, now_ms)) {
+        atomic_fetch_and(&verdict->refusal, ~WAS_BUSY);
         return QUADHSM_OK;
     }
     haste_set((struct haste){.end_ms = now_ms + VERDICT_WAIT_MS});
     first = request(token, data);
     error = first == QUADHSM_ETICKET ? request(token, data) : first; /* now without a login */
     haste_set(usual);
-    if (is_no_answer(error)) {
+    if (error == QUADHSM_EBUSY) { /* A node answers, so wait as long as for any other use. */
+        now_ms = clock_monotonic_ms();
+        error = request(token, data);
+    }
+    if (error == QUADHSM_EBUSY) {
+        atomic_fetch_or(&verdict->refusal, WAS_BUSY);
+        atomic_store(&paused_until_ms, 0);
+    } else if (is_no_answer(error)) {
+        atomic_fetch_and(&verdict->refusal, ~WAS_BUSY);
         atomic_store(&paused_without_node, !token_has_ready_node(token));
         atomic_store(&paused_until_ms, now_ms + VERDICT_PAUSE_MS);
     } else {
-        if (!says_nothing(error)) {
+        if (says_nothing(error)) {
+            atomic_fetch_and(&verdict->refusal, ~WAS_BUSY);
+        } else {
             atomic_store(&verdict->refusal, error == QUADHSM_EKEYUSE || error == QUADHSM_ENOTFOUND
                                                 ? error
                                                 : QUADHSM_OK);
@@ -76,6 +89,10 @@ int verdict_refusal(const struct verdict *verdict)
 {
     int error = atomic_load(&verdict->refusal);
 
+    if (error == WAS_BUSY && clock_monotonic_ms() >= atomic_load(&verdict->until_ms)) {
+        return QUADHSM_EBUSY;
+    }
+    error &= ~WAS_BUSY;
     if (error == QUADHSM_EKEYUSE && !reason_is_given()) {
         reason_give("a node has refused this use of the key; see its state with quadhsm key show");
     }

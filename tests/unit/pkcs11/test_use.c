@@ -636,6 +636,15 @@ START_TEST(public_key_obeys_the_last_verdict_of_a_node)
     GIVES(CKR_KEY_FUNCTION_NOT_PERMITTED, use_public(way, key, signature));
     fake_clock_advance(VERDICT_PAUSE_MS);
     OK(use_public(way, key, signature));
+
+    /* A busy node is no reason to work without a verdict, or to stop asking. */
+    fake_clock_advance(VERDICT_VALID_MS);
+    pocket_fail(QUADHSM_EBUSY, 2);
+    GIVES(CKR_DEVICE_ERROR, use_public(way, key, signature));
+    calls = pocket_calls();
+    pocket_fail(QUADHSM_EBUSY, 1);
+    OK(use_public(way, key, signature));
+    ck_assert_uint_eq(pocket_calls(), calls + 2);
 }
 END_TEST
 
