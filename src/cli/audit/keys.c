@@ -64,8 +64,12 @@ static bool has_name(const struct audit_keys *keys, struct bytes name)
 /* The trail has no series. */
 static unsigned hits_of(const struct audit_keys *keys, const struct keyref_object *object)
 {
+    const struct bytes name = {(const uint8_t *)keys->version_name, strlen(keys->version_name)};
+    bool is_part = keys->version > 0 && object->version == keys->version &&
+                   bytes_compare(object->name, name) == 0;
+
     return (keyref_hits(&keys->ref, object) & ~KEYREF_BY_SERIES) |
-           (has_name(keys, object->name) ? KEYREF_BY_NAME : 0);
+           (is_part || has_name(keys, object->name) ? KEYREF_BY_NAME : 0);
 }
 
 /* Returns true if @id is known. *ret_index is its place in any case. */
@@ -119,11 +123,27 @@ static void note_name(struct audit_keys *keys, const struct keyref_object *objec
     }
 }
 
+/* A CKA_ID stands for all parts of its version, and so does the object id of the key. */
+static void note_version(struct audit_keys *keys, const struct keyref_object *object)
+{
+    unsigned ways = KEYREF_BY_KEY_ID | (object->part == KEY_NAME_KEY ? KEYREF_BY_OBJECT : 0);
+
+    if (object->version > 0 && (keyref_hits(&keys->ref, object) & ways) != 0) {
+        (void)snprintf(keys->version_name, sizeof keys->version_name, "%.*s",
+                       (int)object->name.size, (const char *)object->name.base);
+        keys->version = object->version;
+    }
+}
+
 void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
     struct keyref_object object;
     bool by_label = false;
 
+    for (size_t i = 0; i < event->n_objects; i++) {
+        describe(event, i, &object);
+        note_version(keys, &object);
+    }
     for (size_t i = 0; i < event->n_objects; i++) {
         unsigned hits;
 

@@ -16,6 +16,9 @@ struct audit_keys { /* all zero at first, except @ref */
     /* The names whose newest version has had the text as its label. */
     char names[AUDIT_KEYS_NAMES_MAX][KEY_NAME_SIZE_MAX + 1];
     size_t name_count;
+    /* The version whose parts the text means as an id. 0: none is known. */
+    char version_name[KEY_NAME_SIZE_MAX + 1];
+    uint32_t version;
     enum qh_err err; /* QH_ENOMEM if an object could not be noted */
 };
 

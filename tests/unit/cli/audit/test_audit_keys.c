@@ -79,7 +79,7 @@ START_TEST(a_key_is_found_under_all_its_labels)
     ck_assert_str_eq(found("web"), "xxxxxxxx....");
     ck_assert_str_eq(found("data:v1"), "xxx.x.......");
     ck_assert_str_eq(found("data:v2"), "...x.x.x....");
-    ck_assert_str_eq(found("02020202-0202-0202-0202-020202020202"), "...x...x....");
+    ck_assert_str_eq(found("02020202-0202-0202-0202-020202020202"), "...x.x.x....");
     ck_assert_str_eq(found("other"), "........x...");
     ck_assert_str_eq(found("disk"), "..........xx");
 }
