@@ -154,7 +154,9 @@ check_refused "a name without its newest version says so" 1 "newest version" key
 check "the name brings the rest" prints "^usable: data \(version 2 of data\)$" restore data
 check "and opens the newer data" opens data second.cms
 check "a version is destroyed with its HMAC key" prints "data:hmac:v2 is destroyed" key destroy data:v2 --yes
+cp "$work/printed" "$work/destroyed"
 check "and the one before is the newest again" grep -q "version 1 is the newest of data again" "$work/printed"
+check "its key has gone last" prints "key data is destroyed" grep -A 1 "hmac:v2 is destroyed" "$work/destroyed"
 check "a rotation after a restore skips numbers" prints "numbers 3 to 102 are skipped" key rotate data
 check "a name brings back the versions that the trash has" prints "data:hmac:v2 is restored" approved as_po undelete data
 check "the list folds them" prints " active +data:v103 and 2 more$" key list
@@ -184,6 +186,24 @@ run key rotate inbox
 check_refused "RSA says where to look for an older version" 1 "NAME:vN" opens mail mail.rsa
 run key disable inbox
 check_refused "the label of a name disables all its versions" 1 "key enable mail" opens mail:v1 mail.rsa
+run key enable inbox
+check_refused "but it does not choose one for a destruction" 1 "name mail, or .* mail:v2" key destroy inbox --yes
+check_refused "or a state" 1 "mail:v2" key state inbox compromised --yes
+check_refused "or a zeroize" 1 "mail:v2" zeroize inbox
+run key rotate mail
+check "a zeroize says which version takes over" prints "version 2 is the newest of mail again" approved zeroize mail:v3
+check_refused "with --whole a label means the name" 1 "zeroizing key mail:" zeroize inbox --whole
+run key set mail --min-encrypt-version 2
+check "a destruction says that no version takes over" prints "mail has no newest version" key destroy mail:v2 --yes
+
+run key generate --type aes:256 --name twice
+check "the only version leaves its name taken" prints "stays taken" key destroy twice:v1 --yes
+run key destroy twice --yes
+run key generate --type aes:256 --name twice
+run approved as_po undelete twice
+run key destroy twice.restored --yes
+run approved as_po purge twice.restored --yes
+check "a purge takes the records of a key under both names" prints_no "secret key.* twice" as_po deleted
 
 # ---- approvals and rules
 
@@ -194,6 +214,8 @@ check "the new version is marked" prints "officers approve" key show root
 check_refused "one person does not change the settings" 1 "approval [0-9a-f]* needs" key set root --rotate-every 1d
 run openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out "$work/own.pem"
 check_refused "or slip a key in" 1 "takes no other keys" key import "$work/own.pem" --name root --version 3
+check_refused "or destroy it" 1 "approval [0-9a-f]* needs" key destroy root --yes
+check "and its unmarked parts stay meanwhile" prints "EC pair.*root:v1" key list --versions
 check "one round of officers destroys all its versions" approved key destroy root --yes
 run partition_make strict
 run officer partition rules strict --fips on

@@ -70,8 +70,9 @@ struct zeroizing {
     struct cli *cli;
     struct quadhsm_token *token;
     const char *name;
-    struct keyref_set set; /* the live objects and the trash */
-    size_t count;          /* of marked objects */
+    char whole_name[KEY_NAME_SIZE_MAX + 1]; /* replaces its label */
+    struct keyref_set set;                  /* the live objects and the trash */
+    size_t count;                           /* of marked objects */
     bool head_stays;
     char waiting[WAITING_ROOM]; /* the approvals that are missing */
     Quadhsm__Response *newest;  /* the last answer */
@@ -115,6 +116,23 @@ static int find_keys(struct zeroizing *zeroizing)
     return status;
 }
 
+/* With --whole, the label of a name means the name. */
+static int find_whole(struct zeroizing *zeroizing)
+{
+    const struct keyref_object *holder = keyref_label_holder(&zeroizing->set);
+
+    if (holder == NULL || !options_flag(&zeroizing->cli->options, "whole")) {
+        return EXIT_DONE;
+    }
+    (void)snprintf(zeroizing->whole_name, sizeof zeroizing->whole_name, "%.*s",
+                   (int)holder->name.size, (const char *)holder->name.base);
+    cli_notice(zeroizing->cli,
+               "%s is the label of the name %s; give the name if you have to repeat the command",
+               zeroizing->name, zeroizing->whole_name);
+    zeroizing->name = zeroizing->whole_name;
+    return find_keys(zeroizing);
+}
+
 /* A node removes all records with an id. Is one of them another key? */
 static bool shares_id(const struct keyref_set *set, const struct keyref_object *object)
 {
@@ -133,6 +151,9 @@ static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
 {
     const struct keyref_set *set = &zeroizing->set;
 
+    if (keyref_explain_label(set, detail) != NULL) {
+        return detail;
+    }
     if (set->several) {
         return keyref_explain(set, detail);
     }
@@ -205,6 +226,8 @@ static int choose_keys(struct zeroizing *zeroizing)
     for (size_t i = 0; i < set->count; i++) {
         if (!is_doomed(set, &set->list[i], whole)) {
             set->list[i].mark = KEYREF_UNRELATED;
+        } else if (set->list[i].is_permanent) {
+            return keyfind_check_destroyable(zeroizing->cli, &set->list[i]);
         }
     }
     zeroizing->head_stays = spare_shared_heads(set);
@@ -282,27 +305,54 @@ static QH_RESULT send_some(struct zeroizing *zeroizing, ProtobufCBinaryData *ids
     return err;
 }
 
-/* The name object is sorted first and goes last, so that a repeated command finds what is left. */
-static int send_keys(struct zeroizing *zeroizing)
+/* The parts of a version are neighbours in the sorted set. */
+static bool version_needs_officers(const struct keyref_set *set, size_t at)
+{
+    const uint32_t version = set->list[at].version;
+    bool needs = false;
+
+    while (at > 0 && set->list[at - 1].version == version) {
+        at--;
+    }
+    for (; at < set->count && set->list[at].version == version; at++) {
+        needs = needs || (set->list[at].mark != KEYREF_UNRELATED && set->list[at].needs_officers);
+    }
+    return needs;
+}
+
+enum turn { TURN_MARKED, TURN_KEYS, TURN_HEAD, TURNS };
+
+static QH_RESULT send_turn(struct zeroizing *zeroizing, enum turn turn)
 {
     struct keyref_set *set = &zeroizing->set;
-    ProtobufCBinaryData ids[KEYS_MAX], head = {0, NULL};
+    ProtobufCBinaryData ids[KEYS_MAX];
     enum qh_err err = QH_OK;
     size_t count = 0;
 
     for (size_t i = set->count; err == QH_OK && i-- > 0;) {
-        if (set->list[i].mark != KEYREF_UNRELATED) {
-            *(keyref_is_head(&set->list[i]) ? &head : &ids[count++]) =
-                (ProtobufCBinaryData){OBJECT_ID_SIZE, set->list[i].id};
+        if (set->list[i].mark != KEYREF_UNRELATED &&
+            turn == (keyref_is_head(&set->list[i])    ? TURN_HEAD
+                     : version_needs_officers(set, i) ? TURN_MARKED
+                                                      : TURN_KEYS)) {
+            ids[count++] = (ProtobufCBinaryData){OBJECT_ID_SIZE, set->list[i].id};
         }
         if (count == KEYS_MAX) {
             err = send_some(zeroizing, ids, count);
             count = 0;
         }
     }
-    err = err == QH_OK ? send_some(zeroizing, ids, count) : err;
-    if (err == QH_OK && zeroizing->waiting[0] == '\0') {
-        err = send_some(zeroizing, &head, head.len > 0 ? 1 : 0);
+    return err == QH_OK ? send_some(zeroizing, ids, count) : err;
+}
+
+/* Nothing else goes while a marked key waits for officers. The name object goes last, so that a
+ * repeated command finds what is left. */
+static int send_keys(struct zeroizing *zeroizing)
+{
+    enum qh_err err = QH_OK;
+
+    for (enum turn turn = TURN_MARKED;
+         err == QH_OK && zeroizing->waiting[0] == '\0' && turn < TURNS; turn++) {
+        err = send_turn(zeroizing, turn);
     }
     if (err != QH_OK) {
         return cli_fail(zeroizing->cli, (int)err, "zeroizing key %s", zeroizing->name);
@@ -334,6 +384,7 @@ static int run_key(struct cli *cli)
         (void)quadhsm_set_timeout(cli->handle, WAIT_MS);
         status = find_keys(&zeroizing);
     }
+    status = status == EXIT_DONE ? find_whole(&zeroizing) : status;
     status = status == EXIT_DONE ? choose_keys(&zeroizing) : status;
     status = status == EXIT_DONE ? check_not_back(&zeroizing) : status;
     status = status == EXIT_DONE ? confirm_keys(&zeroizing) : status;
@@ -349,6 +400,9 @@ static int run_key(struct cli *cli)
     }
     if (status == EXIT_DONE && zeroizing.head_stays) {
         output_say(&cli->output, "  - %s", head_advice);
+    }
+    if (status == EXIT_DONE) {
+        (void)keyfind_say_newest(cli, zeroizing.token, &zeroizing.set);
     }
     cli_answer_cleanup(&zeroizing.newest);
     keyref_close(&zeroizing.set);

@@ -45,6 +45,9 @@ static int choose(struct destroying *destroying)
     char detail[KEYREF_DETAIL_ROOM];
     int status = keyfind_open_parts(cli, destroying->token, destroying->text, found);
 
+    if (status == EXIT_DONE) {
+        status = keyfind_check_label(cli, destroying->token, destroying->text, found);
+    }
     if (status == EXIT_DONE && found->head != NULL) {
         struct bytes name = attrlist_bytes_of(found->head, CKA_QUADHSM_NAME);
 
@@ -66,10 +69,16 @@ static int choose(struct destroying *destroying)
             destroying->has_key || (keyref_is_meant(&found->set, &found->set.list[i]) &&
                                     found->set.list[i].object_class != CKO_CERTIFICATE);
     }
-    return found->set.several
-               ? output_fail(&cli->output, QH_EREFUSED, keyref_explain(&found->set, detail),
-                             "destroying %s", destroying->text)
-               : EXIT_DONE;
+    if (found->set.several) {
+        return output_fail(&cli->output, QH_EREFUSED, keyref_explain(&found->set, detail),
+                           "destroying %s", destroying->text);
+    }
+    for (size_t i = 0; status == EXIT_DONE && i < found->set.count; i++) {
+        if (is_doomed(destroying, &found->set.list[i])) {
+            status = keyfind_check_destroyable(cli, &found->set.list[i]);
+        }
+    }
+    return status;
 }
 
 static int confirm(const struct destroying *destroying, uint32_t period_s)
@@ -111,24 +120,28 @@ static int destroy_one(struct destroying *destroying, const struct keyref_object
     return EXIT_DONE;
 }
 
-enum turn { TURN_SECRET, TURN_PUBLIC, TURN_HEAD, TURNS };
+enum turn { TURN_MARKED, TURN_KEYS, TURN_PUBLIC, TURN_HEAD, TURNS };
 
+/* Nothing else goes while a marked key waits for officers. An unmarked version does not take over
+ * from a marked one. Within a turn, older versions go first, and the key of a version goes after
+ * its other parts, so that a repeated command finds what is left. */
 static enum turn turn_of(const struct keyref_object *object)
 {
-    return keyref_is_head(object)                   ? TURN_HEAD
-           : object->object_class == CKO_PUBLIC_KEY ? TURN_PUBLIC
-                                                    : TURN_SECRET;
+    return keyref_is_head(object)                                             ? TURN_HEAD
+           : object->needs_officers                                           ? TURN_MARKED
+           : object->object_class == CKO_PUBLIC_KEY && object->name.size == 0 ? TURN_PUBLIC
+                                                                              : TURN_KEYS;
 }
 
 /* Each marked key needs an approval of its own. One run asks for all of them, except with --json,
- * which has room for one error. Public keys and the name stay until the other keys are gone. */
+ * which has room for one error. */
 static int destroy_all(struct destroying *destroying)
 {
     struct keyref_set *set = &destroying->found.set;
     int status = EXIT_DONE, err = QUADHSM_OK;
 
     keyref_sort(set);
-    for (enum turn turn = TURN_SECRET; turn < TURNS && status == EXIT_DONE; turn++) {
+    for (enum turn turn = TURN_MARKED; turn < TURNS && status == EXIT_DONE; turn++) {
         for (size_t i = set->count;
              i-- > 0 &&
              (err == QUADHSM_OK || (err == QUADHSM_EAPPROVAL && !destroying->cli->output.json));) {
@@ -143,27 +156,6 @@ static int destroy_all(struct destroying *destroying)
 }
 
 /* ---- the result ---- */
-
-/* Return the version that has become the newest one again, or 0. */
-static uint64_t say_newest(const struct destroying *destroying)
-{
-    struct quadhsm_object *head = NULL;
-    uint64_t newest = 0;
-
-    if (destroying->found.set.kind == KEYREF_VERSION &&
-        quadhsm_find_name(destroying->token, destroying->name, &head) == QUADHSM_OK) {
-        (void)attrlist_number_of(head, CKA_QUADHSM_VERSION, &newest);
-        quadhsm_object_free(head);
-    }
-    if (newest == 0 || newest >= destroying->newest) {
-        return 0;
-    }
-    output_say(&destroying->cli->output,
-               "version %" PRIu64 " is the newest of %s again, and has its label; if it must not "
-               "encrypt or sign, run `quadhsm key rotate %s`",
-               newest, destroying->name, destroying->name);
-    return newest;
-}
 
 static void say_certificates(const struct destroying *destroying)
 {
@@ -184,7 +176,7 @@ static void say_destroyed(const struct destroying *destroying, uint32_t period_s
 {
     struct cli *cli = destroying->cli;
     const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
-    uint64_t newest = say_newest(destroying);
+    uint64_t newest = keyfind_say_newest(cli, destroying->token, &destroying->found.set);
     struct unreached unreached;
 
     if (destroying->found.set.kind == KEYREF_NAME) {

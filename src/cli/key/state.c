@@ -223,6 +223,9 @@ int keystate_run_state(struct cli *cli)
         return output_misuse(&cli->output, "the state is active, deactivated or compromised");
     }
     status = usekey_open_parts(cli, &key);
+    if (status == EXIT_DONE) {
+        status = keyfind_check_label(cli, key.token, key.name, &key.found);
+    }
     if (status == EXIT_DONE && key.found.set.contested) {
         status = output_fail(&cli->output, QH_EINVAL, keyref_explain(&key.found.set, detail),
                              "changing key %s", key.name);

@@ -1,6 +1,7 @@
 /* Finds objects by the name that a command was given. See find.h. */
 #include "cli/object/find.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -112,6 +113,9 @@ void keyfind_describe(const struct quadhsm_object *object, struct keyref_object 
                                          .key_id = attrlist_bytes_of(object, CKA_ID)};
     memcpy(ret_object->id, object->id, sizeof ret_object->id);
     (void)attrlist_number_of(object, CKA_CLASS, &ret_object->object_class);
+    ret_object->needs_officers = attrlist_flag_of(object, CKA_QUADHSM_APPROVAL);
+    ret_object->is_permanent = quadhsm_object_attribute(object, CKA_DESTROYABLE) != NULL &&
+                               !attrlist_flag_of(object, CKA_DESTROYABLE);
     if (series.size > KEY_NAME_SERIES_SIZE) {
         memcpy(ret_object->series, series.base, KEY_NAME_SERIES_SIZE);
         ret_object->name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
@@ -433,4 +437,98 @@ struct quadhsm_object *keyfind_only(struct cli *cli, const struct keyfind *found
         return NULL;
     }
     return only;
+}
+
+/* ---- commands that cannot be undone ---- */
+
+int keyfind_check_label(struct cli *cli, struct quadhsm_token *token, const char *name,
+                        struct keyfind *found)
+{
+    const struct keyref_object *holder = keyref_label_holder(&found->set);
+    char detail[KEYREF_DETAIL_ROOM];
+    int status =
+        holder != NULL ? keyfind_add_versions(cli, token, holder->name, name, found) : EXIT_DONE;
+
+    return status == EXIT_DONE && keyref_explain_label(&found->set, detail) != NULL
+               ? output_fail(&cli->output, QH_EREFUSED, detail, "key %s", name)
+               : status;
+}
+
+int keyfind_check_destroyable(struct cli *cli, const struct keyref_object *object)
+{
+    return object->is_permanent
+               ? output_fail(&cli->output, QH_EREADONLY,
+                             "nothing was destroyed, because CKA_DESTROYABLE of this object is "
+                             "false: it ends only with the whole partition",
+                             "destroying key %.*s", (int)object->label.size,
+                             (const char *)object->label.base)
+               : EXIT_DONE;
+}
+
+/* Return the key of a name's newest version if it is marked, or else NULL. */
+static const struct keyref_object *marked_newest(const struct keyref_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        const struct keyref_object *head = &set->list[i];
+        bool stays = keyref_is_head(head) && head->until_unix_s == 0 && head->mark < KEYREF_PART;
+
+        for (size_t k = 0; stays && k < set->count; k++) {
+            const struct keyref_object *key = &set->list[k];
+
+            if (key->mark >= KEYREF_PART && key->until_unix_s == 0 && key->part == KEY_NAME_KEY &&
+                key->version == head->version && bytes_compare(key->name, head->name) == 0) {
+                return key;
+            }
+        }
+    }
+    return NULL;
+}
+
+static void say_no_newest(struct cli *cli, struct quadhsm_token *token, const char *name)
+{
+    const struct quadhsm_attribute wanted = quadhsm_text(CKA_QUADHSM_NAME, name);
+    struct quadhsm_object **list = NULL;
+    size_t count = 0;
+
+    if (quadhsm_find(token, &wanted, 1, 2, &list, &count) == QUADHSM_OK && count == 1) {
+        output_say(&cli->output,
+                   "the name %s has no version left, and stays taken; `quadhsm key destroy %s` "
+                   "frees it",
+                   name, name);
+    } else {
+        output_say(&cli->output,
+                   "%s has no newest version now, so applications find no key by its label; "
+                   "`quadhsm key rotate %s` makes one",
+                   name, name);
+    }
+    quadhsm_objects_free(list, count);
+}
+
+uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
+                            const struct keyref_set *set)
+{
+    const struct keyref_object *gone = marked_newest(set);
+    struct quadhsm_object *head = NULL;
+    char name[KEY_NAME_SIZE_MAX + 1];
+    uint64_t newest = 0;
+
+    if (gone == NULL) {
+        return 0;
+    }
+    (void)snprintf(name, sizeof name, "%.*s", (int)gone->name.size, (const char *)gone->name.base);
+    if (quadhsm_find_name(token, name, &head) == QUADHSM_OK) {
+        (void)attrlist_number_of(head, CKA_QUADHSM_VERSION, &newest);
+        quadhsm_object_free(head);
+    }
+    if (newest == gone->version) {
+        say_no_newest(cli, token, name);
+    }
+    if (newest == 0 || newest >= gone->version) {
+        return 0;
+    }
+    output_say(&cli->output,
+               "version %" PRIu64 " is the newest of %s again, and has its label; if it must not "
+               "encrypt or sign, run `quadhsm key rotate %s`",
+               newest, name, name);
+    return newest;
 }

@@ -46,6 +46,16 @@ void keyfind_close(struct keyfind *found);
  * error of quadhsm_find(), and reports nothing. */
 int keyfind_catch_up(struct cli *cli, struct quadhsm_token *token);
 
+/* For commands that cannot be undone. These two return an exit status. The first one refuses the
+ * label of a name with several versions, and may choose again as keyfind_add_versions() does. */
+int keyfind_check_label(struct cli *cli, struct quadhsm_token *token, const char *name,
+                        struct keyfind *found);
+int keyfind_check_destroyable(struct cli *cli, const struct keyref_object *object);
+/* Call this when the marked objects of @set are gone. If the newest version of a name was among
+ * them, say what has become of the name. Returns the version that has taken over, or 0. */
+uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
+                            const struct keyref_set *set);
+
 /* The description borrows from @object. */
 void keyfind_describe(const struct quadhsm_object *object, struct keyref_object *ret_object);
 

@@ -1,6 +1,7 @@
 /* Decides which objects a text means. See keyref.h. */
 #include "cli/object/keyref.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -671,7 +672,83 @@ const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_
     return ret_detail;
 }
 
-/* ---- order ---- */
+/* ---- the label of a name ---- */
+
+/* An older version keeps a label that somebody has chosen for it. */
+static bool is_older(const struct keyref_set *set, const struct keyref_object *object)
+{
+    for (size_t i = 0; object->until_unix_s == 0 && i < set->count; i++) {
+        const struct keyref_object *head = &set->list[i];
+
+        if (keyref_is_head(head) && head->until_unix_s == 0 && same_name(head, object)) {
+            return object->version != head->version;
+        }
+    }
+    return false;
+}
+
+const struct keyref_object *keyref_label_holder(const struct keyref_set *set)
+{
+    const struct keyref_object *holder = NULL;
+
+    for (size_t i = 0; set->kind == KEYREF_VERSION && !set->contested && i < set->count; i++) {
+        const struct keyref_object *object = &set->list[i];
+
+        if (object->mark != KEYREF_NAMED || !is_key(object)) {
+            continue;
+        }
+        if (object->hits != KEYREF_BY_LABEL || !is_version(object) ||
+            object->part == KEY_NAME_HMAC || is_older(set, object) ||
+            (holder != NULL && !same_name(holder, object))) {
+            return NULL;
+        }
+        holder = holder == NULL || object->until_unix_s == 0 ? object : holder;
+    }
+    return holder;
+}
+
+const char *keyref_explain_label(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM])
+{
+    const struct keyref_object *holder = keyref_label_holder(set);
+
+    for (size_t i = 0; holder != NULL && i < set->count; i++) {
+        const struct keyref_object *other = &set->list[i];
+
+        if (is_version(other) && same_name(holder, other) && other->version != holder->version) {
+            const char *name = (const char *)holder->name.base;
+            int size = (int)holder->name.size;
+
+            (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
+                           "nothing was changed, because this label moves between the versions of "
+                           "a name: give the name %.*s, or one version such as %.*s:v%" PRIu32,
+                           size, name, size, name, holder->version);
+            return ret_detail;
+        }
+    }
+    return NULL;
+}
+
+/* ---- copies and order ---- */
+
+/* An application may have changed CKA_ID between two records. */
+static bool is_same_key(const struct keyref_object *object, const struct keyref_object *other)
+{
+    return same_id(object, other) &&
+           (keyref_is_copy(object, other) ||
+            (object->created_unix_s > 0 && object->created_unix_s == other->created_unix_s &&
+             memcmp(object->series, other->series, KEY_NAME_SERIES_SIZE) == 0));
+}
+
+void keyref_mark_copies(struct keyref_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        for (size_t k = 0; set->list[i].mark >= KEYREF_PART && k < set->count; k++) {
+            if (set->list[k].mark < KEYREF_PART && is_same_key(&set->list[i], &set->list[k])) {
+                set->list[k].mark = KEYREF_PART;
+            }
+        }
+    }
+}
 
 static int compare_numbers(uint64_t left, uint64_t right)
 {

@@ -42,6 +42,8 @@ struct keyref_object {
     uint32_t version; /* of a name object: the newest; 0: not known */
     enum key_name_part part;
     uint64_t created_unix_s; /* 0: not known */
+    /* These two are known only of live objects. */
+    bool needs_officers, is_permanent;
 
     void *source; /* for the caller */
     enum keyref_mark mark;
@@ -87,6 +89,14 @@ const struct keyref_object *keyref_member(const struct keyref_set *set);
 bool keyref_is_meant(const struct keyref_set *set, const struct keyref_object *object);
 /* If set->several is true: say so, with an id for each key or name. Returns @ret_detail. */
 const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM]);
+/* If the text is only the label that a name passes from version to version, return an object that
+ * has it. Otherwise return NULL. */
+const struct keyref_object *keyref_label_holder(const struct keyref_set *set);
+/* If the set also has another version of that name, a command that cannot be undone must stop.
+ * Returns @ret_detail with the reason, or else NULL. */
+const char *keyref_explain_label(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM]);
+/* Also mark the other records of each marked key, under whatever name they are. */
+void keyref_mark_copies(struct keyref_set *set);
 
 /* Sort for a restore: name objects first, then newer versions before older ones, and the key of a
  * version before its other parts. Destroy in the opposite order. An older version is then never

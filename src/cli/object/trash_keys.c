@@ -189,6 +189,9 @@ static int choose_named(struct cli *cli, const char *name, bool discard, struct 
                            "\n`quadhsm key deleted` names those that can be restored",
                            "destroyed key %s", name);
     }
+    if (discard && keyref_explain_label(set, detail) != NULL) {
+        return output_fail(&cli->output, QH_EREFUSED, detail, "destroyed key %s", name);
+    }
     if (set->several) {
         return output_fail(&cli->output, QH_EINVAL, keyref_explain(set, detail), "destroyed key %s",
                            name);
@@ -200,6 +203,9 @@ static int choose_named(struct cli *cli, const char *name, bool discard, struct 
         if (!keyref_is_meant(set, &set->list[i])) {
             set->list[i].mark = KEYREF_UNRELATED;
         }
+    }
+    if (discard) {
+        keyref_mark_copies(set);
     }
     return EXIT_DONE;
 }

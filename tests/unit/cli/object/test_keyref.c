@@ -122,6 +122,24 @@ START_TEST(a_label_that_is_not_the_name_means_the_newest_version)
 }
 END_TEST
 
+START_TEST(only_the_label_that_moves_is_refused_for_final_commands)
+{
+    char detail[KEYREF_DETAIL_ROOM];
+
+    like.until_unix_s = (uint64_t)_i;
+    add_name("web");
+    keyref_resolve(&set, "web");
+    ck_assert_ptr_nonnull(strstr(keyref_explain_label(&set, detail), "data:v2"));
+    keyref_resolve(&set, "data:v1");
+    ck_assert_ptr_null(keyref_label_holder(&set));
+    keyref_resolve(&set, "data:hmac:v2");
+    ck_assert_ptr_null(keyref_label_holder(&set));
+    set.list[1].version = set.list[2].version = set.list[3].version = 2;
+    keyref_resolve(&set, "web");
+    ck_assert_ptr_null(keyref_explain_label(&set, detail));
+}
+END_TEST
+
 START_TEST(a_use_prefers_the_key_that_applications_get_but_both_count)
 {
     add_name(_i == 0 ? "data" : "web");
@@ -220,6 +238,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, each_spelling_finds_its_name_version_or_part, 0, 2);
     tcase_add_test(tcase, other_texts_find_nothing);
     tcase_add_test(tcase, a_label_that_is_not_the_name_means_the_newest_version);
+    tcase_add_loop_test(tcase, only_the_label_that_moves_is_refused_for_final_commands, 0, 2);
     tcase_add_loop_test(tcase, a_use_prefers_the_key_that_applications_get_but_both_count, 0, 2);
     tcase_add_test(tcase, two_names_of_one_spelling_are_told_apart_by_their_series);
     tcase_add_loop_test(tcase, two_keys_of_one_number_keep_their_own_hmac_keys, 0, 2);
