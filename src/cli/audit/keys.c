@@ -65,8 +65,8 @@ static bool has_name(const struct audit_keys *keys, struct bytes name)
 static unsigned hits_of(const struct audit_keys *keys, const struct keyref_object *object)
 {
     const struct bytes name = {(const uint8_t *)keys->version_name, strlen(keys->version_name)};
-    bool is_part = keys->version > 0 && object->version == keys->version &&
-                   bytes_compare(object->name, name) == 0;
+    bool is_part = keys->version > 0 && !keyref_is_head(object) &&
+                   object->version == keys->version && bytes_compare(object->name, name) == 0;
 
     return (keyref_hits(&keys->ref, object) & ~KEYREF_BY_SERIES) |
            (is_part || has_name(keys, object->name) ? KEYREF_BY_NAME : 0);
@@ -128,7 +128,8 @@ static void note_version(struct audit_keys *keys, const struct keyref_object *ob
 {
     unsigned ways = KEYREF_BY_KEY_ID | (object->part == KEY_NAME_KEY ? KEYREF_BY_OBJECT : 0);
 
-    if (object->version > 0 && (keyref_hits(&keys->ref, object) & ways) != 0) {
+    if (object->version > 0 && !keyref_is_head(object) &&
+        (keyref_hits(&keys->ref, object) & ways) != 0) {
         (void)snprintf(keys->version_name, sizeof keys->version_name, "%.*s",
                        (int)object->name.size, (const char *)object->name.base);
         keys->version = object->version;
