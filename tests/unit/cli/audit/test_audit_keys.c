@@ -34,10 +34,11 @@ static const struct row {
 /* With @learn the keys learn the event. Otherwise return whether they have it. */
 static bool visit(struct audit_keys *keys, const struct row *row, bool learn)
 {
-    Quadhsm__AuditEvent event = QUADHSM__AUDIT_EVENT__INIT;
+    Quadhsm__AuditEvent event;
     Quadhsm__AuditObject objects[2], *list[2];
     uint8_t ids[2][OBJECT_ID_SIZE];
 
+    quadhsm__audit_event__init(&event);
     event.operation = wire_borrow(row->operation);
     event.details = wire_borrow(row->details);
     event.objects = list;
