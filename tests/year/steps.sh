@@ -324,9 +324,13 @@ keep_evidence() { # encrypt|sign FILE NAME LOGIN...
     soon use_newest "$@"
 }
 
+# A name that came from an older backup has no newest version while a later one is in the trash. The owner then rotates it.
 use_newest() { # encrypt|sign FILE NAME LOGIN...
     qh key versions "$3" --json "${@:4}" | sed -n 's/.*"version": \([0-9]*\).*/\1/p' | tail -n 1 >"$2.version"
-    qh key "$1" "$3:v$(<"$2.version")" --in "$2.data" --out "$2" "${@:4}"
+    qh key "$1" "$3:v$(<"$2.version")" --in "$2.data" --out "$2" "${@:4}" && return
+    qh key "$1" "$3" --in "$2.data" --out "$2" "${@:4}"
+    ! grep -q 'newest version of this name is destroyed' command.out || qh key rotate "$3" "${@:4}"
+    return 1
 }
 
 # After a restore, rotations skip 100 numbers, and no year reaches that number otherwise. Two restores can lead to the same
