@@ -29,7 +29,6 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/object_nested.c \
 	src/hsm/lifecycle.c src/hsm/lifecycle.h \
 	src/hsm/named.c src/hsm/named.h \
-	src/hsm/named_removed.c src/hsm/named_removed.h \
 	src/hsm/named_return.c src/hsm/named_return.h \
 	src/hsm/named_next.c src/hsm/named_next.h \
 	src/hsm/object_private.h \

@@ -1,6 +1,6 @@
-/* Tells where a key from the trash or a backup belongs in its name (named.h). Two keys can claim
- * one place: an import takes any free number, and older builds gave numbers and ids again.
- * Pure. Thread: any. */
+/* Tells where a key from the trash or a backup belongs in its name (named.h), and with which
+ * restrictions. Two keys can claim one place: an import takes any free number, and older builds
+ * gave numbers and ids again. Pure. Thread: any. */
 #ifndef QH_HSM_NAMED_RETURN_H
 #define QH_HSM_NAMED_RETURN_H
 
@@ -28,5 +28,25 @@ void named_return_id(const struct secret *partition_key, const struct object *ke
 /* Can @key, as this @part, be of one version with @other, which is a different part? */
 bool named_return_fits(const struct object *key, enum key_name_part part,
                        const struct object *other);
+
+/* A name remembers the restrictions of a version whose parts are removed, because a part can
+ * come back with an older record. CKA_QUADHSM_REMOVED of the name object has an entry for each such
+ * version that was deactivated, compromised, disabled or marked, the oldest entry first:
+ *
+ *   u32 version, the first 8 bytes of the id of its key, u8 state, u8 1 if disabled, u8 1 if marked
+ * for approvals
+ */
+#define NAMED_REMOVED_MAX 1000u /* entries; a further one replaces the oldest */
+#define NAMED_REMOVED_ENTRY_SIZE 15u
+#define NAMED_REMOVED_ROOM (NAMED_REMOVED_MAX * NAMED_REMOVED_ENTRY_SIZE)
+
+/* Make the name object of @amendment remember a @part that is removed. @amendment borrows @room. */
+void named_return_note(struct amendment *amendment, const struct object *part,
+                       uint8_t room[NAMED_REMOVED_ROOM]);
+/* Give the part of @amendment what @head remembers of its version. Unless the part @is_alone, the
+ * other parts know better, and it only gets the mark, which a public half cannot have. */
+void named_return_apply(struct amendment *amendment, const struct object *head, bool is_alone);
+/* Was a key with the number of the newest version of @head marked when it was removed? */
+bool named_return_was_marked(const struct object *head);
 
 #endif

@@ -10,6 +10,7 @@ libqh_node_a_SOURCES = \
 	src/node/admin/admin.c src/node/admin/admin.h \
 	src/node/admin/bring_back.c src/node/admin/bring_back.h \
 	src/node/admin/bring_back_name.c src/node/admin/bring_back_name.h \
+	src/node/admin/bring_back_state.h \
 	src/node/admin/candidates.c src/node/admin/candidates.h \
 	src/node/admin/client_times.c src/node/admin/client_times.h \
 	src/node/admin/handle_access.c \

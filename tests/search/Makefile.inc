@@ -3,6 +3,7 @@
 check_PROGRAMS += tests/search/qh-search
 tests_search_qh_search_SOURCES = \
 	tests/search/cheap.c tests/search/cheap.h \
+	tests/search/harm.h \
 	tests/search/known.c tests/search/known.h \
 	tests/search/loot.c tests/search/loot.h \
 	tests/search/main.c \

@@ -3,7 +3,8 @@
 #ifndef QH_TESTS_SEARCH_ORACLE_KEYS_H
 #define QH_TESTS_SEARCH_ORACLE_KEYS_H
 
-#include "tests/search/oracle.h"
+#include "tests/search/harm.h"
+#include "tests/search/start.h"
 
 /* The harms of the change from @state to @after. */
 unsigned oracle_keys_change(const struct state *state, const struct survey *after);

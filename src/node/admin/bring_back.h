@@ -11,8 +11,7 @@
 #ifndef QH_NODE_ADMIN_BRING_BACK_H
 #define QH_NODE_ADMIN_BRING_BACK_H
 
-#include "node/control/trash_index.h"
-#include "node/object/edits.h"
+#include "node/admin/bring_back_state.h"
 
 #define BRING_BACK_EDITS_MAX 6u /* records that one object can alter */
 
@@ -20,18 +19,6 @@ struct brought_back {
     uint8_t id[OBJECT_ID_SIZE]; /* that it has now */
     bool was_there;             /* and it stays where it was */
     bool is_displaced;          /* it has a spare name */
-};
-
-struct bring_back {
-    struct edits edits;
-    struct trash_index trash;
-    bool from_backup;
-    const char **detail; /* of an error */
-    unsigned answer_count;
-    struct {
-        uint8_t id[OBJECT_ID_SIZE];
-        Quadhsm__KeptInfo *info;
-    } answers[EDITS_MAX];
 };
 
 /* Errors: QH_ENOMEM. Owns: bring_back_close(), whatever is returned. */

@@ -7,7 +7,7 @@
 #include "base/cryptoki.h"
 #include "hsm/directory_credential.h"
 #include "hsm/lifecycle.h"
-#include "hsm/named_removed.h"
+#include "hsm/named_return.h"
 #include "hsm/record.h"
 #include "node/approval/record.h"
 #include "node/control/change_list_private.h"
@@ -154,7 +154,7 @@ static bool is_name_marked(const struct trial *trial, const struct view_object *
         trial->request->node->view,
         directory_partition(trial->directory, trial->message->partition.data), head->object);
 
-    return named_removed_was_marked(head->object) || (last != NULL && is_marked(trial, last->id));
+    return named_return_was_marked(head->object) || (last != NULL && is_marked(trial, last->id));
 }
 
 /* A key that is deactivated or compromised never signs or encrypts again. A public key is no loss,

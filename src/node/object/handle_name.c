@@ -3,7 +3,7 @@
 
 #include "hsm/lifecycle.h"
 #include "hsm/named_next.h"
-#include "hsm/named_removed.h"
+#include "hsm/named_return.h"
 #include "hsm/rules_judge.h"
 #include "node/object/handlers.h"
 #include "node/object/new_objects.h"
@@ -183,7 +183,7 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     if (err == QH_OK) {
         err = open_model(request, &context, key, &model->key);
     }
-    if (err == QH_OK && named_removed_was_marked(head->object)) {
+    if (err == QH_OK && named_return_was_marked(head->object)) {
         err = mark_model(&model->key);
     }
     return err == QH_OK && public != NULL ? open_model(request, &context, public, &model->public)

@@ -6,13 +6,15 @@
 #include "base/clock.h"
 #include "hsm/rules_judge.h"
 #include "node/change/approval_use.h"
-#include "node/object/object_context.h"
-#include "node/object/use_name.h"
 #include "node/request/node.h"
 #include "node/request/rates.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
+
+const char key_gate_weak[] =
+    "it is too weak for anything new: RSA keys have 2048 to 8192 bits, and triple DES is outdated. "
+    "To decrypt and verify existing data with it, run quadhsm partition rules NAME --legacy on";
 
 struct question {
     const struct request *request;
@@ -71,8 +73,8 @@ static QH_RESULT check_state(const struct question *question)
 {
     const struct request *request = question->request;
     const Quadhsm__Request *message = request->message;
-    bool was_newest = message->op_case == QUADHSM__REQUEST__OP_USE &&
-                      use_name_is_given(message->use) && message->use->version == 0;
+    bool was_newest = message->op_case == QUADHSM__REQUEST__OP_USE && message->use->name.len > 0 &&
+                      message->use->version == 0;
 
     return view_named_may(request->node->view, question->partition, question->key,
                           question->wish->use, was_newest, node_unix_ms(request->node) / 1000u,
@@ -134,7 +136,7 @@ static QH_RESULT check_mechanism(const struct question *question)
         return refuse(question, err, err == QH_EKEYSIZE ? only_opens : NULL);
     }
     if (object_is_weak(question->key) && !rules->legacy) {
-        return refuse(question, QH_EPOLICY, object_context_weak);
+        return refuse(question, QH_EPOLICY, key_gate_weak);
     }
     return rules_judge_use(rules, question->key, wish->use, wish->params, data, question->why);
 }

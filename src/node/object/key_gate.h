@@ -26,6 +26,10 @@ struct key_wish {
 QH_RESULT key_gate(const struct request *request, const struct directory_partition *partition,
                    const struct object *key, const struct key_wish *wish, const char **ret_why);
 
+/* What to do about QH_EPOLICY if object_is_weak() is true and the partition does not allow such
+ * keys. */
+extern const char key_gate_weak[];
+
 /* An object as the caller may see it. It borrows the memory of the original. */
 struct key_shown {
     struct object object; /* it has key material only if the caller may read that */

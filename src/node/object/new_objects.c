@@ -57,7 +57,7 @@ static QH_RESULT check_kinds(const struct request *request, const struct object_
             return err;
         }
         if (object_is_weak(new_objects->objects[i]) && !context->partition->rules.legacy) {
-            *ret_detail = object_context_weak;
+            *ret_detail = key_gate_weak;
             return QH_EPOLICY;
         }
         if (lifecycle_is_used(new_objects->objects[i]) &&

@@ -13,10 +13,6 @@
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
 
-const char object_context_weak[] =
-    "it is too weak for anything new: RSA keys have 2048 to 8192 bits, and triple DES is outdated. "
-    "To decrypt and verify existing data with it, run quadhsm partition rules NAME --legacy on";
-
 const char object_context_changed[] =
     "the object has changed since it was read: read it again, and repeat the change";
 

@@ -66,9 +66,6 @@ QH_RESULT object_context_put(const struct object_context *context, const struct 
 QH_RESULT object_context_put_session(const struct object_context *context,
                                      const struct object *object, struct object_answer *list);
 
-/* What to do about QH_EPOLICY if object_is_weak() is true and the partition does not allow such
- * keys. */
-extern const char object_context_weak[];
 /* The detail of QH_ECONFLICT for a change on condition of a revision. */
 extern const char object_context_changed[];
 /* The detail of QH_ENOTFOUND for a name. Owns: as explain_text(). */

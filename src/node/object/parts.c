@@ -7,7 +7,7 @@
 
 #include "base/explain.h"
 #include "hsm/lifecycle.h"
-#include "hsm/named_removed.h"
+#include "hsm/named_return.h"
 #include "node/approval/need.h"
 #include "node/request/node.h"
 
@@ -157,7 +157,7 @@ QH_RESULT parts_restrict_returned(struct edits *edits, const struct object **par
     for (enum key_name_part other = KEY_NAME_KEY; other < KEY_NAME_PARTS; other++) {
         is_alone = is_alone && other_part(edits, *part, other) == NULL;
     }
-    named_removed_apply(&amendment, edits_head_of(edits, *part), is_alone);
+    named_return_apply(&amendment, edits_head_of(edits, *part), is_alone);
     err = edits_amend(edits, &amendment, part);
     return err == QH_OK ? parts_restrict(edits, part) : err;
 }
@@ -170,7 +170,7 @@ static QH_RESULT note_removed(struct edits *edits, const struct object *part)
     uint8_t room[NAMED_REMOVED_ROOM];
 
     if (amendment.object != NULL) {
-        named_removed_note(&amendment, part, room);
+        named_return_note(&amendment, part, room);
     }
     return edits_amend(edits, &amendment, NULL);
 }

@@ -8,7 +8,6 @@
 
 #include "base/explain.h"
 #include "hsm/named_next.h"
-#include "hsm/named_removed.h"
 #include "hsm/named_return.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
@@ -118,7 +117,7 @@ static QH_RESULT check_against_last(const struct addition *addition)
     const struct view *view = addition->versions->request->node->view;
     const struct directory_partition *partition = addition->versions->context->partition;
     const struct view_object *last = view_named_last(view, partition, addition->head);
-    unsigned marks = named_removed_was_marked(addition->head) ? OBJECT_MARK_APPROVAL : 0;
+    unsigned marks = named_return_was_marked(addition->head) ? OBJECT_MARK_APPROVAL : 0;
 
     if (last != NULL) {
         struct record_key key = record_key_object(partition->id, last->id);

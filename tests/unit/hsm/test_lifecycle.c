@@ -1,7 +1,7 @@
 /* Tests the dates of keys and the schedules of names, which depend on the time. */
 #include "hsm/lifecycle.h"
 
-#include "hsm/named_removed.h"
+#include "hsm/named_return.h"
 #include "tests/lib/test.h"
 
 #define LEAP_DAY_S 1709164800u /* 2024-02-29 00:00 UTC */
@@ -127,7 +127,7 @@ static bool is_remembered(const struct object *head, uint64_t version)
     struct object *key = make_version(version, false);
     struct amendment amendment = {.object = key};
 
-    named_removed_apply(&amendment, head, true);
+    named_return_apply(&amendment, head, true);
     object_free(key);
     return amendment.count > 0;
 }
@@ -141,7 +141,7 @@ START_TEST(a_name_forgets_the_oldest_removed_version_only_above_the_limit)
         struct amendment amendment = {.object = before};
         uint8_t room[NAMED_REMOVED_ROOM];
 
-        named_removed_note(&amendment, key, room);
+        named_return_note(&amendment, key, room);
         ck_assert_int_eq(amendment_apply(&amendment, before, &head), QH_OK);
         ck_assert(is_remembered(head, 1) == (version <= NAMED_REMOVED_MAX));
         object_free(before);
