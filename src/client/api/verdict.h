@@ -32,7 +32,8 @@ bool verdict_is_due(struct verdict *verdict);
  * the key. Returns QUADHSM_ETICKET if the token's login has ended meanwhile, and otherwise 0. */
 int verdict_ask(struct verdict *verdict, struct quadhsm_token *token,
                 int (*request)(struct quadhsm_token *token, void *data), void *data);
-/* Returns 0, QUADHSM_EKEYUSE or QUADHSM_ENOTFOUND, and gives the reason for a refusal. */
+/* Returns 0, QUADHSM_EKEYUSE or QUADHSM_ENOTFOUND, and gives the reason for a refusal. Returns
+ * QUADHSM_EBUSY if the key has no valid verdict because the nodes were too busy to give one. */
 int verdict_refusal(const struct verdict *verdict);
 /* Take over the verdict of a key that was read again. If the key has @changed, it is due. */
 void verdict_inherit(struct verdict *verdict, const struct verdict *before, bool changed);
