@@ -142,7 +142,7 @@ row portable long alone in_gcc cluster,portable,arm64,emulator \
 row windows long alone in_gcc cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java, the provider' 'tests/ports/run-windows-*'
 
-# The pieces of --long. The rounds are in two, each with a seed of its own.
+# The pieces of --long. The rounds and the years are in two, each with a seed of its own.
 piece_parts=(
     [1]='rounds sim replay'
     [2]='rounds search fuzz'
@@ -151,6 +151,7 @@ piece_parts=(
     [5]='debian13 distcheck'
     [6]='damage portable'
     [7]='interop windows'
+    [8]='year'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
@@ -159,7 +160,7 @@ SIM_SEEDS 92 2300
 SIM_EACH_RULE no yes
 TORTURE_ROUNDS 20 300
 CHAOS_ROUNDS - 250
-YEAR_SEEDS - 35
+YEAR_SEEDS - 25
 SEARCH_STATES 130 0
 SEARCH_WALKS 3 15
 FUZZ_RUNS 5000 999999999
