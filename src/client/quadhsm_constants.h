@@ -150,6 +150,10 @@ enum quadhsm_attribute_type {
 #define QUADHSM_CKA_COMPROMISED_AT 0xD1480013UL
 #define QUADHSM_CKA_DISABLED_AT 0xD1480014UL
 #define QUADHSM_CKA_ROTATED_AT 0xD1480015UL /* of a name object */
+/* The nodes keep these in a name object, so that no number of a version is given twice. */
+#define QUADHSM_CKA_HIGHEST_VERSION 0xD1480016UL /* number: the highest that was ever given */
+#define QUADHSM_CKA_GENERATION 0xD1480017UL      /* number: changes with a restore or recovery */
+#define QUADHSM_CKA_REMOVED 0xD1480018UL         /* opaque bytes about removed versions */
 /* The bytes by which the nodes tie versions to their name. */
 #define QUADHSM_CKA_SERIES 0xD1480020UL
 /* The SHA-256 of an AES key that can be handed out. The nodes set it. */
