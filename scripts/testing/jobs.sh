@@ -5,7 +5,7 @@
 
 python=/usr/bin/python3 # the wrapper of a version manager would change the PATH of all tests
 seconds_max=900         # a job that takes longer is ended, and fails
-build_seconds_max=3600  # for builds, and for all jobs of --long
+build_seconds_max=3600  # for builds, for jobs that only get idle processors, and for all jobs of --long
 runner=                 # the process id of the stage under way
 settings=()             # the variables that a person needs to repeat a job
 declare -A jobs_of=()   # the lines for runner.py, by stage
@@ -15,7 +15,7 @@ declare -A jobs_of=()   # the lines for runner.py, by stage
 job() { # step|test LANE PART NAME REPEAT-ARGUMENTS COMMAND...
     local seconds=$seconds_max repeat=("${settings[@]}" scripts/test) IFS=' '
 
-    [[ $size != long && $2 != first && $2 != compile ]] || seconds=$build_seconds_max
+    [[ $size != long && $2 != first && $2 != compile && $2 != compute ]] || seconds=$build_seconds_max
     [ "$size" != long ] || repeat+=(--long)
     printf '%s\t' "$2" "$seconds" "$3" "$1" "$4" "$log/$3/${4#tests/}.log" "${repeat[*]} $5"
     [ "$2" != compute ] || printf '%s\t' nice -n 19
