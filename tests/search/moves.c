@@ -223,7 +223,8 @@ static const struct move names[] = {
     {"names \"plain\" \"fresh\"", "apps", "key_name name=fresh key=$plain", NULL},
     {"makes the name \"signer\" with another label", "apps", "create !made CKA_LABEL:made " VERSION("signer", "1"), NULL},
     ROTATE("data"), ROTATE("signer"),
-    IMPORT("data", "1"), IMPORT("data", "2"), IMPORT("data", "3"), IMPORT("signer", "2"), IMPORT("partner", "1"), IMPORT("fresh", "1"),
+    {"imports her own key as version 1 of \"data\"", "apps", "create " VERSION("data", "1"), "Its HMAC key keeps the number."},
+    IMPORT("data", "2"), IMPORT("data", "3"), IMPORT("signer", "2"), IMPORT("partner", "1"), IMPORT("fresh", "1"),
 
     /* States and settings */
     DISABLE("data:v2"), DISABLE("data:versions"), DISABLE("pair:v1"), DISABLE("pair:public:v1"),
