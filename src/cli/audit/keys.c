@@ -114,13 +114,21 @@ static void note_id(struct audit_keys *keys, ProtobufCBinaryData id)
 /* The nodes' own labels have a colon, and stand for one object of a name. */
 static void note_name(struct audit_keys *keys, const struct keyref_object *object)
 {
-    if (keys->name_count < AUDIT_KEYS_NAMES_MAX && key_name_valid(object->name) &&
-        !has_name(keys, object->name) &&
-        !(object->label.size > object->name.size && object->label.base[object->name.size] == ':' &&
-          memcmp(object->label.base, object->name.base, object->name.size) == 0)) {
-        (void)snprintf(keys->names[keys->name_count++], sizeof keys->names[0], "%.*s",
-                       (int)object->name.size, (const char *)object->name.base);
+    void *names;
+
+    if (!key_name_valid(object->name) || has_name(keys, object->name) ||
+        (object->label.size > object->name.size && object->label.base[object->name.size] == ':' &&
+         memcmp(object->label.base, object->name.base, object->name.size) == 0)) {
+        return;
     }
+    names = reallocarray(keys->names, keys->name_count + 1, sizeof keys->names[0]);
+    if (names == NULL) {
+        keys->err = QH_ENOMEM;
+        return;
+    }
+    keys->names = names;
+    (void)snprintf(keys->names[keys->name_count++], sizeof keys->names[0], "%.*s",
+                   (int)object->name.size, (const char *)object->name.base);
 }
 
 /* A CKA_ID stands for all parts of its version, and so does the object id of the key. */
@@ -182,6 +190,8 @@ bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *e
 void audit_keys_close(struct audit_keys *keys)
 {
     free(keys->ids);
+    free(keys->names);
     keys->ids = NULL;
-    keys->count = keys->room = 0;
+    keys->names = NULL;
+    keys->count = keys->room = keys->name_count = 0;
 }

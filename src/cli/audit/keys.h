@@ -7,14 +7,12 @@
 #include "cli/object/keyref.h"
 #include "proto/audit.pb-c.h"
 
-#define AUDIT_KEYS_NAMES_MAX 8u
-
 struct audit_keys { /* all zero at first, except @ref */
     struct keyref ref;
     uint8_t (*ids)[OBJECT_ID_SIZE]; /* sorted */
     size_t count, room;
     /* The names whose newest version has had the text as its label. */
-    char names[AUDIT_KEYS_NAMES_MAX][KEY_NAME_SIZE_MAX + 1];
+    char (*names)[KEY_NAME_SIZE_MAX + 1];
     size_t name_count;
     /* The version whose parts the text means as an id. 0: none is known. */
     char version_name[KEY_NAME_SIZE_MAX + 1];

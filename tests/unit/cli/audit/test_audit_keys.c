@@ -1,6 +1,7 @@
 /* Tests which events --key finds, although labels change. */
 #include "cli/audit/keys.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
@@ -86,12 +87,29 @@ START_TEST(a_key_is_found_under_all_its_labels)
 }
 END_TEST
 
+START_TEST(a_label_finds_all_the_names_that_have_had_it)
+{
+    struct audit_keys keys = {.count = 0};
+    char text[64];
+
+    keyref_read("web", &keys.ref);
+    for (unsigned i = 0; i < 40; i++) {
+        (void)snprintf(text, sizeof text, "name=\"name%u\", version=1", i);
+        (void)visit(&keys, &(struct row){"generate", text, {{1, "web"}}, false}, true);
+        (void)snprintf(text, sizeof text, "name%u:hmac:v1", i);
+        ck_assert(visit(&keys, &(struct row){"sign", "", {{2, text}}, true}, false));
+    }
+    audit_keys_close(&keys);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("audit_keys");
     TCase *tcase = tcase_create("audit_keys");
 
     tcase_add_test(tcase, a_key_is_found_under_all_its_labels);
+    tcase_add_test(tcase, a_label_finds_all_the_names_that_have_had_it);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
