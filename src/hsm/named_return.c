@@ -46,7 +46,9 @@ bool named_return_is_spare(struct bytes spare, struct bytes name)
 {
     char room[KEY_NAME_SIZE_MAX + 1];
 
-    for (unsigned number = 1; number <= NAMED_SPARES_MAX; number++) {
+    /* A long spare name is shortened to itself. */
+    for (unsigned number = 1; number <= NAMED_SPARES_MAX && bytes_compare(spare, name) != 0;
+         number++) {
         if (bytes_compare(spare, named_return_spare(name, number, room)) == 0) {
             return true;
         }
@@ -69,6 +71,19 @@ void named_return_id(const struct secret *partition_key, const struct object *ke
     QH_ASSERT(crypto_generichash_blake2b_salt_personal(
                   ret_id, OBJECT_ID_SIZE, value.base, value.size, secret_view(partition_key),
                   secret_size(partition_key), id, personal) == 0);
+}
+
+bool named_return_is_same(const struct secret *partition_key, const struct object *one,
+                          const struct object *other)
+{
+    uint8_t ids[2][OBJECT_ID_SIZE];
+
+    if (named_is_head(one) || named_is_head(other)) {
+        return named_same_series(one, other);
+    }
+    named_return_id(partition_key, one, ids[0]);
+    named_return_id(partition_key, other, ids[1]);
+    return memcmp(ids[0], ids[1], OBJECT_ID_SIZE) == 0;
 }
 
 /* Only the time ties the HMAC key of an older build to its version. It may be older than the

@@ -9,6 +9,11 @@
 #define NAMED_SPARES_MAX 20u /* names for the keys whose places in one name are taken */
 /* In a public half and an HMAC key: the id of their version's key. Older builds did not set it. */
 #define NAMED_RETURN_OWNER (CKA_VENDOR_DEFINED | 0x51480025UL)
+/* In a key without a name: it came from a backup, so it may have had a name and versions since. */
+#define NAMED_RETURN_FROM_BACKUP (CKA_VENDOR_DEFINED | 0x51480026UL)
+/* In a name object: the last backup that was restored has the name disabled, so its versions come
+ * back disabled. They can arrive in later requests than its name object. */
+#define NAMED_RETURN_DISABLES (CKA_VENDOR_DEFINED | 0x51480027UL)
 
 /* The id of the key of the version that @part of @head belongs to. */
 void named_return_owner(const struct object *head, const struct object *part,
@@ -24,6 +29,9 @@ bool named_return_is_spare(struct bytes spare, struct bytes name);
  * tells nothing about the value. @key has its key material. */
 void named_return_id(const struct secret *partition_key, const struct object *key,
                      uint8_t ret_id[OBJECT_ID_SIZE]);
+/* Are two records with one id of the same key or name? Both have their key material. */
+bool named_return_is_same(const struct secret *partition_key, const struct object *one,
+                          const struct object *other);
 
 /* Can @key, as this @part, be of one version with @other, which is a different part? */
 bool named_return_fits(const struct object *key, enum key_name_part part,

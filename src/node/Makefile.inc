@@ -187,6 +187,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/replaced.c src/node/object/replaced.h \
 	src/node/object/slot_list.c src/node/object/slot_list.h \
 	src/node/object/tag_names.c src/node/object/tag_names.h \
+	src/node/object/to_trash.c src/node/object/to_trash.h \
 	src/node/object/use_batch.c src/node/object/use_batch.h \
 	src/node/object/use_kind.h \
 	src/node/port/busy_poll.c src/node/port/busy_poll.h \

@@ -150,6 +150,7 @@ check "the backup lists its versions" prints " data .* active +data:v2$" \
     "$quadhsm" backup contents "$work/backup" --recovery "$recovery_secret"
 check "one version is restored with its HMAC key and its name" prints "3 objects" restore data:v1
 check "and opens the old data" opens data:v1 first.cms
+check "also by the name" opens data first.cms
 check_refused "a name without its newest version says so" 1 "newest version" key encrypt data --in "$work/data" --out "$work/no.cms"
 check "the name brings the rest" prints "^usable: data \(version 2 of data\)$" restore data
 check "and opens the newer data" opens data second.cms
@@ -204,6 +205,22 @@ run approved as_po undelete twice
 run key destroy twice.restored --yes
 run approved as_po purge twice.restored --yes
 check "a purge takes the records of a key under both names" prints_no "secret key.* twice" as_po deleted
+
+run key generate --type aes:256 --label again --id 5159
+run key encrypt again --in "$work/data" --out "$work/again.cms"
+run "$quadhsm" cluster backup "$work/backup-again"
+run key destroy again --yes
+run officer backup restore-key "$work/backup-again" again --partition apps --recovery "$recovery_secret"
+run key name again renamed
+check "a key from a backup skips numbers at its first rotation" prints "numbers 2 to 101 are skipped" key rotate again
+check_refused "its record in the trash is not offered as another key" 1 "5159  an old record" zeroize again
+check_refused "and its id zeroizes nothing" 1 "in use again as renamed:v1" zeroize 5159
+run key set renamed --min-encrypt-version 102
+run approved zeroize renamed:v102
+check_refused "nor does its old label" 1 "in use again as renamed:v1" zeroize again
+check "so the key still opens its data" opens renamed again.cms
+run key generate --type aes:128 --label 5159
+check_refused "an id that is also a label is not offered" 1 "[0-9a-f]{32}  a version" key destroy 5159 --yes
 
 # ---- approvals and rules
 

@@ -8,7 +8,6 @@
 #include "cli/core/ask.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/node_socket.h"
-#include "cli/object/describe.h"
 #include "cli/object/find.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
@@ -145,6 +144,29 @@ static bool shares_id(const struct keyref_set *set, const struct keyref_object *
     return false;
 }
 
+static const char *explain_back(struct bytes label)
+{
+    char safe[4 * KEY_NAME_LABEL_ROOM];
+
+    output_safe((const char *)label.base, label.size, safe, sizeof safe);
+    return explain_text("nothing was destroyed, because the key is in use again as %s: zeroize it "
+                        "by its present name, or remove only the destroyed copy with `quadhsm key "
+                        "purge`",
+                        safe);
+}
+
+/* An id from the list of destroyed keys does not mean the key that works under another label. */
+static const struct keyref_object *find_relabelled(const struct keyref_set *set,
+                                                   const struct keyref_object *object)
+{
+    const struct keyref_object *live = keyref_live_copy(set, object);
+
+    return live != NULL && (object->hits & (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT)) != 0 &&
+                   bytes_compare(live->label, object->label) != 0
+               ? live
+               : NULL;
+}
+
 /* Return why the text is not enough, or NULL. Without --whole, no further key is destroyed. */
 static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
                                  char detail[KEYREF_DETAIL_ROOM])
@@ -158,10 +180,14 @@ static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
         return keyref_explain(set, detail);
     }
     for (size_t i = 0; i < set->count; i++) {
-        const struct keyref_object *object = &set->list[i];
+        const struct keyref_object *object = &set->list[i], *live;
 
         if (object->mark < KEYREF_PART || object->object_class == CKO_DATA) {
             continue;
+        }
+        live = find_relabelled(set, object);
+        if (live != NULL) {
+            return explain_back(live->label);
         }
         if (!whole && object->mark == KEYREF_PART && object->part != KEY_NAME_PUBLIC) {
             return set->kind == KEYREF_NAME
@@ -245,28 +271,23 @@ static int choose_keys(struct zeroizing *zeroizing)
                      "key %s", zeroizing->name);
 }
 
-/* A version that came back under another name is in the trash too, with the same id. */
+/* A key that came back from a backup or under a spare name is in the trash too, with the same id.
+ */
 static int check_not_back(const struct zeroizing *zeroizing)
 {
     for (size_t i = 0; i < zeroizing->set.count; i++) {
         const struct keyref_object *object = &zeroizing->set.list[i];
         struct quadhsm_object *live = NULL;
-        struct keyinfo info;
-        int err =
-            object->mark != KEYREF_UNRELATED && object->until_unix_s > 0 && object->name.size > 0
-                ? quadhsm_read(zeroizing->token, object->id, &live)
-                : QUADHSM_ENOTFOUND;
+        int err = object->mark != KEYREF_UNRELATED && object->until_unix_s > 0
+                      ? quadhsm_read(zeroizing->token, object->id, &live)
+                      : QUADHSM_ENOTFOUND;
 
         if (err == QUADHSM_OK) {
-            keyinfo_of(live, &info);
+            const char *detail = explain_back(attrlist_bytes_of(live, CKA_LABEL));
+
             quadhsm_object_free(live);
-            return output_fail(
-                &zeroizing->cli->output, QH_EREFUSED,
-                explain_text("nothing was destroyed, because the key is in use again "
-                             "as %s: zeroize it by its present name, or remove only "
-                             "the destroyed copy with `quadhsm key purge`",
-                             info.label),
-                "zeroizing key %s", zeroizing->name);
+            return output_fail(&zeroizing->cli->output, QH_EREFUSED, detail, "zeroizing key %s",
+                               zeroizing->name);
         }
         if (err != QUADHSM_ENOTFOUND) {
             return cli_fail(zeroizing->cli, err, "looking for %s", zeroizing->name);

@@ -601,7 +601,9 @@ static struct bytes id_among(const struct keyref_set *set, const struct keyref_o
         if (whole && same_id(shown, other) && !same_name(shown, other)) {
             return series;
         }
-        if (!whole && is_same(shown->key_id, other->key_id) && !is_one_key(shown, other)) {
+        if (!whole && !is_one_key(shown, other) &&
+            (is_same(shown->key_id, other->key_id) ||
+             ((shown->hits & KEYREF_BY_KEY_ID) != 0 && other->hits != 0))) {
             return own;
         }
     }
@@ -620,7 +622,9 @@ static void show(const struct keyref_set *set, const struct keyref_object *shown
 
         versions += is_version(other) && other->part == KEY_NAME_KEY && same_name(shown, other);
     }
-    if (is_shown_whole(shown) && shown->until_unix_s > 0) {
+    if (keyref_live_copy(set, shown) != NULL) {
+        (void)snprintf(what, sizeof what, "an old record of a key that is in use again");
+    } else if (is_shown_whole(shown) && shown->until_unix_s > 0) {
         (void)snprintf(what, sizeof what, "a name with %zu version%s", versions,
                        versions == 1 ? "" : "s");
     } else {

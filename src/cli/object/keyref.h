@@ -95,6 +95,9 @@ const struct keyref_object *keyref_label_holder(const struct keyref_set *set);
 /* If the set also has another version of that name, a command that cannot be undone must stop.
  * Returns @ret_detail with the reason, or else NULL. */
 const char *keyref_explain_label(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM]);
+/* If @object is in the trash and the set also has it as a live object, return that. Or NULL. */
+const struct keyref_object *keyref_live_copy(const struct keyref_set *set,
+                                             const struct keyref_object *object);
 /* Also mark the other records of each marked key, under whatever name they are. */
 void keyref_mark_copies(struct keyref_set *set);
 

@@ -18,6 +18,17 @@ static bool is_same_key(const struct keyref_object *object, const struct keyref_
              memcmp(object->series, other->series, KEY_NAME_SERIES_SIZE) == 0));
 }
 
+const struct keyref_object *keyref_live_copy(const struct keyref_set *set,
+                                             const struct keyref_object *object)
+{
+    for (size_t i = 0; object->until_unix_s > 0 && i < set->count; i++) {
+        if (set->list[i].until_unix_s == 0 && is_same_key(object, &set->list[i])) {
+            return &set->list[i];
+        }
+    }
+    return NULL;
+}
+
 void keyref_mark_copies(struct keyref_set *set)
 {
     for (size_t i = 0; i < set->count; i++) {

@@ -118,8 +118,9 @@ void returned_say(const struct returned *returned, const struct output *output)
     }
     for (size_t i = 0; i < json_array_size(returned->shared) && i < RETURNED_SAID_MAX; i++) {
         output_say(output,
-                   "the KMIP Name %s also belongs to another key, so Locate finds both: take it "
-                   "from one with `quadhsm key tag ID --remove Name`",
+                   "the label or KMIP Name %s also belongs to another key, so applications find "
+                   "both: destroy one by its id from `quadhsm key list`, or take the Name from it "
+                   "with `quadhsm key tag ID --remove Name`",
                    json_string_value(json_array_get(returned->shared, i)));
     }
     for (size_t i = 0; i < returned->renamed_count && i < RETURNED_SAID_MAX; i++) {

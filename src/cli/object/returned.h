@@ -14,7 +14,7 @@ struct returned { /* all zero at first */
 };
 
 void returned_add(struct returned *returned, const Quadhsm__KeptInfo *info);
-/* Note the KMIP Names of @answer that other keys have too. */
+/* Note the labels and KMIP Names of @answer that other keys have too. */
 void returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList *answer);
 void returned_close(struct returned *returned);
 

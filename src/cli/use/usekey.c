@@ -297,6 +297,28 @@ static int choose(struct usekey *key, const struct scheme_hash *hash)
     return EXIT_DONE;
 }
 
+/* A file that AES has encrypted names its version, so any version will do to begin with. */
+static int replace_missing_newest(struct usekey *key)
+{
+    struct keyfind *found = &key->found;
+    int status;
+
+    if (key->use != CKF_DECRYPT || found->count != 1 || found->objects[0] != found->head) {
+        return EXIT_DONE;
+    }
+    status = keyfind_add_versions(
+        key->cli, key->token, attrlist_bytes_of(found->head, CKA_QUADHSM_NAME), key->name, found);
+    for (size_t i = 0; status == EXIT_DONE && i < found->set.count; i++) {
+        const struct keyref_object *part = &found->set.list[i];
+
+        if (part->mark == KEYREF_PART && part->part == KEY_NAME_KEY &&
+            part->object_class == CKO_SECRET_KEY) {
+            found->objects[0] = part->source;
+        }
+    }
+    return status;
+}
+
 int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
 {
     const char *hash_name = options_maybe_text(&cli->options, "hash");
@@ -312,6 +334,9 @@ int usekey_open(struct cli *cli, CK_FLAGS use, struct usekey *key)
     status = usekey_login(cli, &key->token);
     if (status == EXIT_DONE) {
         status = keyfind_open(cli, key->token, key->name, &key->found);
+    }
+    if (status == EXIT_DONE) {
+        status = replace_missing_newest(key);
     }
     if (status == EXIT_DONE) {
         status = usekey_pick(key);

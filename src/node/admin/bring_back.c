@@ -1,6 +1,8 @@
 /* Tells which key an old record is, and what the cluster has said about it since. */
 #include "node/admin/bring_back.h"
 
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -16,6 +18,9 @@
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
 
+#define NAMESAKES_MAX 16u /* objects with the label of a restored key that are looked at */
+#define NOTE_ROOM 512u    /* bytes by which a record may grow when it is sealed again */
+
 /* An object that is asked for, other than a name object. */
 struct arrival {
     const struct object *asked;
@@ -25,6 +30,11 @@ struct arrival {
     bool has_other_id;
     uint8_t id[OBJECT_ID_SIZE]; /* one of the two */
 };
+
+static bool is_hidden_key(const struct object *object)
+{
+    return object->object_class == CKO_SECRET_KEY || object->object_class == CKO_PRIVATE_KEY;
+}
 
 QH_RESULT bring_back_open(struct bring_back *back, const struct request *request,
                           const struct directory_partition *partition, const struct store *store,
@@ -227,6 +237,7 @@ static QH_RESULT move_present(struct bring_back *back, const struct arrival *arr
 {
     struct named_place place = place_of(back, arrival, present);
     const struct object *before = edits_head_of(&back->edits, present), *home = NULL;
+    bool is_plain = named_part(present) == KEY_NAME_PARTS;
     enum qh_err err = QH_OK;
 
     if (place.member != NULL &&
@@ -234,10 +245,31 @@ static QH_RESULT move_present(struct bring_back *back, const struct arrival *arr
         err = bring_back_name_find(back, present, present, place, &home);
     }
     *ret_moved = home != NULL && home != before;
-    return err == QH_OK && *ret_moved
-               ? bring_back_name_settle(back, present, object_bytes(arrival->asked, CKA_LABEL),
-                                        place, home)
-               : err;
+    if (err == QH_OK && *ret_moved && is_plain && place.part == KEY_NAME_KEY) {
+        err = bring_back_name_lead(back, &home, place.version);
+    }
+    if (err != QH_OK || !*ret_moved) {
+        return err;
+    }
+    return bring_back_name_settle(
+        back, present,
+        object_bytes(is_plain && named_version(home) == place.version ? present : arrival->asked,
+                     CKA_LABEL),
+        place, home);
+}
+
+/* The note is left out if the record has no room for it. Such a key cannot get a name either. */
+static QH_RESULT note_backup(struct bring_back *back, const struct object *key, struct bytes sealed)
+{
+    struct amendment amendment = {.object = key};
+    enum qh_err err;
+
+    if (is_hidden_key(key) && sealed.size < STORE_VALUE_SIZE_MAX - NOTE_ROOM &&
+        parts_have_own_ids(back->edits.request)) {
+        amendment_put_flag(&amendment, NAMED_RETURN_FROM_BACKUP, true);
+    }
+    err = edits_amend(&back->edits, &amendment, NULL);
+    return err == QH_ELIMIT ? QH_OK : err;
 }
 
 static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
@@ -266,6 +298,10 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     if (back->from_backup) {
         lifecycle_restrict(&stricter, arrival->asked, false);
     }
+    if (back->from_backup && home != NULL && place.part == KEY_NAME_KEY &&
+        object_flag(home, NAMED_RETURN_DISABLES)) {
+        amendment_put_flag(&stricter, CKA_QUADHSM_DISABLED, true);
+    }
     if (view_origin_was_marked(view, back->edits.context.partition->id, arrival->asked_id)) {
         lifecycle_mark(&stricter);
     }
@@ -273,10 +309,11 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     if (err == QH_OK) {
         err = edits_amend(&back->edits, &stricter, &key);
     }
-    return err == QH_OK && home != NULL
-               ? bring_back_name_settle(back, key, object_bytes(arrival->asked, CKA_LABEL), place,
-                                        home)
-               : err;
+    if (err == QH_OK && home != NULL) {
+        return bring_back_name_settle(back, key, object_bytes(arrival->asked, CKA_LABEL), place,
+                                      home);
+    }
+    return err == QH_OK && back->from_backup ? note_backup(back, key, sealed) : err;
 }
 
 static QH_RESULT bring_key(struct bring_back *back, struct arrival *arrival,
@@ -370,9 +407,9 @@ static enum qh_err refuse_other(void *data, const uint8_t id[OBJECT_ID_SIZE])
                : QH_OK;
 }
 
-/* A key keeps its tags Name (object/tag_names.h). The answer has the first that is shared now. */
-static QH_RESULT note_shared_name(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
-                                  Quadhsm__KeptInfoList *answer)
+/* A key keeps its tags Name (object/tag_names.h). Errors: QH_EEXIST, with the first shared one. */
+static QH_RESULT find_shared_name(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
+                                  struct bytes *ret_name)
 {
     struct bytes tags = lifecycle_tags(edits_get(&back->edits, id));
     struct holders holders = {.back = back, .own_id = id};
@@ -384,6 +421,50 @@ static QH_RESULT note_shared_name(const struct bring_back *back, const uint8_t i
         err = view_name_holders(back->edits.request->node->view, back->edits.context.partition->id,
                                 holders.name, refuse_other, &holders);
     }
+    *ret_name = holders.name;
+    return err;
+}
+
+/* Keys without a name often share a label. Beside a version, one of the two hides the other.
+ * Errors: QH_EEXIST, QH_ENOMEM. */
+static QH_RESULT find_shared_label(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
+                                   struct bytes *ret_label)
+{
+    const struct object *key = edits_get(&back->edits, id);
+    const struct attribute wanted = {CKA_LABEL, object_bytes(key, CKA_LABEL)};
+    const struct view_query query = {.partition = back->edits.context.partition->id,
+                                     .template = {&wanted, 1},
+                                     .with_private = true,
+                                     .limit = NAMESAKES_MAX,
+                                     .steps = UINT_MAX};
+    struct view_page page = {.list = NULL};
+    enum qh_err err = is_hidden_key(key) && wanted.value.size > 0
+                          ? view_find(back->edits.request->node->view, &query, &page)
+                          : QH_OK;
+
+    *ret_label = wanted.value;
+    for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
+        const struct object *other = edits_get(&back->edits, page.list[i]->id);
+
+        if (other != key && is_hidden_key(other) &&
+            named_name(key).size + named_name(other).size > 0 &&
+            bytes_compare(object_bytes(other, CKA_LABEL), *ret_label) == 0) {
+            err = QH_EEXIST;
+        }
+    }
+    free(page.list);
+    return err;
+}
+
+static QH_RESULT note_shared(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
+                             Quadhsm__KeptInfoList *answer)
+{
+    struct bytes text;
+    enum qh_err err = find_shared_name(back, id, &text);
+
+    if (err == QH_OK) {
+        err = find_shared_label(back, id, &text);
+    }
     if (err != QH_EEXIST) {
         return err;
     }
@@ -393,9 +474,8 @@ static QH_RESULT note_shared_name(const struct bring_back *back, const uint8_t i
     if (answer->shared_names == NULL) {
         return QH_ENOMEM;
     }
-    answer->shared_names[answer->n_shared_names] = wire_bytes(holders.name);
-    return answer->shared_names[answer->n_shared_names++].len == holders.name.size ? QH_OK
-                                                                                   : QH_ENOMEM;
+    answer->shared_names[answer->n_shared_names] = wire_bytes(text);
+    return answer->shared_names[answer->n_shared_names++].len == text.size ? QH_OK : QH_ENOMEM;
 }
 
 QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object,
@@ -417,9 +497,9 @@ QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object
     if (result->is_displaced) {
         info->former_name = wire_bytes(named_name(object));
     }
-    return info->object.len > 0 && (info->former_name.len > 0) == result->is_displaced
-               ? note_shared_name(back, result->id, answer)
-               : QH_ENOMEM;
+    back->answer = answer;
+    return info->object.len > 0 && (info->former_name.len > 0) == result->is_displaced ? QH_OK
+                                                                                       : QH_ENOMEM;
 }
 
 /* A later object can change the label of an earlier one, so all are described at the end. */
@@ -430,6 +510,7 @@ QH_RESULT bring_back_commit(const struct bring_back *back, struct request *reque
 
     for (unsigned i = 0; err == QH_OK && i < back->answer_count; i++) {
         err = describe(back, edits_get(&back->edits, back->answers[i].id), back->answers[i].info);
+        err = err == QH_OK ? note_shared(back, back->answers[i].id, back->answer) : err;
     }
     return err == QH_OK
                ? room_for_objects(request, back->edits.store, back->edits.context.partition,

@@ -5,6 +5,7 @@
 #include "hsm/named_return.h"
 #include "node/object/parts.h"
 #include "node/request/node.h"
+#include "node/view/view_named.h"
 
 static bool is_same(struct bytes one, struct bytes other)
 {
@@ -125,18 +126,26 @@ static QH_RESULT make_head(struct bring_back *back, struct bytes name, struct na
     return err;
 }
 
-/* A number above the highest one shows that the name object has missed rotations. A record
- * that has seen them and @is_disabled then has the later word. */
-static QH_RESULT note_number(struct bring_back *back, const struct object **head, uint64_t number,
-                             bool is_disabled)
+/* A number above the highest one shows that the name object has missed rotations. */
+static void note_number(struct amendment *amendment, uint64_t number)
+{
+    if (number > named_highest(amendment->object)) {
+        amendment_put_ulong(amendment, CKA_QUADHSM_HIGHEST_VERSION, number);
+        amendment_put_ulong(amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
+    }
+}
+
+/* An older @record changes nothing for the keys that *head has. */
+static QH_RESULT note_record(struct bring_back *back, const struct object **head,
+                             const struct object *record)
 {
     struct amendment amendment = {.object = *head};
 
-    if (number > named_highest(*head)) {
-        amendment_put_ulong(&amendment, CKA_QUADHSM_HIGHEST_VERSION, number);
-        amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
-        amendment_put_flag(&amendment, CKA_QUADHSM_DISABLED,
-                           is_disabled || object_flag(*head, CKA_QUADHSM_DISABLED));
+    note_number(&amendment, named_highest(record));
+    if (back->from_backup) {
+        amendment_put_flag(&amendment, NAMED_RETURN_DISABLES,
+                           object_flag(record, CKA_QUADHSM_DISABLED) &&
+                               !object_flag(*head, CKA_QUADHSM_DISABLED));
     }
     return edits_amend(&back->edits, &amendment, head);
 }
@@ -155,15 +164,23 @@ QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *hea
             err = make_head(back, name, (struct named_place){.member = head}, NULL, head, ret_home);
         }
         if (err != QH_OK || named_same_series(*ret_home, head)) {
-            return err == QH_OK ? note_number(back, ret_home, named_highest(head),
-                                              object_flag(head, CKA_QUADHSM_DISABLED))
-                                : err;
+            return err == QH_OK ? note_record(back, ret_home, head) : err;
         }
     }
     return refuse_full(back);
 }
 
 /* ---- parts of versions ---- */
+
+/* An import can give a name that has lost all its keys another type. */
+static bool is_of_other_kind(const struct bring_back *back, const struct object *key,
+                             const struct object *head)
+{
+    const struct view_object *last =
+        view_named_last(back->edits.request->node->view, back->edits.context.partition, head);
+
+    return last != NULL && !named_same_kind(last->object, key);
+}
 
 static bool has_room(const struct bring_back *back, const struct object *key,
                      const struct object *present, struct named_place place)
@@ -179,53 +196,109 @@ static bool has_room(const struct bring_back *back, const struct object *key,
             return false;
         }
     }
-    return true;
+    return place.part != KEY_NAME_KEY || !is_of_other_kind(back, key, place.member);
+}
+
+/* Return the name object under which the key of this public half or HMAC key is, or NULL. */
+static const struct object *find_owner(const struct bring_back *back, const struct object *part,
+                                       const struct object *present, struct named_place place)
+{
+    for (unsigned number = 0; place.part != KEY_NAME_KEY && number <= NAMED_SPARES_MAX; number++) {
+        char room[KEY_NAME_SIZE_MAX + 1];
+        const struct object *head =
+            edits_head(&back->edits, named_return_spare(named_name(place.member), number, room));
+
+        if (head != NULL && named_same_series(head, place.member) &&
+            edits_part(&back->edits, (struct named_place){head, place.version, KEY_NAME_KEY}) !=
+                NULL &&
+            has_room(back, part, present, (struct named_place){head, place.version, place.part})) {
+            return head;
+        }
+    }
+    return NULL;
+}
+
+/* *ret_head is the name object that @key had last, or NULL. Owns: object_free() of *destroyed. */
+static QH_RESULT find_former(const struct bring_back *back, const struct object *key,
+                             struct object **destroyed, const struct object **ret_head)
+{
+    enum qh_err err = QH_OK;
+
+    *ret_head = edits_head_of(&back->edits, key);
+    if (*ret_head == NULL && named_part(key) != KEY_NAME_PARTS) {
+        err = find_destroyed(back, named_name(key), key, destroyed);
+        *ret_head = *destroyed;
+    }
+    return err;
+}
+
+/* A version that was rotated under its @former spare name must not become the newest again. */
+static bool would_revive(const struct object *former, struct named_place place)
+{
+    return former != NULL && named_return_is_spare(named_name(former), named_name(place.member)) &&
+           named_version(former) > named_highest(place.member) &&
+           place.version < named_version(former) && place.version >= named_version(place.member);
+}
+
+static QH_RESULT find_first_home(struct bring_back *back, const struct object *key,
+                                 const struct object *present, const struct object *former,
+                                 struct named_place place, const struct object **ret_home)
+{
+    const struct object *living = NULL;
+
+    for (unsigned number = 0; number <= NAMED_SPARES_MAX; number++) {
+        char room[KEY_NAME_SIZE_MAX + 1];
+        struct bytes name = named_return_spare(named_name(place.member), number, room);
+        struct named_place there = {edits_head(&back->edits, name), place.version, place.part};
+        bool is_new = there.member == NULL;
+        enum qh_err err =
+            is_new ? make_head(back, name, place, living, NULL, &there.member) : QH_OK;
+
+        if (err != QH_OK || there.member == NULL) {
+            return err;
+        }
+        if (!named_same_series(there.member, place.member)) {
+            continue;
+        }
+        if ((is_new || has_room(back, key, present, there)) && !would_revive(former, there)) {
+            *ret_home = there.member;
+            return QH_OK;
+        }
+        living = living != NULL ? living : there.member;
+    }
+    return refuse_full(back);
 }
 
 QH_RESULT bring_back_name_find(struct bring_back *back, const struct object *key,
                                const struct object *present, struct named_place place,
                                const struct object **ret_home)
 {
-    const struct object *living = NULL;
+    const struct object *former = NULL;
+    struct object *destroyed = NULL;
+    enum qh_err err = find_former(back, key, &destroyed, &former);
 
-    *ret_home = NULL;
-    for (unsigned number = 0; number <= NAMED_SPARES_MAX; number++) {
-        char room[KEY_NAME_SIZE_MAX + 1];
-        struct bytes name = named_return_spare(named_name(place.member), number, room);
-        const struct object *head = edits_head(&back->edits, name);
-
-        if (head == NULL) {
-            return make_head(back, name, place, living, NULL, ret_home);
-        }
-        if (!named_same_series(head, place.member)) {
-            continue;
-        }
-        if (has_room(back, key, present, (struct named_place){head, place.version, place.part})) {
-            *ret_home = head;
-            return QH_OK;
-        }
-        living = living != NULL ? living : head;
+    *ret_home = find_owner(back, key, present, place);
+    if (err == QH_OK && *ret_home == NULL) {
+        err = find_first_home(back, key, present, former, place, ret_home);
     }
-    return refuse_full(back);
+    object_free(destroyed);
+    return err;
 }
 
 /* A key that leaves a spare name stays out of service if that name has stopped it. */
 static QH_RESULT move(struct bring_back *back, const struct object **key, struct bytes label,
                       bool is_displaced, struct named_place place)
 {
-    const struct object *before = edits_head_of(&back->edits, *key);
     struct amendment amendment = {.object = *key};
+    const struct object *before = NULL;
     struct object *destroyed = NULL;
     const char *why = NULL;
-    enum qh_err err = QH_OK;
+    enum qh_err err;
 
     if (named_is_at(*key, place)) {
         return QH_OK;
     }
-    if (before == NULL && named_part(*key) != KEY_NAME_PARTS) {
-        err = find_destroyed(back, named_name(*key), *key, &destroyed);
-        before = destroyed;
-    }
+    err = find_former(back, *key, &destroyed, &before);
     named_join(&amendment, place);
     if (is_displaced) {
         named_retire(&amendment, place);
@@ -260,6 +333,21 @@ static QH_RESULT relabel(struct bring_back *back, const struct object *key,
     return edits_amend(&back->edits, &amendment, NULL);
 }
 
+QH_RESULT bring_back_name_lead(struct bring_back *back, const struct object **home,
+                               uint64_t version)
+{
+    const struct object *head = *home;
+
+    if (version >= named_version(head) || named_return_was_marked(head) ||
+        !parts_may_lead(head, version) ||
+        edits_part(&back->edits, (struct named_place){head, named_version(head), KEY_NAME_KEY}) !=
+            NULL) {
+        return QH_OK;
+    }
+    return parts_make_newest(&back->edits, home, version,
+                             object_ulong(head, CKA_QUADHSM_ROTATED_AT, 0));
+}
+
 QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *key,
                                  struct bytes label, struct named_place place,
                                  const struct object *home)
@@ -267,8 +355,11 @@ QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *k
     bool is_displaced = !is_same(named_name(home), named_name(place.member));
     uint64_t rotated_unix_s = object_ulong(home, CKA_QUADHSM_ROTATED_AT, 0);
     uint64_t made_unix_s = object_ulong(key, CKA_QUADHSM_CREATED_AT, 0);
-    enum qh_err err = note_number(back, &home, place.version, false);
+    struct amendment amendment = {.object = home};
+    enum qh_err err;
 
+    note_number(&amendment, place.version);
+    err = edits_amend(&back->edits, &amendment, &home);
     place.member = home;
     if (err == QH_OK) {
         err = move(back, &key, label, is_displaced, place);

@@ -1,8 +1,8 @@
 /* Finds the name for a name object or a part of a version that comes back (bring_back.h).
  *
  * That is its own name, unless this stands for other keys now, or another key has its number. It
- * then gets the first spare name (hsm/named_return.h) that has room. A name that is missing comes
- * back as well, with the settings that it had.
+ * then gets the first spare name (hsm/named_return.h) that has room. A public half and an HMAC key
+ * follow their key. A name that is missing comes back as well, with the settings that it had.
  *
  * Errors: QH_ELIMIT (NAMED_SPARES_MAX), and those of edits_amend(). Thread: as bring_back.h. */
 #ifndef QH_NODE_ADMIN_BRING_BACK_NAME_H
@@ -20,6 +20,11 @@ QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *hea
 QH_RESULT bring_back_name_find(struct bring_back *back, const struct object *key,
                                const struct object *present, struct named_place place,
                                const struct object **ret_home);
+
+/* A key that is in service joins *home as @version. Make that the newest one if the name has no
+ * newest key, so that the key stays in service. */
+QH_RESULT bring_back_name_lead(struct bring_back *back, const struct object **home,
+                               uint64_t version);
 
 /* Put @key, which is in the partition, into @home at @place. It has the @label of its record there,
  * unless that is a spare name, or another version is the newest. */

@@ -10,6 +10,7 @@ struct bring_back {
     struct trash_index trash;
     bool from_backup;
     const char **detail; /* of an error */
+    Quadhsm__KeptInfoList *answer;
     unsigned answer_count;
     struct {
         uint8_t id[OBJECT_ID_SIZE];

@@ -88,6 +88,14 @@ static QH_RESULT remove_key(struct request *request, struct edits *edits, Protob
         *ret_detail = "the partition has no such key, nor is one kept to be restored";
         return QH_ENOTFOUND;
     }
+    /* The partition officer sees the record in the trash, but not the key. */
+    if (places.count > 0 && object != NULL && object->is_private &&
+        object_context_is_officer(request)) {
+        *ret_detail =
+            "nothing was destroyed, because the key is in use again: zeroize it as co, or "
+            "remove only the destroyed copy with `quadhsm key purge`";
+        return QH_EREFUSED;
+    }
     return name_destroyed(request->response->kept, id, object, NULL);
 }
 

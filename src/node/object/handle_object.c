@@ -6,34 +6,15 @@
 #include "hsm/lifecycle.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
-#include "node/control/trash.h"
 #include "node/object/handlers.h"
 #include "node/object/parts.h"
 #include "node/object/tag_names.h"
+#include "node/object/to_trash.h"
 #include "node/request/node.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
 
 /* ---- destroy ---- */
-
-/* A name object keeps its id when the name is made again, so a record that expires in the same
- * second may be there already. */
-static void put_in_trash(const struct object_context *context, const struct store *store,
-                         const uint8_t *id, struct bytes value, struct change_list *changes)
-{
-    uint64_t until_unix_s = trash_until_unix_s(context->request->node);
-    struct store_record record;
-    struct record_key key;
-
-    if (until_unix_s == 0) {
-        return;
-    }
-    do {
-        key = record_key_destroyed(until_unix_s++, context->partition->id, id);
-    } while (store_get(store, record_key_bytes(&key), &record));
-    change_compare(changes, TXN_ABSENT, record_key_bytes(&key), 0);
-    change_put(changes, record_key_bytes(&key), value);
-}
 
 static enum qh_err build_destroy(struct request *request, const struct store *store,
                                  struct change_list *changes, const char **ret_detail)
@@ -65,7 +46,9 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
     }
     if (err == QH_OK) {
         err = edits_commit(&edits, changes);
-        put_in_trash(&context, store, destroy->id.data, record.value, changes);
+    }
+    if (err == QH_OK) {
+        err = to_trash(&context, store, destroy->id.data, record.value, changes);
     }
     edits_close(&edits);
     return err;

@@ -22,6 +22,12 @@ bool parts_have_own_ids(const struct request *request)
 
 /* ---- the newest version ---- */
 
+bool parts_may_lead(const struct object *head, uint64_t version)
+{
+    return version > 0 && version >= object_ulong(head, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0) &&
+           version >= object_ulong(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
+}
+
 /* Give the part at @place the @label, unless somebody has chosen another one for it. */
 static QH_RESULT give_label(struct edits *edits, struct named_place place, struct bytes label)
 {
@@ -73,8 +79,8 @@ QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uin
     return err;
 }
 
-/* A version below one of the minimums stays out of service, and so does one that would take the
- * work of a marked key past the officers. An older node would give the removed number again. */
+/* A version stays out of service if it would take the work of a marked key past the officers. An
+ * older node would give the removed number again. */
 static QH_RESULT fall_back(struct edits *edits, const struct object *key)
 {
     const struct object *head = edits_head_of(edits, key);
@@ -83,10 +89,7 @@ static QH_RESULT fall_back(struct edits *edits, const struct object *key)
         !parts_have_own_ids(edits->request)) {
         return QH_OK;
     }
-    for (uint64_t version = named_version(key) - 1;
-         version > 0 && version >= object_ulong(head, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0) &&
-         version >= object_ulong(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
-         version--) {
+    for (uint64_t version = named_version(key) - 1; parts_may_lead(head, version); version--) {
         const struct object *older =
             edits_part(edits, (struct named_place){head, version, KEY_NAME_KEY});
 

@@ -10,6 +10,8 @@
 /* Do new versions get random ids? Otherwise older nodes must be able to compute them. */
 bool parts_have_own_ids(const struct request *request);
 
+/* A version below one of the minimums of @head cannot become the newest one. */
+bool parts_may_lead(const struct object *head, uint64_t version);
 /* Make @version the newest one of *head, and give it the labels of the one before. */
 QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uint64_t version,
                             uint64_t rotated_unix_s);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/explain.h"
+#include "hsm/lifecycle.h"
 #include "hsm/named_next.h"
 #include "hsm/named_return.h"
 #include "hsm/record.h"
@@ -139,6 +140,20 @@ static QH_RESULT check_against_last(const struct addition *addition)
                       "next version with quadhsm key rotate");
     }
     return QH_OK;
+}
+
+/* A key that comes back takes the state of its public half. One person may end a public key that
+ * has no name, so such a half must not join a key that officers would have to end. */
+static QH_RESULT check_public_state(const struct addition *addition, const struct object *key)
+{
+    CK_ULONG state = addition->public != NULL ? lifecycle_state(addition->public) : 0;
+
+    return state >= LIFECYCLE_DEACTIVATED && state > lifecycle_state(key)
+               ? refuse(addition, QH_ETEMPLATE,
+                        "the public key is deactivated or compromised, and the parts of a version "
+                        "share their state: give the private key this state with quadhsm key "
+                        "state, or replace the public key")
+               : QH_OK;
 }
 
 /* An older build may have restored later versions, or have left them in the trash, without noting
@@ -282,8 +297,9 @@ static QH_RESULT put_head(struct addition *addition)
     struct object *head = NULL;
     enum qh_err err;
 
-    /* A stored key may have had this name and later versions in an earlier generation. */
-    if (addition->way == VERSIONS_ADOPTED && generation_of(addition) > 1) {
+    /* A stored key may have had this name and later versions before a restore or a recovery. */
+    if (addition->way == VERSIONS_ADOPTED &&
+        (generation_of(addition) > 1 || object_flag(addition->key, NAMED_RETURN_FROM_BACKUP))) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
     } else if (addition->is_new || addition->way == VERSIONS_ROTATED) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, generation_of(addition));
@@ -324,6 +340,9 @@ static QH_RESULT add_version(struct addition *addition)
 {
     enum qh_err err = choose_version(addition);
 
+    if (err == QH_OK) {
+        err = check_public_state(addition, addition->key);
+    }
     if (err == QH_OK && !addition->is_new) {
         err = check_against_last(addition);
     }
@@ -351,7 +370,10 @@ static QH_RESULT add_public(struct addition *addition)
     if (find_part(addition, KEY_NAME_PUBLIC) != NULL) {
         return refuse(addition, QH_EEXIST, "this version has its public key already: use that one");
     }
-    err = put_part(addition, addition->public, KEY_NAME_PUBLIC);
+    err = check_public_state(addition, private);
+    if (err == QH_OK) {
+        err = put_part(addition, addition->public, KEY_NAME_PUBLIC);
+    }
     return err == QH_OK ? put_head(addition) : err;
 }
 

@@ -15,7 +15,7 @@
 enum hsm_role naming_role;
 bool naming_waits;
 
-static struct naming_backup backups[4];
+static struct naming_backup backups[6];
 static unsigned backup_count;
 
 static void ignore(void *data, enum log_level level, const char *line)
@@ -80,19 +80,23 @@ static Quadhsm__Attribute **list_of(const struct template *template, size_t *ret
     return list;
 }
 
+void naming_keep(uint32_t keep_s)
+{
+    Quadhsm__Request *keep = OP(BACKUP_SETTINGS, 0, backup_settings);
+
+    keep->backup_settings->keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
+    keep->backup_settings->keep_s = keep_s;
+    ck_assert_int_eq(fixture_ask(keep, ADMIN, HSM_ROLE_SO, handle), QH_OK);
+}
+
 void naming_setup(void)
 {
-    Quadhsm__Request *keep;
-
     log_set_sink(ignore, NULL);
     fixture_setup();
     fixture_write_format(formats_version(FEATURE_VERSION_IDS) - 1);
     fixture_init_role(HSM_ROLE_PO, "the PIN of po");
     fixture_init_role(HSM_ROLE_CO, "the PIN of co");
-    keep = OP(BACKUP_SETTINGS, 0, backup_settings);
-    keep->backup_settings->keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
-    keep->backup_settings->keep_s = 86400;
-    ck_assert_int_eq(fixture_ask(keep, ADMIN, HSM_ROLE_SO, handle), QH_OK);
+    naming_keep(86400);
     fixture_write_format(FORMAT_CURRENT);
     naming_role = HSM_ROLE_CO;
     naming_waits = false;
@@ -133,8 +137,13 @@ void naming_generate(const char *name, bool is_pair)
     struct template key = {.count = 0}, public = {.count = 0};
 
     with_flag(&key, CKA_TOKEN, true);
-    with_text(&key, CKA_QUADHSM_NAME, name);
-    with_flag(&key, CKA_QUADHSM_WITH_HMAC, true);
+    if (name != NULL) {
+        with_text(&key, CKA_QUADHSM_NAME, name);
+        with_flag(&key, CKA_QUADHSM_WITH_HMAC, true);
+    } else {
+        with_text(&key, CKA_LABEL, "plain");
+        with_text(&public, CKA_LABEL, "plain");
+    }
     generate->mechanism = wire_message_new(&quadhsm__mechanism__descriptor);
     generate->mechanism->type = is_pair ? CKM_EC_KEY_PAIR_GEN : CKM_AES_KEY_GEN;
     if (is_pair) {
@@ -148,10 +157,17 @@ void naming_generate(const char *name, bool is_pair)
     ck_assert_int_eq(ask(message), QH_OK);
 }
 
+enum qh_err naming_create(const struct template *template)
+{
+    Quadhsm__Request *message = OP(CREATE, 3, create_object);
+
+    message->create->template_ = list_of(template, &message->create->n_template_);
+    return ask(message);
+}
+
 enum qh_err naming_import(const char *name, uint64_t version, uint8_t fill,
                           const struct template *more)
 {
-    Quadhsm__Request *message = OP(CREATE, 3, create_object);
     struct template template;
     uint8_t value[32];
 
@@ -166,14 +182,17 @@ enum qh_err naming_import(const char *name, uint64_t version, uint8_t fill,
     for (unsigned i = 0; more != NULL && i < more->count; i++) {
         with(&template, more->list[i].type, more->list[i].value);
     }
-    message->create->template_ = list_of(&template, &message->create->n_template_);
-    return ask(message);
+    return naming_create(&template);
 }
 
 enum qh_err naming_adopt(struct naming_id id, const char *name)
 {
     Quadhsm__Request *message = OP(KEY_NAME, 3, key_name);
+    const struct object *key = naming_object(id);
 
+    if (key != NULL && key->object_class == CKO_PRIVATE_KEY) {
+        message->key_name->public_key = id_bytes(naming_public("plain"));
+    }
     message->key_name->key = id_bytes(id);
     message->key_name->name = wire_string(name);
     return ask(message);
@@ -383,14 +402,14 @@ struct naming_id naming_part(const char *name, uint64_t version, enum key_name_p
     return id;
 }
 
-struct naming_id naming_labelled(const char *label)
+static struct naming_id only_labelled(const char *label, bool is_public)
 {
     struct view_page page = find(&(struct attribute){CKA_LABEL, text_span(label)}, 1);
     struct naming_id id = {{0}};
     unsigned count = 0;
 
     for (unsigned i = 0; i < page.count; i++) {
-        if (page.list[i]->object->object_class != CKO_PUBLIC_KEY) {
+        if ((page.list[i]->object->object_class == CKO_PUBLIC_KEY) == is_public) {
             memcpy(id.base, page.list[i]->id, sizeof id.base);
             count++;
         }
@@ -398,6 +417,16 @@ struct naming_id naming_labelled(const char *label)
     free(page.list);
     ck_assert_msg(count == 1, "%u keys have the label %s", count, label);
     return id;
+}
+
+struct naming_id naming_labelled(const char *label)
+{
+    return only_labelled(label, false);
+}
+
+struct naming_id naming_public(const char *label)
+{
+    return only_labelled(label, true);
 }
 
 bool naming_may(struct naming_id id, enum object_use use)

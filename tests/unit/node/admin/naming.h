@@ -27,15 +27,20 @@ extern bool naming_waits;         /* requests only begin and give QH_OK, until f
 
 void naming_setup(void);
 void naming_teardown(void);
+/* Keep destroyed objects for this long from now on. */
+void naming_keep(uint32_t keep_s);
 /* Bring the store to its limit of size. */
 void naming_fill_store(void);
 
-/* Generate version 1 of @name, which has an HMAC key: an AES key, or a pair on P-256. */
+/* Generate version 1 of @name, which has an HMAC key: an AES key, or a pair on P-256. Without a
+ * @name it has the label "plain". */
 void naming_generate(const char *name, bool is_pair);
 /* Import an AES key whose value is 32 bytes of @fill. Without a @name it has the label "plain".
  * @more may be NULL. */
 enum qh_err naming_import(const char *name, uint64_t version, uint8_t fill,
                           const struct template *more);
+enum qh_err naming_create(const struct template *template);
+/* The public half of a pair with the label "plain" gets the name too. */
 enum qh_err naming_adopt(struct naming_id id, const char *name);
 /* Returns the new version. */
 uint64_t naming_rotate(const char *name);
@@ -63,6 +68,7 @@ const struct object *naming_object(struct naming_id id);
 struct naming_id naming_head(const char *name);
 struct naming_id naming_part(const char *name, uint64_t version, enum key_name_part part);
 struct naming_id naming_labelled(const char *label); /* the only key with it that is not public */
+struct naming_id naming_public(const char *label);   /* the only public key with it */
 /* Do the state, the version and the name allow this? */
 bool naming_may(struct naming_id id, enum object_use use);
 /* The first byte of an imported key. */

@@ -21,16 +21,38 @@ static const Quadhsm__KeptInfo *answer_about(struct naming_id id)
     return NULL;
 }
 
-START_TEST(the_versions_of_a_newer_backup_fill_the_gap_of_a_rotation)
+/* Back up a pair named "data" before and after a rotation, and go back to the first backup. Returns
+ * the second one. */
+static const struct naming_backup *lose_a_rotation(bool disables)
 {
     const struct naming_backup *monday, *tuesday;
 
     naming_generate("data", true);
     monday = naming_back_up();
     ck_assert_uint_eq(naming_rotate("data"), 2);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, disables), QH_OK);
     tuesday = naming_back_up();
     naming_clear(true);
     ck_assert_uint_eq(naming_restore(monday), 4);
+    return tuesday;
+}
+
+/* Restore one record of @backup. */
+static void restore_one(const struct naming_backup *backup, struct naming_id id)
+{
+    unsigned at = 0;
+
+    while (at < backup->count && memcmp(backup->ids[at].base, id.base, sizeof id.base) != 0) {
+        at++;
+    }
+    ck_assert_uint_lt(at, backup->count);
+    ck_assert_int_eq(naming_restore_some(backup, at, 1), QH_OK);
+}
+
+START_TEST(the_versions_of_a_newer_backup_fill_the_gap_of_a_rotation)
+{
+    const struct naming_backup *tuesday = lose_a_rotation(false);
+
     ck_assert_uint_eq(naming_rotate("data"), 2 + KEY_NAME_MARGIN);
     ck_assert_uint_eq(naming_restore(tuesday), 3);
     ck_assert_int_eq(answer_about(KEY(2))->usable, QUADHSM__USABLE__USABLE_OPENS);
@@ -42,14 +64,8 @@ END_TEST
 
 START_TEST(a_later_version_becomes_the_newest)
 {
-    const struct naming_backup *monday, *tuesday;
+    const struct naming_backup *tuesday = lose_a_rotation(false);
 
-    naming_generate("data", true);
-    monday = naming_back_up();
-    ck_assert_uint_eq(naming_rotate("data"), 2);
-    tuesday = naming_back_up();
-    naming_clear(true);
-    (void)naming_restore(monday);
     for (unsigned i = tuesday->count; i > 0; i--) {
         ck_assert_int_eq(naming_restore_some(tuesday, i - 1, 1), QH_OK);
     }
@@ -112,14 +128,8 @@ END_TEST
 
 START_TEST(the_halves_of_a_displaced_pair_stay_together)
 {
-    const struct naming_backup *monday, *tuesday;
+    const struct naming_backup *tuesday = lose_a_rotation(false);
 
-    naming_generate("data", true);
-    monday = naming_back_up();
-    ck_assert_uint_eq(naming_rotate("data"), 2);
-    tuesday = naming_back_up();
-    naming_clear(true);
-    (void)naming_restore(monday);
     naming_write_number(naming_head("data"), CKA_QUADHSM_GENERATION,
                         atomic_load(&fixture.node.generation));
     ck_assert_uint_eq(naming_rotate("data"), 2);
@@ -306,19 +316,154 @@ START_TEST(a_key_that_leaves_a_destroyed_spare_name_stays_disabled)
 }
 END_TEST
 
-START_TEST(a_backup_that_knows_later_versions_passes_on_that_the_name_is_disabled)
+/* With _i the name is rotated first, so that it knows a higher number than the backup. */
+START_TEST(a_backup_with_a_disabled_name_disables_only_the_versions_that_it_brings)
 {
-    const struct naming_backup *monday, *tuesday;
+    const struct naming_backup *tuesday = lose_a_rotation(true);
 
+    if (_i == 1) {
+        (void)naming_rotate("data");
+    }
+    restore_one(tuesday, naming_head("data"));
+    ck_assert(naming_may(naming_labelled("data"), OBJECT_SIGN));
+    ck_assert_int_eq(naming_restore_some(tuesday, 1, tuesday->count - 1), QH_OK);
+    ck_assert(!naming_may(KEY(2), OBJECT_DECRYPT) && !naming_may(HMAC(2), OBJECT_VERIFY));
+    ck_assert(naming_may(KEY(1), OBJECT_DECRYPT));
+}
+END_TEST
+
+/* The old record is left by a backup or by a spare name. The period becomes 0 or 1 second. */
+START_TEST(no_old_record_outlasts_the_last_one_of_its_key)
+{
+    const struct naming_backup *backup;
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    key = KEY(1);
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    if (_i / 2 == 0) {
+        ck_assert_uint_eq(naming_restore(backup), 1);
+    } else {
+        ck_assert_int_eq(naming_import("data", 1, 2, NULL), QH_OK);
+        ck_assert_int_eq(naming_undelete(key), QH_OK);
+    }
+    ck_assert_uint_eq(naming_trash_count(), 1);
+    naming_keep((uint32_t)_i % 2);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_uint_eq(naming_trash_count(), (unsigned)_i % 2);
+}
+END_TEST
+
+START_TEST(the_records_of_other_keys_and_names_with_one_id_stay)
+{
+    fixture_write_format(formats_version(FEATURE_VERSION_IDS) - 1);
+    for (uint8_t fill = 1; fill <= 2; fill++) {
+        ck_assert_int_eq(naming_import("data", 2, fill, NULL), QH_OK);
+        ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+        naming_keep(60);
+    }
+    ck_assert_uint_eq(naming_trash_count(), 2);
+    naming_clear(false);
+    naming_keep(0);
     naming_generate("data", false);
-    monday = naming_back_up();
+    naming_clear(false);
+    ck_assert_uint_eq(naming_trash_count(), 3);
+}
+END_TEST
+
+START_TEST(a_key_in_service_stays_so_when_it_joins_a_name_without_a_newest_version)
+{
+    const struct naming_backup *before, *after;
+    struct naming_id first;
+
+    naming_generate(NULL, true);
+    first = naming_labelled("plain");
+    before = naming_back_up();
+    ck_assert_int_eq(naming_adopt(first, "data"), QH_OK);
     ck_assert_uint_eq(naming_rotate("data"), 2);
-    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, true), QH_OK);
-    tuesday = naming_back_up();
+    after = naming_back_up();
     naming_clear(true);
-    (void)naming_restore(monday);
-    (void)naming_restore(tuesday);
-    ck_assert(!naming_may(KEY(2), OBJECT_DECRYPT));
+    ck_assert_uint_eq(naming_restore(before), 2);
+    restore_one(after, naming_head("data"));
+    restore_one(after, first);
+    restore_one(after, naming_public("plain"));
+    ASSERT_SAME_ID(naming_labelled("plain"), KEY(1));
+    ASSERT_SAME_ID(naming_public("plain"), naming_part("data", 1, KEY_NAME_PUBLIC));
+    ck_assert(naming_may(first, OBJECT_SIGN));
+    ck_assert_uint_eq(naming_restore(after), 2);
+    ck_assert_uint_eq(fixture.answer->kept->n_shared_names, 0);
+    ASSERT_SAME_ID(naming_labelled("plain"), KEY(2));
+}
+END_TEST
+
+START_TEST(a_key_from_a_backup_skips_numbers_when_it_gets_a_name)
+{
+    const struct naming_backup *backup;
+
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    backup = naming_back_up();
+    naming_clear(_i == 0);
+    ck_assert_uint_eq(naming_restore(backup), 1);
+    ck_assert_int_eq(naming_adopt(naming_labelled("plain"), "data"), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 2 + KEY_NAME_MARGIN);
+    ck_assert_uint_eq(naming_rotate("data"), 3 + KEY_NAME_MARGIN);
+}
+END_TEST
+
+/* The key that comes back is the version, or the one without a name. */
+START_TEST(the_answer_tells_that_a_version_shares_its_label)
+{
+    struct naming_id first;
+
+    ck_assert_int_eq(naming_import(_i == 0 ? "plain" : NULL, 0, 1, NULL), QH_OK);
+    first = naming_labelled("plain");
+    naming_clear(false);
+    ck_assert_int_eq(naming_import(_i == 1 ? "plain" : NULL, 0, 2, NULL), QH_OK);
+    ck_assert_int_eq(naming_undelete(first), QH_OK);
+    ck_assert_uint_eq(fixture.answer->kept->n_shared_names, _i < 2);
+}
+END_TEST
+
+START_TEST(a_version_of_another_type_gets_a_spare_name_with_all_its_parts)
+{
+    struct naming_id parts[KEY_NAME_PARTS];
+
+    naming_generate("data", true);
+    for (enum key_name_part part = KEY_NAME_KEY; part < KEY_NAME_PARTS; part++) {
+        parts[part] = naming_part("data", 1, part);
+        ck_assert_int_eq(naming_destroy(parts[part]), QH_OK);
+    }
+    ck_assert_int_eq(naming_import("data", 2, 1, NULL), QH_OK);
+    for (enum key_name_part part = KEY_NAME_KEY; part < KEY_NAME_PARTS; part++) {
+        ck_assert_int_eq(naming_undelete(parts[part]), QH_OK);
+        ASSERT_SAME_ID(naming_part("data.restored", 1, part), parts[part]);
+    }
+}
+END_TEST
+
+/* With _i the spare name is destroyed before the key comes back. */
+START_TEST(a_version_that_was_rotated_under_a_spare_name_stays_there)
+{
+    const struct naming_backup *backup;
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    key = KEY(1);
+    backup = naming_back_up();
+    naming_clear(true);
+    ck_assert_int_eq(naming_import("data", 1, 2, NULL), QH_OK);
+    ck_assert_uint_eq(naming_restore(backup), 2);
+    (void)naming_rotate("data.restored");
+    ck_assert_int_eq(naming_zeroize(KEY(1)), QH_OK);
+    ck_assert_int_eq(naming_zeroize(naming_head("data")), QH_OK);
+    if (_i == 1) {
+        ck_assert_int_eq(naming_destroy(key), QH_OK);
+        naming_clear(false);
+    }
+    (void)naming_restore(backup);
+    ASSERT_SAME_ID(SPARE(1), key);
+    ck_assert(naming_may(key, OBJECT_DECRYPT) && !naming_may(key, OBJECT_ENCRYPT));
 }
 END_TEST
 
@@ -408,9 +553,13 @@ END_TEST
 
 START_TEST(a_long_name_has_a_limited_number_of_spare_names)
 {
-    char name[KEY_NAME_SIZE_MAX + 1] = "";
+    char name[KEY_NAME_SIZE_MAX + 1] = "", room[KEY_NAME_SIZE_MAX + 1];
+    struct bytes spare;
 
     memset(name, 'n', KEY_NAME_SIZE_MAX);
+    spare = named_return_spare(text_span(name), 1, room);
+    ck_assert(named_return_is_spare(spare, text_span(name)) &&
+              !named_return_is_spare(spare, spare));
     ck_assert_int_eq(naming_import(name, 1, 0, NULL), QH_OK);
     for (uint8_t fill = 1; fill <= NAMED_SPARES_MAX + 1; fill++) {
         struct naming_id key = naming_part(name, 1, KEY_NAME_KEY);
@@ -449,7 +598,15 @@ TEST_MAIN()
         test, another_key_with_its_number_neither_ends_a_version_nor_takes_its_hmac_key, 0, 2);
     tcase_add_test(test, an_older_record_in_the_trash_does_not_loosen_a_backup);
     tcase_add_test(test, a_key_that_leaves_a_destroyed_spare_name_stays_disabled);
-    tcase_add_test(test, a_backup_that_knows_later_versions_passes_on_that_the_name_is_disabled);
+    tcase_add_loop_test(
+        test, a_backup_with_a_disabled_name_disables_only_the_versions_that_it_brings, 0, 2);
+    tcase_add_loop_test(test, no_old_record_outlasts_the_last_one_of_its_key, 0, 4);
+    tcase_add_test(test, the_records_of_other_keys_and_names_with_one_id_stay);
+    tcase_add_test(test, a_key_in_service_stays_so_when_it_joins_a_name_without_a_newest_version);
+    tcase_add_loop_test(test, a_key_from_a_backup_skips_numbers_when_it_gets_a_name, 0, 2);
+    tcase_add_loop_test(test, the_answer_tells_that_a_version_shares_its_label, 0, 3);
+    tcase_add_test(test, a_version_of_another_type_gets_a_spare_name_with_all_its_parts);
+    tcase_add_loop_test(test, a_version_that_was_rotated_under_a_spare_name_stays_there, 0, 2);
     tcase_add_test(test, a_key_that_gets_its_name_again_after_a_restore_takes_its_lost_versions);
     suite_add_tcase(suite, test);
     return test_main(suite);

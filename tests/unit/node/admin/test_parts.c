@@ -118,6 +118,53 @@ START_TEST(a_public_half_without_its_key_is_no_way_around_the_officers)
 }
 END_TEST
 
+START_TEST(an_ended_public_half_does_not_join_a_key_that_is_not)
+{
+    struct template half;
+    uint8_t point[80];
+    struct bytes stored;
+
+    naming_generate(NULL, true);
+    ck_assert_int_eq(
+        naming_set_number(naming_public("plain"), CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    ck_assert_int_eq(naming_adopt(naming_labelled("plain"), "ended"), QH_ETEMPLATE);
+    ck_assert_int_eq(
+        naming_set_number(naming_labelled("plain"), CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED),
+        QH_OK);
+    ck_assert_int_eq(naming_adopt(naming_labelled("plain"), "ended"), QH_OK);
+
+    naming_generate("data", true);
+    stored = object_bytes(naming_object(PUBLIC(1)), CKA_EC_POINT);
+    begin(&half, CKO_PUBLIC_KEY, CKK_EC);
+    with(&half, CKA_EC_POINT, span(memcpy(point, stored.base, stored.size), stored.size));
+    with(&half, CKA_EC_PARAMS, span(p256_params, sizeof p256_params));
+    with_flag(&half, CKA_TOKEN, true);
+    with_text(&half, CKA_QUADHSM_NAME, "data");
+    ck_assert_int_eq(naming_destroy(PUBLIC(1)), QH_OK);
+    with_ulong(&half, CKA_QUADHSM_STATE, LIFECYCLE_DEACTIVATED);
+    ck_assert_int_eq(naming_create(&half), QH_ETEMPLATE);
+    ck_assert_int_eq(naming_set_number(KEY(1), CKA_QUADHSM_STATE, LIFECYCLE_DEACTIVATED), QH_OK);
+    ck_assert_int_eq(naming_create(&half), QH_OK);
+}
+END_TEST
+
+START_TEST(the_partition_officer_does_not_zeroize_a_key_through_its_old_record)
+{
+    const struct naming_backup *backup;
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    key = naming_labelled("plain");
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_uint_eq(naming_restore(backup), 1);
+    naming_role = HSM_ROLE_PO;
+    ck_assert_int_eq(naming_zeroize(key), QH_EREFUSED);
+    ck_assert_int_eq(naming_purge(key), QH_OK);
+    ck_assert_uint_eq(naming_fill(key), 1);
+}
+END_TEST
+
 START_TEST(what_an_older_node_says_about_the_key_binds_the_parts_that_outlive_it)
 {
     struct naming_id hmac, public;
@@ -261,6 +308,8 @@ TEST_MAIN()
     tcase_add_loop_test(test, a_change_of_any_part_reaches_all_parts, 0, KEY_NAME_PARTS);
     tcase_add_test(test, another_part_is_no_way_around_the_officers);
     tcase_add_loop_test(test, a_public_half_without_its_key_is_no_way_around_the_officers, 0, 2);
+    tcase_add_test(test, an_ended_public_half_does_not_join_a_key_that_is_not);
+    tcase_add_test(test, the_partition_officer_does_not_zeroize_a_key_through_its_old_record);
     tcase_add_test(test, what_an_older_node_says_about_the_key_binds_the_parts_that_outlive_it);
     tcase_add_test(test, a_key_that_cannot_be_modified_takes_only_a_state);
     tcase_add_loop_test(
