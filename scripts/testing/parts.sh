@@ -67,7 +67,7 @@ row debian13 long wait in_debian13 cluster,system,debian13 '' \
     tests/interop/run-{conform,postquantum}.sh tests/integration/run-{debian,use}.sh
 row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run-quickstart.sh
 
-row package all wait with_packages cluster,host,system,debian \
+row package long wait with_packages cluster,host,system,debian \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
 row torture all,long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}
@@ -151,7 +151,7 @@ piece_parts=(
     [5]='debian13 distcheck'
     [6]='damage portable'
     [7]='interop windows'
-    [8]='year'
+    [8]='package year'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
