@@ -21,4 +21,4 @@ SLOW_CHECKS = tests/checks/caches.sh tests/checks/lint.sh tests/checks/tarball.s
 
 dist_check_SCRIPTS += $(TREE_CHECKS) $(SLOW_CHECKS)
 TESTS += $(TREE_CHECKS) $(SLOW_CHECKS)
-EXTRA_DIST += tests/checks/code.awk tests/checks/exports.txt tests/checks/texts.py tests/checks/verdicts.py
+EXTRA_DIST += tests/checks/code.awk tests/checks/conditions.awk tests/checks/exports.txt tests/checks/texts.py tests/checks/verdicts.py

@@ -100,6 +100,7 @@ check_refused "an unknown command fails a scenario" 1 '^FAILED: .* check_it: com
 check_refused "also inside a check" 1 '^FAILED: .* no_such: command not found' scenario 'f() { no_such | grep a; }; check two not f'
 check "unless the scenario expects it" scenario 'no_such 2>/dev/null'
 check_refused "a check fails in a subshell" 1 '^1 passed, 1 failed' scenario 'echo a | while read -r a; do check two false; done'
+check_refused "even if its command succeeds" 1 'in a pipe.*: two$' scenario 'check two echo a | grep -q b'
 check_refused "a check that the shell breaks off fails" 1 'broken off: f$' scenario 'f() { : $((1 + )); }; check two f'
 check_refused "soon needs a command" 1 'a command is missing' scenario 'check two soon'
 check_refused "so does prints_no" 1 'a command is missing' scenario 'check two prints_no secret'

@@ -223,7 +223,12 @@ check_style() {
     printf '#!/bin/sh\n' >"$work/tree/tests/integration/run-it.sh"
     must_fail style 'a test that cannot be run' 'run-it.sh.*chmod'
     chmod +x "$work/tree/tests/integration/run-it.sh"
-    must_pass style 'a test that can'
+    cat >>"$work/tree/tests/integration/run-it.sh" <<'END'
+check "one's" test "$(a "|" | b)" = '&&' <(c | d) \| # e && f
+END
+    must_pass style 'a test that can, and whose check is whole'
+    printf 'check "two" a "$(b)" \\\n    && c\n' >>"$work/tree/tests/integration/run-it.sh"
+    must_fail style 'a condition after the end of a check' 'run-it.sh:3: the check ends at'
 }
 
 check_docs() {

@@ -1,6 +1,6 @@
 #!/bin/sh
-# The style check: layout by clang-format, lengths, the width of folders, what a file begins with, and that
-# each test in bash can be run.
+# The style check: layout by clang-format, lengths, the width of folders, what a file begins with, that
+# each test in bash can be run, and that no check loses a part of its condition.
 #
 # Reads top_srcdir. Prints each breach as FILE:LINE: what, then "N passed, N failed".
 set -u
@@ -72,6 +72,7 @@ xargs grep -nEw "$unfinished" /dev/null <"$work/text" | sed 's/$/  <- finish it,
 
 find tests -name 'run-*.sh' ! -perm -u+x 2>/dev/null | LC_ALL=C sort |
     sed 's/$/:1: it cannot be run: chmod +x/' >>"$work/breaches"
+find tests -name '*.sh' -exec awk -f "$checks/conditions.awk" {} + >>"$work/breaches" 2>&1
 
 cat "$work/breaches"
 echo "$(wc -l <"$work/c") source files read"

@@ -201,6 +201,8 @@ count_check() { # STATUS SENTENCE COMMAND...
     local status=$1 sentence=$2
 
     shift 2
+    # The count would be lost. In "check SENTENCE list | grep key", nobody would judge the grep either.
+    [ "$BASHPID" -eq "$scenario_pid" ] || fail_later "a check is in a pipe or another subshell: $sentence"
     if [ "$status" -eq 0 ]; then
         passed=$((passed + 1))
         printf 'ok: %s\n' "$sentence"
@@ -208,7 +210,6 @@ count_check() { # STATUS SENTENCE COMMAND...
     else
         failed=$((failed + 1))
         printf 'FAILED: %s\n' "$sentence"
-        [ "$BASHPID" -eq "$scenario_pid" ] || fail_later "in a subshell: $sentence"
         tail -n 40 "$work/check.out" | sed 's/^/    /'
         printf '    (%s)\n' "$*"
     fi
