@@ -108,6 +108,10 @@ check_refused "a success is no refusal" 1 'no refusal' scenario 'check_refused t
 check_refused "nor is it one to wait for" 1 'no refusal' scenario 'check two fails_with 0 a echo a'
 check_refused "a step that fails in a subshell leaves the scenario's folder" 1 '^2 passed, 1 failed' \
     scenario 'a=$(run false); check two test -d "$work"'
+check_refused "a step that fails inside a check is named" 1 '^FAILED: false' scenario 'check two run false'
+check_refused "so is a check inside a step" 1 '^FAILED: two' scenario 'run check two false'
+check "so is a part that a step skips" prints '^skipped: a, because b' scenario 'run skip_part a b'
+check_refused "and a program that it needs" 77 '^skipped: no_such is not' scenario 'run need no_such'
 
 # Bash names the file in its messages.
 scenario_file() { # CODE

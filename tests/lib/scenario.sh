@@ -32,6 +32,7 @@ declare -A process_pid=()
 at_end_functions=()
 commands_begun=()          # by attempt, and not yet ended
 uncounted=$work/.uncounted # failures that $failed lacks, one a line
+scenario_output=$(readlink "/proc/$scenario_pid/fd/1")
 [ -z "${QH_KEEP:-}" ] || printf 'what this leaves is kept: %s\n' "$work"
 
 # ---- the end
@@ -64,6 +65,17 @@ scenario_end() {
 trap scenario_end EXIT
 # timeout signals the scenario and then its group. The second signal must not cut the tidying short.
 trap 'trap "" HUP INT TERM; exit 1' HUP INT TERM
+
+# Inside a check or a step, sends the output to the scenario's own again. Bash keeps a copy of each descriptor that it has
+# redirected. No program inherits that copy, as it would inherit one of ours.
+output_restore() {
+    local path
+
+    [ "${#commands_begun[@]}" -gt 0 ] || return 0
+    for path in "/proc/$BASHPID"/fd/[1-9]*; do
+        [ "$(readlink "$path")" != "$scenario_output" ] || { exec >&"${path##*/}" && return; }
+    done
+}
 
 # A failure that cannot be counted where it occurs: it may be in a subshell, or its output may be hidden.
 fail_later() { # WHY
@@ -108,6 +120,7 @@ finish() {
 # A subshell ends only itself. The scenario still needs its directory, and fails at its end.
 give_up() { # WHY
     [ "$BASHPID" -eq "$scenario_pid" ] || { fail_later "in a subshell: $*"; exit 1; }
+    output_restore
     printf 'FAILED: %s\n' "$*"
     failed=$((failed + 1))
     finish
@@ -115,16 +128,18 @@ give_up() { # WHY
 
 # The scenario cannot run here. This is neither a success nor a failure.
 skip() { # WHY
+    output_restore
     printf 'skipped: %s\n' "$*"
     count_uncounted
     [ "$failed" -eq 0 ] || finish
     exit 77
 }
 
-# A part of the scenario cannot run here, and the rest goes on. The runner looks for this line, so do not call this inside a check.
-skip_part() { # WHAT WHY
+# A part of the scenario cannot run here, and the rest goes on. The runner looks for this line.
+skip_part() ( # WHAT WHY
+    output_restore
     printf 'skipped: %s, because %s\n' "$1" "$2"
-}
+)
 
 need() { # PROGRAM...
     local program
@@ -209,9 +224,12 @@ count_check() { # STATUS SENTENCE COMMAND...
         fail_if_broken "$work/check.out"
     else
         failed=$((failed + 1))
-        printf 'FAILED: %s\n' "$sentence"
-        tail -n 40 "$work/check.out" | sed 's/^/    /'
-        printf '    (%s)\n' "$*"
+        (
+            output_restore
+            printf 'FAILED: %s\n' "$sentence"
+            tail -n 40 "$work/check.out" | sed 's/^/    /'
+            printf '    (%s)\n' "$*"
+        )
     fi
 }
 
