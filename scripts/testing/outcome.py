@@ -26,8 +26,10 @@ BROKEN_SCRIPT = re.compile(
     r"|syntax error|unexpected EOF|.*\.sh: No such file or directory$)"
     r"|(?=\S)(.*\.sh|(.*/)?(tests|scripts)/[^:]*): \d+: (.*: (not found|parameter not set)$"
     r"|Syntax error|Bad substitution|arithmetic expression|\.: cannot open)"
-    r"|(?P<top>[^\s:][^:]*/|)tests/[^:]*: line \d+: (.*: integer expression expected|.*\.sh: Permission denied"
-    r"|(?P=top)(tests|build/(gcc|clang|tsan))/.*: No such file or directory)$"
+    r"|(?P<top>[^\s:][^:]*/|)tests/[^:]*: line \d+: (.*\.(sh|py): Permission denied"
+    r"|.*: ((integer expression|unary operator|binary operator) expected|too many arguments|bad array subscript)"
+    r"|(?P=top)(tests|scripts|build/(gcc|clang|tsan))/.*: No such file or directory)$"
+    r"|\S*python3: can't open file '(.*/)?(tests|scripts)/"
 )
 DIAGNOSIS = re.compile(r"^SUMMARY: |\b(error|warning|note): |undefined reference")
 LAST_LINES = 4  # stand for the cause if a log has no known form

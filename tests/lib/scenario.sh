@@ -192,10 +192,11 @@ shell_errors() { # FILE
         [[ $line == "$top_srcdir"/tests/* || $line =~ ^(\.\.?/)*tests/ ]] || continue
         case ${line#*: line *: } in
         *': command not found' | *': unbound variable' | *': bad substitution' | *'(error token is '* | 'syntax error'*) ;;
-        *': integer expression expected') ;;
+        *': integer expression expected' | *'ary operator expected' | *': too many arguments') ;;
         "$work"/*) continue ;;
-        *'.sh: No such file or directory' | *'.sh: Permission denied') ;;
+        *'.sh: No such file or directory' | *'.sh: Permission denied' | *'.py: Permission denied') ;;
         "$bin"/*': No such file or directory' | "$top_srcdir"/tests/*': No such file or directory') ;;
+        "$top_srcdir"/scripts/*': No such file or directory') ;;
         *) continue ;;
         esac
         printf '%s\n' "$line"
