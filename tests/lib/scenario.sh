@@ -238,6 +238,8 @@ check() { # SENTENCE COMMAND...
     [ $# -gt 1 ] || give_up "the check \"$*\" has no command"
     attempt "${@:2}" >"$work/check.out" 2>&1 </dev/null
     count_check $? "$@"
+    # Python also ends with status 1 after an exception.
+    [ "$2" != not ] || ! grep -qas '^Traceback (most recent' "$work/check.out" || fail_later "an exception is no answer: $1"
 }
 
 # The command must fail with this exit status, and its output must match.
