@@ -19,6 +19,7 @@ OWN_COUNT = re.compile(r"(\d+) passed, (\d+) failed")
 # follow output that has no line end.
 FAILED_CHECK = re.compile(r"^FAILED\b:? *|(?<![\s_])FAILED: |^(?=\S+:\d+:[FES]:)")
 SKIP = re.compile(r"(?<!\s)skipped: (.*)")
+SUITE_SKIP = "skipped: the whole suite "  # tests/lib/suite.c prints it after all that the suite has printed
 # A shell goes on after these errors, and may have dropped checks. Its other messages, such as those about killed processes
 # and failed redirections, also occur in sound scripts. Bash writes "line N:", and dash only "N:".
 BROKEN_SCRIPT = re.compile(
@@ -73,6 +74,16 @@ def skip_is_listed(record: Record, reason: str) -> bool:
     return False
 
 
+def skips(lines: list[str]) -> list[str]:
+    """A suite's own reason takes the place of the line that only names the suite."""
+    found = []
+    for before, line in zip(["", *lines], lines):
+        explained = SUITE_SKIP in line and SKIP.search(before) and SUITE_SKIP not in before
+        if (match := SKIP.search(line)) and not explained:
+            found.append(match[1])
+    return list(dict.fromkeys(found))
+
+
 def count(record: Record, lines: list[str]) -> None:
     for line in lines:
         if match := CHECK_COUNT.fullmatch(line):
@@ -96,7 +107,7 @@ def causes(lines: list[str]) -> list[str]:
 
 def judge(record: Record, status: int, timed_out: bool) -> None:
     lines = log_lines(record.log)
-    record.skips = list(dict.fromkeys(match[1] for line in lines if (match := SKIP.search(line))))
+    record.skips = skips(lines)
     if status == STATUS_SKIPPED and not record.skips:
         record.skips = lines[-1:] or ["no reason was given"]
     if record.kind == "test":

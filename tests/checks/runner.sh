@@ -148,6 +148,15 @@ echo 'one tests/one/a a part, because*' >>"$tree/scripts/testing/skips.txt"
 CI=true check "unless the list has it" ends 4 0
 plant tests/one/a 'echo "skipped: another reason"; exit 77'
 CI=true check "the list allows no other reason" ends 1 1
+cat >"$work/test_a.c" <<'END'
+#include <stdio.h>
+#include "tests/lib/test.h"
+TEST_MAIN() { puts("1 passed, 0 failed"); puts(getenv("WHY")); return TEST_SKIPPED; }
+END
+run cc -w -include stdlib.h -I"$top_srcdir" -o "$work/unit" "$work/test_a.c" "$top_srcdir/tests/lib/suite.c"
+plant tests/one/a "'$work/unit'; :"
+CI=true WHY=none check "a unit suite cannot skip unseen" ends 2 1
+CI=true WHY='skipped: a part, because it is listed' check "but it may give a listed reason" ends 2 0
 
 only "echo test >>'$work/order'; echo '1 passed, 0 failed'"
 check "a run with two builds passes" ends 3 0 --all

@@ -59,6 +59,10 @@ static int run(const struct test_suite *suite, char *program)
         (void)printf("FAILED: the suite %s has no process: %s\n", suite->name, strerror(errno));
         return EXIT_FAILURE;
     }
+    if (WIFEXITED(status) && WEXITSTATUS(status) == TEST_SKIPPED) {
+        /* scripts/testing/outcome.py drops this line if the suite has given its own reason. */
+        (void)printf("skipped: the whole suite %s\n", suite->name);
+    }
     if (WIFEXITED(status) && (WEXITSTATUS(status) == 0 || WEXITSTATUS(status) == TEST_SKIPPED)) {
         return WEXITSTATUS(status);
     }

@@ -17,7 +17,7 @@ struct test_suite {
 };
 
 /* Each file test_x.c ends with one of these and a function body, in place of main(). The body
- * returns test_main(), or prints why it cannot run and returns TEST_SKIPPED. All files of a folder
+ * returns test_main(), or prints "skipped: WHY" and returns TEST_SKIPPED. All files of a folder
  * are one program, whose arguments name the suites to run. A test that starts its own program again
  * enters the same body, with @argc and @argv. ThreadSanitizer runs the suites with threads. */
 #define TEST_MAIN() TEST_MAIN_AS(false)
