@@ -102,6 +102,14 @@ echo 'static int unused;' >"$tree/two.c"
 check_refused "a make by hand cannot hide a warning" 2 'Werror=unused' make -C "$tree/build/gcc"
 check_refused "not even with flags of its own" 2 'Werror=unused' make -C "$tree/build/gcc" CFLAGS=-O0
 
+# The real tests/lib/released-build.sh. This tree has no history, so it can only serve what is there.
+released() { env top_srcdir="$tree" top_builddir="$tree" GIT_DIR=none bash "$work/released-build.sh"; }
+cat "$top_srcdir/tests/lib/released-build.sh" >"$work/released-build.sh"
+mkdir -p "$tree/released/f3f6a33" && sha256sum <"$work/released-build.sh" >"$tree/released/f3f6a33/recipe"
+check "a released build is kept" released
+echo '# changed' >>"$work/released-build.sh"
+check_refused "but not after a change of its script" 77 'cannot be made here' released
+
 # The real scripts/testing/debian13 with a stand-in for its systems.
 if [ "$EUID" -eq 0 ]; then
     echo 'system=other; unshare() { :; }; cache_system() { echo none; }; cache_system_identity() { :; }' >>"$tree/scripts/testing/cache.sh"

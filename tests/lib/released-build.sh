@@ -1,6 +1,7 @@
 #!/bin/bash
 # A released build, for tests of upgrades: makes the programs of a release from git and prints their
-# folder, which is laid out as a build directory is. They are made once for each build directory.
+# folder, which is laid out as a build directory is. They are made once for each build directory, and
+# again after a change of this script.
 #
 #   released-build.sh [f3f6a33]   quadhsmd, quadhsm, .libs/*.so, tests/integration/qh-client and qh-keys
 #   released-build.sh 4bab16c     quadhsmd and quadhsm
@@ -18,6 +19,7 @@ commit=${1:-f3f6a33}
 source=$(cd "${top_srcdir:-$(dirname "$0")/../..}" && pwd)
 build=$(cd "${top_builddir:-.}" && pwd)
 released=$build/released/$commit
+recipe=$(sha256sum <"$0")
 packages='libuv libsodium openssl libprotobuf-c libcyaml yaml-0.1 liburcu-memb liburcu-cds jansson raft nss'
 case $commit in
 f3f6a33) paths=(src raft-glue proto tests/integration/client.c tests/integration/keys.c) ;;
@@ -100,14 +102,18 @@ link_f3f6a33() {
 }
 
 make_programs() {
-    rm -rf "$released.new"
+    rm -rf "$released.new" "$released"
     mkdir -p "$released.new"
     cd "$released.new" || return
     git -C "$source" archive "$commit" "${paths[@]}" | tar x &&
-        compile_all && "link_$commit" && find . -name '*.o' -delete && mv "$released.new" "$released"
+        compile_all && "link_$commit" && find . -name '*.o' -delete && echo "$recipe" >recipe && mv "$released.new" "$released"
 }
 
-[ -d "$released" ] && printf '%s\n' "$released" && exit
+is_made() {
+    grep -qsxF "$recipe" "$released/recipe"
+}
+
+is_made && printf '%s\n' "$released" && exit
 command -v git >/dev/null || skip "git is not installed"
 why=$(git -C "$source" rev-parse --git-dir 2>&1 >/dev/null) || skip "${why%%$'\n'*}"
 git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null ||
@@ -115,7 +121,7 @@ git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null ||
 mkdir -p "$build/released" || exit 1
 # Of two tests that ask at once the second waits for the first.
 exec 9>"$released.lock" && flock 9 || exit 1
-if [ ! -d "$released" ] && ! (make_programs) >"$released.log" 2>&1 9>&-; then
+if ! is_made && ! (make_programs) >"$released.log" 2>&1 9>&-; then
     tail -n 20 "$released.log"
     printf 'the released build %s failed; the whole log is %s\n' "$commit" "$released.log"
     exit 1
