@@ -305,7 +305,10 @@ check_lint() {
     must_fail lint 'a semicolon after a condition' 'base.c:4:.*suspicious-semicolon'
     make_tree
     printf '#!/bin/sh\ncd /one\nrm two\n' >"$work/tree/scripts/one"
+    printf '#!/usr/bin/env bash\ncd /one\nrm two\n' >"$work/tree/scripts/two"
     must_fail lint 'a cd that may fail' 'one:2:.*SC2164'
+    grep -q 'two:2:.*SC2164' "$work/out"
+    report 'lint also reads a script that starts through env' $?
     plant tools/conform/main.c 'void f(int *one)\n{\n    if (*one > 0);\n    *one = 0;\n}'
     must_fail lint 'a fault in a tool' 'tools/conform/main.c:3:.*suspicious-semicolon'
     plant scripts/one.py 'def one(two):\n    return two'
