@@ -82,7 +82,7 @@ more = -DFLAG=1
 objects = two.o three.o
 everything: $(objects)
 three.o: ; touch $@
-two.o: ../../two.c ; gcc $(AM_CFLAGS) $(CFLAGS) -c $<
+two.o: ../../two.c ; gcc $(CPPFLAGS) $(AM_CFLAGS) $(CFLAGS) -c $<
 Makefile: ../../Makefile.am ; cp $< ../../Makefile.in && cp $< $@
 END
 sed 's/FLAG=1/FLAG=3/' "$tree/Makefile.am" >"$tree/Makefile.in" && touch -d '1 minute ago' "$tree/Makefile.in"
@@ -101,6 +101,7 @@ check_refused "a changed flag of the Makefile compiles it again" 2 'the flag has
 echo 'static int unused;' >"$tree/two.c"
 check_refused "a make by hand cannot hide a warning" 2 'Werror=unused' make -C "$tree/build/gcc"
 check_refused "not even with flags of its own" 2 'Werror=unused' make -C "$tree/build/gcc" CFLAGS=-O0
+check_refused "nor with other variables" 2 'Werror=unused' make -C "$tree/build/gcc" AM_CFLAGS=-w CPPFLAGS=-w
 
 # The real tests/lib/released-build.sh. This tree has no history, so it can only serve what is there.
 released() { env top_srcdir="$tree" top_builddir="$tree" GIT_DIR=none bash "$work/released-build.sh"; }
