@@ -1,6 +1,7 @@
 # What the scripts share. Sourced by bash, not run.
 # shellcheck shell=bash
 
+unset CDPATH # with it, cd prints the folder
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 
 # For example "debian 13".

@@ -7,6 +7,7 @@
 # A fault lasts until the opposite script ends it, an hour at most. $QH_CHAOS names another quadhsm-chaos.
 # shellcheck shell=bash disable=SC2034
 
+unset CDPATH # with it, cd prints the folder
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 lasting=(--for 1h --background)
 

@@ -132,6 +132,8 @@ check "and a check may expect a missing file" scenario_file 'f() { cat <"$work/g
 
 only '[ -z "$ASAN_OPTIONS$LSAN_OPTIONS$TSAN_OPTIONS" ] && echo "1 passed, 0 failed"'
 ASAN_OPTIONS=a LSAN_OPTIONS=a TSAN_OPTIONS=a check "a person's options reach no sanitizer" ends 2 0 "$tree/tests/one/a"
+plant tests/one/a '[ -z "$CDPATH$PYTHONOPTIMIZE" ] && echo "1 passed, 0 failed"'
+check "CDPATH and PYTHONOPTIMIZE have no effect" env -C "$tree" CDPATH=. PYTHONOPTIMIZE=1 scripts/test
 counts "a log without a known line shows its end" 1 1 'seq 10; exit 1' '- 10$'
 only 'echo "12 passed, 0 failed"'
 check "a test counts once, however many builds run it" ends 14 0 --all

@@ -3,6 +3,8 @@
 #
 #   launch.sh TEST [ARGUMENT...]    in a build directory; TEST is a program below it, or a script of the tree
 set -u
+# With the first, cd prints the folder. The second turns off the assertions of the tests in Python.
+unset CDPATH PYTHONOPTIMIZE
 top_srcdir=$(cd "$(dirname "$0")/../.." && pwd)
 top_builddir=$PWD
 setting() { sed -n "/^$1 = /{s///p;q}" Makefile; }

@@ -13,6 +13,7 @@
 # shellcheck shell=bash disable=SC2034
 
 export LC_ALL=C
+unset CDPATH # with it, cd prints the folder
 # The client's log runs, but its lines stay out of this machine's syslog.
 export QUADHSM_LOG=${QUADHSM_LOG:-syslog=/dev/null}
 # Scenarios start Python in their waiting loops, and the wrapper of a version manager takes longer than Python itself.
