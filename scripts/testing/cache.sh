@@ -5,6 +5,7 @@
 #   verdicts/    files in which a linter found nothing (tests/checks/verdicts.py)
 #   mypy/ go/    the caches of these programs
 #   systems/     Debian systems, by their recipe
+#   .quadhsm     marks a folder that holds nothing else; only such a folder is trimmed
 # shellcheck shell=bash
 
 cache_objects_max=5G
@@ -17,17 +18,22 @@ cache_compilers=(cc gcc clang {x86_64,aarch64}-linux-gnu-gcc x86_64-w64-mingw32-
 # Give the caches to this process and its children. Paths below TREE do not count, so another checkout finds the same objects.
 cache_open() { # TREE
     local wanted=${QH_CACHE:-${XDG_CACHE_HOME:-${HOME:-/nonexistent}/.cache}/quadhsm} links=$1/build/compilers
-    local ccache compiler
+    local named=${QH_CACHE-} ccache compiler
 
     QH_CACHE=$(realpath -m "$wanted")
     if ! mkdir -p "$QH_CACHE" 2>/dev/null || ! touch "$QH_CACHE/lock" 2>/dev/null; then
         echo "$wanted cannot be written, so the caches are in build/cache: to share them, name a folder in QH_CACHE" >&2
-        QH_CACHE=$1/build/cache
+        QH_CACHE=$1/build/cache named=
         mkdir -p "$QH_CACHE" || return
     fi
-    # No cache is trimmed while another run may use it.
-    exec {cache_lock}>"$QH_CACHE/lock"
-    ! flock --nonblock --exclusive "$cache_lock" || cache_trim
+    # A folder that a person has named may have a go/ or a systems/ of its own.
+    [[ -n $named && $(ls -A "$QH_CACHE") != lock ]] || touch "$QH_CACHE/.quadhsm"
+    exec {cache_lock}>>"$QH_CACHE/lock"
+    if [ ! -e "$QH_CACHE/.quadhsm" ]; then
+        echo "$QH_CACHE was not empty, so it is never trimmed: if it holds only these caches, create the file .quadhsm in it" >&2
+    elif flock --nonblock --exclusive "$cache_lock"; then # no other run uses the caches
+        cache_trim
+    fi
     flock --shared "$cache_lock"
 
     # A person's own settings could let ccache overlook a change.

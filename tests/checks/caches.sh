@@ -189,4 +189,10 @@ check "the caches are trimmed to their limits" test "$(entries systems) $(entrie
 touch -d '8 days ago' "$QH_CACHE"/systems/*
 run opens
 check "an old system is made anew" test "$(entries systems)" -eq 0
+mkdir -p "$work/other/systems/mine" && touch -d '8 days ago' "$work/other/systems/mine"
+QH_CACHE=$work/other check "a folder with other things is used" prints 'never trimmed' eval 'opens && opens'
+check "and keeps them" test -d "$work/other/systems/mine"
+mkdir -p "$work/home/quadhsm/systems/old" && touch -d '8 days ago' "$work/home/quadhsm/systems/old"
+QH_CACHE='' XDG_CACHE_HOME=$work/home run opens
+check "the usual folder is trimmed even if it had no mark" test ! -e "$work/home/quadhsm/systems/old"
 finish
