@@ -32,6 +32,7 @@ BROKEN_SCRIPT = re.compile(
     r"|(?P=top)(tests|scripts|build/(gcc|clang|tsan))/.*: No such file or directory)$"
     r"|\S*python3: can't open file '(.*/)?(tests|scripts)/"
 )
+SANITIZER_REPORT = re.compile(r"SUMMARY: \w+Sanitizer: ")  # also of a child whose status nobody reads
 DIAGNOSIS = re.compile(r"^SUMMARY: |\b(error|warning|note): |undefined reference")
 LAST_LINES = 4  # stand for the cause if a log has no known form
 
@@ -95,7 +96,7 @@ def count(record: Record, lines: list[str]) -> None:
             record.failed += int(match[2])
         elif match := FAILED_CHECK.search(line):
             record.failures.append(line[match.end() :] or line)
-        elif BROKEN_SCRIPT.match(line):
+        elif BROKEN_SCRIPT.match(line) or SANITIZER_REPORT.match(line):
             record.failures.append(line)
 
 

@@ -130,7 +130,8 @@ check_refused "so is a comparison without its operand" 1 '^FAILED: .*unary' scen
 check "but not in an attempt that is repeated" scenario_file 'f() { [ "${n-}" -gt 0 ] || { n=1 && false; }; }; check two soon f'
 check "and a check may expect a missing file" scenario_file 'f() { cat <"$work/gone"; }; check_refused two 1 "No such" f'
 
-only '[ -z "$ASAN_OPTIONS$LSAN_OPTIONS$TSAN_OPTIONS" ] && echo "1 passed, 0 failed"'
+counts "a sanitizer's report fails a test" 2 1 'echo "SUMMARY: ThreadSanitizer: data race"; echo "1 passed, 0 failed"'
+only '[[ $ASAN_OPTIONS$LSAN_OPTIONS$TSAN_OPTIONS == exitcode=66 && $UBSAN_OPTIONS == exitcode=66:* ]] && echo "1 passed, 0 failed"'
 ASAN_OPTIONS=a LSAN_OPTIONS=a TSAN_OPTIONS=a check "a person's options reach no sanitizer" ends 2 0 "$tree/tests/one/a"
 plant tests/one/a '[ -z "$CDPATH$PYTHONOPTIMIZE" ] && echo "1 passed, 0 failed"'
 check "CDPATH and PYTHONOPTIMIZE have no effect" env -C "$tree" CDPATH=. PYTHONOPTIMIZE=1 scripts/test

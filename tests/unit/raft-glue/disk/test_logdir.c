@@ -122,7 +122,9 @@ static void expect_fatal(bool crash)
     (void)close(saved_fd);
     ck_assert_int_ne(result.wait_status, 0);
     if (crash) {
-        ck_assert(WIFSIGNALED(result.wait_status) || WEXITSTATUS(result.wait_status) == 1);
+        /* A sanitizer turns the signal into status 1, or into 66 under scripts/test. */
+        ck_assert(WIFSIGNALED(result.wait_status) || WEXITSTATUS(result.wait_status) == 1 ||
+                  WEXITSTATUS(result.wait_status) == 66);
     }
 }
 
