@@ -69,12 +69,29 @@ unmarked_threads() {
         xargs -r grep -L '^TEST_MAIN_WITH_THREADS' | sed 's/$/ uses threads: end it with TEST_MAIN_WITH_THREADS()/'
 }
 
+# A function that makes a group and returns it leaves the adding to its caller.
+groups_not_added() {
+    find tests -name '*.[ch]' -exec awk '
+        {
+            for (rest = $0; match(rest, /[a-z0-9_]+ = (tcase_create|[a-z0-9_]+_tcase)\(/); rest = substr(rest, RSTART + RLENGTH)) {
+                split(substr(rest, RSTART), words, " ")
+                left[FILENAME ": the group " words[1]]++
+            }
+        }
+        /suite_add_tcase\(.*, [a-z0-9_]+\);|^ *return [a-z0-9_]+;/ {
+            sub(/\)?;.*/, "")
+            left[FILENAME ": the group " $NF]--
+        }
+        END { for (group in left) if (left[group] > 0) print group " never runs: give it to suite_add_tcase()" }
+    ' {} +
+}
+
 if ! words sbin_PROGRAMS | grep -q quadhsmd; then
     echo "skipped: a build with --disable-node has only some of the tests"
     exit 77
 fi
 mapfile -t tests < <(words TESTS)
-breaches=$(in_no_part; in_no_piece; in_no_makefile; named_in_vain; unmarked_threads)
+breaches=$(in_no_part; in_no_piece; in_no_makefile; named_in_vain; unmarked_threads; groups_not_added)
 if [ -n "$breaches" ]; then
     printf '%s\n0 passed, 1 failed\n' "$breaches"
     exit 1

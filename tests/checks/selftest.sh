@@ -330,7 +330,9 @@ plant_tests() { # TESTS PATTERNS
 check_parts() {
     plant_tests tests/one/run-a.sh "'tests/one/*'"
     must_pass parts 'a test in a part'
-    echo 'pthread_create();' >"$work/tree/tests/unit/test_b.c"
+    printf '%s\n' 'pthread_create();' 'TCase *one = tcase_create("1"), *two = tcase_create("2");' \
+        'suite_add_tcase(suite, one);' >"$work/tree/tests/unit/test_b.c"
+    must_fail parts 'a group of tests in no suite' 'test_b.c: the group two never runs'
     must_fail parts 'a unit test in no program' 'test_b.c is in no program'
     must_fail parts 'threads that the sanitizer does not see' 'test_b.c uses threads'
     plant_tests 'tests/one/run-a.sh tests/two/b' "'tests/one/*'"
