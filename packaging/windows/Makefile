@@ -44,7 +44,7 @@ listed = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/,$(subst _linux
 PROTOCOLS := $(patsubst $(top)/%.proto,%.pb-c,$(filter-out %/kms.proto,$(wildcard $(top)/proto/*.proto)))
 GENERATED = config.h $(PROTOCOLS:=.h)
 
-proto/%.pb-c.c proto/%.pb-c.h: $(top)/proto/%.proto
+proto/%.pb-c.c proto/%.pb-c.h: $(top)/proto/%.proto $(wildcard $(top)/proto/*.proto)
 	mkdir -p proto && protoc-c -I$(top)/proto --c_out=proto $*.proto
 
 # This OpenSSL has the legacy provider built in, because Windows exports keys with old ciphers.

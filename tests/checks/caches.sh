@@ -103,6 +103,11 @@ check_refused "a make by hand cannot hide a warning" 2 'Werror=unused' make -C "
 check_refused "not even with flags of its own" 2 'Werror=unused' make -C "$tree/build/gcc" CFLAGS=-O0
 check_refused "nor with other variables" 2 'Werror=unused' make -C "$tree/build/gcc" AM_CFLAGS=-w CPPFLAGS=-w
 
+# The real proto/Makefile.inc. make only says what it would do after a change of role.proto.
+mkdir "$tree/proto" && touch "$tree/proto/users.pb-c.c"
+check "generated code follows the files that its source imports" prints ' users.proto$' make -n -C "$tree" \
+    -f "$top_srcdir/proto/Makefile.inc" srcdir="$top_srcdir" -W "$top_srcdir/proto/role.proto" proto/users.pb-c.c
+
 # The real tests/lib/released-build.sh. This tree has no history, so it can only serve what is there.
 released() { env top_srcdir="$tree" top_builddir="$tree" GIT_DIR=none bash "$work/released-build.sh"; }
 cat "$top_srcdir/tests/lib/released-build.sh" >"$work/released-build.sh"
