@@ -305,5 +305,5 @@ static const struct schema_field fields[] = {
     {KMIP_AEAD_ADDITIONAL_DATA, .type = TTLV_BYTES},
     {0},
 };
-const struct item_operation data_encrypt = {0x1f, "encrypt", run_encrypt, fields + 1};
-const struct item_operation data_decrypt = {0x20, "decrypt", run_decrypt, fields};
+const struct item_operation data_encrypt = {0x1f, "encrypt", run_encrypt, fields + 1, 0};
+const struct item_operation data_decrypt = {0x20, "decrypt", run_decrypt, fields, 0};

@@ -108,7 +108,7 @@ static const struct schema_field add_fields[] = {
     {KMIP_NEW_ATTRIBUTE, .type = TTLV_STRUCTURE},
     {0},
 };
-const struct item_operation edit_add = {0x0d, "add_attribute", add, add_fields};
+const struct item_operation edit_add = {0x0d, "add_attribute", add, add_fields, ITEM_ID_SIZE};
 
 /* Give @wanted the index of the only instance. */
 static bool choose_only(struct item *item, struct attr *wanted)
@@ -156,7 +156,8 @@ static const struct schema_field modify_fields[] = {
     {KMIP_NEW_ATTRIBUTE, .type = TTLV_STRUCTURE},
     {0},
 };
-const struct item_operation edit_modify = {0x0e, "modify_attribute", modify, modify_fields};
+const struct item_operation edit_modify = {0x0e, "modify_attribute", modify, modify_fields,
+                                           ITEM_ID_SIZE};
 
 static bool read_doomed(struct item *item, bool by_value)
 {
@@ -212,4 +213,4 @@ static const struct schema_field delete_fields[] = {
     {0},
 };
 const struct item_operation edit_delete = {0x0f, "delete_attribute", delete_instances,
-                                           delete_fields};
+                                           delete_fields, ITEM_ID_SIZE};

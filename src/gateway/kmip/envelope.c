@@ -204,7 +204,17 @@ static bool check_item(const struct envelope *envelope, struct ttlv request, str
                      (unsigned)ttlv_find_number(request, KMIP_OPERATION, 0));
 }
 
-/* After a failure nothing is written, and item->fault says why. */
+static bool check_size(const struct envelope *envelope, size_t more, struct fault *fault)
+{
+    size_t size = HEADERS_SIZE + envelope->items.buffer.size + more;
+
+    return size <= envelope->size_max ||
+           fault_set(fault, FAULT_RESPONSE_TOO_LARGE,
+                     "the response would have %zu bytes; ask for less, or allow more", size);
+}
+
+/* After a failure nothing is written, and item->fault says why. A change is measured before it is
+ * made. Afterwards it is reported as done, even if an attribute in its answer exceeds the size. */
 static bool serve_item(struct envelope *envelope, struct ttlv request, struct item *item)
 {
     const struct item_operation *operation = operation_of(request);
@@ -221,14 +231,12 @@ static bool serve_item(struct envelope *envelope, struct ttlv request, struct it
     payload = ttlv_open(out, KMIP_RESPONSE_PAYLOAD);
     item->payload = ttlv_find(request, KMIP_REQUEST_PAYLOAD);
     item->ephemeral = ttlv_find_number(request, KMIP_EPHEMERAL, 0) != 0;
-    done = item_serve(item, operation);
+    done = operation->answer_size > 0
+               ? check_size(envelope, operation->answer_size, &item->fault) &&
+                     item_serve(item, operation)
+               : item_serve(item, operation) && check_size(envelope, 0, &item->fault);
     ttlv_close(out, payload);
     ttlv_close(out, start);
-    if (done && HEADERS_SIZE + out->buffer.size > envelope->size_max) {
-        done = fault_set(&item->fault, FAULT_RESPONSE_TOO_LARGE,
-                         "the response would have %zu bytes; ask for less, or allow more",
-                         HEADERS_SIZE + out->buffer.size);
-    }
     if (!done) {
         ttlv_rewind(out, before);
     }

@@ -105,7 +105,7 @@ static const struct schema_field get_fields[] = {
     {KMIP_KEY_WRAPPING_SPECIFICATION, .refusal = "ask for the key unwrapped"},
     {0},
 };
-const struct item_operation get_object = {0x0a, "get", get, get_fields};
+const struct item_operation get_object = {0x0a, "get", get, get_fields, 0};
 
 /* ---- attributes ---- */
 
@@ -178,8 +178,8 @@ static const struct schema_field attributes_fields[] = {
     {KMIP_ATTRIBUTE_REFERENCE, TTLV_ENUMERATION, TTLV_STRUCTURE, .flags = SCHEMA_MANY},
     {0},
 };
-const struct item_operation get_attributes = {0x0b, "get_attributes", attributes,
-                                              attributes_fields};
+const struct item_operation get_attributes = {0x0b, "get_attributes", attributes, attributes_fields,
+                                              0};
 
 static bool list(struct item *item)
 {
@@ -198,4 +198,4 @@ static bool list(struct item *item)
 }
 
 static const struct schema_field list_fields[] = {ITEM_ID_FIELD, {0}};
-const struct item_operation get_attribute_list = {0x0c, "get_attribute_list", list, list_fields};
+const struct item_operation get_attribute_list = {0x0c, "get_attribute_list", list, list_fields, 0};

@@ -39,7 +39,12 @@ struct item_operation {
     const char *name; /* for the metrics */
     bool (*run)(struct item *item);
     const struct schema_field *fields; /* of the request's payload */
+    /* Of an operation that changes something: the least size of its answer's payload. Otherwise 0.
+     */
+    size_t answer_size;
 };
+
+#define ITEM_ID_SIZE 48u /* bytes that item_put_id() writes */
 
 /* The field that names the object, in a payload's table. */
 #define ITEM_ID_FIELD                                                     \

@@ -275,4 +275,4 @@ static const struct schema_field fields[] = {
     {KMIP_ATTRIBUTES, .type = TTLV_STRUCTURE},
     {0},
 };
-const struct item_operation locate_objects = {0x08, "locate", locate, fields};
+const struct item_operation locate_objects = {0x08, "locate", locate, fields, 0};

@@ -206,7 +206,9 @@ static const struct schema_field create_fields[] = {
     ATTRIBUTE_FIELDS,
     {0},
 };
-const struct item_operation make_create = {0x01, "create", create, create_fields};
+/* The answer also has the Object Type. */
+const struct item_operation make_create = {0x01, "create", create, create_fields,
+                                           ITEM_ID_SIZE + 16};
 
 /* ---- Register ---- */
 
@@ -329,7 +331,8 @@ static const struct schema_field register_fields[] = {
     {KMIP_SECRET_DATA, TTLV_STRUCTURE, .fields = secret_fields},
     {0},
 };
-const struct item_operation make_register = {0x03, "register", register_object, register_fields};
+const struct item_operation make_register = {0x03, "register", register_object, register_fields,
+                                             ITEM_ID_SIZE};
 
 /* ---- Re-key ---- */
 
@@ -482,4 +485,4 @@ static const struct schema_field rekey_fields[] = {
     ATTRIBUTE_FIELDS,
     {0},
 };
-const struct item_operation make_rekey = {0x04, "rekey", rekey, rekey_fields};
+const struct item_operation make_rekey = {0x04, "rekey", rekey, rekey_fields, ITEM_ID_SIZE};

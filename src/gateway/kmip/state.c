@@ -54,7 +54,7 @@ static bool activate(struct item *item)
     return step(item, QUADHSM_ACTIVE);
 }
 
-const struct item_operation state_activate = {0x12, "activate", activate, id_fields};
+const struct item_operation state_activate = {0x12, "activate", activate, id_fields, ITEM_ID_SIZE};
 
 /* A long message must not stop a revocation, so it is cut before a character. */
 static bool note_reason(struct item *item, struct ttlv reason)
@@ -114,7 +114,8 @@ static const struct schema_field revoke_fields[] = {
     {KMIP_COMPROMISE_OCCURRENCE_DATE, .type = TTLV_DATE_TIME},
     {0},
 };
-const struct item_operation state_revoke = {0x13, "revoke", revoke_object, revoke_fields};
+const struct item_operation state_revoke = {0x13, "revoke", revoke_object, revoke_fields,
+                                            ITEM_ID_SIZE};
 
 static bool destroy(struct item *item)
 {
@@ -131,4 +132,4 @@ static bool destroy(struct item *item)
     return true;
 }
 
-const struct item_operation state_destroy = {0x14, "destroy", destroy, id_fields};
+const struct item_operation state_destroy = {0x14, "destroy", destroy, id_fields, ITEM_ID_SIZE};

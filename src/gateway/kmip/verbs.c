@@ -85,7 +85,7 @@ static const struct schema_field discover_fields[] = {
     {0},
 };
 const struct item_operation verbs_discover_versions = {0x1e, "discover_versions", discover,
-                                                       discover_fields};
+                                                       discover_fields, 0};
 
 /* ---- Query ---- */
 
@@ -139,4 +139,4 @@ static const struct schema_field query_fields[] = {
     {KMIP_OBJECT_GROUPS, .type = TTLV_STRUCTURE},
     {0},
 };
-const struct item_operation verbs_query = {0x18, "query", query, query_fields};
+const struct item_operation verbs_query = {0x18, "query", query, query_fields, 0};

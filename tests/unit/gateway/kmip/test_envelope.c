@@ -15,7 +15,7 @@ enum { LOCATE = 0x08, ACTIVATE = 0x12, DESTROY = 0x14 };
 static struct {
     bool latest, behind, logged_out;
     unsigned changes, ticket_ends_at, conflicts;
-    size_t objects;
+    size_t objects, size_max;
 } cluster;
 static struct envelope envelope;
 static struct ttlv_writer request;
@@ -120,6 +120,10 @@ static struct bytes batch_of(unsigned count, uint32_t operation)
     size_t header = ttlv_open(&request, KMIP_REQUEST_HEADER);
 
     verbs_write_version(&request, 14);
+    if (cluster.size_max > 0) {
+        ttlv_put_number(&request, KMIP_MAXIMUM_RESPONSE_SIZE, TTLV_INTEGER,
+                        (int64_t)cluster.size_max);
+    }
     ttlv_put_number(&request, KMIP_BATCH_COUNT, TTLV_INTEGER, count);
     ttlv_close(&request, header);
     for (unsigned i = 0; i < count; i++) {
@@ -211,6 +215,19 @@ START_TEST(locate_and_the_response_have_limits)
 }
 END_TEST
 
+START_TEST(a_change_whose_answer_would_not_fit_is_not_made)
+{
+    ck_assert_int_eq(serve(3, DESTROY), FAULT_NONE);
+    cluster.size_max = envelope.response.buffer.size;
+    ck_assert_int_eq(serve(3, DESTROY), FAULT_NONE);
+    cluster.size_max--;
+    cluster.changes = 0;
+    ck_assert_int_eq(serve(3, DESTROY), FAULT_RESPONSE_TOO_LARGE);
+    ck_assert_uint_eq(envelope.count, 3);
+    ck_assert_uint_eq(cluster.changes, 2);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("envelope");
@@ -222,6 +239,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_refusal_by_state_is_checked_with_a_majority);
     tcase_add_test(tcase, conflicts_are_repeated_up_to_a_limit);
     tcase_add_test(tcase, locate_and_the_response_have_limits);
+    tcase_add_test(tcase, a_change_whose_answer_would_not_fit_is_not_made);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
