@@ -100,6 +100,8 @@ row kmip all wait in_gcc cluster,kmip \
 row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     'each restriction of a key on each path of each interface, and an upgrade with versions' \
     tests/gateway/run-{restrictions,upgrade}.sh
+row scarce long wait in_gcc cluster,clouds,kmip,grpc \
+    "each allocation of the gateway's requests fails in turn" tests/gateway/run-scarce.sh
 row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row operate all wait in_gcc cluster,released,host,tpm \
@@ -151,7 +153,7 @@ piece_parts=(
     [5]='debian13 distcheck'
     [6]='damage portable'
     [7]='interop windows'
-    [8]='package year'
+    [8]='package scarce year'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.

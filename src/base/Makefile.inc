@@ -1,6 +1,7 @@
 noinst_LTLIBRARIES += libqh-base.la
 libqh_base_la_SOURCES = \
 	src/base/assert.c src/base/assert.h \
+	src/base/base64.c src/base/base64.h \
 	src/base/buffer.c src/base/buffer.h \
 	src/base/bytes.c src/base/bytes.h \
 	src/base/clock.h \

@@ -1,4 +1,5 @@
 /* Reads pasted text. See paste.h. */
+#include "base/base64.h"
 #include "base/paste.h"
 
 #include <sodium.h>
@@ -299,9 +300,8 @@ QH_RESULT paste_base64(struct bytes text, struct secret **ret_bytes)
         return err == QH_ENOTFOUND ? QH_EMALFORMED : err;
     }
     length = compact_base64(secret_bytes(plain), secret_size(plain));
-    if (sodium_base642bin(secret_bytes(room), secret_size(room), (const char *)secret_view(plain),
-                          length, NULL, &size, NULL,
-                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING) != 0 ||
+    if (!base64_decode((const char *)secret_view(plain), length, BASE64_UNPADDED, NULL,
+                       secret_bytes(room), secret_size(room), &size) ||
         size == 0) {
         return QH_EMALFORMED;
     }

@@ -5,6 +5,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/core/chain.c src/gateway/core/chain.h \
 	src/gateway/core/gateway.h \
 	src/gateway/core/identity.c src/gateway/core/identity.h \
+	src/gateway/core/jsonmem.c src/gateway/core/jsonmem.h \
 	src/gateway/core/logins.c src/gateway/core/logins.h \
 	src/gateway/core/port.c src/gateway/core/port.h \
 	src/gateway/core/share.c src/gateway/core/share.h \
@@ -35,7 +36,6 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/http/message.c src/gateway/http/message.h \
 	src/gateway/http/server.c src/gateway/http/server.h \
 	src/gateway/transit/auth.c src/gateway/transit/auth.h \
-	src/gateway/transit/base64.c src/gateway/transit/base64.h \
 	src/gateway/transit/batch.c src/gateway/transit/batch.h \
 	src/gateway/transit/call.c src/gateway/transit/call.h \
 	src/gateway/transit/cipher.c \

@@ -11,6 +11,7 @@
 #include "base/os/daemon.h"
 #include "base/secret.h"
 #include "base/version.h"
+#include "gateway/core/jsonmem.h"
 #include "gateway/core/logins.h"
 #include "gateway/core/stats.h"
 #include "gateway/core/wipe.h"
@@ -101,9 +102,10 @@ static QH_RESULT prepare_process(void)
         files.rlim_cur = files.rlim_max;
         (void)setrlimit(RLIMIT_NOFILE, &files);
     }
-    if (!wipe_libraries()) {
+    if (!wipe_openssl()) {
         log_warning("OpenSSL will not wipe its memory, because a preloaded library has used it");
     }
+    jsonmem_install();
     json_object_seed(0);
     return QH_OK;
 }

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "base/os/file.h"
 #include "history/remote.h"
 #include "history/reply.h"
@@ -238,8 +239,8 @@ static void transit_sign(struct access *access, union access_object object, cons
     /* A malformed signature is recorded all the same, so that the checker reports it. */
     call->has_signature = answer != NULL;
     if (text != NULL && strncmp(text, SIGNATURE_PREFIX, skip) == 0 &&
-        sodium_base642bin(call->signature, sizeof call->signature, text + skip, strlen(text + skip),
-                          NULL, NULL, NULL, sodium_base64_VARIANT_URLSAFE_NO_PADDING) != 0) {
+        !base64_decode_exactly(text + skip, strlen(text + skip), BASE64_URL, call->signature,
+                               sizeof call->signature)) {
         memset(call->signature, 0, sizeof call->signature);
     }
     json_decref(answer);

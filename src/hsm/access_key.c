@@ -1,4 +1,5 @@
 /* The access keys of Signature Version 4. See access_key.h. */
+#include "base/base64.h"
 #include "hsm/access_key.h"
 
 #include <sodium.h>
@@ -57,23 +58,18 @@ QH_RESULT access_key_secret_new(struct secret **ret_secret)
     return err;
 }
 
-/* The loop rejects bytes above ASCII, which libsodium 1.0.18 decodes like '/'. */
 bool access_key_is_secret(struct bytes text)
 {
-    uint8_t random[RANDOM_SIZE], all = 0;
+    uint8_t random[RANDOM_SIZE];
     bool is_secret;
 
     if (text.size != ACCESS_KEY_SECRET_LENGTH ||
         sodium_memcmp(text.base, secret_prefix, LENGTH(secret_prefix)) != 0) {
         return false;
     }
-    for (size_t i = 0; i < text.size; i++) {
-        all |= text.base[i];
-    }
-    is_secret =
-        all < 0x80 &&
-        sodium_base642bin(random, sizeof random, (const char *)text.base + LENGTH(secret_prefix),
-                          text.size - LENGTH(secret_prefix), NULL, NULL, NULL, VARIANT) == 0;
+    is_secret = base64_decode_exactly((const char *)text.base + LENGTH(secret_prefix),
+                                      text.size - LENGTH(secret_prefix), BASE64_UNPADDED, random,
+                                      sizeof random);
     sodium_memzero(random, sizeof random);
     return is_secret;
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/base64.h"
 #include "crypto/core/seal.h"
 
 #define VARIANT sodium_base64_VARIANT_URLSAFE_NO_PADDING
@@ -33,23 +34,11 @@ static void encode(const char *prefix, const uint8_t *data, size_t size, char *r
                             data, size, VARIANT);
 }
 
-/* The loop rejects bytes above ASCII, which libsodium 1.0.18 decodes like '_'. */
 static bool decode(const char *prefix, struct bytes text, uint8_t *ret_data, size_t size)
 {
-    uint8_t all = 0;
-    size_t decoded = 0;
-
-    if (text.size != PREFIX_LENGTH + sodium_base64_ENCODED_LEN(size, VARIANT) - 1 ||
-        sodium_memcmp(text.base, prefix, PREFIX_LENGTH) != 0) {
-        return false;
-    }
-    for (size_t i = 0; i < text.size; i++) {
-        all |= text.base[i];
-    }
-    return all < 0x80 &&
-           sodium_base642bin(ret_data, size, (const char *)text.base + PREFIX_LENGTH,
-                             text.size - PREFIX_LENGTH, NULL, &decoded, NULL, VARIANT) == 0 &&
-           decoded == size;
+    return text.size >= PREFIX_LENGTH && sodium_memcmp(text.base, prefix, PREFIX_LENGTH) == 0 &&
+           base64_decode_exactly((const char *)text.base + PREFIX_LENGTH, text.size - PREFIX_LENGTH,
+                                 BASE64_URL, ret_data, size);
 }
 
 /* The ticket key also authenticates other data, which never has this beginning. */

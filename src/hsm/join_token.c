@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/base64.h"
 #include "base/bytes.h"
 #include "base/paste.h"
 #include "crypto/core/seal.h"
@@ -221,8 +222,8 @@ QH_RESULT join_token_parse(const char *text, struct join_token *ret_token)
     if (err != QH_OK) {
         return err;
     }
-    if (sodium_base642bin(secret_bytes(decoded), TOKEN_SIZE_MAX, encoded, strlen(encoded), NULL,
-                          &size, NULL, TOKEN_VARIANT) != 0 ||
+    if (!base64_decode(encoded, strlen(encoded), BASE64_URL, NULL, secret_bytes(decoded),
+                       TOKEN_SIZE_MAX, &size) ||
         size < sizeof sum) {
         return QH_EMALFORMED;
     }

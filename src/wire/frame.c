@@ -64,6 +64,7 @@ static void block_free(void *data, void *memory)
 struct arena {
     struct chunk *first, *last;
     size_t left; /* the remaining allocation budget */
+    bool lacks_memory;
 };
 
 static bool arena_grow(struct arena *arena, size_t needed)
@@ -74,6 +75,7 @@ static bool arena_grow(struct arena *arena, size_t needed)
     room = room > needed ? room : needed;
     chunk = malloc(sizeof *chunk + room);
     if (chunk == NULL) {
+        arena->lacks_memory = true;
         return false;
     }
     *chunk = (struct chunk){.room = room};
@@ -207,7 +209,7 @@ QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes
     ProtobufCMessage *message;
 
     if (body.size > WIRE_FRAME_SIZE_MAX || !arena_grow(&arena, CHUNK_ROOM_MIN + body.size)) {
-        return QH_EMALFORMED;
+        return arena.lacks_memory ? QH_ENOMEM : QH_EMALFORMED;
     }
     /* The message is the first allocation, so it directly follows its block header. */
     block = (struct block *)(arena.first + 1);
@@ -215,7 +217,7 @@ QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes
     message = protobuf_c_message_unpack(type, &allocator, body.size, body.base);
     if (message == NULL) {
         chunks_free(arena.first);
-        return QH_EMALFORMED;
+        return arena.lacks_memory ? QH_ENOMEM : QH_EMALFORMED;
     }
     QH_ASSERT((struct block *)(void *)message == block + 1);
     *block = (struct block){.size = type->sizeof_message, .chunks = arena.first};

@@ -108,6 +108,12 @@ function check_calls(text,    rest, name) {
         if (name in ban && substr(rest, 1, RSTART - 1) !~ /(\.|->)$/) {
             breach(name "() is banned")
         }
+        if (name == "sodium_base642bin" && file ~ /^src\// && file != "src/base/base64.c") {
+            breach(name "() accepts other characters too: use base64_decode()")
+        }
+        if (name ~ /^json_(load[bs]|dump_callback)$/ && file ~ /^src\/gateway\// && file != "src/gateway/core/jsonmem.c") {
+            breach(name "() goes on without memory: use gateway/core/jsonmem.h")
+        }
         if ((name == "memcmp" || name == "bcmp") && (lists(" src/crypto/*", folder) || file in secret)) {
             breach(name "() in secret code: use sodium_memcmp() or secret_equal()")
         }

@@ -100,6 +100,8 @@ check_layers() {
         plant src/base/base.c "void f(void) { $name(0); }"
         must_fail layers "$name()" "$name() is banned"
     done
+    plant src/base/base.c 'void f(void) { sodium_base642bin(0); }'
+    must_fail layers 'a second decoder of Base64' 'use base64_decode()'
     plant src/base/base.c 'void f(void) { my_strcpy(0); s->system(0); puts("gets(x)"); }'
     must_pass layers 'names that only look banned'
     plant src/base/base.c 'void f(void) { free((void *)(uintptr_t)value.base); }'

@@ -42,6 +42,7 @@ EXTRA_DIST += tests/unit/fixture tests/lib/raftdir.h tests/lib/raw_peer.h tests/
 
 UNIT_TESTS += tests/unit/base/unit
 tests_unit_base_unit_SOURCES = \
+	tests/unit/base/test_base64.c \
 	tests/unit/base/test_buffer.c \
 	tests/unit/base/test_bytes.c \
 	tests/unit/base/test_clock.c \
@@ -878,17 +879,17 @@ tests_unit_raft_glue_net_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
 
 UNIT_TESTS += tests/unit/gateway/core/unit
 tests_unit_gateway_core_unit_SOURCES = \
+	tests/unit/gateway/core/test_jsonmem.c \
 	tests/unit/gateway/core/test_logins.c \
 	tests/unit/gateway/core/test_share.c \
 	tests/unit/gateway/core/test_work.c
 tests_unit_gateway_core_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)
 tests_unit_gateway_core_unit_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=credential_login_token -Wl,--wrap=quadhsm_token_close \
-	-Wl,--wrap=credential_login_access_key -Wl,--wrap=clock_unix_ms
+	-Wl,--wrap=credential_login_access_key -Wl,--wrap=clock_unix_ms -Wl,--wrap=malloc
 
 UNIT_TESTS += tests/unit/gateway/transit/unit
 tests_unit_gateway_transit_unit_SOURCES = \
-	tests/unit/gateway/transit/test_base64.c \
 	tests/unit/gateway/transit/test_batch.c \
 	tests/unit/gateway/transit/test_keys.c
 tests_unit_gateway_transit_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)

@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/base64.h"
 #include "crypto/core/seal.h"
 
 #define PASSWORD_PASSES 2u /* tens of milliseconds; wrong PINs are also counted */
@@ -45,15 +46,13 @@ static bool verifier_parse(const char *verifier, uint8_t ret_salt[PASSWORD_SALT_
 {
     const char *salt = verifier + strlen(VERIFIER_PREFIX);
     const char *hash = salt + VERIFIER_SALT_LENGTH + 1;
-    size_t salt_size, hash_size;
 
     return strnlen(verifier, PASSWORD_VERIFIER_SIZE) == VERIFIER_LENGTH &&
            strncmp(verifier, VERIFIER_PREFIX, strlen(VERIFIER_PREFIX)) == 0 && hash[-1] == '$' &&
-           sodium_base642bin(ret_salt, PASSWORD_SALT_SIZE, salt, VERIFIER_SALT_LENGTH, NULL,
-                             &salt_size, NULL, sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0 &&
-           sodium_base642bin(ret_hash, PASSWORD_HASH_SIZE, hash, VERIFIER_HASH_LENGTH, NULL,
-                             &hash_size, NULL, sodium_base64_VARIANT_ORIGINAL_NO_PADDING) == 0 &&
-           salt_size == PASSWORD_SALT_SIZE && hash_size == PASSWORD_HASH_SIZE;
+           base64_decode_exactly(salt, VERIFIER_SALT_LENGTH, BASE64_UNPADDED, ret_salt,
+                                 PASSWORD_SALT_SIZE) &&
+           base64_decode_exactly(hash, VERIFIER_HASH_LENGTH, BASE64_UNPADDED, ret_hash,
+                                 PASSWORD_HASH_SIZE);
 }
 
 /* Avoid crypto_pwhash_str_verify(), because it reports a lack of memory as a mismatch, which would

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/base64.h"
 #include "crypto/pki/pki_private.h"
 
 #define PEM_LINE_SIZE 48u /* bytes, which are 64 characters */
@@ -120,8 +121,8 @@ QH_RESULT pki_cert_from_pem(struct bytes pem, struct buffer *ret_cert)
     if (base == NULL) {
         return QH_ENOMEM;
     }
-    if (sodium_base642bin(base, PKI_DER_SIZE_MAX, (const char *)body.base, body.size, " \t\r\n",
-                          &size, NULL, sodium_base64_VARIANT_ORIGINAL) != 0 ||
+    if (!base64_decode((const char *)body.base, body.size, BASE64_PADDED, " \t\r\n", base,
+                       PKI_DER_SIZE_MAX, &size) ||
         !pki_cert_valid((struct bytes){base, size})) {
         free(base);
         return QH_EMALFORMED;

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "client/core/haste.h"
+#include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
 #include "gateway/http/server.h"
 
@@ -73,11 +74,6 @@ static bool prefix_fits(const struct proxy_call *call)
 
 /* ---- answers ---- */
 
-static int on_text(const char *text, size_t size, void *output)
-{
-    return wipe_append(output, text, size) ? 0 : -1;
-}
-
 static void write_output(struct request *request)
 {
     const struct proxy_cloud *cloud = request->proxy->cloud;
@@ -88,7 +84,7 @@ static void write_output(struct request *request)
                                           cloud->faults[call->fault].name, cloud->message_member,
                                           call->message));
     }
-    if (json_dump_callback(call->output, on_text, &request->output, JSON_COMPACT) != 0) {
+    if (!jsonmem_dump(call->output, &request->output)) {
         wipe_clear(&request->output);
         call->fault = PROXY_INTERNAL;
     }
@@ -142,6 +138,7 @@ static void run(struct work *work)
     const struct message *message = server_message(request->exchange);
     struct proxy_call *call = &request->call;
 
+    (void)jsonmem_was_short();
     /* The cloud has given up on a late request, so its work would only delay the next ones. */
     if (clock_monotonic_ms() >= request->end_ms) {
         (void)proxy_call_fail(call, PROXY_UNAVAILABLE,
@@ -153,6 +150,10 @@ static void run(struct work *work)
                                  .end_ms = request->end_ms});
         call->operation->run(call);
         quadhsm_set_reference(NULL);
+    }
+    if (jsonmem_was_short()) {
+        call->fault = PROXY_NO_FAULT;
+        (void)proxy_call_fail_with(call, QUADHSM_ENOMEM, "");
     }
     write_output(request);
     sodium_stackzero(STACK_WIPE_SIZE);
@@ -252,7 +253,8 @@ static bool inspect(struct request *request, const struct message *message)
     const char *wrong;
 
     if (message->state == MESSAGE_BAD && message->status != 413) {
-        return proxy_call_fail(call, PROXY_INVALID, "%s", message->reason);
+        return proxy_call_fail(call, message->status == 500 ? PROXY_INTERNAL : PROXY_INVALID, "%s",
+                               message->reason);
     }
     if (message->state != MESSAGE_COMPLETE || message->body.size > PROXY_BODY_SIZE_MAX) {
         return proxy_call_fail(call, PROXY_TOO_LARGE, "the body has more than %u bytes; send less",

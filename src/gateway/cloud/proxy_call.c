@@ -1,15 +1,16 @@
 /* The failures and the JSON of a cloud's request. See proxy_call.h. */
 #include "gateway/cloud/proxy_call.h"
 
-#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/base64.h"
 #include "client/core/error.h"
 #include "gateway/core/absence.h"
+#include "gateway/core/jsonmem.h"
 
 /* The gateway sends only mechanisms that the nodes know, so EMECHANISM means that a rule of the
  * partition or of the key forbids one. */
@@ -120,14 +121,12 @@ bool proxy_call_check(struct proxy_call *call, int err)
 
 bool proxy_call_parse(struct proxy_call *call, struct bytes body)
 {
-    json_error_t error;
+    int position = 0;
 
-    call->input = json_loadb(body.size > 0 ? (const char *)body.base : "", body.size,
-                             JSON_REJECT_DUPLICATES, &error);
-    sodium_memzero(error.text, sizeof error.text); /* it quotes the body */
+    call->input = jsonmem_load(body, JSON_REJECT_DUPLICATES, &position);
     if (call->input == NULL) {
         return proxy_call_fail(call, PROXY_INVALID, "the body is not valid JSON at byte %d",
-                               error.position);
+                               position);
     }
     return json_is_object(call->input) ||
            proxy_call_fail(call, PROXY_INVALID, "the body must be a JSON object");
@@ -178,26 +177,21 @@ uint8_t *proxy_call_room(struct proxy_call *call, size_t size)
     return block;
 }
 
-static int variant(bool url)
+static enum base64_form form_of(bool url)
 {
-    return url ? sodium_base64_VARIANT_URLSAFE_NO_PADDING : sodium_base64_VARIANT_ORIGINAL;
+    return url ? BASE64_URL : BASE64_PADDED;
 }
 
-/* The loop rejects bytes above ASCII, which libsodium 1.0.18 takes for the last digit. */
 struct bytes proxy_call_bytes(struct proxy_call *call, const char *name, bool url)
 {
     const char *text = proxy_call_text(call, call->input, name);
-    size_t length = strlen(text), room = length / 4 * 3 + 3, size = 0;
-    uint8_t *block = proxy_call_room(call, room), all = 0;
+    size_t length = strlen(text), room = BASE64_DATA_ROOM(length), size = 0;
+    uint8_t *block = proxy_call_room(call, room);
 
-    for (size_t i = 0; i < length; i++) {
-        all |= (uint8_t)text[i];
-    }
     for (unsigned i = 0; url && i < 2 && length > 0 && text[length - 1] == '='; i++) {
         length--;
     }
-    if (block != NULL && (all >= 0x80 || sodium_base642bin(block, room, text, length, NULL, &size,
-                                                           NULL, variant(url)) != 0)) {
+    if (block != NULL && !base64_decode(text, length, form_of(url), NULL, block, room, &size)) {
         (void)proxy_call_fail(call, PROXY_INVALID, "%s is not valid %s", name,
                               url ? "base64url" : "Base64");
         size = 0;
@@ -218,7 +212,7 @@ void proxy_call_answer(struct proxy_call *call, json_t *output)
 
 void proxy_call_put(struct proxy_call *call, const char *name, struct bytes data, bool url)
 {
-    size_t room = sodium_base64_encoded_len(data.size, variant(url));
+    size_t room = BASE64_TEXT_ROOM(data.size);
     char *text;
 
     if (call->fault != PROXY_NO_FAULT) {
@@ -228,10 +222,11 @@ void proxy_call_put(struct proxy_call *call, const char *name, struct bytes data
         call->output = json_object();
     }
     text = malloc(room);
+    if (text != NULL) {
+        base64_encode(data, form_of(url), text);
+    }
     if (text == NULL ||
-        json_object_set_new_nocheck(call->output, name,
-                                    json_string_nocheck(sodium_bin2base64(
-                                        text, room, data.base, data.size, variant(url)))) != 0) {
+        json_object_set_new_nocheck(call->output, name, json_string_nocheck(text)) != 0) {
         (void)proxy_call_fail_with(call, QUADHSM_ENOMEM, "");
     }
     wipe_free(text);

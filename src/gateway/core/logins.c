@@ -279,6 +279,10 @@ static enum qh_err begin(struct logins *logins, struct entry *wanted, struct log
 {
     struct entry *entry = look_up(logins, wanted->hash);
 
+    /* A search for a certificate misses its login if memory is short. Nothing would end a wait. */
+    if (entry != NULL && entry->cached && wait != NULL) {
+        return QH_ENOMEM;
+    }
     if (entry == NULL) {
         entry = malloc(sizeof *entry);
         if (entry == NULL) {

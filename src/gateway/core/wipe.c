@@ -1,7 +1,6 @@
 /* Releases memory after overwriting it. See wipe.h. */
 #include "gateway/core/wipe.h"
 
-#include <jansson.h>
 #include <malloc.h>
 #include <openssl/crypto.h>
 #include <sodium.h>
@@ -52,9 +51,8 @@ static void *openssl_realloc(void *block, size_t size, const char *file, int lin
     return wipe_realloc(block, size);
 }
 
-bool wipe_libraries(void)
+bool wipe_openssl(void)
 {
-    json_set_alloc_funcs(malloc, wipe_free);
     return CRYPTO_set_mem_functions(openssl_malloc, openssl_realloc, openssl_free) == 1;
 }
 

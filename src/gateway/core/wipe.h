@@ -11,9 +11,9 @@ void wipe_free(void *block); /* NULL is allowed */
 /* Like realloc(), but wipe the old block. */
 void *wipe_realloc(void *block, size_t size);
 
-/* Let jansson and OpenSSL wipe all that they release. Returns false if OpenSSL has already
+/* Let OpenSSL wipe all that it releases. Returns false if OpenSSL has already
  * allocated memory. Thread: before any other. */
-bool wipe_libraries(void);
+bool wipe_openssl(void);
 
 /* Bytes that grow at their end. A zeroed struct is empty. */
 struct wipe_buffer {

@@ -80,9 +80,11 @@ bool item_id(struct item *item, uint8_t ret_id[QUADHSM_OBJECT_ID_SIZE])
 
 bool item_describe(struct item *item)
 {
-    return managed_read(&item->managed, item->object, item->now_s) ||
-           fault_set(&item->fault, FAULT_OBJECT_NOT_FOUND,
-                     "this object is no secret key; use it through PKCS#11");
+    if (!managed_read(&item->managed, item->object, item->now_s)) {
+        return fault_set(&item->fault, FAULT_OBJECT_NOT_FOUND,
+                         "this object is no secret key; use it through PKCS#11");
+    }
+    return !item->managed.is_incomplete || fault_of_call(&item->fault, QUADHSM_ENOMEM, "");
 }
 
 bool item_load(struct item *item)

@@ -92,8 +92,9 @@ static bool consider(struct search *search, const struct quadhsm_object *object)
     struct item *item = search->item;
 
     return !managed_read(&item->managed, object, item->now_s) ||
-           !matches(&item->given, &item->managed.attrs) ||
-           wipe_append(&search->ids, object->id, sizeof object->id) ||
+           (!item->managed.is_incomplete &&
+            (!matches(&item->given, &item->managed.attrs) ||
+             wipe_append(&search->ids, object->id, sizeof object->id))) ||
            fault_of_call(&item->fault, QUADHSM_ENOMEM, "");
 }
 

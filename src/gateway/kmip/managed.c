@@ -124,7 +124,8 @@ static void derive_structure(struct attrs *attrs, uint32_t tag, struct ttlv_writ
     ttlv_rewind(writer, 0);
 }
 
-static void derive_structures(struct attrs *attrs, const struct quadhsm_object *object)
+/* Returns false without memory. */
+static bool derive_structures(struct attrs *attrs, const struct quadhsm_object *object)
 {
     static const struct {
         uint64_t attribute;
@@ -156,6 +157,7 @@ static void derive_structures(struct attrs *attrs, const struct quadhsm_object *
         }
     }
     wipe_clear(&writer.buffer);
+    return !writer.failed;
 }
 
 static void derive_dates(struct attrs *attrs, const struct quadhsm_object *object)
@@ -278,7 +280,7 @@ bool managed_read(struct managed *managed, const struct quadhsm_object *object, 
         derive_name(attrs, object);
     }
     derive_dates(attrs, object);
-    derive_structures(attrs, object);
+    managed->is_incomplete = !derive_structures(attrs, object);
     derive_rest(attrs, object);
     return true;
 }

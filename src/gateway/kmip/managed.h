@@ -24,6 +24,7 @@ struct managed {
     struct attrs attrs;
     enum quadhsm_state state;
     bool foreign;
+    bool is_incomplete; /* Memory was short, so some attributes are missing. */
 };
 
 /* Attributes for a call of the library, with the memory of their values. */

@@ -1,7 +1,9 @@
 /* Batches, and the repetition of items after a wrong hint. See batch.h. */
+#include "gateway/core/jsonmem.h"
 #include "gateway/transit/batch.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct batch {
     struct call *call;
@@ -198,7 +200,9 @@ static bool complete_result(struct batch *batch, const struct task *task)
 static size_t run_items(struct batch *batch, const json_t *items, json_t *results)
 {
     const char *text = batch->operation->blank;
-    json_t *blank = text != NULL ? json_loads(text, 0, NULL) : NULL;
+    json_t *blank = text != NULL ? jsonmem_load((struct bytes){(const uint8_t *)text, strlen(text)},
+                                                0, &(int){0})
+                                 : NULL;
     size_t next = 0, succeeded = 0, tasks_max = 1;
 
     if (text != NULL && blank == NULL) {

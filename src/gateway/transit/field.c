@@ -1,14 +1,14 @@
 /* The fields of Transit's requests. See field.h. */
 #include "gateway/transit/field.h"
 
-#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/base64.h"
 #include "base/duration.h"
-#include "gateway/transit/base64.h"
+#include "gateway/core/jsonmem.h"
 #include "gateway/transit/flat.h"
 
 #define PREFIX "vault:v"
@@ -57,7 +57,7 @@ static bool check_shape(struct call *call, struct bytes body)
 
 bool field_parse(struct call *call, struct bytes body)
 {
-    json_error_t error;
+    int position = 0;
 
     call->input = call->input != NULL ? call->input : flat_read(body);
     if (call->input != NULL) {
@@ -66,13 +66,9 @@ bool field_parse(struct call *call, struct bytes body)
     if (!check_shape(call, body)) {
         return false;
     }
-    call->input = body.size == 0
-                      ? json_null()
-                      : json_loadb((const char *)body.base, body.size, JSON_DECODE_ANY, &error);
+    call->input = body.size == 0 ? json_null() : jsonmem_load(body, JSON_DECODE_ANY, &position);
     if (call->input == NULL) {
-        /* The error's text quotes the body. */
-        sodium_memzero(error.text, sizeof error.text);
-        return call_fail(call, 400, "failed to parse JSON input at byte %d", error.position);
+        return call_fail(call, 400, "failed to parse JSON input at byte %d", position);
     }
     if (json_is_null(call->input)) {
         call->input = json_object();
@@ -179,6 +175,7 @@ uint32_t field_seconds(struct call *call, const json_t *object, const char *name
     return 0;
 }
 
+/* Line ends are skipped, because Go does so and `base64` writes them. */
 static struct field_data decode(struct call *call, const char *name, const char *text, bool url)
 {
     size_t length = strlen(text);
@@ -186,7 +183,8 @@ static struct field_data decode(struct call *call, const char *name, const char 
 
     if (data.base == NULL) {
         (void)call_fail_with(call, QUADHSM_ENOMEM, "");
-    } else if (!base64_decode(text, length, url, data.base, &data.size)) {
+    } else if (!base64_decode(text, length, url ? BASE64_URL : BASE64_PADDED, "\r\n", data.base,
+                              BASE64_DATA_ROOM(length), &data.size)) {
         (void)call_fail(call, 400, "%s is not valid base64", name);
     }
     return data;
@@ -230,7 +228,7 @@ json_t *field_encode(struct bytes data, uint32_t version, bool url)
     if (version > 0) {
         length = snprintf(text, PREFIX_ROOM, PREFIX "%u:", version);
     }
-    base64_encode(data, url, text + length);
+    base64_encode(data, url ? BASE64_URL : BASE64_PADDED, text + length);
     value = json_string_nocheck(text);
     wipe_free(text);
     return value;

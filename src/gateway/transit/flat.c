@@ -1,4 +1,5 @@
 /* The short way for flat objects. See flat.h. */
+#include "gateway/core/jsonmem.h"
 #include "gateway/transit/flat.h"
 
 #include <string.h>
@@ -163,16 +164,6 @@ json_t *flat_read(struct bytes text)
     return object;
 }
 
-static int on_text(const char *text, size_t size, void *output)
-{
-    return wipe_append(output, text, size) ? 0 : -1;
-}
-
-static bool write_any(const json_t *value, struct wipe_buffer *output)
-{
-    return json_dump_callback(value, on_text, output, JSON_COMPACT | JSON_ENCODE_ANY) == 0;
-}
-
 static bool write_plain(const char *text, size_t length, struct wipe_buffer *output)
 {
     return wipe_append(output, "\"", 1) && wipe_append(output, text, length) &&
@@ -195,7 +186,7 @@ static bool write_simple(json_t *value, struct wipe_buffer *output)
     size_t length = json_string_length(value);
 
     return text != NULL && is_plain(text, length) ? write_plain(text, length, output)
-                                                  : write_any(value, output);
+                                                  : jsonmem_dump(value, output);
 }
 
 static bool write_object(json_t *value, bool (*write_value)(json_t *, struct wipe_buffer *),
@@ -204,7 +195,7 @@ static bool write_object(json_t *value, bool (*write_value)(json_t *, struct wip
     const char *separator = "{";
 
     if (json_object_size(value) == 0 || !has_plain_names(value)) {
-        return write_any(value, output);
+        return jsonmem_dump(value, output);
     }
     for (void *at = json_object_iter(value); at != NULL; at = json_object_iter_next(value, at)) {
         if (!wipe_append(output, separator, 1) ||

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "gateway/core/identity.h"
+#include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
 #include "gateway/transit/auth.h"
 #include "gateway/transit/field.h"
@@ -91,7 +92,9 @@ static struct bytes body_of(const struct request *request)
 static void run(struct work *work)
 {
     struct request *first = (struct request *)work;
+    bool was_short;
 
+    (void)jsonmem_was_short();
     for (struct work *each = work; each != NULL; each = each->with) {
         struct call *call = &((struct request *)each)->call;
 
@@ -104,9 +107,14 @@ static void run(struct work *work)
         first->route.run(&first->call);
     }
     quadhsm_set_reference(NULL);
+    was_short = jsonmem_was_short();
     for (struct work *each = work; each != NULL; each = each->with) {
         struct request *request = (struct request *)each;
 
+        if (was_short) {
+            call_recover(&request->call);
+            (void)call_fail_with(&request->call, QUADHSM_ENOMEM, "");
+        }
         request->status = call_finish(&request->call, &request->output);
     }
     sodium_stackzero(STACK_WIPE_SIZE);

@@ -1,5 +1,5 @@
 /* Base64 in blocks. See base64.h. */
-#include "gateway/transit/base64.h"
+#include "base/base64.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -7,10 +7,11 @@
 #define BLOCK_LENGTH 64u
 #define BLOCK_SIZE 48u
 
-static int variant(bool url)
-{
-    return url ? sodium_base64_VARIANT_URLSAFE_NO_PADDING : sodium_base64_VARIANT_ORIGINAL;
-}
+static const int variants[] = {
+    [BASE64_PADDED] = sodium_base64_VARIANT_ORIGINAL,
+    [BASE64_UNPADDED] = sodium_base64_VARIANT_ORIGINAL_NO_PADDING,
+    [BASE64_URL] = sodium_base64_VARIANT_URLSAFE_NO_PADDING,
+};
 
 /* Returns 0xff or 0. */
 static uint8_t within(uint8_t value, uint8_t first, uint8_t last)
@@ -41,21 +42,43 @@ static bool decode_block(const char *text, uint8_t *ret_data)
     return valid != 0;
 }
 
-bool base64_decode(const char *text, size_t length, bool url, uint8_t *ret_data, size_t *ret_size)
+/* libsodium 1.0.18 takes each byte above ASCII for the last digit, and a NUL for one of the
+ * characters to skip. */
+static bool is_ascii(const char *text, size_t length)
+{
+    uint8_t valid = 0xff;
+
+    for (size_t i = 0; i < length; i++) {
+        valid &= within((uint8_t)text[i], 1, 0x7f);
+    }
+    return valid != 0;
+}
+
+bool base64_decode(const char *text, size_t length, enum base64_form form, const char *skipped,
+                   uint8_t *ret_data, size_t room, size_t *ret_size)
 {
     size_t size = 0, rest;
 
-    while (!url && length >= BLOCK_LENGTH && decode_block(text, ret_data + size)) {
+    while (form != BASE64_URL && length >= BLOCK_LENGTH && room - size >= BLOCK_SIZE &&
+           decode_block(text, ret_data + size)) {
         text += BLOCK_LENGTH;
         length -= BLOCK_LENGTH;
         size += BLOCK_SIZE;
     }
-    if (sodium_base642bin(ret_data + size, BASE64_DATA_ROOM(length), text, length, "\r\n", &rest,
-                          NULL, variant(url)) != 0) {
+    if (!is_ascii(text, length) || sodium_base642bin(ret_data + size, room - size, text, length,
+                                                     skipped, &rest, NULL, variants[form]) != 0) {
         return false;
     }
     *ret_size = size + rest;
     return true;
+}
+
+bool base64_decode_exactly(const char *text, size_t length, enum base64_form form,
+                           uint8_t *ret_data, size_t size)
+{
+    size_t found = 0;
+
+    return base64_decode(text, length, form, NULL, ret_data, size, &found) && found == size;
 }
 
 static void encode_block(const uint8_t *data, char *ret_text)
@@ -79,13 +102,13 @@ static void encode_block(const uint8_t *data, char *ret_text)
     memcpy(ret_text, digits, sizeof digits);
 }
 
-void base64_encode(struct bytes data, bool url, char *ret_text)
+void base64_encode(struct bytes data, enum base64_form form, char *ret_text)
 {
-    for (; !url && data.size >= BLOCK_SIZE; data.size -= BLOCK_SIZE) {
+    for (; form != BASE64_URL && data.size >= BLOCK_SIZE; data.size -= BLOCK_SIZE) {
         encode_block(data.base, ret_text);
         data.base += BLOCK_SIZE;
         ret_text += BLOCK_LENGTH;
     }
     (void)sodium_bin2base64(ret_text, BASE64_TEXT_ROOM(data.size), data.base, data.size,
-                            variant(url));
+                            variants[form]);
 }
