@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "hsm/lifecycle.h"
+#include "hsm/object_private.h"
 
 #define SPARE_SUFFIX ".restored"
 #define SPARE_BASE_SIZE_MAX (KEY_NAME_SIZE_MAX - (sizeof SPARE_SUFFIX "-99" - 1))
@@ -84,6 +85,30 @@ bool named_return_is_same(const struct secret *partition_key, const struct objec
     named_return_id(partition_key, one, ids[0]);
     named_return_id(partition_key, other, ids[1]);
     return memcmp(ids[0], ids[1], OBJECT_ID_SIZE) == 0;
+}
+
+void named_return_restrict(struct amendment *amendment, const struct object *record)
+{
+    const struct attribute *attribute;
+    struct object_walk walk = {0, 0};
+
+    lifecycle_restrict(amendment, record, false);
+    while ((attribute = object_next(record, &walk)) != NULL) {
+        const struct attribute_rule *rule =
+            object_rule(record->object_class, record->key_type, attribute->type);
+
+        if (rule != NULL &&
+            (rule->changed == CHANGED_TO_TRUE || rule->changed == CHANGED_TO_FALSE) &&
+            object_flag(record, attribute->type) == (rule->changed == CHANGED_TO_TRUE)) {
+            amendment_put_flag(amendment, attribute->type, rule->changed == CHANGED_TO_TRUE);
+        }
+    }
+}
+
+bool named_return_would_end(const struct object *public, const struct object *key)
+{
+    return lifecycle_state(public) >= LIFECYCLE_DEACTIVATED &&
+           (key == NULL || lifecycle_state(public) > lifecycle_state(key));
 }
 
 /* Only the time ties the HMAC key of an older build to its version. It may be older than the

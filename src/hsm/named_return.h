@@ -14,6 +14,8 @@
 /* In a name object: the last backup that was restored has the name disabled, so its versions come
  * back disabled. They can arrive in later requests than its name object. */
 #define NAMED_RETURN_DISABLES (CKA_VENDOR_DEFINED | 0x51480027UL)
+/* In the name object of a spare name that has got no version of its own: its keys may move back. */
+#define NAMED_RETURN_MOVES (CKA_VENDOR_DEFINED | 0x51480028UL)
 
 /* The id of the key of the version that @part of @head belongs to. */
 void named_return_owner(const struct object *head, const struct object *part,
@@ -32,6 +34,13 @@ void named_return_id(const struct secret *partition_key, const struct object *ke
 /* Are two records with one id of the same key or name? Both have their key material. */
 bool named_return_is_same(const struct secret *partition_key, const struct object *one,
                           const struct object *other);
+
+/* Give the key of @amendment the restrictions of another @record of it: its state, and the flags
+ * that can be changed only in one direction, such as CKA_EXTRACTABLE. */
+void named_return_restrict(struct amendment *amendment, const struct object *record);
+/* A key that comes back takes the state of its public half. One person may end a public key that
+ * has no name, so such a half must not join a key that officers would have to end. */
+bool named_return_would_end(const struct object *public, const struct object *key);
 
 /* Can @key, as this @part, be of one version with @other, which is a different part? */
 bool named_return_fits(const struct object *key, enum key_name_part part,

@@ -207,20 +207,31 @@ run approved as_po purge twice.restored --yes
 check "a purge takes the records of a key under both names" prints_no "secret key.* twice" as_po deleted
 
 run key generate --type aes:256 --label again --id 5159
-run key encrypt again --in "$work/data" --out "$work/again.cms"
 run "$quadhsm" cluster backup "$work/backup-again"
 run key destroy again --yes
 run officer backup restore-key "$work/backup-again" again --partition apps --recovery "$recovery_secret"
-run key name again renamed
-check "a key from a backup skips numbers at its first rotation" prints "numbers 2 to 101 are skipped" key rotate again
-check_refused "its record in the trash is not offered as another key" 1 "5159  an old record" zeroize again
-check_refused "and its id zeroizes nothing" 1 "in use again as renamed:v1" zeroize 5159
-run key set renamed --min-encrypt-version 102
-run approved zeroize renamed:v102
-check_refused "nor does its old label" 1 "in use again as renamed:v1" zeroize again
-check "so the key still opens its data" opens renamed again.cms
+check "a key from a backup leaves the trash" prints_no "^again" as_po deleted
+check "and skips numbers at its first rotation" prints "numbers 2 to 101 are skipped" key rotate again
+run key disable again:v1
+check "enabling a name tells of a version that stays disabled" prints "key enable again:v1" key enable again
 run key generate --type aes:128 --label 5159
 check_refused "an id that is also a label is not offered" 1 "[0-9a-f]{32}  a version" key destroy 5159 --yes
+
+run key generate --type ec:P-256 --name aside --id 5160
+run key destroy aside --yes
+run key generate --type ec:P-256 --name aside
+run approved as_po undelete aside
+check_refused "the old record of a key that is in use again is called so" 1 "an old record" zeroize 5160
+check_refused "and its id zeroizes nothing" 1 "in use again as aside.restored" zeroize "$(offered 'an old record')"
+run key destroy aside --yes
+run pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
+    --delete-object --type pubkey --id 5160
+run approved as_po undelete aside.restored
+check "a half that comes back does not move its key" prints "EC pair.*aside.restored:v1" key list --versions
+run key generate --type aes:256 --label hidden
+run key destroy hidden --yes
+run key generate --type aes:256 --name hidden
+check "a shared label is reported, also in JSON" prints shared_names approved as_po undelete hidden --json
 
 # ---- approvals and rules
 

@@ -16,6 +16,8 @@
 
 /* A change has room for these records, beside the compares of an approval. */
 #define BATCH_MAX 32u
+/* A partition that exists may have each key in its trash too, whose removal takes another write. */
+#define BATCH_BESIDE_TRASH_MAX 20u
 #define BATCH_SIZE_MAX 100000u /* bytes of their values, unless a single one has more */
 
 struct restoring {
@@ -124,7 +126,8 @@ static int send_objects(struct restoring *restoring)
     const struct backup_plan *plan = &restoring->plan;
     struct progress *progress = progress_begin(&restoring->cli->output, true, "restoring");
     char text[PROGRESS_TEXT_ROOM];
-    size_t count_max = BATCH_MAX;
+    const size_t most = restoring->exists ? BATCH_BESIDE_TRASH_MAX : BATCH_MAX;
+    size_t count_max = most;
     enum qh_err err = QH_OK;
 
     for (size_t sent = 0; err == QH_OK && sent < plan->object_count;) {
@@ -139,7 +142,7 @@ static int send_objects(struct restoring *restoring)
             err = QH_OK;
         } else if (err == QH_OK) {
             sent += taken;
-            count_max = count_max < BATCH_MAX ? count_max + 1 : BATCH_MAX;
+            count_max = count_max < most ? count_max + 1 : most;
             note_answer(restoring, response->kept);
         }
         (void)snprintf(text, sizeof text, "restoring: %zu of %zu objects", sent,

@@ -155,16 +155,13 @@ static const char *explain_back(struct bytes label)
                         safe);
 }
 
-/* An id from the list of destroyed keys does not mean the key that works under another label. */
-static const struct keyref_object *find_relabelled(const struct keyref_set *set,
-                                                   const struct keyref_object *object)
+/* An id from the list of destroyed keys does not mean the key that is in use again. */
+static const struct keyref_object *find_back(const struct keyref_set *set,
+                                             const struct keyref_object *object)
 {
     const struct keyref_object *live = keyref_live_copy(set, object);
 
-    return live != NULL && (object->hits & (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT)) != 0 &&
-                   bytes_compare(live->label, object->label) != 0
-               ? live
-               : NULL;
+    return (object->hits & (KEYREF_BY_KEY_ID | KEYREF_BY_OBJECT)) != 0 ? live : NULL;
 }
 
 /* Return why the text is not enough, or NULL. Without --whole, no further key is destroyed. */
@@ -185,11 +182,12 @@ static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
         if (object->mark < KEYREF_PART || object->object_class == CKO_DATA) {
             continue;
         }
-        live = find_relabelled(set, object);
+        live = find_back(set, object);
         if (live != NULL) {
             return explain_back(live->label);
         }
-        if (!whole && object->mark == KEYREF_PART && object->part != KEY_NAME_PUBLIC) {
+        if (!whole && object->mark == KEYREF_PART && object->name.size > 0 &&
+            object->part != KEY_NAME_PUBLIC) {
             return set->kind == KEYREF_NAME
                        ? "nothing was destroyed, because this name has several versions or an HMAC "
                          "key: add --whole to zeroize them all, or give one version as NAME:vN"

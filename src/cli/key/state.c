@@ -1,6 +1,7 @@
 /* Disables and enables keys, and changes their states and tags. */
 #include "cli/key/state.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
@@ -112,19 +113,23 @@ static bool is_label_of_name(const struct usekey *key)
 
 static void warn_if_still_disabled(const struct usekey *key)
 {
-    struct keyinfo info;
+    struct bytes name = attrlist_bytes_of(key->found.head, CKA_QUADHSM_NAME);
+    struct attrlist query = {.count = 0};
+    struct quadhsm_object **list = NULL;
+    struct keyref_object part;
+    size_t count = 0;
 
-    for (size_t i = 0; i < key->found.count; i++) {
-        const struct quadhsm_object *object = key->found.objects[i];
-
-        if (!attrlist_class_is(object, CKO_DATA) && !attrlist_class_is(object, CKO_PUBLIC_KEY) &&
-            attrlist_flag_of(object, CKA_QUADHSM_DISABLED)) {
-            keyinfo_of(object, &info);
-            cli_notice(key->cli,
-                       "its newest version is disabled by itself: run quadhsm key enable %s",
-                       info.id[0] != '\0' ? info.id : info.handle);
-        }
+    attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
+    attrlist_add_flag(&query, CKA_QUADHSM_DISABLED, true);
+    if (quadhsm_find(key->token, query.list, query.count, 1, &list, &count) == QUADHSM_OK &&
+        count > 0) {
+        keyfind_describe(list[0], &part);
+        cli_notice(key->cli,
+                   "a version is disabled by itself: run quadhsm key enable %.*s:v%" PRIu32
+                   ", and look for others with quadhsm key list --versions",
+                   (int)name.size, (const char *)name.base, part.version);
     }
+    quadhsm_objects_free(list, count);
 }
 
 static int disable_name(struct usekey *key, bool disabled)

@@ -433,7 +433,8 @@ static bool is_companion(struct keyref_object *const *chosen, size_t count,
     bool related = false;
 
     for (size_t i = 0; i < count; i++) {
-        if (is_of_pair(chosen[i]) && is_same(chosen[i]->key_id, object->key_id)) {
+        if (is_of_pair(chosen[i]) && is_same(chosen[i]->key_id, object->key_id) &&
+            !(is_version(chosen[i]) && is_version(object) && !same_name(chosen[i], object))) {
             if (chosen[i]->object_class == object->object_class && !is_certificate(object)) {
                 return false;
             }

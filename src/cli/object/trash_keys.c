@@ -288,7 +288,12 @@ static void say_changed(struct trash_asking *asking, bool discard)
         returned_add_shared(&returned, asking->responses[i]->kept);
     }
     if (output->json) {
-        output_json(output, trash_rows_of(asking, asking->count, key_json));
+        json_t *rows = trash_rows_of(asking, asking->count, key_json);
+
+        if (returned.shared != NULL) {
+            (void)json_object_set(json_array_get(rows, 0), "shared_names", returned.shared);
+        }
+        output_json(output, rows);
     } else if (options_flag(&asking->cli->options, "all")) {
         size_t whole = asking->count - count_pairs(asking, asking->count);
 

@@ -14,6 +14,7 @@
 #include "node/admin/bring_back_name.h"
 #include "node/change/room.h"
 #include "node/object/parts.h"
+#include "node/object/to_trash.h"
 #include "node/request/node.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
@@ -245,8 +246,17 @@ static QH_RESULT move_present(struct bring_back *back, const struct arrival *arr
         err = bring_back_name_find(back, present, present, place, &home);
     }
     *ret_moved = home != NULL && home != before;
+    if (*ret_moved && is_plain && place.part == KEY_NAME_PUBLIC) {
+        *ret_moved = !named_return_would_end(
+            present,
+            edits_part(&back->edits, (struct named_place){home, place.version, KEY_NAME_KEY}));
+    }
     if (err == QH_OK && *ret_moved && is_plain && place.part == KEY_NAME_KEY) {
-        err = bring_back_name_lead(back, &home, place.version);
+        struct amendment stricter = {.object = present};
+
+        lifecycle_restrict(&stricter, arrival->asked, false);
+        err = edits_amend(&back->edits, &stricter, &present);
+        err = err == QH_OK ? bring_back_name_lead(back, &home, place.version) : err;
     }
     if (err != QH_OK || !*ret_moved) {
         return err;
@@ -272,17 +282,37 @@ static QH_RESULT note_backup(struct bring_back *back, const struct object *key, 
     return err == QH_ELIMIT ? QH_OK : err;
 }
 
+/* A key has the attributes of its backup, unless only its record @latest in the trash tells its
+ * present id or name. */
+static bool is_backup_enough(const struct bring_back *back, const struct arrival *arrival,
+                             const struct object *latest, struct bytes sealed)
+{
+    enum key_name_part part = named_part(arrival->asked);
+
+    return back->from_backup && sealed.base != arrival->sealed.base &&
+           memcmp(arrival->id, arrival->asked_id, OBJECT_ID_SIZE) == 0 &&
+           (named_part(latest) == KEY_NAME_PARTS ||
+            (part != KEY_NAME_PARTS && named_is_at(latest, named_beside(arrival->asked, part))));
+}
+
 static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
 {
     const struct view *view = back->edits.request->node->view;
     const struct object *key = NULL, *home = NULL;
     struct amendment stricter = {.count = 0};
-    struct object *latest = NULL;
+    struct object *latest = NULL, *destroyed = NULL;
     struct named_place place;
     struct bytes sealed;
     enum qh_err err = open_latest(back, arrival, &latest, &sealed);
 
+    if (err == QH_OK && is_backup_enough(back, arrival, latest, sealed)) {
+        destroyed = latest;
+        latest = NULL;
+        sealed = arrival->sealed;
+        err = open_sealed(back, arrival->id, sealed, false, &latest);
+    }
     if (err != QH_OK) {
+        object_free(destroyed);
         return err;
     }
     place = place_of(back, arrival, latest);
@@ -291,15 +321,17 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     }
     if (err != QH_OK) {
         object_free(latest);
+        object_free(destroyed);
         return err;
     }
-    /* The trash may have an older word on the key than a backup, because a restore leaves it. */
+    /* Either of the trash and a backup may have the later word. */
     stricter.object = latest;
     if (back->from_backup) {
-        lifecycle_restrict(&stricter, arrival->asked, false);
+        named_return_restrict(&stricter, destroyed != NULL ? destroyed : arrival->asked);
     }
-    if (back->from_backup && home != NULL && place.part == KEY_NAME_KEY &&
-        object_flag(home, NAMED_RETURN_DISABLES)) {
+    object_free(destroyed);
+    if (home != NULL && place.part == KEY_NAME_KEY &&
+        bring_back_name_disables(back, place.member, home)) {
         amendment_put_flag(&stricter, CKA_QUADHSM_DISABLED, true);
     }
     if (view_origin_was_marked(view, back->edits.context.partition->id, arrival->asked_id)) {
@@ -502,15 +534,41 @@ QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object
                                                                                        : QH_ENOMEM;
 }
 
+/* A key that is back from a backup leaves the trash, as far as the change has room. *count is the
+ * number of its writes. */
+static QH_RESULT leave_trash(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
+                             struct change_list *changes, unsigned *count)
+{
+    struct object *object = NULL;
+    struct store_record record;
+    enum qh_err err = QH_OK;
+    size_t position = 0;
+
+    while (err == QH_OK && *count < EDITS_MAX &&
+           trash_index_next(&back->trash, id, &position, &record)) {
+        err =
+            object == NULL ? edits_open(&back->edits, edits_get(&back->edits, id), &object) : QH_OK;
+        if (err == QH_OK) {
+            err = to_trash_drop(&back->edits.context, object, &record, changes, count);
+        }
+    }
+    object_free(object);
+    return err;
+}
+
 /* A later object can change the label of an earlier one, so all are described at the end. */
 QH_RESULT bring_back_commit(const struct bring_back *back, struct request *request,
                             struct change_list *changes)
 {
     enum qh_err err = edits_commit(&back->edits, changes);
+    unsigned count = back->edits.count;
 
     for (unsigned i = 0; err == QH_OK && i < back->answer_count; i++) {
         err = describe(back, edits_get(&back->edits, back->answers[i].id), back->answers[i].info);
         err = err == QH_OK ? note_shared(back, back->answers[i].id, back->answer) : err;
+        if (err == QH_OK && back->from_backup && back->answers[i].info->former_name.len == 0) {
+            err = leave_trash(back, back->answers[i].id, changes, &count);
+        }
     }
     return err == QH_OK
                ? room_for_objects(request, back->edits.store, back->edits.context.partition,

@@ -1,8 +1,8 @@
 /* Puts objects from the trash or from a backup back into their partition. Nothing that the cluster
  * says about a key or a name is lost by that:
  *
- *   - The latest record of the key in the trash wins over the one that is asked for, and gets
- *     the state of a backup's record if that is stricter.
+ *   - The latest record of the key in the trash wins over an older one there. A key from a backup
+ *     has the restrictions of both records, and then leaves the trash.
  *   - A key gets its mark again if the partition remembers it (Partition.marked).
  *   - A part of a version comes back into a name, with the restrictions of the other parts
  *     (bring_back_name.h).

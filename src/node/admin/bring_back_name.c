@@ -66,6 +66,7 @@ static QH_RESULT put_head(struct bring_back *back, struct bytes name, const stru
     if (!is_same(name, named_name(model))) {
         named_rename(&amendment, back->edits.context.partition->key, name);
         amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATE_EVERY, 0);
+        amendment_put_flag(&amendment, NAMED_RETURN_MOVES, true);
     }
     if (back->from_backup) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
@@ -99,7 +100,32 @@ static QH_RESULT invent_head(struct bring_back *back, struct bytes name, struct 
     amendment_put_ulong(&amendment, CKA_QUADHSM_VERSION, place.version);
     amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
     amendment_put_flag(&amendment, CKA_QUADHSM_DISABLED, true);
+    amendment_put_flag(&amendment, NAMED_RETURN_MOVES, !is_same(name, named_name(place.member)));
     return edits_amend(&back->edits, &amendment, ret_head);
+}
+
+/* After the restore of a cluster, its trash can be older than a backup. The stricter minimum holds,
+ * and a backup that knows more versions has the later settings. */
+static QH_RESULT take_settings(struct bring_back *back, const struct object **head,
+                               const struct object *given)
+{
+    static const CK_ATTRIBUTE_TYPE later[] = {CKA_QUADHSM_MIN_ENCRYPT_VERSION,
+                                              CKA_QUADHSM_ROTATE_EVERY};
+    uint64_t least = object_ulong(given, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0);
+    struct amendment amendment = {.object = *head};
+
+    if (least > object_ulong(*head, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0)) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_MIN_DECRYPT_VERSION, least);
+    }
+    if (named_highest(given) > named_highest(*head) &&
+        is_same(named_name(given), named_name(*head))) {
+        for (size_t i = 0; i < sizeof later / sizeof later[0]; i++) {
+            amendment_put_ulong(&amendment, later[i], object_ulong(given, later[i], 0));
+        }
+        amendment_put_flag(&amendment, CKA_QUADHSM_WITH_HMAC,
+                           object_flag(given, CKA_QUADHSM_WITH_HMAC));
+    }
+    return edits_amend(&back->edits, &amendment, head);
 }
 
 /* Make the missing name object of @name from the best record that there is: its own in the trash,
@@ -122,8 +148,41 @@ static QH_RESULT make_head(struct bring_back *back, struct bytes name, struct na
     } else if (err == QH_OK && !back->from_backup) {
         err = invent_head(back, name, place, ret_head);
     }
+    if (err == QH_OK && given != NULL && back->from_backup) {
+        err = take_settings(back, ret_head, given);
+    }
     object_free(destroyed);
     return err;
+}
+
+/* Return the name object with this @number among the names of @member (named_return_spare()), if it
+ * is there and stands for the keys of @member. */
+static const struct object *find_related(const struct bring_back *back, const struct object *member,
+                                         unsigned number)
+{
+    char room[KEY_NAME_SIZE_MAX + 1];
+    const struct object *head =
+        edits_head(&back->edits, named_return_spare(named_name(member), number, room));
+
+    return head != NULL && named_same_series(head, member) ? head : NULL;
+}
+
+static const struct object *find_first_related(const struct bring_back *back,
+                                               const struct object *member)
+{
+    const struct object *head = NULL;
+
+    for (unsigned number = 0; head == NULL && number <= NAMED_SPARES_MAX; number++) {
+        head = find_related(back, member, number);
+    }
+    return head;
+}
+
+/* A spare name that was rotated keeps its versions. Elsewhere one could become the newest again. */
+static bool has_settled(const struct object *head, const struct object *member)
+{
+    return head != NULL && !object_flag(head, NAMED_RETURN_MOVES) &&
+           named_return_is_spare(named_name(head), named_name(member));
 }
 
 /* A number above the highest one shows that the name object has missed rotations. */
@@ -144,8 +203,7 @@ static QH_RESULT note_record(struct bring_back *back, const struct object **head
     note_number(&amendment, named_highest(record));
     if (back->from_backup) {
         amendment_put_flag(&amendment, NAMED_RETURN_DISABLES,
-                           object_flag(record, CKA_QUADHSM_DISABLED) &&
-                               !object_flag(*head, CKA_QUADHSM_DISABLED));
+                           object_flag(record, CKA_QUADHSM_DISABLED));
     }
     return edits_amend(&back->edits, &amendment, head);
 }
@@ -153,6 +211,11 @@ static QH_RESULT note_record(struct bring_back *back, const struct object **head
 QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *head,
                                const struct object **ret_home, bool *ret_was_there)
 {
+    *ret_home = find_first_related(back, head);
+    *ret_was_there = has_settled(*ret_home, head);
+    if (*ret_was_there) {
+        return note_record(back, ret_home, head);
+    }
     for (unsigned number = 0; number <= NAMED_SPARES_MAX; number++) {
         char room[KEY_NAME_SIZE_MAX + 1];
         struct bytes name = named_return_spare(named_name(head), number, room);
@@ -168,6 +231,15 @@ QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *hea
         }
     }
     return refuse_full(back);
+}
+
+bool bring_back_name_disables(const struct bring_back *back, const struct object *member,
+                              const struct object *home)
+{
+    const struct object *first = find_first_related(back, member);
+
+    return back->from_backup && first != NULL && object_flag(first, NAMED_RETURN_DISABLES) &&
+           !object_flag(home, CKA_QUADHSM_DISABLED);
 }
 
 /* ---- parts of versions ---- */
@@ -204,11 +276,9 @@ static const struct object *find_owner(const struct bring_back *back, const stru
                                        const struct object *present, struct named_place place)
 {
     for (unsigned number = 0; place.part != KEY_NAME_KEY && number <= NAMED_SPARES_MAX; number++) {
-        char room[KEY_NAME_SIZE_MAX + 1];
-        const struct object *head =
-            edits_head(&back->edits, named_return_spare(named_name(place.member), number, room));
+        const struct object *head = find_related(back, place.member, number);
 
-        if (head != NULL && named_same_series(head, place.member) &&
+        if (head != NULL &&
             edits_part(&back->edits, (struct named_place){head, place.version, KEY_NAME_KEY}) !=
                 NULL &&
             has_room(back, part, present, (struct named_place){head, place.version, place.part})) {
@@ -232,35 +302,32 @@ static QH_RESULT find_former(const struct bring_back *back, const struct object 
     return err;
 }
 
-/* A version that was rotated under its @former spare name must not become the newest again. */
-static bool would_revive(const struct object *former, struct named_place place)
-{
-    return former != NULL && named_return_is_spare(named_name(former), named_name(place.member)) &&
-           named_version(former) > named_highest(place.member) &&
-           place.version < named_version(former) && place.version >= named_version(place.member);
-}
-
 static QH_RESULT find_first_home(struct bring_back *back, const struct object *key,
                                  const struct object *present, const struct object *former,
                                  struct named_place place, const struct object **ret_home)
 {
     const struct object *living = NULL;
+    bool skips = has_settled(former, place.member);
 
     for (unsigned number = 0; number <= NAMED_SPARES_MAX; number++) {
         char room[KEY_NAME_SIZE_MAX + 1];
         struct bytes name = named_return_spare(named_name(place.member), number, room);
         struct named_place there = {edits_head(&back->edits, name), place.version, place.part};
         bool is_new = there.member == NULL;
-        enum qh_err err =
-            is_new ? make_head(back, name, place, living, NULL, &there.member) : QH_OK;
+        enum qh_err err;
 
+        skips = skips && !is_same(name, named_name(former));
+        if (skips) {
+            continue;
+        }
+        err = is_new ? make_head(back, name, place, living, NULL, &there.member) : QH_OK;
         if (err != QH_OK || there.member == NULL) {
             return err;
         }
         if (!named_same_series(there.member, place.member)) {
             continue;
         }
-        if ((is_new || has_room(back, key, present, there)) && !would_revive(former, there)) {
+        if (is_new || has_room(back, key, present, there)) {
             *ret_home = there.member;
             return QH_OK;
         }

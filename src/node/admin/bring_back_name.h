@@ -14,6 +14,11 @@
 QH_RESULT bring_back_name_head(struct bring_back *back, const struct object *head,
                                const struct object **ret_home, bool *ret_was_there);
 
+/* Must a version of the name of @member be disabled in @home, because its backup has the name so?
+ */
+bool bring_back_name_disables(const struct bring_back *back, const struct object *member,
+                              const struct object *home);
+
 /* Find or make the name object that takes @key at @place. @present is that key in the partition, or
  * NULL. *ret_home is NULL if a backup's name object has not arrived, and no record of it is known.
  */

@@ -191,7 +191,8 @@ static void forget(struct restoring *restoring)
     change_delete(restoring->list, record_key_bytes(&restoring->trash));
 }
 
-/* The record of a key under a spare name stays, so that the key can move to its own name later. */
+/* The record of a key under a spare name stays, so that the key can move to its own name later.
+ * An outdated record of a key that is in use goes, and does not keep others in the trash. */
 static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__KeptItem *item)
 {
     const struct object_context *context = &restoring->back->edits.context;
@@ -206,12 +207,6 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
         return err;
     }
     err = bring_back_object(restoring->back, object, restoring->record.value, &result);
-    /* A version that a backup has brought back must not keep the rest of its name in the trash. */
-    if (err == QH_OK && result.was_there && named_name(object).size == 0) {
-        *restoring->ret_detail = "the key is there already, for example from a backup: remove its "
-                                 "destroyed copy with `quadhsm key purge`";
-        err = QH_EEXIST;
-    }
     if (err == QH_OK) {
         err = bring_back_answer(restoring->back, object, &result, answer);
     }

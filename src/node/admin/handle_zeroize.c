@@ -7,6 +7,7 @@
  * remove them afterwards. */
 #include <string.h>
 
+#include "base/explain.h"
 #include "hsm/object.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
@@ -87,6 +88,12 @@ static QH_RESULT remove_key(struct request *request, struct edits *edits, Protob
     if (!found && places.count == 0) {
         *ret_detail = "the partition has no such key, nor is one kept to be restored";
         return QH_ENOTFOUND;
+    }
+    if (places.count == TRASH_DELETES_MAX) {
+        return explain_limit(ret_detail,
+                             "nothing was destroyed, because the trash has %u or more records "
+                             "with this id: remove them with `quadhsm key purge` first",
+                             TRASH_DELETES_MAX);
     }
     /* The partition officer sees the record in the trash, but not the key. */
     if (places.count > 0 && object != NULL && object->is_private &&

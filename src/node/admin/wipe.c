@@ -17,6 +17,7 @@
 #include "node/control/change_list_private.h"
 #include "node/control/control.h"
 #include "node/control/trash.h"
+#include "node/object/to_trash.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -26,6 +27,8 @@ struct wipe { /* request->state */
     bool ending;  /* the transaction in flight removes the id from the record */
     bool scanned; /* every object was examined */
     bool refused;
+    bool is_trash_clear; /* no outdated record there would outlast its object's new one */
+    struct to_trash_search outdated;
     enum qh_err err;          /* the first error */
     struct record_key after;  /* the last object examined; size 0: none */
     struct record_key key;    /* the key of the partition's record */
@@ -167,6 +170,27 @@ static QH_RESULT propose_batch(struct wipe *wipe)
     return propose(wipe, &list);
 }
 
+static QH_RESULT propose_outdated(struct wipe *wipe)
+{
+    struct change_list list = {.err = QH_OK};
+    struct object_context context;
+    enum qh_err err;
+
+    view_enter();
+    wipe->outdated.from_unix_s = trash_until_unix_s(wipe->request->node) + 1;
+    err = object_context_open(wipe->request, &context);
+    if (err == QH_OK) {
+        err = to_trash_drop_next(&context, store_of(wipe), &wipe->outdated, &list);
+    }
+    view_leave();
+    wipe->is_trash_clear = wipe->outdated.count == 0;
+    if (err != QH_OK || wipe->is_trash_clear) {
+        change_list_clear(&list);
+        return err;
+    }
+    return propose(wipe, &list);
+}
+
 /* Propose the partition's record without the request's id. */
 static QH_RESULT propose_end(struct wipe *wipe, Qhrec__Partition *message)
 {
@@ -233,7 +257,7 @@ static QH_RESULT scan(struct wipe *wipe, bool *ret_later)
     for (unsigned i = 0; err == QH_OK && i < WIPE_IN_FLIGHT_MAX && !wipe->scanned &&
                          wipe->in_flight < WIPE_IN_FLIGHT_MAX;
          i++) {
-        err = propose_batch(wipe);
+        err = wipe->is_trash_clear ? propose_batch(wipe) : propose_outdated(wipe);
     }
     *ret_later = err == QH_OK && !wipe->scanned && wipe->in_flight == 0;
     return err;
@@ -241,8 +265,8 @@ static QH_RESULT scan(struct wipe *wipe, bool *ret_later)
 
 static void start_again(struct wipe *wipe)
 {
-    wipe->scanned = wipe->refused = wipe->ending = false;
-    wipe->after.size = 0;
+    wipe->scanned = wipe->refused = wipe->ending = wipe->is_trash_clear = false;
+    wipe->after.size = wipe->outdated.after.size = 0;
 }
 
 /* Take one step from the current record. *ret_done is true if the request can be answered. */

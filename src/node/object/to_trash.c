@@ -6,58 +6,91 @@
 #include "hsm/named_return.h"
 #include "node/control/trash.h"
 
-struct leaving {
-    const struct object_context *context;
-    const uint8_t *id;
-    struct bytes value;
-    struct change_list *changes;
-    enum qh_err err;
-};
-
 /* *ret_object stays NULL if the record is damaged. */
-static QH_RESULT open_record(const struct leaving *leaving, struct bytes value,
-                             struct object **ret_object)
+static QH_RESULT open_record(const struct object_context *context, const uint8_t *id,
+                             struct bytes value, struct object **ret_object)
 {
-    const struct object_context *context = leaving->context;
     enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
-                                  leaving->id, value, true, ret_object);
+                                  id, value, true, ret_object);
 
     return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
 }
 
-static bool drop_if_same(void *data, const struct store_record *record)
+QH_RESULT to_trash_drop(const struct object_context *context, const struct object *object,
+                        const struct store_record *record, struct change_list *changes,
+                        unsigned *count)
 {
-    struct leaving *leaving = data;
-    const struct directory_partition *partition = leaving->context->partition;
-    struct object *object = NULL, *older = NULL;
+    struct object *older = NULL;
+    uint8_t id[OBJECT_ID_SIZE];
+    enum qh_err err;
+
+    object_id(object, id);
+    err = open_record(context, id, record->value, &older);
+    if (older != NULL && named_return_is_same(context->partition->key, object, older)) {
+        change_delete(changes, record->key);
+        (*count)++;
+    }
+    object_free(older);
+    return err;
+}
+
+struct scan {
+    const struct object_context *context;
+    const struct store *store;
+    struct to_trash_search *search;
+    struct change_list *changes;
+    enum qh_err err;
+};
+
+static bool drop_if_in_use(void *data, const struct store_record *record)
+{
+    struct scan *scan = data;
+    struct to_trash_search *search = scan->search;
+    struct object *object = NULL;
     struct record_trash trash;
+    struct store_record live;
+    struct record_key key;
 
     if (!record_key_is_trash(record->key, &trash) || trash.object == NULL ||
-        memcmp(trash.object, leaving->id, OBJECT_ID_SIZE) != 0 ||
-        memcmp(trash.partition, partition->id, PARTITION_ID_SIZE) != 0) {
+        (search->id != NULL && memcmp(trash.object, search->id, OBJECT_ID_SIZE) != 0) ||
+        memcmp(trash.partition, scan->context->partition->id, PARTITION_ID_SIZE) != 0) {
         return true;
     }
-    leaving->err = open_record(leaving, leaving->value, &object);
-    if (leaving->err == QH_OK) {
-        leaving->err = open_record(leaving, record->value, &older);
+    key = record_key_object(trash.partition, trash.object);
+    if (store_get(scan->store, record_key_bytes(&key), &live)) {
+        scan->err = open_record(scan->context, trash.object, live.value, &object);
     }
-    if (object != NULL && older != NULL && named_return_is_same(partition->key, object, older)) {
-        change_delete(leaving->changes, record->key);
+    if (object != NULL) {
+        scan->err = to_trash_drop(scan->context, object, record, scan->changes, &search->count);
+        search->after = record_key_destroyed(trash.until_unix_s, trash.partition, trash.object);
     }
     object_free(object);
-    object_free(older);
-    return leaving->err == QH_OK;
+    return scan->err == QH_OK && search->count < TO_TRASH_DROPS_MAX;
+}
+
+/* The trash is in the order of expiry, so this reads nothing unless the period was shortened. */
+QH_RESULT to_trash_drop_next(const struct object_context *context, const struct store *store,
+                             struct to_trash_search *search, struct change_list *changes)
+{
+    static const uint8_t lowest[PARTITION_ID_SIZE];
+    struct scan scan = {context, store, search, changes, QH_OK};
+    struct record_key prefix = record_prefix("k");
+    struct record_key after = search->after.size > 0
+                                  ? search->after
+                                  : record_key_destroyed(search->from_unix_s, lowest, lowest);
+
+    search->count = 0;
+    store_scan(store, record_key_bytes(&prefix), record_key_bytes(&after), drop_if_in_use, &scan);
+    return scan.err;
 }
 
 QH_RESULT to_trash(const struct object_context *context, const struct store *store,
                    const uint8_t id[OBJECT_ID_SIZE], struct bytes value,
                    struct change_list *changes)
 {
-    static const uint8_t lowest[PARTITION_ID_SIZE];
-    struct leaving leaving = {context, id, value, changes, QH_OK};
     uint64_t until_unix_s = trash_until_unix_s(context->request->node);
-    struct record_key prefix = record_prefix("k"), key;
     struct store_record record;
+    struct record_key key;
 
     /* A name object keeps its id when the name is made again, so a record that expires in the same
      * second may be there already. */
@@ -68,9 +101,6 @@ QH_RESULT to_trash(const struct object_context *context, const struct store *sto
         change_compare(changes, TXN_ABSENT, record_key_bytes(&key), 0);
         change_put(changes, record_key_bytes(&key), value);
     }
-    /* The trash is in the order of expiry, so this reads nothing unless the period was shortened.
-     */
-    key = record_key_destroyed(until_unix_s, lowest, lowest);
-    store_scan(store, record_key_bytes(&prefix), record_key_bytes(&key), drop_if_same, &leaving);
-    return leaving.err;
+    return to_trash_drop_next(
+        context, store, &(struct to_trash_search){.id = id, .from_unix_s = until_unix_s}, changes);
 }

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 
 #include "base/explain.h"
-#include "hsm/lifecycle.h"
 #include "hsm/named_next.h"
 #include "hsm/named_return.h"
 #include "hsm/record.h"
@@ -142,13 +141,9 @@ static QH_RESULT check_against_last(const struct addition *addition)
     return QH_OK;
 }
 
-/* A key that comes back takes the state of its public half. One person may end a public key that
- * has no name, so such a half must not join a key that officers would have to end. */
 static QH_RESULT check_public_state(const struct addition *addition, const struct object *key)
 {
-    CK_ULONG state = addition->public != NULL ? lifecycle_state(addition->public) : 0;
-
-    return state >= LIFECYCLE_DEACTIVATED && state > lifecycle_state(key)
+    return addition->public != NULL && named_return_would_end(addition->public, key)
                ? refuse(addition, QH_ETEMPLATE,
                         "the public key is deactivated or compromised, and the parts of a version "
                         "share their state: give the private key this state with quadhsm key "
@@ -303,6 +298,9 @@ static QH_RESULT put_head(struct addition *addition)
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
     } else if (addition->is_new || addition->way == VERSIONS_ROTATED) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, generation_of(addition));
+    }
+    if (addition->key != NULL) {
+        amendment_put_flag(&amendment, NAMED_RETURN_MOVES, false);
     }
     err = amendment_apply(&amendment, addition->head, &head);
     if (err == QH_OK) {

@@ -261,6 +261,14 @@ void naming_clear(bool for_good)
     }
 }
 
+void naming_wipe(void)
+{
+    Quadhsm__Request *message = OP(PARTITION_INIT, 3, partition_init);
+
+    message->partition_init->pin = wire_bytes(text_span("the PIN of po"));
+    ck_assert_int_eq(ask_as(message, USER, HSM_ROLE_NONE), QH_OK);
+}
+
 /* ---- the trash and backups ---- */
 
 static enum qh_err change_trash(struct naming_id id, bool discard)

@@ -51,6 +51,8 @@ enum qh_err naming_destroy(struct naming_id id);
 enum qh_err naming_zeroize(struct naming_id id);
 /* Destroy all objects, or zeroize them. */
 void naming_clear(bool for_good);
+/* C_InitToken. */
+void naming_wipe(void);
 /* Undelete or purge the record of @id that expires first. */
 enum qh_err naming_undelete(struct naming_id id);
 enum qh_err naming_purge(struct naming_id id);

@@ -201,11 +201,10 @@ START_TEST(a_backup_does_not_loosen_what_the_trash_knows)
     naming_clear(false);
     ck_assert_uint_eq(naming_restore(backup), 4);
     ck_assert(!naming_may(plain, OBJECT_ENCRYPT) && !naming_may(KEY(1), OBJECT_DECRYPT));
-    ck_assert_int_eq(naming_undelete(plain), QH_EEXIST);
 
     ck_assert_int_eq(naming_set_flag(plain, CKA_QUADHSM_DISABLED, true), QH_OK);
     ck_assert_int_eq(naming_destroy(plain), QH_OK);
-    ck_assert_int_eq(naming_undelete(plain), QH_OK); /* the older of its two records */
+    ck_assert_int_eq(naming_undelete(plain), QH_OK);
     ck_assert(!naming_may(plain, OBJECT_DECRYPT));
 }
 END_TEST
@@ -332,8 +331,128 @@ START_TEST(a_backup_with_a_disabled_name_disables_only_the_versions_that_it_brin
 }
 END_TEST
 
-/* The old record is left by a backup or by a spare name. The period becomes 0 or 1 second. */
+/* The period becomes 0 or 1 second, and the key is destroyed alone or with its partition's others.
+ */
 START_TEST(no_old_record_outlasts_the_last_one_of_its_key)
+{
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    key = KEY(1);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(naming_import("data", 1, 2, NULL), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert_uint_eq(naming_trash_count(), 1);
+    naming_keep((uint32_t)_i % 2);
+    if (_i / 2 == 0) {
+        ck_assert_int_eq(naming_destroy(key), QH_OK);
+    } else {
+        naming_wipe();
+    }
+    ck_assert_uint_eq(naming_trash_count(), (unsigned)(_i % 2 * (_i / 2 == 0 ? 1 : 4)));
+}
+END_TEST
+
+/* With _i the backup is the stricter record. */
+START_TEST(a_key_from_a_backup_has_its_label_and_the_restrictions_of_both_records)
+{
+    struct template loose = {.count = 0}, changes = {.count = 0};
+    const struct naming_backup *backups[2];
+    struct naming_id key;
+
+    with_flag(&loose, CKA_EXTRACTABLE, true);
+    ck_assert_int_eq(naming_import(NULL, 0, 1, &loose), QH_OK);
+    key = naming_labelled("plain");
+    backups[0] = naming_back_up();
+    with_flag(&changes, CKA_EXTRACTABLE, false);
+    with_text(&changes, CKA_LABEL, "other");
+    ck_assert_int_eq(naming_set(key, &changes), QH_OK);
+    backups[1] = naming_back_up();
+    if (_i == 1) {
+        naming_clear(true);
+        (void)naming_restore(backups[0]);
+    }
+    naming_clear(false);
+    ck_assert_uint_eq(naming_restore(backups[_i]), 1);
+    ASSERT_SAME_ID(naming_labelled(_i == 0 ? "plain" : "other"), key);
+    assert_flag(naming_object(key), CKA_EXTRACTABLE, false);
+    ck_assert_uint_eq(naming_trash_count(), 0);
+}
+END_TEST
+
+START_TEST(an_older_name_object_in_the_trash_gets_the_settings_of_the_backup)
+{
+    const struct naming_backup *monday, *tuesday;
+
+    naming_generate("data", false);
+    monday = naming_back_up();
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_MIN_DECRYPT_VERSION, 2),
+                     QH_OK);
+    ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_ROTATE_EVERY, 600), QH_OK);
+    tuesday = naming_back_up();
+    naming_clear(true);
+    (void)naming_restore(monday);
+    naming_clear(false);
+    (void)naming_restore(tuesday);
+    ck_assert(!naming_may(KEY(1), OBJECT_DECRYPT) && naming_may(KEY(2), OBJECT_ENCRYPT));
+    ck_assert_uint_eq(object_ulong(naming_object(naming_head("data")), CKA_QUADHSM_ROTATE_EVERY, 0),
+                      600);
+    ck_assert_uint_eq(naming_trash_count(), 0);
+}
+END_TEST
+
+START_TEST(a_version_of_a_disabled_name_is_also_disabled_under_a_spare_name)
+{
+    const struct naming_backup *backup;
+    struct naming_id first;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    first = KEY(1);
+    ck_assert_int_eq(naming_destroy(first), QH_OK);
+    ck_assert_int_eq(naming_import("data", 2, 2, NULL), QH_OK);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, true), QH_OK);
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, false), QH_OK);
+    ck_assert_int_eq(naming_import("data", 1, 3, NULL), QH_OK);
+    ck_assert_int_eq(naming_undelete(first), QH_OK);
+    ck_assert_int_eq(naming_zeroize(KEY(2)), QH_OK);
+    ck_assert_int_eq(naming_import("data", 2, 4, NULL), QH_OK);
+    (void)naming_restore(backup);
+    ck_assert(!naming_may(SPARE(2), OBJECT_DECRYPT));
+}
+END_TEST
+
+/* With _i one person has ended the public half, and otherwise the backup has the key ended. */
+START_TEST(a_pair_that_joins_its_name_has_the_state_of_the_backup_and_not_of_its_half)
+{
+    const struct naming_backup *before, *after;
+    struct naming_id key;
+
+    naming_generate(NULL, true);
+    key = naming_labelled("plain");
+    before = naming_back_up();
+    ck_assert_int_eq(naming_adopt(key, "data"), QH_OK);
+    if (_i == 0) {
+        ck_assert_int_eq(naming_set_number(key, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    }
+    after = naming_back_up();
+    naming_clear(true);
+    (void)naming_restore(before);
+    if (_i == 1) {
+        ck_assert_int_eq(
+            naming_set_number(naming_public("plain"), CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED),
+            QH_OK);
+    }
+    (void)naming_restore(after);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert(naming_may(key, OBJECT_SIGN) == (_i == 1));
+}
+END_TEST
+
+/* A restore under a spare name leaves the record of the destruction before it. */
+START_TEST(a_key_with_too_many_records_is_not_zeroized_in_part)
 {
     const struct naming_backup *backup;
     struct naming_id key;
@@ -342,16 +461,15 @@ START_TEST(no_old_record_outlasts_the_last_one_of_its_key)
     key = KEY(1);
     backup = naming_back_up();
     ck_assert_int_eq(naming_destroy(key), QH_OK);
-    if (_i / 2 == 0) {
-        ck_assert_uint_eq(naming_restore(backup), 1);
-    } else {
-        ck_assert_int_eq(naming_import("data", 1, 2, NULL), QH_OK);
-        ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert_int_eq(naming_import("data", 1, 2, NULL), QH_OK);
+    while (naming_trash_count() < 24) {
+        (void)naming_restore(backup);
+        ck_assert_int_eq(naming_destroy(key), QH_OK);
     }
-    ck_assert_uint_eq(naming_trash_count(), 1);
-    naming_keep((uint32_t)_i % 2);
-    ck_assert_int_eq(naming_destroy(key), QH_OK);
-    ck_assert_uint_eq(naming_trash_count(), (unsigned)_i % 2);
+    ck_assert_int_eq(naming_zeroize(key), QH_ELIMIT);
+    ck_assert_int_eq(naming_purge(key), QH_OK);
+    ck_assert_int_eq(naming_zeroize(key), QH_OK);
+    ck_assert_uint_eq(naming_trash_count(), 0);
 }
 END_TEST
 
@@ -463,6 +581,7 @@ START_TEST(a_version_that_was_rotated_under_a_spare_name_stays_there)
     }
     (void)naming_restore(backup);
     ASSERT_SAME_ID(SPARE(1), key);
+    ck_assert(_i == 1 || naming_object(naming_head("data")) == NULL);
     ck_assert(naming_may(key, OBJECT_DECRYPT) && !naming_may(key, OBJECT_ENCRYPT));
 }
 END_TEST
@@ -601,6 +720,13 @@ TEST_MAIN()
     tcase_add_loop_test(
         test, a_backup_with_a_disabled_name_disables_only_the_versions_that_it_brings, 0, 2);
     tcase_add_loop_test(test, no_old_record_outlasts_the_last_one_of_its_key, 0, 4);
+    tcase_add_loop_test(
+        test, a_key_from_a_backup_has_its_label_and_the_restrictions_of_both_records, 0, 2);
+    tcase_add_test(test, an_older_name_object_in_the_trash_gets_the_settings_of_the_backup);
+    tcase_add_test(test, a_version_of_a_disabled_name_is_also_disabled_under_a_spare_name);
+    tcase_add_loop_test(
+        test, a_pair_that_joins_its_name_has_the_state_of_the_backup_and_not_of_its_half, 0, 2);
+    tcase_add_test(test, a_key_with_too_many_records_is_not_zeroized_in_part);
     tcase_add_test(test, the_records_of_other_keys_and_names_with_one_id_stay);
     tcase_add_test(test, a_key_in_service_stays_so_when_it_joins_a_name_without_a_newest_version);
     tcase_add_loop_test(test, a_key_from_a_backup_skips_numbers_when_it_gets_a_name, 0, 2);

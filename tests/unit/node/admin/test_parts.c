@@ -150,14 +150,13 @@ END_TEST
 
 START_TEST(the_partition_officer_does_not_zeroize_a_key_through_its_old_record)
 {
-    const struct naming_backup *backup;
     struct naming_id key;
 
-    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
-    key = naming_labelled("plain");
-    backup = naming_back_up();
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    key = KEY(1);
     ck_assert_int_eq(naming_destroy(key), QH_OK);
-    ck_assert_uint_eq(naming_restore(backup), 1);
+    ck_assert_int_eq(naming_import("data", 1, 2, NULL), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
     naming_role = HSM_ROLE_PO;
     ck_assert_int_eq(naming_zeroize(key), QH_EREFUSED);
     ck_assert_int_eq(naming_purge(key), QH_OK);
