@@ -138,6 +138,14 @@ void lifecycle_share(struct amendment *amendment, const struct attribute *change
     }
 }
 
+static void take_time(struct amendment *amendment, const struct object *from,
+                      CK_ATTRIBUTE_TYPE type)
+{
+    if (object_attribute(from, type) != NULL && object_attribute(amendment->object, type) == NULL) {
+        amendment_put(amendment, type, object_bytes(from, type));
+    }
+}
+
 void lifecycle_restrict(struct amendment *amendment, const struct object *by, bool from_key)
 {
     static const CK_ATTRIBUTE_TYPE dates[] = {CKA_START_DATE, CKA_END_DATE};
@@ -146,9 +154,12 @@ void lifecycle_restrict(struct amendment *amendment, const struct object *by, bo
     if ((state >= LIFECYCLE_DEACTIVATED && state > own) ||
         (state == LIFECYCLE_PRE_ACTIVE && own == LIFECYCLE_ACTIVE && from_key)) {
         amendment_put_ulong(amendment, CKA_QUADHSM_STATE, state);
+        take_time(amendment, by, CKA_QUADHSM_DEACTIVATED_AT);
+        take_time(amendment, by, CKA_QUADHSM_COMPROMISED_AT);
     }
     if (object_flag(by, CKA_QUADHSM_DISABLED)) {
         amendment_put_flag(amendment, CKA_QUADHSM_DISABLED, true);
+        take_time(amendment, by, CKA_QUADHSM_DISABLED_AT);
     }
     if (object_flag(by, CKA_QUADHSM_APPROVAL)) {
         lifecycle_mark(amendment);

@@ -87,12 +87,13 @@ bool named_return_is_same(const struct secret *partition_key, const struct objec
     return memcmp(ids[0], ids[1], OBJECT_ID_SIZE) == 0;
 }
 
-void named_return_restrict(struct amendment *amendment, const struct object *record)
+void named_return_restrict(struct amendment *amendment, const struct object *record,
+                           bool with_dates)
 {
     const struct attribute *attribute;
     struct object_walk walk = {0, 0};
 
-    lifecycle_restrict(amendment, record, false);
+    lifecycle_restrict(amendment, record, with_dates);
     while ((attribute = object_next(record, &walk)) != NULL) {
         const struct attribute_rule *rule =
             object_rule(record->object_class, record->key_type, attribute->type);

@@ -36,8 +36,10 @@ bool named_return_is_same(const struct secret *partition_key, const struct objec
                           const struct object *other);
 
 /* Give the key of @amendment the restrictions of another @record of it: its state, and the flags
- * that can be changed only in one direction, such as CKA_EXTRACTABLE. */
-void named_return_restrict(struct amendment *amendment, const struct object *record);
+ * that can be changed only in one direction, such as CKA_EXTRACTABLE. With @with_dates also its
+ * dates. */
+void named_return_restrict(struct amendment *amendment, const struct object *record,
+                           bool with_dates);
 /* A key that comes back takes the state of its public half. One person may end a public key that
  * has no name, so such a half must not join a key that officers would have to end. */
 bool named_return_would_end(const struct object *public, const struct object *key);

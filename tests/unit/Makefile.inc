@@ -599,6 +599,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_unlock.c \
 	tests/unit/node/admin/test_handle_zeroize.c \
 	tests/unit/node/admin/test_parts.c \
+	tests/unit/node/admin/test_two_records.c \
 	tests/unit/node/admin/test_witnesses.c \
 	tests/unit/node/admin/test_handlers.c \
 	tests/unit/node/admin/test_many_nodes.c \

@@ -137,8 +137,9 @@ void returned_say(const struct returned *returned, const struct output *output)
                    returned->renamed_count - RETURNED_SAID_MAX);
     }
     if (returned->renamed_count > 0) {
-        output_say(output, "next: use the new name. If nothing needs the other key, destroy it and "
-                           "repeat this command, which moves the key back");
+        output_say(output,
+                   "next: use the new name. If nothing needs the other key, destroy it and "
+                   "repeat this command, which moves the key back unless the new name was rotated");
     }
 }
 

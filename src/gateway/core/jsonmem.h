@@ -1,7 +1,7 @@
 /* Gives Jansson memory that is wiped when it is released, and stops it where memory runs out.
  *
  * Jansson 2.14 ignores some failed allocations. Its parser then drops characters or reads beyond
- * its buffer (lex_save() in load.c), and its writer leaves out parts of names. The gateway
+ * its buffer (see lex_save in its load.c), and its writer leaves out parts of names. The gateway
  * therefore parses and writes JSON only through these functions. Thread: any. */
 #ifndef QH_GATEWAY_CORE_JSONMEM_H
 #define QH_GATEWAY_CORE_JSONMEM_H

@@ -254,7 +254,7 @@ static QH_RESULT move_present(struct bring_back *back, const struct arrival *arr
     if (err == QH_OK && *ret_moved && is_plain && place.part == KEY_NAME_KEY) {
         struct amendment stricter = {.object = present};
 
-        lifecycle_restrict(&stricter, arrival->asked, false);
+        named_return_restrict(&stricter, arrival->asked, false);
         err = edits_amend(&back->edits, &stricter, &present);
         err = err == QH_OK ? bring_back_name_lead(back, &home, place.version) : err;
     }
@@ -295,6 +295,20 @@ static bool is_backup_enough(const struct bring_back *back, const struct arrival
             (part != KEY_NAME_PARTS && named_is_at(latest, named_beside(arrival->asked, part))));
 }
 
+/* Either of the trash and a backup may have the later word. The key of @amendment is the backup's
+ * if the record @destroyed is given. That record knows the label of a version that was the newest
+ * again. */
+static void merge_records(struct amendment *amendment, const struct arrival *arrival,
+                          const struct object *destroyed)
+{
+    named_return_restrict(amendment, destroyed != NULL ? destroyed : arrival->asked,
+                          destroyed != NULL);
+    if (destroyed != NULL && named_part(destroyed) != KEY_NAME_PARTS &&
+        named_is_retired(amendment->object)) {
+        amendment_put(amendment, CKA_LABEL, object_bytes(destroyed, CKA_LABEL));
+    }
+}
+
 static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
 {
     const struct view *view = back->edits.request->node->view;
@@ -324,12 +338,10 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
         object_free(destroyed);
         return err;
     }
-    /* Either of the trash and a backup may have the later word. */
     stricter.object = latest;
     if (back->from_backup) {
-        named_return_restrict(&stricter, destroyed != NULL ? destroyed : arrival->asked);
+        merge_records(&stricter, arrival, destroyed);
     }
-    object_free(destroyed);
     if (home != NULL && place.part == KEY_NAME_KEY &&
         bring_back_name_disables(back, place.member, home)) {
         amendment_put_flag(&stricter, CKA_QUADHSM_DISABLED, true);
@@ -341,6 +353,7 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     if (err == QH_OK) {
         err = edits_amend(&back->edits, &stricter, &key);
     }
+    object_free(destroyed);
     if (err == QH_OK && home != NULL) {
         return bring_back_name_settle(back, key, object_bytes(arrival->asked, CKA_LABEL), place,
                                       home);

@@ -104,26 +104,41 @@ static QH_RESULT invent_head(struct bring_back *back, struct bytes name, struct 
     return edits_amend(&back->edits, &amendment, ret_head);
 }
 
-/* After the restore of a cluster, its trash can be older than a backup. The stricter minimum holds,
- * and a backup that knows more versions has the later settings. */
+static uint64_t higher(const struct object *one, const struct object *other, CK_ATTRIBUTE_TYPE type)
+{
+    uint64_t first = object_ulong(one, type, 0), second = object_ulong(other, type, 0);
+
+    return first > second ? first : second;
+}
+
+/* After the restore of a cluster, its trash can be older than a backup. *head from the trash
+ * therefore gets the stricter of both settings. For encryption, a minimum of 0 is the strictest. */
 static QH_RESULT take_settings(struct bring_back *back, const struct object **head,
                                const struct object *given)
 {
-    static const CK_ATTRIBUTE_TYPE later[] = {CKA_QUADHSM_MIN_ENCRYPT_VERSION,
-                                              CKA_QUADHSM_ROTATE_EVERY};
-    uint64_t least = object_ulong(given, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0);
+    static const CK_ATTRIBUTE_TYPE rising[] = {CKA_QUADHSM_VERSION, CKA_QUADHSM_ROTATED_AT,
+                                               CKA_QUADHSM_MIN_DECRYPT_VERSION};
+    uint64_t least = higher(*head, given, CKA_QUADHSM_MIN_DECRYPT_VERSION);
+    uint64_t least_new = higher(*head, given, CKA_QUADHSM_MIN_ENCRYPT_VERSION);
+    uint64_t every_s = object_ulong(given, CKA_QUADHSM_ROTATE_EVERY, 0);
     struct amendment amendment = {.object = *head};
 
-    if (least > object_ulong(*head, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0)) {
-        amendment_put_ulong(&amendment, CKA_QUADHSM_MIN_DECRYPT_VERSION, least);
-    }
-    if (named_highest(given) > named_highest(*head) &&
-        is_same(named_name(given), named_name(*head))) {
-        for (size_t i = 0; i < sizeof later / sizeof later[0]; i++) {
-            amendment_put_ulong(&amendment, later[i], object_ulong(given, later[i], 0));
+    for (size_t i = 0; i < sizeof rising / sizeof rising[0]; i++) {
+        if (object_ulong(given, rising[i], 0) > object_ulong(*head, rising[i], 0)) {
+            amendment_put_ulong(&amendment, rising[i], object_ulong(given, rising[i], 0));
         }
-        amendment_put_flag(&amendment, CKA_QUADHSM_WITH_HMAC,
-                           object_flag(given, CKA_QUADHSM_WITH_HMAC));
+    }
+    if (object_ulong(*head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0) > 0) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_MIN_ENCRYPT_VERSION,
+                            object_ulong(given, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0) == 0 ? 0
+                            : least_new > least                                          ? least_new
+                                                                                         : least);
+    }
+    if (every_s > 0 && is_same(named_name(given), named_name(*head))) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATE_EVERY, every_s);
+    }
+    if (object_flag(given, CKA_QUADHSM_WITH_HMAC)) {
+        amendment_put_flag(&amendment, CKA_QUADHSM_WITH_HMAC, true);
     }
     return edits_amend(&back->edits, &amendment, head);
 }

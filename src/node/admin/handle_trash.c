@@ -180,6 +180,7 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     struct store_record record;
     Quadhsm__KeptInfoList *answer;
     struct bring_back *back; /* NULL unless objects are restored */
+    size_t there_count;      /* objects without a name that the partition has already */
 };
 
 /* Delete the record in the trash. For a partition that is not restored, sweep.h then removes the
@@ -192,7 +193,7 @@ static void forget(struct restoring *restoring)
 }
 
 /* The record of a key under a spare name stays, so that the key can move to its own name later.
- * An outdated record of a key that is in use goes, and does not keep others in the trash. */
+ * That of a key without a name which is in use stays too, because it may be the stricter one. */
 static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__KeptItem *item)
 {
     const struct object_context *context = &restoring->back->edits.context;
@@ -213,7 +214,9 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
     if (err == QH_OK) {
         answer->kept[answer->n_kept - 1]->until_unix_s = item->until_unix_s;
     }
-    if (err == QH_OK && !result.is_displaced) {
+    if (result.was_there && named_name(object).size == 0) {
+        restoring->there_count++;
+    } else if (err == QH_OK && !result.is_displaced) {
         forget(restoring);
     }
     object_free(object);
@@ -373,6 +376,11 @@ static QH_RESULT change_objects(struct restoring restoring)
     err = bring_back_open(&back, request, partition, restoring.store, false, restoring.ret_detail);
     if (err == QH_OK) {
         err = restore_items(&restoring);
+    }
+    if (err == QH_OK && restoring.there_count == request->message->kept_restore->n_items) {
+        *restoring.ret_detail = "the key is there already, for example from a backup: remove its "
+                                "destroyed copy with `quadhsm key purge`";
+        err = QH_EEXIST;
     }
     if (err == QH_OK) {
         err = bring_back_commit(&back, request, restoring.list);

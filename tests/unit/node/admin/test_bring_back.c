@@ -353,55 +353,6 @@ START_TEST(no_old_record_outlasts_the_last_one_of_its_key)
 }
 END_TEST
 
-/* With _i the backup is the stricter record. */
-START_TEST(a_key_from_a_backup_has_its_label_and_the_restrictions_of_both_records)
-{
-    struct template loose = {.count = 0}, changes = {.count = 0};
-    const struct naming_backup *backups[2];
-    struct naming_id key;
-
-    with_flag(&loose, CKA_EXTRACTABLE, true);
-    ck_assert_int_eq(naming_import(NULL, 0, 1, &loose), QH_OK);
-    key = naming_labelled("plain");
-    backups[0] = naming_back_up();
-    with_flag(&changes, CKA_EXTRACTABLE, false);
-    with_text(&changes, CKA_LABEL, "other");
-    ck_assert_int_eq(naming_set(key, &changes), QH_OK);
-    backups[1] = naming_back_up();
-    if (_i == 1) {
-        naming_clear(true);
-        (void)naming_restore(backups[0]);
-    }
-    naming_clear(false);
-    ck_assert_uint_eq(naming_restore(backups[_i]), 1);
-    ASSERT_SAME_ID(naming_labelled(_i == 0 ? "plain" : "other"), key);
-    assert_flag(naming_object(key), CKA_EXTRACTABLE, false);
-    ck_assert_uint_eq(naming_trash_count(), 0);
-}
-END_TEST
-
-START_TEST(an_older_name_object_in_the_trash_gets_the_settings_of_the_backup)
-{
-    const struct naming_backup *monday, *tuesday;
-
-    naming_generate("data", false);
-    monday = naming_back_up();
-    ck_assert_uint_eq(naming_rotate("data"), 2);
-    ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_MIN_DECRYPT_VERSION, 2),
-                     QH_OK);
-    ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_ROTATE_EVERY, 600), QH_OK);
-    tuesday = naming_back_up();
-    naming_clear(true);
-    (void)naming_restore(monday);
-    naming_clear(false);
-    (void)naming_restore(tuesday);
-    ck_assert(!naming_may(KEY(1), OBJECT_DECRYPT) && naming_may(KEY(2), OBJECT_ENCRYPT));
-    ck_assert_uint_eq(object_ulong(naming_object(naming_head("data")), CKA_QUADHSM_ROTATE_EVERY, 0),
-                      600);
-    ck_assert_uint_eq(naming_trash_count(), 0);
-}
-END_TEST
-
 START_TEST(a_version_of_a_disabled_name_is_also_disabled_under_a_spare_name)
 {
     const struct naming_backup *backup;
@@ -720,9 +671,6 @@ TEST_MAIN()
     tcase_add_loop_test(
         test, a_backup_with_a_disabled_name_disables_only_the_versions_that_it_brings, 0, 2);
     tcase_add_loop_test(test, no_old_record_outlasts_the_last_one_of_its_key, 0, 4);
-    tcase_add_loop_test(
-        test, a_key_from_a_backup_has_its_label_and_the_restrictions_of_both_records, 0, 2);
-    tcase_add_test(test, an_older_name_object_in_the_trash_gets_the_settings_of_the_backup);
     tcase_add_test(test, a_version_of_a_disabled_name_is_also_disabled_under_a_spare_name);
     tcase_add_loop_test(
         test, a_pair_that_joins_its_name_has_the_state_of_the_backup_and_not_of_its_half, 0, 2);

@@ -1,0 +1,107 @@
+/* Tests what comes back if a backup and the trash have different records of a key or a name. */
+#include "tests/unit/node/admin/naming.h"
+
+#define KEY(version) naming_part("data", version, KEY_NAME_KEY)
+
+/* With _i the backup is the stricter record. */
+START_TEST(a_key_from_a_backup_has_its_label_and_the_restrictions_of_both_records)
+{
+    struct template loose = {.count = 0}, changes = {.count = 0};
+    const struct naming_backup *backups[2];
+    struct naming_id key;
+
+    with_flag(&loose, CKA_EXTRACTABLE, true);
+    ck_assert_int_eq(naming_import(NULL, 0, 1, &loose), QH_OK);
+    key = naming_labelled("plain");
+    backups[0] = naming_back_up();
+    with_flag(&changes, CKA_EXTRACTABLE, false);
+    with_text(&changes, CKA_LABEL, "other");
+    ck_assert_int_eq(naming_set(key, &changes), QH_OK);
+    backups[1] = naming_back_up();
+    if (_i == 1) {
+        naming_clear(true);
+        (void)naming_restore(backups[0]);
+    }
+    naming_clear(false);
+    ck_assert_uint_eq(naming_restore(backups[_i]), 1);
+    ASSERT_SAME_ID(naming_labelled(_i == 0 ? "plain" : "other"), key);
+    assert_flag(naming_object(key), CKA_EXTRACTABLE, false);
+    ck_assert_uint_eq(naming_trash_count(), 0);
+}
+END_TEST
+
+static void set_minimums(uint64_t decrypt, uint64_t encrypt)
+{
+    struct template changes = {.count = 0};
+
+    with_ulong(&changes, CKA_QUADHSM_MIN_DECRYPT_VERSION, decrypt);
+    with_ulong(&changes, CKA_QUADHSM_MIN_ENCRYPT_VERSION, encrypt);
+    ck_assert_int_eq(naming_set(naming_head("data"), &changes), QH_OK);
+}
+
+/* The trash has the name with one version, or with _i with both. */
+START_TEST(a_name_gets_the_stricter_settings_and_can_still_be_changed)
+{
+    const struct naming_backup *monday, *tuesday;
+    const struct object *head;
+
+    naming_generate("data", false);
+    set_minimums(0, 1);
+    monday = naming_back_up();
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    monday = _i == 1 ? naming_back_up() : monday;
+    set_minimums(2, 0);
+    ck_assert_int_eq(naming_set_number(naming_head("data"), CKA_QUADHSM_ROTATE_EVERY, 600), QH_OK);
+    tuesday = naming_back_up();
+    naming_clear(true);
+    (void)naming_restore(monday);
+    naming_clear(false);
+    ck_assert_int_eq(naming_restore_some(tuesday, 0, 1), QH_OK);
+    head = naming_object(naming_head("data"));
+    ck_assert_uint_eq(object_ulong(head, CKA_QUADHSM_ROTATE_EVERY, 0), 600);
+    ck_assert_uint_eq(object_ulong(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0), 0);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, false), QH_OK);
+    (void)naming_restore(tuesday);
+    ck_assert(!naming_may(KEY(1), OBJECT_DECRYPT) && naming_may(KEY(2), OBJECT_ENCRYPT));
+    ASSERT_SAME_ID(naming_labelled("data"), KEY(2));
+    ck_assert_uint_eq(naming_trash_count(), 0);
+}
+END_TEST
+
+START_TEST(a_key_keeps_the_time_of_its_compromise_and_the_label_that_it_got_back)
+{
+    const struct naming_backup *backup;
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    key = naming_labelled("plain");
+    ck_assert_int_eq(naming_adopt(key, "data"), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    backup = naming_back_up();
+    ck_assert_int_eq(naming_zeroize(KEY(2)), QH_OK);
+    ck_assert_int_eq(naming_set_number(key, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    naming_write_number(key, CKA_QUADHSM_COMPROMISED_AT, 1234);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(
+        naming_restore_some(backup,
+                            memcmp(backup->ids[1].base, key.base, sizeof key.base) == 0 ? 1 : 2, 1),
+        QH_OK);
+    ASSERT_SAME_ID(naming_labelled("plain"), key);
+    ck_assert_uint_eq(object_ulong(naming_object(key), CKA_QUADHSM_COMPROMISED_AT, 0), 1234);
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("two_records");
+    TCase *test = tcase_create("two_records");
+
+    tcase_add_checked_fixture(test, naming_setup, naming_teardown);
+    tcase_set_timeout(test, 60);
+    tcase_add_loop_test(
+        test, a_key_from_a_backup_has_its_label_and_the_restrictions_of_both_records, 0, 2);
+    tcase_add_loop_test(test, a_name_gets_the_stricter_settings_and_can_still_be_changed, 0, 2);
+    tcase_add_test(test, a_key_keeps_the_time_of_its_compromise_and_the_label_that_it_got_back);
+    suite_add_tcase(suite, test);
+    return test_main(suite);
+}
