@@ -19,8 +19,7 @@
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
 
-#define NAMESAKES_MAX 16u /* objects with the label of a restored key that are looked at */
-#define NOTE_ROOM 512u    /* bytes by which a record may grow when it is sealed again */
+#define NOTE_ROOM 512u /* bytes by which a record may grow when it is sealed again */
 
 /* An object that is asked for, other than a name object. */
 struct arrival {
@@ -232,6 +231,16 @@ static struct named_place place_of(const struct bring_back *back, const struct a
     return first.place;
 }
 
+static bool must_stay_plain(const struct bring_back *back, const struct object *key,
+                            struct named_place place)
+{
+    return named_part(key) == KEY_NAME_PARTS && place.member != NULL &&
+           place.part == KEY_NAME_PUBLIC &&
+           named_return_would_end(
+               key, edits_part(&back->edits,
+                               (struct named_place){place.member, place.version, KEY_NAME_KEY}));
+}
+
 /* A key of the partition moves only if it has no name, or a spare one. */
 static QH_RESULT move_present(struct bring_back *back, const struct arrival *arrival,
                               const struct object *present, bool *ret_moved)
@@ -241,16 +250,11 @@ static QH_RESULT move_present(struct bring_back *back, const struct arrival *arr
     bool is_plain = named_part(present) == KEY_NAME_PARTS;
     enum qh_err err = QH_OK;
 
-    if (place.member != NULL &&
+    if (place.member != NULL && !must_stay_plain(back, present, place) &&
         (before == NULL || named_return_is_spare(named_name(before), named_name(place.member)))) {
         err = bring_back_name_find(back, present, present, place, &home);
     }
     *ret_moved = home != NULL && home != before;
-    if (*ret_moved && is_plain && place.part == KEY_NAME_PUBLIC) {
-        *ret_moved = !named_return_would_end(
-            present,
-            edits_part(&back->edits, (struct named_place){home, place.version, KEY_NAME_KEY}));
-    }
     if (err == QH_OK && *ret_moved && is_plain && place.part == KEY_NAME_KEY) {
         struct amendment stricter = {.object = present};
 
@@ -318,8 +322,10 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     struct named_place place;
     struct bytes sealed;
     enum qh_err err = open_latest(back, arrival, &latest, &sealed);
+    bool stays_plain =
+        err == QH_OK && must_stay_plain(back, latest, place_of(back, arrival, latest));
 
-    if (err == QH_OK && is_backup_enough(back, arrival, latest, sealed)) {
+    if (err == QH_OK && !stays_plain && is_backup_enough(back, arrival, latest, sealed)) {
         destroyed = latest;
         latest = NULL;
         sealed = arrival->sealed;
@@ -330,7 +336,7 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
         return err;
     }
     place = place_of(back, arrival, latest);
-    if (place.member != NULL) {
+    if (place.member != NULL && !stays_plain) {
         err = bring_back_name_find(back, latest, NULL, place, &home);
     }
     if (err != QH_OK) {

@@ -1,6 +1,9 @@
 /* Brings objects back into their names. */
 #include "node/admin/bring_back_name.h"
 
+#include <limits.h>
+#include <stdlib.h>
+
 #include "base/explain.h"
 #include "hsm/named_return.h"
 #include "node/object/parts.h"
@@ -216,6 +219,10 @@ static QH_RESULT note_record(struct bring_back *back, const struct object **head
     struct amendment amendment = {.object = *head};
 
     note_number(&amendment, named_highest(record));
+    if (is_same(named_name(record), named_name(*head)) &&
+        !object_flag(record, NAMED_RETURN_MOVES)) {
+        amendment_put_flag(&amendment, NAMED_RETURN_MOVES, false);
+    }
     if (back->from_backup) {
         amendment_put_flag(&amendment, NAMED_RETURN_DISABLES,
                            object_flag(record, CKA_QUADHSM_DISABLED));
@@ -394,6 +401,44 @@ static QH_RESULT move(struct bring_back *back, const struct object **key, struct
     return err == QH_OK ? edits_amend(&back->edits, &amendment, key) : err;
 }
 
+static QH_RESULT retire_namesake(struct bring_back *back, const struct object *newest,
+                                 const struct object *other)
+{
+    struct amendment amendment = {.object = other};
+
+    if (other != NULL && named_version(other) < named_version(newest) &&
+        named_is_at(other,
+                    (struct named_place){newest, named_version(other), named_part(newest)}) &&
+        is_same(object_bytes(other, CKA_LABEL), object_bytes(newest, CKA_LABEL))) {
+        named_retire(&amendment, named_beside(other, named_part(other)));
+    }
+    return edits_amend(&back->edits, &amendment, NULL);
+}
+
+/* An older version may have come back first, with the label that it had as the newest one. */
+static QH_RESULT retire_namesakes(struct bring_back *back, struct named_place place)
+{
+    const struct object *newest = edits_part(&back->edits, place);
+    const struct attribute wanted[] = {{CKA_LABEL, object_bytes(newest, CKA_LABEL)},
+                                       {CKA_QUADHSM_NAME, named_name(newest)}};
+    const struct view_query query = {.partition = back->edits.context.partition->id,
+                                     .template = {wanted, 2},
+                                     .with_private = true,
+                                     .limit = NAMESAKES_MAX,
+                                     .steps = UINT_MAX};
+    struct view_page page = {.list = NULL};
+    enum qh_err err = view_find(back->edits.request->node->view, &query, &page);
+
+    for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
+        err = retire_namesake(back, newest, edits_get(&back->edits, page.list[i]->id));
+    }
+    for (unsigned i = 0; err == QH_OK && i < back->edits.count; i++) {
+        err = retire_namesake(back, newest, back->edits.list[i].object);
+    }
+    free(page.list);
+    return err;
+}
+
 /* Only the newest version has the label. Another label that somebody has chosen stays. */
 static QH_RESULT relabel(struct bring_back *back, const struct object *key,
                          struct named_place place)
@@ -452,9 +497,10 @@ QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *k
     if (err != QH_OK) {
         return err;
     }
-    if (place.part == KEY_NAME_KEY && place.version > named_version(home)) {
-        return parts_make_newest(&back->edits, &home, place.version,
-                                 made_unix_s > rotated_unix_s ? made_unix_s : rotated_unix_s);
-    }
-    return relabel(back, key, place);
+    err = place.part == KEY_NAME_KEY && place.version > named_version(home)
+              ? parts_make_newest(&back->edits, &home, place.version,
+                                  made_unix_s > rotated_unix_s ? made_unix_s : rotated_unix_s)
+              : relabel(back, key, place);
+    return err == QH_OK && place.version == named_version(home) ? retire_namesakes(back, place)
+                                                                : err;
 }

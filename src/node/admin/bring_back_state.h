@@ -5,6 +5,8 @@
 #include "node/control/trash_index.h"
 #include "node/object/edits.h"
 
+#define NAMESAKES_MAX 16u /* objects with the label of a restored key that are looked at */
+
 struct bring_back {
     struct edits edits;
     struct trash_index trash;

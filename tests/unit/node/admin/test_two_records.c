@@ -91,6 +91,49 @@ START_TEST(a_key_keeps_the_time_of_its_compromise_and_the_label_that_it_got_back
 }
 END_TEST
 
+START_TEST(a_restored_version_leaves_its_label_to_a_later_one_from_the_trash)
+{
+    const struct naming_backup *backup;
+    struct naming_id second[KEY_NAME_HMAC];
+
+    naming_generate(NULL, true);
+    ck_assert_int_eq(naming_adopt(naming_labelled("plain"), "data"), QH_OK);
+    backup = naming_back_up();
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    second[KEY_NAME_KEY] = KEY(2);
+    second[KEY_NAME_PUBLIC] = naming_public("plain");
+    ck_assert_int_eq(naming_destroy(KEY(1)), QH_OK);
+    naming_clear(false);
+    (void)naming_restore(backup);
+    ck_assert_int_eq(naming_undelete(second[KEY_NAME_KEY]), QH_OK);
+    ck_assert_int_eq(naming_undelete(second[KEY_NAME_PUBLIC]), QH_OK);
+    ASSERT_SAME_ID(naming_labelled("plain"), second[KEY_NAME_KEY]);
+    ASSERT_SAME_ID(naming_public("plain"), second[KEY_NAME_PUBLIC]);
+}
+END_TEST
+
+START_TEST(an_ended_public_half_in_the_trash_does_not_join_a_key_that_is_not)
+{
+    const struct naming_backup *before, *after;
+    struct naming_id key, half;
+
+    naming_generate(NULL, true);
+    key = naming_labelled("plain");
+    half = naming_public("plain");
+    before = naming_back_up();
+    ck_assert_int_eq(naming_adopt(key, "data"), QH_OK);
+    after = naming_back_up();
+    naming_clear(true);
+    (void)naming_restore(before);
+    ck_assert_int_eq(naming_set_number(half, CKA_QUADHSM_STATE, LIFECYCLE_COMPROMISED), QH_OK);
+    ck_assert_int_eq(naming_destroy(half), QH_OK);
+    (void)naming_restore(after);
+    ck_assert_int_eq(naming_destroy(key), QH_OK);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert(naming_may(key, OBJECT_SIGN) && !naming_may(half, OBJECT_ENCRYPT));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("two_records");
@@ -102,6 +145,8 @@ TEST_MAIN()
         test, a_key_from_a_backup_has_its_label_and_the_restrictions_of_both_records, 0, 2);
     tcase_add_loop_test(test, a_name_gets_the_stricter_settings_and_can_still_be_changed, 0, 2);
     tcase_add_test(test, a_key_keeps_the_time_of_its_compromise_and_the_label_that_it_got_back);
+    tcase_add_test(test, a_restored_version_leaves_its_label_to_a_later_one_from_the_trash);
+    tcase_add_test(test, an_ended_public_half_in_the_trash_does_not_join_a_key_that_is_not);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }
