@@ -29,4 +29,6 @@ EXTRA_DIST += $(PROTO_FILES)
 # Generated code has names from the files that its source imports, so it depends on all of them.
 $(PROTO_C): $(PROTO_FILES:%=$(srcdir)/%)
 	$(AM_V_GEN)$(MKDIR_P) proto && $(PROTOC_C) -I$(srcdir)/proto --c_out=proto $(@F:.pb-c.c=.proto)
+# With a recipe, make looks at the times of the headers again.
 $(PROTO_H): $(PROTO_C)
+	@:

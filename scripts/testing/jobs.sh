@@ -51,7 +51,8 @@ in_debian13() { # TEST
     test_job "$1" scripts/testing/debian13 test "$1"
 }
 
-# Each run begins with the corpus of the tree, so that the seed decides what libFuzzer tries.
+# Each run begins with the corpus of the tree, so that the seed decides what libFuzzer tries. Its own status
+# for a finding is 77, which would be a skip.
 with_libfuzzer() { # TEST
     local name=${1##*/fuzz_} given=() found=$log/fuzz/found/${1##*/fuzz_}
 
@@ -59,7 +60,7 @@ with_libfuzzer() { # TEST
     [ ! -d "tests/fuzz/corpus/$name" ] || given=("tests/fuzz/corpus/$name")
     job step "${part_lanes[row]}" fuzz "libfuzzer/$name" "fuzz $1" "${no_aslr[@]}" "$build/clang/$1" \
         -seed="${QH_SEED:-1}" -runs="$FUZZ_RUNS" -max_total_time="$FUZZ_SECONDS" -reload=0 -timeout=120 \
-        -rss_limit_mb=2048 -artifact_prefix="$log/fuzz/failed-$name-" "$found" "${given[@]}"
+        -error_exitcode=66 -rss_limit_mb=2048 -artifact_prefix="$log/fuzz/failed-$name-" "$found" "${given[@]}"
 }
 
 # The runtimes of gcc 12 and clang 14 cannot place their shadow memory under the

@@ -79,5 +79,6 @@ EXTRA_DIST += proto/kms.proto
 proto/kms.pb-c.c: $(srcdir)/proto/kms.proto
 	$(AM_V_GEN)$(MKDIR_P) proto && $(PROTOC_C) -I$(srcdir)/proto --c_out=proto kms.proto
 proto/kms.pb-c.h: proto/kms.pb-c.c
+	@:
 
 dist_man_MANS += doc/man/quadhsm-gateway.8

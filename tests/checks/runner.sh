@@ -92,7 +92,10 @@ for name in 'unary=[ $none -gt 0 ]' 'words=[ 1 2 -gt 0 ]' 'subscript=declare -A 
     'python=/usr/bin/python3 -IS "$top_srcdir/tests/gone.py"' 'helper=: >mode.py; ./mode.py'; do
     plant "tests/one/${name%%=*}" "${name#*=}"$'\necho "1 passed, 0 failed"'
 done
-check "each error of a shell that drops checks fails" ends 16 15
+plant tests/one/operator 'exec dash -c "[ -gt 0 ]; echo 1 passed, 0 failed" "$0"'
+plant tests/one/illegal 'exec dash -c "[ x -gt 0 ]; echo 1 passed, 0 failed" "$0"'
+plant tests/one/bracket '[ 1 -gt 0; echo "1 passed, 0 failed"'
+check "each error of a shell that drops checks fails" ends 19 18
 only 'sleep 9 & kill -KILL $!; wait $!; kill $!; : </no/file; echo "quadhsm: key 5: not found"; echo "1 passed, 0 failed"'
 check "its other messages do not" ends 2 0
 
@@ -127,6 +130,7 @@ for use in 'check two' run 'check two soon prints_no secret'; do
     check_refused "an error of the shell is seen in: $use" 1 '^FAILED: .*none: unbound' scenario_file "f() { echo \$none | cat; }; $use f"
 done
 check_refused "so is a comparison without its operand" 1 '^FAILED: .*unary' scenario_file 'f() { n=; [ $n -gt 0 ] || :; }; run f'
+check_refused "and Python's error of syntax is no answer" 1 '^FAILED: an exception' scenario_file 'check two not python3 -IS -c "if"'
 check "but not in an attempt that is repeated" scenario_file 'f() { [ "${n-}" -gt 0 ] || { n=1 && false; }; }; check two soon f'
 check "and a check may expect a missing file" scenario_file 'f() { cat <"$work/gone"; }; check_refused two 1 "No such" f'
 

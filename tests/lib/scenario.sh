@@ -73,6 +73,7 @@ output_restore() {
     local path
 
     [ "${#commands_begun[@]}" -gt 0 ] || return 0
+    [ -n "$scenario_output" ] || { fail_later "without /proc, what a check says about itself is lost: ${commands_begun[0]}" && return; }
     for path in "/proc/$BASHPID"/fd/[1-9]*; do
         [ "$(readlink "$path")" != "$scenario_output" ] || { exec >&"${path##*/}" && return; }
     done
@@ -240,7 +241,8 @@ check() { # SENTENCE COMMAND...
     attempt "${@:2}" >"$work/check.out" 2>&1 </dev/null
     count_check $? "$@"
     # Python also ends with status 1 after an exception.
-    [ "$2" != not ] || ! grep -qas '^Traceback (most recent' "$work/check.out" || fail_later "an exception is no answer: $1"
+    [ "$2" != not ] || ! grep -qasE '^(Traceback \(most recent|(Syntax|Indentation|Tab)Error: )' "$work/check.out" ||
+        fail_later "an exception is no answer: $1"
 }
 
 # The command must fail with this exit status, and its output must match.
