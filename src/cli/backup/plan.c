@@ -131,8 +131,7 @@ static QH_RESULT search_all(struct search *search, const struct restored *backup
 }
 
 /* Put the marked objects first, in the order of keyref_sort(). Those without a description follow.
- * Version 1 precedes the others, because the partition may have it as a key without a name, whose
- * label a later version would share meanwhile. */
+ */
 static QH_RESULT order_objects(struct search *search)
 {
     struct backup_plan *plan = search->plan;
@@ -143,16 +142,13 @@ static QH_RESULT order_objects(struct search *search)
         return QH_ENOMEM;
     }
     keyref_sort(&search->set);
-    for (size_t i = 0; i < 2 * search->set.count; i++) {
-        const struct keyref_object *object = &search->set.list[i % search->set.count];
-        struct store_record *record = object->source;
+    for (size_t i = 0; i < search->set.count; i++) {
+        struct store_record *record = search->set.list[i].source;
 
-        if ((keyref_is_head(object) || object->version == 1) == (i < search->set.count)) {
-            if (object->mark != KEYREF_UNRELATED) {
-                ordered[count++] = *record;
-            }
-            record->key.size = 0;
+        if (search->set.list[i].mark != KEYREF_UNRELATED) {
+            ordered[count++] = *record;
         }
+        record->key.size = 0;
     }
     for (size_t i = 0; i < plan->object_count; i++) {
         if (plan->objects[i].key.size > 0) {

@@ -44,6 +44,7 @@ QH_RESULT bring_back_open(struct bring_back *back, const struct request *request
 
     edits_init(&back->edits, request, &context, store);
     back->from_backup = from_backup;
+    back->wanted = from_backup ? request->message->record_restore->label : NULL;
     back->detail = ret_detail;
     back->answer_count = 0;
     return trash_index_open(&back->trash, store, partition->id);
@@ -476,6 +477,23 @@ static QH_RESULT find_shared_name(const struct bring_back *back, const uint8_t i
     return err;
 }
 
+/* Is @other the first version of the name of @key, which a later request of this restore joins? */
+static bool joins_later(const struct bring_back *back, const struct object *key,
+                        const uint8_t *other)
+{
+    const struct object *head = edits_head_of(&back->edits, key);
+    uint8_t id[OBJECT_ID_SIZE];
+
+    if (head == NULL || back->wanted == NULL ||
+        (back->wanted[0] != '\0' &&
+         bytes_compare(named_name(head),
+                       (struct bytes){(const uint8_t *)back->wanted, strlen(back->wanted)}) != 0)) {
+        return false;
+    }
+    named_version_id(head, 1, KEY_NAME_KEY, id);
+    return memcmp(id, other, sizeof id) == 0;
+}
+
 /* Keys without a name often share a label. Beside a version, one of the two hides the other.
  * Errors: QH_EEXIST, QH_ENOMEM. */
 static QH_RESULT find_shared_label(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
@@ -497,7 +515,7 @@ static QH_RESULT find_shared_label(const struct bring_back *back, const uint8_t 
     for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
         const struct object *other = edits_get(&back->edits, page.list[i]->id);
 
-        if (other != key && is_hidden_key(other) &&
+        if (other != key && is_hidden_key(other) && !joins_later(back, key, page.list[i]->id) &&
             named_name(key).size + named_name(other).size > 0 &&
             bytes_compare(object_bytes(other, CKA_LABEL), *ret_label) == 0) {
             err = QH_EEXIST;

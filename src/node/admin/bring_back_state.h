@@ -11,6 +11,7 @@ struct bring_back {
     struct edits edits;
     struct trash_index trash;
     bool from_backup;
+    const char *wanted;  /* the label or name that all requests of a restore have; "": everything */
     const char **detail; /* of an error */
     Quadhsm__KeptInfoList *answer;
     unsigned answer_count;

@@ -134,6 +134,30 @@ START_TEST(an_ended_public_half_in_the_trash_does_not_join_a_key_that_is_not)
 }
 END_TEST
 
+START_TEST(a_key_that_joins_its_name_in_a_later_request_is_no_rival_for_the_label)
+{
+    const struct naming_backup *before, *after;
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    key = naming_labelled("plain");
+    before = naming_back_up();
+    ck_assert_int_eq(naming_adopt(key, "data"), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    after = naming_back_up();
+    naming_clear(true);
+    (void)naming_restore(before);
+    for (unsigned i = 0; i < after->count; i++) {
+        if (memcmp(after->ids[i].base, key.base, sizeof key.base) != 0) {
+            ck_assert_int_eq(naming_restore_some(after, i, 1), QH_OK);
+            ck_assert_uint_eq(fixture.answer->kept->n_shared_names, 0);
+        }
+    }
+    ck_assert_uint_eq(naming_restore(after), 1);
+    ASSERT_SAME_ID(naming_labelled("plain"), KEY(2));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("two_records");
@@ -147,6 +171,7 @@ TEST_MAIN()
     tcase_add_test(test, a_key_keeps_the_time_of_its_compromise_and_the_label_that_it_got_back);
     tcase_add_test(test, a_restored_version_leaves_its_label_to_a_later_one_from_the_trash);
     tcase_add_test(test, an_ended_public_half_in_the_trash_does_not_join_a_key_that_is_not);
+    tcase_add_test(test, a_key_that_joins_its_name_in_a_later_request_is_no_rival_for_the_label);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }
