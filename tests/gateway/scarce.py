@@ -52,7 +52,7 @@ class Scarcity:
             reached, self.left.value = self.left.value == 0, 0
         return reached, result
 
-    def sweep(self, what: str, connect: Callable[[], Any], ask: Callable[[Any], Any], is_right: Callable[[Any, Any], bool]) -> None:
+    def sweep(self, what: str, connect: Callable[[], Any], ask: Callable[[Any], Any], is_right: Callable[[Any, Any], object]) -> None:
         door, failures = connect(), 0
         for number in itertools.count(1):
             reached, result = self.attempt(number, lambda: ask(door))
