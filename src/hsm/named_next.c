@@ -39,7 +39,7 @@ static bool is_personal(CK_ATTRIBUTE_TYPE type)
 }
 
 /* The templates are drafts, which keep attributes sorted and have room for numbers. */
-static void inherit(struct draft *template, const struct object *from, bool same_label)
+static void inherit(struct draft *template, const struct object *from)
 {
     const struct attribute *attribute;
     struct object_walk walk = {0, 0};
@@ -49,7 +49,7 @@ static void inherit(struct draft *template, const struct object *from, bool same
             object_rule(from->object_class, from->key_type, attribute->type);
 
         if (rule != NULL && (rule->generated == GIVEN_MAY || rule->generated == GIVEN_MUST) &&
-            !is_personal(attribute->type) && (same_label || attribute->type != CKA_LABEL)) {
+            !is_personal(attribute->type)) {
             draft_put(template, attribute->type, attribute->value);
         }
     }
@@ -66,7 +66,7 @@ static void inherit_as(struct draft *template, CK_ATTRIBUTE_TYPE type, const str
 }
 
 /* A private key has all that the template of its lost or missing half needs. */
-static void describe_public(struct draft *template, const struct object *key, bool same_label)
+static void describe_public(struct draft *template, const struct object *key)
 {
     const struct attribute *modulus = object_attribute(key, CKA_MODULUS);
 
@@ -76,9 +76,7 @@ static void describe_public(struct draft *template, const struct object *key, bo
     inherit_as(template, CKA_WRAP, key, CKA_UNWRAP);
     inherit_as(template, CKA_EC_PARAMS, key, CKA_EC_PARAMS);
     inherit_as(template, CKA_PARAMETER_SET, key, CKA_PARAMETER_SET);
-    if (same_label) {
-        inherit_as(template, CKA_LABEL, key, CKA_LABEL);
-    }
+    inherit_as(template, CKA_LABEL, key, CKA_LABEL);
     if (modulus != NULL) {
         draft_put_ulong(template, CKA_MODULUS_BITS, material_bits(modulus->value));
     }
@@ -90,7 +88,7 @@ static struct attributes attributes_of(const struct draft *template)
 }
 
 QH_RESULT named_next_generate(const struct object *key, const struct object *public,
-                              bool same_label, struct object **ret_key, struct object **ret_public)
+                              struct object **ret_key, struct object **ret_public)
 {
     struct draft template = {.count = 0}, other = {.count = 0};
     struct mech_params mechanism = {.type = 0};
@@ -99,7 +97,7 @@ QH_RESULT named_next_generate(const struct object *key, const struct object *pub
     if (!object_generator(key->key_type, &mechanism.type)) {
         return QH_EKEYTYPE;
     }
-    inherit(&template, key, same_label);
+    inherit(&template, key);
     if (key->object_class == CKO_SECRET_KEY) {
         randombytes_buf(id, sizeof id);
         draft_put(&template, CKA_ID, (struct bytes){id, sizeof id});
@@ -107,9 +105,9 @@ QH_RESULT named_next_generate(const struct object *key, const struct object *pub
         return object_generate(&mechanism, attributes_of(&template), attributes_of(&other), ret_key,
                                NULL);
     }
-    describe_public(&other, key, same_label);
+    describe_public(&other, key);
     if (public != NULL) {
-        inherit(&other, public, same_label);
+        inherit(&other, public);
     }
     /* An imported key may have an exponent that new keys must not have. */
     draft_remove(&other, CKA_PUBLIC_EXPONENT);

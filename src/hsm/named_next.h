@@ -10,12 +10,12 @@
 QH_RESULT named_next_mechanism(const struct object *key, CK_MECHANISM_TYPE *ret_type,
                                const char **ret_why);
 
-/* Generate a key or a pair with the size, uses and protection of @key and of its half @public,
- * which may be NULL. The new key has its own CKA_ID, is active, has no dates and is not trusted.
- * With @same_label it gets the labels as well. Slow. *ret_public is NULL for a secret key.
- * Errors: those of object_generate(). Owns: object_free(). */
+/* Generate a key or a pair with the size, uses, protection and labels of @key and of its half
+ * @public, which may be NULL. The new key has its own CKA_ID, is active, has no dates and is not
+ * trusted. Slow. *ret_public is NULL for a secret key. Errors: those of object_generate(). Owns:
+ * object_free(). */
 QH_RESULT named_next_generate(const struct object *key, const struct object *public,
-                              bool same_label, struct object **ret_key, struct object **ret_public);
+                              struct object **ret_key, struct object **ret_public);
 
 /* Generate the HMAC key for the version of @key. It never leaves the cluster.
  * Errors and Owns: as above. */

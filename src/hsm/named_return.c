@@ -29,6 +29,13 @@ void named_return_owner(const struct object *head, const struct object *part,
     }
 }
 
+struct bytes named_return_label(const struct object *head)
+{
+    struct bytes label = object_bytes(head, NAMED_RETURN_LABEL);
+
+    return label.size > 0 ? label : named_name(head);
+}
+
 struct bytes named_return_spare(struct bytes name, unsigned number,
                                 char room[KEY_NAME_SIZE_MAX + 1])
 {
@@ -87,13 +94,25 @@ bool named_return_is_same(const struct secret *partition_key, const struct objec
     return memcmp(ids[0], ids[1], OBJECT_ID_SIZE) == 0;
 }
 
-void named_return_restrict(struct amendment *amendment, const struct object *record,
-                           bool with_dates)
+/* Take the date of @record if it is the only one, or if it is later (@sign 1) or earlier (-1). */
+static void take_date(struct amendment *amendment, const struct object *record,
+                      CK_ATTRIBUTE_TYPE type, int sign)
+{
+    struct bytes date = object_bytes(record, type), own = object_bytes(amendment->object, type);
+
+    if (date.size > 0 && (own.size == 0 || (bytes_compare(date, own) > 0) == (sign > 0))) {
+        amendment_put(amendment, type, date);
+    }
+}
+
+void named_return_restrict(struct amendment *amendment, const struct object *record)
 {
     const struct attribute *attribute;
     struct object_walk walk = {0, 0};
 
-    lifecycle_restrict(amendment, record, with_dates);
+    lifecycle_restrict(amendment, record, false);
+    take_date(amendment, record, CKA_START_DATE, 1);
+    take_date(amendment, record, CKA_END_DATE, -1);
     while ((attribute = object_next(record, &walk)) != NULL) {
         const struct attribute_rule *rule =
             object_rule(record->object_class, record->key_type, attribute->type);

@@ -16,10 +16,18 @@
 #define NAMED_RETURN_DISABLES (CKA_VENDOR_DEFINED | 0x51480027UL)
 /* In the name object of a spare name that has got no version of its own: its keys may move back. */
 #define NAMED_RETURN_MOVES (CKA_VENDOR_DEFINED | 0x51480028UL)
+/* In a name object: the label of a newest version that was removed without a successor. */
+#define NAMED_RETURN_LABEL (CKA_VENDOR_DEFINED | 0x51480029UL)
+/* In a part of version 1: it has joined its name for a later version's sake, and its own record
+ * from the backup has not arrived yet. */
+#define NAMED_RETURN_EARLY (CKA_VENDOR_DEFINED | 0x5148002aUL)
 
 /* The id of the key of the version that @part of @head belongs to. */
 void named_return_owner(const struct object *head, const struct object *part,
                         uint8_t ret_id[OBJECT_ID_SIZE]);
+
+/* The label for a newest version that finds no other one to take it from. */
+struct bytes named_return_label(const struct object *head);
 
 /* Number 0 is @name itself, 1 is NAME.restored, 2 is NAME.restored-2, and so on. A long name is
  * shortened. */
@@ -35,11 +43,9 @@ void named_return_id(const struct secret *partition_key, const struct object *ke
 bool named_return_is_same(const struct secret *partition_key, const struct object *one,
                           const struct object *other);
 
-/* Give the key of @amendment the restrictions of another @record of it: its state, and the flags
- * that can be changed only in one direction, such as CKA_EXTRACTABLE. With @with_dates also its
- * dates. */
-void named_return_restrict(struct amendment *amendment, const struct object *record,
-                           bool with_dates);
+/* Give the key of @amendment the restrictions of another @record of it: its state, its dates, and
+ * the flags that can be changed only in one direction, such as CKA_EXTRACTABLE. */
+void named_return_restrict(struct amendment *amendment, const struct object *record);
 /* A key that comes back takes the state of its public half. One person may end a public key that
  * has no name, so such a half must not join a key that officers would have to end. */
 bool named_return_would_end(const struct object *public, const struct object *key);

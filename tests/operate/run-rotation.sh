@@ -149,6 +149,7 @@ run approved as_po purge 5157 --yes
 check "the backup lists its versions" prints " data .* active +data:v2$" \
     "$quadhsm" backup contents "$work/backup" --recovery "$recovery_secret"
 check "one version is restored with its HMAC key and its name" prints "3 objects" restore data:v1
+check "which lacks its newest version" grep -q "data lacks its newest version 2" "$work/printed"
 check "and opens the old data" opens data:v1 first.cms
 check "also by the name" opens data first.cms
 check_refused "a name without its newest version says so" 1 "newest version" key encrypt data --in "$work/data" --out "$work/no.cms"

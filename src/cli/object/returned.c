@@ -49,9 +49,31 @@ static void append(json_t **list, uint64_t *count, const Quadhsm__KeptInfo *info
     }
 }
 
+/* A name object arrives before its versions. */
+static void note_newest(struct returned *returned, const Quadhsm__KeptInfo *info)
+{
+    const char *name = (const char *)info->key_name.data;
+
+    if (info->version == 0 ||
+        !key_name_valid((struct bytes){info->key_name.data, info->key_name.len})) {
+        return;
+    }
+    returned->headless = returned->headless != NULL ? returned->headless : json_object();
+    if (info->object_class == CKO_DATA && info->former_name.len == 0) {
+        (void)json_object_setn_new(returned->headless, name, info->key_name.len,
+                                   json_integer(info->version));
+    } else if (info->part == KEY_NAME_KEY &&
+               (info->usable == QUADHSM__USABLE__USABLE_FULLY ||
+                info->version >= json_integer_value(json_object_getn(returned->headless, name,
+                                                                     info->key_name.len)))) {
+        (void)json_object_deln(returned->headless, name, info->key_name.len);
+    }
+}
+
 /* A public half is no news beside its private half. */
 void returned_add(struct returned *returned, const Quadhsm__KeptInfo *info)
 {
+    note_newest(returned, info);
     if (info->object_class != CKO_PRIVATE_KEY && info->object_class != CKO_SECRET_KEY) {
         return;
     }
@@ -69,13 +91,21 @@ void returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList 
     for (size_t i = 0;
          i < answer->n_shared_names && json_array_size(returned->shared) < RETURNED_LISTED_MAX;
          i++) {
+        json_t *text = name_json(answer->shared_names[i]);
+
         returned->shared = returned->shared != NULL ? returned->shared : json_array();
-        (void)json_array_append_new(returned->shared, name_json(answer->shared_names[i]));
+        /* Both halves of a pair have the label. */
+        if (!json_equal(text,
+                        json_array_get(returned->shared, json_array_size(returned->shared) - 1))) {
+            (void)json_array_append(returned->shared, text);
+        }
+        json_decref(text);
     }
 }
 
 void returned_close(struct returned *returned)
 {
+    json_decref(returned->headless);
     json_decref(returned->shared);
     json_decref(returned->usable);
     json_decref(returned->renamed);
@@ -100,6 +130,20 @@ static void say_usable(const json_t *row, const struct output *output)
     }
     output_say(output, "usable: %s%s%s", label[0] != '\0' ? label : text_of(row, "object"), version,
                strcmp(text_of(row, "usable"), "opens") == 0 ? ", only to decrypt and verify" : "");
+}
+
+void returned_say_headless(const struct returned *returned, const struct output *output)
+{
+    size_t count = 0;
+
+    for (void *at = json_object_iter(returned->headless); at != NULL && count++ < RETURNED_SAID_MAX;
+         at = json_object_iter_next(returned->headless, at)) {
+        output_say(output,
+                   "%s lacks its newest version %lld, so it does not encrypt or sign: bring that "
+                   "back with "
+                   "`quadhsm key undelete` or from a newer backup, or run `quadhsm key rotate`",
+                   json_object_iter_key(at), json_integer_value(json_object_iter_value(at)));
+    }
 }
 
 void returned_say(const struct returned *returned, const struct output *output)

@@ -10,6 +10,7 @@
 
 struct returned { /* all zero at first */
     json_t *usable, *renamed, *shared;
+    json_t *headless; /* the newest number of each name that is back without this version */
     uint64_t usable_count, renamed_count, unusable_count;
 };
 
@@ -20,6 +21,8 @@ void returned_close(struct returned *returned);
 
 /* Print the lines for people. */
 void returned_say(const struct returned *returned, const struct output *output);
+/* After a restore from a backup, tell which names are back without their newest version. */
+void returned_say_headless(const struct returned *returned, const struct output *output);
 /* Add the lists, and the full lengths of two, to the object @json, and return it. */
 json_t *returned_json(const struct returned *returned, json_t *json);
 /* Add "name", "version", "usable" and "former_name" to @json as far as they apply, and return it.

@@ -119,7 +119,8 @@ void trash_close_asking(struct trash_asking *asking)
 }
 
 /* Restore up to BATCH_MAX items from the start of @list, or purge them if @discard is set.
- * *ret_done is the number of items that fitted into the change. */
+ * *ret_done is the number of items that fitted into the change. If the partition has one of the
+ * keys already, that is 0. */
 static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, size_t count,
                       bool discard, const char *rename, size_t *ret_done)
 {
@@ -128,6 +129,8 @@ static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, siz
     Quadhsm__Response *answer = NULL;
     Quadhsm__KeptRestore restore = {
         .items = pointers, .discard = discard, .rename = wire_borrow(rename)};
+    struct cli_request request = CLI_OP(kept_restore, &restore);
+    enum qh_err err;
     int status;
 
     for (size_t i = 0; i < count && i < BATCH_MAX; i++) {
@@ -137,11 +140,15 @@ static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, siz
         pointers[i] = &items[i];
         restore.n_items++;
     }
-    status = ask(asking, CLI_OP(kept_restore, &restore),
-                 discard ? "removing it for good" : "restoring it", &answer);
-    if (status == EXIT_DONE) {
-        status = keep(asking, answer);
+    request.token = asking->token;
+    err = cli_try(asking->cli, request, CLI_RESULT(KEPT), &answer);
+    if (err == QH_EEXIST && asking->token != NULL) {
+        *ret_done = 0;
+        return EXIT_DONE;
     }
+    status = err == QH_OK ? keep(asking, answer)
+                          : cli_fail(asking->cli, (int)err, "%s",
+                                     discard ? "removing it for good" : "restoring it");
     if (status != EXIT_DONE) {
         return status;
     }
@@ -169,6 +176,13 @@ int trash_send_restore(struct trash_asking *asking, Quadhsm__KeptInfo **list, si
 
     for (size_t at = 0, done = 0; status == EXIT_DONE && at < count; at += done) {
         status = send_batch(asking, list + at, count - at, discard, rename, &done);
+        if (status == EXIT_DONE && done == 0 && count - at > 1) {
+            status = send_batch(asking, list + at, 1, discard, rename, &done);
+        }
+        if (status == EXIT_DONE && done == 0) {
+            list[at]->until_unix_s = 0;
+            done = 1;
+        }
         (void)snprintf(text, sizeof text, "%zu of %zu objects", at + done, count);
         progress_set(progress, text);
     }

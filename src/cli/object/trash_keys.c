@@ -9,7 +9,7 @@
 #include "wire/frame.h"
 
 #define ID_SHOWN_MAX 64u /* bytes; a longer CKA_ID is left out */
-#define ASKED_MAX 20u    /* objects that are listed before a purge */
+#define ASKED_MAX 20u    /* objects that are listed before a purge, or as left out */
 
 /* ---- listing ---- */
 
@@ -309,6 +309,28 @@ static void say_changed(struct trash_asking *asking, bool discard)
     returned_close(&returned);
 }
 
+/* Keep only the keys that have come back in the list, and fail if there is none. */
+static int drop_present(struct trash_asking *asking)
+{
+    size_t count = 0, asked = asking->count;
+
+    for (size_t i = 0; i < asked; i++) {
+        if (asking->found[i]->until_unix_s > 0) {
+            asking->found[count++] = asking->found[i];
+        } else if (i - count < ASKED_MAX) {
+            cli_notice(asking->cli, "the %s %s is there already, and stays as it is",
+                       class_name(asking->found[i]->object_class), asking->found[i]->label);
+        }
+    }
+    asking->count = count;
+    return count > 0 || asked == 0
+               ? EXIT_DONE
+               : output_fail(&asking->cli->output, QH_EEXIST,
+                             "the key is there already, for example from a backup: remove its "
+                             "destroyed copy with `quadhsm key purge`",
+                             "restoring it");
+}
+
 static int confirm_purge(const struct trash_asking *asking, const char *name)
 {
     struct cli *cli = asking->cli;
@@ -344,6 +366,9 @@ static int change_keys(struct cli *cli, bool discard)
     }
     if (status == EXIT_DONE) {
         status = trash_send_restore(&asking, asking.found, asking.count, discard, NULL);
+    }
+    if (status == EXIT_DONE) {
+        status = drop_present(&asking);
     }
     if (status == EXIT_DONE) {
         say_changed(&asking, discard);

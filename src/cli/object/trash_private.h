@@ -20,7 +20,8 @@ int trash_ask_all(struct trash_asking *asking);
 /* This also closes the token. */
 void trash_close_asking(struct trash_asking *asking);
 /* Restore the items of @list, or purge them if @discard is set. Where the node tells what a key has
- * become, its answer replaces the item. */
+ * become, its answer replaces the item. A key that the partition has already is left out, and its
+ * until_unix_s becomes 0. */
 int trash_send_restore(struct trash_asking *asking, Quadhsm__KeptInfo **list, size_t count,
                        bool discard, const char *rename);
 

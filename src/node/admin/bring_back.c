@@ -44,7 +44,6 @@ QH_RESULT bring_back_open(struct bring_back *back, const struct request *request
 
     edits_init(&back->edits, request, &context, store);
     back->from_backup = from_backup;
-    back->wanted = from_backup ? request->message->record_restore->label : NULL;
     back->detail = ret_detail;
     back->answer_count = 0;
     return trash_index_open(&back->trash, store, partition->id);
@@ -259,7 +258,7 @@ static QH_RESULT move_present(struct bring_back *back, const struct arrival *arr
     if (err == QH_OK && *ret_moved && is_plain && place.part == KEY_NAME_KEY) {
         struct amendment stricter = {.object = present};
 
-        named_return_restrict(&stricter, arrival->asked, false);
+        named_return_restrict(&stricter, arrival->asked);
         err = edits_amend(&back->edits, &stricter, &present);
         err = err == QH_OK ? bring_back_name_lead(back, &home, place.version) : err;
     }
@@ -306,8 +305,7 @@ static bool is_backup_enough(const struct bring_back *back, const struct arrival
 static void merge_records(struct amendment *amendment, const struct arrival *arrival,
                           const struct object *destroyed)
 {
-    named_return_restrict(amendment, destroyed != NULL ? destroyed : arrival->asked,
-                          destroyed != NULL);
+    named_return_restrict(amendment, destroyed != NULL ? destroyed : arrival->asked);
     if (destroyed != NULL && named_part(destroyed) != KEY_NAME_PARTS &&
         named_is_retired(amendment->object)) {
         amendment_put(amendment, CKA_LABEL, object_bytes(destroyed, CKA_LABEL));
@@ -368,6 +366,47 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     return err == QH_OK && back->from_backup ? note_backup(back, key, sealed) : err;
 }
 
+/* The partition may have version 1 of the name of @newest as a key without a name, with the same
+ * label. That key joins the name, or applications would find both. */
+static QH_RESULT join_first(struct bring_back *back, const struct object *newest)
+{
+    struct named_place place = {edits_head_of(&back->edits, newest), 1, named_part(newest)};
+    struct amendment early = {.count = 0};
+    uint8_t id[OBJECT_ID_SIZE];
+    enum qh_err err;
+
+    if (place.member == NULL || place.part == KEY_NAME_HMAC ||
+        named_version(newest) != named_version(place.member) ||
+        edits_part(&back->edits, place) != NULL) {
+        return QH_OK;
+    }
+    named_version_id(place.member, 1, place.part, id);
+    early.object = edits_get(&back->edits, id);
+    if (early.object == NULL || named_part(early.object) != KEY_NAME_PARTS ||
+        must_stay_plain(back, early.object, place) ||
+        bytes_compare(object_bytes(early.object, CKA_LABEL), object_bytes(newest, CKA_LABEL)) !=
+            0) {
+        return QH_OK;
+    }
+    amendment_put_flag(&early, NAMED_RETURN_EARLY, true);
+    err = edits_amend(&back->edits, &early, &early.object);
+    return err == QH_OK
+               ? bring_back_name_settle(back, early.object, object_bytes(newest, CKA_LABEL), place,
+                                        place.member)
+               : err;
+}
+
+/* The record of a key that join_first() has taken into its name counts as if it came with it. */
+static QH_RESULT complete_early(struct bring_back *back, const struct arrival *arrival,
+                                const struct object *present)
+{
+    struct amendment amendment = {.object = present};
+
+    named_return_restrict(&amendment, arrival->asked);
+    amendment_put_flag(&amendment, NAMED_RETURN_EARLY, false);
+    return edits_amend(&back->edits, &amendment, NULL);
+}
+
 static QH_RESULT bring_key(struct bring_back *back, struct arrival *arrival,
                            struct brought_back *result)
 {
@@ -383,14 +422,18 @@ static QH_RESULT bring_key(struct bring_back *back, struct arrival *arrival,
     memcpy(result->id, arrival->id, sizeof result->id);
     key = record_key_object(back->edits.context.partition->id, arrival->id);
     present = edits_get(&back->edits, arrival->id);
-    if (present != NULL) {
+    if (present != NULL && object_flag(present, NAMED_RETURN_EARLY) &&
+        named_part(arrival->asked) != KEY_NAME_PARTS) {
+        moved = true;
+        err = complete_early(back, arrival, present);
+    } else if (present != NULL) {
         err = move_present(back, arrival, present, &moved);
     } else if (!store_get(back->edits.store, record_key_bytes(&key), &record)) {
         moved = true;
         err = put_absent(back, arrival);
     }
     result->was_there = !moved;
-    return err;
+    return err == QH_OK && moved ? join_first(back, edits_get(&back->edits, arrival->id)) : err;
 }
 
 QH_RESULT bring_back_object(struct bring_back *back, const struct object *object,
@@ -477,23 +520,6 @@ static QH_RESULT find_shared_name(const struct bring_back *back, const uint8_t i
     return err;
 }
 
-/* Is @other the first version of the name of @key, which a later request of this restore joins? */
-static bool joins_later(const struct bring_back *back, const struct object *key,
-                        const uint8_t *other)
-{
-    const struct object *head = edits_head_of(&back->edits, key);
-    uint8_t id[OBJECT_ID_SIZE];
-
-    if (head == NULL || back->wanted == NULL ||
-        (back->wanted[0] != '\0' &&
-         bytes_compare(named_name(head),
-                       (struct bytes){(const uint8_t *)back->wanted, strlen(back->wanted)}) != 0)) {
-        return false;
-    }
-    named_version_id(head, 1, KEY_NAME_KEY, id);
-    return memcmp(id, other, sizeof id) == 0;
-}
-
 /* Keys without a name often share a label. Beside a version, one of the two hides the other.
  * Errors: QH_EEXIST, QH_ENOMEM. */
 static QH_RESULT find_shared_label(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
@@ -504,18 +530,20 @@ static QH_RESULT find_shared_label(const struct bring_back *back, const uint8_t 
     const struct view_query query = {.partition = back->edits.context.partition->id,
                                      .template = {&wanted, 1},
                                      .with_private = true,
-                                     .limit = NAMESAKES_MAX,
+                                     .limit = PARTS_NAMESAKES_MAX,
                                      .steps = UINT_MAX};
     struct view_page page = {.list = NULL};
-    enum qh_err err = is_hidden_key(key) && wanted.value.size > 0
-                          ? view_find(back->edits.request->node->view, &query, &page)
-                          : QH_OK;
+    enum qh_err err =
+        (is_hidden_key(key) || key->object_class == CKO_PUBLIC_KEY) && wanted.value.size > 0
+            ? view_find(back->edits.request->node->view, &query, &page)
+            : QH_OK;
 
     *ret_label = wanted.value;
     for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
         const struct object *other = edits_get(&back->edits, page.list[i]->id);
 
-        if (other != key && is_hidden_key(other) && !joins_later(back, key, page.list[i]->id) &&
+        if (other != key &&
+            (is_hidden_key(key) ? is_hidden_key(other) : other->object_class == CKO_PUBLIC_KEY) &&
             named_name(key).size + named_name(other).size > 0 &&
             bytes_compare(object_bytes(other, CKA_LABEL), *ret_label) == 0) {
             err = QH_EEXIST;

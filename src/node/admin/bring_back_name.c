@@ -1,9 +1,6 @@
 /* Brings objects back into their names. */
 #include "node/admin/bring_back_name.h"
 
-#include <limits.h>
-#include <stdlib.h>
-
 #include "base/explain.h"
 #include "hsm/named_return.h"
 #include "node/object/parts.h"
@@ -119,11 +116,12 @@ static uint64_t higher(const struct object *one, const struct object *other, CK_
 static QH_RESULT take_settings(struct bring_back *back, const struct object **head,
                                const struct object *given)
 {
-    static const CK_ATTRIBUTE_TYPE rising[] = {CKA_QUADHSM_VERSION, CKA_QUADHSM_ROTATED_AT,
+    static const CK_ATTRIBUTE_TYPE rising[] = {CKA_QUADHSM_ROTATED_AT,
                                                CKA_QUADHSM_MIN_DECRYPT_VERSION};
     uint64_t least = higher(*head, given, CKA_QUADHSM_MIN_DECRYPT_VERSION);
     uint64_t least_new = higher(*head, given, CKA_QUADHSM_MIN_ENCRYPT_VERSION);
     uint64_t every_s = object_ulong(given, CKA_QUADHSM_ROTATE_EVERY, 0);
+    uint64_t own_every_s = object_ulong(*head, CKA_QUADHSM_ROTATE_EVERY, 0);
     struct amendment amendment = {.object = *head};
 
     for (size_t i = 0; i < sizeof rising / sizeof rising[0]; i++) {
@@ -131,13 +129,20 @@ static QH_RESULT take_settings(struct bring_back *back, const struct object **he
             amendment_put_ulong(&amendment, rising[i], object_ulong(given, rising[i], 0));
         }
     }
+    /* If the trash knows the backup's newest version, that rotation was undone. */
+    if (named_version(given) > named_version(*head) &&
+        (named_version(given) > named_highest(*head) || least > named_version(*head) ||
+         least_new > named_version(*head))) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_VERSION, named_version(given));
+    }
     if (object_ulong(*head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0) > 0) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_MIN_ENCRYPT_VERSION,
                             object_ulong(given, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0) == 0 ? 0
                             : least_new > least                                          ? least_new
                                                                                          : least);
     }
-    if (every_s > 0 && is_same(named_name(given), named_name(*head))) {
+    if (every_s > 0 && (own_every_s == 0 || every_s < own_every_s) &&
+        is_same(named_name(given), named_name(*head))) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATE_EVERY, every_s);
     }
     if (object_flag(given, CKA_QUADHSM_WITH_HMAC)) {
@@ -401,44 +406,6 @@ static QH_RESULT move(struct bring_back *back, const struct object **key, struct
     return err == QH_OK ? edits_amend(&back->edits, &amendment, key) : err;
 }
 
-static QH_RESULT retire_namesake(struct bring_back *back, const struct object *newest,
-                                 const struct object *other)
-{
-    struct amendment amendment = {.object = other};
-
-    if (other != NULL && named_version(other) < named_version(newest) &&
-        named_is_at(other,
-                    (struct named_place){newest, named_version(other), named_part(newest)}) &&
-        is_same(object_bytes(other, CKA_LABEL), object_bytes(newest, CKA_LABEL))) {
-        named_retire(&amendment, named_beside(other, named_part(other)));
-    }
-    return edits_amend(&back->edits, &amendment, NULL);
-}
-
-/* An older version may have come back first, with the label that it had as the newest one. */
-static QH_RESULT retire_namesakes(struct bring_back *back, struct named_place place)
-{
-    const struct object *newest = edits_part(&back->edits, place);
-    const struct attribute wanted[] = {{CKA_LABEL, object_bytes(newest, CKA_LABEL)},
-                                       {CKA_QUADHSM_NAME, named_name(newest)}};
-    const struct view_query query = {.partition = back->edits.context.partition->id,
-                                     .template = {wanted, 2},
-                                     .with_private = true,
-                                     .limit = NAMESAKES_MAX,
-                                     .steps = UINT_MAX};
-    struct view_page page = {.list = NULL};
-    enum qh_err err = view_find(back->edits.request->node->view, &query, &page);
-
-    for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
-        err = retire_namesake(back, newest, edits_get(&back->edits, page.list[i]->id));
-    }
-    for (unsigned i = 0; err == QH_OK && i < back->edits.count; i++) {
-        err = retire_namesake(back, newest, back->edits.list[i].object);
-    }
-    free(page.list);
-    return err;
-}
-
 /* Only the newest version has the label. Another label that somebody has chosen stays. */
 static QH_RESULT relabel(struct bring_back *back, const struct object *key,
                          struct named_place place)
@@ -451,7 +418,7 @@ static QH_RESULT relabel(struct bring_back *back, const struct object *key,
 
     if (place.version == named_version(head)) {
         if (place.part != KEY_NAME_HMAC && named_is_retired(key)) {
-            amendment_put(&amendment, CKA_LABEL, named_name(head));
+            amendment_put(&amendment, CKA_LABEL, named_return_label(head));
         }
     } else if (is_same(label, named_name(head)) ||
                (newest != NULL && is_same(label, object_bytes(newest, CKA_LABEL)))) {
@@ -501,6 +468,7 @@ QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *k
               ? parts_make_newest(&back->edits, &home, place.version,
                                   made_unix_s > rotated_unix_s ? made_unix_s : rotated_unix_s)
               : relabel(back, key, place);
-    return err == QH_OK && place.version == named_version(home) ? retire_namesakes(back, place)
-                                                                : err;
+    return err == QH_OK && place.version == named_version(home)
+               ? parts_retire_namesakes(&back->edits, place)
+               : err;
 }

@@ -5,13 +5,10 @@
 #include "node/control/trash_index.h"
 #include "node/object/edits.h"
 
-#define NAMESAKES_MAX 16u /* objects with the label of a restored key that are looked at */
-
 struct bring_back {
     struct edits edits;
     struct trash_index trash;
     bool from_backup;
-    const char *wanted;  /* the label or name that all requests of a restore have; "": everything */
     const char **detail; /* of an error */
     Quadhsm__KeptInfoList *answer;
     unsigned answer_count;

@@ -180,7 +180,7 @@ struct restoring { /* the state of one restore request; inside view_enter() */
     struct store_record record;
     Quadhsm__KeptInfoList *answer;
     struct bring_back *back; /* NULL unless objects are restored */
-    size_t there_count;      /* objects without a name that the partition has already */
+    bool stops;              /* The next item is left to a request of its own. */
 };
 
 /* Delete the record in the trash. For a partition that is not restored, sweep.h then removes the
@@ -192,8 +192,7 @@ static void forget(struct restoring *restoring)
     change_delete(restoring->list, record_key_bytes(&restoring->trash));
 }
 
-/* The record of a key under a spare name stays, so that the key can move to its own name later.
- * That of a key without a name which is in use stays too, because it may be the stricter one. */
+/* The record of a key under a spare name stays, so that the key can move to its own name later. */
 static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__KeptItem *item)
 {
     const struct object_context *context = &restoring->back->edits.context;
@@ -208,15 +207,24 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
         return err;
     }
     err = bring_back_object(restoring->back, object, restoring->record.value, &result);
+    /* The caller learns which key it is, because only the first item of a request is refused. */
+    if (err == QH_OK && result.was_there && named_name(object).size == 0) {
+        object_free(object);
+        restoring->stops = answer->n_kept > 0;
+        if (restoring->stops) {
+            return QH_OK;
+        }
+        *restoring->ret_detail = "the key is there already, for example from a backup: remove its "
+                                 "destroyed copy with `quadhsm key purge`";
+        return QH_EEXIST;
+    }
     if (err == QH_OK) {
         err = bring_back_answer(restoring->back, object, &result, answer);
     }
     if (err == QH_OK) {
         answer->kept[answer->n_kept - 1]->until_unix_s = item->until_unix_s;
     }
-    if (result.was_there && named_name(object).size == 0) {
-        restoring->there_count++;
-    } else if (err == QH_OK && !result.is_displaced) {
+    if (err == QH_OK && !result.is_displaced) {
         forget(restoring);
     }
     object_free(object);
@@ -345,8 +353,9 @@ static QH_RESULT restore_items(struct restoring *restoring)
     enum qh_err err = QH_OK;
     size_t size = 0;
 
-    for (size_t i = 0; err == QH_OK && i < restore->n_items && size < RESTORE_SIZE_MAX &&
-                       (back == NULL || i + back->edits.count + BRING_BACK_EDITS_MAX <= EDITS_MAX);
+    for (size_t i = 0;
+         err == QH_OK && !restoring->stops && i < restore->n_items && size < RESTORE_SIZE_MAX &&
+         (back == NULL || i + back->edits.count + BRING_BACK_EDITS_MAX <= EDITS_MAX);
          i++) {
         err = restore_item(restoring, restore->items[i]);
         size += restoring->record.value.size;
@@ -376,11 +385,6 @@ static QH_RESULT change_objects(struct restoring restoring)
     err = bring_back_open(&back, request, partition, restoring.store, false, restoring.ret_detail);
     if (err == QH_OK) {
         err = restore_items(&restoring);
-    }
-    if (err == QH_OK && restoring.there_count == request->message->kept_restore->n_items) {
-        *restoring.ret_detail = "the key is there already, for example from a backup: remove its "
-                                "destroyed copy with `quadhsm key purge`";
-        err = QH_EEXIST;
     }
     if (err == QH_OK) {
         err = bring_back_commit(&back, request, restoring.list);

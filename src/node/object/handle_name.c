@@ -96,7 +96,6 @@ void handle_key_name(struct request *request)
 /* The last version, opened so that a worker can use it outside the view. */
 struct model {
     struct object *key, *public;
-    bool is_newest;
 };
 
 static QH_RESULT open_model(const struct request *request, const struct object_context *context,
@@ -117,20 +116,50 @@ static QH_RESULT open_model(const struct request *request, const struct object_c
     return err;
 }
 
+/* Replace *key, which is the object of @amendment. */
+static QH_RESULT amend_model(struct object **key, const struct amendment *amendment)
+{
+    struct object *changed = NULL;
+    enum qh_err err = amendment_apply(amendment, *key, &changed);
+
+    if (err == QH_OK) {
+        object_free(*key);
+        *key = changed;
+    }
+    return err;
+}
+
 /* The mark of the newest version outlives its key. */
 static QH_RESULT mark_model(struct object **key)
 {
     struct amendment amendment = {.object = *key};
-    struct object *marked = NULL;
-    enum qh_err err;
 
     lifecycle_mark(&amendment);
-    err = amendment_apply(&amendment, *key, &marked);
-    if (err == QH_OK) {
-        object_free(*key);
-        *key = marked;
+    return amend_model(key, &amendment);
+}
+
+static QH_RESULT label_model(struct object **key, struct bytes label)
+{
+    struct amendment amendment = {.object = *key};
+
+    amendment_put(&amendment, CKA_LABEL, label);
+    return amend_model(key, &amendment);
+}
+
+/* Applications know the label of the newest version, also if that version is gone. */
+static QH_RESULT choose_label(struct model *model, const struct object *head)
+{
+    struct bytes label = named_return_label(head);
+    enum qh_err err;
+
+    if (named_version(model->key) == named_version(head)) {
+        return QH_OK;
     }
-    return err;
+    if (object_attribute(head, NAMED_RETURN_LABEL) == NULL && !named_is_retired(model->key)) {
+        label = object_bytes(model->key, CKA_LABEL);
+    }
+    err = model->public != NULL ? label_model(&model->public, label) : QH_OK;
+    return err == QH_OK ? label_model(&model->key, label) : err;
 }
 
 static QH_RESULT judge_rules(const struct object_context *context, const struct object *key,
@@ -176,7 +205,6 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
                                      "quadhsm key undelete, or destroy the name and make it again";
         return QH_ENOTFOUND;
     }
-    model->is_newest = named_version(key->object) == named_version(head->object);
     public =
         view_named_part(view, context.partition->id, named_beside(key->object, KEY_NAME_PUBLIC));
     err = judge_rules(&context, key->object, ret_detail);
@@ -186,8 +214,10 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     if (err == QH_OK && named_return_was_marked(head->object)) {
         err = mark_model(&model->key);
     }
-    return err == QH_OK && public != NULL ? open_model(request, &context, public, &model->public)
-                                          : err;
+    if (err == QH_OK && public != NULL) {
+        err = open_model(request, &context, public, &model->public);
+    }
+    return err == QH_OK ? choose_label(model, head->object) : err;
 }
 
 static enum qh_err build_rotate(struct request *request, const struct store *store,
@@ -216,7 +246,7 @@ static enum qh_err build_rotate(struct request *request, const struct store *sto
 static enum qh_err build_missing(struct request *request, const struct store *store,
                                  struct change_list *changes, const char **ret_detail)
 {
-    struct model model = {NULL, NULL, false};
+    struct model model = {NULL, NULL};
     enum qh_err err = find_model(request, &model, ret_detail);
 
     (void)store;
@@ -229,7 +259,7 @@ static enum qh_err build_missing(struct request *request, const struct store *st
 static void run_rotate(struct request *request)
 {
     struct new_objects *made = new_objects_new(request);
-    struct model model = {NULL, NULL, false};
+    struct model model = {NULL, NULL};
     const char *detail = NULL;
     enum qh_err err = QH_ENOMEM;
 
@@ -239,8 +269,7 @@ static void run_rotate(struct request *request)
         view_leave();
     }
     if (err == QH_OK) {
-        err = named_next_generate(model.key, model.public, model.is_newest, &made->objects[0],
-                                  &made->objects[1]);
+        err = named_next_generate(model.key, model.public, &made->objects[0], &made->objects[1]);
     }
     object_free(model.key);
     object_free(model.public);

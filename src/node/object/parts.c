@@ -11,6 +11,8 @@
 #include "node/approval/need.h"
 #include "node/request/node.h"
 
+#define KEPT_LABEL_SIZE_MAX 1024u
+
 /* The only member of a cluster does not wait for the format to be raised, because a schedule
  * rotates right after a restore. */
 bool parts_have_own_ids(const struct request *request)
@@ -49,13 +51,52 @@ static QH_RESULT retire(struct edits *edits, struct named_place place)
     return edits_amend(edits, &amendment, NULL);
 }
 
+static QH_RESULT retire_namesake(struct edits *edits, const struct object *newest,
+                                 const struct object *other)
+{
+    struct amendment amendment = {.object = other};
+
+    if (other != NULL && named_version(other) < named_version(newest) &&
+        named_is_at(other,
+                    (struct named_place){newest, named_version(other), named_part(newest)}) &&
+        bytes_compare(object_bytes(other, CKA_LABEL), object_bytes(newest, CKA_LABEL)) == 0) {
+        named_retire(&amendment, named_beside(other, named_part(other)));
+    }
+    return edits_amend(edits, &amendment, NULL);
+}
+
+QH_RESULT parts_retire_namesakes(struct edits *edits, struct named_place place)
+{
+    const struct object *newest = edits_part(edits, place);
+    const struct attribute wanted[] = {{CKA_LABEL, object_bytes(newest, CKA_LABEL)},
+                                       {CKA_QUADHSM_NAME, named_name(newest)}};
+    const struct view_query query = {.partition = edits->context.partition->id,
+                                     .template = {wanted, 2},
+                                     .with_private = true,
+                                     .limit = PARTS_NAMESAKES_MAX,
+                                     .steps = UINT_MAX};
+    struct view_page page = {.list = NULL};
+    enum qh_err err = view_find(edits->request->node->view, &query, &page);
+
+    for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
+        err = retire_namesake(edits, newest, edits_get(edits, page.list[i]->id));
+    }
+    for (unsigned i = 0; err == QH_OK && i < edits->count; i++) {
+        err = retire_namesake(edits, newest, edits->list[i].object);
+    }
+    free(page.list);
+    return err;
+}
+
 /* The view takes the writes one by one, so the order lets readers always find the label. */
 QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uint64_t version,
                             uint64_t rotated_unix_s)
 {
     struct amendment amendment = {.object = *head};
     uint64_t before = named_version(*head), highest = named_highest(*head);
-    struct bytes label = named_name(*head);
+    struct bytes label = named_return_label(*head);
+    bool lacked_newest =
+        before > 0 && edits_part(edits, (struct named_place){*head, before, KEY_NAME_KEY}) == NULL;
     enum qh_err err = QH_OK;
 
     for (enum key_name_part part = KEY_NAME_KEY; err == QH_OK && part < KEY_NAME_HMAC; part++) {
@@ -74,7 +115,12 @@ QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uin
         err = edits_amend(edits, &amendment, head);
     }
     for (enum key_name_part part = KEY_NAME_KEY; err == QH_OK && part < KEY_NAME_HMAC; part++) {
+        const struct named_place place = {*head, version, part};
+
         err = retire(edits, (struct named_place){*head, before, part});
+        if (err == QH_OK && lacked_newest && edits_part(edits, place) != NULL) {
+            err = parts_retire_namesakes(edits, place);
+        }
     }
     return err;
 }
@@ -167,6 +213,19 @@ QH_RESULT parts_restrict_returned(struct edits *edits, const struct object **par
 
 /* ---- removing ---- */
 
+/* A longer label is not kept, so that the name object has room for it in any case. */
+static void note_label(struct amendment *amendment, const struct object *part)
+{
+    struct bytes label = object_bytes(part, CKA_LABEL);
+
+    if (named_part(part) == KEY_NAME_KEY &&
+        named_version(part) == named_version(amendment->object) &&
+        label.size <= KEPT_LABEL_SIZE_MAX && !named_is_retired(part) &&
+        bytes_compare(label, named_return_label(amendment->object)) != 0) {
+        amendment_put(amendment, NAMED_RETURN_LABEL, label);
+    }
+}
+
 static QH_RESULT note_removed(struct edits *edits, const struct object *part)
 {
     struct amendment amendment = {.object = edits_head_of(edits, part)};
@@ -174,6 +233,7 @@ static QH_RESULT note_removed(struct edits *edits, const struct object *part)
 
     if (amendment.object != NULL) {
         named_return_note(&amendment, part, room);
+        note_label(&amendment, part);
     }
     return edits_amend(edits, &amendment, NULL);
 }

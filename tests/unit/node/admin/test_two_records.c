@@ -134,7 +134,7 @@ START_TEST(an_ended_public_half_in_the_trash_does_not_join_a_key_that_is_not)
 }
 END_TEST
 
-START_TEST(a_key_that_joins_its_name_in_a_later_request_is_no_rival_for_the_label)
+START_TEST(a_plain_first_version_joins_its_name_with_a_later_one)
 {
     const struct naming_backup *before, *after;
     struct naming_id key;
@@ -153,8 +153,58 @@ START_TEST(a_key_that_joins_its_name_in_a_later_request_is_no_rival_for_the_labe
             ck_assert_uint_eq(fixture.answer->kept->n_shared_names, 0);
         }
     }
-    ck_assert_uint_eq(naming_restore(after), 1);
     ASSERT_SAME_ID(naming_labelled("plain"), KEY(2));
+    ck_assert_uint_eq(naming_restore(after), 1);
+    ck_assert_uint_eq(naming_restore(after), 0);
+}
+END_TEST
+
+/* With _i, version 1 comes back from a backup with the label. */
+START_TEST(a_name_without_its_newest_version_passes_its_label_on)
+{
+    const struct naming_backup *backup;
+    uint64_t version;
+
+    naming_generate(NULL, true);
+    ck_assert_int_eq(naming_adopt(naming_labelled("plain"), "data"), QH_OK);
+    backup = naming_back_up();
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    if (_i == 0) {
+        set_minimums(2, 0);
+        ck_assert_int_eq(naming_destroy(naming_public("plain")), QH_OK);
+        ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    } else {
+        ck_assert_int_eq(naming_destroy(KEY(1)), QH_OK);
+        naming_clear(false);
+        (void)naming_restore(backup);
+    }
+    version = naming_rotate("data");
+    ASSERT_SAME_ID(naming_labelled("plain"), KEY(version));
+    ASSERT_SAME_ID(naming_public("plain"), naming_part("data", version, KEY_NAME_PUBLIC));
+}
+END_TEST
+
+/* With _i the backup has the earlier end and the shorter period. */
+START_TEST(the_earlier_end_and_the_shorter_period_hold)
+{
+    const struct naming_backup *backup = NULL;
+
+    naming_generate("data", false);
+    for (int i = 0; i < 2; i++) {
+        struct template changes = {.count = 0};
+
+        with_text(&changes, CKA_END_DATE, i == _i ? "29990101" : "20000101");
+        ck_assert_int_eq(naming_set(KEY(1), &changes), QH_OK);
+        ck_assert_int_eq(
+            naming_set_number(naming_head("data"), CKA_QUADHSM_ROTATE_EVERY, i == _i ? 900 : 600),
+            QH_OK);
+        backup = i == 0 ? naming_back_up() : backup;
+    }
+    naming_clear(false);
+    (void)naming_restore(backup);
+    ck_assert(!naming_may(KEY(1), OBJECT_ENCRYPT));
+    ck_assert_uint_eq(object_ulong(naming_object(naming_head("data")), CKA_QUADHSM_ROTATE_EVERY, 0),
+                      600);
 }
 END_TEST
 
@@ -171,7 +221,9 @@ TEST_MAIN()
     tcase_add_test(test, a_key_keeps_the_time_of_its_compromise_and_the_label_that_it_got_back);
     tcase_add_test(test, a_restored_version_leaves_its_label_to_a_later_one_from_the_trash);
     tcase_add_test(test, an_ended_public_half_in_the_trash_does_not_join_a_key_that_is_not);
-    tcase_add_test(test, a_key_that_joins_its_name_in_a_later_request_is_no_rival_for_the_label);
+    tcase_add_test(test, a_plain_first_version_joins_its_name_with_a_later_one);
+    tcase_add_loop_test(test, a_name_without_its_newest_version_passes_its_label_on, 0, 2);
+    tcase_add_loop_test(test, the_earlier_end_and_the_shorter_period_hold, 0, 2);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }
