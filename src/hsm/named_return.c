@@ -36,6 +36,13 @@ struct bytes named_return_label(const struct object *head)
     return label.size > 0 ? label : named_name(head);
 }
 
+void named_return_forget_label(struct amendment *amendment)
+{
+    if (object_bytes(amendment->object, NAMED_RETURN_LABEL).size > 0) {
+        amendment_put(amendment, NAMED_RETURN_LABEL, (struct bytes){(const uint8_t *)"", 0});
+    }
+}
+
 struct bytes named_return_spare(struct bytes name, unsigned number,
                                 char room[KEY_NAME_SIZE_MAX + 1])
 {

@@ -6,5 +6,6 @@ libqh_wire_la_SOURCES = \
 	src/wire/frame.c src/wire/frame.h \
 	src/wire/kind.c src/wire/kind.h \
 	src/wire/login_text.c src/wire/login_text.h \
+	src/wire/kept.h \
 	src/wire/operation.c src/wire/operation.h
 libqh_wire_la_LIBADD = $(PROTOBUF_LIBS) $(SODIUM_LIBS)

@@ -106,6 +106,12 @@ cp kmip kmip-released
 run nodes_catch_up alpha beta
 quadhsm=${build[new]}/quadhsm
 check "the new clients open everything at old nodes" data open new data twice kmip
+run key generate --type aes:256 --name again
+run key destroy again --yes
+run key generate --type aes:256 --name again
+run nodes_catch_up alpha beta
+check_refused "the new command stops where an old node refuses an undelete" 1 "do not purge" \
+    "$quadhsm" key undelete again --partition apps --pin-file "$pins/po"
 
 # ---- one node of each build
 

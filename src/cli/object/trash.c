@@ -12,6 +12,7 @@
 #include "cli/object/trash_private.h"
 #include "cli/term/progress.h"
 #include "client/api/client.h"
+#include "wire/kept.h"
 
 #define POLL_MS 200u
 #define BATCH_MAX 20u      /* keys in one change */
@@ -119,8 +120,8 @@ void trash_close_asking(struct trash_asking *asking)
 }
 
 /* Restore up to BATCH_MAX items from the start of @list, or purge them if @discard is set.
- * *ret_done is the number of items that fitted into the change. If the partition has one of the
- * keys already, that is 0. */
+ * *ret_done is the number of items that fitted into the change. If the partition has the first key
+ * already, that is 0. */
 static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, size_t count,
                       bool discard, const char *rename, size_t *ret_done)
 {
@@ -142,7 +143,7 @@ static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, siz
     }
     request.token = asking->token;
     err = cli_try(asking->cli, request, CLI_RESULT(KEPT), &answer);
-    if (err == QH_EEXIST && asking->token != NULL) {
+    if (err == QH_EEXIST && strstr(quadhsm_error_detail(), KEPT_IN_USE) != NULL) {
         *ret_done = 0;
         return EXIT_DONE;
     }
@@ -176,9 +177,6 @@ int trash_send_restore(struct trash_asking *asking, Quadhsm__KeptInfo **list, si
 
     for (size_t at = 0, done = 0; status == EXIT_DONE && at < count; at += done) {
         status = send_batch(asking, list + at, count - at, discard, rename, &done);
-        if (status == EXIT_DONE && done == 0 && count - at > 1) {
-            status = send_batch(asking, list + at, 1, discard, rename, &done);
-        }
         if (status == EXIT_DONE && done == 0) {
             list[at]->until_unix_s = 0;
             done = 1;

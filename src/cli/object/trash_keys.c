@@ -7,6 +7,7 @@
 #include "cli/object/trash.h"
 #include "cli/object/trash_private.h"
 #include "wire/frame.h"
+#include "wire/kept.h"
 
 #define ID_SHOWN_MAX 64u /* bytes; a longer CKA_ID is left out */
 #define ASKED_MAX 20u    /* objects that are listed before a purge, or as left out */
@@ -325,10 +326,7 @@ static int drop_present(struct trash_asking *asking)
     asking->count = count;
     return count > 0 || asked == 0
                ? EXIT_DONE
-               : output_fail(&asking->cli->output, QH_EEXIST,
-                             "the key is there already, for example from a backup: remove its "
-                             "destroyed copy with `quadhsm key purge`",
-                             "restoring it");
+               : output_fail(&asking->cli->output, QH_EEXIST, KEPT_IN_USE, "restoring it");
 }
 
 static int confirm_purge(const struct trash_asking *asking, const char *name)

@@ -67,6 +67,7 @@ static QH_RESULT put_head(struct bring_back *back, struct bytes name, const stru
         named_rename(&amendment, back->edits.context.partition->key, name);
         amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATE_EVERY, 0);
         amendment_put_flag(&amendment, NAMED_RETURN_MOVES, true);
+        named_return_forget_label(&amendment);
     }
     if (back->from_backup) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);

@@ -4,6 +4,7 @@
 
 #include "crypto/recovery/recovery.h"
 #include "hsm/named.h"
+#include "hsm/named_return.h"
 #include "node/admin/admin.h"
 #include "node/admin/bring_back.h"
 #include "node/admin/handlers.h"
@@ -14,6 +15,7 @@
 #include "node/request/node.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
+#include "wire/kept.h"
 
 #define LIST_MAX 200u            /* in one answer */
 #define VISITS_MAX 2000u         /* records examined for one answer */
@@ -192,6 +194,19 @@ static void forget(struct restoring *restoring)
     change_delete(restoring->list, record_key_bytes(&restoring->trash));
 }
 
+/* A version that is there already must not keep the rest of its name in the trash, unless its
+ * @record there is the stricter one. */
+static bool may_drop(const struct restoring *restoring, const struct object *record,
+                     const uint8_t *id)
+{
+    struct amendment stricter = {.object = edits_get(&restoring->back->edits, id)};
+
+    if (stricter.object != NULL && named_part(record) != KEY_NAME_PARTS) {
+        named_return_restrict(&stricter, record);
+    }
+    return named_name(record).size > 0 && stricter.count == 0;
+}
+
 /* The record of a key under a spare name stays, so that the key can move to its own name later. */
 static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__KeptItem *item)
 {
@@ -208,14 +223,13 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
     }
     err = bring_back_object(restoring->back, object, restoring->record.value, &result);
     /* The caller learns which key it is, because only the first item of a request is refused. */
-    if (err == QH_OK && result.was_there && named_name(object).size == 0) {
+    if (err == QH_OK && result.was_there && !may_drop(restoring, object, result.id)) {
         object_free(object);
         restoring->stops = answer->n_kept > 0;
         if (restoring->stops) {
             return QH_OK;
         }
-        *restoring->ret_detail = "the key is there already, for example from a backup: remove its "
-                                 "destroyed copy with `quadhsm key purge`";
+        *restoring->ret_detail = KEPT_IN_USE;
         return QH_EEXIST;
     }
     if (err == QH_OK) {

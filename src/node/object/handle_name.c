@@ -1,4 +1,6 @@
 /* Gives stored keys a name, and rotates names. */
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "hsm/lifecycle.h"
@@ -146,19 +148,47 @@ static QH_RESULT label_model(struct object **key, struct bytes label)
     return amend_model(key, &amendment);
 }
 
-/* Applications know the label of the newest version, also if that version is gone. */
-static QH_RESULT choose_label(struct model *model, const struct object *head)
+/* Has a key outside the name of @key this @label? */
+static QH_RESULT find_rival(const struct object_context *context, const struct object *key,
+                            struct bytes label, bool *ret_found)
+{
+    const struct attribute wanted[] = {{CKA_LABEL, label},
+                                       {CKA_CLASS, object_bytes(key, CKA_CLASS)}};
+    const struct view_query query = {.partition = context->partition->id,
+                                     .template = {wanted, 2},
+                                     .with_private = true,
+                                     .limit = 2,
+                                     .steps = UINT_MAX};
+    struct view_page page = {.list = NULL};
+    enum qh_err err = view_find(context->request->node->view, &query, &page);
+
+    for (unsigned i = 0; i < page.count; i++) {
+        *ret_found = *ret_found || !named_same_series(page.list[i]->object, key);
+    }
+    free(page.list);
+    return err;
+}
+
+/* Applications know the label of the newest version, also if that version is gone. An older version
+ * from a backup may still have it. If another key has taken it meanwhile, the name is the label. */
+static QH_RESULT choose_label(const struct object_context *context, struct model *model,
+                              const struct object *head)
 {
     struct bytes label = named_return_label(head);
+    bool is_taken = false;
     enum qh_err err;
 
     if (named_version(model->key) == named_version(head)) {
         return QH_OK;
     }
-    if (object_attribute(head, NAMED_RETURN_LABEL) == NULL && !named_is_retired(model->key)) {
+    if (object_bytes(head, NAMED_RETURN_LABEL).size == 0 && !named_is_retired(model->key)) {
         label = object_bytes(model->key, CKA_LABEL);
     }
-    err = model->public != NULL ? label_model(&model->public, label) : QH_OK;
+    err = find_rival(context, model->key, label, &is_taken);
+    label = is_taken ? named_name(head) : label;
+    if (err == QH_OK && model->public != NULL) {
+        err = label_model(&model->public, label);
+    }
     return err == QH_OK ? label_model(&model->key, label) : err;
 }
 
@@ -217,7 +247,7 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     if (err == QH_OK && public != NULL) {
         err = open_model(request, &context, public, &model->public);
     }
-    return err == QH_OK ? choose_label(model, head->object) : err;
+    return err == QH_OK ? choose_label(&context, model, head->object) : err;
 }
 
 static enum qh_err build_rotate(struct request *request, const struct store *store,

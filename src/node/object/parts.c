@@ -111,6 +111,7 @@ QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uin
     amendment_put_ulong(&amendment, CKA_QUADHSM_HIGHEST_VERSION,
                         version > highest ? version : highest);
     amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATED_AT, rotated_unix_s);
+    named_return_forget_label(&amendment);
     if (err == QH_OK) {
         err = edits_amend(edits, &amendment, head);
     }
@@ -220,8 +221,7 @@ static void note_label(struct amendment *amendment, const struct object *part)
 
     if (named_part(part) == KEY_NAME_KEY &&
         named_version(part) == named_version(amendment->object) &&
-        label.size <= KEPT_LABEL_SIZE_MAX && !named_is_retired(part) &&
-        bytes_compare(label, named_return_label(amendment->object)) != 0) {
+        label.size <= KEPT_LABEL_SIZE_MAX && !named_is_retired(part)) {
         amendment_put(amendment, NAMED_RETURN_LABEL, label);
     }
 }

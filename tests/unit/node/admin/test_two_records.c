@@ -208,6 +208,43 @@ START_TEST(the_earlier_end_and_the_shorter_period_hold)
 }
 END_TEST
 
+/* The label has gone to another key, or with _i the old version has a label of its own. */
+START_TEST(a_rotation_takes_no_label_that_is_in_use)
+{
+    struct template legacy = {.count = 0};
+
+    ck_assert_int_eq(naming_import(_i == 0 ? NULL : "data", 0, 1, NULL), QH_OK);
+    if (_i == 0) {
+        ck_assert_int_eq(naming_adopt(naming_labelled("plain"), "data"), QH_OK);
+    }
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    set_minimums(2, 0);
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    with_text(&legacy, CKA_LABEL, "plain");
+    ck_assert_int_eq(_i == 0 ? naming_import(NULL, 0, 2, NULL) : naming_set(KEY(1), &legacy),
+                     QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 3);
+    ASSERT_SAME_ID(naming_labelled("data"), KEY(3));
+    (void)naming_labelled("plain");
+}
+END_TEST
+
+START_TEST(a_spare_name_does_not_take_the_label_of_the_key_in_use)
+{
+    struct naming_id keys[2];
+
+    for (uint8_t i = 0; i < 2; i++) {
+        naming_clear(false);
+        ck_assert_int_eq(naming_import(NULL, 0, i, NULL), QH_OK);
+        keys[i] = naming_labelled("plain");
+        ck_assert_int_eq(naming_adopt(keys[i], "data"), QH_OK);
+    }
+    ck_assert_int_eq(naming_undelete(keys[0]), QH_OK);
+    ASSERT_SAME_ID(naming_labelled("data.restored"), keys[0]);
+    ASSERT_SAME_ID(naming_labelled("plain"), keys[1]);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("two_records");
@@ -224,6 +261,8 @@ TEST_MAIN()
     tcase_add_test(test, a_plain_first_version_joins_its_name_with_a_later_one);
     tcase_add_loop_test(test, a_name_without_its_newest_version_passes_its_label_on, 0, 2);
     tcase_add_loop_test(test, the_earlier_end_and_the_shorter_period_hold, 0, 2);
+    tcase_add_loop_test(test, a_rotation_takes_no_label_that_is_in_use, 0, 2);
+    tcase_add_test(test, a_spare_name_does_not_take_the_label_of_the_key_in_use);
     suite_add_tcase(suite, test);
     return test_main(suite);
 }

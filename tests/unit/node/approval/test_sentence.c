@@ -421,6 +421,7 @@ static bool key_is_marked(void)
 START_TEST(a_key_comes_back_with_the_mark_that_it_got_later)
 {
     Quadhsm__Request *restore, *again;
+    struct buffer unmarked;
     struct record_key key;
 
     asking.guarded = false;
@@ -429,6 +430,8 @@ START_TEST(a_key_comes_back_with_the_mark_that_it_got_later)
     key = record_key_object(fixture_partition(3)->id, asking.key);
     restore = back_up(key, "record_restore records= label=root");
     again = back_up(key, "record_restore records= label=root");
+    ck_assert_int_eq(buffer_copy(wire_span(again->record_restore->records[0]->value), &unmarked),
+                     QH_OK);
     asking.role = HSM_ROLE_CO;
     asking_prepare("destroy in=3 id=@key");
     asking.role = HSM_ROLE_SO;
@@ -447,6 +450,10 @@ START_TEST(a_key_comes_back_with_the_mark_that_it_got_later)
     asking.role = HSM_ROLE_CO;
     asking_prepare("destroy in=3 id=@key");
     asking.role = HSM_ROLE_SO;
+    /* The restore of an older node leaves such a record. */
+    key = record_key_destroyed(UINT32_MAX, fixture_partition(3)->id, asking.key);
+    hsm_put_value(fixture.store, &key, buffer_bytes(unmarked));
+    buffer_free(&unmarked);
     ck_assert_int_eq(asking_send(asking_trash(1, false)), QH_OK);
     ck_assert(key_is_marked());
 }

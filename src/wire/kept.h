@@ -1,0 +1,12 @@
+/* What the node and the command share about KeptRestore (proto/backup.proto). */
+#ifndef QH_WIRE_KEPT_H
+#define QH_WIRE_KEPT_H
+
+/* The detail of QH_EEXIST if the partition has the very key of the first item. The other items can
+ * be sent again. Nodes before format version 12 also give that error for another key with the
+ * item's id, and for any item, so their refusal ends the command. */
+#define KEPT_IN_USE                                                                             \
+    "the same key is there already, for example from a backup: remove its destroyed copy with " \
+    "`quadhsm key purge`"
+
+#endif
