@@ -4,9 +4,10 @@
 
 /* The detail of QH_EEXIST if the partition has the very key of the first item. The other items can
  * be sent again. Nodes before format version 12 also give that error for another key with the
- * item's id, and for any item, so their refusal ends the command. */
-#define KEPT_IN_USE                                                                             \
-    "the same key is there already, for example from a backup: remove its destroyed copy with " \
-    "`quadhsm key purge`"
+ * item's id, and for any item, so their refusal ends the command.
+ *
+ * It advises no purge, because the same argument may stand for keys that are only in the trash. */
+#define KEPT_IN_USE \
+    "the same key is there already: undelete others by their objects from `quadhsm key deleted`"
 
 #endif

@@ -112,6 +112,14 @@ run key generate --type aes:256 --name again
 run nodes_catch_up alpha beta
 check_refused "the new command stops where an old node refuses an undelete" 1 "do not purge" \
     "$quadhsm" key undelete again --partition apps --pin-file "$pins/po"
+run key generate --type aes:256 --label copied
+run nodes_catch_up alpha beta
+run "$quadhsm" backup create copied.qhbackup
+run key destroy copied --yes
+run officer backup restore-key copied.qhbackup copied --partition apps --recovery recovery.txt
+run nodes_catch_up alpha beta
+check_refused "and does not pass on its advice to purge" 1 "undelete the others" \
+    "$quadhsm" key undelete copied --partition apps --pin-file "$pins/po"
 
 # ---- one node of each build
 

@@ -150,8 +150,7 @@ static const char *explain_back(struct bytes label)
 
     output_safe((const char *)label.base, label.size, safe, sizeof safe);
     return explain_text("nothing was destroyed, because the key is in use again as %s: zeroize it "
-                        "by its present name, or remove only the destroyed copy with `quadhsm key "
-                        "purge`",
+                        "by its present name",
                         safe);
 }
 

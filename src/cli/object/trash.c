@@ -147,6 +147,13 @@ static int send_batch(struct trash_asking *asking, Quadhsm__KeptInfo **list, siz
         *ret_done = 0;
         return EXIT_DONE;
     }
+    /* An older node advises to purge one item, but the argument may stand for more. */
+    if (err == QH_EEXIST && strstr(quadhsm_error_detail(), "`quadhsm key purge`") != NULL) {
+        return output_fail(&asking->cli->output, err,
+                           "the partition has one of these objects already: undelete the others by "
+                           "their objects from `quadhsm key deleted`",
+                           "restoring it");
+    }
     status = err == QH_OK ? keep(asking, answer)
                           : cli_fail(asking->cli, (int)err, "%s",
                                      discard ? "removing it for good" : "restoring it");

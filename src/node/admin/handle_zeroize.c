@@ -98,9 +98,7 @@ static QH_RESULT remove_key(struct request *request, struct edits *edits, Protob
     /* The partition officer sees the record in the trash, but not the key. */
     if (places.count > 0 && object != NULL && object->is_private &&
         object_context_is_officer(request)) {
-        *ret_detail =
-            "nothing was destroyed, because the key is in use again: zeroize it as co, or "
-            "remove only the destroyed copy with `quadhsm key purge`";
+        *ret_detail = "nothing was destroyed, because the key is in use again: zeroize it as co";
         return QH_EREFUSED;
     }
     return name_destroyed(request->response->kept, id, object, NULL);
