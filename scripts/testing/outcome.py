@@ -26,9 +26,9 @@ BROKEN_SCRIPT = re.compile(
     r"\S.*: line \d+: (.*: (command not found|bad substitution|unbound variable)$|.*\(error token is "
     r"|syntax error|unexpected EOF|.*\.sh: No such file or directory$)"
     r"|(?=\S)(.*\.sh|(.*/)?(tests|scripts)/[^:]*): \d+: (.*: (not found|parameter not set)$"
-    r"|Syntax error|Bad substitution|arithmetic expression|\.: cannot open|\[: (.*: unexpected operator|Illegal number))"
+    r"|Syntax error|Bad substitution|arithmetic expression|\.: cannot open|(\[|test): )"
     r"|(?P<top>[^\s:][^:]*/|)tests/[^:]*: line \d+: (.*\.(sh|py): Permission denied"
-    r"|.*: ((integer expression|unary operator|binary operator) expected|too many arguments|bad array subscript|missing `\]')"
+    r"|(\[|test): .*|.*: bad array subscript"
     r"|(?P=top)(tests|scripts|build/(gcc|clang|tsan))/.*: No such file or directory)$"
     r"|\S*python3: can't open file '(.*/)?(tests|scripts)/"
 )

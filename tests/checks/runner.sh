@@ -95,7 +95,8 @@ done
 plant tests/one/operator 'exec dash -c "[ -gt 0 ]; echo 1 passed, 0 failed" "$0"'
 plant tests/one/illegal 'exec dash -c "[ x -gt 0 ]; echo 1 passed, 0 failed" "$0"'
 plant tests/one/bracket '[ 1 -gt 0; echo "1 passed, 0 failed"'
-check "each error of a shell that drops checks fails" ends 19 18
+plant tests/one/operand 'exec dash -c "test 3 -gt; echo 1 passed, 0 failed" "$0"'
+check "each error of a shell that drops checks fails" ends 20 19
 only 'sleep 9 & kill -KILL $!; wait $!; kill $!; : </no/file; echo "quadhsm: key 5: not found"; echo "1 passed, 0 failed"'
 check "its other messages do not" ends 2 0
 
@@ -130,6 +131,7 @@ for use in 'check two' run 'check two soon prints_no secret'; do
     check_refused "an error of the shell is seen in: $use" 1 '^FAILED: .*none: unbound' scenario_file "f() { echo \$none | cat; }; $use f"
 done
 check_refused "so is a comparison without its operand" 1 '^FAILED: .*unary' scenario_file 'f() { n=; [ $n -gt 0 ] || :; }; run f'
+check_refused "or its bracket" 1 '^FAILED: .*missing' scenario_file 'f() { [ 1 -gt 0 || :; }; run f'
 check_refused "and Python's error of syntax is no answer" 1 '^FAILED: an exception' scenario_file 'check two not python3 -IS -c "if"'
 check "but not in an attempt that is repeated" scenario_file 'f() { [ "${n-}" -gt 0 ] || { n=1 && false; }; }; check two soon f'
 check "and a check may expect a missing file" scenario_file 'f() { cat <"$work/gone"; }; check_refused two 1 "No such" f'

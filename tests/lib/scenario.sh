@@ -100,7 +100,7 @@ count_uncounted() {
     while IFS= read -r why; do
         printf 'FAILED: %s\n' "$why"
         failed=$((failed + 1))
-    done < <(awk '!seen[$0]++' "$uncounted")
+    done <<<"$(awk '!seen[$0]++' "$uncounted")"
     rm -f "$uncounted"
 }
 
@@ -194,7 +194,7 @@ shell_errors() { # FILE
         [[ $line == "$top_srcdir"/tests/* || $line =~ ^(\.\.?/)*tests/ ]] || continue
         case ${line#*: line *: } in
         *': command not found' | *': unbound variable' | *': bad substitution' | *'(error token is '* | 'syntax error'*) ;;
-        *': integer expression expected' | *'ary operator expected' | *': too many arguments') ;;
+        '[: '* | 'test: '*) ;;
         "$work"/*) continue ;;
         *'.sh: No such file or directory' | *'.sh: Permission denied' | *'.py: Permission denied') ;;
         "$bin"/*': No such file or directory' | "$top_srcdir"/tests/*': No such file or directory') ;;
@@ -241,7 +241,7 @@ check() { # SENTENCE COMMAND...
     attempt "${@:2}" >"$work/check.out" 2>&1 </dev/null
     count_check $? "$@"
     # Python also ends with status 1 after an exception.
-    [ "$2" != not ] || ! grep -qasE '^(Traceback \(most recent|(Syntax|Indentation|Tab)Error: )' "$work/check.out" ||
+    [ "$2" != not ] || ! grep -qasE 'Traceback \(most recent|^(Syntax|Indentation|Tab)Error: ' "$work/check.out" ||
         fail_later "an exception is no answer: $1"
 }
 
