@@ -69,7 +69,7 @@ row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run
 
 row package long wait with_packages cluster,host,system,debian \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
-row torture all,long wait in_gcc cluster \
+row torture long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}
 row damage long alone in_gcc cluster \
     'cuts, changes and removes each file of a large log' tests/torture/run-damage.sh
@@ -77,7 +77,7 @@ row rounds all,long idle in_gcc cluster,host \
     'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
 row year all,long idle in_gcc cluster \
     'generated years of commands, clock jumps and losses' 'tests/year/*'
-row monitoring all idle in_gcc cluster,host,monitoring \
+row monitoring long idle in_gcc cluster,host,monitoring \
     'metrics, alerts and the status page' 'tests/monitoring/*'
 row wan all idle in_gcc cluster,released \
     'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
@@ -120,7 +120,7 @@ row ceph long wait in_gcc cluster,kmip,ceph \
 
 row sim default,all,long compute in_gcc build \
     'the simulator of the replicated log' 'tests/sim/*'
-row search all,long compute in_gcc build \
+row search long compute in_gcc build \
     'the search for what one person can do without approvals' 'tests/search/*'
 row replay default,all,long compute in_gcc build \
     'the fuzz targets on their corpora and on seeded mutations' 'tests/fuzz/*'
@@ -153,7 +153,7 @@ piece_parts=(
     [5]='debian13 distcheck'
     [6]='damage portable'
     [7]='interop windows'
-    [8]='package scarce year'
+    [8]='package monitoring scarce year'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
