@@ -57,6 +57,22 @@ static void submit_alike(unsigned group, uint64_t caller, const char *text, unsi
     }
 }
 
+/* Two texts with one place in the pool's table end each other's groups. The table has an even size,
+ * and the key of its hash is random. */
+static const char *text_apart_from(const char *text)
+{
+    static const char letters[] = "bcdefghijklmnopqrstuvwxyzBCDEFGHIJKLMNOPQRSTUVWXYZ";
+    uint64_t own = work_caller(pool, (struct bytes){(const uint8_t *)text, strlen(text)});
+    const char *other = letters;
+
+    while (*other != '\0' &&
+           work_caller(pool, (struct bytes){(const uint8_t *)other, strlen(other)}) % 2 ==
+               own % 2) {
+        other++;
+    }
+    return other;
+}
+
 static unsigned size_of_group(unsigned first)
 {
     unsigned size = 0;
@@ -142,7 +158,7 @@ START_TEST(alike_work_that_waits_forms_groups_up_to_the_limit)
     submit(0, 1, false, first);
     await(0, first);
     submit_alike(1, 1, "a", GROUP_MAX - 1);
-    submit_alike(1, 1, "b", 1);
+    submit_alike(1, 1, text_apart_from("a"), 1);
     submit_alike(1, 1, "a", 2);
     submit_alike(2, 2, "a", 1);
     await(2, 1);
