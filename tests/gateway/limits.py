@@ -108,6 +108,15 @@ def hoard() -> None:
     assert sorted(exchange(link, b" ").status for link in links) == [200] * 16 + [429]
 
 
+def is_frozen(node: str) -> bool:
+    """The threads of a process go on until one of them has taken the signal."""
+    states = []
+    for thread in os.listdir(f"/proc/{node}/task"):
+        with open(f"/proc/{node}/task/{thread}/stat", encoding="ascii") as file:
+            states.append(file.read().rpartition(")")[2].split()[0])
+    return set(states) == {"T"}
+
+
 def fairness(node: str) -> None:
     """While the node is frozen, each call holds its thread. A flood of one user and of wrong tokens leaves some free."""
     other = token_of("other")
@@ -117,6 +126,7 @@ def fairness(node: str) -> None:
     greedy, wrong = [connect() for _ in range(share + 1)], [connect("127.0.0.2") for _ in range(share + 1)]
     os.kill(int(node), signal.SIGSTOP)
     try:
+        wait_for(lambda: is_frozen(node))
         for number in range(share):
             greedy[number].sendall(request("POST", PATH, TOKEN, {"batch_input": [TEXT]}))  # which joins no group
             wrong[number].sendall(request("POST", PATH, f"wrong-{number}", TEXT))
