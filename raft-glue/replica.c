@@ -431,6 +431,7 @@ static void fill_view(struct replica_peer_status *peer, struct peer_view view)
         peer->space_few = view.says->space_few;
         peer->ended = view.says->ended;
         peer->compacted = view.says->compacted;
+        peer->confirmed = view.says->confirmed;
         peer->history_damaged = view.says->history_damaged;
         peer->condition_known = view.says->condition_known;
         peer->condition = view.says->condition;

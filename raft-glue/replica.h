@@ -139,6 +139,7 @@ struct replica_peer_status {
     /* Records that were deleted before this revision are gone from its log and snapshots. 0: not
      * reported. */
     uint64_t compacted;
+    uint64_t confirmed;   /* It has applied this revision (replica_ask_confirmation()). */
     bool history_damaged; /* its log or its records disagree with the leader's */
     bool condition_known; /* false for a silent member, and for a build that reports none */
     struct replica_condition condition;
@@ -198,6 +199,10 @@ void replica_note_disk_wait(struct replica *replica, unsigned wait_ms);
  * from their disks: whatever was deleted or replaced by then, and would otherwise stay in logs and
  * snapshots for a long time. Nodes that are down do this when they are back. */
 struct bytes replica_compact_key(void);
+
+/* Ask all members to report when they have applied @revision. Their answers appear in
+ * replica_peer_status.confirmed. A revision that this node lacks counts as its own. */
+void replica_ask_confirmation(struct replica *replica, uint64_t revision);
 
 /* Tell the peers that this node has destroyed its keys and is about to end. */
 void replica_tell_ended(struct replica *replica);

@@ -174,6 +174,8 @@ struct replica {
     struct peer_report reports[NODES_MAX];
     struct relay relay;
     uint64_t report_due_ms;
+    uint64_t to_confirm;                /* the highest revision that a data node has confirmed */
+    uint64_t confirmed;                 /* in the last report; at most @to_confirm */
     uint64_t told_offset_ms;            /* replica_reports_offset_ms() at the last report */
     bool told_patient;                  /* in the last report */
     struct replica_condition condition; /* of this node; each module sets its own fields */

@@ -2,7 +2,11 @@
  *
  *   u8 RPC_REPORT, u64 milliseconds since 1970 by the sender's clock, the report (base/report.h)
  *
- * Reports are only sent to peers that have announced that they understand them (tls.c). */
+ * Reports are only sent to peers that have announced that they understand them (tls.c).
+ *
+ * A node asks for the confirmation of a revision by confirming it itself. Each receiver does the
+ * same as soon as it has applied that revision, so the question also reaches the standbys of a
+ * standby's voters. Changes that nobody asks about cause no report. */
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/distance.h"
@@ -85,6 +89,9 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
     report->over_monotonic_ms = unix_ms - clock_monotonic_ms();
     report->changes += !report_equal(&report->says, &says);
     report->says = says;
+    if (says.confirmed > replica->to_confirm && !replica_log_is_keyless(replica, peer)) {
+        replica->to_confirm = says.confirmed;
+    }
     if (says.ended) {
         replica_relay_send(replica, false); /* This node may also end before its next tick. */
     }
@@ -197,6 +204,19 @@ void replica_tell_ended(struct replica *replica)
     replica->report_due_ms = 0;
 }
 
+static uint64_t applied_up_to(const struct replica *replica, uint64_t revision)
+{
+    uint64_t applied = store_revision(replica_store(replica));
+
+    return applied < revision ? applied : revision;
+}
+
+void replica_ask_confirmation(struct replica *replica, uint64_t revision)
+{
+    revision = applied_up_to(replica, revision);
+    replica->to_confirm = revision > replica->to_confirm ? revision : replica->to_confirm;
+}
+
 void replica_set_unresolved(struct replica *replica, const struct condition_members *members)
 {
     replica->condition.unresolved = *members;
@@ -249,6 +269,7 @@ void replica_reports_describe_self(const struct replica *replica, struct report 
         .history_damaged = replica_reports_history_damaged(replica),
         .patient = is_patient(replica),
         .compacted = replica->compact.done,
+        .confirmed = replica->confirmed,
         .condition_known = true,
         .condition = replica->condition,
     };
@@ -257,10 +278,11 @@ void replica_reports_describe_self(const struct replica *replica, struct report 
 void replica_reports_tick(struct replica *replica, uint64_t now_ms)
 {
     uint64_t offset_ms = replica_reports_offset_ms();
+    uint64_t confirmed = applied_up_to(replica, replica->to_confirm);
     /* An old list would make a node that has just died or started look like a cut link. */
     bool due = note_unheard(replica) || now_ms >= replica->report_due_ms ||
                (!replica->told_patient && is_patient(replica)) ||
-               is_step(offset_ms, replica->told_offset_ms);
+               is_step(offset_ms, replica->told_offset_ms) || confirmed > replica->confirmed;
     uint8_t frame[REPORT_HEAD_SIZE + REPORT_SIZE_MAX];
     struct bytes_writer writer;
     struct report report;
@@ -270,6 +292,7 @@ void replica_reports_tick(struct replica *replica, uint64_t now_ms)
         return;
     }
     note_forgotten(replica, now_ms);
+    replica->confirmed = confirmed;
     replica->told_patient = is_patient(replica);
     replica->told_offset_ms = offset_ms;
     replica->report_due_ms = now_ms + REPORT_INTERVAL_MS;

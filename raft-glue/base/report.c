@@ -23,6 +23,7 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
     if (report->condition_known) {
         condition_encode(&report->condition, writer);
         condition_encode_members(&report->condition.forgotten, writer);
+        bytes_write_u64(writer, report->confirmed);
     }
 }
 
@@ -45,6 +46,7 @@ bool report_decode(struct bytes body, struct report *ret_report)
         (reader.left > 0 && !condition_decode_members(&reader, &report.condition.forgotten))) {
         return false;
     }
+    report.confirmed = reader.left >= sizeof report.confirmed ? bytes_read_u64(&reader) : 0;
     *ret_report = report;
     return true;
 }

@@ -1,7 +1,8 @@
 /* Encodes what a member reports about itself, and the rows in which a voter relays such reports to
  * the standbys. This module neither sends nor judges them. Thread: any.
  *
- *   a report: u8 flags, u64 compacted, the condition (condition.h), the list condition.forgotten
+ *   a report: u8 flags, u64 compacted, the condition (condition.h), the list condition.forgotten,
+ *             u64 confirmed
  *   flags: 1 locked, 2 space_few, 4 ended, 8 history_damaged, 16 patient
  *   a row: u8 position, u64 id, u8 flags (1 connected, 2 heard), u32 format, u64 clock_ms,
  *          u16 size of the report (0: none), the report
@@ -16,7 +17,7 @@
 #include "base/bytes.h"
 #include "raft-glue/base/condition.h"
 
-#define REPORT_SIZE_MAX (9u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX) /* bytes */
+#define REPORT_SIZE_MAX (17u + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX) /* bytes */
 #define REPORT_ROW_SIZE_MAX (24u + REPORT_SIZE_MAX)
 
 struct report {
@@ -26,6 +27,7 @@ struct report {
     bool history_damaged;
     bool patient;       /* Its election time-out is longer than that of REPLICA_REGION. */
     uint64_t compacted; /* the revision up to which its log is compacted (replica_compact.c) */
+    uint64_t confirmed; /* It has applied this revision, and asks the receiver to confirm it too. */
     bool condition_known;
     struct replica_condition condition;
 };

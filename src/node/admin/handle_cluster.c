@@ -52,12 +52,16 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
     if (state->self) {
         state->connected = true;
         state->match_index = status->last_index;
+        state->confirmed = status->revision;
+        state->confirms = true;
         state->voter = peer != NULL ? peer->voter : node_kind_votes(node->kind);
     } else if (peer != NULL) {
         state->voter = peer->voter;
         state->connected = replica_hears(control_replica(control), peer->id);
         state->silent = peer->connected && !state->connected;
         state->match_index = peer->match_index;
+        state->confirmed = peer->confirmed;
+        state->confirms = peer->format >= formats_version(FEATURE_VERSION_IDS);
     }
     if (peer != NULL) {
         state->standby = !peer->voter;
@@ -410,6 +414,11 @@ static QH_RESULT fill_cluster(struct request *request)
     state->format = formats_writable(directory);
     state->lost_revision = control_lost_revision(control);
     state->forged_by = node_state_name(directory, status.forged_by);
+    if (request->message->cluster_status->confirm > 0) {
+        replica_ask_confirmation(control_replica(control),
+                                 request->message->cluster_status->confirm);
+        return fill_lists(request, directory, &status, state);
+    }
     fill_ends(request, directory, state);
     fill_backup(request->node, state);
     return fill_audit(request->node, state) == QH_OK && fill_placement(directory, state) == QH_OK &&
