@@ -7,6 +7,7 @@
 #include "hsm/object.h"
 #include "hsm/revision_proof.h"
 #include "node/change/approval_use.h"
+#include "node/disk/quorum_contact.h"
 #include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
@@ -29,6 +30,7 @@ static void fill_pong(const struct node *node, Quadhsm__Pong *pong)
 {
     uint64_t now_ms = clock_monotonic_ms();
     uint64_t seen_ms = atomic_load(&node->leader_seen_ms);
+    uint64_t age_ms = quorum_contact_age_ms(node);
     char *name = wire_string(node->config->node);
     char *region = wire_string(node->config->region);
 
@@ -44,6 +46,7 @@ static void fill_pong(const struct node *node, Quadhsm__Pong *pong)
     pong->unix_ms = node_unix_ms(node);
     pong->has_leader = atomic_load(&node->has_leader) && !node_is_stalled(node);
     pong->view_age_ms = now_ms > seen_ms ? now_ms - seen_ms : 0;
+    pong->heard_ms_ago = age_ms != 0 ? age_ms : 1; /* 0 means an older node */
     if (node->workers != NULL) {
         pong->queued = workers_queued(node->workers);
         pong->workers = workers_threads(node->workers);
