@@ -1,19 +1,57 @@
-/* Lets a majority confirm reads. */
+/* Lets a majority confirm reads. See latest.h. */
 #include "client/api/latest.h"
 
+#include <stdatomic.h>
 #include <stdio.h>
 
 #include "base/clock.h"
 #include "client/api/token.h"
 #include "client/core/error.h"
-#include "client/core/haste.h"
 #include "wire/frame.h"
 
-static _Thread_local bool wanted;
+static unsigned insisted_ms; /* 0: the process does not insist */
+static _Thread_local struct {
+    enum latest_mode mode;
+    bool unconfirmed;
+} mine;
 
-void latest_for_thread(bool on)
+/* The second is for threads with a short deadline, which a majority that is far away can miss. */
+static struct outage {
+    _Atomic uint64_t until_ms;
+    atomic_uint waiters;
+} outages[2];
+
+void latest_insist(unsigned wait_ms)
 {
-    wanted = on;
+    insisted_ms = wait_ms > LATEST_WAIT_MS ? wait_ms : LATEST_WAIT_MS;
+}
+
+uint64_t latest_end_ms(void)
+{
+    uint64_t end_ms = haste_of_thread().end_ms;
+
+    return end_ms != 0 || insisted_ms == 0 ? end_ms : clock_monotonic_ms() + insisted_ms;
+}
+
+void latest_for_thread(enum latest_mode mode)
+{
+    mine.mode = mode;
+    mine.unconfirmed = mine.unconfirmed && mode != LATEST_MAJORITY;
+}
+
+QH_RESULT latest_doubt(enum qh_err err)
+{
+    if (insisted_ms == 0) {
+        return err;
+    }
+    error_set_detail("the node that has answered may lack a newer change, and no majority of the "
+                     "voters has confirmed its answer");
+    return QH_ENOQUORUM;
+}
+
+int latest_check(void)
+{
+    return mine.unconfirmed ? error_public(latest_doubt(QH_OK)) : QUADHSM_OK;
 }
 
 bool latest_is_absent(enum qh_err err, const Quadhsm__Response *response)
@@ -23,46 +61,79 @@ bool latest_is_absent(enum qh_err err, const Quadhsm__Response *response)
             response->objects->n_objects == 0);
 }
 
-static QH_RESULT call_majority(struct quadhsm_token *token, Quadhsm__Request *request,
-                               Quadhsm__Response **ret_response)
+/* Requests for unknown keys would otherwise occupy all threads of a gateway that is cut off. */
+static QH_RESULT ask_briefly(enum qh_err (*ask)(void *data), void *data)
 {
-    Quadhsm__Level level = request->level;
-    enum qh_err err;
+    struct haste usual = haste_of_thread();
+    struct outage *outage = &outages[usual.deadline_ms != 0];
+    enum qh_err err = QH_ENOQUORUM;
 
-    request->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
-    err = token_call(token, request, ret_response);
-    request->level = level;
+    if (atomic_fetch_add(&outage->waiters, 1) < LATEST_WAITERS_MAX ||
+        clock_monotonic_ms() >= atomic_load(&outage->until_ms)) {
+        haste_set((struct haste){usual.deadline_ms, latest_end_ms()});
+        err = ask(data);
+        haste_set(usual);
+        if (err == QH_ENOQUORUM || err == QH_ETIMEOUT) {
+            atomic_store(&outage->until_ms, clock_monotonic_ms() + LATEST_OUTAGE_MS);
+        } else if (err == QH_OK || err == QH_ENOTFOUND) {
+            atomic_store(&outage->until_ms, 0);
+        }
+    }
+    atomic_fetch_sub(&outage->waiters, 1);
     return err;
 }
 
-static bool lacks_majority(enum qh_err err)
+QH_RESULT latest_ask(enum qh_err (*ask)(void *data), void *data)
 {
-    return err == QH_ENOQUORUM || err == QH_ETIMEOUT;
+    enum qh_err err = insisted_ms != 0 ? ask_briefly(ask, data) : ask(data);
+
+    return err == QH_ETIMEOUT ? QH_ENOQUORUM : err;
+}
+
+struct question {
+    struct quadhsm_token *token;
+    Quadhsm__Request *request;
+    Quadhsm__Response *response;
+};
+
+static enum qh_err ask_majority(void *data)
+{
+    struct question *question = data;
+    Quadhsm__Level level = question->request->level;
+    enum qh_err err;
+
+    question->request->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    err = token_call(question->token, question->request, &question->response);
+    question->request->level = level;
+    return err;
 }
 
 QH_RESULT latest_call(struct quadhsm_token *token, Quadhsm__Request *request,
                       Quadhsm__Response **ret_response)
 {
-    if (wanted) {
-        struct haste usual = haste_of_thread(), brief = usual;
-        enum qh_err err;
+    struct question question = {token, request, NULL};
+    enum qh_err err;
 
-        brief.end_ms = usual.end_ms != 0 ? usual.end_ms : clock_monotonic_ms() + LATEST_WAIT_MS;
-        haste_set(brief);
-        err = call_majority(token, request, ret_response);
-        haste_set(usual);
-        if (!lacks_majority(err)) {
+    if (mine.mode == LATEST_MAJORITY) {
+        err = latest_ask(ask_majority, &question);
+        if (err != QH_ENOQUORUM) {
+            *ret_response = question.response;
             return err;
         }
+        mine.unconfirmed = true;
         error_clear();
     }
-    return token_call(token, request, ret_response);
+    /* A later page that is empty only ends a list. */
+    return mine.mode == LATEST_USUAL && insisted_ms != 0 && request->find->after.len == 0
+               ? latest_call_if_absent(token, request, ret_response)
+               : token_call(token, request, ret_response);
 }
 
 QH_RESULT latest_call_if_absent(struct quadhsm_token *token, Quadhsm__Request *request,
                                 Quadhsm__Response **ret_response)
 {
-    Quadhsm__Response *first = NULL, *second = NULL;
+    struct question question = {token, request, NULL};
+    Quadhsm__Response *first = NULL;
     enum qh_err again, err = token_call(token, request, &first);
     char detail[512];
 
@@ -71,13 +142,13 @@ QH_RESULT latest_call_if_absent(struct quadhsm_token *token, Quadhsm__Request *r
         return err;
     }
     (void)snprintf(detail, sizeof detail, "%s", quadhsm_error_detail());
-    again = call_majority(token, request, &second);
-    if (lacks_majority(again)) {
+    again = latest_ask(ask_majority, &question);
+    if (again == QH_ENOQUORUM && latest_doubt(err) == err) {
         error_set_detail("%s", detail);
         *ret_response = first;
         return err;
     }
     wire_message_free(first != NULL ? &first->base : NULL);
-    *ret_response = second;
+    *ret_response = question.response;
     return again;
 }

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "client/api/functions.h"
+#include "client/api/latest.h"
 #include "client/api/token.h"
 #include "client/api/use_item.h"
 #include "client/call/call.h"
@@ -106,10 +107,13 @@ static void settle_all(struct many *many, struct list *list, enum qh_err err)
 static void take(struct many *many, struct load *load, Quadhsm__Level level, struct slot *slot,
                  enum qh_err err, const Quadhsm__Output *output)
 {
-    if (err == QH_ENOTFOUND && slot->item->key == NULL && !many->no_majority &&
+    if (err == QH_ENOTFOUND && slot->item->key == NULL &&
         level != QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
-        load->absent.items[load->absent.count++] = &slot->wire;
-        return;
+        if (!many->no_majority) {
+            load->absent.items[load->absent.count++] = &slot->wire;
+            return;
+        }
+        err = latest_doubt(err);
     }
     if (err == QH_OK && (err = use_item_take(output, slot->item)) != QH_OK) {
         error_set_detail("%s", "");
@@ -253,15 +257,27 @@ static QH_RESULT send_open(struct many *many, struct load *load, Quadhsm__Level 
     return err;
 }
 
-/* A node that is a little behind may not know a new name. Without a majority, its word counts. */
+struct question {
+    struct many *many;
+    struct load *load;
+};
+
+static enum qh_err send_to_majority(void *data)
+{
+    const struct question *question = data;
+
+    return send_open(question->many, question->load, QUADHSM__LEVEL__LEVEL_LINEARIZABLE);
+}
+
+/* A node that is a little behind may not know a new name (latest.h). */
 static QH_RESULT ask_majority(struct many *many, struct load *load)
 {
     enum qh_err err;
 
     load->open = load->absent;
     load->absent.count = 0;
-    err = send_open(many, load, QUADHSM__LEVEL__LEVEL_LINEARIZABLE);
-    if (err != QH_ENOQUORUM && err != QH_ETIMEOUT) {
+    err = latest_ask(send_to_majority, &(struct question){many, load});
+    if (err != QH_ENOQUORUM) {
         return err;
     }
     many->no_majority = true;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/key_name.h"
+#include "client/api/latest.h"
 
 bool proxy_key_name(struct proxy_call *call, struct bytes part)
 {
@@ -23,10 +24,14 @@ bool proxy_key_is_named(struct proxy_call *call)
     struct quadhsm_attribute wanted;
     struct quadhsm_object **found;
     size_t count;
+    int err;
 
     (void)snprintf(label, sizeof label, "%s" KEY_NAME_SUFFIX, call->key);
     wanted = quadhsm_text(QUADHSM_CKA_LABEL, label);
-    if (!proxy_call_check(call, quadhsm_find(call->login->token, &wanted, 1, 1, &found, &count))) {
+    latest_for_thread(LATEST_NEAREST);
+    err = quadhsm_find(call->login->token, &wanted, 1, 1, &found, &count);
+    latest_for_thread(LATEST_USUAL);
+    if (!proxy_call_check(call, err)) {
         return false;
     }
     quadhsm_objects_free(found, count);

@@ -275,8 +275,13 @@ static bool run(struct item *item, bool encrypts)
         return fault_set(&item->fault, FAULT_FEATURE_NOT_SUPPORTED,
                          "an operation in several parts is not supported; send all data at once");
     }
-    done = item_load(item) && check_key(item, encrypts) && choose_mode(&use) &&
-           choose_mechanism(&use, encrypts) && (encrypts ? encrypt_data(&use) : decrypt_data(&use));
+    done = item_load(item) && check_key(item, encrypts);
+    if (done && (!choose_mode(&use) || !choose_mechanism(&use, encrypts))) {
+        /* No newer state of the key mends the parameters of the request. */
+        item->doubtful = ttlv_find(item->payload, KMIP_CRYPTOGRAPHIC_PARAMETERS).tag == 0;
+        return false;
+    }
+    done = done && (encrypts ? encrypt_data(&use) : decrypt_data(&use));
     wipe_clear(&use.input);
     wipe_free(use.output);
     return done;

@@ -18,23 +18,38 @@ static bool attempt(struct item *item, const struct item_operation *operation)
     item->object = NULL;
     item->template.count = 0;
     attrs_init(&item->given);
-    latest_for_thread(item->latest);
+    latest_for_thread(item->latest ? LATEST_MAJORITY : LATEST_NEAREST);
     done = schema_check(item->payload, operation->fields, &item->fault) && operation->run(item);
-    latest_for_thread(false);
+    latest_for_thread(LATEST_USUAL);
     quadhsm_object_free(item->object);
     return done;
 }
 
 /* Another gateway may have made a change that this gateway's node has not applied yet. */
-static bool should_repeat(const struct item *item, bool done)
+static bool may_be_outdated(const struct item *item)
 {
+    enum fault_reason reason = item->fault.reason;
     int err = item->fault.err;
 
-    if (err == QUADHSM_ECONFLICT) {
-        return true;
+    if (!item->doubtful || reason == FAULT_INVALID_MESSAGE || reason == FAULT_INVALID_FIELD ||
+        reason == FAULT_UNSUPPORTED_ATTRIBUTE || reason == FAULT_OBJECT_TYPE) {
+        return false;
     }
-    return !done && item->doubtful && !item->latest &&
-           (err == QUADHSM_OK || err == QUADHSM_ENOTFOUND || err == QUADHSM_EKEYUSE);
+    return err == QUADHSM_OK || err == QUADHSM_ENOTFOUND || err == QUADHSM_EKEYUSE;
+}
+
+static bool should_repeat(const struct item *item, bool done)
+{
+    return item->fault.err == QUADHSM_ECONFLICT ||
+           (!done && !item->latest && may_be_outdated(item));
+}
+
+/* A key that is disabled or past its use is refused on one node's word, as in other protocols. */
+static bool needs_majority(const struct item *item, const struct item_operation *operation)
+{
+    return item->latest && may_be_outdated(item) &&
+           (operation->answer_size > 0 || item->fault.reason == FAULT_OBJECT_NOT_FOUND ||
+            (item->fault.reason == FAULT_WRONG_STATE && item->managed.state == QUADHSM_PRE_ACTIVE));
 }
 
 bool item_serve(struct item *item, const struct item_operation *operation)
@@ -48,6 +63,10 @@ bool item_serve(struct item *item, const struct item_operation *operation)
         item->latest = attempts > 0;
         done = attempt(item, operation);
     } while (++attempts < ITEM_ATTEMPTS_MAX && should_repeat(item, done));
+    if (!done && needs_majority(item, operation) && latest_check() != QUADHSM_OK) {
+        item->fault.reason = FAULT_NONE;
+        (void)fault_check(&item->fault, QUADHSM_ENOQUORUM);
+    }
     if (!done) {
         ttlv_rewind(item->out, start);
     }
@@ -122,7 +141,8 @@ bool item_save(struct item *item)
 
     /* A change that seems to be none must be judged by the latest object. */
     if (item->template.count == 0) {
-        return item->latest || fault_of_call(&item->fault, QUADHSM_ECONFLICT, "");
+        return item->latest ? fault_check(&item->fault, latest_check())
+                            : fault_of_call(&item->fault, QUADHSM_ECONFLICT, "");
     }
     err = quadhsm_set_attributes_if(item->token, item->object, item->template.list,
                                     item->template.count, &changed);

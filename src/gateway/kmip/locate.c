@@ -15,6 +15,7 @@ struct search {
     size_t enough;          /* matches after which the search may stop */
     struct wipe_buffer ids; /* of all matches so far */
     bool complete;
+    bool doubtful; /* the search has asked for a majority */
 };
 
 /* ---- comparing ---- */
@@ -111,7 +112,7 @@ static bool scan(struct search *search, const struct quadhsm_attribute *wanted, 
         done = fault_check(&item->fault, quadhsm_find_page(item->token, wanted, count, after, 0,
                                                            &page, &size, &more));
         /* The handle's later reads are never older than this one. */
-        latest_for_thread(false);
+        latest_for_thread(LATEST_NEAREST);
         for (size_t i = 0; done && i < size; i++) {
             done = consider(search, page[i]);
             memcpy(place.id, page[i]->id, sizeof place.id);
@@ -199,7 +200,8 @@ static bool find_all(struct search *search)
             return true;
         }
     }
-    latest_for_thread(true);
+    latest_for_thread(LATEST_MAJORITY);
+    search->doubtful = true;
     return id != NULL     ? read_by_id(search, id->item.value)
            : name != NULL ? scan_by_name(search, name->item.value)
                           : scan_by_tags(search);
@@ -213,6 +215,9 @@ static bool put_results(const struct search *search)
     size_t total = found(search), count = total > search->offset ? total - search->offset : 0;
 
     count = count < search->most ? count : search->most;
+    if (count == 0 && search->doubtful && !fault_check(&item->fault, latest_check())) {
+        return false;
+    }
     if (count > VERBS_LOCATED_MAX) {
         return fault_set(
             &item->fault, FAULT_RESPONSE_TOO_LARGE,

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/clock.h"
+#include "client/api/latest.h"
 #include "gateway/core/chain.h"
 #include "gateway/transit/operations.h"
 
@@ -79,8 +80,12 @@ static bool confirm_login(struct call *call)
     const struct quadhsm_attribute label = quadhsm_text(QUADHSM_CKA_LABEL, "-");
     struct quadhsm_object **found;
     size_t count;
+    int err;
 
-    if (!call_check(call, quadhsm_find(call->login->token, &label, 1, 1, &found, &count))) {
+    latest_for_thread(LATEST_NEAREST);
+    err = quadhsm_find(call->login->token, &label, 1, 1, &found, &count);
+    latest_for_thread(LATEST_USUAL);
+    if (!call_check(call, err)) {
         return false;
     }
     quadhsm_objects_free(found, count);

@@ -240,6 +240,8 @@ static void run_decrypt(struct proxy_call *call)
                 (void)proxy_call_fail(call, PROXY_KEY_USAGE, "%s may not decrypt", call->key);
             }
             quadhsm_object_free(key.object);
+        } else if (call->err == QUADHSM_ENOQUORUM) {
+            call->fault = PROXY_NO_FAULT; /* no key would open it */
         }
         (void)proxy_call_fail(call, PROXY_CIPHERTEXT,
                               "ciphertextMetadata, initializationVector or authenticationTag is "

@@ -49,9 +49,9 @@ enum quadhsm_role __wrap_quadhsm_token_role(struct quadhsm_token *token)
     return cluster.logged_out ? QUADHSM_ROLE_NONE : QUADHSM_CO;
 }
 
-void __wrap_latest_for_thread(bool on)
+void __wrap_latest_for_thread(enum latest_mode mode)
 {
-    cluster.latest = on;
+    cluster.latest = mode == LATEST_MAJORITY;
 }
 
 void __wrap_quadhsm_object_free(struct quadhsm_object *object)
