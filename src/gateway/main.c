@@ -11,6 +11,7 @@
 #include "base/os/daemon.h"
 #include "base/secret.h"
 #include "base/version.h"
+#include "client/api/latest.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/logins.h"
 #include "gateway/core/stats.h"
@@ -115,6 +116,7 @@ static QH_RESULT open_handle(void)
 {
     int err = quadhsm_open(gateway.config->client, &gateway.handle);
 
+    latest_insist(gateway.config->deadline_ms);
     if (err == QUADHSM_OK) {
         err = quadhsm_set_deadline(gateway.handle, gateway.config->deadline_ms);
     }

@@ -116,7 +116,7 @@ check "PyKMIP and libmongocrypt go on while the node in use is killed, and then 
 node_kill beta
 node_kill omega
 check "a key is found and fetched without a majority" step fetch shop-east turning
-check "and Locate still says what is not there" step absent nothing
+check_refused "but Locate does not say what is not there" 1 'generalfailure.*no majority' step absent nothing
 check "a request that has begun is answered after SIGTERM" step stop "${process_pid[east]}"
 check "and the gateway then ends" process_wait east
 
