@@ -25,6 +25,7 @@ libqh_client_la_SOURCES = \
 	src/client/api/wrap_derive.c \
 	src/client/call/attempt.c src/client/call/attempt.h \
 	src/client/call/begin.c \
+	src/client/call/behind.c \
 	src/client/call/call.c src/client/call/call.h \
 	src/client/call/call_private.h \
 	src/client/call/outcome.c \

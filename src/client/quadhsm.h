@@ -123,7 +123,8 @@ QUADHSM_API void quadhsm_close(struct quadhsm *handle);
 /* How fresh the answers to reads (objects, attributes, partitions) must be.
  *
  *   QUADHSM_LOCAL          the state of the node that answers, which may be behind
- *   QUADHSM_SESSION        never older than what this handle has seen from any node; the default
+ *   QUADHSM_SESSION        never older than what this handle has seen, while a node offers that;
+ *                          otherwise the newest state that one offers, after 3 s; the default
  *   QUADHSM_LINEARIZABLE   everything that was acknowledged before the call; needs a majority */
 enum quadhsm_level { QUADHSM_LOCAL = 0, QUADHSM_SESSION = 1, QUADHSM_LINEARIZABLE = 2 };
 QUADHSM_API void quadhsm_set_level(struct quadhsm *handle, enum quadhsm_level level);

@@ -207,6 +207,7 @@ tests_unit_client_api_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS)
 
 UNIT_TESTS += tests/unit/client/call/unit
 tests_unit_client_call_unit_SOURCES = \
+	tests/unit/client/call/test_behind.c \
 	tests/unit/client/call/test_call.c \
 	tests/unit/client/call/test_call_slow.c \
 	tests/unit/client/call/test_overdue.c \

@@ -288,7 +288,12 @@ int impl_quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJE
     if (error != QUADHSM_OK) {
         return error;
     }
-    if (count == 0) {
+    if (count == 0 && handle_went_back(token_handle(token))) {
+        /* The module would otherwise drop its handle of a key that exists. */
+        error_set_detail("the nodes that answer lack changes that this process has seen, so they "
+                         "cannot tell whether the object exists: try again later");
+        error = QUADHSM_ESTALE;
+    } else if (count == 0) {
         error = QUADHSM_ENOTFOUND;
     } else {
         *ret_object = list[0];

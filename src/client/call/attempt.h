@@ -23,8 +23,9 @@ struct attempt {
     struct exchange *exchange; /* its request on the channel; part of the call */
     uint64_t begun_ns;
     uint64_t late_at_ms;
-    uint64_t unsent_ms; /* when it began, or was last seen waiting for its channel to open */
-    size_t size;        /* of its request, and of the largest response seen on its channel */
+    uint64_t min_revision; /* the call's, when the attempt began */
+    uint64_t unsent_ms;    /* when it began, or was last seen waiting for its channel to open */
+    size_t size;           /* of its request, and of the largest response seen on its channel */
     struct hedge_delays delays;
     uint64_t next_by_ms; /* for the deadline, a farther node must be asked by then; 0: no such */
     bool far;            /* the round trip is at least HEDGE_FAR_MS */
@@ -35,7 +36,7 @@ struct attempt {
     bool missed;         /* the node had the whole deadline, and did not answer */
     bool reused;         /* the channel existed before this attempt */
     bool told;           /* the node has answered that its data is too old */
-    bool lowered;        /* and was then asked to answer with the data that it has */
+    bool lowered;        /* the node may answer with older data than the call wants */
     bool ahead;          /* the node has the data that the request needs */
     bool unattended;     /* it was sent ahead, so the time of its answer is not known */
     bool fresh;          /* the channel was used a moment ago */

@@ -59,6 +59,9 @@ static void consider(struct call *call, struct attempt *attempt)
                              .young = attempt->redial,
                              .crowd = call->urgent || health->round_trip_ms >= HEDGE_FAR_MS};
 
+    if (health->revision < call->min_revision) {
+        call_go_back(call, attempt->begun_ns / 1000000u);
+    }
     attempt->shared =
         pool_take(&endpoint->pool, &wish, attempt->begun_ns / 1000000u, &attempt->fresh);
     attempt->told = attempt->begun_ns / 1000000u < endpoint->behind_until_ms;
@@ -235,7 +238,8 @@ static void allow_behind(const struct call *call, struct attempt *attempt)
 
     request->level = call->level;
     request->min_revision = call->min_revision;
-    attempt->lowered = false;
+    attempt->min_revision = call->min_revision;
+    attempt->lowered = call->min_revision < call->wanted_revision;
     if (!kind_uses_keys(request) || call->level != QUADHSM__LEVEL__LEVEL_SESSION ||
         attempt->ahead) {
         return;

@@ -301,6 +301,8 @@ static void step(struct call *call)
         try_also(call, now_ms);
     } else if (call->look_at_ms <= now_ms) {
         look(call, now_ms);
+    } else if (call->behind_at_ms <= now_ms) {
+        call_look_behind(call, now_ms);
     } else {
         call_wait(call, now_ms);
     }
@@ -529,10 +531,7 @@ static void call_open(struct call *call, struct quadhsm *handle, const char *onl
     call->work_ms = kind_work_ms(request);
     call->queue_ms = call->kind == HEDGE_LOGIN ? CALL_QUEUE_MS : 0;
     enter(call, draw ? call->id : NULL);
-    call->level = request->level;
-    call->min_revision = request->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request)
-                             ? atomic_load(&handle->revision)
-                             : request->min_revision;
+    call_require(call);
     start(call);
 }
 

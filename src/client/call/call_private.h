@@ -53,6 +53,10 @@
 #define CALL_QUEUE_MS 600000u      /* the longest wait in queues for Argon2id */
 #define CALL_QUEUE_SILENT_MS 2000u /* without a report of progress, which comes every 500 ms */
 #define CALL_QUEUE_LOOK_MS 100u    /* how often a queued call wakes up after its deadline */
+/* So long, besides round trips, a call waits for a revision that no node offers. This covers an
+ * ordinary election, after which the followers have the last change of the old leader. */
+#define CALL_BEHIND_MS 3000u
+#define CALL_BEHIND_LOOK_MS 100u /* how often a waiting call looks at the nodes' revisions */
 
 enum call_state {
     CALL_TRYING,
@@ -83,9 +87,11 @@ struct call {
     enum hedge_kind kind;
     bool once; /* nodes execute it once for each request id (kind_is_once()) */
     Quadhsm__Level level;
-    uint64_t min_revision;
-    unsigned limit_ms; /* the time in which the application wants the answer */
-    bool urgent;       /* it fails at the application's deadline, before the timeout */
+    uint64_t seen_revision;   /* the handle's, when the call began */
+    uint64_t wanted_revision; /* the node should have it */
+    bool may_go_back;         /* see behind.c */
+    unsigned limit_ms;        /* the time in which the application wants the answer */
+    bool urgent;              /* it fails at the application's deadline, before the timeout */
     /* The certificate that the first attempt presented; NULL before. All attempts of a request that
      * is executed once must present it, because nodes recognize a repetition by it. Holds a
      * reference. */
@@ -94,6 +100,7 @@ struct call {
     unsigned work_ms;      /* additional time while a node works on it; 0 if it is not slow */
 
     /* The progress. */
+    uint64_t min_revision; /* the node must have it */
     uint64_t begun_ms;
     uint64_t traced_ns;     /* the same; 0 without a trace */
     uint64_t away_since_ms; /* when client_call_ahead() returned */
@@ -109,11 +116,12 @@ struct call {
     struct exchange exchanges[CALL_ATTEMPTS_MAX]; /* of the attempts; free if it has no channel */
     size_t attempt_count;
     struct call_round round;
-    uint64_t hedge_at_ms; /* in WAITING: when one more node is asked, or CALL_NEVER */
-    unsigned queue_ms;    /* what is left of CALL_QUEUE_MS; 0 if the request needs no Argon2id */
-    uint64_t queued_ms;   /* the last report of progress that has moved the deadline */
-    uint64_t look_at_ms;  /* in WAITING: when the newest attempt is checked, or CALL_NEVER */
-    uint64_t retry_at_ms; /* when the next round begins, or CALL_NEVER */
+    uint64_t hedge_at_ms;  /* in WAITING: when one more node is asked, or CALL_NEVER */
+    unsigned queue_ms;     /* what is left of CALL_QUEUE_MS; 0 if the request needs no Argon2id */
+    uint64_t queued_ms;    /* the last report of progress that has moved the deadline */
+    uint64_t look_at_ms;   /* in WAITING: when the newest attempt is checked, or CALL_NEVER */
+    uint64_t retry_at_ms;  /* when the next round begins, or CALL_NEVER */
+    uint64_t behind_at_ms; /* when call_look_behind() is due, or CALL_NEVER */
 
     /* The result. */
     struct report report;
@@ -140,6 +148,20 @@ bool call_begin_next(struct call *call);
 
 /* Ask the node of the newest attempt again, on a young channel. This may end the call. */
 void call_redial(struct call *call);
+
+/* ---- behind.c ---- */
+
+/* Set the level of a new call, and the revision that it needs. */
+void call_require(struct call *call);
+/* Lower call->min_revision if no node offers it, and the call or the handle has waited long enough.
+ * Thread: with the handle's lock. */
+void call_go_back(struct call *call, uint64_t now_ms);
+/* The same when behind_at_ms has come. This repeats the attempts that wait for too new data. */
+void call_look_behind(struct call *call, uint64_t now_ms);
+/* Note the revision of an answer, and log if the handle went back.
+ * Thread: with the handle's lock. */
+void call_take_revision(struct call *call, const struct attempt *attempt,
+                        const Quadhsm__Response *response, bool final, uint64_t now_ms);
 
 /* ---- overdue.c ---- */
 

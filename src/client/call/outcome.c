@@ -230,7 +230,6 @@ void call_take_answer(struct call *call, size_t index)
     bool final = kind_verdict(call->request, err) == KIND_FINAL && !is_refusal(call, err);
     struct shared_channel *unused = NULL;
 
-    handle_saw_revision(call->handle, response->revision);
     error_set_node(node);
     if (!final) {
         refusal_note(&call->refusal, node, err);
@@ -238,6 +237,7 @@ void call_take_answer(struct call *call, size_t index)
     shared_channel_end(attempt.exchange);
     handle_lock(call->handle);
     learn(call, &attempt, response, final, now_ns);
+    call_take_revision(call, &attempt, response, final, now_ns / 1000000u);
     if (final) {
         unused = leave_channel(&attempt, now_ns / 1000000u);
         leave_endpoint(&attempt);

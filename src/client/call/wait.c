@@ -13,6 +13,7 @@ static uint64_t next_timer_ms(const struct call *call, uint64_t now_ms)
     }
     until_ms = call->hedge_at_ms < until_ms ? call->hedge_at_ms : until_ms;
     until_ms = call->look_at_ms < until_ms ? call->look_at_ms : until_ms;
+    until_ms = call->behind_at_ms < until_ms ? call->behind_at_ms : until_ms;
     return call->retry_at_ms < until_ms ? call->retry_at_ms : until_ms;
 }
 

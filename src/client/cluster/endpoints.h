@@ -45,6 +45,7 @@ struct endpoint {
     unsigned in_flight;        /* calls */
     uint64_t behind_until_ms;  /* it is avoided until then: it lacks changes that this client saw */
     uint64_t refused_until_ms; /* until then it is avoided: it has refused a ticket */
+    uint64_t declined_ms;      /* when it last refused a call for which it had the data */
     uint64_t probed_ms;        /* when the last probe ended, successful or not */
     bool listing;              /* a probe is fetching its list of nodes */
     uint64_t answered_ms;      /* when it last answered a ping */

@@ -58,9 +58,36 @@ static void raise_to(atomic_uint_least64_t *highest, uint64_t revision)
     }
 }
 
+static void note_offer(struct quadhsm *handle, uint64_t revision)
+{
+    if (revision >= atomic_load(&handle->revision)) {
+        handle->lacking_ms = 0;
+        handle->went_back = false;
+    }
+}
+
 void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
 {
+    note_offer(handle, revision);
     raise_to(&handle->revision, revision);
+}
+
+void handle_saw_pong(struct quadhsm *handle, const struct endpoint *endpoint)
+{
+    if (endpoint->health.readiness == QUADHSM_READY &&
+        !endpoints_is_superseded(&handle->endpoints, endpoint)) {
+        note_offer(handle, endpoint->health.revision);
+    }
+}
+
+bool handle_went_back(struct quadhsm *handle)
+{
+    bool went_back;
+
+    handle_lock(handle);
+    went_back = handle->went_back;
+    handle_unlock(handle);
+    return went_back;
 }
 
 void handle_changed_object(struct quadhsm *handle, uint64_t revision)

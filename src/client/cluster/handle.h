@@ -48,6 +48,8 @@ struct quadhsm {
     struct prober prober;
     struct tickets *logins; /* of all open tokens */
     struct client_revision_proof revision_proof;
+    uint64_t lacking_ms; /* since when no node offers @revision; 0: a node has had it since */
+    bool went_back;      /* and the log has said so */
     bool threads_forbidden;
     bool interactive; /* see client_set_interactive(); set before the first call */
     bool suspended;   /* by client_suspend(); only its caller reads it */
@@ -73,8 +75,12 @@ void handle_unlock(struct quadhsm *handle);
  * and the path of its configuration to the detail. Thread: any. */
 void handle_name_client(struct quadhsm *handle, enum qh_err err);
 
-/* Note the revision of an answer. */
+/* Note the revision of an answer, or the Pong that @endpoint has just sent. Thread: with the lock.
+ */
 void handle_saw_revision(struct quadhsm *handle, uint64_t revision);
+void handle_saw_pong(struct quadhsm *handle, const struct endpoint *endpoint);
+/* Returns true while calls get older data than the handle has seen. Thread: without the lock. */
+bool handle_went_back(struct quadhsm *handle);
 /* Note the revision of an object that a call has written. */
 void handle_changed_object(struct quadhsm *handle, uint64_t revision);
 

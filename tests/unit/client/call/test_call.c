@@ -502,9 +502,6 @@ START_TEST(a_key_is_used_on_a_node_that_is_behind_if_there_is_no_other)
     ck_assert_int_eq(call_use(20), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "beta");
     ck_assert_int_eq(peer_last(peers[1]).level, QUADHSM__LEVEL__LEVEL_LOCAL);
-    /* That does not apply to a read that must be current. */
-    ck_assert_int_eq(quadhsm_set_timeout(handle, 300), QUADHSM_OK);
-    ck_assert_int_eq(call_random(), QH_ESTALE);
 }
 END_TEST
 

@@ -1,0 +1,141 @@
+/* Lets a call go back to older data if no node offers the revision that the handle has seen.
+ *
+ * The handle keeps its revision meanwhile, so it reads its own writes again as soon as a node has
+ * them. Uses of keys need only the revision of their key, and begin.c lowers that. */
+#include <inttypes.h>
+
+#include "client/call/call_private.h"
+#include "client/cluster/handle.h"
+#include "client/core/notice.h"
+#include "client/policy/classify.h"
+
+static uint64_t earlier(uint64_t left, uint64_t right)
+{
+    return left < right ? left : right;
+}
+
+void call_require(struct call *call)
+{
+    struct quadhsm *handle = call->handle;
+    const Quadhsm__Request *request = call->request;
+
+    call->level = request->level;
+    call->seen_revision = atomic_load(&handle->revision);
+    call->may_go_back = call->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request);
+    call->min_revision = call->may_go_back ? call->seen_revision : request->min_revision;
+    call->wanted_revision = call->min_revision;
+    call->behind_at_ms = call->may_go_back ? call->begun_ms + CALL_BEHIND_LOOK_MS : CALL_NEVER;
+}
+
+/* A node that has the revision counts only while it answers, and has not refused this call. */
+static bool offers(const struct call *call, const struct endpoint *endpoint)
+{
+    const struct health *health = &endpoint->health;
+    enum quadhsm_readiness readiness = health_readiness(health);
+
+    if ((readiness != QUADHSM_READY && readiness != QUADHSM_STARTING) ||
+        endpoints_is_superseded(&call->handle->endpoints, endpoint)) {
+        return false;
+    }
+    return health->revision < call->min_revision ||
+           (health->state == HEALTH_UP && endpoint->declined_ms < call->begun_ms);
+}
+
+/* Returns the node that offers the newest data, or NULL. */
+static const struct health *best_offer(const struct call *call)
+{
+    const struct endpoints *endpoints = &call->handle->endpoints;
+    const struct health *best = NULL;
+
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct endpoint *endpoint = endpoints->list[i];
+
+        if (offers(call, endpoint) &&
+            (best == NULL || endpoint->health.revision > best->revision)) {
+            best = &endpoint->health;
+        }
+    }
+    return best;
+}
+
+void call_go_back(struct call *call, uint64_t now_ms)
+{
+    struct quadhsm *handle = call->handle;
+    const struct health *best = call->may_go_back ? best_offer(call) : NULL;
+    uint64_t due_ms;
+
+    if (best == NULL || best->revision >= call->min_revision) {
+        return;
+    }
+    if (handle->lacking_ms == 0) {
+        handle->lacking_ms = now_ms;
+    }
+    due_ms = earlier(earlier(handle->lacking_ms, call->begun_ms) + CALL_BEHIND_MS +
+                         (uint64_t)(8.0 * best->round_trip_ms),
+                     call->begun_ms + (call->deadline_ms - call->begun_ms) / 2u);
+    if (now_ms >= due_ms) {
+        call->min_revision = best->revision;
+    } else {
+        call->behind_at_ms = earlier(call->behind_at_ms, due_ms);
+    }
+}
+
+/* Returns true if the node makes @attempt wait for a revision that the call no longer needs. */
+static bool waits_in_vain(const struct call *call, const struct attempt *attempt)
+{
+    bool waits;
+
+    handle_lock(call->handle);
+    waits = attempt->min_revision > call->min_revision &&
+            attempt->min_revision > attempt->endpoint->health.revision;
+    handle_unlock(call->handle);
+    return waits;
+}
+
+void call_look_behind(struct call *call, uint64_t now_ms)
+{
+    call->behind_at_ms = now_ms + CALL_BEHIND_LOOK_MS;
+    handle_lock(call->handle);
+    call_go_back(call, now_ms);
+    handle_unlock(call->handle);
+    for (size_t i = call->attempt_count; i-- > 0;) {
+        if (waits_in_vain(call, &call->attempts[i])) {
+            call->attempts[i].late_at_ms = CALL_NEVER; /* the delay is not the node's fault */
+            call_abandon(call, i, false);
+            call->retry_at_ms = now_ms;
+        }
+    }
+}
+
+/* Returns true if the node has refused the request although it needed no other node for it. */
+static bool has_declined(const struct attempt *attempt, const Quadhsm__Response *response)
+{
+    switch ((int)response->error) {
+    case QH_ENOQUORUM:
+    case QH_ENOTLEADER:
+    case QH_EUNKNOWN:
+    case QH_ETIMEOUT:
+        return false;
+    default:
+        return response->revision >= attempt->min_revision;
+    }
+}
+
+void call_take_revision(struct call *call, const struct attempt *attempt,
+                        const Quadhsm__Response *response, bool final, uint64_t now_ms)
+{
+    struct quadhsm *handle = call->handle;
+
+    handle_saw_revision(handle, response->revision);
+    if (!final && has_declined(attempt, response)) {
+        attempt->endpoint->declined_ms = now_ms;
+    }
+    if (final && attempt->lowered && response->revision < call->wanted_revision &&
+        !handle->went_back) {
+        handle->went_back = true;
+        notice_warning("no node offers revision %" PRIu64 ", which this process has seen, so it "
+                       "went back to revision %" PRIu64 " of node %s, and may miss recent "
+                       "changes; run `quadhsm cluster status`",
+                       call->wanted_revision, response->revision, attempt->endpoint->seen);
+    }
+}

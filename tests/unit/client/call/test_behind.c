@@ -1,0 +1,91 @@
+/* Tests calls while the nodes have older data than the handle has seen. */
+#include "client/call/call_private.h"
+#include "tests/unit/fixture/client_fixture.h"
+#include "tests/unit/fixture/syslog_fixture.h"
+
+#define SEEN 20u
+#define OLD 10u
+
+static uint32_t refuses_newer(unsigned asked, const Quadhsm__Request *request,
+                              Quadhsm__Response *response)
+{
+    (void)asked;
+    (void)response;
+    return request->min_revision > OLD ? QH_ESTALE : QH_OK;
+}
+
+/* The handle has seen a revision that only alpha has. */
+static void see_alpha_ahead(void)
+{
+    peer_set_revision(peers[0], SEEN);
+    peer_set_revision(peers[1], OLD);
+    peer_set_answer(peers[1], refuses_newer);
+    open_ready(2);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_eq(quadhsm_revision(handle), SEEN);
+}
+
+START_TEST(the_handle_goes_back_only_while_no_node_offers_its_revision)
+{
+    uint64_t since_ms = clock_monotonic_ms();
+    unsigned asked;
+
+    see_alpha_ahead();
+    peer_kill(peers[0]);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, CALL_BEHIND_MS);
+    SYSLOG_HAS("revision 20", "went back to revision 10 of node beta");
+    asked = peer_asked(peers[1]);
+    ck_assert_int_eq(call_destroy(), QH_OK);
+    ck_assert_uint_eq(peer_asked(peers[1]), asked + 1); /* only the first call waits */
+    ck_assert_uint_eq(peer_last(peers[1]).min_revision, OLD);
+    SYSLOG_IS_EMPTY();
+    peer_restart(peers[0]);
+    WAIT_UNTIL(probed("alpha", QUADHSM_READY));
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "alpha");
+}
+END_TEST
+
+/* A real node does not refuse at once, but waits for the revision until the time is over. */
+START_TEST(a_request_that_waits_for_the_revision_is_repeated)
+{
+    unsigned before;
+
+    see_alpha_ahead();
+    peer_kill(peers[0]);
+    peer_set_mode(peers[1], PEER_SLOW);
+    before = peer_requests(peers[1]);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 1000), QUADHSM_OK);
+    ck_assert_int_ne(call_destroy(), QH_OK);
+    WAIT_UNTIL(peer_requests(peers[1]) > before && peer_last(peers[1]).min_revision == OLD);
+}
+END_TEST
+
+START_TEST(a_node_that_refuses_the_call_does_not_offer_its_revision)
+{
+    see_alpha_ahead();
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 1000), QUADHSM_OK);
+    peer_set_error(peers[0], QH_ENOQUORUM, NULL);
+    ck_assert_int_eq(call_random(), QH_ENOQUORUM);
+    ck_assert_uint_eq(peer_last(peers[1]).min_revision, SEEN);
+    peer_set_error(peers[0], QH_EBUSY, NULL);
+    WAIT_UNTIL(call_random() == QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "beta");
+}
+END_TEST
+
+TEST_MAIN()
+{
+    Suite *suite = suite_create("client_behind");
+    TCase *tcase = tcase_create("client_behind");
+
+    tcase_set_timeout(tcase, 60);
+    tcase_add_checked_fixture(tcase, syslog_set_up, syslog_tear_down);
+    tcase_add_checked_fixture(tcase, set_up, tear_down);
+    tcase_add_test(tcase, the_handle_goes_back_only_while_no_node_offers_its_revision);
+    tcase_add_test(tcase, a_request_that_waits_for_the_revision_is_repeated);
+    tcase_add_test(tcase, a_node_that_refuses_the_call_does_not_offer_its_revision);
+    suite_add_tcase(suite, tcase);
+    return test_main(suite);
+}
