@@ -36,6 +36,13 @@ struct bytes named_return_label(const struct object *head)
     return label.size > 0 ? label : named_name(head);
 }
 
+bool named_return_has_label(const struct object *head, const struct object *key)
+{
+    struct bytes label = object_bytes(head, NAMED_RETURN_LABEL);
+
+    return label.size == 0 || bytes_compare(label, object_bytes(key, CKA_LABEL)) == 0;
+}
+
 void named_return_forget_label(struct amendment *amendment)
 {
     if (object_bytes(amendment->object, NAMED_RETURN_LABEL).size > 0) {

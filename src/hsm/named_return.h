@@ -16,7 +16,7 @@
 #define NAMED_RETURN_DISABLES (CKA_VENDOR_DEFINED | 0x51480027UL)
 /* In the name object of a spare name that has got no version of its own: its keys may move back. */
 #define NAMED_RETURN_MOVES (CKA_VENDOR_DEFINED | 0x51480028UL)
-/* In a name object: the label of a newest version that was removed, until it has a successor. */
+/* In a name object: the label that each new version gets (node/object/labels.h). */
 #define NAMED_RETURN_LABEL (CKA_VENDOR_DEFINED | 0x51480029UL)
 /* In a part of version 1: it has joined its name for a later version's sake, and its own record
  * from the backup has not arrived yet. */
@@ -28,6 +28,8 @@ void named_return_owner(const struct object *head, const struct object *part,
 
 /* The label for a newest version that finds no other one to take it from. */
 struct bytes named_return_label(const struct object *head);
+/* Has @key that label? This is assumed if @head states none. */
+bool named_return_has_label(const struct object *head, const struct object *key);
 void named_return_forget_label(struct amendment *amendment);
 
 /* Number 0 is @name itself, 1 is NAME.restored, 2 is NAME.restored-2, and so on. A long name is

@@ -9,6 +9,7 @@ libqh_node_a_SOURCES = \
 	src/node/admin/access.h \
 	src/node/admin/admin.c src/node/admin/admin.h \
 	src/node/admin/bring_back.c src/node/admin/bring_back.h \
+	src/node/admin/bring_back_answer.c \
 	src/node/admin/bring_back_name.c src/node/admin/bring_back_name.h \
 	src/node/admin/bring_back_state.h \
 	src/node/admin/candidates.c src/node/admin/candidates.h \
@@ -174,6 +175,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/handlers.h \
 	src/node/object/key_gate.c src/node/object/key_gate.h \
 	src/node/object/key_use.c src/node/object/key_use.h \
+	src/node/object/labels.c src/node/object/labels.h \
 	src/node/object/mech_message.c src/node/object/mech_message.h \
 	src/node/object/handle_name.c \
 	src/node/object/use_many.c \

@@ -43,7 +43,8 @@ void wire_free(void *block, size_t size);
 QH_RESULT wire_unpack(const ProtobufCMessageDescriptor *type, struct bytes body,
                       ProtobufCMessage **ret_message);
 /* The same in a few large blocks of memory, which is faster. The caller may only read such a
- * message, because its fields cannot be released or replaced one by one. */
+ * message, because its fields cannot be released or replaced one by one.
+ * Errors: QH_EMALFORMED, QH_ENOMEM. */
 QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes body,
                             ProtobufCMessage **ret_message);
 /* Copy a message with all its fields.

@@ -424,7 +424,6 @@ static const char taken_advice[] =
 static void say_details(struct restoring *restoring)
 {
     returned_say(&restoring->returned, &restoring->cli->output);
-    returned_say_headless(&restoring->returned, &restoring->cli->output);
     backup_input_say(&restoring->cli->output, "left out", restoring->left_out);
     if (restoring->taken > 0) {
         cli_notice(restoring->cli, "%s", taken_advice);

@@ -343,6 +343,35 @@ static uint64_t count_skipped(const struct quadhsm_object *before, uint64_t vers
     return version > highest + KEY_NAME_MARGIN ? version - highest - 1 : 0;
 }
 
+/* While no version had the label of a name, another key may have taken it. */
+static void warn_of_namesake(const struct cli *cli, struct quadhsm_token *token, const char *name)
+{
+    const struct quadhsm_attribute wanted = quadhsm_text(CKA_LABEL, name);
+    struct quadhsm_object **list = NULL;
+    bool has_own = false, has_other = false;
+    size_t count = 0;
+
+    if (quadhsm_find(token, &wanted, 1, KEYREF_KEYS_MAX, &list, &count) != QUADHSM_OK) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        char its_name[NAME_ROOM];
+
+        name_of(list[i], its_name);
+        if (attrlist_class_is(list[i], CKO_SECRET_KEY) ||
+            attrlist_class_is(list[i], CKO_PRIVATE_KEY)) {
+            *(strcmp(its_name, name) == 0 ? &has_own : &has_other) = true;
+        }
+    }
+    quadhsm_objects_free(list, count);
+    if (has_own && has_other) {
+        cli_notice(cli,
+                   "another key also has the label %s, so applications find both: give it another "
+                   "label, or destroy it by its id from `quadhsm key list`",
+                   name);
+    }
+}
+
 static int rotate(struct cli *cli, struct quadhsm_token *token, const struct quadhsm_object *before)
 {
     struct progress *progress = progress_begin(&cli->output, true, "making the next version");
@@ -374,6 +403,7 @@ static int rotate(struct cli *cli, struct quadhsm_token *token, const struct qua
                    "recovered, and lost versions may have them",
                    version - skipped, version - 1);
     }
+    warn_of_namesake(cli, token, name);
     quadhsm_object_free(head);
     return EXIT_DONE;
 }
@@ -393,9 +423,14 @@ static void warn_of_certificates(const struct usekey *key)
 int keynames_run_rotate(struct cli *cli)
 {
     struct quadhsm_object *adopted = NULL;
+    char detail[KEYREF_DETAIL_ROOM];
     struct usekey key;
     int status = usekey_open_parts(cli, &key);
 
+    if (status == EXIT_DONE && key.found.head == NULL && key.found.set.contested) {
+        status = output_fail(&cli->output, QH_EINVAL, keyref_explain(&key.found.set, detail),
+                             "rotating %s", key.name);
+    }
     if (status == EXIT_DONE && key.found.set.kind != KEYREF_NAME) {
         status = usekey_pick(&key);
     }

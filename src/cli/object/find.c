@@ -527,8 +527,8 @@ uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
         return 0;
     }
     output_say(&cli->output,
-               "version %" PRIu64 " is the newest of %s again, and has its label; if it must not "
-               "encrypt or sign, run `quadhsm key rotate %s`",
+               "version %" PRIu64 " is the newest of %s again, and has its label unless it has "
+               "its own; if it must not encrypt or sign, run `quadhsm key rotate %s`",
                newest, name, name);
     return newest;
 }

@@ -134,13 +134,25 @@ static bool same_version(const struct keyref_object *object, const struct keyref
            object->version == other->version && same_name(object, other);
 }
 
+static bool has_other_id(const struct keyref_object *object)
+{
+    return !sodium_is_zero(object->other_id, sizeof object->other_id);
+}
+
+bool keyref_are_twins(const struct keyref_object *object, const struct keyref_object *other)
+{
+    return same_id(object, other) && has_other_id(object) && has_other_id(other) &&
+           memcmp(object->other_id, other->other_id, OBJECT_ID_SIZE) != 0;
+}
+
 bool keyref_is_copy(const struct keyref_object *object, const struct keyref_object *other)
 {
     if (keyref_is_head(object) && keyref_is_head(other)) {
         return same_name(object, other);
     }
-    return same_id(object, other) && (!is_version(object) || !is_version(other) ||
-                                      bytes_compare(object->key_id, other->key_id) == 0);
+    return same_id(object, other) && !keyref_are_twins(object, other) &&
+           (!is_version(object) || !is_version(other) ||
+            bytes_compare(object->key_id, other->key_id) == 0);
 }
 
 unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *object)
@@ -148,13 +160,16 @@ unsigned keyref_hits(const struct keyref *ref, const struct keyref_object *objec
     const struct bytes id = {ref->id, ref->id_size};
     bool by_name = is_same(ref->name, object->name) &&
                    (ref->version == 0 || (is_version(object) && ref->version == object->version));
+    bool by_object = is_same(id, (struct bytes){object->id, sizeof object->id}) ||
+                     (has_other_id(object) &&
+                      is_same(id, (struct bytes){object->other_id, sizeof object->other_id}));
     bool by_series =
         object->name.size > 0 && is_same(id, (struct bytes){object->series, sizeof object->series});
 
     return (by_name ? KEYREF_BY_NAME : 0) | (by_series ? KEYREF_BY_SERIES : 0) |
            (is_same(ref->text, object->label) ? KEYREF_BY_LABEL : 0) |
            (is_same(id, object->key_id) ? KEYREF_BY_KEY_ID : 0) |
-           (is_same(id, (struct bytes){object->id, sizeof object->id}) ? KEYREF_BY_OBJECT : 0);
+           (by_object ? KEYREF_BY_OBJECT : 0);
 }
 
 /* ---- sets ---- */
@@ -592,6 +607,11 @@ static struct bytes id_among(const struct keyref_set *set, const struct keyref_o
     const struct bytes series = {shown->series, sizeof shown->series};
     bool whole = is_shown_whole(shown);
 
+    for (size_t i = 0; !whole && i < set->count; i++) {
+        if (keyref_are_twins(shown, &set->list[i])) {
+            return (struct bytes){shown->other_id, sizeof shown->other_id};
+        }
+    }
     if (whole ? !keyref_is_head(shown)
               : shown->key_id.size == 0 || shown->key_id.size > SHOWN_ID_SIZE_MAX) {
         return whole ? series : own;

@@ -42,6 +42,9 @@ struct keyref_object {
     uint32_t version; /* of a name object: the newest; 0: not known */
     enum key_name_part part;
     uint64_t created_unix_s; /* 0: not known */
+    /* These two are known only of the trash, and not of that of an older node. */
+    uint64_t destroyed_revision;
+    uint8_t other_id[OBJECT_ID_SIZE]; /* of a version; it tells two keys with one id apart */
     /* These two are known only of live objects. */
     bool needs_officers, is_permanent;
 
@@ -55,6 +58,8 @@ struct keyref_object {
  * NAME:versions. Any key may have such a label, so use this only if nothing else is known. */
 void keyref_guess(struct keyref_object *object);
 bool keyref_is_head(const struct keyref_object *object);
+/* Do two objects have one id, although they are known to be different keys? */
+bool keyref_are_twins(const struct keyref_object *object, const struct keyref_object *other);
 /* Are these two records of the same object? Older nodes gave one id to several keys. */
 bool keyref_is_copy(const struct keyref_object *object, const struct keyref_object *other);
 
@@ -105,8 +110,9 @@ void keyref_mark_copies(struct keyref_set *set);
  * version before its other parts. Destroy in the opposite order. An older version is then never
  * the newest one in between. */
 void keyref_sort(struct keyref_set *set);
-/* Of the marked records of one object, leave the mark on the live one, or on the one that is kept
- * longest. With @by_id all records with one id count as one object. The set is sorted afterwards.
+/* Of the marked records of one object, leave the mark on the live one, or on the one that was
+ * destroyed last. With @by_id all records with one id count as one object. The set is sorted
+ * afterwards.
  */
 void keyref_drop_copies(struct keyref_set *set, bool by_id);
 

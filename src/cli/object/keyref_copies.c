@@ -12,7 +12,7 @@ static bool same_id(const struct keyref_object *object, const struct keyref_obje
 /* An application may have changed CKA_ID between two records. */
 static bool is_same_key(const struct keyref_object *object, const struct keyref_object *other)
 {
-    return same_id(object, other) &&
+    return same_id(object, other) && !keyref_are_twins(object, other) &&
            (keyref_is_copy(object, other) ||
             (object->created_unix_s > 0 && object->created_unix_s == other->created_unix_s &&
              memcmp(object->series, other->series, KEY_NAME_SERIES_SIZE) == 0));
@@ -45,10 +45,13 @@ static int compare_numbers(uint64_t left, uint64_t right)
     return (left > right) - (left < right);
 }
 
-/* A live object comes first, because its time 0 wraps around. */
+/* A live object comes first, because its 0 wraps around. The period may have changed between two
+ * destructions, so the end of it tells their order only at an older node. */
 static int compare_ends(const struct keyref_object *a, const struct keyref_object *b)
 {
-    return compare_numbers(b->until_unix_s - 1, a->until_unix_s - 1);
+    int order = compare_numbers(b->destroyed_revision - 1, a->destroyed_revision - 1);
+
+    return order != 0 ? order : compare_numbers(b->until_unix_s - 1, a->until_unix_s - 1);
 }
 
 static int compare_copies(const void *left, const void *right)

@@ -30,6 +30,9 @@ json_t *returned_describe(const Quadhsm__KeptInfo *info, json_t *json)
                         : info->usable == QUADHSM__USABLE__USABLE_OPENS ? "opens"
                                                                         : "no"));
     }
+    if (info->missing_newest > 0) {
+        (void)json_object_set_new(json, "missing_newest", json_integer(info->missing_newest));
+    }
     if (info->former_name.len > 0) {
         (void)json_object_set_new(json, "former_name", name_json(info->former_name));
     }
@@ -49,23 +52,19 @@ static void append(json_t **list, uint64_t *count, const Quadhsm__KeptInfo *info
     }
 }
 
-/* A name object arrives before its versions. */
+/* The newest version may arrive in a later request, so the last answer about a name counts. */
 static void note_newest(struct returned *returned, const Quadhsm__KeptInfo *info)
 {
     const char *name = (const char *)info->key_name.data;
 
-    if (info->version == 0 ||
-        !key_name_valid((struct bytes){info->key_name.data, info->key_name.len})) {
+    if (!key_name_valid((struct bytes){info->key_name.data, info->key_name.len})) {
         return;
     }
     returned->headless = returned->headless != NULL ? returned->headless : json_object();
-    if (info->object_class == CKO_DATA && info->former_name.len == 0) {
+    if (info->missing_newest > 0 && info->former_name.len == 0) {
         (void)json_object_setn_new(returned->headless, name, info->key_name.len,
-                                   json_integer(info->version));
-    } else if (info->part == KEY_NAME_KEY &&
-               (info->usable == QUADHSM__USABLE__USABLE_FULLY ||
-                info->version >= json_integer_value(json_object_getn(returned->headless, name,
-                                                                     info->key_name.len)))) {
+                                   json_integer(info->missing_newest));
+    } else {
         (void)json_object_deln(returned->headless, name, info->key_name.len);
     }
 }
@@ -132,17 +131,17 @@ static void say_usable(const json_t *row, const struct output *output)
                strcmp(text_of(row, "usable"), "opens") == 0 ? ", only to decrypt and verify" : "");
 }
 
-void returned_say_headless(const struct returned *returned, const struct output *output)
+static void say_headless(const struct returned *returned, const struct output *output)
 {
     size_t count = 0;
 
     for (void *at = json_object_iter(returned->headless); at != NULL && count++ < RETURNED_SAID_MAX;
          at = json_object_iter_next(returned->headless, at)) {
-        output_say(output,
-                   "%s lacks its newest version %lld, so it does not encrypt or sign: bring that "
-                   "back with "
-                   "`quadhsm key undelete` or from a newer backup, or run `quadhsm key rotate`",
-                   json_object_iter_key(at), json_integer_value(json_object_iter_value(at)));
+        output_say(
+            output,
+            "%s lacks its newest version %lld, so it does not encrypt or sign: bring that "
+            "back with `quadhsm key undelete` or from a newer backup, or run `quadhsm key rotate`",
+            json_object_iter_key(at), json_integer_value(json_object_iter_value(at)));
     }
 }
 
@@ -160,6 +159,7 @@ void returned_say(const struct returned *returned, const struct output *output)
                    "not usable: %" PRIu64 " of the keys; `quadhsm key list --versions` shows why",
                    returned->unusable_count);
     }
+    say_headless(returned, output);
     for (size_t i = 0; i < json_array_size(returned->shared) && i < RETURNED_SAID_MAX; i++) {
         output_say(output,
                    "the label or KMIP Name %s also belongs to another key, so applications find "
@@ -200,6 +200,9 @@ json_t *returned_json(const struct returned *returned, json_t *json)
                   list_json(returned->renamed), "renamed_count",
                   (json_int_t)returned->renamed_count, "shared_names", list_json(returned->shared));
 
+    (void)json_object_set_new(json, "missing_newest",
+                              returned->headless != NULL ? json_incref(returned->headless)
+                                                         : json_object());
     (void)json_object_update(json, more);
     json_decref(more);
     return json;

@@ -21,11 +21,10 @@ void returned_close(struct returned *returned);
 
 /* Print the lines for people. */
 void returned_say(const struct returned *returned, const struct output *output);
-/* After a restore from a backup, tell which names are back without their newest version. */
-void returned_say_headless(const struct returned *returned, const struct output *output);
 /* Add the lists, and the full lengths of two, to the object @json, and return it. */
 json_t *returned_json(const struct returned *returned, json_t *json);
-/* Add "name", "version", "usable" and "former_name" to @json as far as they apply, and return it.
+/* Add "name", "version", "usable", "missing_newest" and "former_name" to @json as far as they
+ * apply, and return it.
  */
 json_t *returned_describe(const Quadhsm__KeptInfo *info, json_t *json);
 

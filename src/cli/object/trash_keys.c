@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "cli/core/unreached.h"
 #include "cli/object/returned.h"
 #include "cli/object/trash.h"
 #include "cli/object/trash_private.h"
@@ -106,12 +107,16 @@ static QH_RESULT add_described(struct keyref_set *set, Quadhsm__KeptInfo *info)
                                    .version = info->version,
                                    .part = (enum key_name_part)info->part,
                                    .created_unix_s = info->created_unix_s,
+                                   .destroyed_revision = info->destroyed_revision,
                                    .source = info};
 
     if (info->object.len != OBJECT_ID_SIZE) {
         return QH_EMALFORMED;
     }
     memcpy(object.id, info->object.data, OBJECT_ID_SIZE);
+    if (info->other_id.len == OBJECT_ID_SIZE) {
+        memcpy(object.other_id, info->other_id.data, OBJECT_ID_SIZE);
+    }
     if (info->series.len == KEY_NAME_SERIES_SIZE) {
         if (info->version == 0) {
             keyref_guess(&object);
@@ -276,7 +281,7 @@ static size_t count_pairs(struct trash_asking *asking, size_t count)
     return pairs;
 }
 
-static void say_changed(struct trash_asking *asking, bool discard)
+static void say_changed(struct trash_asking *asking, json_t *present, bool discard)
 {
     const struct output *output = &asking->cli->output;
     const char *what = discard ? "gone for good" : "restored";
@@ -294,6 +299,9 @@ static void say_changed(struct trash_asking *asking, bool discard)
         if (returned.shared != NULL) {
             (void)json_object_set(json_array_get(rows, 0), "shared_names", returned.shared);
         }
+        if (json_array_size(present) > 0) {
+            (void)json_object_set(json_array_get(rows, 0), "there_already", present);
+        }
         output_json(output, rows);
     } else if (options_flag(&asking->cli->options, "all")) {
         size_t whole = asking->count - count_pairs(asking, asking->count);
@@ -310,15 +318,18 @@ static void say_changed(struct trash_asking *asking, bool discard)
     returned_close(&returned);
 }
 
-/* Keep only the keys that have come back in the list, and fail if there is none. */
-static int drop_present(struct trash_asking *asking)
+/* Move the keys that have not come back from the list to @present, and fail if none is left. */
+static int drop_present(struct trash_asking *asking, json_t *present)
 {
     size_t count = 0, asked = asking->count;
 
     for (size_t i = 0; i < asked; i++) {
         if (asking->found[i]->until_unix_s > 0) {
             asking->found[count++] = asking->found[i];
-        } else if (i - count < ASKED_MAX) {
+            continue;
+        }
+        (void)json_array_append_new(present, key_json(asking->found[i]));
+        if (i - count < ASKED_MAX) {
             cli_notice(asking->cli, "the %s %s is there already, and stays as it is",
                        class_name(asking->found[i]->object_class), asking->found[i]->label);
         }
@@ -333,6 +344,7 @@ static int confirm_purge(const struct trash_asking *asking, const char *name)
 {
     struct cli *cli = asking->cli;
 
+    unreached_warn(cli);
     if (name == NULL) {
         return cli_confirm(cli, "remove all destroyed keys of the partition, for ever");
     }
@@ -350,6 +362,7 @@ static int change_keys(struct cli *cli, bool discard)
 {
     const char *name = options_argument(&cli->options, 0);
     struct trash_asking asking = {.cli = cli};
+    json_t *present;
     int status;
 
     if ((name != NULL) == options_flag(&cli->options, "all")) {
@@ -365,12 +378,14 @@ static int change_keys(struct cli *cli, bool discard)
     if (status == EXIT_DONE) {
         status = trash_send_restore(&asking, asking.found, asking.count, discard, NULL);
     }
+    present = json_array();
     if (status == EXIT_DONE) {
-        status = drop_present(&asking);
+        status = drop_present(&asking, present);
     }
     if (status == EXIT_DONE) {
-        say_changed(&asking, discard);
+        say_changed(&asking, present, discard);
     }
+    json_decref(present);
     trash_close_asking(&asking);
     return status;
 }

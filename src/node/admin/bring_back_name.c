@@ -3,6 +3,7 @@
 
 #include "base/explain.h"
 #include "hsm/named_return.h"
+#include "node/object/labels.h"
 #include "node/object/parts.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
@@ -416,16 +417,19 @@ static QH_RESULT relabel(struct bring_back *back, const struct object *key,
         edits_part(&back->edits, (struct named_place){head, named_version(head), place.part});
     struct bytes label = object_bytes(key, CKA_LABEL);
     struct amendment amendment = {.object = key};
+    enum qh_err err;
 
     if (place.version == named_version(head)) {
         if (place.part != KEY_NAME_HMAC && named_is_retired(key)) {
             amendment_put(&amendment, CKA_LABEL, named_return_label(head));
         }
     } else if (is_same(label, named_name(head)) ||
+               (newest != NULL && is_same(label, named_return_label(head))) ||
                (newest != NULL && is_same(label, object_bytes(newest, CKA_LABEL)))) {
         named_retire(&amendment, place);
     }
-    return edits_amend(&back->edits, &amendment, NULL);
+    err = edits_amend(&back->edits, &amendment, &key);
+    return err == QH_OK ? labels_adopt(&back->edits, key) : err;
 }
 
 QH_RESULT bring_back_name_lead(struct bring_back *back, const struct object **home,
@@ -470,6 +474,6 @@ QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *k
                                   made_unix_s > rotated_unix_s ? made_unix_s : rotated_unix_s)
               : relabel(back, key, place);
     return err == QH_OK && place.version == named_version(home)
-               ? parts_retire_namesakes(&back->edits, place)
+               ? labels_retire_namesakes(&back->edits, place)
                : err;
 }

@@ -73,6 +73,24 @@ static void add_partition(struct listing *listing, const struct record_trash *tr
     }
 }
 
+static QH_RESULT add_other_id(const struct listing *listing, const struct record_trash *trash,
+                              const struct store_record *record, Quadhsm__KeptInfo *info)
+{
+    const struct directory_partition *partition = listing->partition;
+    uint8_t id[OBJECT_ID_SIZE];
+    struct object *key;
+    enum qh_err err = object_open(partition->key, keyring_cluster(keyring_of(listing->request)),
+                                  partition->id, trash->object, record->value, true, &key);
+
+    if (err != QH_OK) {
+        return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
+    }
+    named_return_id(partition->key, key, id);
+    object_free(key);
+    info->other_id = wire_bytes((struct bytes){id, sizeof id});
+    return info->other_id.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
 static void add_object(struct listing *listing, const struct record_trash *trash,
                        const struct store_record *record)
 {
@@ -88,7 +106,11 @@ static void add_object(struct listing *listing, const struct record_trash *trash
                     trash->object, record->value, false, &object) != QH_OK) {
         return;
     }
+    info->destroyed_revision = record->mod_revision;
     listing->err = admin_item_describe(info, object);
+    if (listing->err == QH_OK && named_part(object) != KEY_NAME_PARTS) {
+        listing->err = add_other_id(listing, trash, record, info);
+    }
     object_free(object);
 }
 
@@ -194,13 +216,19 @@ static void forget(struct restoring *restoring)
     change_delete(restoring->list, record_key_bytes(&restoring->trash));
 }
 
-/* A version that is there already must not keep the rest of its name in the trash, unless its
+/* An object that is there already must not keep the rest of its name in the trash, unless its
  * @record there is the stricter one. */
 static bool may_drop(const struct restoring *restoring, const struct object *record,
                      const uint8_t *id)
 {
     struct amendment stricter = {.object = edits_get(&restoring->back->edits, id)};
 
+    if (stricter.object != NULL && named_is_head(record)) {
+        return object_flag(record, CKA_QUADHSM_DISABLED) <=
+                   object_flag(stricter.object, CKA_QUADHSM_DISABLED) &&
+               object_ulong(record, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0) <=
+                   object_ulong(stricter.object, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0);
+    }
     if (stricter.object != NULL && named_part(record) != KEY_NAME_PARTS) {
         named_return_restrict(&stricter, record);
     }

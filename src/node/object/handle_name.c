@@ -1,6 +1,4 @@
 /* Gives stored keys a name, and rotates names. */
-#include <limits.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "hsm/lifecycle.h"
@@ -8,6 +6,7 @@
 #include "hsm/named_return.h"
 #include "hsm/rules_judge.h"
 #include "node/object/handlers.h"
+#include "node/object/labels.h"
 #include "node/object/new_objects.h"
 #include "node/object/versions.h"
 #include "node/request/node.h"
@@ -148,44 +147,34 @@ static QH_RESULT label_model(struct object **key, struct bytes label)
     return amend_model(key, &amendment);
 }
 
-/* Has a key outside the name of @key this @label? */
-static QH_RESULT find_rival(const struct object_context *context, const struct object *key,
-                            struct bytes label, bool *ret_found)
+static enum qh_err refuse_rival(void *key, const struct view_object *found)
 {
-    const struct attribute wanted[] = {{CKA_LABEL, label},
-                                       {CKA_CLASS, object_bytes(key, CKA_CLASS)}};
-    const struct view_query query = {.partition = context->partition->id,
-                                     .template = {wanted, 2},
-                                     .with_private = true,
-                                     .limit = 2,
-                                     .steps = UINT_MAX};
-    struct view_page page = {.list = NULL};
-    enum qh_err err = view_find(context->request->node->view, &query, &page);
-
-    for (unsigned i = 0; i < page.count; i++) {
-        *ret_found = *ret_found || !named_same_series(page.list[i]->object, key);
-    }
-    free(page.list);
-    return err;
+    return named_same_series(found->object, key) ? QH_OK : QH_EEXIST;
 }
 
-/* Applications know the label of the newest version, also if that version is gone. An older version
- * from a backup may still have it. If another key has taken it meanwhile, the name is the label. */
+/* Give the model the label of its name (labels.h), if it has another one. No version has that label
+ * then, so another key may have taken it. The name is the label in that case. */
 static QH_RESULT choose_label(const struct object_context *context, struct model *model,
                               const struct object *head)
 {
     struct bytes label = named_return_label(head);
-    bool is_taken = false;
+    bool has_label = named_return_has_label(head, model->key);
     enum qh_err err;
 
-    if (named_version(model->key) == named_version(head)) {
+    if (has_label && named_version(model->key) == named_version(head)) {
         return QH_OK;
     }
-    if (object_bytes(head, NAMED_RETURN_LABEL).size == 0 && !named_is_retired(model->key)) {
+    if (has_label && !named_is_retired(model->key)) {
         label = object_bytes(model->key, CKA_LABEL);
     }
-    err = find_rival(context, model->key, label, &is_taken);
-    label = is_taken ? named_name(head) : label;
+    err = labels_visit(context, label, CKO_SECRET_KEY, refuse_rival, model->key);
+    if (err == QH_OK) {
+        err = labels_visit(context, label, CKO_PRIVATE_KEY, refuse_rival, model->key);
+    }
+    if (err == QH_EEXIST) {
+        label = named_name(head);
+        err = QH_OK;
+    }
     if (err == QH_OK && model->public != NULL) {
         err = label_model(&model->public, label);
     }

@@ -7,6 +7,7 @@
 #include "hsm/record.h"
 #include "node/audit/details.h"
 #include "node/object/handlers.h"
+#include "node/object/labels.h"
 #include "node/object/parts.h"
 #include "node/object/tag_names.h"
 #include "node/object/to_trash.h"
@@ -201,8 +202,8 @@ static void note_if_marked(struct bytes_writer *ids, const uint8_t *id, const st
     }
 }
 
-/* Write what follows from the change of one object: the other parts of its version, and the
- * partition's list of marked keys. */
+/* Write what follows from the change of one object: the other parts of its version, the label of
+ * its name, and the partition's list of marked keys. */
 static QH_RESULT change_others(const struct object_context *context, const struct store *store,
                                const struct object *before, const struct object *after,
                                struct change_list *changes, const char **ret_detail)
@@ -223,6 +224,10 @@ static QH_RESULT change_others(const struct object_context *context, const struc
     if (err == QH_OK && edits.count > 0 && object_context_is_officer(request)) {
         *ret_detail = "this would change all keys of the version: log in as co";
         err = QH_EPERM;
+    }
+    if (err == QH_OK &&
+        bytes_compare(object_bytes(before, CKA_LABEL), object_bytes(after, CKA_LABEL)) != 0) {
+        err = labels_adopt(&edits, after);
     }
     bytes_writer_init(&marked, ids, sizeof ids);
     note_if_marked(&marked, set->ref->id.data, before, after);

@@ -9,9 +9,8 @@
 #include "hsm/lifecycle.h"
 #include "hsm/named_return.h"
 #include "node/approval/need.h"
+#include "node/object/labels.h"
 #include "node/request/node.h"
-
-#define KEPT_LABEL_SIZE_MAX 1024u
 
 /* The only member of a cluster does not wait for the format to be raised, because a schedule
  * rotates right after a restore. */
@@ -30,100 +29,22 @@ bool parts_may_lead(const struct object *head, uint64_t version)
            version >= object_ulong(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
 }
 
-/* Give the part at @place the @label, unless somebody has chosen another one for it. */
-static QH_RESULT give_label(struct edits *edits, struct named_place place, struct bytes label)
-{
-    struct amendment amendment = {.object = edits_part(edits, place)};
-
-    if (amendment.object != NULL && named_is_retired(amendment.object)) {
-        amendment_put(&amendment, CKA_LABEL, label);
-    }
-    return edits_amend(edits, &amendment, NULL);
-}
-
-static QH_RESULT retire(struct edits *edits, struct named_place place)
-{
-    struct amendment amendment = {.object = edits_part(edits, place)};
-
-    if (amendment.object != NULL) {
-        named_retire(&amendment, place);
-    }
-    return edits_amend(edits, &amendment, NULL);
-}
-
-static QH_RESULT retire_namesake(struct edits *edits, const struct object *newest,
-                                 const struct object *other)
-{
-    struct amendment amendment = {.object = other};
-
-    if (other != NULL && named_version(other) < named_version(newest) &&
-        named_is_at(other,
-                    (struct named_place){newest, named_version(other), named_part(newest)}) &&
-        bytes_compare(object_bytes(other, CKA_LABEL), object_bytes(newest, CKA_LABEL)) == 0) {
-        named_retire(&amendment, named_beside(other, named_part(other)));
-    }
-    return edits_amend(edits, &amendment, NULL);
-}
-
-QH_RESULT parts_retire_namesakes(struct edits *edits, struct named_place place)
-{
-    const struct object *newest = edits_part(edits, place);
-    const struct attribute wanted[] = {{CKA_LABEL, object_bytes(newest, CKA_LABEL)},
-                                       {CKA_QUADHSM_NAME, named_name(newest)}};
-    const struct view_query query = {.partition = edits->context.partition->id,
-                                     .template = {wanted, 2},
-                                     .with_private = true,
-                                     .limit = PARTS_NAMESAKES_MAX,
-                                     .steps = UINT_MAX};
-    struct view_page page = {.list = NULL};
-    enum qh_err err = view_find(edits->request->node->view, &query, &page);
-
-    for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
-        err = retire_namesake(edits, newest, edits_get(edits, page.list[i]->id));
-    }
-    for (unsigned i = 0; err == QH_OK && i < edits->count; i++) {
-        err = retire_namesake(edits, newest, edits->list[i].object);
-    }
-    free(page.list);
-    return err;
-}
-
-/* The view takes the writes one by one, so the order lets readers always find the label. */
 QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uint64_t version,
                             uint64_t rotated_unix_s)
 {
     struct amendment amendment = {.object = *head};
-    uint64_t before = named_version(*head), highest = named_highest(*head);
-    struct bytes label = named_return_label(*head);
-    bool lacked_newest =
-        before > 0 && edits_part(edits, (struct named_place){*head, before, KEY_NAME_KEY}) == NULL;
-    enum qh_err err = QH_OK;
+    uint64_t highest = named_highest(*head);
+    struct labels_move move;
+    enum qh_err err = labels_give(edits, &amendment, version, &move);
 
-    for (enum key_name_part part = KEY_NAME_KEY; err == QH_OK && part < KEY_NAME_HMAC; part++) {
-        const struct object *old = edits_part(edits, (struct named_place){*head, before, part});
-
-        if (old != NULL && !named_is_retired(old)) {
-            label = object_bytes(old, CKA_LABEL);
-        }
-        err = give_label(edits, (struct named_place){*head, version, part}, label);
-    }
     amendment_put_ulong(&amendment, CKA_QUADHSM_VERSION, version);
     amendment_put_ulong(&amendment, CKA_QUADHSM_HIGHEST_VERSION,
                         version > highest ? version : highest);
     amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATED_AT, rotated_unix_s);
-    named_return_forget_label(&amendment);
     if (err == QH_OK) {
         err = edits_amend(edits, &amendment, head);
     }
-    for (enum key_name_part part = KEY_NAME_KEY; err == QH_OK && part < KEY_NAME_HMAC; part++) {
-        const struct named_place place = {*head, version, part};
-
-        err = retire(edits, (struct named_place){*head, before, part});
-        if (err == QH_OK && lacked_newest && edits_part(edits, place) != NULL) {
-            err = parts_retire_namesakes(edits, place);
-        }
-    }
-    return err;
+    return err == QH_OK ? labels_take(edits, *head, move) : err;
 }
 
 /* A version stays out of service if it would take the work of a marked key past the officers. An
@@ -214,18 +135,6 @@ QH_RESULT parts_restrict_returned(struct edits *edits, const struct object **par
 
 /* ---- removing ---- */
 
-/* A longer label is not kept, so that the name object has room for it in any case. */
-static void note_label(struct amendment *amendment, const struct object *part)
-{
-    struct bytes label = object_bytes(part, CKA_LABEL);
-
-    if (named_part(part) == KEY_NAME_KEY &&
-        named_version(part) == named_version(amendment->object) &&
-        label.size <= KEPT_LABEL_SIZE_MAX && !named_is_retired(part)) {
-        amendment_put(amendment, NAMED_RETURN_LABEL, label);
-    }
-}
-
 static QH_RESULT note_removed(struct edits *edits, const struct object *part)
 {
     struct amendment amendment = {.object = edits_head_of(edits, part)};
@@ -233,7 +142,6 @@ static QH_RESULT note_removed(struct edits *edits, const struct object *part)
 
     if (amendment.object != NULL) {
         named_return_note(&amendment, part, room);
-        note_label(&amendment, part);
     }
     return edits_amend(edits, &amendment, NULL);
 }
@@ -241,7 +149,7 @@ static QH_RESULT note_removed(struct edits *edits, const struct object *part)
 /* The other parts may lack what an older node has said only about the key. */
 static QH_RESULT leave_version(struct edits *edits, const struct object *key)
 {
-    enum qh_err err = QH_OK;
+    enum qh_err err = labels_keep(edits, key);
 
     for (enum key_name_part other = KEY_NAME_KEY; err == QH_OK && other < KEY_NAME_PARTS; other++) {
         const struct object *part = other_part(edits, key, other);

@@ -7,8 +7,6 @@
 
 #include "node/object/edits.h"
 
-#define PARTS_NAMESAKES_MAX 16u /* objects with one label that are looked at */
-
 /* Do new versions get random ids? Otherwise older nodes must be able to compute them. */
 bool parts_have_own_ids(const struct request *request);
 
@@ -17,9 +15,6 @@ bool parts_may_lead(const struct object *head, uint64_t version);
 /* Make @version the newest one of *head, and give it the labels of the one before. */
 QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uint64_t version,
                             uint64_t rotated_unix_s);
-/* Take the label of the newest version's part at @place, which exists, from older versions. One of
- * them may have come back with the label that it had as the newest one. */
-QH_RESULT parts_retire_namesakes(struct edits *edits, struct named_place place);
 
 /* Pass a client's @changes of @part on to the other parts of its version (lifecycle_share()). */
 QH_RESULT parts_share(struct edits *edits, const struct object *part, struct attributes changes);

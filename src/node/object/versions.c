@@ -2,9 +2,7 @@
 #include "node/object/versions.h"
 
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "base/explain.h"
 #include "hsm/named_next.h"
@@ -14,6 +12,7 @@
 #include "node/change/room.h"
 #include "node/control/shared_time.h"
 #include "node/control/trash.h"
+#include "node/object/labels.h"
 #include "node/object/parts.h"
 #include "node/object/tag_names.h"
 #include "node/request/node.h"
@@ -84,31 +83,21 @@ static QH_RESULT answer(const struct addition *addition, const struct object *ob
 
 /* ---- checks ---- */
 
-/* Applications that search for the label would find two keys, so a new name must not take it. */
-static QH_RESULT check_label(const struct addition *addition)
+static enum qh_err refuse_any(void *data, const struct view_object *found)
 {
-    const struct versions *versions = addition->versions;
-    const struct attribute *given = object_attribute(addition->key, CKA_LABEL);
-    struct attribute wanted[] = {
-        *object_attribute(addition->key, CKA_CLASS),
-        {CKA_LABEL, given->value.size > 0 ? given->value : addition->name}};
-    const struct view_query query = {.partition = versions->context->partition->id,
-                                     .template = {wanted, 2},
-                                     .with_private = true,
-                                     .limit = 1,
-                                     .steps = UINT_MAX};
-    struct view_page page;
-    enum qh_err err = view_find(versions->request->node->view, &query, &page);
+    (void)found;
+    return refuse(data, QH_EEXIST,
+                  "another key has this label: choose another one, or give that key the name "
+                  "with quadhsm key name LABEL");
+}
 
-    if (err != QH_OK) {
-        return err;
-    }
-    free(page.list);
-    return page.count == 0
-               ? QH_OK
-               : refuse(addition, QH_EEXIST,
-                        "another key has this label: choose another one, or give that key the name "
-                        "with quadhsm key name LABEL");
+/* Applications that search for the label would find two keys, so a new name must not take it. */
+static QH_RESULT check_label(struct addition *addition)
+{
+    struct bytes given = object_bytes(addition->key, CKA_LABEL);
+
+    return labels_visit(addition->versions->context, given.size > 0 ? given : addition->name,
+                        addition->key->object_class, refuse_any, addition);
 }
 
 /* A new version takes over the work of the last one, so it must not get around officers. */

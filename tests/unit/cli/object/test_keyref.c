@@ -229,6 +229,33 @@ START_TEST(a_restore_takes_the_name_first_and_the_latest_copy_of_each_key)
 }
 END_TEST
 
+START_TEST(two_destroyed_keys_with_the_same_ids_are_told_apart)
+{
+    like.until_unix_s = 1;
+    for (uint8_t i = 0; i < 2; i++) {
+        memset(like.other_id, 0xb1 + i, sizeof like.other_id);
+        add(1, CKO_SECRET_KEY, "data", "A", 2, KEY);
+    }
+    ck_assert_str_eq(marks("data:v2"), "NN version!");
+    ck_assert(offers(OBJECT("b1")) && offers(OBJECT("b2")));
+    ck_assert_str_eq(marks(OBJECT("b2")), ".N version");
+    keyref_mark_copies(&set);
+    ck_assert_int_eq(set.list[0].mark, KEYREF_UNRELATED);
+}
+END_TEST
+
+START_TEST(the_name_that_was_destroyed_last_comes_back_first_although_it_expires_earlier)
+{
+    for (uint8_t i = 1; i <= 2; i++) {
+        like.until_unix_s = 10u - i;
+        like.destroyed_revision = i;
+        add_head(i, 1);
+    }
+    keyref_sort(&set);
+    ck_assert_uint_eq(set.list[0].series[0], 2);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("keyref");
@@ -245,6 +272,9 @@ TEST_MAIN()
     tcase_add_test(tcase, a_version_is_found_by_its_last_part_and_a_name_without_its_object);
     tcase_add_test(tcase, keys_without_names_are_one_only_as_a_pair);
     tcase_add_test(tcase, a_restore_takes_the_name_first_and_the_latest_copy_of_each_key);
+    tcase_add_test(tcase, two_destroyed_keys_with_the_same_ids_are_told_apart);
+    tcase_add_test(tcase,
+                   the_name_that_was_destroyed_last_comes_back_first_although_it_expires_earlier);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,4 +1,7 @@
 /* Tests what comes back if a backup and the trash have different records of a key or a name. */
+#include <string.h>
+
+#include "node/object/labels.h"
 #include "tests/unit/node/admin/naming.h"
 
 #define KEY(version) naming_part("data", version, KEY_NAME_KEY)
@@ -229,6 +232,92 @@ START_TEST(a_rotation_takes_no_label_that_is_in_use)
 }
 END_TEST
 
+static void set_label(struct naming_id id, const char *label)
+{
+    struct template changes = {.count = 0};
+
+    with_text(&changes, CKA_LABEL, label);
+    ck_assert_int_eq(naming_set(id, &changes), QH_OK);
+}
+
+/* Leave only version 1, which with @from_backup has been through a backup with its name object. */
+static void lose_second(bool from_backup)
+{
+    const struct naming_backup *backup = naming_back_up();
+    struct naming_id first = KEY(1);
+
+    if (!from_backup) {
+        ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+        return;
+    }
+    naming_clear(true);
+    for (unsigned i = 0; i < backup->count; i++) {
+        if (i == 0 || memcmp(&backup->ids[i], &first, sizeof first) == 0) {
+            ck_assert_int_eq(naming_restore_some(backup, i, 1), QH_OK);
+        }
+    }
+    ck_assert_uint_eq(fixture.answer->kept->kept[0]->missing_newest, 2);
+}
+
+START_TEST(a_new_version_gets_the_label_of_the_name_and_an_old_one_keeps_its_own)
+{
+    uint64_t version;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    set_label(KEY(2), "cards");
+    set_label(KEY(1), "legacy");
+    lose_second(_i == 1);
+    version = naming_rotate("data");
+    ASSERT_SAME_ID(naming_labelled("cards"), KEY(version));
+    ASSERT_SAME_ID(naming_labelled("legacy"), KEY(1));
+}
+END_TEST
+
+START_TEST(a_label_beyond_the_limit_is_lost_with_its_version)
+{
+    static char label[LABELS_KEPT_SIZE_MAX + 2];
+
+    memset(label, 'x', LABELS_KEPT_SIZE_MAX + (size_t)_i);
+    label[LABELS_KEPT_SIZE_MAX + (size_t)_i] = '\0';
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    set_label(KEY(1), label);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    ASSERT_SAME_ID(naming_labelled(label), KEY(2));
+    set_minimums(2, 0);
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 3);
+    ASSERT_SAME_ID(naming_labelled(_i == 0 ? label : "data"), KEY(3));
+}
+END_TEST
+
+START_TEST(a_rotation_leaves_a_label_to_a_pair_that_has_taken_it)
+{
+    ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
+    ck_assert_int_eq(naming_adopt(naming_labelled("plain"), "data"), QH_OK);
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    set_minimums(2, 0);
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    naming_generate(NULL, true);
+    ck_assert_uint_eq(naming_rotate("data"), 3);
+    ASSERT_SAME_ID(naming_labelled("data"), KEY(3));
+}
+END_TEST
+
+START_TEST(the_record_of_a_disabled_name_stays_in_the_trash)
+{
+    struct naming_id key;
+
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, true), QH_OK);
+    key = KEY(1);
+    naming_clear(false);
+    ck_assert_int_eq(naming_undelete(key), QH_OK);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_DISABLED, false), QH_OK);
+    ck_assert_int_eq(naming_undelete(naming_head("data")), QH_EEXIST);
+}
+END_TEST
+
 START_TEST(a_spare_name_does_not_take_the_label_of_the_key_in_use)
 {
     struct naming_id keys[2];
@@ -262,6 +351,11 @@ TEST_MAIN()
     tcase_add_loop_test(test, a_name_without_its_newest_version_passes_its_label_on, 0, 2);
     tcase_add_loop_test(test, the_earlier_end_and_the_shorter_period_hold, 0, 2);
     tcase_add_loop_test(test, a_rotation_takes_no_label_that_is_in_use, 0, 2);
+    tcase_add_loop_test(test, a_new_version_gets_the_label_of_the_name_and_an_old_one_keeps_its_own,
+                        0, 2);
+    tcase_add_loop_test(test, a_label_beyond_the_limit_is_lost_with_its_version, 0, 2);
+    tcase_add_test(test, a_rotation_leaves_a_label_to_a_pair_that_has_taken_it);
+    tcase_add_test(test, the_record_of_a_disabled_name_stays_in_the_trash);
     tcase_add_test(test, a_spare_name_does_not_take_the_label_of_the_key_in_use);
     suite_add_tcase(suite, test);
     return test_main(suite);

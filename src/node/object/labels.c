@@ -1,0 +1,181 @@
+/* Passes the label of a name from version to version. See labels.h. */
+#include "node/object/labels.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "hsm/named_return.h"
+#include "node/object/parts.h"
+#include "node/request/node.h"
+
+#define PAGE_MAX 64u
+
+static struct bytes label_of(const struct object *key)
+{
+    return object_bytes(key, CKA_LABEL);
+}
+
+QH_RESULT labels_visit(const struct object_context *context, struct bytes label,
+                       CK_OBJECT_CLASS object_class,
+                       enum qh_err (*visit)(void *data, const struct view_object *found),
+                       void *data)
+{
+    uint8_t number[sizeof(uint64_t)], after[OBJECT_ID_SIZE];
+    const struct attribute wanted[] = {{CKA_LABEL, label}, {CKA_CLASS, {number, sizeof number}}};
+    struct view_query query = {.partition = context->partition->id,
+                               .template = {wanted, 2},
+                               .with_private = true,
+                               .limit = PAGE_MAX,
+                               .steps = UINT_MAX};
+    struct view_page page = {.count = PAGE_MAX};
+    struct bytes_writer writer;
+    enum qh_err err = QH_OK;
+
+    bytes_writer_init(&writer, number, sizeof number);
+    bytes_write_u64(&writer, object_class);
+    while (err == QH_OK && page.count == PAGE_MAX) {
+        page = (struct view_page){.list = NULL};
+        err = view_find(context->request->node->view, &query, &page);
+        for (unsigned i = 0; err == QH_OK && i < page.count; i++) {
+            query.after = memcpy(after, page.list[i]->id, sizeof after);
+            err = visit(data, page.list[i]);
+        }
+        free(page.list);
+    }
+    return err;
+}
+
+/* ---- the name object ---- */
+
+/* An older node would change labels and rotate without telling the name object. */
+static void state_label(const struct edits *edits, struct amendment *head, const struct object *key)
+{
+    struct bytes label = label_of(key);
+
+    if (label.size > LABELS_KEPT_SIZE_MAX || named_is_retired(key) ||
+        !parts_have_own_ids(edits->request)) {
+        named_return_forget_label(head);
+    } else if (bytes_compare(label, object_bytes(head->object, NAMED_RETURN_LABEL)) != 0) {
+        amendment_put(head, NAMED_RETURN_LABEL, label);
+    }
+}
+
+QH_RESULT labels_adopt(struct edits *edits, const struct object *key)
+{
+    struct amendment head = {.object = edits_head_of(edits, key)};
+
+    if (head.object != NULL && named_part(key) == KEY_NAME_KEY &&
+        named_version(key) == named_version(head.object)) {
+        state_label(edits, &head, key);
+    }
+    return edits_amend(edits, &head, NULL);
+}
+
+QH_RESULT labels_keep(struct edits *edits, const struct object *key)
+{
+    const struct object *head = edits_head_of(edits, key);
+
+    return head != NULL && object_bytes(head, NAMED_RETURN_LABEL).size == 0
+               ? labels_adopt(edits, key)
+               : QH_OK;
+}
+
+/* ---- the versions ---- */
+
+static QH_RESULT give(struct edits *edits, struct named_place place, struct bytes label)
+{
+    struct amendment amendment = {.object = edits_part(edits, place)};
+
+    if (amendment.object != NULL && named_is_retired(amendment.object)) {
+        amendment_put(&amendment, CKA_LABEL, label);
+    }
+    return edits_amend(edits, &amendment, NULL);
+}
+
+/* A public half may have another label than its key, and passes that one on. */
+QH_RESULT labels_give(struct edits *edits, struct amendment *head, uint64_t version,
+                      struct labels_move *ret_move)
+{
+    struct named_place from = {head->object, named_version(head->object), KEY_NAME_KEY};
+    struct named_place to = {head->object, version, KEY_NAME_KEY};
+    const struct object *key = edits_part(edits, from);
+    struct bytes label = named_return_label(head->object);
+    bool retires = key == NULL || named_return_has_label(head->object, key);
+    enum qh_err err = QH_OK;
+
+    *ret_move =
+        (struct labels_move){from.version, version, retires, from.version > 0 && key == NULL};
+    for (; err == QH_OK && to.part < KEY_NAME_HMAC; from.part++, to.part++) {
+        const struct object *old = edits_part(edits, from);
+
+        label = retires && old != NULL && !named_is_retired(old) ? label_of(old) : label;
+        err = give(edits, to, label);
+    }
+    if (err == QH_OK && version > from.version) {
+        to.part = KEY_NAME_KEY;
+        state_label(edits, head, edits_part(edits, to));
+    }
+    return err;
+}
+
+static QH_RESULT retire(struct edits *edits, struct named_place place)
+{
+    struct amendment amendment = {.object = edits_part(edits, place)};
+
+    if (amendment.object != NULL) {
+        named_retire(&amendment, place);
+    }
+    return edits_amend(edits, &amendment, NULL);
+}
+
+QH_RESULT labels_take(struct edits *edits, const struct object *head, struct labels_move move)
+{
+    enum qh_err err = QH_OK;
+
+    for (enum key_name_part part = KEY_NAME_KEY; err == QH_OK && part < KEY_NAME_HMAC; part++) {
+        const struct named_place place = {head, move.to, part};
+
+        err = move.retires ? retire(edits, (struct named_place){head, move.from, part}) : QH_OK;
+        if (err == QH_OK && (move.lacked || !move.retires) && edits_part(edits, place) != NULL) {
+            err = labels_retire_namesakes(edits, place);
+        }
+    }
+    return err;
+}
+
+struct namesakes {
+    struct edits *edits;
+    const struct object *newest;
+};
+
+static QH_RESULT retire_namesake(const struct namesakes *namesakes, const struct object *other)
+{
+    const struct object *newest = namesakes->newest;
+
+    return other != NULL && named_version(other) < named_version(newest) &&
+                   named_is_at(other, (struct named_place){newest, named_version(other),
+                                                           named_part(newest)}) &&
+                   bytes_compare(label_of(other), label_of(newest)) == 0
+               ? retire(namesakes->edits, named_beside(other, named_part(other)))
+               : QH_OK;
+}
+
+static enum qh_err visit_namesake(void *data, const struct view_object *found)
+{
+    const struct namesakes *namesakes = data;
+
+    return retire_namesake(namesakes, edits_get(namesakes->edits, found->id));
+}
+
+QH_RESULT labels_retire_namesakes(struct edits *edits, struct named_place place)
+{
+    struct namesakes namesakes = {edits, edits_part(edits, place)};
+    enum qh_err err = labels_visit(&edits->context, label_of(namesakes.newest),
+                                   namesakes.newest->object_class, visit_namesake, &namesakes);
+
+    for (unsigned i = 0; err == QH_OK && i < edits->count; i++) {
+        err = retire_namesake(&namesakes, edits->list[i].object);
+    }
+    return err;
+}
