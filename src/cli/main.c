@@ -9,6 +9,7 @@
 #include "base/secret.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
+#include "cli/core/unreached.h"
 #include "cli/login/kept.h"
 #include "cli/manual/complete.h"
 #include "cli/manual/manual.h"
@@ -127,7 +128,10 @@ static int run_command(const struct command *command, const struct old_command *
     if (!harden()) {
         return output_fail(output, QH_ESYSTEM, NULL, "starting");
     }
+    cli.output.amend = unreached_add_json;
+    cli.output.amend_data = &cli;
     status = command->run(&cli);
+    unreached_finish(&cli);
     kept_forget_revoked(&cli);
     cli_close(&cli);
     return flush_output(output, status,

@@ -27,6 +27,7 @@ libqh_client_la_SOURCES = \
 	src/client/call/begin.c \
 	src/client/call/behind.c \
 	src/client/call/call.c src/client/call/call.h \
+	src/client/call/confirm.c src/client/call/confirm.h \
 	src/client/call/call_private.h \
 	src/client/call/outcome.c \
 	src/client/call/overdue.c \

@@ -69,6 +69,7 @@ struct operation {
     bool monitors;                  /* clients that only monitor may ask for it */
     bool admin;                     /* the client must be enrolled as administrator */
     bool waits;                     /* it waits until the node has the request's min_revision */
+    bool restricts;                 /* the client waits until all data nodes have the change */
     bool locked; /* works without the cluster key, and on a node that is stopping or stale */
 };
 

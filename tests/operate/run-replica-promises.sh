@@ -15,6 +15,7 @@ in_short() { partition=short "$@"; }
 as_po() { approved "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
 zeroize_key() { approved "$quadhsm" zeroize key "$1" --partition apps --pin-file "$pins/co" --yes; }
 on_disk() { "$bin/tests/integration/qh-grep-memory" "$work/sealed" --dir "$work/$1"; } # NODE
+unasked() { "$@" </dev/null; }
 guess() { as_web "$quadhsm" key list --partition apps --pin-file "$pins/po"; }
 
 # Each attempt costs a login, so the node's status is asked first.
@@ -31,6 +32,7 @@ run in_short key generate --type ec:P-256 --label key
 run officer partition rules short --max-staleness 10s
 
 # ---- what ends at one replica also ends at the other one
+run key generate --type aes:256 --name data
 check "a key is made at a replica" at rho key generate --type ec:P-256 --label doomed
 run nodes_catch_up "${all[@]}"
 check "the other replica signs with it" at sigma as_web sign doomed
@@ -45,9 +47,10 @@ for node in rho sigma rho sigma rho sigma rho sigma rho sigma; do
 done
 run nodes_catch_up "${all[@]}"
 check_refused "wrong PINs at two replicas add up" 4 "locked" at rho as_web sign
+check "a rotation at a replica waits for the other one" prints '"unreached": *\[\]' at rho key rotate data --json
+check "which has the new version at once" prints '"version": *2' at sigma key versions --json
 run officer client revoke web --yes
-run nodes_catch_up "${all[@]}"
-check_refused "a replica refuses a revoked client" 1 "not enrolled" at sigma as_web sign
+check_refused "a replica refuses a revoked client at once" 1 "not enrolled" at sigma as_web sign
 
 # ---- audit and zeroize, with a replica that is down
 check "a replica serves a partition with a maximum staleness" soon at rho in_short sign
@@ -59,6 +62,9 @@ check "a voter reports that all nodes have zeroized a key" names_only "" at alph
 run node_stop sigma
 cp -a "$work/sigma" "$work/sigma.old"
 run "$bin/tests/torture/qh-record" "$work/sigma" o/ "$work/sealed"
+check "a rotation names the replica" prints 'sigma has not heard of it' at rho key rotate data
+check "and so does a setting, for programs" prints '"node": *"sigma"' key set data --min-decrypt-version 2 --json
+check_refused "a final step names it before the question" 2 'sigma may lack the latest changes' unasked key destroy data:v1
 check "a replica anchors its uses" prints '"node": *"sigma"' officer audit list --operation uses_anchor --json
 check_refused "an export without a replica is not whole" 1 "sigma.* all are missing" hastily export_verify
 check "a replica has another key on its disk" on_disk rho

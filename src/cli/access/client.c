@@ -306,6 +306,7 @@ static int run_revoke(struct cli *cli)
     Quadhsm__ClientRevoke revoke = {.name = wire_borrow(name)};
     int status;
 
+    unreached_warn(cli);
     cli_notice(cli, "the logins of client %s end at once, also in running applications", name);
     status = cli_confirm(cli, "revoke client %s, so that no node answers it any more", name);
     if (status == EXIT_DONE) {

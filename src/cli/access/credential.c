@@ -201,19 +201,6 @@ static int run_add(struct cli *cli)
 
 /* ---- remove ---- */
 
-static void say_removed(struct cli *cli, const Quadhsm__CredentialInfo *info)
-{
-    const char *const partitions[] = {options_text(&cli->options, "partition"), NULL};
-    struct unreached unreached;
-
-    output_say(&cli->output, "credential %s of %s is removed", info->id, info->user);
-    unreached_ask(cli, partitions, &unreached);
-    output_json_only(&cli->output,
-                     json_pack("{s:o, s:o, s:o}", "removed", cli_json_text(info->id), "user",
-                               cli_json_text(info->user), "unreached", unreached_json(&unreached)));
-    unreached_say(cli, &unreached);
-}
-
 static int run_remove(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
@@ -222,6 +209,7 @@ static int run_remove(struct cli *cli)
     int status = cli_choose_partition(cli);
 
     if (status == EXIT_DONE) {
+        unreached_warn(cli);
         cli_notice(cli, "the logins with this credential end at once, also in running programs");
         status = cli_confirm(cli, "remove credential %s", id);
     }
@@ -230,7 +218,12 @@ static int run_remove(struct cli *cli)
             ask_one(cli, CLI_OP(credential_remove, &remove), "removing the credential", &response);
     }
     if (status == EXIT_DONE) {
-        say_removed(cli, response->credentials->credentials[0]);
+        const Quadhsm__CredentialInfo *info = response->credentials->credentials[0];
+
+        status = output_result(&cli->output,
+                               json_pack("{s:o, s:o}", "removed", cli_json_text(info->id), "user",
+                                         cli_json_text(info->user)),
+                               "credential %s of %s is removed", info->id, info->user);
     }
     return status;
 }

@@ -7,6 +7,7 @@
 #include "cli/core/ask.h"
 #include "cli/core/early.h"
 #include "cli/core/share_input.h"
+#include "cli/core/unreached.h"
 #include "cli/login/manager.h"
 #include "cli/login/signer.h"
 
@@ -303,6 +304,7 @@ static int run_remove(struct cli *cli)
         }
     }
     if (status == EXIT_DONE) {
+        unreached_warn(cli);
         warn_of_end(cli, remove.role, name);
         status = name != NULL ? cli_confirm(cli, "remove %s", name)
                               : cli_confirm(cli, "remove the password that all holders of %s share",

@@ -8,6 +8,7 @@
 #include "cli/core/ask.h"
 #include "cli/core/cluster_state.h"
 #include "cli/core/node_socket.h"
+#include "cli/core/unreached.h"
 #include "cli/object/find.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
@@ -234,6 +235,20 @@ static bool spare_shared_heads(struct keyref_set *set)
     return other_name;
 }
 
+/* A node destroys all records with an id. */
+static bool hits_twin(const struct keyref_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        for (size_t k = 0; set->list[i].mark != KEYREF_UNRELATED && k < set->count; k++) {
+            if (set->list[k].mark == KEYREF_UNRELATED &&
+                keyref_are_twins(&set->list[i], &set->list[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Leave a mark on one record of each object to destroy. */
 static int choose_keys(struct zeroizing *zeroizing)
 {
@@ -252,6 +267,12 @@ static int choose_keys(struct zeroizing *zeroizing)
         } else if (set->list[i].is_permanent) {
             return keyfind_check_destroyable(zeroizing->cli, &set->list[i]);
         }
+    }
+    if (hits_twin(set)) {
+        return output_fail(output, QH_EREFUSED,
+                           "another destroyed key has the same object id, and would go too: remove "
+                           "this one with `quadhsm key purge`",
+                           "zeroizing key %s", zeroizing->name);
     }
     zeroizing->head_stays = spare_shared_heads(set);
     keyref_drop_copies(set, true);
@@ -385,6 +406,7 @@ static int confirm_keys(const struct zeroizing *zeroizing)
 {
     struct cli *cli = zeroizing->cli;
 
+    unreached_warn(cli);
     cli_notice(cli, "running applications lose their handles of this key");
     return options_flag(&cli->options, "whole")
                ? cli_confirm(cli, "zeroize key %s with %zu objects, for ever and on all nodes",

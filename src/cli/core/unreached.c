@@ -6,13 +6,8 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "base/distance.h"
-#include "base/os/thread.h"
 #include "cli/core/cluster_state.h"
-#include "wire/kind.h"
-
-#define PATIENCE_MS 1000u
-#define AGAIN_MS 50u
+#include "client/api/client.h"
 
 /* ---- finding them ---- */
 
@@ -49,70 +44,40 @@ static uint32_t find_limit(const Quadhsm__ClusterState *state, const char *const
     return limit_s;
 }
 
-static bool leader_answers(const Quadhsm__ClusterState *state)
-{
-    for (size_t i = 0; i < state->n_nodes; i++) {
-        if (state->nodes[i]->self) {
-            return state->nodes[i]->leader;
-        }
-    }
-    return false;
-}
-
-void unreached_fill(const Quadhsm__ClusterState *state, uint64_t index,
+void unreached_fill(const Quadhsm__ClusterState *state, struct confirm_place place,
                     const char *const *partitions, uint64_t now_unix_s,
-                    struct unreached *ret_unreached, bool *ret_wait)
+                    struct unreached *ret_unreached)
 {
     struct unreached unreached = {.known = true};
     uint32_t limit_s = find_limit(state, partitions);
-    bool wait = false;
 
     for (size_t i = 0; i < state->n_nodes && unreached.count < NODES_MAX; i++) {
-        const Quadhsm__ClusterNode *node = state->nodes[i];
-        bool behind = leader_answers(state) && node->match_index < index;
-
-        /* A witness has no keys. */
-        if (!node_kind_has_master_key(wire_kind(&node->base)) || node->self ||
-            (node->connected && !behind)) {
-            continue;
+        if (confirm_is_missing(state, state->nodes[i], place)) {
+            (void)snprintf(unreached.nodes[unreached.count++], sizeof unreached.nodes[0], "%s",
+                           state->nodes[i]->node);
         }
-        wait = wait || node->connected;
-        (void)snprintf(unreached.nodes[unreached.count++], sizeof unreached.nodes[0], "%s",
-                       node->node);
     }
     unreached.until_unix_s = limit_s > 0 ? now_unix_s + limit_s : 0;
     *ret_unreached = unreached;
-    *ret_wait = wait;
 }
 
-/* A node needs a round trip to acknowledge the change, and each question takes three. */
-static unsigned patience_ms(const struct cli *cli, const Quadhsm__ClusterState *state)
+static void ask(struct quadhsm *handle, const char *const *partitions,
+                struct unreached *ret_unreached)
 {
-    return distance_limit_ms(PATIENCE_MS, 4, cluster_state_round_trip_ms(cli->handle, state));
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    struct confirm_place place;
+
+    *ret_unreached = (struct unreached){.known = false};
+    if (confirm_wait(handle, &response, &place) == QH_OK) {
+        unreached_fill(response->cluster, place, partitions, clock_unix_ms() / 1000u + 1u,
+                       ret_unreached);
+    }
 }
 
 void unreached_ask(struct cli *cli, const char *const *partitions, struct unreached *ret_unreached)
 {
-    uint64_t now_unix_s = clock_unix_ms() / 1000u + 1u; /* rounded up */
-    uint64_t began_ms = clock_monotonic_ms();
-    uint64_t index = 0;
-    bool wait = true;
-
-    *ret_unreached = (struct unreached){.known = false};
-    while (wait) {
-        ANSWER_SCOPED Quadhsm__Response *response = NULL;
-
-        if (cluster_state_ask(cli->handle, &response) != QH_OK) {
-            return;
-        }
-        /* The change was answered, so it is in the log by now. */
-        index = index == 0 ? response->cluster->last_index : index;
-        unreached_fill(response->cluster, index, partitions, now_unix_s, ret_unreached, &wait);
-        wait = wait && clock_monotonic_ms() - began_ms < patience_ms(cli, response->cluster);
-        if (wait) {
-            thread_sleep_us(AGAIN_MS * UINT64_C(1000));
-        }
-    }
+    cli->knows_unreached = true;
+    ask(cli->handle, partitions, ret_unreached);
 }
 
 /* ---- telling ---- */
@@ -135,34 +100,53 @@ static void time_text(uint64_t unix_s, char *ret_text, size_t room)
     }
 }
 
-void unreached_say(const struct cli *cli, const struct unreached *unreached)
+#define NAMES_ROOM (NODES_MAX * (NODE_NAME_LENGTH_MAX + 3u))
+#define SENTENCE_ROOM (NAMES_ROOM + 200u)
+
+static const char *list_names(const struct unreached *unreached, char room[NAMES_ROOM])
 {
-    char names[NODES_MAX * (NODE_NAME_LENGTH_MAX + 3u)] = "";
-    bool one = unreached->count == 1;
-    char until[64];
     size_t at = 0;
 
+    for (unsigned i = 0; i < unreached->count; i++) {
+        at += (size_t)snprintf(room + at, NAMES_ROOM - at, "%s%s", i > 0 ? ", " : "",
+                               unreached->nodes[i]);
+    }
+    return room;
+}
+
+/* Returns NULL if all nodes have the change. */
+static const char *describe(const struct unreached *unreached, char room[SENTENCE_ROOM])
+{
+    bool one = unreached->count == 1;
+    char names[NAMES_ROOM], until[64], end[128];
+
     if (!unreached->known) {
-        output_say(&cli->output, "whether all nodes have heard of it is not known: see `quadhsm "
-                                 "cluster status`");
+        return "whether all nodes have heard of it is not known: see `quadhsm cluster status`";
     }
     if (unreached->count == 0) {
-        return;
-    }
-    for (unsigned i = 0; i < unreached->count; i++) {
-        at += (size_t)snprintf(names + at, sizeof names - at, "%s%s", i > 0 ? ", " : "",
-                               unreached->nodes[i]);
+        return NULL;
     }
     if (unreached->until_unix_s > 0) {
         time_text(unreached->until_unix_s, until, sizeof until);
-        output_say(&cli->output,
-                   "%s %s not heard of it yet, and may act on the old state until %s at the latest",
-                   names, one ? "has" : "have", until);
+        (void)snprintf(end, sizeof end, "until %s at the latest", until);
     } else {
-        output_say(&cli->output,
-                   "%s %s not heard of it yet, and may act on the old state for as long as %s cut "
-                   "off: see max-staleness in quadhsm(1)",
-                   names, one ? "has" : "have", one ? "it is" : "they are");
+        (void)snprintf(end, sizeof end,
+                       "for as long as %s cut off: see max-staleness in quadhsm(1)",
+                       one ? "it is" : "they are");
+    }
+    (void)snprintf(room, SENTENCE_ROOM,
+                   "%s %s not heard of it yet, and may act on the old state %s",
+                   list_names(unreached, names), one ? "has" : "have", end);
+    return room;
+}
+
+void unreached_say(const struct cli *cli, const struct unreached *unreached)
+{
+    char room[SENTENCE_ROOM];
+    const char *sentence = describe(unreached, room);
+
+    if (sentence != NULL) {
+        output_say(&cli->output, "%s", sentence);
     }
 }
 
@@ -180,4 +164,79 @@ json_t *unreached_json(const struct unreached *unreached)
                             "until_unix_s", cli_json_nonzero(unreached->until_unix_s)));
     }
     return list;
+}
+
+/* ---- for all commands ---- */
+
+/* Returns false if the command has restricted nothing, or has named the nodes itself. */
+static bool ask_for_command(struct cli *cli, struct unreached *ret_unreached)
+{
+    const char *const partitions[] = {options_maybe_text(&cli->options, "partition"), NULL};
+
+    if (cli->knows_unreached || cli->handle == NULL || !confirm_has_restricted()) {
+        return false;
+    }
+    unreached_ask(cli, partitions, ret_unreached);
+    return true;
+}
+
+void unreached_add_json(void *cli, json_t *result)
+{
+    struct unreached unreached;
+
+    if (json_is_object(result) && json_object_get(result, "error") == NULL &&
+        ask_for_command(cli, &unreached)) {
+        (void)json_object_set_new(result, "unreached", unreached_json(&unreached));
+    }
+}
+
+/* Standard output may be a token that a script keeps. */
+void unreached_finish(struct cli *cli)
+{
+    struct unreached unreached;
+    char room[SENTENCE_ROOM];
+    const char *sentence =
+        !cli->output.json && ask_for_command(cli, &unreached) ? describe(&unreached, room) : NULL;
+
+    if (sentence != NULL) {
+        cli_notice(cli, "%s", sentence);
+    }
+}
+
+static void warn(const struct cli *cli, struct quadhsm *handle)
+{
+    static const char *const all[] = {NULL};
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    struct unreached unreached;
+    char names[NAMES_ROOM];
+
+    if (cluster_state_ask(handle, &response) != QH_OK) {
+        return;
+    }
+    confirm_note(response->cluster->revision);
+    ask(handle, all, &unreached);
+    if (unreached.count > 0) {
+        cli_notice(cli,
+                   "%s may lack the latest changes, and may go on with what you remove now. Data "
+                   "that is encrypted there with a destroyed key is lost. To be safe, wait until "
+                   "`quadhsm cluster status` shows all nodes in step",
+                   list_names(&unreached, names));
+    }
+}
+
+/* A command that has not opened its client yet reports a failure to do so after the question. */
+void unreached_warn(const struct cli *cli)
+{
+    struct quadhsm *own = NULL;
+
+    if (options_flag(&cli->options, "yes") || cli->at_socket) {
+        return;
+    }
+    if (cli->handle != NULL) {
+        warn(cli, cli->handle);
+    } else if (quadhsm_open(options_text(&cli->options, "config"), &own) == QUADHSM_OK) {
+        client_set_interactive(own);
+        warn(cli, own);
+        quadhsm_close(own);
+    }
 }

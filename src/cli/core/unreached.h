@@ -10,6 +10,7 @@
 
 #include "base/limits.h"
 #include "cli/core/cli.h"
+#include "client/call/confirm.h"
 
 struct unreached {
     bool known; /* the cluster could be asked */
@@ -18,14 +19,20 @@ struct unreached {
     uint64_t until_unix_s; /* the latest time at which they act on the old state; 0: no limit */
 };
 
-/* Find the nodes that lack a change according to the cluster's @state. The change is in the log at
- * @index and concerns @partitions, a list that ends with NULL; an empty list means all. *ret_wait
- * is true if a connected node may receive the change in a moment. */
-void unreached_fill(const Quadhsm__ClusterState *state, uint64_t index,
+/* Find the nodes that lack the change at @place according to the cluster's @state. The change
+ * concerns @partitions, a list that ends with NULL; an empty list means all. */
+void unreached_fill(const Quadhsm__ClusterState *state, struct confirm_place place,
                     const char *const *partitions, uint64_t now_unix_s,
-                    struct unreached *ret_unreached, bool *ret_wait);
+                    struct unreached *ret_unreached);
 
-/* Call this after a change. Connected nodes get a second to receive it. */
+/* After a restriction (client/call/confirm.h), main.c names the nodes for each command: in the
+ * field "unreached" of its result, or after its last line. */
+void unreached_add_json(void *cli, json_t *result);
+void unreached_finish(struct cli *cli);
+/* Name the nodes that are cut off or behind, before a question about a step that is final. */
+void unreached_warn(const struct cli *cli);
+
+/* Call this after a change that is no restriction, or to name the nodes in another way. */
 void unreached_ask(struct cli *cli, const char *const *partitions, struct unreached *ret_unreached);
 
 /* Print a sentence for people. Prints nothing if all nodes have the change. */

@@ -86,6 +86,7 @@ static int confirm(const struct destroying *destroying, uint32_t period_s)
     struct cli *cli = destroying->cli;
     const char *ever = period_s > 0 ? "" : ", for ever";
 
+    unreached_warn(cli);
     if (destroying->found.set.kind == KEYREF_NAME) {
         cli_notice(cli,
                    "applications can then decrypt nothing that any version of %s has encrypted",

@@ -17,20 +17,11 @@ const struct option_spec keystate_tag_options[] = {
     OPT_END,
 };
 
-/* A node that is cut off goes on with the old state, so the result names such nodes. */
 static int say_changed(struct cli *cli, const char *key, const char *word)
 {
-    const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
-    struct unreached unreached;
-    int status;
-
-    unreached_ask(cli, partitions, &unreached);
-    status = output_result(&cli->output,
-                           json_pack("{s:o, s:s, s:o}", "key", cli_json_text(key), "result", word,
-                                     "unreached", unreached_json(&unreached)),
-                           "%s is %s", key, word);
-    unreached_say(cli, &unreached);
-    return status;
+    return output_result(&cli->output,
+                         json_pack("{s:o, s:s}", "key", cli_json_text(key), "result", word),
+                         "%s is %s", key, word);
 }
 
 static int change_object(const struct usekey *key, const struct quadhsm_object *object,
@@ -204,6 +195,7 @@ static int change_state(struct usekey *key, uint64_t state)
                            "key %s is %s", key->name, key_name_state(now));
     }
     if (state >= QUADHSM_DEACTIVATED && now < QUADHSM_DEACTIVATED) {
+        unreached_warn(key->cli);
         cli_notice(key->cli, "this cannot be undone, unlike `quadhsm key disable`");
         status = cli_confirm(key->cli, "never sign or encrypt with %s again", key->info.label);
     }

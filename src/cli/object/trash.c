@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/os/thread.h"
 #include "cli/core/ask.h"
+#include "cli/core/unreached.h"
 #include "cli/object/trash_private.h"
 #include "cli/term/progress.h"
 #include "client/api/client.h"
@@ -414,6 +415,7 @@ int trash_run_purge(struct cli *cli)
         status = choose_partition(&asking, &info);
     }
     if (status == EXIT_DONE) {
+        unreached_warn(cli);
         status =
             cli_confirm(cli, "remove deleted partition %s with all its keys, for ever", info->name);
     }

@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/limits.h"
 #include "cli/core/cli.h"
+#include "cli/core/unreached.h"
 #include "cli/object/listing.h"
 #include "cli/object/trash.h"
 #include "cli/partition/rules.h"
@@ -344,6 +345,7 @@ static int run_init(struct cli *cli)
         status = read_state(cli, name, &unclaimed);
     }
     if (status == EXIT_DONE && !unclaimed) {
+        unreached_warn(cli);
         cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
                    name);
         status = cli_confirm_word(
@@ -364,6 +366,7 @@ static int run_delete(struct cli *cli)
 
     if (status == EXIT_DONE) {
         period_s = trash_period(cli);
+        unreached_warn(cli);
         cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
                    name);
         status = cli_confirm(cli, "delete partition %s with all its keys%s", name,

@@ -154,6 +154,9 @@ void output_json_part(const struct output *output, json_t *value)
 
 void output_json(const struct output *output, json_t *value)
 {
+    if (output->amend != NULL) {
+        output->amend(output->amend_data, value);
+    }
     output_json_part(output, value);
     (void)fputc('\n', output->out);
 }

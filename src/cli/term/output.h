@@ -30,6 +30,8 @@ struct output {
     bool colour;   /* @out is a terminal and NO_COLOR is not set */
     bool utf8;     /* the terminal uses UTF-8 */
     bool local;    /* the command talks to this machine's node, not to a cluster */
+    void (*amend)(void *data, json_t *value); /* may add fields in output_json(); may be NULL */
+    void *amend_data;
 };
 
 /* Use stdout and stderr, with the settings of the environment. */

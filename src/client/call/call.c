@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/call/call_private.h"
+#include "client/call/confirm.h"
 #include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
@@ -561,6 +562,7 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
                           Quadhsm__Response **ret_response)
 {
     struct call call;
+    enum qh_err err;
 
     error_clear();
     if (handle_is_broken(handle)) {
@@ -568,7 +570,11 @@ static QH_RESULT call_run(struct quadhsm *handle, const char *only, Quadhsm__Req
         return QH_ESYSTEM;
     }
     call_open(&call, handle, only, request);
-    return call_finish(&call, ret_response);
+    err = call_finish(&call, ret_response);
+    if (err == QH_OK && kind_changes(request)) {
+        confirm_change(handle, request, (*ret_response)->revision, call.deadline_ms);
+    }
+    return err;
 }
 
 QH_RESULT client_call(struct quadhsm *handle, Quadhsm__Request *request,

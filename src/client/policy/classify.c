@@ -25,6 +25,50 @@ bool kind_is_once(const Quadhsm__Request *request)
     return operation_is_once(operation_of(request));
 }
 
+bool kind_changes(const Quadhsm__Request *request)
+{
+    return operation_of(request)->access == OPERATION_CHANGES;
+}
+
+static bool has_any(Quadhsm__Attribute *const *template, size_t count, const uint64_t *types)
+{
+    for (; *types != CKA_CLASS; types++) {
+        for (size_t i = 0; i < count; i++) {
+            if (template[i] -> type == *types) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* An imported version can be the newest one, as after a rotation. CKA_CLASS ends each list. */
+bool kind_restricts(const Quadhsm__Request *request)
+{
+    static const uint64_t version[] = {CKA_QUADHSM_VERSION, CKA_CLASS};
+    static const uint64_t state[] = {CKA_QUADHSM_STATE,
+                                     CKA_QUADHSM_DISABLED,
+                                     CKA_QUADHSM_MIN_DECRYPT_VERSION,
+                                     CKA_QUADHSM_MIN_ENCRYPT_VERSION,
+                                     CKA_QUADHSM_APPROVAL,
+                                     CKA_START_DATE,
+                                     CKA_END_DATE,
+                                     CKA_CLASS};
+
+    switch ((int)request->op_case) {
+    case QUADHSM__REQUEST__OP_SET_ATTRIBUTES:
+        return request->set_attributes->ref->session.len == 0 &&
+               has_any(request->set_attributes->template_, request->set_attributes->n_template_,
+                       state);
+    case QUADHSM__REQUEST__OP_CREATE:
+        return has_any(request->create->template_, request->create->n_template_, version);
+    case QUADHSM__REQUEST__OP_UNWRAP:
+        return has_any(request->unwrap->template_, request->unwrap->n_template_, version);
+    default:
+        return operation_of(request)->restricts;
+    }
+}
+
 static bool is_rsa(uint64_t mechanism)
 {
     switch (mechanism) {

@@ -16,6 +16,11 @@ const char *kind_name(const Quadhsm__Request *request);
  * outcome. */
 bool kind_is_once(const Quadhsm__Request *request);
 
+/* Returns true if the request commits a change. */
+bool kind_changes(const Quadhsm__Request *request);
+/* Returns true if a node without this change may allow what the cluster now forbids. */
+bool kind_restricts(const Quadhsm__Request *request);
+
 /* Returns true if the request only uses keys. A node whose data is old may execute it with the data
  * that it has. */
 bool kind_uses_keys(const Quadhsm__Request *request);

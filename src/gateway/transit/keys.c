@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/limits.h"
+#include "client/call/confirm.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/kind.h"
 #include "gateway/transit/operations.h"
@@ -371,12 +373,32 @@ void keys_create(struct call *call)
 
 /* ---- changing ---- */
 
+/* The change stands in any case, so without memory only the warning is lost. */
+static void warn_of_nodes(struct call *call)
+{
+    char names[NODES_MAX * (NODE_NAME_LENGTH_MAX + 2)];
+    enum qh_err err = confirm_wait_names(call->gateway->handle, names, sizeof names);
+
+    if (err == QH_OK && names[0] == '\0') {
+        return;
+    }
+    call->warnings = call->warnings != NULL ? call->warnings : json_array();
+    (void)json_array_append_new(
+        call->warnings,
+        err == QH_OK ? json_sprintf("these nodes have not confirmed the change, and their gateways "
+                                    "may go on with the old versions and settings: %s",
+                                    names)
+                     : json_string("whether all nodes have the change is not known: see quadhsm "
+                                   "cluster status"));
+}
+
 void keys_rotate(struct call *call)
 {
     struct quadhsm_object *name;
 
     if (call_check(call, quadhsm_rotate(call->login->token, call->route->key, 0, &name))) {
         answer_change(call, name);
+        warn_of_nodes(call);
         quadhsm_object_free(name);
     }
 }
@@ -432,6 +454,7 @@ void keys_configure(struct call *call)
     }
     if (changed != NULL) {
         answer_change(call, changed);
+        warn_of_nodes(call);
         quadhsm_object_free(changed);
     }
 }

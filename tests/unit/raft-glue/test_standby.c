@@ -335,6 +335,24 @@ static bool repeats_no_row(void)
     return report != NULL && replicas[ALPHA]->relay.version == version;
 }
 
+/* A question about a revision that does not exist must not make later changes cause reports. */
+static void relay_confirmation(void)
+{
+    struct replica *delta = replicas[DELTA];
+    uint64_t revision;
+
+    put(DELTA, 'c');
+    revision = store_revision(replica_store(delta));
+    ck_assert_uint_eq(view(delta, GAMMA).confirmed, 0);
+    replica_ask_confirmation(delta, UINT64_MAX);
+    WAIT(view(delta, GAMMA).confirmed == revision && view(delta, BETA).confirmed == revision);
+    ck_assert(has_record(GAMMA, 'c') && has_record(BETA, 'c'));
+    put(DELTA, 'd');
+    WAIT(has_record(GAMMA, 'd'));
+    tick_all();
+    ck_assert_uint_eq(replicas[GAMMA]->confirmed, revision);
+}
+
 static void believe_no_witness(void)
 {
     struct replica *delta = replicas[DELTA];
@@ -375,6 +393,7 @@ static void relay_run(void)
     struct bytes frame = {head, sizeof head};
 
     add_two_standbys();
+    relay_confirmation();
     relay_faults();
     WAIT(repeats_no_row());
     believe_no_witness();

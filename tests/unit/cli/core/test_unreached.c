@@ -8,6 +8,7 @@
 
 #define NOW_S 1000000u
 #define INDEX 50u
+#define REVISION 30u
 
 static Quadhsm__ClusterNode nodes[NODES_MAX];
 static Quadhsm__ClusterNode *node_list[NODES_MAX];
@@ -15,7 +16,6 @@ static Quadhsm__PartitionInfo infos[3];
 static Quadhsm__PartitionInfo *info_list[3] = {&infos[0], &infos[1], &infos[2]};
 static Quadhsm__ClusterState state;
 static struct unreached unreached;
-static bool may_wait;
 
 static Quadhsm__ClusterNode *add_node(const char *name, bool connected, uint64_t match_index)
 {
@@ -53,7 +53,7 @@ static void fill(const char *first, const char *second)
 {
     const char *const partitions[] = {first, second, NULL};
 
-    unreached_fill(&state, INDEX, partitions, NOW_S, &unreached, &may_wait);
+    unreached_fill(&state, (struct confirm_place){REVISION, INDEX}, partitions, NOW_S, &unreached);
 }
 
 START_TEST(a_change_that_all_nodes_have_has_reached_them)
@@ -61,7 +61,7 @@ START_TEST(a_change_that_all_nodes_have_has_reached_them)
     (void)add_node("beta", true, INDEX);
     add_node("omega", false, 0)->witness = true; /* it has no keys */
     fill("apps", NULL);
-    ck_assert(unreached.known && !may_wait);
+    ck_assert(unreached.known);
     ck_assert_uint_eq(unreached.count, 0);
 }
 END_TEST
@@ -71,7 +71,6 @@ START_TEST(a_node_that_is_cut_off_has_not_heard_of_it)
     (void)add_node("beta", false, INDEX);
     (void)add_node("gamma", false, 0);
     fill("apps", NULL);
-    ck_assert(!may_wait);
     ck_assert_uint_eq(unreached.count, 2);
     ck_assert_str_eq(unreached.nodes[0], "beta");
     ck_assert_str_eq(unreached.nodes[1], "gamma");
@@ -79,16 +78,29 @@ START_TEST(a_node_that_is_cut_off_has_not_heard_of_it)
 }
 END_TEST
 
-START_TEST(a_connected_node_that_is_behind_is_worth_a_moment)
+START_TEST(an_older_node_is_judged_by_its_log)
 {
     (void)add_node("beta", true, INDEX - 1);
     fill("apps", NULL);
-    ck_assert(may_wait);
     ck_assert_uint_eq(unreached.count, 1);
     /* A follower does not know how far the others are. */
     nodes[0].leader = false;
     fill("apps", NULL);
-    ck_assert(!may_wait);
+    ck_assert_uint_eq(unreached.count, 0);
+}
+END_TEST
+
+START_TEST(a_node_must_have_applied_the_change_and_not_only_logged_it)
+{
+    Quadhsm__ClusterNode *beta = add_node("beta", true, INDEX);
+
+    beta->confirms = true;
+    beta->confirmed = REVISION - 1;
+    fill("apps", NULL);
+    ck_assert_uint_eq(unreached.count, 1);
+    beta->confirmed = REVISION;
+    beta->connected = false; /* since then */
+    fill("apps", NULL);
     ck_assert_uint_eq(unreached.count, 0);
 }
 END_TEST
@@ -183,7 +195,8 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_add_test(tcase, a_change_that_all_nodes_have_has_reached_them);
     tcase_add_test(tcase, a_node_that_is_cut_off_has_not_heard_of_it);
-    tcase_add_test(tcase, a_connected_node_that_is_behind_is_worth_a_moment);
+    tcase_add_test(tcase, an_older_node_is_judged_by_its_log);
+    tcase_add_test(tcase, a_node_must_have_applied_the_change_and_not_only_logged_it);
     tcase_add_test(tcase, the_longest_limit_of_the_partitions_counts);
     tcase_add_test(tcase, nothing_is_said_if_all_have_it);
     tcase_add_test(tcase, people_read_who_and_until_when);
