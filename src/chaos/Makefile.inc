@@ -17,6 +17,7 @@ libqh_chaos_a_SOURCES = \
 	src/chaos/plan.c src/chaos/plan.h \
 	src/chaos/program.c src/chaos/program.h \
 	src/chaos/queue.c src/chaos/queue.h \
+	src/chaos/rebuild.c src/chaos/rebuild.h \
 	src/chaos/record.c src/chaos/record.h \
 	src/chaos/replace.c src/chaos/replace.h \
 	src/chaos/rounds.c src/chaos/rounds.h \

@@ -90,6 +90,9 @@ static const struct {
     [FAULT_CLOCK] = {wrongclock_check, wrongclock_begin, wrongclock_end},
     [FAULT_TRANSFER] = {check_nothing, check_nothing, check_nothing},
     [FAULT_REPLACE] = {replace_check, replace_begin, replace_end},
+    [FAULT_FADE] = {network_check, network_begin, firewall_remove},
+    [FAULT_RECOVER] = {check_running, begin_restart, site_start},
+    [FAULT_RESTORE] = {replace_check, replace_back_up, replace_end},
 };
 
 QH_RESULT act_check(struct site *site, enum fault_kind kind)

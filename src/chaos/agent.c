@@ -14,12 +14,14 @@
 #include "base/clock.h"
 #include "base/version.h"
 #include "chaos/act.h"
+#include "chaos/network.h"
 #include "chaos/record.h"
 #include "chaos/replace.h"
 #include "chaos/undo.h"
 
 #define TOKEN_ROOM 8192u
 #define REPLACE_CONTACT_MS 90000u
+#define FADE_PARTS 3u /* a fading line fails after the first part of its time */
 
 /* Write errors are ignored, because the controller may be gone. */
 static void answer(json_t *json)
@@ -87,7 +89,7 @@ static size_t receive_line(int signals, char *line, size_t room)
     return 0;
 }
 
-/* Read the token, and let the new node join with it. */
+/* Read the token, and let the node become a member with it. */
 static enum qh_err take_token(struct site *site, int signals)
 {
     char token[TOKEN_ROOM];
@@ -105,11 +107,13 @@ static enum qh_err hold(struct site *site, int signals)
 {
     /* The controller sends no heartbeats while it waits for the cluster to remove a node. The old
      * node must not come back meanwhile, so a replacement ignores its duration. */
-    const bool replaces = site->task->fault.kind == FAULT_REPLACE;
+    const struct fault *fault = &site->task->fault;
+    const bool replaces = fault->kind == FAULT_REPLACE || fault_loses_changes(fault->kind);
     const unsigned contact_ms = replaces ? REPLACE_CONTACT_MS : AGENT_CONTACT_MS;
     uint64_t now_ms = clock_monotonic_ms();
-    uint64_t end_ms =
-        now_ms + (replaces ? contact_ms : 1000u * (uint64_t)site->task->fault.duration_s);
+    uint64_t length_ms = 1000u * (uint64_t)fault->duration_s;
+    uint64_t end_ms = replaces ? UINT64_MAX : now_ms + length_ms;
+    uint64_t fade_ms = fault->kind == FAULT_FADE ? now_ms + length_ms / FADE_PARTS : UINT64_MAX;
 
     while (now_ms < end_ms) {
         uint64_t left_ms = end_ms - now_ms;
@@ -121,6 +125,9 @@ static enum qh_err hold(struct site *site, int signals)
         }
         if (byte == AGENT_END || (byte == 0 && now_ms < end_ms)) {
             return QH_OK;
+        }
+        if (now_ms >= fade_ms && !site->faded && network_fade(site) != QH_OK) {
+            return QH_ESYSTEM;
         }
     }
     return QH_OK;
@@ -161,7 +168,8 @@ static int hold_fault(struct site *site, int signals)
     }
     err = act_begin(site);
     if (err == QH_OK) {
-        answer_state("begun");
+        answer(
+            json_pack("{s:s, s:s}", "state", "begun", "role", node_kind_name(site->config->kind)));
         err = hold(site, signals);
     }
     if (err != QH_OK) {
@@ -216,11 +224,12 @@ static int do_look(struct site *site)
     }
     site_network(site, network);
     lasts = record_folder(folder) == QH_OK && undo_find(folder, site->task).takes_node;
-    answer(json_pack("{s:s, s:s, s:i, s:s, s:s, s:i, s:s, s:s, s:b, s:o}", "state", "ended",
-                     "version", version_text(), "pid", (int)pid, "region", config->region, "host",
-                     config->peer_advertise.host, "port", (int)config->peer_advertise.port,
+    answer(json_pack("{s:s, s:s, s:i, s:s, s:s, s:i, s:s, s:s, s:b, s:o, s:s, s:i}", "state",
+                     "ended", "version", version_text(), "pid", (int)pid, "region", config->region,
+                     "host", config->peer_advertise.host, "port", (int)config->peer_advertise.port,
                      "source", config->peer_source, "network", network, "lasts", (int)lasts,
-                     "cannot", cannot));
+                     "cannot", cannot, "client_host", config->client_advertise.host, "client_port",
+                     (int)config->client_advertise.port));
     return EXIT_SUCCESS;
 }
 

@@ -8,7 +8,8 @@
  *   AGENT_GO                  ->
  *                             <-    {"state":"begun"}
  *   AGENT_BEAT, each second   ->
- *   AGENT_TOKEN and a line    ->           only to replace a node: a token to join with
+ *   AGENT_TOKEN and a line    ->           replace: a token to join with; restore: the path of the
+ *                                         recovery secret; recover: any text
  *   AGENT_END, to end early   ->
  *                             <-    {"state":"ended"}
  *

@@ -14,6 +14,7 @@
 #include "chaos/contact.h"
 #include "chaos/faultlog.h"
 #include "chaos/judge.h"
+#include "chaos/rebuild.h"
 #include "chaos/rounds.h"
 
 #define READY_TIMEOUT_MS 30000u
@@ -100,14 +101,15 @@ static void subtract_lasting(const struct plan *plan, const bool lost[NODES_MAX]
 
 /* On success, @fault has the names of nodes in place of roles. */
 static bool may_begin(const struct plan *plan, struct fault *fault, bool ret_hit[NODES_MAX],
-                      char ret_why[JUDGE_WHY_ROOM])
+                      struct judge_state *ret_state, char ret_why[JUDGE_WHY_ROOM])
 {
     struct judge_state state = {.node_count = 0};
     bool answered = judge_ask(plan, &state, ret_why) == QH_OK;
     struct fault named = *fault;
     bool lost[NODES_MAX];
 
-    if (!answered && !fault->allow_loss) {
+    *ret_state = state;
+    if (!answered && (!fault->allow_loss || fault_loses_changes(fault->kind))) {
         return false;
     }
     if (answered && strcmp(state.cluster, plan->cluster) != 0) {
@@ -133,12 +135,12 @@ static bool may_begin(const struct plan *plan, struct fault *fault, bool ret_hit
 }
 
 static bool wait_until_allowed(const struct conduct *conduct, struct fault *fault,
-                               bool ret_hit[NODES_MAX])
+                               bool ret_hit[NODES_MAX], struct judge_state *ret_state)
 {
     uint64_t end_ms = clock_monotonic_ms() + 1000u * (uint64_t)conduct->patience_s;
     char why[JUDGE_WHY_ROOM];
 
-    while (!may_begin(conduct->plan, fault, ret_hit, why)) {
+    while (!may_begin(conduct->plan, fault, ret_hit, ret_state, why)) {
         if (clock_monotonic_ms() >= end_ms || *conduct->stop != 0) {
             (void)fprintf(stderr, "refused: %s\n", why);
             return false;
@@ -150,13 +152,14 @@ static bool wait_until_allowed(const struct conduct *conduct, struct fault *faul
 
 /* ---- the other side of a network ---- */
 
-static void add_peer(struct task *task, const char *host, unsigned port)
+static void add_peer(struct task *task, const char *host, unsigned port, bool of_clients)
 {
     if (host != NULL && host[0] != '\0' && task->peer_count < TASK_PEERS_MAX) {
         struct task_peer *peer = &task->peers[task->peer_count++];
 
         (void)snprintf(peer->host, sizeof(peer->host), "%s", host);
         peer->port = port;
+        peer->of_clients = of_clients;
     }
 }
 
@@ -200,8 +203,13 @@ static bool find_peers(const struct plan *plan, const bool hit[NODES_MAX], struc
         unsigned port = (unsigned)json_integer_value(json_object_get(answer, "port"));
 
         if (!hit[i] && (to[0] == '\0' || plan_hits(&plan->hosts[i], to))) {
-            add_peer(task, json_string_value(json_object_get(answer, "host")), port);
-            add_peer(task, json_string_value(json_object_get(answer, "source")), port);
+            add_peer(task, json_string_value(json_object_get(answer, "host")), port, false);
+            add_peer(task, json_string_value(json_object_get(answer, "source")), port, false);
+            if (task->fault.kind == FAULT_FADE) {
+                add_peer(task, json_string_value(json_object_get(answer, "client_host")),
+                         (unsigned)json_integer_value(json_object_get(answer, "client_port")),
+                         true);
+            }
         }
     }
     close_all(contacts, plan->host_count);
@@ -250,7 +258,7 @@ static void print_begun(const struct fault *fault)
     (void)printf("%s %s%s%s%s", fault_name(fault->kind), fault->target,
                  fault->to[0] != '\0' ? " to " : "", fault->to,
                  fault->clients ? " with its clients" : "");
-    if (fault->duration_s > 0) {
+    if (fault->duration_s > 0 && fault->kind != FAULT_REPLACE) {
         (void)printf(" for %s", text);
     }
     (void)fputs(" ...", stdout);
@@ -289,34 +297,6 @@ static bool name_single(const struct plan *plan, const bool hit[NODES_MAX], stru
     return count == 1;
 }
 
-/* The agent has killed the old node and moved its data away. If no token arrives, the agent
- * restores both. */
-static bool send_token(const struct plan *plan, const struct fault *fault, struct contact *contact)
-{
-    char why[JUDGE_WHY_ROOM];
-    char *token = NULL;
-    size_t size;
-    bool sent;
-
-    if (!judge_replace(plan, fault->target, &token, why)) {
-        (void)fprintf(stderr, "%s\n", why);
-        return false;
-    }
-    size = strcspn(token, "\n");
-    token[size] = '\n';
-    contact_tell(contact, 1, AGENT_TOKEN);
-    sent = write(contact->in, token, size + 1) == (ssize_t)size + 1;
-    explicit_bzero(token, size);
-    free(token);
-    if (!sent) {
-        (void)fprintf(stderr,
-                      "%s was removed from the cluster, and its host got no token: empty its data "
-                      "directory, and join it with a new token\n",
-                      fault->target);
-    }
-    return sent;
-}
-
 /* An agent that was killed has left its fault, so a new agent undoes it. */
 static void undo_for_lost(const struct plan *plan, enum fault_kind kind, struct contact *contacts,
                           unsigned count)
@@ -341,7 +321,8 @@ static void undo_for_lost(const struct plan *plan, enum fault_kind kind, struct 
 
 /* Begin the fault, wait for its end, and log it. All agents must be ready. */
 static enum conduct_result hold(const struct conduct *conduct, const struct fault *fault,
-                                struct contact *contacts, unsigned count)
+                                const struct judge_state *before, struct contact *contacts,
+                                unsigned count)
 {
     uint64_t begin_ms = clock_unix_ms();
     bool begun, stopped, failed, lasted;
@@ -357,7 +338,7 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
         if (conduct->background) {
             (void)leave_to_child();
         }
-        unsent = fault->kind == FAULT_REPLACE && !send_token(conduct->plan, fault, contacts);
+        unsent = fault->kind == FAULT_REPLACE && !rebuild_node(conduct->plan, before, contacts);
     }
     if (begun && !unsent) {
         contact_hold(contacts, count, 1000u * (uint64_t)fault->duration_s + END_TIMEOUT_MS,
@@ -381,7 +362,7 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
         (void)fprintf(stderr, "an agent does not answer: run `quadhsm-chaos undo`\n");
     }
     failed = print_failures(contacts, count) || failed || unsent;
-    return failed ? CONDUCT_FAILED : stopped ? CONDUCT_STOPPED : CONDUCT_DONE;
+    return failed ? CONDUCT_FAILED : stopped && !lasted ? CONDUCT_STOPPED : CONDUCT_DONE;
 }
 
 /* Transfer the leadership. This fault has no duration and needs no agent. */
@@ -400,23 +381,51 @@ static enum conduct_result transfer(const struct conduct *conduct, const struct 
     return CONDUCT_DONE;
 }
 
+static enum conduct_result start_anew(const struct conduct *conduct, const struct fault *fault)
+{
+    uint64_t begin_ms = 0;
+    enum conduct_result result;
+
+    print_begun(fault);
+    result = rebuild_cluster(conduct, fault, &begin_ms);
+    if (begin_ms == 0) {
+        (void)printf(" not begun\n");
+        return result;
+    }
+    log_fault(conduct, fault, begin_ms);
+    (void)printf(" ended after %.1f s\n", (double)(clock_unix_ms() - begin_ms) / 1000);
+    return result;
+}
+
 enum conduct_result conduct_fault(const struct conduct *conduct, const struct fault *fault)
 {
     struct task task = {.action = TASK_FAULT, .fault = *fault};
     struct contact contacts[NODES_MAX];
     enum conduct_result result = CONDUCT_REFUSED;
     bool hit[NODES_MAX] = {false};
+    bool anew = fault_loses_changes(fault->kind);
+    struct judge_state before;
     unsigned count;
 
-    if (!wait_until_allowed(conduct, &task.fault, hit)) {
+    if (anew && (!fault->allow_loss || conduct->background)) {
+        (void)fprintf(stderr,
+                      "refused: %s loses changes, and all other nodes' data: give --allow-loss, "
+                      "and not --background\n",
+                      fault_name(fault->kind));
+        return CONDUCT_REFUSED;
+    }
+    if (!wait_until_allowed(conduct, &task.fault, hit, &before)) {
         return *conduct->stop != 0 ? CONDUCT_STOPPED : CONDUCT_REFUSED;
     }
     if (fault->kind == FAULT_TRANSFER) {
         return transfer(conduct, &task.fault, strcmp(fault->target, "leader") == 0);
     }
-    if (fault->kind == FAULT_REPLACE && !name_single(conduct->plan, hit, &task.fault)) {
-        (void)fprintf(stderr, "refused: replace one node at a time\n");
+    if ((fault->kind == FAULT_REPLACE || anew) && !name_single(conduct->plan, hit, &task.fault)) {
+        (void)fprintf(stderr, "refused: %s one node at a time\n", fault_name(fault->kind));
         return CONDUCT_REFUSED;
+    }
+    if (anew) {
+        return start_anew(conduct, &task.fault);
     }
     if ((fault_is_network(fault->kind) || fault_is_dns(fault->kind)) &&
         !find_peers(conduct->plan, hit, &task)) {
@@ -427,7 +436,7 @@ enum conduct_result conduct_fault(const struct conduct *conduct, const struct fa
         (void)fprintf(stderr,
                       "refused: not every host is ready; `quadhsm-chaos check` says more\n");
     } else if (!print_failures(contacts, count)) {
-        result = hold(conduct, &task.fault, contacts, count);
+        result = hold(conduct, &task.fault, &before, contacts, count);
     }
     close_all(contacts, count);
     return result;
@@ -464,7 +473,7 @@ enum conduct_result conduct_plan(const struct conduct *conduct, unsigned seed)
         done += result == CONDUCT_DONE ? 1 : 0;
         refused += result == CONDUCT_REFUSED ? 1 : 0;
         failed += result == CONDUCT_FAILED ? 1 : 0;
-        more = result != CONDUCT_STOPPED && (i + 1 == count || pause_after(conduct, fault.pause_s));
+        more = *conduct->stop == 0 && (i + 1 == count || pause_after(conduct, fault.pause_s));
         if (conduct->workload != NULL && !workload_runs(conduct->workload)) {
             break;
         }

@@ -19,7 +19,7 @@ struct conduct {
 };
 
 enum conduct_result {
-    CONDUCT_DONE,
+    CONDUCT_DONE,    /* also a fault that a signal has cut short */
     CONDUCT_REFUSED, /* nothing was touched */
     CONDUCT_FAILED,
     CONDUCT_STOPPED,

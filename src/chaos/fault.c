@@ -34,6 +34,9 @@ static const char *const names[FAULT_KINDS + 1] = {
     [FAULT_CLOCK] = "clock",
     [FAULT_TRANSFER] = "transfer",
     [FAULT_REPLACE] = "replace",
+    [FAULT_FADE] = "fade",
+    [FAULT_RECOVER] = "recover",
+    [FAULT_RESTORE] = "restore",
 };
 
 const char *const fault_directions[] = {"both", "in", "out", NULL};
@@ -64,6 +67,10 @@ static const struct {
                      3600},
     [FAULT_TRANSFER] = {"make the target lead; of the leader: another node", 0, 0, 0},
     [FAULT_REPLACE] = {"lose the node's data, and let a new node take its place", 300, 0, 0},
+    [FAULT_FADE] = {"the line of the target's hosts loses packets, and then fails", 30,
+                    FAULT_UNIT_PERCENT, 30},
+    [FAULT_RECOVER] = {"stop the node, then lose all others and recover from it", 5, 0, 0},
+    [FAULT_RESTORE] = {"make a backup, then lose all nodes and restore it on this one", 5, 0, 0},
 };
 
 struct fault fault_default(enum fault_kind kind)
@@ -173,7 +180,8 @@ const char *fault_amount_help(enum fault_kind kind)
 bool fault_is_network(enum fault_kind kind)
 {
     return kind == FAULT_CUT || kind == FAULT_CUT_LINK || kind == FAULT_DELAY ||
-           kind == FAULT_LOSS || kind == FAULT_BANDWIDTH || kind == FAULT_FORGET;
+           kind == FAULT_LOSS || kind == FAULT_BANDWIDTH || kind == FAULT_FORGET ||
+           kind == FAULT_FADE;
 }
 
 bool fault_holds_packets(enum fault_kind kind)
@@ -184,6 +192,11 @@ bool fault_holds_packets(enum fault_kind kind)
 bool fault_is_dns(enum fault_kind kind)
 {
     return kind == FAULT_DNS_HANG || kind == FAULT_DNS_FAIL;
+}
+
+bool fault_loses_changes(enum fault_kind kind)
+{
+    return kind == FAULT_RECOVER || kind == FAULT_RESTORE;
 }
 
 static bool limits_disk(enum fault_kind kind)

@@ -29,6 +29,9 @@ enum fault_kind {
     FAULT_CLOCK,     /* the node's clock is ahead or behind */
     FAULT_TRANSFER,  /* the leadership moves to another node */
     FAULT_REPLACE,   /* the node loses its data, and a new one takes its place */
+    FAULT_FADE,      /* the line of the target's host loses packets, and then fails */
+    FAULT_RECOVER,   /* the target misses changes, and is then the only node that is left */
+    FAULT_RESTORE,   /* all nodes lose their data, and the target gets an older backup */
     FAULT_KINDS,
 };
 
@@ -79,6 +82,8 @@ bool fault_is_network(enum fault_kind kind);
 /* Does the fault make packets between nodes wait? */
 bool fault_holds_packets(enum fault_kind kind);
 bool fault_is_dns(enum fault_kind kind);
+/* Does the cluster begin a new generation, which lacks acknowledged changes? */
+bool fault_loses_changes(enum fault_kind kind);
 /* Would the two faults disturb each other at the same node? */
 bool fault_excludes(enum fault_kind one, enum fault_kind other);
 /* Must the cluster expect to lose the targets while the fault lasts? A short delay, for example,

@@ -137,10 +137,12 @@ static QH_RESULT write_change(struct site *site, int family, firewall_writer wri
 
     (void)fprintf(rules, "*%s\n", table_of(site));
     if (writer != NULL) {
-        write_chains(site, ":", " - [0:0]", rules);
+        write_chains(site, ":", " - [0:0]", rules); /* also empties a chain that exists */
         err = writer(site, family, rules);
         /* A packet that leaves a queue skips the rest of the table, so the queues come last. */
-        write_jumps(site, fault_holds_packets(site->task->fault.kind) ? 'A' : 'I', rules);
+        if (!site->faded) {
+            write_jumps(site, fault_holds_packets(site->task->fault.kind) ? 'A' : 'I', rules);
+        }
     } else {
         write_jumps(site, 'D', rules);
         write_chains(site, "-F ", "", rules);

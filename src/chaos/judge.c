@@ -25,6 +25,7 @@ static bool read_node(const json_t *json, struct judge_node *node)
     node->kind =
         json_is_true(json_object_get(json, "spare")) ? NODE_KIND_SPARE : node_kind_from_name(role);
     node->leads = json_is_true(json_object_get(json, "leader"));
+    node->revision = (uint64_t)json_integer_value(json_object_get(json, "revision"));
     /* A hung node keeps its connections for a while, so a node counts only if it also answered the
      * status command. A witness is exempt, because it answers only its peers. */
     node->answers = json_is_true(json_object_get(json, "connected")) &&
@@ -120,9 +121,7 @@ static bool run_officer(const struct plan *plan, const char *const *command, cha
     enum qh_err err;
 
     if (plan->password_file == NULL && plan->user_key == NULL) {
-        (void)snprintf(ret_why, JUDGE_WHY_ROOM,
-                       "this needs the security officer: write password_file: into the file, or "
-                       "user: and user_key:");
+        (void)snprintf(ret_why, JUDGE_WHY_ROOM, JUDGE_NO_OFFICER);
         return false;
     }
     arguments_add_all(&run.arguments, command);
@@ -164,9 +163,30 @@ bool judge_replace(const struct plan *plan, const char *node, char **ret_token,
     return run_officer(plan, command, ret_token, ret_why);
 }
 
+bool judge_token(const struct plan *plan, const char *node, enum node_kind kind, char **ret_token,
+                 char ret_why[JUDGE_WHY_ROOM])
+{
+    const char *option = node_kind_token_option(kind); /* begins with a blank */
+    const char *const command[] = {
+        "cluster", "token", "--node", node, option[0] != '\0' ? option + 1 : NULL, NULL};
+
+    return run_officer(plan, command, ret_token, ret_why);
+}
+
+bool judge_set_vote(const struct plan *plan, const char *node, bool votes,
+                    char ret_why[JUDGE_WHY_ROOM])
+{
+    const char *const command[] = {"node", votes ? "promote" : "demote", node, "--yes", NULL};
+    char *out = NULL;
+    bool done = run_officer(plan, command, &out, ret_why);
+
+    free(out);
+    return done;
+}
+
 /* ---- the decision ---- */
 
-static const struct judge_node *find_node(const struct judge_state *state, const char *name)
+const struct judge_node *judge_find_node(const struct judge_state *state, const char *name)
 {
     for (unsigned i = 0; i < state->node_count; i++) {
         if (strcmp(state->nodes[i].name, name) == 0) {
@@ -178,7 +198,7 @@ static const struct judge_node *find_node(const struct judge_state *state, const
 
 bool judge_counts(const struct judge_state *state, const char *node)
 {
-    const struct judge_node *found = find_node(state, node);
+    const struct judge_node *found = judge_find_node(state, node);
 
     return found != NULL && found->counts;
 }
@@ -196,7 +216,7 @@ static unsigned find_host(const struct plan *plan, const char *node)
 
 static bool is_replica(const struct judge_state *state, const char *name)
 {
-    const struct judge_node *node = find_node(state, name);
+    const struct judge_node *node = judge_find_node(state, name);
 
     return node != NULL && !node_kind_votes(node->kind);
 }
@@ -219,7 +239,7 @@ static bool name_role(const struct plan *plan, const struct judge_state *state, 
     unsigned count = 0;
 
     for (unsigned i = 0; i < plan->host_count; i++) {
-        const struct judge_node *node = find_node(state, plan->hosts[i].node);
+        const struct judge_node *node = judge_find_node(state, plan->hosts[i].node);
 
         if (node != NULL && has_role(node, role) &&
             (node->leads || strcmp(node->name, except) != 0)) {
@@ -333,7 +353,7 @@ bool judge_allows(const struct plan *plan, const struct judge_state *state,
 
     for (unsigned i = 0; i < plan->host_count; i++) {
         /* Such a host may belong to another cluster, which nobody has asked. */
-        if (hit[i] && find_node(state, plan->hosts[i].node) == NULL) {
+        if (hit[i] && judge_find_node(state, plan->hosts[i].node) == NULL) {
             (void)snprintf(ret_why, JUDGE_WHY_ROOM,
                            "the cluster %s has no node %s: correct hosts: or client:",
                            state->cluster, plan->hosts[i].node);

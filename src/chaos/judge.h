@@ -1,5 +1,5 @@
 /* Decides whether a fault may begin, by asking the cluster how many nodes it can still lose. This
- * module also runs the quadhsm commands that transfer and replace need. Thread: one. */
+ * module also runs the quadhsm commands that some faults need. Thread: one. */
 #ifndef QH_CHAOS_JUDGE_H
 #define QH_CHAOS_JUDGE_H
 
@@ -10,6 +10,8 @@
 #include "chaos/plan.h"
 
 #define JUDGE_WHY_ROOM 600u
+#define JUDGE_NO_OFFICER \
+    "this needs the security officer: write password_file: into the file, or user: and user_key:"
 
 struct judge_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
@@ -17,6 +19,7 @@ struct judge_node {
     bool answers;
     enum node_kind kind;
     bool leads;
+    uint64_t revision; /* 0: not known */
 };
 
 /* The output of `quadhsm cluster status --json`. */
@@ -36,6 +39,9 @@ QH_RESULT judge_read(const char *text, size_t size, struct judge_state *ret_stat
 QH_RESULT judge_ask(const struct plan *plan, struct judge_state *ret_state,
                     char ret_why[JUDGE_WHY_ROOM]);
 
+/* Returns NULL if the cluster has no node of this name. */
+const struct judge_node *judge_find_node(const struct judge_state *state, const char *name);
+
 /* Does the loss of the node cost the cluster a voter? */
 bool judge_counts(const struct judge_state *state, const char *node);
 
@@ -49,6 +55,13 @@ bool judge_transfer(const struct plan *plan, const char *node, char ret_why[JUDG
  * the reason in @ret_why. Owns: free() of *ret_token. */
 bool judge_replace(const struct plan *plan, const char *node, char **ret_token,
                    char ret_why[JUDGE_WHY_ROOM]);
+
+/* The same for a token with which @node joins as a new member of @kind. */
+bool judge_token(const struct plan *plan, const char *node, enum node_kind kind, char **ret_token,
+                 char ret_why[JUDGE_WHY_ROOM]);
+/* Promote or demote @node. */
+bool judge_set_vote(const struct plan *plan, const char *node, bool votes,
+                    char ret_why[JUDGE_WHY_ROOM]);
 
 /* Replace each role in @fault with the name of a node that has it now, and choose the other end of
  * a link if the fault names none. Returns false, with the reason in @ret_why, if the fault has no

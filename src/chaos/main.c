@@ -47,7 +47,8 @@ static void print_help(FILE *file)
         "  --direction in|out   as the target sees it; default: both\n"
         "  --clients        also traffic with clients\n"
         "  --root-disk      the full disk may be the one that the system runs from\n"
-        "  --allow-loss     take more nodes than the cluster may lose\n"
+        "  --allow-loss     take more nodes than the cluster may lose; recover and\n"
+        "                   restore need it\n"
         "  --background     return when the fault has begun; `undo` ends it early\n"
         "  --seed N         of the random rounds\n"
         "  --out FOLDER     for the histories and the report; default: FILE.DATE-TIME\n\n"
@@ -113,9 +114,10 @@ static bool is_meant(const struct plan *plan)
 
 static int result_status(enum conduct_result result)
 {
-    return result == CONDUCT_DONE      ? EXIT_SUCCESS
-           : result == CONDUCT_STOPPED ? EXIT_STOPPED
-                                       : EXIT_FAILURE;
+    if (result == CONDUCT_STOPPED || (result == CONDUCT_DONE && stop != 0)) {
+        return EXIT_STOPPED;
+    }
+    return result == CONDUCT_DONE ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 /* ---- commands ---- */
@@ -249,6 +251,7 @@ static int do_run(const struct options *options, struct plan *plan)
     for (unsigned i = 0; i < plan->fault_count; i++) {
         plan->faults[i].allow_loss = plan->faults[i].allow_loss || options->allow_loss;
     }
+    plan->random.allow_loss = options->allow_loss;
     seed = options->seeded ? options->seed : seed;
     if (!is_meant(plan)) {
         return EXIT_FAILURE;

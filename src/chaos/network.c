@@ -24,7 +24,7 @@ static void write_verdict(const struct site *site, enum firewall_chain chain, FI
 
     if (fault_holds_packets(fault->kind)) {
         firewall_write_queue(site, chain, rules);
-    } else if (fault->kind == FAULT_LOSS) {
+    } else if (fault->kind == FAULT_LOSS || (fault->kind == FAULT_FADE && !site->faded)) {
         (void)fprintf(rules, " -m statistic --mode random --probability %.2f -j DROP\n",
                       (double)fault->amount / 100);
     } else if (fault->kind == FAULT_FORGET) {
@@ -39,7 +39,7 @@ static void write_verdict(const struct site *site, enum firewall_chain chain, FI
  * peer, and the peer's connections to this node. Without one, they match the connections of
  * clients. */
 static void write_direction(const struct site *site, enum firewall_chain chain, const char *address,
-                            unsigned port, FILE *rules)
+                            unsigned port, unsigned own_port, FILE *rules)
 {
     bool out = chain == FIREWALL_OUT;
     char far = out ? 'd' : 's', near = out ? 's' : 'd'; /* destination or source */
@@ -52,18 +52,22 @@ static void write_direction(const struct site *site, enum firewall_chain chain, 
     if (address != NULL) {
         (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", name, far, address, far, port);
         write_verdict(site, chain, rules);
-        (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", name, far, address, near,
-                      site->config->peer_listen.port);
+        (void)fprintf(rules, "-A %s -p tcp -%c %s --%cport %u", name, far, address, near, own_port);
     } else {
         (void)fprintf(rules, "-A %s -p tcp --%cport %u", name, near, port);
     }
     write_verdict(site, chain, rules);
 }
 
-static void write_matches(const struct site *site, const char *address, unsigned port, FILE *rules)
+/* With @of_clients, @port and the node's own are ports for clients. */
+static void write_matches(const struct site *site, const char *address, unsigned port,
+                          bool of_clients, FILE *rules)
 {
-    write_direction(site, FIREWALL_OUT, address, port, rules);
-    write_direction(site, FIREWALL_IN, address, port, rules);
+    const struct node_config *config = site->config;
+    unsigned own_port = of_clients ? config->client_listen.port : config->peer_listen.port;
+
+    write_direction(site, FIREWALL_OUT, address, port, own_port, rules);
+    write_direction(site, FIREWALL_IN, address, port, own_port, rules);
 }
 
 /* Write rules for the addresses of peer @index in @family. */
@@ -74,7 +78,8 @@ static void write_peer(const struct site *site, unsigned index, int family, FILE
     for (const struct addrinfo *at = site->peers[index]; at != NULL; at = at->ai_next) {
         if (at->ai_family == family && getnameinfo(at->ai_addr, at->ai_addrlen, address,
                                                    sizeof(address), NULL, 0, NI_NUMERICHOST) == 0) {
-            write_matches(site, address, site->task->peers[index].port, rules);
+            write_matches(site, address, site->task->peers[index].port,
+                          site->task->peers[index].of_clients, rules);
         }
     }
 }
@@ -138,7 +143,7 @@ static enum qh_err write_rules(struct site *site, int family, FILE *rules)
         write_peer(site, i, family, rules);
     }
     if (fault->clients && node_kind_serves(site->config->kind)) {
-        write_matches(site, NULL, site->config->client_listen.port, rules);
+        write_matches(site, NULL, site->config->client_listen.port, true, rules);
     }
     return fault->kind == FAULT_FORGET ? write_forgotten(site, family, rules) : QH_OK;
 }
@@ -215,4 +220,10 @@ QH_RESULT network_begin(struct site *site)
         err = start_queue(site, FIREWALL_OUT);
     }
     return err == QH_OK ? firewall_add(site, write_rules) : err;
+}
+
+QH_RESULT network_fade(struct site *site)
+{
+    site->faded = true;
+    return firewall_add(site, write_rules);
 }

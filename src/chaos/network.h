@@ -11,5 +11,7 @@ QH_RESULT network_check(struct site *site);
 /* Also check that the kernel can hold packets, for a delay or a limit of bandwidth. */
 QH_RESULT network_check_queues(struct site *site);
 QH_RESULT network_begin(struct site *site);
+/* Let the line of FAULT_FADE fail, which has only lost packets so far. */
+QH_RESULT network_fade(struct site *site);
 
 #endif

@@ -437,6 +437,7 @@ static const struct config_key plan_keys[] = {
     {"user_key", read_user_key, PLAN(user_key), .example = "anna.pem"},
     {"user_module", read_user_module, PLAN(user_module),
      .example = "/usr/lib/softhsm/libsofthsm2.so"},
+    {"recovery_file", value_absolute_path, PLAN(recovery_file), .example = "/root/recovery.txt"},
     {"log", value_home_path, PLAN(log), .example = "faults.jsonl"},
     {"ssh", .keys = ssh_keys, PLAN(ssh)},
     {"hosts", .keys = host_keys, CONFIG_LIST(struct plan, hosts, host_count), .entries_min = 1,
@@ -520,6 +521,7 @@ void plan_free(struct plan *plan)
     free(plan->user);
     free(plan->user_key);
     free(plan->user_module);
+    free(plan->recovery_file);
     free(plan->log);
     free(plan);
 }

@@ -45,7 +45,8 @@ struct plan_random {
     uint32_t duration_min_s, duration_max_s, pause_s;
     unsigned long_every; /* each round with a multiple of this number lasts long_s; 0: none */
     uint32_t long_s;
-    bool clients; /* half of the network faults also concern the traffic with clients */
+    bool clients;    /* half of the network faults also concern the traffic with clients */
+    bool allow_loss; /* of the changes that a recovery or a restore loses */
 };
 
 struct plan_client {
@@ -73,6 +74,7 @@ struct plan {
     bool test;
     char *client;                                        /* NULL: as the quadhsm command chooses */
     char *password_file, *user, *user_key, *user_module; /* of the officer; NULL: none */
+    char *recovery_file;                                 /* on the host of a restore; NULL: none */
     char *log;
     struct plan_ssh ssh;
     unsigned host_count, fault_count;

@@ -10,14 +10,22 @@
 #include <unistd.h>
 
 #include "chaos/judge.h"
+#include "chaos/program.h"
 
 #define OLD ".before-chaos"
 #define REPLACED ".replaced-by-chaos"
+#define BACKUP ".chaos-backup"
 #define FILES_OPEN_MAX 16
 
 static void name_old(const struct site *site, char ret_path[PATH_MAX])
 {
     (void)snprintf(ret_path, PATH_MAX, "%s" OLD, site->config->data);
+}
+
+static const char *name_backup(const struct site *site, char ret_path[PATH_MAX])
+{
+    (void)snprintf(ret_path, PATH_MAX, "%s" BACKUP, site->config->data);
+    return ret_path;
 }
 
 static int remove_one(const char *path, const struct stat *status, int kind, struct FTW *place)
@@ -93,7 +101,44 @@ static QH_RESULT discard_old(struct site *site)
     return err == QH_OK ? remove_folder(site, replaced) : err;
 }
 
-QH_RESULT replace_join(struct site *site, const char *token)
+QH_RESULT replace_back_up(struct site *site)
+{
+    char backup[PATH_MAX];
+    const char *const arguments[] = {
+        judge_command(),       "backup", "create", name_backup(site, backup), "--control",
+        site->config->control, NULL};
+
+    return site_run(site, arguments, NULL);
+}
+
+/* Run the command @words on the stopped node. It searches for a daemon that is not next to us. */
+static QH_RESULT run_stopped(struct site *site, const char *const *words)
+{
+    struct arguments arguments = {.list = {judge_command()}};
+    char room[PATH_MAX];
+    const char *daemon = program_find("quadhsmd", room);
+
+    arguments_add_all(&arguments, words);
+    arguments_add(&arguments, "--yes");
+    arguments_add_option(&arguments, "--config", site->task->place.config);
+    arguments_add_option(&arguments, "--daemon", strchr(daemon, '/') != NULL ? daemon : NULL);
+    return site_run(site, arguments.list, NULL);
+}
+
+static QH_RESULT restore(struct site *site, const char *secret_path)
+{
+    char backup[PATH_MAX];
+    const char *const words[] = {"backup",     "restore",   name_backup(site, backup),
+                                 "--recovery", secret_path, NULL};
+    enum qh_err err = replace_begin(site);
+
+    if (err == QH_OK) {
+        err = run_stopped(site, words);
+    }
+    return err == QH_OK ? discard_old(site) : err;
+}
+
+static QH_RESULT join(struct site *site, const char *token)
 {
     const char *const arguments[] = {judge_command(),       "node",         "join", "--control",
                                      site->config->control, "--token-file", "-",    NULL};
@@ -105,11 +150,22 @@ QH_RESULT replace_join(struct site *site, const char *token)
     return err == QH_OK ? discard_old(site) : err;
 }
 
+QH_RESULT replace_join(struct site *site, const char *token)
+{
+    static const char *const recover[] = {"cluster", "recover", NULL};
+    enum fault_kind kind = site->task->fault.kind;
+
+    return kind == FAULT_RECOVER   ? run_stopped(site, recover)
+           : kind == FAULT_RESTORE ? restore(site, token)
+                                   : join(site, token);
+}
+
 QH_RESULT replace_end(struct site *site)
 {
-    char old[PATH_MAX];
+    char old[PATH_MAX], backup[PATH_MAX];
     enum qh_err err = QH_OK;
 
+    (void)unlink(name_backup(site, backup));
     name_old(site, old);
     if (access(old, F_OK) == 0) {
         err = site_stop(site, SIGKILL);

@@ -11,7 +11,11 @@ QH_RESULT replace_check(struct site *site);
 QH_RESULT replace_begin(struct site *site);
 QH_RESULT replace_end(struct site *site);
 
-/* Start the new node, let it join with @token, and delete the old data. Errors: QH_ESYSTEM. */
+/* Begin the fault restore, which keeps its backup next to the data until replace_end(). */
+QH_RESULT replace_back_up(struct site *site);
+
+/* Start the new node, let it join with @token, and delete the old data. The faults recover and
+ * restore make the node the only member instead (agent.h). Errors: QH_ESYSTEM. */
 QH_RESULT replace_join(struct site *site, const char *token);
 
 #endif

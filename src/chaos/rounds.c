@@ -54,6 +54,7 @@ struct fault rounds_fault(const struct plan *plan, unsigned seed, unsigned index
         fault.clients = splitmix_next(&state) % 2 == 0;
     }
     fault.draw = 1 + (uint32_t)(splitmix_next(&state) % UINT32_MAX);
+    fault.allow_loss = random->allow_loss && fault_loses_changes(fault.kind);
     fault.pause_s = random->pause_s;
     return fault;
 }

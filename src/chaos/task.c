@@ -22,8 +22,9 @@ static json_t *peers_json(const struct task *task)
     json_t *list = json_array();
 
     for (unsigned i = 0; i < task->peer_count; i++) {
-        (void)json_array_append_new(list, json_pack("{s:s, s:i}", "host", task->peers[i].host,
-                                                    "port", (int)task->peers[i].port));
+        (void)json_array_append_new(list, json_pack("{s:s, s:i, s:b}", "host", task->peers[i].host,
+                                                    "port", (int)task->peers[i].port, "of_clients",
+                                                    (int)task->peers[i].of_clients));
     }
     return list;
 }
@@ -81,6 +82,7 @@ static bool read_peers(const json_t *list, struct task *task)
         }
         (void)snprintf(task->peers[i].host, sizeof(task->peers[i].host), "%s", host);
         task->peers[i].port = (unsigned)port;
+        task->peers[i].of_clients = json_is_true(json_object_get(peer, "of_clients"));
     }
     task->peer_count = (unsigned)count;
     return true;

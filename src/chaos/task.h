@@ -14,8 +14,8 @@
 
 #define TASK_SIZE_MAX 65536u /* bytes of the line */
 #define TASK_WORDS_MAX 32u   /* of a command line that starts a node */
-#define TASK_PEERS_MAX \
-    (2u * NODES_MAX) /* a node may have a second address for its own connections */
+/* A node has addresses for peers, for its own connections, and for clients. */
+#define TASK_PEERS_MAX (3u * NODES_MAX)
 
 enum task_action {
     TASK_LOOK,  /* report the state of the node and its host, and change nothing */
@@ -35,6 +35,7 @@ struct task_place {
 struct task_peer {
     char host[CONFIG_HOST_LENGTH_MAX + 1];
     unsigned port;
+    bool of_clients; /* the address at which clients reach it */
 };
 
 struct task {

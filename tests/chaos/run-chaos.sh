@@ -99,5 +99,12 @@ random: {rounds: 3, seed: 7, for: 1s, pause: 1s}
 END
 check "a plan is done" prints '4 faults, 0 refused, 0 failed' "$chaos" run "$plan"
 sed "s/^/    /" "$work/printed"
+sed -i 's/for: 1s, pause: 1s}$/for: 1h}/; s/fault: kill, target: leader/fault: freeze, target: delta/' "$plan"
+process_start stopped "$chaos" run "$plan"
+run soon grep -q '^freeze delta' "$work/stopped.log"
+check_refused "a fault that a signal has ended is counted" 130 '^1 faults, 0 refused' process_result stopped TERM
+run officer backup secret --out "$work/recovery.txt"
+printf '%s\n' 'password_file: so.password' "recovery_file: $work/recovery.txt" >>"$plan"
+check "all nodes are lost, and a backup is restored" "$chaos" fault "$plan" restore beta --allow-loss --for 1s
 check "the cluster is healthy at the end" soon is_healthy
 finish

@@ -88,6 +88,12 @@ process_stop loss TERM
 check "no rule is left at delta" has_no_rules delta
 check "the cluster is healthy without losses" soon is_healthy
 
+process_start fade "$chaos" fault "$plan" fade delta --by 1% --for 7s
+check "a line that has faded is cut" soon times_out delta beta
+check "the fault ends by itself" process_wait fade
+check "and leaves no rule" has_no_rules delta
+run soon is_healthy
+
 check "one link is cut" prints '^cut-link beta to gamma' "$chaos" fault "$plan" cut-link beta --to gamma --for 1h --background
 check "its nodes do not reach each other" times_out gamma beta
 check "beta reaches the rest of that region" soon connects beta delta
@@ -266,7 +272,8 @@ check "it is written down" logged transfer beta
 
 # ---- a new node
 
-check "gamma loses its data, and a new gamma takes its place" "$chaos" fault "$plan" replace gamma
+run sed -i 's/^role: hsm/role: replica/' "$work/gamma.yaml" # as if a repair had given it its vote
+check "gamma loses its data, and a new gamma takes its place" prints '^replace gamma \.\.\. ' "$chaos" fault "$plan" replace gamma
 check "the cluster is healthy with the new node" soon is_healthy
 check "the old data is gone" not test -e "$work/gamma.before-chaos"
 sed '/^password_file/d' "$plan" >"$work/without.yaml"
@@ -274,4 +281,7 @@ check_refused "without the officer no node is replaced" 1 'write password_file' 
     "$chaos" fault "$work/without.yaml" replace beta
 check "beta has its old data again" soon is_healthy
 check_refused "one node is replaced at a time" 1 'one node at a time' "$chaos" fault "$plan" replace east
+check_refused "no recovery loses changes by accident" 1 'give --allow-loss' "$chaos" fault "$plan" recover beta
+check_refused "a witness is no survivor" 1 'witness has no keys' "$chaos" fault "$plan" recover omega --allow-loss
+check_refused "a restore needs its secret" 1 'write recovery_file' "$chaos" fault "$plan" restore beta --allow-loss
 finish
