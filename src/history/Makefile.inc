@@ -31,6 +31,7 @@ libqh_history_a_SOURCES = \
 	src/history/tag.c src/history/tag.h \
 	src/history/tags.c src/history/tags.h \
 	src/history/trace.c src/history/trace.h \
+	src/history/truth.c src/history/truth.h \
 	src/history/work.c src/history/work.h
 
 bin_PROGRAMS += quadhsm-history

@@ -242,8 +242,15 @@ static void library_close(struct access *access)
 }
 
 static const struct access_methods methods = {
-    library_login, library_create, library_change, library_destroy, library_read,
-    library_list,  library_sign,   library_forget, library_close,
+    .login = library_login,
+    .create = library_create,
+    .change = library_change,
+    .destroy = library_destroy,
+    .read = library_read,
+    .list = library_list,
+    .sign = library_sign,
+    .forget = library_forget,
+    .close = library_close,
 };
 
 QH_RESULT access_open_library(const struct access_options *options, bool linearizable,
@@ -270,4 +277,39 @@ QH_RESULT access_open_library(const struct access_options *options, bool lineari
     }
     *ret_access = &library->access;
     return QH_OK;
+}
+
+void access_probe(const struct access_options *options, const struct secret *pin, bool sign,
+                  struct line_call *call)
+{
+    const struct quadhsm_mechanism mechanism = quadhsm_mechanism_of(QUADHSM_CKM_ECDSA_SHA256);
+    char name[sizeof ACCESS_NAME + TAG_TEXT_ROOM] = ACCESS_NAME;
+    char *id = name + strlen(name);
+    struct quadhsm_attribute attribute;
+    struct quadhsm_object **list = NULL;
+    struct library library = {0};
+    size_t count = 0, size = 0;
+    int error = quadhsm_open(options->config, &library.handle);
+
+    tag_text(call->key, id);
+    attribute = options->kmip != NULL || options->transit != NULL
+                    ? quadhsm_text(QUADHSM_CKA_LABEL, name)
+                    : quadhsm_text(QUADHSM_CKA_ID, id);
+    if (error == QUADHSM_OK) {
+        error = quadhsm_token_open_name(library.handle, options->partition, &library.token);
+    }
+    if (error == QUADHSM_OK) {
+        error = quadhsm_login(library.token, QUADHSM_CO, secret_view(pin), secret_size(pin));
+    }
+    if (error == QUADHSM_OK) {
+        error = quadhsm_find(library.token, &attribute, 1, 0, &list, &count);
+    }
+    if (error == QUADHSM_OK && count > 0 && sign) {
+        error = quadhsm_sign(library.token, list[0], &mechanism, id, strlen(id), call->signature,
+                             sizeof call->signature, &size);
+    }
+    access_note(call, error == QUADHSM_OK && count == 0 ? QUADHSM_ENOTFOUND : error);
+    quadhsm_objects_free(list, count);
+    quadhsm_token_close(library.token);
+    quadhsm_close(library.handle);
 }

@@ -22,12 +22,17 @@ union access_object {
     char *id;                     /* the Unique Identifier of KMIP */
 };
 
+/* A signature of Transit, as text. */
+struct access_proof {
+    char text[128];
+};
+
 struct access;
 struct record;
 
 /* Each function makes the call that @call describes, and fills in the outcome, error, node and
- * results. The forget method releases objects. The methods login and destroy are NULL where a
- * protocol has no such call. Thread: any for the client library, otherwise one. */
+ * results. The forget method releases objects. The methods login, destroy, rotate and verify are
+ * NULL where the workload makes no such call. Thread: any for the client library, otherwise one. */
 struct access_methods {
     void (*login)(struct access *access, const struct secret *pin, struct line_call *call);
     void (*create)(struct access *access, struct line_call *call, union access_object *ret_object);
@@ -41,6 +46,9 @@ struct access_methods {
                  struct line_call *call);
     void (*forget)(union access_object object);
     void (*close)(struct access *access);
+    /* Both take the tag of the call's value as the data. */
+    void (*rotate)(struct access *access, struct line_call *call, struct access_proof *ret_proof);
+    void (*verify)(struct access *access, const struct access_proof *proof, struct line_call *call);
 };
 
 /* The first member of the struct of each way. */
@@ -48,6 +56,7 @@ struct access {
     const struct access_methods *methods;
     struct tag client;
     bool linearizable;
+    bool far; /* it has no connection to a gateway, or one to a gateway on another host */
 };
 
 struct access_options {
@@ -71,6 +80,11 @@ QH_RESULT access_open_kmip(const struct access_options *options, struct record *
                            unsigned number, struct access **ret_access);
 QH_RESULT access_open_transit(const struct access_options *options, struct record *record,
                               unsigned number, struct access **ret_access);
+
+/* Open a new instance of the library, log in, and find the key of @call as the workload of @options
+ * names it. With @sign, also sign with the key. Prints nothing. */
+void access_probe(const struct access_options *options, const struct secret *pin, bool sign,
+                  struct line_call *call);
 
 /* Did the call fail because the login has ended? */
 bool access_needs_login(const struct line_call *call);

@@ -126,7 +126,10 @@ static struct ttlv ask(struct kmip *kmip, struct line_call *call)
         return ttlv_find(item, KMIP_RESPONSE_PAYLOAD);
     }
     call->error = (unsigned)ttlv_find_number(item, KMIP_RESULT_REASON, FAULT_GENERAL);
-    if (call->error != FAULT_GENERAL) {
+    if (call->operation == LINE_SIGN &&
+        (call->error == FAULT_CRYPTOGRAPHIC || call->error == FAULT_INVALID_FIELD)) {
+        call->outcome = LINE_INVALID;
+    } else if (call->error != FAULT_GENERAL) {
         call->outcome = call->error == FAULT_ITEM_NOT_FOUND ? LINE_ABSENT : LINE_REFUSED;
     }
     text = ttlv_find(item, KMIP_RESULT_MESSAGE).value;

@@ -231,8 +231,15 @@ static void module_close(struct access *access)
 }
 
 static const struct access_methods methods = {
-    module_login, module_create, module_change, module_destroy, module_read,
-    module_list,  module_sign,   module_forget, module_close,
+    .login = module_login,
+    .create = module_create,
+    .change = module_change,
+    .destroy = module_destroy,
+    .read = module_read,
+    .list = module_list,
+    .sign = module_sign,
+    .forget = module_forget,
+    .close = module_close,
 };
 
 /* ---- the module ---- */

@@ -75,6 +75,8 @@ static void note_error(struct transit *transit, struct line_call *call, unsigned
     if (text != NULL ? status == 400 && strstr(text, "encryption key not found") == text
                      : status == 404 && json_is_array(errors)) {
         call->outcome = call->operation == LINE_CREATE ? LINE_UNKNOWN : LINE_ABSENT;
+    } else if (status == 400 && call->operation == LINE_VERIFY) {
+        call->outcome = LINE_INVALID;
     } else if (status == 409) {
         call->outcome = LINE_REFUSED;
     }
@@ -246,6 +248,49 @@ static void transit_sign(struct access *access, union access_object object, cons
     json_decref(answer);
 }
 
+/* Ask to sign the tag of the call's value, or to verify @signature of it. */
+static json_t *ask_about_value(struct access *access, struct line_call *call, const char *signature)
+{
+    char body[BODY_ROOM], data[TAG_TEXT_ROOM], input[2 * TAG_TEXT_ROOM];
+
+    tag_text(call->value, data);
+    (void)snprintf(body, sizeof body, "{\"input\":\"%s%s%s\"}",
+                   sodium_bin2base64(input, sizeof input, (const uint8_t *)data, strlen(data),
+                                     sodium_base64_VARIANT_ORIGINAL),
+                   signature[0] != '\0' ? "\",\"signature\":\"" : "", signature);
+    return ask(access, call, signature[0] != '\0' ? "verify/" : "sign/", call->key, "", body);
+}
+
+static void transit_rotate(struct access *access, struct line_call *call,
+                           struct access_proof *ret_proof)
+{
+    json_t *answer = ask(access, call, "keys/", call->key, "/rotate", "{}");
+    const char *text;
+
+    if (answer != NULL) {
+        json_decref(answer);
+        answer = ask_about_value(access, call, "");
+    }
+    text = json_string_value(json_object_get(answer, "signature"));
+    if (text != NULL) {
+        (void)snprintf(ret_proof->text, sizeof ret_proof->text, "%s", text);
+    } else if (call->outcome != LINE_ABSENT) {
+        call->outcome = LINE_UNKNOWN;
+    }
+    json_decref(answer);
+}
+
+static void transit_verify(struct access *access, const struct access_proof *proof,
+                           struct line_call *call)
+{
+    json_t *answer = ask_about_value(access, call, proof->text);
+
+    if (answer != NULL && !json_is_true(json_object_get(answer, "valid"))) {
+        call->outcome = LINE_INVALID;
+    }
+    json_decref(answer);
+}
+
 static void transit_forget(union access_object object)
 {
     (void)object;
@@ -268,6 +313,8 @@ static const struct access_methods methods = {
     .sign = transit_sign,
     .forget = transit_forget,
     .close = transit_close,
+    .rotate = transit_rotate,
+    .verify = transit_verify,
 };
 
 /* ---- opening ---- */

@@ -4,9 +4,11 @@
 #include "history/check.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "history/known.h"
 #include "history/linear.h"
+#include "history/truth.h"
 
 struct state {
     struct check *check;
@@ -47,8 +49,8 @@ static void check_answers(struct state *state, const struct subject *subject)
     for (uint32_t i = 0; i < subject->count; i++) {
         const struct trace_call *call = &subject->calls[i];
 
-        if (!line_is_change(call->operation) && call->outcome == LINE_OK &&
-            call->value != TAGS_NONE) {
+        if ((call->operation == LINE_READ || call->operation == LINE_LOGIN) &&
+            call->outcome == LINE_OK && call->value != TAGS_NONE) {
             check_value(state, call);
         }
         if (call->operation == LINE_READ && call->count > 1) {
@@ -198,6 +200,7 @@ static void check_subject(struct state *state, struct subject *subject)
     check_answers(state, subject);
     check_linear(state, subject);
     known_check(&state->known, subject, &state->check->findings);
+    truth_check(&state->known, subject, &state->check->findings);
     if (!pin && state->trace->public_keys[subject->key].differs) {
         const struct trace_public *public_key = &state->trace->public_keys[subject->key];
 
@@ -232,9 +235,34 @@ static void check_all(struct state *state)
 
 /* ---- the whole check ---- */
 
-static QH_RESULT open_state(struct check *check, struct state *ret_state)
+/* After a recovery or a restore, @view gets a copy of the calls. The report counts the originals.
+ */
+static QH_RESULT allow_losses(struct check *check, struct trace *view)
 {
-    const struct trace *trace = check->trace;
+    bool losses = false;
+
+    for (size_t i = 0; i < check->faults->count; i++) {
+        losses = losses || faults_lose_changes(&check->faults->list[i]);
+    }
+    if (!losses || view->call_count == 0) {
+        return QH_OK;
+    }
+    check->calls = malloc(view->call_count * sizeof *check->calls);
+    if (check->calls == NULL) {
+        return QH_ENOMEM;
+    }
+    view->calls = memcpy(check->calls, view->calls, view->call_count * sizeof *check->calls);
+    for (uint32_t i = 0, count; i < view->call_count; i += count) {
+        count = subject_at(view, i).count;
+        if (view->calls[i].key != TAGS_NONE) {
+            truth_allow_losses(view, check->faults, &view->calls[i], count);
+        }
+    }
+    return QH_OK;
+}
+
+static QH_RESULT open_state(struct check *check, const struct trace *trace, struct state *ret_state)
+{
     struct state *state = ret_state;
     uint32_t largest = 0;
 
@@ -245,7 +273,9 @@ static QH_RESULT open_state(struct check *check, struct state *ret_state)
         return QH_ENOMEM;
     }
     for (uint32_t i = 0; i < trace->call_count; i++) {
-        if (line_is_change(trace->calls[i].operation) && trace->calls[i].value != TAGS_NONE) {
+        if ((line_is_change(trace->calls[i].operation) ||
+             trace->calls[i].operation == LINE_ROTATE) &&
+            trace->calls[i].value != TAGS_NONE) {
             state->writers[trace->calls[i].value] = &trace->calls[i];
         }
     }
@@ -275,9 +305,13 @@ static void close_state(struct state *state)
 
 QH_RESULT check_run(struct check *check)
 {
-    struct state state;
-    enum qh_err err = open_state(check, &state);
+    struct trace view = *check->trace;
+    struct state state = {0};
+    enum qh_err err = allow_losses(check, &view);
 
+    if (err == QH_OK) {
+        err = open_state(check, &view, &state);
+    }
     if (err == QH_OK) {
         check_all(&state);
         err = signatures_check(check->trace, &check->findings, &check->signatures);
@@ -295,4 +329,6 @@ QH_RESULT check_run(struct check *check)
 void check_close(struct check *check)
 {
     findings_close(&check->findings);
+    free(check->calls);
+    check->calls = NULL;
 }

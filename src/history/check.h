@@ -18,9 +18,10 @@ struct check {
     enum check_verdict verdict;
     struct findings findings;
     struct signatures_result signatures;
-    uint32_t keys, pins; /* how many were checked */
-    uint32_t foreign;    /* unchecked keys of runs whose files are missing */
-    uint32_t undecided;  /* keys and PINs with too many calls at the same time */
+    uint32_t keys, pins;      /* how many were checked */
+    uint32_t foreign;         /* unchecked keys of runs whose files are missing */
+    uint32_t undecided;       /* keys and PINs with too many calls at the same time */
+    struct trace_call *calls; /* of the proofs: the trace's, after truth_allow_losses() */
 };
 
 /* Errors: QH_ENOMEM. Owns: check_close(), also after an error. */

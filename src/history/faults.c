@@ -130,11 +130,32 @@ static bool names_node(const char *target, const char *node)
     return false;
 }
 
+bool faults_lose_changes(const struct fault *fault)
+{
+    return strcmp(fault->fault, "recover") == 0 || strcmp(fault->fault, "restore") == 0;
+}
+
+bool faults_change(const struct faults *faults, uint64_t from_us, uint64_t to_us)
+{
+    for (size_t i = 0; i < faults->count; i++) {
+        const struct fault *fault = &faults->list[i];
+
+        if (fault->start_us <= to_us && fault->end_us >= from_us &&
+            (fault->start_us >= from_us || fault->end_us <= to_us || faults_lose_changes(fault))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool faults_reset(const struct faults *faults, const char *node, uint64_t from_us, uint64_t to_us)
 {
     for (size_t i = 0; i < faults->count; i++) {
         const struct fault *fault = &faults->list[i];
 
+        if (fault->start_us <= to_us && fault->end_us >= from_us && faults_lose_changes(fault)) {
+            return true;
+        }
         if (fault->start_us <= to_us && fault->end_us >= from_us &&
             (strncmp(fault->fault, "power", 5) == 0 || strncmp(fault->fault, "replace", 7) == 0) &&
             (fault->target[0] == '\0' || strcmp(fault->target, "all") == 0 ||

@@ -35,5 +35,9 @@ QH_RESULT faults_parse(const char *text, size_t size, struct fault *ret_fault,
 /* May @node have lost state between these times? A node that lost power goes back by up to 50 ms
  * until it hears from a majority. A replaced node shares only its name with the old node. */
 bool faults_reset(const struct faults *faults, const char *node, uint64_t from_us, uint64_t to_us);
+/* Is @fault a recovery or a restore? The changes that were acknowledged during it may be lost. */
+bool faults_lose_changes(const struct fault *fault);
+/* Did a fault begin or end between these times, or did the cluster start anew? */
+bool faults_change(const struct faults *faults, uint64_t from_us, uint64_t to_us);
 
 #endif

@@ -29,6 +29,11 @@ static const struct {
     [FINDING_PUBLIC_KEY] = {"changed public key",
                             "Two calls have read different public keys of one "
                             "key."},
+    [FINDING_NOT_FOUND] = {"false not found",
+                           "A gateway said that an acknowledged key does not exist."},
+    [FINDING_INVALID] = {"false invalid", "A gateway called good data invalid."},
+    [FINDING_STUCK] = {"stuck client",
+                       "A running client kept failing while a new one at the same place worked."},
 };
 
 const char *finding_name(enum finding_kind kind)

@@ -25,6 +25,38 @@ struct sweep {
     struct findings *findings;
 };
 
+static void find_waits(struct known *known)
+{
+    const struct faults *faults = known->faults;
+
+    for (size_t k = 0; k < faults->count; k++) {
+        known->waited_us[k] = TRACE_NEVER;
+    }
+    for (uint32_t i = 0; i < known->trace->call_count; i++) {
+        const struct trace_call *call = &known->trace->calls[i];
+        uint64_t waited_us = call->start_us + KNOWN_WAIT_US;
+
+        for (size_t k = 0; call->end_us >= waited_us && k < faults->count; k++) {
+            if (call->end_us >= faults->list[k].start_us &&
+                call->start_us <= faults->list[k].end_us && waited_us < known->waited_us[k]) {
+                known->waited_us[k] = waited_us;
+            }
+        }
+    }
+}
+
+/* A gateway may have waited for another caller, so the wait of any client counts. */
+static bool may_go_back(const struct known *known, const struct trace_call *call)
+{
+    for (size_t k = 0; k < known->faults->count; k++) {
+        if (call->end_us >= known->waited_us[k] &&
+            call->start_us <= known->faults->list[k].end_us + KNOWN_CATCH_UP_US) {
+            return true;
+        }
+    }
+    return false;
+}
+
 QH_RESULT known_open(const struct trace *trace, const struct faults *faults,
                      const struct trace_call *const *writers, uint64_t limit_us,
                      uint32_t subject_room, struct known *ret_known)
@@ -40,10 +72,13 @@ QH_RESULT known_open(const struct trace *trace, const struct faults *faults,
     known.states = calloc((size_t)states + 1, sizeof *known.states);
     known.seen = malloc(((size_t)subject_room + 1) * sizeof *known.seen);
     known.ends = malloc(((size_t)subject_room + 1) * sizeof *known.ends);
-    if (known.states == NULL || known.seen == NULL || known.ends == NULL) {
+    known.waited_us = malloc((faults->count + 1) * sizeof *known.waited_us);
+    if (known.waited_us == NULL || known.states == NULL || known.seen == NULL ||
+        known.ends == NULL) {
         known_close(&known);
         return QH_ENOMEM;
     }
+    find_waits(&known);
     *ret_known = known;
     return QH_OK;
 }
@@ -53,6 +88,7 @@ void known_close(struct known *known)
     free(known->states);
     free(known->seen);
     free(known->ends);
+    free(known->waited_us);
     *known = (struct known){0};
 }
 
@@ -196,7 +232,11 @@ static void note_end(const struct sweep *sweep, uint32_t index)
     const struct trace *trace = sweep->known->trace;
     struct known_state *state = state_of(sweep, call);
 
-    if (state == NULL) {
+    if (state == NULL || call->operation == LINE_PROBE) {
+        return;
+    }
+    if (sweep->scope == SCOPE_CLIENT && may_go_back(sweep->known, call)) {
+        state->seen = (struct known_seen){.since_us = TRACE_NEVER};
         return;
     }
     if (sweep->scope == SCOPE_NODE && before->since_us != TRACE_NEVER &&

@@ -1,7 +1,8 @@
 /* Finds answers that are staler than the cluster promises. A node that is behind may answer reads
  * at the level "session", uses of keys, and logins. A change becomes known in three scopes:
  *
- *   the client    reads and logins are never older than what the same client has seen before
+ *   the client    reads and logins are never older than what the same client has seen before,
+ *                 unless it has waited in vain for such a node during a fault
  *   the node      its records never go back
  *   the limit     with a max_staleness, a node may be behind by at most that time
  *
@@ -13,6 +14,9 @@
 #include "history/faults.h"
 #include "history/finding.h"
 #include "history/trace.h"
+
+#define KNOWN_WAIT_US 2000000u     /* the library waits longer before it takes an older node */
+#define KNOWN_CATCH_UP_US 5000000u /* a node may still be behind for this long after a fault */
 
 /* A key or PIN with all of its calls. */
 struct subject {
@@ -30,7 +34,8 @@ struct known {
     struct known_state *states;              /* by client or node */
     struct known_seen *seen;                 /* by call of the subject */
     uint32_t *ends;                          /* the calls in the order of their ends */
-    uint32_t room;                           /* calls of the largest subject */
+    uint64_t *waited_us; /* by fault: from when a call had waited; TRACE_NEVER: none has */
+    uint32_t room;       /* calls of the largest subject */
     uint32_t generation;
 };
 

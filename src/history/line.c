@@ -10,12 +10,14 @@
 #include "client/quadhsm.h"
 
 static const char *const operations[LINE_OPERATIONS] = {
-    [LINE_CREATE] = "create", [LINE_CHANGE] = "change",  [LINE_DESTROY] = "destroy",
-    [LINE_READ] = "read",     [LINE_LIST] = "list",      [LINE_SIGN] = "sign",
-    [LINE_LOGIN] = "login",   [LINE_SET_PIN] = "set-pin"};
+    [LINE_CREATE] = "create", [LINE_CHANGE] = "change",   [LINE_DESTROY] = "destroy",
+    [LINE_READ] = "read",     [LINE_LIST] = "list",       [LINE_SIGN] = "sign",
+    [LINE_LOGIN] = "login",   [LINE_SET_PIN] = "set-pin", [LINE_ROTATE] = "rotate",
+    [LINE_VERIFY] = "verify", [LINE_PROBE] = "probe"};
 static const char *const outcomes[LINE_OUTCOMES] = {
     [LINE_BEGUN] = "begun",         [LINE_OK] = "ok",           [LINE_ABSENT] = "absent",
-    [LINE_WRONG_PIN] = "wrong-pin", [LINE_REFUSED] = "refused", [LINE_UNKNOWN] = "unknown"};
+    [LINE_WRONG_PIN] = "wrong-pin", [LINE_REFUSED] = "refused", [LINE_UNKNOWN] = "unknown",
+    [LINE_INVALID] = "invalid"};
 static const char *const roles[] = {[QUADHSM_CO] = "co", [QUADHSM_CU] = "cu"};
 #define ROLES (sizeof roles / sizeof roles[0])
 static const char *const throughs[LINE_THROUGHS] = {"library", "pkcs11", "kmip", "transit"};
@@ -291,7 +293,8 @@ static void get_found(struct reader *reader, struct line_call *call)
 
 static void check_call(struct reader *reader, const struct line_call *call)
 {
-    bool of_key = call->operation < LINE_LOGIN && call->operation != LINE_LIST;
+    bool of_key = call->operation != LINE_LIST && call->operation != LINE_LOGIN &&
+                  call->operation != LINE_SET_PIN;
 
     if (tag_is_none(call->client)) {
         complain(reader, "the call has no \"client\"");

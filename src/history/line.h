@@ -29,6 +29,9 @@ enum line_operation {
     LINE_SIGN,
     LINE_LOGIN,
     LINE_SET_PIN,
+    LINE_ROTATE, /* gives a key a new version, and signs with it; its value names the signature */
+    LINE_VERIFY, /* of such a signature */
+    LINE_PROBE,  /* a new client tries the key in the place of a client that has failed */
     LINE_OPERATIONS
 };
 
@@ -39,6 +42,7 @@ enum line_outcome {
     LINE_WRONG_PIN,
     LINE_REFUSED, /* the call had no effect */
     LINE_UNKNOWN, /* the call may have taken effect, or may take effect later */
+    LINE_INVALID, /* a gateway has called the data invalid */
     LINE_OUTCOMES
 };
 

@@ -342,7 +342,8 @@ int main(int argc, char **argv)
 {
     const char *command = argc > 1 ? argv[1] : "";
 
-    if (strcmp(command, "--help") == 0 || strcmp(command, "help") == 0) {
+    if (strcmp(command, "--help") == 0 || strcmp(command, "help") == 0 ||
+        (argc > 2 && strcmp(argv[2], "--help") == 0)) {
         (void)fputs(usage, stdout);
         return EXIT_SUCCESS;
     }

@@ -126,6 +126,24 @@ static void move_on(struct remote *remote, const char *why)
     remote->at = (remote->at + 1) % remote->count;
 }
 
+/* A connection within one host has the same address at both ends, unless it is on the loopback. */
+static bool is_on_this_host(int fd)
+{
+    char texts[2][NI_MAXHOST];
+
+    for (unsigned i = 0; i < 2; i++) {
+        struct sockaddr_storage room;
+        struct sockaddr *address = (struct sockaddr *)&room;
+        socklen_t size = sizeof room;
+
+        if ((i == 0 ? getsockname(fd, address, &size) : getpeername(fd, address, &size)) != 0 ||
+            getnameinfo(address, size, texts[i], NI_MAXHOST, NULL, 0, NI_NUMERICHOST) != 0) {
+            return false;
+        }
+    }
+    return strcmp(texts[0], texts[1]) == 0 || strncmp(texts[1], "127.", 4) == 0;
+}
+
 static void try_gateway(struct remote *remote)
 {
     struct remote_address *address = &remote->addresses[remote->at];
@@ -138,6 +156,7 @@ static void try_gateway(struct remote *remote)
         SSL_connect(ssl) == 1) {
         set_patience(fd, ANSWER_S);
         remote->ssl = ssl;
+        remote->access.far = !is_on_this_host(fd);
         remote->connected_ms = clock_monotonic_ms();
         return;
     }
@@ -155,6 +174,7 @@ static void hang_up(struct remote *remote)
     SSL_free(remote->ssl);
     (void)close(fd);
     remote->ssl = NULL;
+    remote->access.far = true;
     remote->access.client = record_new_tag(remote->record);
 }
 

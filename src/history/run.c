@@ -39,6 +39,7 @@ struct recorder {
     struct access *accesses[RUN_THREADS_MAX];
     unsigned access_count, worker_count;
     struct worker workers[RUN_THREADS_MAX];
+    struct work_news news;
     bool has_pin_thread;
     pthread_t pin_thread;
 };
@@ -214,6 +215,8 @@ static QH_RESULT start_threads(struct recorder *recorder, unsigned number)
                                   .work = options->work,
                                   .stopping = &recorder->stopping};
         worker->work.seed += (uint64_t)number * RUN_THREADS_MAX + i;
+        worker->work.news = through_of(&options->access) >= LINE_KMIP ? &recorder->news : NULL;
+        worker->work.probe = &options->access;
         /* One thread only reads and signs. Without a majority, the other threads soon block in a
          * change, which would hide that keys can still be used. */
         worker->work.only_uses = i == 0 && options->threads > 2;
@@ -262,6 +265,7 @@ static int run_process(struct recorder *recorder, unsigned number, const sigset_
     enum qh_err err = QH_OK;
 
     record_enter_process(recorder->record, number);
+    recorder->news = (struct work_news){.lock = PTHREAD_MUTEX_INITIALIZER};
     if (relock(&recorder->pins.co) != QH_OK || relock(&recorder->pins.po) != QH_OK ||
         relock(&recorder->pins.cu) != QH_OK) {
         err = QH_ESYSTEM;

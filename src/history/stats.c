@@ -17,12 +17,15 @@ enum stats_group stats_group_of(const struct trace_call *call)
     case LINE_CHANGE:
     case LINE_DESTROY:
     case LINE_SET_PIN:
+    case LINE_ROTATE:
         return STATS_CHANGES;
     case LINE_SIGN:
         return STATS_USES;
     case LINE_READ:
     case LINE_LIST:
     case LINE_LOGIN:
+    case LINE_VERIFY:
+    case LINE_PROBE:
     case LINE_OPERATIONS:
         break;
     }

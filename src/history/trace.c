@@ -445,3 +445,8 @@ bool trace_through_module(const struct trace *trace, const struct trace_call *ca
 {
     return trace->runs[trace->client_list[call->client].run].through == LINE_PKCS11;
 }
+
+bool trace_through_gateway(const struct trace *trace, const struct trace_call *call)
+{
+    return trace->runs[trace->client_list[call->client].run].through >= LINE_KMIP;
+}

@@ -91,5 +91,6 @@ void trace_finish(struct trace *trace, uint64_t clock_error_us);
 /* Was the run of @tag recorded in these files? */
 bool trace_has_run(const struct trace *trace, struct tag tag);
 bool trace_through_module(const struct trace *trace, const struct trace_call *call);
+bool trace_through_gateway(const struct trace *trace, const struct trace_call *call);
 
 #endif

@@ -5,13 +5,18 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "history/limits.h"
 #include "history/splitmix.h"
+#include "history/truth.h"
 
 #define KEYS_MAX 16u          /* keys that a thread remembers at a time */
 #define LIST_INTERVAL_MS 500u /* between two listings of all threads' keys */
 /* A thread keeps trying a key for this long after it has learned that the key is destroyed. */
 #define DESTROYED_FOR_MS 400u
 #define CHANGES_PERCENT 20u /* of the calls */
+#define ROTATE_INTERVAL_MS 3000u
+#define ROTATIONS_MAX 50u  /* of one key */
+#define RETRY_NS 200000000 /* between the calls that two probes enclose */
 #define NS_PER_S 1000000000u
 
 struct known_key {
@@ -27,7 +32,11 @@ struct work {
     const struct secret *pin;
     const struct work_options *options;
     uint64_t random;
-    uint64_t listed_ms;
+    uint64_t listed_ms, rotated_ms;
+    struct tag rotating;
+    unsigned rotations_left;
+    struct work_latest heard;
+    bool failed;    /* the last call was no change, and has failed */
     unsigned alive; /* keys at the last listing, adjusted for this thread's changes */
     unsigned count;
     struct known_key keys[KEYS_MAX];
@@ -47,7 +56,7 @@ static void begin(struct work *work, struct line_call *call, enum line_operation
     call->key = key;
     call->linearizable =
         work->access->linearizable && (operation == LINE_READ || operation == LINE_LIST);
-    if (operation == LINE_CREATE || operation == LINE_CHANGE) {
+    if (operation == LINE_CREATE || operation == LINE_CHANGE || operation == LINE_ROTATE) {
         call->value = record_new_tag(work->record);
     }
     if (operation == LINE_LOGIN) {
@@ -71,6 +80,8 @@ static void log_in(struct work *work)
 static void end(struct work *work, struct line_call *call)
 {
     record_end(work->record, call);
+    work->failed = (call->outcome == LINE_REFUSED || call->outcome == LINE_UNKNOWN) &&
+                   !line_is_change(call->operation) && call->operation != LINE_ROTATE;
     if (access_needs_login(call)) {
         log_in(work);
     }
@@ -148,6 +159,11 @@ static void create(struct work *work)
         learn(work, call.key, object);
         work->alive++;
     }
+    if (call.outcome == LINE_OK && work->options->news != NULL) {
+        (void)pthread_mutex_lock(&work->options->news->lock);
+        work->options->news->latest.created = call.key;
+        (void)pthread_mutex_unlock(&work->options->news->lock);
+    }
 }
 
 static void read(struct work *work, struct known_key *known)
@@ -204,6 +220,100 @@ static void sign(struct work *work, struct known_key *known)
     note_absence(known, &call);
 }
 
+/* ---- news of other threads ---- */
+
+/* A rotated version no longer signs, so rotations have keys of their own. Their tags belong to no
+ * process, which keeps them out of the lists. */
+static void rotate(struct work *work, struct work_news *news)
+{
+    union access_object object;
+    struct access_proof proof;
+    struct line_call call;
+
+    if (work->rotations_left == 0) {
+        work->rotating = record_new_tag(work->record);
+        work->rotating.number += RUN_PROCESSES_MAX * RECORD_NAMES_PER_PROCESS;
+        begin(work, &call, LINE_CREATE, work->rotating);
+        work->access->methods->create(work->access, &call, &object);
+        end(work, &call);
+        if (call.outcome != LINE_OK) {
+            return;
+        }
+        work->access->methods->forget(object);
+        work->rotations_left = ROTATIONS_MAX;
+    }
+    begin(work, &call, LINE_ROTATE, work->rotating);
+    work->access->methods->rotate(work->access, &call, &proof);
+    end(work, &call);
+    work->rotations_left = call.outcome != LINE_ABSENT ? work->rotations_left - 1 : 0;
+    if (call.outcome == LINE_OK) {
+        (void)pthread_mutex_lock(&news->lock);
+        news->latest.rotated = (struct line_pair){call.key, call.value};
+        news->latest.proof = proof;
+        (void)pthread_mutex_unlock(&news->lock);
+    }
+}
+
+static void follow_news(struct work *work, struct work_news *news)
+{
+    const struct work_latest before = work->heard;
+    union access_object object;
+    struct line_call call;
+
+    (void)pthread_mutex_lock(&news->lock);
+    work->heard = news->latest;
+    (void)pthread_mutex_unlock(&news->lock);
+    if (!tag_equal(work->heard.created, before.created)) {
+        begin(work, &call, LINE_READ, work->heard.created);
+        work->access->methods->read(work->access, &call, &object);
+        end(work, &call);
+        if (call.outcome == LINE_OK) {
+            learn(work, call.key, object);
+        }
+    }
+    if (!tag_equal(work->heard.rotated.value, before.rotated.value)) {
+        begin(work, &call, LINE_VERIFY, work->heard.rotated.key);
+        call.value = work->heard.rotated.value;
+        work->access->methods->verify(work->access, &work->heard.proof, &call);
+        end(work, &call);
+    }
+}
+
+/* ---- probes ---- */
+
+static bool probe(struct work *work, struct tag key, bool signs)
+{
+    struct line_call call;
+
+    begin(work, &call, LINE_PROBE, key);
+    access_probe(work->options->probe, work->pin, signs, &call);
+    record_end(work->record, &call);
+    return call.outcome == LINE_OK;
+}
+
+/* A call has failed. If a new client can read @known, or with @signs use it, try the same for as
+ * long as the checker is patient, and then ask a new client again. A gateway on another host may
+ * reach other nodes than a probe. */
+static void examine(struct work *work, struct known_key *known, bool signs)
+{
+    const struct tag client = work->access->client;
+    uint64_t end_ms;
+
+    if (!work->failed || work->options->probe == NULL || work->access->far ||
+        work->access->linearizable || !probe(work, known->key, signs)) {
+        return;
+    }
+    end_ms = clock_monotonic_ms() + TRUTH_PATIENCE_US / 1000;
+    do {
+        (void)nanosleep(&(struct timespec){.tv_nsec = RETRY_NS}, NULL);
+        (signs ? sign : read)(work, known);
+        if (!work->failed || !tag_equal(client, work->access->client)) {
+            return;
+        }
+    } while (clock_monotonic_ms() <= end_ms);
+    (void)probe(work, known->key, signs);
+}
+
 static void step(struct work *work)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -212,8 +322,20 @@ static void step(struct work *work)
 
     drop_destroyed(work, now_ms);
     if (now_ms - work->listed_ms >= LIST_INTERVAL_MS) {
-        work->listed_ms = now_ms;
         list(work);
+        if (work->failed && work->count > 0) {
+            examine(work, &work->keys[below(work, work->count)], false);
+        }
+        if (work->options->news != NULL) {
+            follow_news(work, work->options->news);
+        }
+        work->listed_ms = clock_monotonic_ms(); /* a slow list leaves time for other calls */
+        return;
+    }
+    if (work->access->methods->rotate != NULL && work->options->news != NULL &&
+        !work->options->only_uses && now_ms - work->rotated_ms >= ROTATE_INTERVAL_MS) {
+        rotate(work, work->options->news);
+        work->rotated_ms = clock_monotonic_ms();
         return;
     }
     if (work->options->only_uses && work->count == 0) {
@@ -232,8 +354,10 @@ static void step(struct work *work)
         change(work, known);
     } else if (choice < 50) {
         read(work, known);
+        examine(work, known, false);
     } else {
         sign(work, known);
+        examine(work, known, work->options->news == NULL); /* a probe uses no key of a gateway */
     }
 }
 

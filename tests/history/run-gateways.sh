@@ -73,6 +73,7 @@ run start_gateway 1
 run start_gateway 2
 
 # --- mistakes
+check "a command has the help too" prints '^usage: ' "$history" run --help
 none=("$history" run "${own[@]}" "${small[@]}" --out "$work/none")
 check_refused "an address needs its port" 2 'as HOST:PORT' "${none[@]}" --kmip "$host"
 check_refused "Transit needs a token" 2 'token-file go together' "${none[@]}" --transit "$host:8211"
@@ -98,6 +99,7 @@ for recorder in kmip transit; do
     check "$recorder: a new connection is a new client" soon eval "[ \$(clients $recorder) -gt 3 ]"
 done
 check "KMIP has destroyed a key" wait_for 60 has kmip '"op":"destroy".*"result":"ok"'
+check "Transit has verified with a new version" wait_for 60 has transit '"op":"verify".*"result":"ok"'
 check "the recorders end in order" eval 'process_stop kmip && process_stop transit'
 
 # --- the verdict
@@ -108,6 +110,7 @@ for recorder in kmip transit; do
     check_refused "$recorder: a lost change is found" 1 '^stale read' plant_call $recorder stale
 done
 check_refused "a key that decrypts differently is found" 1 '^changed public key' plant kmip '0~2s/"public":"../"public":"/'
+check_refused "good data that is refused is found" 1 '^false invalid' plant transit '/"op":"verify"/s/"ok"/"invalid"/'
 check_refused "a wrong signature is found" 1 '^wrong signature' plant transit 's/"signature":"..../"signature":"0000/'
 
 # --- a game day, with a client of the library beside them, and one gateway still dead

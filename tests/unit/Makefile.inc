@@ -564,6 +564,7 @@ tests_unit_history_unit_SOURCES = \
 	tests/unit/history/test_report.c \
 	tests/unit/history/test_tag.c \
 	tests/unit/history/test_trace.c \
+	tests/unit/history/test_truth.c \
 	tests/unit/history/test_work.c \
 	tests/unit/fixture/fake_clock.c \
 	tests/unit/fixture/history_model.c \

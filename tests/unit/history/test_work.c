@@ -137,8 +137,14 @@ static void fake_forget(union access_object object)
 }
 
 static const struct access_methods methods = {
-    fake_login, fake_create, fake_change, fake_destroy, fake_read,
-    fake_list,  fake_sign,   fake_forget, NULL,
+    .login = fake_login,
+    .create = fake_create,
+    .change = fake_change,
+    .destroy = fake_destroy,
+    .read = fake_read,
+    .list = fake_list,
+    .sign = fake_sign,
+    .forget = fake_forget,
 };
 
 /* Returns the trace of CALLS calls. */
