@@ -75,6 +75,8 @@ row damage long alone in_gcc cluster \
     'cuts, changes and removes each file of a large log' tests/torture/run-damage.sh
 row rounds all,long idle in_gcc cluster,host \
     'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
+row outages long idle in_gcc cluster,host \
+    'failing lines, recoveries and restores under two gateways and their clients; needs root' tests/chaos/run-outages.sh
 row year all,long idle in_gcc cluster \
     'generated years of commands, clock jumps and losses' 'tests/year/*'
 row monitoring long idle in_gcc cluster,host,monitoring \
@@ -144,7 +146,7 @@ row portable long alone in_gcc cluster,portable,arm64,emulator \
 row windows long alone in_gcc cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java, the provider' 'tests/ports/run-windows-*'
 
-# The pieces of --long. The rounds and the years are in two, each with a seed of its own.
+# The pieces of --long. The rounds, the years and the outages are in several, each with a seed of its own.
 piece_parts=(
     [1]='rounds sim replay'
     [2]='rounds search fuzz'
@@ -154,6 +156,9 @@ piece_parts=(
     [6]='damage portable'
     [7]='interop windows'
     [8]='package monitoring scarce year'
+    [9]='outages'
+    [10]='outages'
+    [11]='outages'
 )
 
 # The variables that size the campaigns, in the other sizes and in --long. With "-", the test decides.
@@ -162,6 +167,7 @@ SIM_SEEDS 92 2300
 SIM_EACH_RULE no yes
 TORTURE_ROUNDS 20 300
 CHAOS_ROUNDS - 250
+OUTAGE_ROUNDS - 170
 YEAR_SEEDS - 25
 SEARCH_STATES 130 0
 SEARCH_WALKS 3 15

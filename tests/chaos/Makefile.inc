@@ -1,8 +1,9 @@
 # Scenarios of faults on real clusters.
-CHAOS = tests/chaos/run-chaos.sh tests/chaos/run-faults.sh tests/chaos/run-hosts.sh tests/chaos/run-rounds.sh
+CHAOS = tests/chaos/run-chaos.sh tests/chaos/run-faults.sh tests/chaos/run-hosts.sh tests/chaos/run-outages.sh \
+	tests/chaos/run-rounds.sh
 dist_check_SCRIPTS += $(CHAOS)
 TESTS += $(CHAOS)
-EXTRA_DIST += tests/chaos/lib.sh tests/chaos/echo.py
+EXTRA_DIST += tests/chaos/lib.sh tests/chaos/echo.py tests/chaos/uses.py
 
 check_PROGRAMS += tests/chaos/qh-distance
 tests_chaos_qh_distance_SOURCES = tests/chaos/distance.c

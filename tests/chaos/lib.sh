@@ -22,6 +22,7 @@ faults=$work/faults.jsonl
 net=10.97.1 # in a network that only this scenario has
 router=$net.254 # the scenario's own address
 declare -A region_of=([alpha]=east [beta]=east [gamma]=west [delta]=west [omega]=north)
+voters=(alpha beta gamma delta omega)
 node_lines=() # more lines for the configuration of each node
 
 hosts_remove() { rm -rf "${QH_HOSTS%/*}"; }
@@ -124,10 +125,10 @@ plan_host() { # NAME REGION
         "$work/run-$1" "$work/$1.yaml"
 }
 
-# A quad with a witness, and the head of its plan. Each replica needs an entry in region_of.
+# The cluster of $voters, by default a quad with a witness, and the head of its plan. Each replica needs an entry in region_of.
 cluster_apart() { # [REPLICA...]
     local name role number=0
-    local -a names=(alpha beta gamma delta omega "$@")
+    local -a names=("${voters[@]}" "$@")
 
     echo 1 >/proc/sys/net/ipv4/ip_forward
     at_end nodes_end
@@ -179,8 +180,34 @@ status_says() { # PATTERN
     prints "$1" "$quadhsm" cluster status
 }
 
-is_healthy() { status_says 'healthy: 5 of 5'; }
+is_healthy() { status_says "healthy: ${#voters[@]} of ${#voters[@]}"; }
 
 logged() { # FAULT TARGET
     grep -Eq "^\{\"time\":[0-9]+\.[0-9]{3},\"end\":[0-9]+\.[0-9]{3},\"fault\":\"$1\",\"target\":\"$2\"\}$" "$faults"
+}
+
+# ---- game days with recorded clients
+
+out=$work/out
+
+game_day() { # [OPTION...]: shows its progress, because a campaign takes long
+    "$chaos" run "$plan" --out "$out" "$@" 2>&1 | tee "$work/said" | sed -u 's/^/    /'
+    return "${PIPESTATUS[0]}"
+}
+said() { grep -Eq "$1" "$work/said"; } # PATTERN
+
+# ssh starts a server for each connection, in the network of the client's host.
+ssh_make() {
+    install -d -m 755 /run/sshd # as Debian's unit does
+    ssh-keygen -q -t ed25519 -N '' -f "$work/host" && ssh-keygen -q -t ed25519 -N '' -f "$work/user" || return 1
+    printf '%s\n' "HostKey $work/host" "AuthorizedKeysFile $work/user.pub" 'PermitRootLogin prohibit-password' \
+        'StrictModes no' 'UsePAM no' >"$work/sshd.conf"
+    echo "* $(cut -d' ' -f1,2 "$work/host.pub")" >"$work/known_hosts"
+    printf '%s\n' "IdentityFile $work/user" 'IdentitiesOnly yes' 'IdentityAgent none' \
+        "UserKnownHostsFile $work/known_hosts" >"$work/ssh.conf"
+}
+
+ssh_host_add() { # NAME: of a network
+    printf 'Host %s\n  ProxyCommand nsenter --net=/proc/%s/ns/net %s -i -f %s -E %s\n' "$1" "${process_pid[net-$1]}" \
+        "$(command -v sshd)" "$work/sshd.conf" "$work/sshd.log" >>"$work/ssh.conf"
 }

@@ -17,28 +17,10 @@ seed=${QH_SEED:-175880}
 repairs_min=$((rounds / 150))
 # The first two long faults of the fixed seed kill the leader and cut off the witness.
 [ -n "${QH_SEED:-}" ] || repairs_min=$((rounds >= 20 && repairs_min == 0 ? 1 : repairs_min))
-out=$work/out
-
-game_day() { # shows its progress, because a campaign takes long
-    "$chaos" run "$plan" --out "$out" 2>&1 | tee "$work/said" | sed -u 's/^/    /'
-    return "${PIPESTATUS[0]}"
-}
-said() { grep -Eq "$1" "$work/said"; } # PATTERN
 
 no_signature_failed() {
     grep -E '"op":"sign".*"result":"(refused|unknown)"' "$out"/*.jsonl
     said '^  failed signatures: 0$'
-}
-
-# ssh starts a server for each connection, in the network of the client's host.
-ssh_make() {
-    install -d -m 755 /run/sshd # as Debian's unit does
-    ssh-keygen -q -t ed25519 -N '' -f "$work/host" && ssh-keygen -q -t ed25519 -N '' -f "$work/user" || return 1
-    printf '%s\n' "HostKey $work/host" "AuthorizedKeysFile $work/user.pub" 'PermitRootLogin prohibit-password' \
-        'StrictModes no' 'UsePAM no' >"$work/sshd.conf"
-    echo "* $(cut -d' ' -f1,2 "$work/host.pub")" >"$work/known_hosts"
-    printf '%s\n' "IdentityFile $work/user" 'IdentitiesOnly yes' 'IdentityAgent none' \
-        "UserKnownHostsFile $work/known_hosts" >"$work/ssh.conf"
 }
 
 client_host_make() { # NAME REGION ADDRESS
@@ -46,8 +28,7 @@ client_host_make() { # NAME REGION ADDRESS
     network_make "$1" "$3"
     run client_make "$1" apps
     echo "region: $2" >>"$work/$1/client.yaml"
-    printf 'Host %s\n  ProxyCommand nsenter --net=/proc/%s/ns/net %s -i -f %s -E %s\n' "$1" "${process_pid[net-$1]}" \
-        "$(command -v sshd)" "$work/sshd.conf" "$work/sshd.log" >>"$work/ssh.conf"
+    ssh_host_add "$1"
 }
 
 # A name matters when a connection is made, so a fault of DNS shows most together with another fault. The name server is
@@ -102,7 +83,7 @@ regions_apart east north 160
 regions_apart west north 250
 cat >>"$plan" <<END
 ssh: {config: ssh.conf, program: $chaos}
-random: {rounds: $rounds, seed: $seed, at_least: 3s, for: 4s, pause: 0, clients: true, long_every: 10, long_for: 11s,
+random: {rounds: $rounds, at_least: 3s, for: 4s, pause: 0, clients: true, long_every: 10, long_for: 11s,
          faults: [$kinds],
          targets: [alpha, beta, gamma, delta, omega, rho, sigma, leader, leader, leader, east, west]}
 workload:
@@ -117,7 +98,7 @@ END
 process_start outages "$BASH" -c "$(declare -f dns_outages); dns_outages"
 process_start preference "$BASH" -c "$(declare -f preference_changes); preference_changes \"\$@\"" bash \
     "$quadhsm" cluster prefer --password-file "$so_password"
-game_day
+game_day --seed "$seed"
 check "the game day succeeds" test $? = 0
 process_stop outages 2>/dev/null
 process_stop preference 2>/dev/null
