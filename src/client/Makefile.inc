@@ -16,6 +16,7 @@ libqh_client_la_SOURCES = \
 	src/client/api/name.c \
 	src/client/api/object.c src/client/api/object.h \
 	src/client/api/parameter_set.c src/client/api/parameter_set.h \
+	src/client/api/serving.c src/client/api/serving.h \
 	src/client/api/token.c src/client/api/token.h \
 	src/client/api/use.c src/client/api/use_source.h \
 	src/client/api/use_item.c src/client/api/use_item.h \

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/api/latest.h"
 #include "client/api/token.h"
 #include "client/call/call.h"
 #include "client/core/error.h"
@@ -67,6 +68,7 @@ static int open_token(struct quadhsm *handle, const Quadhsm__Response *response,
 static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
                   struct quadhsm_token **ret_token, struct credential_caller *ret_caller)
 {
+    struct haste usual = haste_of_thread();
     Quadhsm__Request request;
     Quadhsm__Response *response;
     enum qh_err err;
@@ -76,9 +78,11 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
     request.level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
     request.op_case = QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN;
     request.credential_login = login;
+    haste_set((struct haste){usual.deadline_ms, latest_end_ms()});
     err = client_call(handle, &request, &response);
+    haste_set(usual);
     if (err != QH_OK) {
-        return error_public(err);
+        return error_public(err == QH_ENOQUORUM ? latest_doubt(QH_EPIN) : err);
     }
     error = open_token(handle, response, login->access_key_id.len > 0, ret_token, ret_caller);
     wire_message_free(&response->base);

@@ -6,6 +6,7 @@
  *
  *   QUADHSM_EPIN          no user has this credential, or it has ended
  *   QUADHSM_EPERM         this client is not enrolled as a gateway, or may not act for the user
+ *   QUADHSM_ENOQUORUM     only nodes without a majority have refused the credential (latest.h)
  *   QUADHSM_EUNSUPPORTED  a node runs a version without credentials
  *
  * A login ends with its credential. Calls with its token then fail with QUADHSM_ETICKET.

@@ -49,6 +49,10 @@ static int call(struct quadhsm_token *token, Quadhsm__Request *request, size_t c
 
     if (err == QH_OK) {
         err = take_objects(response, count, exact, ret_objects);
+        if (err == QH_ENOMEM && response->objects->objects[0]->ref->session.len == 0) {
+            error_set_detail("the change was made, but there is no memory for its answer");
+            err = QH_EUNKNOWN;
+        }
         wire_message_free(&response->base);
     }
     if (err == QH_OK) {

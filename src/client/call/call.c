@@ -223,6 +223,22 @@ static void end_round(struct call *call, uint64_t now_ms)
     call_move(call, CALL_PAUSED);
 }
 
+/* Wrong tokens must not keep the threads of a gateway waiting for nodes that are known to be down.
+ * Such nodes are chosen last. */
+static bool is_in_vain(const struct call *call)
+{
+    bool in_vain = call->credential_unknown && call->state == CALL_WAITING;
+
+    if (in_vain) {
+        handle_lock(call->handle);
+        for (size_t i = 0; i < call->attempt_count; i++) {
+            in_vain = in_vain && call->attempts[i].endpoint->health.state == HEALTH_DOWN;
+        }
+        handle_unlock(call->handle);
+    }
+    return in_vain;
+}
+
 static void give_up(struct call *call)
 {
     for (size_t i = 0; i < call->attempt_count; i++) {
@@ -288,7 +304,7 @@ static void step(struct call *call)
 
     call_follow_queue(call);
     renew(call, now_ms);
-    if (is_over(call, now_ms)) {
+    if (is_over(call, now_ms) || is_in_vain(call)) {
         give_up(call);
     } else if ((round_due || next_due) && is_worked_on(call, now_ms)) {
         watch(call, now_ms);
@@ -389,7 +405,7 @@ static void conclude(struct call *call)
         return;
     }
     if (call->credential_unknown) {
-        call->result = QH_EPIN;
+        call->result = QH_ENOQUORUM;
         error_set_detail("only nodes without a majority have checked it, and they do not know a "
                          "credential that was added elsewhere (%s)",
                          call->report.text);

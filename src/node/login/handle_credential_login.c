@@ -347,8 +347,11 @@ static void caught_up(struct request *request)
 static bool may_be_behind(const struct request *request)
 {
     uint64_t known_ms = atomic_load(&request->node->credentials_known_ms);
+    struct bytes token = wire_span(request->message->credential_login->token);
+    bool malformed =
+        token.size > 0 && token.size != BEARER_SESSION_LENGTH && !bearer_is_token(token);
 
-    return !request->confirmed &&
+    return !request->confirmed && !malformed &&
            (known_ms == 0 || request->began_ns / 1000000u >= known_ms + CATCH_UP_MS);
 }
 
@@ -364,10 +367,8 @@ static void run(struct request *request)
         request_answer(request, err, detail);
     } else if (atomic_load(&request->node->has_leader)) {
         control_wait(request, 0, true, caught_up);
-    } else if (err == QH_EPIN) {
-        request_answer(request, QH_ENOQUORUM, DETAIL_CREDENTIAL_UNKNOWN);
     } else {
-        request_answer(request, err, detail);
+        request_answer(request, QH_ENOQUORUM, DETAIL_CREDENTIAL_UNKNOWN);
     }
 }
 

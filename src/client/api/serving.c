@@ -1,0 +1,92 @@
+/* Asks whether partitions are served. See serving.h. */
+#include "client/api/serving.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "client/api/latest.h"
+#include "client/call/call.h"
+#include "client/cluster/handle.h"
+#include "client/core/error.h"
+#include "wire/frame.h"
+
+static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request,
+                              Quadhsm__Response **ret_response)
+{
+    enum qh_err err;
+
+    request->level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
+    haste_set((struct haste){.end_ms = latest_end_ms()});
+    err = client_call(handle, request, ret_response);
+    haste_set((struct haste){0});
+    return err;
+}
+
+/* A node judges the client and the partition before it misses the login. */
+static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *slot)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
+    Quadhsm__Response *response;
+    enum qh_err err;
+
+    request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
+    request.user_list = &list;
+    request.partition = slot->partition;
+    err = call_briefly(handle, &request, &response);
+    if (err == QH_OK) {
+        wire_message_free(&response->base);
+    }
+    return err == QH_ENOLOGIN ? QH_OK : err;
+}
+
+static QH_RESULT check_any(struct quadhsm *handle, const Quadhsm__SlotList *slots, const char *name,
+                           size_t *first)
+{
+    enum qh_err err = QH_ENOTFOUND;
+
+    error_set_detail("this client may use no such partition: see quadhsm client list");
+    for (size_t i = 0; i < slots->n_slots && err != QH_OK; i++) {
+        size_t index = (*first + i) % slots->n_slots;
+
+        if (name == NULL || strcmp(slots->slots[index]->name, name) == 0) {
+            err = check_partition(handle, slots->slots[index]);
+            *first = err == QH_OK ? index : *first;
+        }
+    }
+    return err;
+}
+
+/* A connection can outlive the certificate, but no new one can be made. */
+static bool certificate_has_ended(struct quadhsm *handle)
+{
+    uint64_t ends_unix_s;
+
+    handle_lock(handle);
+    ends_unix_s = renewal_state_ends_unix_s(&handle->renewal);
+    handle_unlock(handle);
+    return clock_unix_ms() / 1000 >= ends_unix_s;
+}
+
+int serving_check(struct quadhsm *handle, const char *name, size_t *first)
+{
+    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
+    Quadhsm__Response *response;
+    enum qh_err err;
+
+    if (certificate_has_ended(handle)) {
+        error_set_detail("this client's certificate has ended: run quadhsm client renew");
+        return QUADHSM_ETLS;
+    }
+    request.op_case = QUADHSM__REQUEST__OP_SLOTS;
+    request.slots = &slots;
+    err = call_briefly(handle, &request, &response);
+    if (err == QH_OK) {
+        err = response->result_case == QUADHSM__RESPONSE__RESULT_SLOTS
+                  ? check_any(handle, response->slots, name, first)
+                  : QH_EMALFORMED;
+        wire_message_free(&response->base);
+    }
+    return error_public(err);
+}
