@@ -41,7 +41,7 @@ transit:
 #   key: gateway/kmip.key
 #   connections: 4096
 
-# /metrics for Prometheus and /health, without TLS and without a login.
+# /metrics for Prometheus, /ready for load balancers, and /health, without TLS and without a login.
 metrics:
   listen: 127.0.0.1:8202
 

@@ -102,6 +102,8 @@ row kmip all wait in_gcc cluster,kmip \
 row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     'each restriction of a key on each path of each interface, and an upgrade with versions' \
     tests/gateway/run-{restrictions,upgrade}.sh
+row minority all wait in_gcc cluster,clouds,kmip,grpc \
+    "the gateway's five protocols beside a node without a majority" tests/gateway/run-minority.sh
 row scarce long wait in_gcc cluster,clouds,kmip,grpc \
     "each allocation of the gateway's requests fails in turn" tests/gateway/run-scarce.sh
 row kms all wait in_gcc cluster,grpc \

@@ -156,6 +156,9 @@ static QH_RESULT serve(void)
         err = work_pool_new(&loop, &gateway.pool);
     }
     if (err == QH_OK) {
+        err = work_pool_new(&loop, &gateway.change_pool);
+    }
+    if (err == QH_OK) {
         err = stats_new(&gateway.stats);
     }
     if (err == QH_OK) {

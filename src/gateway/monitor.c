@@ -1,65 +1,98 @@
 /* The gateway's health check and its port for monitoring. See monitor.h. */
 #include "gateway/monitor.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/version.h"
+#include "client/api/serving.h"
 #include "gateway/core/logins.h"
 #include "gateway/core/stats.h"
 #include "gateway/core/work.h"
-#include "gateway/http/server.h"
+#include "gateway/http/health.h"
 #include "gateway/protocols.h"
 #include "base/promtext.h"
+
+#define PARTITION_QUERY "/ready?partition="
+
+/* A check that is repeated. The worker owns @err, @detail and @first while it runs. */
+struct check {
+    struct work work;
+    const char *good, *bad; /* for the log */
+    bool *verdict;
+    bool running, judged;
+    uint64_t since_ms; /* when it last began or ended */
+    size_t first;      /* for serving_check() */
+    int err;
+    char detail[512];
+};
+
+/* A request for one partition. Those that wait together share a check. */
+struct question {
+    struct work work;
+    struct exchange *exchange;
+    char partition[PARTITION_NAME_LENGTH_MAX + 1];
+    int err;
+};
 
 static struct {
     struct gateway *gateway;
     void *const *states;
     struct gateway_config_port config;
     struct server *server; /* NULL: no port */
-    struct work check;
-    bool checking, judged, stopping;
-    uint64_t since_ms; /* when the last check began or ended */
-    int err;           /* this and @detail belong to the worker during a check */
-    char detail[512];
+    struct work_pool *pool;
+    struct check checks[2];
+    bool stopping;
 } monitor;
 
 /* ---- health ---- */
 
-static void judge(int err, const char *detail)
+static void judge(struct check *check, int err, const char *detail)
 {
-    bool healthy = err == QUADHSM_OK;
+    bool good = err == QUADHSM_OK;
 
-    if (monitor.stopping || (monitor.judged && healthy == monitor.gateway->healthy)) {
+    if (monitor.stopping || (check->judged && good == *check->verdict)) {
         return;
     }
-    monitor.judged = true;
-    monitor.gateway->healthy = healthy;
-    if (healthy) {
-        log_info("the cluster answers");
+    check->judged = true;
+    *check->verdict = good;
+    if (good) {
+        log_info("%s", check->good);
     } else {
-        log_error("the cluster does not answer: %s: %s", quadhsm_error_message(err), detail);
+        log_error("%s: %s: %s", check->bad, quadhsm_error_message(err), detail);
     }
 }
 
+static void note(struct check *check, int err)
+{
+    check->err = err;
+    (void)snprintf(check->detail, sizeof check->detail, "%s", quadhsm_error_detail());
+}
+
 /* Only a node that is ready gives random bytes, and only to an enrolled client. */
-static void check(struct work *work)
+static void check_nodes(struct work *work)
 {
     uint8_t byte;
 
-    (void)work;
-    quadhsm_set_reference(NULL);
-    monitor.err = quadhsm_random(monitor.gateway->handle, &byte, 1);
-    (void)snprintf(monitor.detail, sizeof monitor.detail, "%s", quadhsm_error_detail());
+    note((struct check *)work, quadhsm_random(monitor.gateway->handle, &byte, 1));
+}
+
+static void check_partitions(struct work *work)
+{
+    struct check *check = (struct check *)work;
+
+    note(check, serving_check(monitor.gateway->handle, NULL, &check->first));
 }
 
 static void on_checked(struct work *work)
 {
-    (void)work;
-    monitor.checking = false;
-    monitor.since_ms = uv_now(monitor.gateway->loop);
-    judge(monitor.err, monitor.detail);
+    struct check *check = (struct check *)work;
+
+    check->running = false;
+    check->since_ms = uv_now(monitor.gateway->loop);
+    judge(check, check->err, check->detail);
 }
 
 void monitor_tick(uint64_t now_ms)
@@ -67,13 +100,14 @@ void monitor_tick(uint64_t now_ms)
     if (monitor.server != NULL) {
         port_tick(server_port(monitor.server), now_ms);
     }
-    if (monitor.checking && now_ms >= monitor.since_ms + MONITOR_LATE_MS) {
-        judge(QUADHSM_ETIMEOUT, "run `quadhsm client check` with the gateway's client");
-    }
-    if (!monitor.checking && (!monitor.judged || now_ms >= monitor.since_ms + MONITOR_CHECK_MS)) {
-        monitor.check = (struct work){.run = check, .done = on_checked};
-        monitor.checking = work_submit(monitor.gateway->pool, &monitor.check) == QH_OK;
-        monitor.since_ms = now_ms;
+    for (struct check *check = monitor.checks; check < monitor.checks + 2; check++) {
+        if (check->running && now_ms >= check->since_ms + MONITOR_LATE_MS) {
+            judge(check, QUADHSM_ETIMEOUT, "run `quadhsm client check` with the gateway's client");
+        }
+        if (!check->running && (!check->judged || now_ms >= check->since_ms + MONITOR_CHECK_MS)) {
+            check->running = work_submit(monitor.pool, &check->work) == QH_OK;
+            check->since_ms = now_ms;
+        }
     }
 }
 
@@ -88,13 +122,14 @@ void monitor_stop(void)
 static void show(struct promtext *text)
 {
     const struct gateway *gateway = monitor.gateway;
-    struct work_load load = work_pool_load(gateway->pool);
+    struct work_pool *const pools[] = {gateway->pool, gateway->change_pool, gateway->prompt_pool};
+    struct work_load load = {0};
 
-    if (gateway->prompt_pool != NULL) {
-        struct work_load prompt = work_pool_load(gateway->prompt_pool);
+    for (unsigned i = 0; i < 3 && pools[i] != NULL; i++) {
+        struct work_load part = work_pool_load(pools[i]);
 
-        load.running += prompt.running;
-        load.waiting += prompt.waiting;
+        load.running += part.running;
+        load.waiting += part.waiting;
     }
     promtext_family(text, "quadhsm_gateway_info", PROMTEXT_GAUGE, "The version of the gateway.");
     promtext_value(text, 1, "version", version_text(), NULL);
@@ -116,14 +151,6 @@ static void show(struct promtext *text)
     stats_show(gateway->stats, text);
 }
 
-static void answer(struct exchange *exchange, unsigned status, const char *text)
-{
-    const struct server_answer plain = {
-        .status = status, .type = "text/plain", .body = {(const uint8_t *)text, strlen(text)}};
-
-    server_answer(exchange, &plain);
-}
-
 static void answer_metrics(struct exchange *exchange)
 {
     struct server_answer page = {.status = 200, .type = PROMTEXT_TYPE};
@@ -133,7 +160,7 @@ static void answer_metrics(struct exchange *exchange)
     promtext_init(&text);
     show(&text);
     if (promtext_take(&text, &base, &page.body.size) != QH_OK) {
-        answer(exchange, 500, "out of memory\n");
+        server_answer_text(exchange, 500, "out of memory\n");
         return;
     }
     page.body.base = (const uint8_t *)base;
@@ -141,42 +168,107 @@ static void answer_metrics(struct exchange *exchange)
     free(base);
 }
 
-static bool asks_for(const struct message *message, const char *path)
+static void check_partition(struct work *work)
 {
-    const char *target = message_target(message);
+    int err =
+        serving_check(monitor.gateway->handle, ((struct question *)work)->partition, &(size_t){0});
 
-    return strcspn(target, "?") == strlen(path) && strncmp(target, path, strlen(path)) == 0;
+    for (; work != NULL; work = work->with) {
+        ((struct question *)work)->err = err;
+    }
+}
+
+static void on_partition(struct work *work)
+{
+    struct question *question = (struct question *)work;
+
+    health_answer_ready(monitor.gateway, question->exchange, question->err);
+    free(question);
+}
+
+/* Returns the length of the name, or 0 if @text is no name in the encoding of a query. */
+static size_t decode_name(const char *text, char ret_name[PARTITION_NAME_LENGTH_MAX + 1])
+{
+    size_t length = 0;
+
+    for (; *text != '\0' && length < PARTITION_NAME_LENGTH_MAX; text += *text == '%' ? 3 : 1) {
+        uint8_t byte = (uint8_t)*text;
+
+        if (*text == '&' ||
+            (*text == '%' && sodium_hex2bin(&byte, 1, text + 1, 2, NULL, NULL, NULL) != 0) ||
+            byte == 0) {
+            return 0;
+        }
+        ret_name[length++] = (char)byte;
+    }
+    ret_name[length] = '\0';
+    return *text == '\0' ? length : 0;
+}
+
+static void answer_partition(struct exchange *exchange, const char *text)
+{
+    struct question *question = calloc(1, sizeof *question);
+    size_t length = question != NULL ? decode_name(text, question->partition) : 0;
+
+    if (length > 0) {
+        struct bytes name = {(const uint8_t *)question->partition, length};
+
+        question->exchange = exchange;
+        question->work = (struct work){.run = check_partition,
+                                       .done = on_partition,
+                                       .caller = work_caller(monitor.pool, name),
+                                       .stranger = true,
+                                       .alike = name,
+                                       .group_max = MONITOR_CONNECTIONS_MAX};
+        if (work_submit(monitor.pool, &question->work) == QH_OK) {
+            return;
+        }
+    }
+    if (question != NULL && length == 0) {
+        server_answer_text(exchange, 400, "give the name of one partition\n");
+    } else {
+        server_answer_text(exchange, 500, "out of memory\n");
+    }
+    free(question);
 }
 
 static void on_request(void *unused, struct exchange *exchange)
 {
     const struct message *message = server_message(exchange);
-    bool healthy = monitor.gateway->healthy;
 
     (void)unused;
     if (message->state == MESSAGE_BAD) {
-        answer(exchange, message->status, message->reason);
+        server_answer_text(exchange, message->status, message->reason);
     } else if (strcmp(message->method, "GET") != 0 && strcmp(message->method, "HEAD") != 0) {
-        answer(exchange, 405, "use GET\n");
-    } else if (asks_for(message, "/metrics")) {
+        server_answer_text(exchange, 405, "use GET\n");
+    } else if (message_asks_for(message, "/metrics")) {
         answer_metrics(exchange);
-    } else if (asks_for(message, "/health")) {
-        answer(exchange, healthy ? 200 : 503, healthy ? "ok\n" : "unavailable\n");
-    } else {
-        answer(exchange, 404, "there are only /metrics and /health\n");
+    } else if (strncmp(message_target(message), PARTITION_QUERY, strlen(PARTITION_QUERY)) == 0) {
+        answer_partition(exchange, message_target(message) + strlen(PARTITION_QUERY));
+    } else if (!health_answer(monitor.gateway, exchange)) {
+        server_answer_text(exchange, 404, "there are only /metrics, /health and /ready\n");
     }
 }
 
 QH_RESULT monitor_start(struct gateway *gateway, void *const *states)
 {
     static const struct server_hooks hooks = {.protocol = "metrics", .request = on_request};
+    enum qh_err err = work_pool_new_small(gateway->loop, &monitor.pool);
 
+    monitor.checks[0] = (struct check){.work = {.run = check_nodes, .done = on_checked},
+                                       .good = "the cluster answers",
+                                       .bad = "the cluster does not answer",
+                                       .verdict = &gateway->healthy};
+    monitor.checks[1] = (struct check){.work = {.run = check_partitions, .done = on_checked},
+                                       .good = "a partition is served",
+                                       .bad = "no partition is served",
+                                       .verdict = &gateway->serves};
     monitor.gateway = gateway;
     monitor.states = states;
     monitor.config.listen = gateway->config->metrics_listen;
     monitor.config.connections_max = MONITOR_CONNECTIONS_MAX;
-    if (monitor.config.listen.port == 0) {
-        return QH_OK;
+    if (err != QH_OK || monitor.config.listen.port == 0) {
+        return err;
     }
     return server_open(gateway, &monitor.config, &hooks, &monitor.server);
 }

@@ -6,6 +6,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-cosign.sh \
 	tests/gateway/run-limits.sh \
 	tests/gateway/run-opentofu.sh \
+	tests/gateway/run-minority.sh \
 	tests/gateway/run-restrictions.sh \
 	tests/gateway/run-scarce.sh \
 	tests/gateway/run-sops.sh \
@@ -19,7 +20,8 @@ EXTRA_DIST += tests/gateway/lib.sh tests/gateway/client.sh tests/gateway/compare
 	tests/gateway/bulk.py tests/gateway/limits.py tests/gateway/transit.py tests/gateway/wire.py
 EXTRA_DIST += tests/gateway/clouds.sh tests/gateway/clouds.py
 EXTRA_DIST += tests/gateway/doors.sh tests/gateway/doors.py tests/gateway/native.py tests/gateway/restrictions.py \
-	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py tests/gateway/upgrade.py tests/gateway/scarce.py
+	tests/gateway/restrictions_model.py tests/gateway/restrictions_paths.py tests/gateway/upgrade.py tests/gateway/scarce.py \
+	tests/gateway/minority.py
 
 check_LTLIBRARIES += tests/gateway/scarce.la
 tests_gateway_scarce_la_SOURCES = tests/gateway/scarce.c

@@ -31,13 +31,15 @@ def listens(path: str) -> bool:
 class Gateway:
     """A gateway serves one key to Kubernetes, so each further key needs one without ports."""
 
-    def __init__(self, build: str, key: str, with_ports: bool = True, limit_ms: int = 60000) -> None:
+    def __init__(self, build: str, key: str, with_ports: bool = True, limit_ms: int = 60000, *, timeout_ms: int = 0,
+                 cloud_ms: int = 0, with_metrics: bool = False) -> None:
         self.path = os.path.abspath(f"{key}.sock")
-        lines = [f"client: {client_config('gateway', limit_ms)}", f"deadline_ms: {limit_ms}", "kubernetes:",
+        lines = [f"client: {client_config('gateway', timeout_ms or limit_ms)}", f"deadline_ms: {limit_ms}", "kubernetes:",
                  f"  socket: {self.path}", "  partition: apps", "  user: shop", f"  key: {key}"]
         for name, port in PORTS.items() if with_ports else ():
             lines += [f"{name}:", f"  listen: {ADDRESS.hostname}:{port}", "  certificate: transit.crt", "  key: transit.key"]
-            lines += [f"  deadline_ms: {limit_ms}"] * (name in ("xks", "azure"))
+            lines += [f"  deadline_ms: {cloud_ms or limit_ms}"] * (name in ("xks", "azure"))
+        lines += ["metrics:", f"  listen: {ADDRESS.hostname}:8202"] * with_metrics
         with open(f"{key}.yaml", "w", encoding="ascii") as file:
             file.write("\n".join([*lines, ""]))
         with open("gateway.log", "ab") as log:
@@ -57,10 +59,10 @@ class Gateway:
 
 
 class Https:
-    def __init__(self, protocol: str) -> None:
+    def __init__(self, protocol: str, certificate: str = "") -> None:
         context = ssl.create_default_context(cafile="web.crt")
-        if protocol == "azure":
-            context.load_cert_chain("shop.crt", "shop.key")
+        if certificate:
+            context.load_cert_chain(certificate, "shop.key")
         self.link = http.client.HTTPSConnection(str(ADDRESS.hostname), PORTS[protocol], context=context, timeout=120)
 
     def post(self, path: str, body: bytes, headers: dict[str, str]) -> tuple[int, Any]:
@@ -86,13 +88,14 @@ class Transit(Https):
 
 
 class Xks(Https):
-    def __init__(self) -> None:
+    def __init__(self, region: str = "eu-west-1") -> None:
         super().__init__("xks")
+        self.region = region
 
     def ask(self, name: str, operation: str, **members: Any) -> Any:
         path = f"/kms/xks/v1/keys/{name}/{operation}"
         body = json.dumps({**clouds.METADATA, "encryptionAlgorithm": "AES_GCM", **members}).encode()
-        status, answer = self.post(path, body, clouds.sign(f"https://{self.link.host}:{self.link.port}{path}", body))
+        status, answer = self.post(path, body, clouds.sign(f"https://{self.link.host}:{self.link.port}{path}", body, self.region))
         if status != 200:
             raise Refused(answer["errorName"], answer.get("errorMessage", ""))
         return answer
@@ -105,8 +108,8 @@ class Xks(Https):
 
 
 class Azure(Https):
-    def __init__(self) -> None:
-        super().__init__("azure")
+    def __init__(self, certificate: str = "shop.crt") -> None:
+        super().__init__("azure", certificate)
 
     def ask(self, name: str, version: int, operation: str, value: bytes) -> bytes:
         body = json.dumps({**clouds.CONTEXT, "alg": "A256KWP", "value": clouds.url64(value)}).encode()
@@ -117,9 +120,9 @@ class Azure(Https):
 
 
 class Kmip:
-    def __init__(self) -> None:
+    def __init__(self, certificate: str = "shop.crt") -> None:
         with open("kmip.conf", "w", encoding="ascii") as file:
-            file.write(f"[client]\nhost = {ADDRESS.hostname}\nport = {PORTS['kmip']}\ncertfile = shop.crt\nkeyfile = shop.key\n"
+            file.write(f"[client]\nhost = {ADDRESS.hostname}\nport = {PORTS['kmip']}\ncertfile = {certificate}\nkeyfile = shop.key\n"
                        "ca_certs = web.crt\n")
         self.client = kmip_wire.Client(file.name)
 

@@ -9,8 +9,8 @@ python3 -c 'import importlib.util as u; assert all(map(u.find_spec, ["botocore",
 export VAULT_ADDR=https://$host:8200 VAULT_CACERT=$work/web.crt PYTHONPATH=$top_srcdir/tests/kubernetes
 cd "$work" || exit 1
 
-doors_prepare() {
-    officer client enroll gateway --gateway --partition "$partition" --out "$work/gateway" &&
+doors_prepare() { # [OPTION-OF-ENROLL...]
+    officer client enroll gateway --gateway --partition "$partition" "$@" --out "$work/gateway" &&
         gateway_certificate transit && gateway_certificate shop && gateway_user shop co &&
         gateway_credential add shop --role co --certificate shop.crt &&
         gateway_credential add shop --role co --client gateway &&

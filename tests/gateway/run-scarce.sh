@@ -10,6 +10,7 @@ run cluster_single
 run partition_make apps
 run officer partition rules apps --hand-out on
 run doors_prepare
+run gateway_credential add shop --role co --authority web.crt --common-name newcomer
 run key generate --type aes:256 --name data
 doors_count scarce.py "$bin"
 finish

@@ -117,7 +117,10 @@ check "and so does the health path" soon gateway_answers 503 '"sealed":true' sho
 node_start alpha
 node_start beta
 run soon gateway_answers 200 ed25519 shop GET transit/keys/ed25519
+check "the gateway is ready again" soon curl -fsS "$gateway_metrics/ready"
 run soon officer partition delete apps --force --yes
+check "but not without a partition" soon fails_with 22 503 curl -fsS "$gateway_metrics/ready"
+check "although it is healthy" soon gateway_is_healthy
 check "a deleted partition is not reported as a missing key" soon gateway_answers 403 'partition was deleted' shop GET transit/keys/ed25519
 run soon officer client revoke gateway --yes
 check "a revoked gateway says so" soon gateway_answers 503 'not enrolled' shop POST transit/encrypt/app "$text"

@@ -6,22 +6,30 @@ import itertools
 import json
 import mmap
 import os
+import subprocess
 import sys
 from typing import Any, Callable
 
 import doors
-from kmip_steps import ACTIVE, AES, creation
-from kmip_wire import attribute, field
+from kmip_steps import ACTIVE, AES, REASON, creation
+from kmip_wire import Item, attribute, field
 from native import Refused
 from wire import b64
 
 DOCUMENT = bytes(range(256)) * 12
 SECRET = DOCUMENT[:32]
-# Callers try these again. The first line is for a lack of memory to count the request in its caller's share.
-SERVER_ERRORS = {"429", "ThrottlingException", "TooManyRequests",
-                 "500", "503", "504", "InternalException", "DependencyTimeoutException", "InternalError", "ServiceUnavailable",
+SERVER_ERRORS = {"500", "503", "504", "InternalException", "DependencyTimeoutException", "InternalError", "ServiceUnavailable",
                  "generalfailure", "INTERNAL", "UNAVAILABLE", "RESOURCE_EXHAUSTED"}
 NO_ANSWER = (OSError, EOFError, http.client.HTTPException)
+
+
+def afterwards(ask: Callable[[], Any]) -> Any:
+    """A failed allocation in a handshake with the node can spoil a connection that only the next request uses."""
+    try:
+        return ask()
+    except Refused as refusal:
+        assert refusal.code in SERVER_ERRORS and "TLS" in str(refusal), refusal
+        return ask()
 
 
 class Scarcity:
@@ -30,19 +38,27 @@ class Scarcity:
             file.truncate(8)
             self.left = ctypes.c_int64.from_buffer(mmap.mmap(file.fileno(), 8))
         os.environ["SCARCE_FILE"] = os.path.abspath("scarce")
-        os.environ["LD_PRELOAD"] = f"{build}/tests/gateway/.libs/scarce.so"
-        self.gateway = doors.Gateway(build, "data")
+        self.build = build
+        self.denied = False  # the last answer has said that the request failed
+        self.start()
+
+    def start(self) -> None:
+        os.environ["LD_PRELOAD"] = f"{self.build}/tests/gateway/.libs/scarce.so"
+        self.gateway = doors.Gateway(self.build, "data")
+        del os.environ["LD_PRELOAD"]
 
     def attempt(self, number: int, ask: Callable[[], Any]) -> tuple[bool, Any]:
         """Returns whether the request has that many allocations, and its result or None."""
         self.left.value = number
-        result = None
+        result, self.denied = None, False
         try:
             result = ask()
         except Refused as refusal:
+            self.denied = refusal.code != "504" and "look whether the change has happened" not in str(refusal)
             if refusal.code not in SERVER_ERRORS:
                 print(f"FAILED: allocation {number} is no server's error: {refusal}")
         except json.JSONDecodeError as error:
+            self.denied = True
             assert not error.doc, f"allocation {number}: the answer is no JSON: {error.doc}"
         except TimeoutError:
             print(f"FAILED: allocation {number}: the request hangs")
@@ -61,6 +77,21 @@ class Scarcity:
                 door, failures = connect(), failures + 1
                 result = ask(door)
             assert is_right(door, result), f"{what}: allocation {number}: a wrong result: {result}"
+            if not reached:
+                break
+        print(f"{'ok' if failures else 'FAILED'}: {what}: {failures} of {number - 1} failed allocations end the request", flush=True)
+
+    def sweep_fresh(self, what: str, prepare: Callable[[], Callable[[], Any]], count: Callable[[], int] | None = None) -> None:
+        """For a request that differs each time. COUNT grows by one with each change."""
+        failures = 0
+        for number in itertools.count(1):
+            ask, before = afterwards(prepare), afterwards(count) if count else 0
+            reached, result = self.attempt(number, ask)
+            assert self.gateway.process.poll() is None, f"{what}: allocation {number} has ended the gateway"
+            failures += result is None
+            made = afterwards(count) - before if count else 0
+            if count and made not in ({1} if result is not None else {0} if self.denied else {0, 1}):
+                print(f"FAILED: {what}: allocation {number}: {made} changes, the result {result}, denied={self.denied}")
             if not reached:
                 break
         print(f"{'ok' if failures else 'FAILED'}: {what}: {failures} of {number - 1} failed allocations end the request", flush=True)
@@ -101,10 +132,89 @@ def others(scarcity: Scarcity) -> None:
                    lambda _, result: result.items == attributes)
 
 
+def connected(door: Any, ask: Callable[[Any], Any]) -> Callable[[], Any]:
+    """The allocations of a handshake stay out of the sweep."""
+    if isinstance(door, doors.Https):
+        door.link.request("GET", "/health")
+        door.link.getresponse().read()
+    return lambda: ask(door)
+
+
+def changes(scarcity: Scarcity) -> None:
+    numbers = itertools.count(1)
+
+    def fetch(path: str) -> Any:
+        door = doors.Transit()
+        door.link.request("GET", f"/v1/transit/{path}", headers=door.headers)
+        response = door.link.getresponse()
+        if response.status != 200:
+            raise Refused(str(response.status), response.read().decode())
+        return json.load(response)["data"]
+
+    def rotation() -> Callable[[], Any]:
+        names.append(f"turned{next(numbers)}")
+        doors.Transit().ask(f"keys/{names[-1]}")
+        return connected(doors.Transit(), lambda door: door.ask(f"keys/{names[-1]}/rotate"))
+
+    def on_new_key(operation: str, *more: Item) -> Callable[[], Any]:
+        door = doors.Kmip()
+        uuid = door.ask("Create", *creation(*AES))["UniqueIdentifier"]
+        return lambda: door.ask(operation, uuid, *more)
+
+    def located(*attributes: Item) -> int:
+        return len(doors.Kmip().ask("Locate", *attributes).items)
+
+    names: list[str] = []
+    scarcity.sweep_fresh("KMIP revokes", lambda: on_new_key("Revoke", REASON), lambda: located(attribute("State", "Deactivated")))
+    scarcity.sweep_fresh("KMIP replaces", lambda: on_new_key("ReKey"), located)
+    scarcity.sweep_fresh("KMIP destroys", lambda: on_new_key("Destroy"), lambda: -located())
+    scarcity.sweep_fresh("KMIP creates", lambda: connected(doors.Kmip(), lambda door: door.ask("Create", *creation(*AES))), located)
+    scarcity.sweep_fresh("Transit creates", lambda: connected(doors.Transit(), lambda door: door.ask(f"keys/new{next(numbers)}")),
+                         lambda: len(fetch("keys?list=true")["keys"]))
+    scarcity.sweep_fresh("Transit rotates", rotation, lambda: int(fetch(f"keys/{names[-1]}")["latest_version"]))
+
+
+def logins(scarcity: Scarcity) -> None:
+    """The gateway has no login yet for a new certificate, session token or region."""
+    regions = (f"region-{number}" for number in itertools.count(1))
+
+    def newcomer() -> str:
+        subprocess.run(["openssl", "req", "-x509", "-key", "shop.key", "-subj", "/CN=newcomer", "-CA", "web.crt", "-CAkey", "web.key",
+                        "-addext", "basicConstraints=CA:FALSE", "-out", "newcomer.crt"], check=True)
+        return "newcomer.crt"
+
+    def session(door: doors.Https) -> str:
+        status, body = door.post("/v1/auth/cert/login", b"{}", {})
+        if status != 200:
+            raise Refused(str(status), str(body))
+        return str(body["auth"]["client_token"])
+
+    def with_session() -> Callable[[], Any]:
+        door = doors.Transit()
+        door.headers = {"X-Vault-Token": session(doors.Https("transit", "shop.crt"))}
+        return connected(door, lambda _: door.ask("encrypt/data", plaintext=""))
+
+    def restarted() -> Callable[[], Any]:
+        scarcity.gateway.process.kill()
+        scarcity.gateway.process.wait()
+        scarcity.start()
+        doors.Transit().ask("encrypt/data", plaintext="")
+        return connected(doors.Kubernetes(scarcity.gateway), lambda door: door.encrypt(SECRET))
+
+    scarcity.sweep_fresh("Transit logs in by a certificate", lambda: connected(doors.Https("transit", "shop.crt"), session))
+    scarcity.sweep_fresh("Transit logs in by a token", with_session)
+    scarcity.sweep_fresh("XKS logs in", lambda: connected(doors.Xks(next(regions)), lambda door: door.encrypt("data", SECRET)))
+    scarcity.sweep_fresh("Azure logs in", lambda: connected(doors.Azure(newcomer()), lambda door: door.ask("data", 1, "wrapkey", SECRET)))
+    scarcity.sweep_fresh("KMIP logs in", lambda: connected(doors.Kmip(newcomer()), lambda door: door.ask("DiscoverVersions")))
+    scarcity.sweep_fresh("Kubernetes logs in", restarted)
+
+
 def main() -> None:
     scarcity = Scarcity(sys.argv[1])
     transit(scarcity)
     others(scarcity)
+    changes(scarcity)
+    logins(scarcity)
     scarcity.gateway.stop()
 
 

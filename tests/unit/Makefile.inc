@@ -883,6 +883,7 @@ tests_unit_raft_glue_net_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=socket_look_up
 UNIT_TESTS += tests/unit/gateway/core/unit
 tests_unit_gateway_core_unit_SOURCES = \
 	tests/unit/gateway/core/test_jsonmem.c \
+	tests/unit/gateway/core/test_latest.c \
 	tests/unit/gateway/core/test_logins.c \
 	tests/unit/gateway/core/test_share.c \
 	tests/unit/gateway/core/test_work.c

@@ -4,27 +4,32 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "base/clock.h"
 #include "client/core/haste.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
-#include "gateway/http/server.h"
+#include "gateway/http/health.h"
 
 #define STACK_WIPE_SIZE 32768u /* bytes of a worker's stack that an operation can have used */
+#define LOOK_MS 5u             /* between two looks at the requests that wait for a login */
 
 struct proxy {
     struct gateway *gateway;
     const struct proxy_cloud *cloud;
     unsigned deadline_ms;
     struct server *server;
+    LIST_HEAD(, request) waiting; /* for a login */
+    uv_timer_t timer;             /* it runs while a request waits */
 };
 
 /* A worker owns the request while its work is queued or runs, and otherwise the loop's thread. */
 struct request {
     struct work work;
     struct logins_wait wait;
-    const struct proxy *proxy;
+    LIST_ENTRY(request) in_waiting;
+    struct proxy *proxy;
     struct exchange *exchange;
     uint64_t end_ms; /* of clock_monotonic_ms() */
     struct credential_scope scope;
@@ -128,6 +133,13 @@ static void refuse(struct request *request, enum proxy_fault fault, const char *
     finish(request);
 }
 
+/* @err is from a share, and @reason is for a caller who has its share. */
+static void refuse_share(struct request *request, enum qh_err err, const char *reason)
+{
+    refuse(request, err == QH_EBUSY ? PROXY_THROTTLED : PROXY_INTERNAL,
+           err == QH_EBUSY ? reason : "out of memory");
+}
+
 /* ---- the work ---- */
 
 static void authenticate(struct request *request);
@@ -184,6 +196,7 @@ static void admit(struct request *request)
 {
     const struct proxy *proxy = request->proxy;
     struct login *login = request->login;
+    enum qh_err err;
 
     if (proxy->cloud->verify != NULL &&
         !proxy->cloud->verify(server_message(request->exchange), login->who.signing_key)) {
@@ -197,9 +210,9 @@ static void admit(struct request *request)
     if (!prefix_fits(&request->call)) {
         refuse(request, PROXY_PATH,
                "the prefix of the path is not the partition of this credential; give its name");
-    } else if (!server_admit(request->exchange, login->caller, request)) {
-        refuse(request, PROXY_THROTTLED,
-               "this user has its share of the requests in progress; send fewer at once");
+    } else if ((err = server_admit(request->exchange, login->caller, request)) != QH_OK) {
+        refuse_share(request, err,
+                     "this user has its share of the requests in progress; send fewer at once");
     } else if (work_submit(proxy->gateway->prompt_pool, &request->work) != QH_OK) {
         refuse(request, PROXY_INTERNAL, "out of memory");
     }
@@ -209,6 +222,7 @@ static void on_login(struct logins_wait *wait, struct login *login, int err, con
 {
     struct request *request = (struct request *)((char *)wait - offsetof(struct request, wait));
 
+    LIST_REMOVE(request, in_waiting);
     if (login == NULL) {
         (void)proxy_call_fail_login(&request->call, err, detail);
         finish(request);
@@ -217,6 +231,24 @@ static void on_login(struct logins_wait *wait, struct login *login, int err, con
     request->login = login;
     request->fresh = true;
     admit(request);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    struct proxy *proxy = timer->data;
+    uint64_t now_ms = clock_monotonic_ms();
+
+    for (struct request *request = LIST_FIRST(&proxy->waiting), *next; request != NULL;
+         request = next) {
+        next = LIST_NEXT(request, in_waiting);
+        if (now_ms >= request->end_ms) {
+            logins_cancel(&request->wait);
+            on_login(&request->wait, NULL, QUADHSM_ETIMEOUT, "the login has not ended in time");
+        }
+    }
+    if (LIST_EMPTY(&proxy->waiting)) {
+        (void)uv_timer_stop(timer);
+    }
 }
 
 static void authenticate(struct request *request)
@@ -232,12 +264,17 @@ static void authenticate(struct request *request)
         admit(request);
         return;
     }
-    if (!server_admit_stranger(request->exchange)) {
-        refuse(request, PROXY_THROTTLED,
-               "this address has its share of the logins in progress; try again");
+    err = server_admit_stranger(request->exchange);
+    if (err != QH_OK) {
+        refuse_share(request, err,
+                     "this address has its share of the logins in progress; try again");
         return;
     }
     request->wait.done = on_login;
+    if (LIST_EMPTY(&request->proxy->waiting)) {
+        (void)uv_timer_start(&request->proxy->timer, on_timer, LOOK_MS, LOOK_MS);
+    }
+    LIST_INSERT_HEAD(&request->proxy->waiting, request, in_waiting);
     err = signs ? logins_begin_scope(logins, &request->scope, link->source, &request->wait)
                 : logins_begin_certificate(logins, link->tls, link->source, &request->wait);
     if (err != QH_OK) {
@@ -272,30 +309,13 @@ static bool inspect(struct request *request, const struct message *message)
     return wrong == NULL || proxy_call_fail(call, PROXY_STRANGER, "%s", wrong);
 }
 
-/* A load balancer can neither sign nor log in. */
-static bool answer_health(const struct proxy *proxy, struct exchange *exchange)
-{
-    const struct message *message = server_message(exchange);
-    const char *text = proxy->gateway->healthy ? "ok\n" : "unavailable\n";
-    const struct server_answer answer = {.status = proxy->gateway->healthy ? 200 : 503,
-                                         .type = "text/plain",
-                                         .body = {(const uint8_t *)text, strlen(text)}};
-
-    if (message->state != MESSAGE_COMPLETE || strcmp(message->method, "GET") != 0 ||
-        strcmp(message_target(message), "/health") != 0) {
-        return false;
-    }
-    server_answer(exchange, &answer);
-    return true;
-}
-
 static void on_request(void *data, struct exchange *exchange)
 {
     static const struct server_answer no_memory = {.status = 500, .type = "application/json"};
-    const struct proxy *proxy = data;
+    struct proxy *proxy = data;
     struct request *request;
 
-    if (answer_health(proxy, exchange)) {
+    if (health_answer(proxy->gateway, exchange)) {
         return;
     }
     request = calloc(1, sizeof *request);
@@ -333,13 +353,16 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
         err = work_pool_new_prompt(gateway->loop, &gateway->prompt_pool);
     }
     if (err == QH_OK) {
-        *proxy = (struct proxy){gateway, cloud, config->deadline_ms, NULL};
+        *proxy =
+            (struct proxy){.gateway = gateway, .cloud = cloud, .deadline_ms = config->deadline_ms};
         err = server_open(gateway, &config->port, &hooks, &proxy->server);
     }
     if (err != QH_OK) {
         free(proxy);
         return err;
     }
+    (void)uv_timer_init(gateway->loop, &proxy->timer);
+    proxy->timer.data = proxy;
     *ret_state = proxy;
     return QH_OK;
 }

@@ -21,10 +21,12 @@ struct gateway {
     struct quadhsm *handle; /* it has the deadline of the configuration */
     uv_loop_t *loop;
     struct work_pool *pool;
+    struct work_pool *change_pool; /* changes wait for a majority, and must not hold up uses */
     struct work_pool *prompt_pool; /* NULL unless a protocol has a short deadline */
     struct logins *logins;
     struct stats *stats;
     bool healthy; /* a node has answered the last check, and the gateway is not stopping */
+    bool serves;  /* a node has served one of the partitions at the last check */
 };
 
 /* A row of the table in protocols.c. All functions run on the loop's thread. Only @check, @reload

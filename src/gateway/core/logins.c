@@ -2,13 +2,14 @@
 #include "gateway/core/logins.h"
 
 #include <sodium.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
 
 #include "base/clock.h"
-#include "client/core/haste.h"
+#include "client/api/latest.h"
 #include "gateway/core/chain.h"
 #include "gateway/core/wipe.h"
 #include "gateway/core/work.h"
@@ -31,6 +32,7 @@ struct entry {
 
     struct work work;
     struct logins_wait *waits;
+    _Atomic uint64_t forsaken_ms; /* when its last wait was cancelled, or 0 */
     uint8_t secret[CREDENTIAL_TOKEN_LENGTH_MAX];
     size_t secret_size;
     struct chain chain;            /* empty for other credentials */
@@ -175,7 +177,8 @@ struct login *logins_find_scope(struct logins *logins, const struct credential_s
 
 bool logins_has_ended(const struct login *login, int err)
 {
-    return err == QUADHSM_ETICKET || quadhsm_token_role(login->token) == QUADHSM_ROLE_NONE;
+    return err == QUADHSM_ETICKET ||
+           (err != QUADHSM_EUNKNOWN && quadhsm_token_role(login->token) == QUADHSM_ROLE_NONE);
 }
 
 void logins_release(struct login *login, bool ended)
@@ -201,10 +204,14 @@ static void log_in(struct work *work)
     const struct gateway *gateway = entry->logins->gateway;
     struct credential_caller *who = &entry->login.who;
     char name[sizeof who->partition + sizeof who->user + 16];
+    uint64_t forsaken_ms = atomic_load(&entry->forsaken_ms);
 
     quadhsm_set_reference(NULL);
     haste_set((struct haste){.deadline_ms = HEDGE_DEADLINE_MS});
-    if (has_scope(entry)) {
+    /* No share limits the logins that nobody waits for, so they must not pile up. */
+    if (forsaken_ms != 0 && clock_monotonic_ms() >= forsaken_ms + LATEST_WAIT_MS) {
+        entry->err = QUADHSM_ETIMEOUT;
+    } else if (has_scope(entry)) {
         entry->err =
             credential_login_access_key(gateway->handle, &entry->scope, &entry->login.token, who);
     } else if (entry->chain.count > 0) {
@@ -230,7 +237,9 @@ static void log_in(struct work *work)
 
 static void cache_if_proven(struct logins *logins, struct entry *entry)
 {
-    if (!entry->pending || !entry->login.proven) {
+    bool on_trial = atomic_load(&entry->forsaken_ms) != 0 && logins->count < LOGINS_MAX / 2;
+
+    if (!entry->pending || !(entry->login.proven || on_trial)) {
         return;
     }
     if (logins->count == LOGINS_MAX) {
@@ -256,6 +265,9 @@ static void on_logged_in(struct work *work)
 
     if (entry->err != QUADHSM_OK) {
         drop_if_pending(entry);
+    }
+    if (atomic_load(&entry->forsaken_ms) != 0) {
+        entry->used_ms = uv_now(entry->logins->gateway->loop);
     }
     cache_if_proven(entry->logins, entry);
     entry->holders++;
@@ -303,8 +315,24 @@ static enum qh_err begin(struct logins *logins, struct entry *wanted, struct log
     if (wait != NULL) {
         wait->next = entry->waits;
         entry->waits = wait;
+        wait->awaited = &entry->login;
+        atomic_store(&entry->forsaken_ms, 0);
     }
     return QH_OK;
+}
+
+void logins_cancel(struct logins_wait *wait)
+{
+    struct entry *entry = (struct entry *)wait->awaited;
+    struct logins_wait **place = &entry->waits;
+
+    while (*place != wait) {
+        place = &(*place)->next;
+    }
+    *place = wait->next;
+    if (entry->waits == NULL) {
+        atomic_store(&entry->forsaken_ms, clock_monotonic_ms());
+    }
 }
 
 QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
@@ -371,12 +399,13 @@ void logins_tick(struct logins *logins, uint64_t now_ms)
 
     for (struct entry *entry = TAILQ_FIRST(&logins->ages), *next; entry != NULL; entry = next) {
         uint64_t midnight_s = (entry->scope.day + UINT64_C(1)) * DAY_S;
+        bool daily = has_scope(entry) && entry->login.proven;
 
         next = TAILQ_NEXT(entry, in_age);
-        if (has_scope(entry) ? now_s >= midnight_s + LOGINS_LATE_S
-                             : now_ms >= entry->used_ms + LOGINS_IDLE_MS) {
+        if (daily ? now_s >= midnight_s + LOGINS_LATE_S
+                  : now_ms >= entry->used_ms + LOGINS_IDLE_MS) {
             uncache(logins, entry);
-        } else if (has_scope(entry) && now_s + LOGINS_AHEAD_S >= midnight_s) {
+        } else if (daily && now_s + LOGINS_AHEAD_S >= midnight_s) {
             look_ahead(logins, entry, now_ms);
         }
     }

@@ -30,7 +30,9 @@ struct logins_wait {
     /* Either @login is NULL and @err is a code of credential.h, or the callback owns
      * @login. @detail is valid during the call. */
     void (*done)(struct logins_wait *wait, struct login *login, int err, const char *detail);
-    struct logins_wait *next; /* private */
+    /* The rest is private. */
+    struct logins_wait *next;
+    struct login *awaited;
 };
 
 /* Errors: QH_ENOMEM. Owns: the cache lives as long as the process. */
@@ -56,9 +58,13 @@ QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64
 struct login *logins_find_scope(struct logins *logins, const struct credential_scope *scope);
 QH_RESULT logins_begin_scope(struct logins *logins, const struct credential_scope *scope,
                              uint64_t source, struct logins_wait *wait);
+/* End a wait without its callback. The login goes on, so that the caller's next request finds it.
+ * A signing key then stays for LOGINS_IDLE_MS without a proof, if the cache is half empty. */
+void logins_cancel(struct logins_wait *wait);
 /* Returns true if a request has failed with @err because the ticket of @login has ended. The
  * library has then logged the token out, so other requests with it fail for the lack of a login. A
- * ticket can end while its credential holds, so a new login must decide. */
+ * ticket can end while its credential holds, so a new login must decide. A change whose outcome is
+ * unknown must not be repeated, so the result is false for it. */
 bool logins_has_ended(const struct login *login, int err);
 /* With @ended, a node has refused the ticket, and the cache forgets the login. */
 void logins_release(struct login *login, bool ended);

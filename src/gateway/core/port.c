@@ -132,7 +132,7 @@ void port_assign(struct port_link *link, uint64_t caller)
 {
     struct port *port = link->port;
 
-    if (caller != link->caller && share_take(&port->owners, caller, 1)) {
+    if (caller != link->caller && share_take(&port->owners, caller, 1) == QH_OK) {
         share_give(&port->owners, link->caller, 1);
         port->strangers -= !link->known;
         link->caller = caller;
@@ -225,7 +225,7 @@ static bool adopt(struct port *port, int fd, uint64_t source)
     uv_loop_t *loop = port->gateway->loop;
     const int on = 1;
 
-    if (link == NULL || !share_take(&port->owners, source, 1)) {
+    if (link == NULL || share_take(&port->owners, source, 1) != QH_OK) {
         free(link);
         return false;
     }

@@ -30,24 +30,24 @@ uint64_t share_held(const struct share *share, uint64_t caller)
     return holder != NULL ? holder->held : 0;
 }
 
-bool share_take(struct share *share, uint64_t caller, uint64_t amount)
+QH_RESULT share_take(struct share *share, uint64_t caller, uint64_t amount)
 {
     struct share_holder **place = place_of(share, caller);
     uint64_t held = *place != NULL ? (*place)->held : 0;
 
     if (amount == 0) {
-        return true;
+        return QH_OK;
     }
     if (share->used + amount + held + amount > share->capacity) {
-        return false;
+        return QH_EBUSY;
     }
     if (*place == NULL && (*place = calloc(1, sizeof **place)) == NULL) {
-        return false;
+        return QH_ENOMEM;
     }
     (*place)->caller = caller;
     (*place)->held += amount;
     share->used += amount;
-    return true;
+    return QH_OK;
 }
 
 void share_give(struct share *share, uint64_t caller, uint64_t amount)

@@ -4,8 +4,9 @@
 #ifndef QH_GATEWAY_CORE_SHARE_H
 #define QH_GATEWAY_CORE_SHARE_H
 
-#include <stdbool.h>
 #include <stdint.h>
+
+#include "base/err.h"
 
 #define SHARE_BUCKETS 1024u
 
@@ -15,9 +16,8 @@ struct share {
     struct share_holder *buckets[SHARE_BUCKETS];
 };
 
-/* @caller comes from work_caller(). Returns false if the caller has its share, or without memory.
- */
-bool share_take(struct share *share, uint64_t caller, uint64_t amount);
+/* @caller comes from work_caller(). Errors: QH_EBUSY (the caller has its share), QH_ENOMEM. */
+QH_RESULT share_take(struct share *share, uint64_t caller, uint64_t amount);
 void share_give(struct share *share, uint64_t caller, uint64_t amount);
 uint64_t share_held(const struct share *share, uint64_t caller);
 

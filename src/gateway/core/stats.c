@@ -87,6 +87,16 @@ void stats_watch_identity(struct stats *stats, const char *protocol,
     }
 }
 
+bool stats_certificate_has_ended(const struct stats *stats, uint64_t now_unix_s)
+{
+    for (unsigned i = 0; i < stats->identity_count; i++) {
+        if (now_unix_s >= (uint64_t)stats->identities[i].identity->ends_unix_s) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void show_identities(const struct stats *stats, struct promtext *text)
 {
     promtext_family(text, "quadhsm_gateway_certificate_expiry_timestamp_seconds", PROMTEXT_GAUGE,

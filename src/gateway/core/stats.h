@@ -2,6 +2,7 @@
 #ifndef QH_GATEWAY_CORE_STATS_H
 #define QH_GATEWAY_CORE_STATS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"
@@ -25,6 +26,7 @@ void stats_dropped(struct stats *stats, const char *protocol, const char *reason
 /* Show the end of this certificate. @identity must live as long as @stats. */
 void stats_watch_identity(struct stats *stats, const char *protocol,
                           const struct identity *identity);
+bool stats_certificate_has_ended(const struct stats *stats, uint64_t now_unix_s);
 
 void stats_show(const struct stats *stats, struct promtext *text);
 

@@ -209,6 +209,11 @@ QH_RESULT work_pool_new_prompt(uv_loop_t *loop, struct work_pool **ret_pool)
     return make_pool(loop, WORK_PROMPT_THREADS, WORK_PROMPT_CALLER_THREADS_MAX, ret_pool);
 }
 
+QH_RESULT work_pool_new_small(uv_loop_t *loop, struct work_pool **ret_pool)
+{
+    return make_pool(loop, WORK_SMALL_THREADS, WORK_SMALL_THREADS, ret_pool);
+}
+
 static void on_closed(uv_handle_t *handle)
 {
     free(handle->data);

@@ -25,6 +25,7 @@
  * the nodes are 30 ms away. */
 #define WORK_PROMPT_THREADS 144u
 #define WORK_PROMPT_CALLER_THREADS_MAX 128u
+#define WORK_SMALL_THREADS 10u /* strangers leave two of them */
 
 /* Embed this in a request. The pool owns it from work_submit() until it calls @done. */
 struct work {
@@ -48,6 +49,8 @@ struct work_pool;
 QH_RESULT work_pool_new(uv_loop_t *loop, struct work_pool **ret_pool);
 /* The same with more threads, for requests that have a short deadline. */
 QH_RESULT work_pool_new_prompt(uv_loop_t *loop, struct work_pool **ret_pool);
+/* The same with few threads, for health checks. */
+QH_RESULT work_pool_new_small(uv_loop_t *loop, struct work_pool **ret_pool);
 /* Call this only when all work is done. The memory goes in the next turn of the loop. */
 void work_pool_close(struct work_pool *pool);
 

@@ -177,3 +177,10 @@ const char *message_header_after(const struct message *message, const char *name
     }
     return NULL;
 }
+
+bool message_asks_for(const struct message *message, const char *path)
+{
+    const char *target = message_target(message);
+
+    return strcspn(target, "?") == strlen(path) && strncmp(target, path, strlen(path)) == 0;
+}

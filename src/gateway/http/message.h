@@ -37,6 +37,8 @@ void message_clear(struct message *message);
 
 /* These need the state MESSAGE_BODY or MESSAGE_COMPLETE. The message owns the texts. */
 const char *message_target(const struct message *message);
+/* Is the target @path, with or without a query? */
+bool message_asks_for(const struct message *message, const char *path);
 /* The value of the first header with this name in any case, or NULL. */
 const char *message_header(const struct message *message, const char *name);
 /* The value of the next such header after the value @previous, or NULL. */

@@ -85,15 +85,18 @@ static void uncount(struct exchange *exchange)
     }
 }
 
-static bool count(struct exchange *exchange, struct share *share, uint64_t caller)
+static QH_RESULT count(struct exchange *exchange, struct share *share, uint64_t caller)
 {
+    enum qh_err err;
+
     uncount(exchange);
-    if (!share_take(share, caller, 1)) {
-        return false;
+    err = share_take(share, caller, 1);
+    if (err != QH_OK) {
+        return err;
     }
     exchange->counted = share;
     exchange->caller = caller;
-    return true;
+    return QH_OK;
 }
 
 /* The memory of a body stands for that of its answer too, so it counts until the answer is sent. */
@@ -177,6 +180,14 @@ void server_answer(struct exchange *exchange, const struct server_answer *answer
     write_answer(exchange);
 }
 
+void server_answer_text(struct exchange *exchange, unsigned status, const char *text)
+{
+    const struct server_answer plain = {
+        .status = status, .type = "text/plain", .body = {(const uint8_t *)text, strlen(text)}};
+
+    server_answer(exchange, &plain);
+}
+
 /* ---- requests ---- */
 
 /* Returns false if the connection cannot go on. */
@@ -194,14 +205,17 @@ static void count_memory(struct exchange *exchange)
 {
     struct message *message = &exchange->message;
     uint64_t more = message->body.size - exchange->memory;
+    enum qh_err err = share_take(&server_of(exchange)->memory, exchange->caller, more);
 
-    if (share_take(&server_of(exchange)->memory, exchange->caller, more)) {
+    if (err == QH_OK) {
         exchange->memory += more;
     } else if (message->state != MESSAGE_BAD) {
         message->state = MESSAGE_BAD;
-        message->status = 429;
+        message->status = err == QH_EBUSY ? 429 : 500;
         message->reason =
-            "this user has its share of 64 MiB for bodies; send fewer large ones at once";
+            err != QH_EBUSY
+                ? "out of memory"
+                : "this user has its share of 64 MiB for bodies; send fewer large ones at once";
     }
 }
 
@@ -287,30 +301,33 @@ static void on_ready(struct port_link *link)
     }
 }
 
-bool server_admit_stranger(struct exchange *exchange)
+QH_RESULT server_admit_stranger(struct exchange *exchange)
 {
     /* A request that logs in again keeps its place, and its memory keeps its owner. */
-    return exchange->counted != NULL ||
-           count(exchange, &server_of(exchange)->strangers, exchange->link.source);
+    return exchange->counted != NULL
+               ? QH_OK
+               : count(exchange, &server_of(exchange)->strangers, exchange->link.source);
 }
 
-bool server_admit(struct exchange *exchange, uint64_t caller, void *context)
+QH_RESULT server_admit(struct exchange *exchange, uint64_t caller, void *context)
 {
     struct share *requests = &server_of(exchange)->requests;
+    enum qh_err err;
 
     if (exchange->counted == requests) {
-        return true;
+        return QH_OK;
     }
     port_assign(&exchange->link, caller);
-    if (!count(exchange, requests, caller)) {
-        return false;
+    err = count(exchange, requests, caller);
+    if (err != QH_OK) {
+        return err;
     }
     exchange->context = context;
     if (exchange->message.state == MESSAGE_BODY) {
         move(exchange, READING_REST);
         port_await(&exchange->link, false);
     }
-    return true;
+    return QH_OK;
 }
 
 const struct message *server_message(const struct exchange *exchange)

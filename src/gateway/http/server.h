@@ -51,13 +51,14 @@ void server_stop(struct server *server);
 const struct message *server_message(const struct exchange *exchange);
 const struct port_link *server_link(const struct exchange *exchange);
 
-/* Count the request as one of a stranger, before work is queued for it. Returns false if the
- * stranger's address has its share of such requests. */
-bool server_admit_stranger(struct exchange *exchange);
-/* Count the request as one of @caller, and read the rest of its body. Returns false if the caller
- * has its share of the requests. @context is for the hooks, which never run during this call. */
-bool server_admit(struct exchange *exchange, uint64_t caller, void *context);
+/* Count the request as one of a stranger, before work is queued for it.
+ * Errors: QH_EBUSY (the stranger's address has its share of such requests), QH_ENOMEM. */
+QH_RESULT server_admit_stranger(struct exchange *exchange);
+/* Count the request as one of @caller, and read the rest of its body. @context is for the hooks,
+ * which never run during this call. Errors: the same. */
+QH_RESULT server_admit(struct exchange *exchange, uint64_t caller, void *context);
 /* Send the answer, and end the exchange. The server copies the body. */
 void server_answer(struct exchange *exchange, const struct server_answer *answer);
+void server_answer_text(struct exchange *exchange, unsigned status, const char *text);
 
 #endif

@@ -244,7 +244,8 @@ static bool serve_item(struct envelope *envelope, struct ttlv request, struct it
 }
 
 /* Returns false if the login has ended. The library has then logged the token out, so other
- * requests with it fail for the lack of a login. */
+ * requests with it fail for the lack of a login. A change that may have been made is not repeated.
+ */
 static bool serve_batch(struct envelope *envelope, struct item *item, bool may_pause)
 {
     struct bytes rest = envelope->rest;
@@ -253,7 +254,8 @@ static bool serve_batch(struct envelope *envelope, struct item *item, bool may_p
     while (ttlv_next_of(&rest, KMIP_BATCH_ITEM, &request)) {
         bool done = serve_item(envelope, request, item);
 
-        if (!done && may_pause && quadhsm_token_role(item->token) == QUADHSM_ROLE_NONE) {
+        if (!done && may_pause && item->fault.err != QUADHSM_EUNKNOWN &&
+            quadhsm_token_role(item->token) == QUADHSM_ROLE_NONE) {
             return false;
         }
         envelope->rest = rest;
@@ -311,6 +313,22 @@ void envelope_refuse(struct envelope *envelope, struct bytes request, const stru
     (void)ttlv_next_of(&envelope->rest, KMIP_BATCH_ITEM, &next);
     put_failure(envelope, next, fault);
     finish(envelope);
+}
+
+bool envelope_changes(struct bytes request)
+{
+    struct bytes rest = {request.base + TTLV_HEAD_SIZE, request.size - TTLV_HEAD_SIZE};
+    struct ttlv item;
+
+    for (unsigned i = 0; i < ENVELOPE_ITEMS_MAX && ttlv_next_of(&rest, KMIP_BATCH_ITEM, &item);
+         i++) {
+        const struct item_operation *operation = operation_of(item);
+
+        if (operation != NULL && operation->answer_size > 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void envelope_clear(struct envelope *envelope)

@@ -39,6 +39,8 @@ bool envelope_serve(struct envelope *envelope, struct bytes request, struct quad
 /* Complete the response with @fault for the next item. @request may be the beginning of a message,
  * or no message at all. This does not call the library. */
 void envelope_refuse(struct envelope *envelope, struct bytes request, const struct fault *fault);
+/* Does an item of @request, which is one whole message, ask for a change? */
+bool envelope_changes(struct bytes request);
 void envelope_clear(struct envelope *envelope);
 
 #endif

@@ -24,6 +24,7 @@
 #include "gateway/kmip/envelope.h"
 
 #define NAME "kmip"
+#define NO_MEMORY "the gateway has no memory; try again"
 #define READ_SIZE 16384u
 #define LINGER_MS 2000u /* closing with unread input would reset the connection, and the answer */
 #define STOP_GRACE_MS 250u
@@ -103,29 +104,31 @@ static void uncount(struct connection *connection)
     }
 }
 
-static bool count(struct connection *connection, struct share *share, uint64_t caller)
+static QH_RESULT count(struct connection *connection, struct share *share, uint64_t caller)
 {
+    enum qh_err err;
+
     uncount(connection);
-    if (!share_take(share, caller, 1)) {
-        return false;
+    err = share_take(share, caller, 1);
+    if (err != QH_OK) {
+        return err;
     }
     connection->counted = share;
     connection->counted_for = caller;
-    return true;
+    return QH_OK;
 }
 
 /* Let the request hold @size bytes in all. */
-static bool hold(struct connection *connection, size_t size)
+static QH_RESULT hold(struct connection *connection, size_t size)
 {
+    enum qh_err err;
+
     if (size <= KMIP_STRANGER_SIZE_MAX || size <= connection->memory) {
-        return true;
+        return QH_OK;
     }
-    if (!share_take(&server_of(connection)->memory, connection->caller,
-                    size - connection->memory)) {
-        return false;
-    }
-    connection->memory = size;
-    return true;
+    err = share_take(&server_of(connection)->memory, connection->caller, size - connection->memory);
+    connection->memory = err == QH_OK ? size : connection->memory;
+    return err;
 }
 
 static void release_login(struct connection *connection)
@@ -200,7 +203,7 @@ static void respond(struct connection *connection)
     uncount(connection);
     release_login(connection);
     /* The batch may have changed something, so a refusal in place of its response would lie. */
-    if (envelope->response.failed || !hold(connection, envelope->response.buffer.size)) {
+    if (envelope->response.failed || hold(connection, envelope->response.buffer.size) != QH_OK) {
         port_close(&connection->link, "full");
     } else {
         write_response(connection);
@@ -219,6 +222,13 @@ static void refuse(struct connection *connection, enum fault_reason reason, cons
 
     (void)fault_set(&fault, reason, "%s", message);
     refuse_with(connection, &fault);
+}
+
+/* @err is from a share, and @message is for a caller who has its share. */
+static void refuse_share(struct connection *connection, enum qh_err err, const char *message)
+{
+    refuse(connection, err == QH_EBUSY ? FAULT_LIMIT : FAULT_GENERAL,
+           err == QH_EBUSY ? message : NO_MEMORY);
 }
 
 /* ---- the login and the work ---- */
@@ -252,25 +262,30 @@ static void on_done(struct work *work)
 
 static void submit(struct connection *connection)
 {
+    const struct gateway *gateway = server_of(connection)->gateway;
+    bool changes = envelope_changes(request_of(connection));
+
     connection->work =
         (struct work){.run = run, .done = on_done, .caller = connection->login->caller};
-    if (work_submit(server_of(connection)->gateway->pool, &connection->work) != QH_OK) {
-        refuse(connection, FAULT_GENERAL, "the gateway has no memory; try again");
+    if (work_submit(changes ? gateway->change_pool : gateway->pool, &connection->work) != QH_OK) {
+        refuse(connection, FAULT_GENERAL, NO_MEMORY);
     }
 }
 
 static void admit(struct connection *connection)
 {
     uint64_t caller = connection->login->caller;
+    enum qh_err err;
 
     port_assign(&connection->link, caller);
     connection->caller = connection->memory == 0 ? caller : connection->caller;
-    if (!count(connection, &server_of(connection)->requests, caller)) {
-        refuse(connection, FAULT_LIMIT,
-               "this user has its share of the requests in progress; send fewer at once");
-    } else if (!hold(connection, connection->size)) {
-        refuse(connection, FAULT_LIMIT,
-               "this user has its share of 64 MiB for messages; send fewer large ones at once");
+    if ((err = count(connection, &server_of(connection)->requests, caller)) != QH_OK) {
+        refuse_share(connection, err,
+                     "this user has its share of the requests in progress; send fewer at once");
+    } else if ((err = hold(connection, connection->size)) != QH_OK) {
+        refuse_share(
+            connection, err,
+            "this user has its share of 64 MiB for messages; send fewer large ones at once");
     } else if (connection->input.size < connection->size) {
         move(connection, READING_REST);
         port_await(&connection->link, false);
@@ -304,9 +319,9 @@ static void authenticate(struct connection *connection)
     connection->login = logins_find_certificate(server->gateway->logins, link->tls);
     if (connection->login != NULL) {
         admit(connection);
-    } else if (!count(connection, &server->strangers, link->source)) {
-        refuse(connection, FAULT_LIMIT,
-               "this address has its share of the logins in progress; try again");
+    } else if ((err = count(connection, &server->strangers, link->source)) != QH_OK) {
+        refuse_share(connection, err,
+                     "this address has its share of the logins in progress; try again");
     } else {
         connection->wait.done = on_login;
         err = logins_begin_certificate(server->gateway->logins, link->tls, link->source,

@@ -56,9 +56,11 @@ void auth_login(struct call *call)
     struct chain chain;
     struct credential_caller who;
     struct quadhsm_token *token;
-    int err;
+    int err = (int)chain_init(&chain, server_link(call->exchange)->tls);
 
-    if (chain_init(&chain, server_link(call->exchange)->tls) != QH_OK) {
+    if (err == QUADHSM_ENOMEM) {
+        (void)call_fail_with(call, err, "");
+    } else if (err != QUADHSM_OK) {
         (void)call_fail(call, 400, "client certificate must be supplied");
     } else if ((err = credential_login_certificate(call->gateway->handle, chain.certificates,
                                                    chain.count, &token, &who)) != QUADHSM_OK) {

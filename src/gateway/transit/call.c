@@ -174,7 +174,10 @@ static bool add_answer(struct call *call, struct wipe_buffer *output)
 
 unsigned call_finish(struct call *call, struct wipe_buffer *output)
 {
-    bool complete = add_answer(call, output) && add_text(output, "\n");
+    static const char made[] = "{\"data\":{},\"warnings\":[\"the change was made, but the gateway "
+                               "had no memory to describe the key\"]}\n";
+    bool complete =
+        !(call->changed && call->failed) && add_answer(call, output) && add_text(output, "\n");
 
     json_decref(call->input);
     json_decref(call->data);
@@ -184,7 +187,8 @@ unsigned call_finish(struct call *call, struct wipe_buffer *output)
     call->input = call->data = call->auth = call->bare = call->warnings = NULL;
     if (!complete) {
         wipe_clear(output);
-        return 500;
+        (void)add_text(output, call->changed ? made : "");
+        return call->changed ? 200 : 500;
     }
     return call->status != 0 ? call->status : 200;
 }

@@ -30,7 +30,8 @@ struct call {
     json_t *warnings; /* for the envelope, or NULL; the call owns it */
     unsigned status;  /* 0 means 200 */
     bool failed;
-    int err; /* of the library, or 0 if the gateway itself has refused */
+    bool changed; /* the cluster has made the change, so the status is 200 in any case */
+    int err;      /* of the library, or 0 if the gateway itself has refused */
     char error[CALL_ERROR_ROOM];
 };
 

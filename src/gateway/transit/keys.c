@@ -162,6 +162,7 @@ static void answer_key(struct call *call, const struct quadhsm_object *name)
  * change after an error, so a key that cannot be read gets a shorter description and a warning. */
 static void answer_change(struct call *call, const struct quadhsm_object *name)
 {
+    call->changed = true;
     if (!call->failed) {
         answer_key(call, name);
     }

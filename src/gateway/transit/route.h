@@ -21,6 +21,7 @@ enum route_access {
 struct route {
     const char *operation; /* for the metrics */
     enum route_access access;
+    bool changes;
     void (*run)(struct call *call);
     unsigned group_max; /* calls that @run takes at once, as group.h says; 0: only one */
     char key[QUADHSM_NAME_SIZE_MAX + 1];      /* "" if the path has none */

@@ -16,6 +16,7 @@ static const struct row {
     void (*run)(struct call *call);
     enum route_access access;
     unsigned group_max;
+    bool changes;
     const char *refusal;
 } rows[] = {
     {"POST", "transit/encrypt/K", "encrypt", .run = cipher_encrypt, .group_max = ROUTE_GROUP_MAX},
@@ -33,9 +34,9 @@ static const struct row {
     {"POST", "transit/datakey/O/K", "datakey", .run = cipher_datakey},
     {"LIST", "transit/keys", "list", .run = keys_list},
     {"GET", "transit/keys/K", "read", .run = keys_read},
-    {"POST", "transit/keys/K", "create", .run = keys_create},
-    {"POST", "transit/keys/K/rotate", "rotate", .run = keys_rotate},
-    {"POST", "transit/keys/K/config", "config", .run = keys_configure},
+    {"POST", "transit/keys/K", "create", .run = keys_create, .changes = true},
+    {"POST", "transit/keys/K/rotate", "rotate", .run = keys_rotate, .changes = true},
+    {"POST", "transit/keys/K/config", "config", .run = keys_configure, .changes = true},
     {"DELETE", "transit/keys/K", "other",
      .refusal = "deletion is not allowed through the gateway; use `quadhsm key destroy`"},
     {"GET", "transit/export/*", "other", .refusal = stays},
@@ -136,6 +137,7 @@ void router_find(const char *method, const char *target, struct route *ret_route
         } else {
             ret_route->run = row->run;
             ret_route->group_max = row->group_max;
+            ret_route->changes = row->changes;
         }
         return;
     }

@@ -7,6 +7,7 @@
 #include "gateway/core/identity.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
+#include "gateway/http/health.h"
 #include "gateway/transit/auth.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/group.h"
@@ -125,7 +126,7 @@ static void on_done(struct work *work)
     struct request *request = (struct request *)work;
 
     if (request->login != NULL && !request->fresh && request->call.failed &&
-        logins_has_ended(request->login, request->call.err)) {
+        !request->call.changed && logins_has_ended(request->login, request->call.err)) {
         logins_release(request->login, true);
         request->login = NULL;
         request->fresh = true;
@@ -155,28 +156,34 @@ static void submit(void *context)
             (struct bytes){(const uint8_t *)&request->group, sizeof request->group};
         request->work.group_max = request->route.group_max;
     }
-    if (work_submit(request->gateway->pool, &request->work) != QH_OK) {
+    if (work_submit(request->route.changes ? request->gateway->change_pool : request->gateway->pool,
+                    &request->work) != QH_OK) {
         refuse(request, 500, "out of memory");
     }
 }
 
+/* Refuse the request unless @err, which is from a share, is QH_OK. */
+static bool check_share(struct request *request, enum qh_err err, const char *reason)
+{
+    if (err != QH_OK) {
+        refuse(request, err == QH_EBUSY ? 429 : 500, err == QH_EBUSY ? reason : "out of memory");
+    }
+    return err == QH_OK;
+}
+
 static void admit(struct request *request)
 {
-    if (!server_admit(request->exchange, request->login->caller, request)) {
-        refuse(request, 429,
-               "this user has its share of the requests in progress; send fewer at once");
-    } else if (server_message(request->exchange)->state != MESSAGE_BODY) {
+    if (check_share(request, server_admit(request->exchange, request->login->caller, request),
+                    "this user has its share of the requests in progress; send fewer at once") &&
+        server_message(request->exchange)->state != MESSAGE_BODY) {
         submit(request);
     }
 }
 
 static bool admit_stranger(struct request *request)
 {
-    if (!server_admit_stranger(request->exchange)) {
-        refuse(request, 429, "this address has its share of the logins in progress; try again");
-        return false;
-    }
-    return true;
+    return check_share(request, server_admit_stranger(request->exchange),
+                       "this address has its share of the logins in progress; try again");
 }
 
 static void on_login(struct logins_wait *wait, struct login *login, int err, const char *detail)
@@ -238,8 +245,12 @@ static void on_request(void *gateway, struct exchange *exchange)
 {
     static const struct server_answer no_memory = {.status = 500, .type = "application/json"};
     const struct message *message = server_message(exchange);
-    struct request *request = calloc(1, sizeof *request);
+    struct request *request;
 
+    if (health_answer(gateway, exchange)) {
+        return;
+    }
+    request = calloc(1, sizeof *request);
     if (request == NULL) {
         server_answer(exchange, &no_memory);
         return;

@@ -207,6 +207,25 @@ START_TEST(a_signing_key_is_kept_only_after_a_right_signature)
 }
 END_TEST
 
+START_TEST(a_login_that_its_request_has_left_serves_the_next_one_for_a_while)
+{
+    const struct credential_scope scope = {"ID", "region", DAY};
+    struct logins_wait wait = {.done = on_login};
+
+    answers = 0;
+    ck_assert_int_eq(logins_begin_scope(gateway.logins, &scope, 1, &wait), QH_OK);
+    logins_cancel(&wait);
+    while (!has_day(DAY)) {
+        (void)uv_run(&loop, UV_RUN_ONCE);
+    }
+    ck_assert_uint_eq(answers, 0);
+    ck_assert(!tick_at(MIDNIGHT_S - 1, LOGINS_IDLE_MS - 1));
+    ck_assert(has_day(DAY));
+    ck_assert(!tick_at(MIDNIGHT_S - 1, LOGINS_IDLE_MS));
+    ck_assert(!has_day(DAY));
+}
+END_TEST
+
 START_TEST(the_next_signing_key_comes_before_midnight_and_the_last_one_goes_after)
 {
     sign(true);
@@ -236,6 +255,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, an_ended_login_lives_until_its_last_request_ends);
     tcase_add_test(tcase, an_unused_login_goes_after_its_time);
     tcase_add_test(tcase, a_signing_key_is_kept_only_after_a_right_signature);
+    tcase_add_test(tcase, a_login_that_its_request_has_left_serves_the_next_one_for_a_while);
     tcase_add_test(tcase, the_next_signing_key_comes_before_midnight_and_the_last_one_goes_after);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

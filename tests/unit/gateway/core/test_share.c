@@ -5,7 +5,7 @@
 
 static uint64_t take_all(struct share *share, uint64_t caller)
 {
-    while (share_take(share, caller, 1)) {
+    while (share_take(share, caller, 1) == QH_OK) {
     }
     return share_held(share, caller);
 }
@@ -32,9 +32,9 @@ START_TEST(a_refused_amount_takes_nothing)
 {
     struct share share = {.capacity = 64};
 
-    ck_assert(!share_take(&share, 7, 33));
+    ck_assert_int_eq(share_take(&share, 7, 33), QH_EBUSY);
     ck_assert_uint_eq(share.used, 0);
-    ck_assert(share_take(&share, 7, 32));
+    ck_assert_int_eq(share_take(&share, 7, 32), QH_OK);
     share_give(&share, 7, 32);
 }
 END_TEST

@@ -1,0 +1,18 @@
+#!/bin/bash
+# A gateway beside a node without a majority never says that something does not exist, and serves all that this node can do.
+# minority.py has the steps. Ends with "N passed, N failed".
+set -u
+# shellcheck source=tests/gateway/doors.sh
+. "$(dirname "$0")/doors.sh"
+
+FAKETIME_LIBRARY=$(faketime_find)
+export FAKETIME_LIBRARY
+[ -n "$FAKETIME_LIBRARY" ] || skip "libfaketime is not installed"
+run cluster_pair
+run officer partition create strict --max-staleness 10s
+run partition_make apps
+run doors_prepare --partition strict
+run key generate --type aes:256 --name data
+run nodes_catch_up alpha beta
+doors_count minority.py "$bin" "${node_pid[alpha]}" "${node_pid[beta]}"
+finish
