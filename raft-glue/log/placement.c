@@ -7,7 +7,7 @@
 /* ---- the voters ---- */
 
 struct tally {
-    unsigned voters, answering, witnesses;
+    unsigned voters, witnesses;
     uint64_t silent_ms; /* the longest silence of a voter */
 };
 
@@ -22,7 +22,6 @@ static struct tally count_voters(const struct placement_cluster *cluster)
             continue;
         }
         tally.voters++;
-        tally.answering += member->silent_ms == 0;
         tally.witnesses += member->witness;
         if (member->silent_ms > tally.silent_ms) {
             tally.silent_ms = member->silent_ms;
@@ -74,13 +73,12 @@ static bool promotes_better(const struct placement_cluster *cluster,
     return a->round_trip_ms < b->round_trip_ms;
 }
 
-static const struct placement_member *choose_standby(const struct placement_cluster *cluster,
-                                                     bool witnesses)
+static struct placement_member *choose_standby(struct placement_cluster *cluster, bool witnesses)
 {
-    const struct placement_member *best = NULL;
+    struct placement_member *best = NULL;
 
     for (unsigned i = 0; i < cluster->count; i++) {
-        const struct placement_member *member = &cluster->members[i];
+        struct placement_member *member = &cluster->members[i];
 
         if (!member->voter && (witnesses || !member->witness) && member->fit &&
             member->silent_ms == 0 && (best == NULL || promotes_better(cluster, member, best))) {
@@ -129,31 +127,98 @@ static bool spreads_better(const struct placement_cluster *cluster, const struct
            crowd(cluster, voter) >= crowd(cluster, standby) + 2;
 }
 
-struct placement_step placement_repair(const struct placement_cluster *cluster,
-                                       unsigned voter_count, uint64_t dead_ms)
+static bool has_majority(const struct placement_cluster *cluster)
 {
-    const struct placement_step none = {PLACEMENT_NONE, 0};
-    const struct tally tally = count_voters(cluster);
-    /* One more witness must be a minority after the promotion, and at the end of the repair. */
-    unsigned fewest = tally.voters < voter_count ? tally.voters + 1 : voter_count;
-    const struct placement_member *standby =
-        choose_standby(cluster, 2 * (tally.witnesses + 1) < fewest);
-    const struct placement_member *voter = choose_voter(cluster);
-    bool dead = tally.silent_ms != 0 && tally.silent_ms >= dead_ms;
+    unsigned voters = 0, answering = 0;
 
-    if (cluster->leader == 0 || tally.answering <= tally.voters / 2) {
-        return none;
+    for (unsigned i = 0; i < cluster->count; i++) {
+        voters += cluster->members[i].has_vote;
+        answering += cluster->members[i].has_vote && cluster->members[i].silent_ms == 0;
     }
-    if (tally.voters > voter_count) {
-        return voter != NULL && 2 * (tally.witnesses - voter->witness) < tally.voters - 1
-                   ? (struct placement_step){PLACEMENT_DEMOTE, voter->id}
-                   : none;
+    return cluster->leader != 0 && answering > voters / 2;
+}
+
+/* Returns the longest silent of the promoted members that have no vote yet, or NULL. None of them
+ * counts as a voter afterwards. */
+static const struct placement_member *set_aside_promoted(struct placement_cluster *cluster)
+{
+    const struct placement_member *stuck = NULL;
+
+    for (unsigned i = 0; i < cluster->count; i++) {
+        struct placement_member *member = &cluster->members[i];
+
+        if (member->voter && !member->has_vote) {
+            member->voter = member->fit = false;
+            stuck = stuck == NULL || member->silent_ms > stuck->silent_ms ? member : stuck;
+        }
     }
-    if (standby != NULL &&
-        (tally.voters < voter_count || dead || spreads_better(cluster, &tally, standby, voter))) {
-        return (struct placement_step){PLACEMENT_PROMOTE, standby->id};
+    return stuck;
+}
+
+static struct placement_exchange replace_voter(struct placement_cluster *cluster,
+                                               const struct tally *tally, bool dead)
+{
+    struct placement_member *standby =
+        choose_standby(cluster, 2 * (tally->witnesses + 1) < tally->voters);
+    const struct placement_member *voter = choose_voter(cluster);
+
+    if (standby == NULL || !(dead || spreads_better(cluster, tally, standby, voter))) {
+        return (struct placement_exchange){0};
     }
-    return none;
+    standby->voter = true;
+    voter = choose_voter(cluster);
+    standby->voter = false;
+    if (voter == NULL || voter == standby ||
+        2 * (tally->witnesses + standby->witness - voter->witness) >= tally->voters) {
+        return (struct placement_exchange){0};
+    }
+    return (struct placement_exchange){standby->id, voter->id, voter->silent_ms != 0};
+}
+
+struct placement_exchange placement_repair(const struct placement_cluster *cluster,
+                                           uint64_t dead_ms)
+{
+    struct placement_cluster rest = *cluster;
+    const struct placement_member *stuck = set_aside_promoted(&rest);
+    const struct tally tally = count_voters(&rest);
+    bool dead = tally.silent_ms != 0 && tally.silent_ms >= dead_ms;
+    struct placement_exchange exchange = {0};
+    const struct placement_member *standby;
+
+    if (!has_majority(cluster)) {
+        return exchange;
+    }
+    if (dead || stuck == NULL) {
+        exchange = replace_voter(&rest, &tally, dead);
+    }
+    /* Beside a silent voter, one more vote could raise the majority above those that answer. */
+    if (exchange.promoted != 0 || stuck == NULL || stuck->silent_ms < dead_ms ||
+        (tally.silent_ms != 0 && tally.voters % 2 != 0)) {
+        return exchange;
+    }
+    standby = choose_standby(&rest, 2 * (tally.witnesses + 1) < tally.voters + 1);
+    return standby != NULL ? (struct placement_exchange){standby->id, stuck->id, true} : exchange;
+}
+
+enum placement_turn placement_turn(const struct placement_cluster *cluster, uint64_t id)
+{
+    const struct placement_member *member = NULL;
+    bool stuck = false;
+
+    for (const struct placement_member *one = cluster->members;
+         one < cluster->members + cluster->count; one++) {
+        member = one->id == id ? one : member;
+        stuck = stuck || (one->voter && !one->has_vote && one->silent_ms != 0);
+    }
+    if (member == NULL || member->voter == member->has_vote) {
+        return PLACEMENT_NONE;
+    }
+    if (member->voter) {
+        return member->silent_ms == 0 ? PLACEMENT_PROMOTE : PLACEMENT_NONE;
+    }
+    return member->silent_ms != 0 ? PLACEMENT_DEMOTE_SILENT
+           : stuck                ? PLACEMENT_KEEP
+                                  : PLACEMENT_DEMOTE;
 }
 
 /* ---- the leader ---- */

@@ -12,7 +12,8 @@
 struct placement_member {
     uint64_t id;
     unsigned region; /* any number that is equal for the members of one region */
-    bool voter;
+    bool voter;      /* It should vote, as the records say. */
+    bool has_vote;   /* It votes in the membership, which follows the records. */
     bool witness;
     /* It answers, has caught up, is not locked and has a sound disk. Clear this for a member that
      * must get neither a vote nor the leadership. */
@@ -27,25 +28,37 @@ struct placement_cluster {
     struct placement_member members[NODES_MAX];
 };
 
-enum placement_action { PLACEMENT_NONE, PLACEMENT_PROMOTE, PLACEMENT_DEMOTE };
-
-struct placement_step {
-    enum placement_action action;
-    uint64_t id;
+struct placement_exchange {
+    uint64_t promoted, demoted; /* 0: there is nothing to do */
+    bool silent;                /* The demoted member is dead. Otherwise its region is crowded. */
 };
 
-/* As leader: the next step towards @voter_count voters, none of which has been silent for @dead_ms.
- * Call this while no change is in progress. The decision needs no memory, so the next leader
- * finishes what this one began.
+/* As leader: choose a vote that should move. Call this while the membership has nothing to do, and
+ * change both members in one transaction.
  *
- * A voter is replaced by a promotion and then a demotion. The new voter is a fit standby of the
- * region with the fewest answering voters; among equals a data node, then one in the region of a
- * silent voter, and then the nearest one. A healthy voter is replaced only if the loss of its
- * region would cost the majority, and the exchange spreads the voters better. There is no step
- * unless a majority of the voters answers. No step demotes the leader, or leaves half of the votes
- * to witnesses. */
-struct placement_step placement_repair(const struct placement_cluster *cluster,
-                                       unsigned voter_count, uint64_t dead_ms);
+ * A voter that has been silent for @dead_ms comes first, and then a promoted member that has died
+ * before it got its vote. The new voter is a fit standby of the region with the fewest answering
+ * voters; among equals a data node, then one in the region of a silent voter, and then the nearest
+ * one. A healthy voter is replaced only if the loss of its region would cost the majority, and the
+ * exchange spreads the voters better. There is no exchange unless a majority of the voters answers.
+ * No exchange demotes the leader, or leaves half of the votes to witnesses. */
+struct placement_exchange placement_repair(const struct placement_cluster *cluster,
+                                           uint64_t dead_ms);
+
+/* The changes of the membership, in the order in which the leader makes them. A silent voter only
+ * raises the majority, so it loses its vote first. Otherwise the voters that answer could depend on
+ * the promoted member. A voter that answers loses its vote last. */
+enum placement_turn {
+    PLACEMENT_DEMOTE_SILENT,
+    PLACEMENT_PROMOTE,
+    PLACEMENT_DEMOTE,
+    PLACEMENT_KEEP, /* It answers, and keeps its vote while a promoted member is silent. */
+    PLACEMENT_NONE,
+};
+
+/* Returns the change that the member @id needs. The decision needs no memory, so the next leader
+ * finishes what this one began. */
+enum placement_turn placement_turn(const struct placement_cluster *cluster, uint64_t id);
 
 /* A voter must be fit for the hold time without a break before it gets the leadership. This time
  * doubles when a transfer fails, and when the leadership falls back to a worse region. It starts

@@ -31,12 +31,15 @@ run node_stop rho
 check "changes do not wait for a replica" key generate --type ec:P-256 --label missed
 check "so the command warns" prints "replica.* may lack acknowledged changes" offline rho cluster recover --show
 check "a replica is recovered" prints '"replica": true' offline rho cluster recover --yes --json
+lines=$(wc -l <"$work/rho.log")
 run node_restart rho
 check "the voters learn that they are left out" soon eval 'is_left_out alpha && is_left_out beta'
 check "so does the other replica, although it has a leader" soon is_left_out sigma
 check "the survivor is the only voter" soon voters 1
 check "and an hsm node" soon has_role rho hsm
 check "the status calls the other replica left out" soon prints "sigma is left out" "$quadhsm" cluster status
+check "the log does not say that they join" \
+    not grep -E '(making a node a voter|a node joined|a node became a [a-z]+): (node|peer)=(alpha|beta|sigma)' <(tail -n "+$lines" "$work/rho.log")
 check "the audit trail says why" soon prints 'cluster_recover .*survivor=rho' officer audit list
 check "it signs" sign
 check_refused "it lacks the change that it has missed" 1 "not found" key show missed

@@ -74,6 +74,7 @@ struct scenario {
     /* Placement (steer.h). */
     unsigned region_size; /* so many consecutive ids are a region; 0: there is no placement */
     bool repairs;         /* as many voters die as there are standbys, and are replaced */
+    bool second_fault;    /* in place of these deaths, one fault at a step of the first exchange */
     bool prefers;         /* the first region should lead */
     bool flaps;           /* the links of server 1 go down and up */
 

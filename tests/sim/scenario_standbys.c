@@ -1,6 +1,13 @@
 /* Defines the scenarios whose clusters begin with standbys. */
 #include "tests/sim/scenario_private.h"
 
+#define SECOND_FAULT(title, text, voters, size)                                                  \
+    {                                                                                            \
+        .name = (title), .about = (text), SERVERS((voters) + 2), STANDBYS(2), LASTS(12),         \
+        TIMES(500, 50), NETWORK(1, 20, 0), DISK(10, 0, 0), WORK(200, 16), .region_size = (size), \
+        .repairs = true, .second_fault = true, .notice = 0.5                                     \
+    }
+
 const struct scenario scenario_standbys[] = {
     {
         .name = "standbys",
@@ -271,6 +278,10 @@ const struct scenario scenario_standbys[] = {
         .partition = 0.5,
         .notice = 0.5,
     },
+    SECOND_FAULT("repair-three", "1 of 3 voters dies, and its repair meets a second fault", 3, 1),
+    SECOND_FAULT("repair-four", "the same with 4 voters", 4, 1),
+    SECOND_FAULT("repair-five", "the same with 5 voters", 5, 1),
+    SECOND_FAULT("repair-spread", "a vote leaves a crowded region, and meets a fault", 3, 3),
     {
         .name = "prefer",
         .about = "the link to the preferred region flaps, and the leadership does not",

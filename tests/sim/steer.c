@@ -3,6 +3,7 @@
 
 #include "raft-glue/log/lag.h"
 #include "tests/sim/check.h"
+#include "tests/sim/majority.h"
 #include "tests/sim/net.h"
 #include "tests/sim/node.h"
 #include "tests/sim/process.h"
@@ -21,7 +22,12 @@
 #define FLAP_UP_MS_MIN (PLACEMENT_HOLD_MS_MIN + 3000u)
 #define FLAP_UP_MS_MAX (2 * PLACEMENT_HOLD_MS_MIN - 3000u)
 
+#define STAGES 5u /* of an exchange: it is recorded, and two changes are appended and committed */
+#define ROLES 4u  /* of the second victim */
+
 static unsigned deaths;
+static bool recorded[SCENARIO_NODES_MAX + 1]; /* the servers that should vote, by their ids */
+static struct placement_exchange first;       /* of this run */
 
 static unsigned region_of(raft_id id)
 {
@@ -47,7 +53,8 @@ static struct placement_member describe(const struct node *node, const struct ra
     (void)members_match_index(&process->raft, server->id, &match);
     return (struct placement_member){.id = server->id,
                                      .region = region_of(server->id),
-                                     .voter = server->role == RAFT_VOTER,
+                                     .voter = recorded[server->id],
+                                     .has_vote = server->role == RAFT_VOTER,
                                      .witness = server->id == world.scenario->witness,
                                      .fit = answers &&
                                             match + LAG_ENTRIES_MAX >= process->raft.commit_index,
@@ -63,13 +70,34 @@ static bool check_is_near(void)
     return world.healed && (world.now_ms - world.heal_ms) % half_ms >= half_ms - TRANSFER_MS;
 }
 
+/* Make the membership follow the records, or else change the records, as the daemon's jobs do. */
+static void repair(struct node *leader, const struct placement_cluster *cluster)
+{
+    struct placement_exchange exchange = placement_repair(cluster, DEAD_MS);
+
+    for (enum placement_turn turn = 0; turn < PLACEMENT_KEEP; turn++) {
+        for (unsigned i = 0; i < cluster->count; i++) {
+            raft_id id = cluster->members[i].id;
+
+            if (placement_turn(cluster, id) == turn) {
+                roles_change(leader, id, turn == PLACEMENT_PROMOTE ? RAFT_VOTER : RAFT_STANDBY);
+                return;
+            }
+        }
+    }
+    if (exchange.promoted != 0 && leader->process->raft.configuration_uncommitted_index == 0) {
+        recorded[exchange.promoted] = true;
+        recorded[exchange.demoted] = false;
+        first = first.promoted != 0 ? first : exchange;
+    }
+}
+
 static void steer(struct node *node, void *data)
 {
     struct node_process *process = node->process;
     const struct raft_configuration *configuration = &process->raft.configuration;
     struct placement_cluster cluster = {.leader = process->guard.role.leader};
     const unsigned region = region_of(PREFERRED);
-    struct placement_step step;
     raft_id heir;
 
     (void)data;
@@ -85,12 +113,10 @@ static void steer(struct node *node, void *data)
     }
     heir = placement_prefer(&process->preference, &cluster, node->id, &region,
                             world.scenario->prefers, world.now_ms);
-    step = placement_repair(&cluster, voters_wanted(), DEAD_MS);
     if (heir != 0) {
         world.result->transfers += failover_hand_over(&process->failover, heir);
-    } else if (world.scenario->repairs && node_leader_ready(node) &&
-               step.action != PLACEMENT_NONE) {
-        roles_change(node, step.id, step.action == PLACEMENT_PROMOTE ? RAFT_VOTER : RAFT_STANDBY);
+    } else if (world.scenario->repairs && node == check_find_leader()) {
+        repair(node, &cluster);
     }
 }
 
@@ -111,7 +137,8 @@ static bool is_repaired(const struct raft *raft)
     for (unsigned i = 0; i < raft->configuration.n; i++) {
         const struct raft_server *server = &raft->configuration.servers[i];
 
-        if (server->role == RAFT_VOTER && node_of_id(server->id)->state == NODE_DEAD) {
+        if ((server->role == RAFT_VOTER) != recorded[server->id] ||
+            (recorded[server->id] && node_of_id(server->id)->state == NODE_DEAD)) {
             return false;
         }
         count += server->role == RAFT_VOTER;
@@ -141,6 +168,82 @@ static void kill_voter(struct node *nobody, void *data)
     world_after(world_between(1, DEATHS_APART_MS), NULL, kill_voter, NULL);
 }
 
+/* Would the first voters, which no repair has changed, be a majority without the server @lost? */
+static bool first_voters_survive(raft_id lost)
+{
+    unsigned living = 0;
+
+    for (raft_id id = 1; id <= voters_wanted(); id++) {
+        living += id != lost && node_of_id(id)->state != NODE_DEAD;
+    }
+    return living > voters_wanted() / 2;
+}
+
+static unsigned stage_of(const struct raft *raft)
+{
+    unsigned changes = (unsigned)members_is_standby(raft, first.demoted) +
+                       (unsigned)!members_is_standby(raft, first.promoted);
+
+    return 2 * changes - (changes > 0 && raft->configuration_uncommitted_index != 0);
+}
+
+/* The victim dies for ever if the cluster would survive that without a repair. */
+static void strike(const struct node *leader)
+{
+    raft_id roles[ROLES] = {first.promoted, first.demoted, leader->id, 1};
+    struct node *victim;
+
+    while (roles[3] == leader->id || roles[3] == first.demoted) {
+        roles[3]++;
+    }
+    victim = node_of_id(roles[world.seed / STAGES % ROLES]);
+    if (victim->state == NODE_DEAD) {
+        return;
+    }
+    if (first_voters_survive(victim->id)) {
+        process_kill(victim);
+    } else {
+        process_crash(victim, "a second fault", DEAD_MS / 2);
+    }
+}
+
+static void check_majority(const struct raft *raft)
+{
+    unsigned living = 0;
+
+    for (raft_id id = 1; id <= world.scenario->nodes; id++) {
+        living += !members_is_standby(raft, id) && node_of_id(id)->state != NODE_DEAD;
+    }
+    if (living <= majority_count_voters(raft) / 2) {
+        world_violation("REPAIR: it has left %u of %u voters alive", living,
+                        majority_count_voters(raft));
+    }
+}
+
+/* The seed chooses the stage of the first exchange at which a second fault comes, and its victim.
+ * STAGES * ROLES consecutive seeds try all of them. */
+static void watch(struct node *nobody, void *data)
+{
+    static bool struck;
+    const struct node *leader = check_find_leader();
+
+    (void)nobody;
+    if (leader != NULL) {
+        check_majority(&leader->process->raft);
+    }
+    if (leader != NULL && !struck && first.promoted != 0 &&
+        stage_of(&leader->process->raft) >= world.seed % STAGES) {
+        struck = true;
+        strike(leader);
+    } else if (leader != NULL && deaths == 0 && world.scenario->region_size == 1) {
+        deaths++;
+        process_kill(node_of_id(leader->id % voters_wanted() + 1));
+    }
+    if (!world.healed) {
+        world_after(1, NULL, watch, data);
+    }
+}
+
 static void flap(struct node *nobody, void *data)
 {
     static bool down;
@@ -162,7 +265,12 @@ static void flap(struct node *nobody, void *data)
 void steer_setup(void)
 {
     world.started = attach;
-    if (world.scenario->repairs) {
+    for (raft_id id = 1; id <= voters_wanted(); id++) {
+        recorded[id] = true;
+    }
+    if (world.scenario->second_fault) {
+        world_after(1, NULL, watch, NULL);
+    } else if (world.scenario->repairs) {
         world_after(world_between(1, DEATHS_APART_MS), NULL, kill_voter, NULL);
     }
     if (world.scenario->flaps) {
@@ -174,7 +282,7 @@ void steer_end(void)
 {
     const struct scenario *scenario = world.scenario;
     const struct node *leader = check_find_leader();
-    bool calm = scenario->crash == 0 && scenario->partition == 0;
+    bool calm = scenario->crash == 0 && scenario->partition == 0 && !scenario->second_fault;
 
     if (scenario->repairs && !is_repaired(&leader->process->raft)) {
         world_stuck("REPAIR: n%llu does not have %u living voters", leader->id, voters_wanted());

@@ -80,6 +80,12 @@ bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, ui
     return earlier && !is_voter(control, raft_id);
 }
 
+bool left_out_seems(const struct control *control, uint64_t raft_id, uint64_t generation)
+{
+    return !replica_hears(control_replica(control), raft_id) &&
+           left_out_joined_earlier(control, raft_id, generation);
+}
+
 /* ---- telling the rest of the old cluster ---- */
 
 /* The record is a Node that has only the generation which was left out. */

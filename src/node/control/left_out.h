@@ -30,6 +30,8 @@ bool left_out_is(const struct control *control);
  * of all nodes, but only the survivor as a voter. Its record gets the generation when it is demoted
  * (votes.h). Returns false on a node without the cluster's key. */
 bool left_out_joined_earlier(const struct control *control, uint64_t raft_id, uint64_t generation);
+/* The same, for a node that does not answer. */
+bool left_out_seems(const struct control *control, uint64_t raft_id, uint64_t generation);
 
 /* Does the data directory @dir have the mark? */
 bool left_out_is_marked(const char *dir);

@@ -9,8 +9,7 @@
 #include "node/control/left_out.h"
 #include "node/control/trail.h"
 
-static void find_left_out(const struct node *node, const struct replica *replica,
-                          struct sample *sample)
+static void find_left_out(const struct node *node, struct sample *sample)
 {
     const struct directory *directory;
 
@@ -21,8 +20,7 @@ static void find_left_out(const struct node *node, const struct replica *replica
 
         if (id == sample->status.id
                 ? left_out_is(node->control)
-                : !replica_hears(replica, id) &&
-                      left_out_joined_earlier(node->control, id, sample->status.generation)) {
+                : left_out_seems(node->control, id, sample->status.generation)) {
             sample->left_out.ids[sample->left_out.count++] = id;
         }
     }
@@ -47,7 +45,7 @@ void sample_fill(const struct node *node, struct sample *sample)
     view_leave();
     replica_status(replica, &sample->status);
     replica_disk(replica, &sample->disk);
-    find_left_out(node, replica, sample);
+    find_left_out(node, sample);
     for (unsigned i = 0; i < sample->status.peer_count; i++) {
         uint64_t id = sample->status.peers[i].id;
 

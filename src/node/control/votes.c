@@ -139,7 +139,7 @@ static bool has_cut_link(const struct control *control, const struct replica_sta
 static bool is_fit(const struct control *control, const struct replica_status *status,
                    const struct directory_node *node, const struct replica_peer_status *peer)
 {
-    return status->leading && peer->voter == node_kind_votes(node->kind) && !node->drained &&
+    return status->leading && (peer->voter || !node_kind_votes(node->kind)) && !node->drained &&
            replica_hears_unlocked(control_replica(control), peer->id) &&
            (peer->match_index != 0 || peer->id == status->id) && !peer->condition.catching_up &&
            !peer->space_few && !peer->history_damaged && !peer->ended &&
@@ -160,6 +160,7 @@ void votes_describe(const struct control *control, const struct directory *direc
                 .id = peer->id,
                 .region = votes_region(directory, node->region),
                 .voter = node_kind_votes(node->kind),
+                .has_vote = peer->voter,
                 .witness = !node_kind_has_master_key(node->kind),
                 .fit = is_fit(control, status, node, peer),
                 .silent_ms = !votes_can_store(control, peer),

@@ -7,6 +7,7 @@
 #include "base/distance.h"
 #include "base/log.h"
 #include "hsm/restored.h"
+#include "node/control/left_out.h"
 #include "node/control/observe.h"
 #include "node/jobs/membership.h"
 
@@ -191,13 +192,17 @@ static void look_at_role(struct events *events, struct member *member,
     member->voter = peer->voter;
 }
 
-static void add_members(struct events *events, const struct replica_status *status)
+/* The leader also adds the nodes that a recovery has left out, but they do not join. */
+static void add_members(const struct job *job, const struct replica_status *status)
 {
+    struct events *events = job->state;
+
     for (unsigned i = 0; i < status->peer_count; i++) {
         const struct replica_peer_status *peer = &status->peers[i];
         struct member *member = find_member(events, peer->id);
 
-        if (peer->id == status->id) {
+        if (peer->id == status->id ||
+            (member == NULL && left_out_seems(job->control, peer->id, status->generation))) {
             continue;
         }
         if (member == NULL && events->count < NODES_MAX) {
@@ -256,7 +261,7 @@ static void run(struct job *job)
         tell_generation(&status);
     }
     forget_removed(events, &status);
-    add_members(events, &status);
+    add_members(job, &status);
     events->known = true;
     for (unsigned i = 0; i < events->count; i++) {
         const struct replica_peer_status *peer =

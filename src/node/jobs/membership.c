@@ -5,20 +5,29 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "node/control/left_out.h"
 #include "node/control/votes.h"
 #include "node/control/witnesses.h"
 #include "node/jobs/addresses.h"
 #include "node/jobs/voters.h"
 
 /* The changes that give a node the role of its record, in the order in which the leader makes them.
- * A promotion comes before a demotion, so that an exchange never has fewer voters. */
-enum step { STEP_ADD_STANDBY, STEP_PROMOTE, STEP_DEMOTE, STEP_ADD_VOTER, STEP_NONE };
+ * enum placement_turn has the reasons. */
+enum step {
+    STEP_ADD_STANDBY,
+    STEP_DEMOTE_SILENT,
+    STEP_PROMOTE,
+    STEP_DEMOTE,
+    STEP_ADD_VOTER,
+    STEP_NONE
+};
 
 struct membership {
     uint64_t nodes_revision; /* of the directory that the replica and the disk have */
     bool changing;           /* membership_is_changing() */
     enum step step;          /* the last one that was begun, and its node */
     char name[NODE_NAME_LENGTH_MAX + 1];
+    bool quiet; /* That node is left out. It is added only so that it can connect. */
 };
 
 static void tell_replica(struct replica *replica, const struct directory_node *node)
@@ -122,6 +131,9 @@ static void on_stepped(void *data, enum qh_err status)
                            : "standby";
 
     membership->changing = false;
+    if (membership->quiet) {
+        return;
+    }
     if (status == QH_OK) {
         log_info("a node became a %s: node=%s", role, membership->name);
     } else if (status != QH_ENOTLEADER && status != QH_EUNKNOWN && status != QH_ETIMEOUT &&
@@ -234,13 +246,24 @@ static bool remove_next(const struct job *job, const struct directory *directory
     return false;
 }
 
-static bool may_demote(const struct job *job, const struct directory *directory,
-                       const struct replica_status *status, const struct directory_node *node)
+/* Only a repair ends the wait for a promoted node that has died. Without repair, the operator's
+ * demotion therefore does not wait. */
+static enum step find_demotion(const struct job *job, const struct directory *directory,
+                               const struct replica_status *status,
+                               const struct directory_node *node)
 {
+    struct placement_cluster cluster;
+    enum placement_turn turn;
     const char *detail;
 
-    return votes_check_loss(job->control, directory, status, node, &detail) == QH_OK &&
-           witnesses_allow_leaving(directory, status, node->raft_id);
+    votes_describe(job->control, directory, status, &cluster);
+    turn = placement_turn(&cluster, node->raft_id);
+    if ((turn == PLACEMENT_KEEP && directory->repair_after_s > 0) ||
+        votes_check_loss(job->control, directory, status, node, &detail) != QH_OK ||
+        !witnesses_allow_leaving(directory, status, node->raft_id)) {
+        return STEP_NONE;
+    }
+    return turn == PLACEMENT_DEMOTE_SILENT ? STEP_DEMOTE_SILENT : STEP_DEMOTE;
 }
 
 /* A new voter is first added without a role, because only members can connect. It gets its vote
@@ -253,7 +276,7 @@ static enum step find_step(const struct job *job, const struct directory *direct
 
     if (!node_kind_votes(node->kind)) {
         if (voter) {
-            return may_demote(job, directory, status, node) ? STEP_DEMOTE : STEP_NONE;
+            return find_demotion(job, directory, status, node);
         }
         return standby ? STEP_NONE : STEP_ADD_STANDBY;
     }
@@ -292,6 +315,7 @@ static enum qh_err begin_step(const struct job *job, const struct directory *dir
         return replica_add_standby(replica, node->raft_id, node->name, on_stepped, job->state);
     case STEP_PROMOTE:
         return replica_promote(replica, node->raft_id, on_stepped, job->state);
+    case STEP_DEMOTE_SILENT:
     case STEP_DEMOTE:
         return node->raft_id == status->id && give_way(job, directory, status) == QH_OK
                    ? QH_OK
@@ -317,8 +341,9 @@ static void step_next(const struct job *job, const struct directory *directory,
         for (unsigned i = 0; i < directory->node_count; i++) {
             const struct directory_node *node = &directory->nodes[i];
 
-            /* A demotion waits until the audit trail has the promotion before it. */
-            if (steps[i] == step && step == STEP_DEMOTE && voters_await_event(job->node, status)) {
+            /* A step of an exchange waits until the audit trail has the step before it. */
+            if (steps[i] == step && step >= STEP_DEMOTE_SILENT && step <= STEP_DEMOTE &&
+                voters_await_event(job->node, status)) {
                 return;
             }
             if (steps[i] != step || begin_step(job, directory, status, node, step) != QH_OK) {
@@ -327,7 +352,8 @@ static void step_next(const struct job *job, const struct directory *directory,
             membership->changing = true;
             membership->step = step;
             memcpy(membership->name, node->name, sizeof membership->name);
-            if (step == STEP_PROMOTE || step == STEP_ADD_VOTER) {
+            membership->quiet = left_out_seems(job->control, node->raft_id, status->generation);
+            if ((step == STEP_PROMOTE || step == STEP_ADD_VOTER) && !membership->quiet) {
                 log_info("making a node a voter: node=%s", node->name);
             }
             return;

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/log.h"
 #include "node/audit/own.h"
 #include "node/control/votes.h"
@@ -102,70 +101,10 @@ static bool is_settled(const struct control *control, const struct directory *di
     return !losing || stuck;
 }
 
-static struct placement_member *find_member(struct placement_cluster *cluster, uint64_t id)
-{
-    unsigned index = 0;
-
-    while (cluster->members[index].id != id) {
-        index++;
-        QH_ASSERT(index < cluster->count);
-    }
-    return &cluster->members[index];
-}
-
-struct exchange {
-    uint64_t promoted, demoted; /* 0: there is nothing to do */
-    bool silent;                /* The demoted node is dead. Otherwise its region is crowded. */
-};
-
-/* A promoted node that has died has no vote yet, and must not count against the majority. Returns
- * one that has been silent for @dead_ms, or 0. */
-static uint64_t set_aside_promoted(struct placement_cluster *cluster,
-                                   const struct replica_status *status, uint64_t dead_ms)
-{
-    uint64_t dead = 0;
-
-    for (unsigned i = 0; i < cluster->count; i++) {
-        struct placement_member *member = &cluster->members[i];
-
-        if (member->voter && replica_status_peer(status, member->id)->standby) {
-            member->voter = false;
-            dead = member->silent_ms >= dead_ms ? member->id : dead;
-        }
-    }
-    return dead;
-}
-
-static struct exchange choose_exchange(struct placement_cluster *cluster,
-                                       const struct replica_status *status, uint64_t dead_ms)
-{
-    uint64_t stuck = set_aside_promoted(cluster, status, dead_ms);
-    struct placement_step promotion, demotion;
-    unsigned voters = 0;
-
-    for (unsigned i = 0; i < cluster->count; i++) {
-        voters += cluster->members[i].voter;
-    }
-    promotion = placement_repair(cluster, voters + (stuck != 0), dead_ms);
-    if (promotion.action != PLACEMENT_PROMOTE) {
-        return (struct exchange){0};
-    }
-    if (stuck != 0) {
-        return (struct exchange){promotion.id, stuck, true};
-    }
-    find_member(cluster, promotion.id)->voter = true;
-    demotion = placement_repair(cluster, voters, dead_ms);
-    if (demotion.action != PLACEMENT_DEMOTE || demotion.id == promotion.id) {
-        return (struct exchange){0};
-    }
-    return (struct exchange){promotion.id, demotion.id,
-                             find_member(cluster, demotion.id)->silent_ms != 0};
-}
-
 /* The settings are written again, as by the commands that change voters. Of two concurrent changes
  * one is therefore refused. This also holds for a command that switches repair off. */
 static QH_RESULT put_exchange(const struct job *job, const struct directory *directory,
-                              struct exchange exchange, struct change_list *list)
+                              struct placement_exchange exchange, struct change_list *list)
 {
     struct record_key key = record_key_settings();
     struct repair *repair = job->state;
@@ -198,7 +137,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
     uint64_t dead_ms = directory->repair_after_s * UINT64_C(1000);
     struct repair *repair = job->state;
     uint64_t step_ms = job->now_ms - repair->last_ms;
-    struct exchange exchange = {0};
+    struct placement_exchange exchange = {0};
     struct placement_cluster cluster;
     struct replica_status status;
 
@@ -213,7 +152,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
     votes_describe(job->control, directory, &status, &cluster);
     count_silence(job, directory, &status, step_ms, &cluster);
     if (status.ready && status.disk_wait_ms == 0 && is_settled(job->control, directory, &status)) {
-        exchange = choose_exchange(&cluster, &status, dead_ms);
+        exchange = placement_repair(&cluster, dead_ms);
     }
     /* Spreading also waits, so that it does not interfere with an operator who moves votes. */
     repair->crowded_ms =

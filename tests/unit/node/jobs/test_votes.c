@@ -263,8 +263,8 @@ START_TEST(a_dead_voter_is_replaced_after_the_set_time_from_its_region)
     make_repairing("ah bh ch ar br");
     die(2);
     ck_assert_str_eq(steps_after(AFTER_S - 2), "");
-    ck_assert_str_eq(steps_after(4), "+5-2");
-    ck_assert_str_eq(steps_after(3 * AFTER_S), "+5-2");
+    ck_assert_str_eq(steps_after(4), "-2+5");
+    ck_assert_str_eq(steps_after(3 * AFTER_S), "-2+5");
 }
 END_TEST
 
@@ -297,7 +297,7 @@ START_TEST(a_new_leader_counts_the_time_under_the_old_one_and_not_the_time_witho
     fixture.status.leader = _i == 0 ? 3 : 0;
     (void)steps_after(AFTER_S + 1);
     fixture.status.leading = fixture.status.ready = true;
-    ck_assert_str_eq(steps_after(2), _i == 0 ? "+4-2" : "");
+    ck_assert_str_eq(steps_after(2), _i == 0 ? "-2+4" : "");
 }
 END_TEST
 
@@ -308,7 +308,7 @@ START_TEST(a_cut_link_is_no_death_and_a_stalled_disk_is_one)
     ck_assert_str_eq(steps_after(2 * AFTER_S), "");
     fixture.answering[2] = true;
     peer(2)->condition.disk_wait_ms = 1000;
-    ck_assert_str_eq(steps_after(AFTER_S + 2), "+4-2");
+    ck_assert_str_eq(steps_after(AFTER_S + 2), "-2+4");
 }
 END_TEST
 
@@ -343,7 +343,7 @@ START_TEST(a_lost_region_is_replaced_one_vote_at_a_time)
     die(3);
     (void)steps_after(1);
     die(4);
-    ck_assert_str_eq(steps_after(AFTER_S + 4), "+6-3+7-4");
+    ck_assert_str_eq(steps_after(AFTER_S + 4), "-3+6-4+7");
 }
 END_TEST
 
@@ -365,7 +365,7 @@ START_TEST(a_promotion_that_never_ends_does_not_count_against_the_majority)
     ck_assert_int_eq(ask_vote("4", true), QH_OK);
     die(4);
     die(2);
-    ck_assert_str_eq(steps_after(AFTER_S + 4), "+5+6-2");
+    ck_assert_str_eq(steps_after(AFTER_S + 4), "-2+5+6");
     ck_assert(!node_kind_votes(directory_node(view_directory(fixture.node.view), 4)->kind));
 }
 END_TEST
@@ -374,7 +374,7 @@ START_TEST(a_slow_join_does_not_hold_up_a_repair)
 {
     make_repairing("ah bh ch br dj");
     die(2);
-    ck_assert_int_eq(strncmp(steps_after(AFTER_S + 4), "*5+4", 4), 0);
+    ck_assert_int_eq(strncmp(steps_after(AFTER_S + 4), "*5-2+4", 6), 0);
     ck_assert(peer(2)->standby);
 }
 END_TEST
@@ -385,6 +385,19 @@ START_TEST(votes_spread_after_the_set_time)
     ck_assert_str_eq(steps_after(AFTER_S - 2), "");
     ck_assert_str_eq(steps_after(4), "+4-2");
     ck_assert_str_eq(steps_after(4 * AFTER_S), "+4-2+5-3");
+}
+END_TEST
+
+START_TEST(a_voter_that_answers_keeps_its_vote_if_its_successor_dies)
+{
+    make_repairing("ah ah ah br");
+    while (!node_kind_votes(directory_node(view_directory(fixture.node.view), 4)->kind)) {
+        tick(TICK_MS);
+    }
+    die(4);
+    ck_assert_str_eq(steps_after(AFTER_S + 2), "");
+    ck_assert(node_kind_votes(directory_node(view_directory(fixture.node.view), 2)->kind));
+    ck_assert(!node_kind_votes(directory_node(view_directory(fixture.node.view), 4)->kind));
 }
 END_TEST
 
@@ -434,6 +447,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_promotion_that_never_ends_does_not_count_against_the_majority);
     tcase_add_test(tcase, a_slow_join_does_not_hold_up_a_repair);
     tcase_add_test(tcase, votes_spread_after_the_set_time);
+    tcase_add_test(tcase, a_voter_that_answers_keeps_its_vote_if_its_successor_dies);
     tcase_add_test(tcase, the_leader_moves_to_a_voter_of_the_preferred_region_that_hears_all);
     tcase_add_test(tcase, a_demoted_leader_hands_over_within_the_preferred_region);
     suite_add_tcase(suite, tcase);
