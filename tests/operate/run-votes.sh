@@ -18,6 +18,8 @@ app_start
 check_refused "the only voter is not demoted" 1 "first promote a replica" officer node demote alpha --yes
 check_refused "and not removed" 1 "only voter: first promote a replica" officer node remove alpha --yes
 check_refused "a replica does not lead" 1 "first run .quadhsm node promote" officer cluster transfer rho
+check "the only voter is drained, and still leads" prints "is drained.* still leads" officer node drain alpha
+run officer node undrain alpha
 check_refused "a token has one role" 2 "not both" officer cluster token --witness --replica
 run node_start sigma
 run officer cluster token --out "$work/voter.token"

@@ -213,6 +213,20 @@ static const char *find_leader(const struct facts *view)
     return "";
 }
 
+/* A drained leader hands over only to a voter that may lead and is not drained. */
+static bool has_heir(const struct facts *view, const char *name)
+{
+    for (unsigned i = 0; i < view->node_count; i++) {
+        const struct facts_node *node = &view->nodes[i];
+
+        if (node_kind_may_lead(node->kind) && node->voter && node->connected && !node->drained &&
+            strcmp(node->name, name) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Wait until a node other than @name leads. */
 static int await_leader(struct cli *cli, const char *name, struct facts *ret_view)
 {
@@ -229,8 +243,8 @@ static int await_leader(struct cli *cli, const char *name, struct facts *ret_vie
     progress_end(progress);
     if (status == EXIT_DONE && strcmp(find_leader(ret_view), name) == 0) {
         return output_fail(&cli->output, QH_EBUSY,
-                           "it still leads, because no other hsm node is up to date: watch quadhsm "
-                           "cluster status",
+                           "it is drained but still leads, because no other voter is unlocked and "
+                           "up to date: watch quadhsm cluster status",
                            "moving leadership away from %s", name);
     }
     return status;
@@ -263,6 +277,13 @@ static int show_drained(const struct cli *cli, const char *name, bool undo,
         return output_result(&cli->output, result, "%s serves clients again%s", name,
                              node != NULL && facts_is_replica(node) ? "" : ", and may lead");
     }
+    if (strcmp(leader, name) == 0) {
+        return output_result(
+            &cli->output, result,
+            "%s is drained: clients use the other nodes. It still leads, because no other voter "
+            "can take over. It stays so until `quadhsm node undrain %s`",
+            name, name);
+    }
     return output_result(
         &cli->output, result,
         "%s is drained: clients use the other nodes, and %s leads. It stays so until "
@@ -284,7 +305,8 @@ static int run_drain(struct cli *cli, bool undo)
         status = change(cli, CLI_OP(node_drain, &drain), CLI_ANY_RESULT,
                         undo ? "undraining the node" : "draining the node", NULL);
     }
-    if (status == EXIT_DONE && !undo) {
+    if (status == EXIT_DONE && !undo &&
+        (has_heir(&view, name) || strcmp(find_leader(&view), name) != 0)) {
         status = await_leader(cli, name, &view);
     }
     return status == EXIT_DONE ? show_drained(cli, name, undo, &view) : status;
