@@ -79,7 +79,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: No node is ready to use keys
-          action: Start, unlock or undrain a node of role hsm.
+          action: Start or unlock a node of role hsm. Under max-staleness, bring back a majority of the voters.
 
       - alert: QuadhsmNoMajority
         expr: |
@@ -88,8 +88,11 @@ groups:
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: Keys can be used but not changed, because no majority of the voters answers
-          action: Start the voters that are down. If they are lost for good, use "quadhsm cluster recover".
+          summary: >-
+            {{ if printf "quadhsm_finding{finding='max_staleness',cluster=%q}" $labels.cluster | query -}}
+            Changes wait and max-staleness refuses keys{{ else }}Keys can be used but not changed{{ end }}, because no majority
+            of the voters answers
+          action: Start the voters that are down, or mend the network between them. If they are lost for good, use "quadhsm cluster recover".
 
       - alert: QuadhsmRegionDown
         expr: |

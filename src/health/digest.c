@@ -23,6 +23,7 @@ static const struct plural {
     {FINDING_DRAINED, "are drained", "run `quadhsm node undrain NAME` after the maintenance"},
     {FINDING_STOPPING, "are stopping", NULL},
     {FINDING_STALE, "have old records", NULL},
+    {FINDING_MAX_STALENESS, "refuse partitions because of max-staleness", NULL},
     {FINDING_STARTING, "are starting", NULL},
     {FINDING_JOINING, "are not members yet", NULL},
     {FINDING_LEFT_OUT, "are left out since the recovery",

@@ -33,6 +33,38 @@ bool facts_is_demoting(const struct facts_node *node)
     return !node_kind_votes(node->kind) && node->voter;
 }
 
+bool facts_is_too_stale(uint32_t max_staleness_s, uint64_t age_ms)
+{
+    return max_staleness_s != 0 && age_ms > max_staleness_s * UINT64_C(1000);
+}
+
+unsigned facts_refused(const struct facts *facts, uint64_t age_ms, char *ret_names)
+{
+    struct roster names = {0};
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < facts->partition_count; i++) {
+        const struct facts_partition *partition = &facts->partitions[i];
+        char limit[DURATION_TEXT_ROOM];
+
+        if (facts_is_too_stale(partition->max_staleness_s, age_ms)) {
+            duration_text(partition->max_staleness_s, limit);
+            roster_add(&names, "%s (max-staleness %s)", partition->name, limit);
+            count++;
+        }
+    }
+    if (ret_names != NULL) {
+        (void)snprintf(ret_names, FACTS_TEXT_ROOM, "%s", names.text);
+    }
+    return count;
+}
+
+bool facts_refuses_all(const struct facts *facts, uint64_t age_ms)
+{
+    return facts->partition_count > 0 &&
+           facts_refused(facts, age_ms, NULL) == facts->partition_count;
+}
+
 uint64_t facts_all(const struct facts *facts)
 {
     return facts->node_count > 0 ? UINT64_MAX >> (64u - facts->node_count) : 0;

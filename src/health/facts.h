@@ -63,8 +63,9 @@ struct facts_node {
     bool behind_known; /* @entries_behind is known, because the leader gave the facts. */
     uint64_t entries_behind;
     enum facts_state state;
-    bool unresolved_here; /* The command cannot resolve the host of @address. */
-    double round_trip_ms; /* negative: not measured */
+    uint64_t majority_age_ms; /* since it heard from a majority; UINT64_MAX: never; 0: not known */
+    bool unresolved_here;     /* The command cannot resolve the host of @address. */
+    double round_trip_ms;     /* negative: not measured */
     double jitter_ms;
     char version[VERSION_LENGTH_MAX + 1]; /* of its build; "": not known, as for a witness */
     uint64_t revision;
@@ -80,7 +81,8 @@ struct facts_partition {
     uint64_t objects;
     uint64_t keys;   /* A key pair counts once. */
     bool keys_known; /* Only the command asks for @keys, and an older node does not count them. */
-    bool returning;  /* Its objects are still being restored. Only the command asks for this. */
+    uint32_t max_staleness_s; /* 0: no limit */
+    bool returning; /* Its objects are still being restored. Only the command asks for this. */
 };
 
 /* A state that leaves the owner without a way to the keys, in the words of the node. */
@@ -105,6 +107,7 @@ struct facts {
     unsigned format;        /* the newest format version that the cluster writes; 0: not known */
     uint64_t lost_revision; /* A client has seen it, but the cluster has an older one. 0: none */
     char forged_by[64];     /* the node that sent forged log entries; empty: none */
+    bool forwarded; /* The command reaches no node at its listed address, but one at another. */
     uint64_t now_unix_s;
     uint64_t authority_ends_unix_s; /* of the authority's certificate; 0: not known */
     uint64_t owner_ends_unix_s;     /* of the owner's certificate for the authority; 0: none */
@@ -139,6 +142,16 @@ bool facts_is_joining(const struct facts_node *node);
 
 /* Returns true if the node was demoted, and still votes. */
 bool facts_is_demoting(const struct facts_node *node);
+
+/* Does a node refuse a partition with this limit, @age_ms after it heard from a majority? */
+bool facts_is_too_stale(uint32_t max_staleness_s, uint64_t age_ms);
+
+/* Returns the number of partitions that such a node refuses. @ret_names is NULL, or has
+ * FACTS_TEXT_ROOM for their names and limits. */
+unsigned facts_refused(const struct facts *facts, uint64_t age_ms, char *ret_names);
+
+/* Returns true if there are partitions, and such a node refuses them all. */
+bool facts_refuses_all(const struct facts *facts, uint64_t age_ms);
 
 /* Returns the set of all nodes. */
 uint64_t facts_all(const struct facts *facts);

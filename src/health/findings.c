@@ -3,8 +3,11 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/assert.h"
+
+#define LATER ", but only when changes work again"
 
 static const struct {
     const char *name;
@@ -33,12 +36,35 @@ struct finding *findings_add(struct findings *findings, enum finding_kind kind,
 
     QH_ASSERT(findings->count < FINDINGS_MAX);
     finding = &findings->all[findings->count++];
-    *finding =
-        (struct finding){.kind = kind, .level = level, .node = node, .peer = FINDING_NO_NODE};
+    *finding = (struct finding){.kind = kind,
+                                .level = level,
+                                .node = node,
+                                .peer = FINDING_NO_NODE,
+                                .changes_wait = findings->changes_wait};
     va_start(arguments, format);
     (void)vsnprintf(finding->what, sizeof(finding->what), format, arguments);
     va_end(arguments);
     return finding;
+}
+
+/* Returns true if @advice names a command that is not known to work without a leader. */
+static bool needs_leader(const char *advice)
+{
+    static const char program[] = "`quadhsm ";
+    static const char *const always[] = {"cluster recover", "cluster status", "node unlock",
+                                         "node list",       "node status",    "backup create"};
+
+    for (const char *at = strstr(advice, program); at != NULL; at = strstr(at + 1, program)) {
+        bool works = false;
+
+        for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++) {
+            works = works || strncmp(at + strlen(program), always[i], strlen(always[i])) == 0;
+        }
+        if (!works) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void findings_advise(struct finding *finding, const char *format, ...)
@@ -48,6 +74,12 @@ void findings_advise(struct finding *finding, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(finding->advice, sizeof(finding->advice), format, arguments);
     va_end(arguments);
+    if (finding->changes_wait && needs_leader(finding->advice) &&
+        strstr(finding->advice, LATER) == NULL) {
+        size_t length = strlen(finding->advice);
+
+        (void)snprintf(finding->advice + length, sizeof(finding->advice) - length, LATER);
+    }
 }
 
 void findings_brief(struct finding *finding, const char *format, ...)

@@ -31,6 +31,7 @@
     X(DRAINED, "drained", true)                   \
     X(STOPPING, "stopping", true)                 \
     X(STALE, "stale", true)                       \
+    X(MAX_STALENESS, "max_staleness", true)       \
     X(STARTING, "starting", true)                 \
     X(JOINING, "joining", true)                   \
     X(DEMOTING, "demoting", true)                 \
@@ -42,6 +43,7 @@
     X(DISK_FULL, "disk_full", true)               \
     X(STORE_FULL, "store_full", true)             \
     X(FORGOTTEN, "forgotten", false)              \
+    X(FORWARDED, "forwarded", false)              \
     X(RESERVE, "reserve", false)                  \
     X(PREFERRED, "preferred", false)              \
     X(REPAIR, "repair", false)                    \
@@ -64,8 +66,8 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also thirteen for each node, one for each partition, and 32 for the whole cluster. */
-#define FINDINGS_MAX (FINDINGS_LINKS_MAX + 13u * NODES_MAX + PARTITIONS_MAX + 32u)
+/* Also fourteen for each node, one for each partition, and 32 for the whole cluster. */
+#define FINDINGS_MAX (FINDINGS_LINKS_MAX + 14u * NODES_MAX + PARTITIONS_MAX + 32u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)
@@ -77,10 +79,12 @@ struct finding {
         peer; /* indexes in facts.nodes, or FINDING_NO_NODE; @peer is the other end of a link */
     char what[FINDING_TEXT_ROOM];   /* "beta does not answer" */
     char advice[FINDING_TEXT_ROOM]; /* an imperative */
+    bool changes_wait; /* findings_advise() then marks the commands that cannot work now. */
     char brief[FINDING_BRIEF_ROOM]; /* for the headline: "beta unreachable"; may be empty */
 };
 
 struct findings {
+    bool changes_wait; /* for the findings that are added */
     unsigned count;
     struct finding all[FINDINGS_MAX];
 };

@@ -13,6 +13,9 @@ struct judge {
     const struct outlook *outlook;
     struct links links;
     bool no_quorum; /* Advice must not name a command that needs a majority. */
+    /* If cut links have cost the majority, the largest set of voters that still works together.
+     * Otherwise 0. */
+    uint64_t side;
     struct findings *findings;
 };
 

@@ -48,7 +48,8 @@ static void advise_succession(const struct judge *judge, const struct facts_node
         duration_text(judge->facts->repair_after_s, after);
         (void)snprintf(ret_text, FINDING_TEXT_ROOM,
                        "; repair gives its vote to a replica after %s of silence", after);
-    } else if (judge->outlook->voters >= VOTERS_MAX) {
+    } else if (judge->outlook->voters >= VOTERS_MAX || judge->outlook->voters % 2 != 0) {
+        /* Beside an odd number of voters, a promotion would raise the majority. */
         (void)snprintf(
             ret_text, FINDING_TEXT_ROOM,
             "; to move its vote, run `quadhsm node demote %s` and `quadhsm node promote %s`",
@@ -73,6 +74,10 @@ static void judge_unheard(const struct judge *judge, int index)
             warn(judge, index, FINDING_CUT_OFF,
                  "answers here, but the voters do not hear it, so it gets no records", "cut off"),
             "check its network to the peer ports of the voters, and whether its disk hangs");
+    } else if (facts_answered(node) && judge->side != 0) {
+        findings_advise(warn(judge, index, FINDING_CUT_OFF,
+                             "answers here, but is on another side of the split", "cut off"),
+                        "check the network between the nodes, and their peer ports");
     } else if (facts_answered(node) && node->silent) {
         findings_advise(warn(judge, index, FINDING_CUT_OFF,
                              "answers here, but is silent to the other nodes", "silent"),
@@ -159,6 +164,21 @@ static void judge_state(const struct judge *judge, int index)
     }
 }
 
+static void judge_staleness(const struct judge *judge, int index)
+{
+    const struct facts_node *node = &judge->facts->nodes[index];
+    char names[FACTS_TEXT_ROOM], what[FACTS_TEXT_ROOM + 8];
+
+    if (node->state == FACTS_LOCKED ||
+        facts_refused(judge->facts, node->majority_age_ms, names) <= judge->outlook->refused) {
+        return; /* The finding about the whole cluster says it. */
+    }
+    (void)snprintf(what, sizeof(what), "refuses %s", names);
+    findings_advise(warn(judge, index, FINDING_MAX_STALENESS, what, "too stale"),
+                    node->condition.catching_up ? "wait until it has caught up"
+                                                : "check its links to the voters");
+}
+
 /* The leader changes the membership after a node's record has got another kind. */
 static void judge_role(const struct judge *judge, int index)
 {
@@ -168,7 +188,7 @@ static void judge_role(const struct judge *judge, int index)
         findings_advise(
             warn(judge, index, FINDING_DEMOTING, "was demoted and still votes", "still a voter"),
             "wait; if this takes longer than a minute, bring back the other voters, because a "
-            "majority of them has to answer");
+            "majority of them has to answer, and with repair also each promoted node");
     } else if (!facts_is_joining(node) || node->condition.catching_up) {
         return;
     } else if (!node_kind_votes(node->kind)) {
@@ -207,6 +227,7 @@ static void judge_membership(const struct judge *judge, int index)
     }
     judge_contact(judge, index);
     judge_state(judge, index);
+    judge_staleness(judge, index);
     judge_role(judge, index);
 }
 
@@ -361,10 +382,34 @@ static void judge_each(const struct judge *judge, uint64_t nodes)
     }
 }
 
+static void judge_forwarded(const struct judge *judge)
+{
+    const struct facts *facts = judge->facts;
+    char names[FACTS_TEXT_ROOM];
+    uint64_t unasked = 0;
+
+    for (unsigned i = 0; i < facts->node_count && facts->forwarded; i++) {
+        if (facts->nodes[i].state == FACTS_UNASKED && node_kind_serves(facts->nodes[i].kind)) {
+            unasked |= FACTS_BIT(i);
+        }
+    }
+    if (unasked != 0) {
+        facts_names(facts, unasked, names);
+        findings_advise(findings_add(judge->findings, FINDING_FORWARDED, FINDING_WARNING,
+                                     FINDING_NO_NODE,
+                                     "no listed address answers here, so it is not known whether "
+                                     "these nodes are unlocked: %s",
+                                     names),
+                        "forward a port to each node and add it to \"endpoints:\", or ask from the "
+                        "network of the nodes");
+    }
+}
+
 /* The voters come first, because the headline names only the first findings. */
 void judge_nodes(const struct judge *judge)
 {
     judge_each(judge, ~judge->outlook->replicas);
     judge_each(judge, judge->outlook->replicas);
     judge_space(judge);
+    judge_forwarded(judge);
 }

@@ -45,7 +45,12 @@ void links_find(const struct facts *facts, struct links *ret_links)
 
 uint64_t links_of(const struct links *links, unsigned index)
 {
-    uint64_t peers = links->heard & ~links->unheard[index];
+    return links_uncut(links, index, links->heard);
+}
+
+uint64_t links_uncut(const struct links *links, unsigned index, uint64_t nodes)
+{
+    uint64_t peers = nodes & ~links->unheard[index];
 
     for (unsigned i = 0; i < NODES_MAX; i++) {
         if ((links->unheard[i] & FACTS_BIT(index)) != 0) {

@@ -23,4 +23,7 @@ uint64_t links_of(const struct links *links, unsigned index);
  * that joins or catches up may not know all members yet. */
 bool links_are_expected(const struct facts_node *node);
 
+/* Returns those of @nodes whose link to the node @index is not known to be cut. */
+uint64_t links_uncut(const struct links *links, unsigned index, uint64_t nodes);
+
 #endif

@@ -82,6 +82,30 @@ static bool commits_without(const struct parts *parts, uint64_t lost)
     return false;
 }
 
+/* A node that refuses all partitions serves no keys. A node does not know when the others heard
+ * from a majority. If there is none, they have lost it together with that node. */
+static void drop_stale(const struct facts *facts, struct parts *parts, struct outlook *outlook)
+{
+    uint64_t assumed_ms = 0, youngest_ms = parts->serving != 0 ? UINT64_MAX : 0;
+
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].self && !commits_without(parts, 0)) {
+            assumed_ms = facts->nodes[i].majority_age_ms;
+        }
+    }
+    for (uint64_t left = parts->serving; left != 0; left &= left - 1) {
+        const struct facts_node *node = &facts->nodes[__builtin_ctzll(left)];
+        uint64_t age_ms = node->state == FACTS_UNASKED ? assumed_ms : node->majority_age_ms;
+
+        youngest_ms = age_ms < youngest_ms ? age_ms : youngest_ms;
+        if (facts_refuses_all(facts, age_ms)) {
+            parts->serving &= ~FACTS_BIT(__builtin_ctzll(left));
+        }
+    }
+    outlook->majority_age_ms = youngest_ms;
+    outlook->refused = facts_refused(facts, youngest_ms, NULL);
+}
+
 static enum outlook_rest rest_without(const struct parts *parts, uint64_t lost)
 {
     if ((parts->serving & ~lost) == 0) {
@@ -167,6 +191,7 @@ void outlook_judge(const struct facts *facts, struct outlook *ret_outlook)
         outlook.voters += facts->nodes[i].voter ? 1u : 0u;
     }
     find_parts(facts, outlook.voters, &parts);
+    drop_stale(facts, &parts, &outlook);
     outlook.answering = count_answering(facts, &parts);
     outlook.majority = outlook.answering >= parts.majority;
     outlook.now = rest_without(&parts, 0);

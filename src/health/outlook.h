@@ -27,6 +27,10 @@ struct outlook {
     unsigned answering;
     bool majority; /* @answering is a majority of @voters. */
     enum outlook_rest now;
+    /* The partitions that every node refuses because of max-staleness, and the youngest contact
+     * with a majority among the nodes that would serve them. */
+    unsigned refused;
+    uint64_t majority_age_ms;
     enum outlook_rest next;  /* after the worst failure of one more node */
     unsigned spare;          /* nodes that can be lost, in the worst case, while everything works */
     unsigned spare_keys;     /* nodes that can be lost, in the worst case, while keys can be used */

@@ -38,21 +38,39 @@ bool verdict_changes_wait(const struct verdict *verdict)
 
 /* ---- the cluster as a whole ---- */
 
-/* Count the voters that could elect a leader and store its changes, as far as the observer can
- * tell. The observer itself need not reach them. */
-static unsigned count_alive(const struct judge *judge)
+/* Find the voters that could store changes, as far as the observer can tell. The observer itself
+ * need not reach them. */
+static uint64_t find_alive(const struct judge *judge)
 {
-    unsigned alive = 0;
+    uint64_t alive = 0;
 
     for (unsigned i = 0; i < judge->facts->node_count; i++) {
         const struct facts_node *node = &judge->facts->nodes[i];
 
         if (node->voter && outlook_can_store(node) &&
             ((judge->links.heard & FACTS_BIT(i)) != 0 || facts_answered(node))) {
-            alive++;
+            alive |= FACTS_BIT(i);
         }
     }
     return alive;
+}
+
+/* Returns the most voters of @alive that one leader could reach. Among equals, the side of the node
+ * that gave the facts wins. */
+static uint64_t find_side(const struct judge *judge, uint64_t alive)
+{
+    uint64_t best = 0;
+
+    for (unsigned i = 0; i < judge->facts->node_count; i++) {
+        uint64_t side = links_uncut(&judge->links, i, alive);
+        bool heard = (judge->links.heard & FACTS_BIT(i)) != 0;
+
+        if ((alive & FACTS_BIT(i)) != 0 && node_kind_may_lead(judge->facts->nodes[i].kind) &&
+            facts_count(side) + heard > facts_count(best)) {
+            best = side;
+        }
+    }
+    return best != 0 ? best : alive;
 }
 
 /* A leader that cannot store changes is about to be replaced. */
@@ -90,6 +108,22 @@ static unsigned count_asked_replicas(const struct judge *judge)
     return count;
 }
 
+static void add_split(const struct judge *judge)
+{
+    char side[FACTS_TEXT_ROOM], rest[FACTS_TEXT_ROOM];
+    struct finding *finding = findings_add(
+        judge->findings, FINDING_NO_QUORUM, FINDING_CRITICAL, FINDING_NO_NODE,
+        "no quorum, the voters are split: at most %u of %u reach each other, and changes wait",
+        facts_count(judge->side), judge->outlook->voters);
+
+    facts_names(judge->facts, judge->side, side);
+    facts_names(judge->facts, find_alive(judge) & ~judge->side, rest);
+    findings_advise(finding,
+                    "mend the network between (%.100s) and (%.100s); only if it stays cut, stop "
+                    "the nodes of one side and run `quadhsm cluster recover` on the other",
+                    side, rest);
+}
+
 /* A replica that hears no voter is more likely cut off than the last survivor, and a recovery would
  * then split the cluster. */
 static void add_no_quorum(const struct judge *judge, unsigned alive)
@@ -116,13 +150,35 @@ static void add_no_quorum(const struct judge *judge, unsigned alive)
     }
 }
 
+static void judge_keys(const struct judge *judge)
+{
+    const struct outlook *outlook = judge->outlook;
+    bool none = outlook->now == OUTLOOK_NOTHING;
+    char names[FACTS_TEXT_ROOM];
+
+    if (facts_refused(judge->facts, outlook->majority_age_ms, names) > 0) {
+        findings_advise(
+            findings_add(judge->findings, none ? FINDING_NO_KEYS : FINDING_MAX_STALENESS,
+                         FINDING_CRITICAL, FINDING_NO_NODE,
+                         "no node serves %s, because none has heard from a majority in that time",
+                         names),
+            "bring back a majority of the voters, because the rule cannot be changed without one");
+    } else if (none) {
+        findings_advise(findings_add(judge->findings, FINDING_NO_KEYS, FINDING_CRITICAL,
+                                     FINDING_NO_NODE, "no node is ready to use keys"),
+                        "start, unlock or undrain a node of role hsm");
+    }
+}
+
 static void judge_service(const struct judge *judge, enum verdict_health health, unsigned alive)
 {
     const struct outlook *outlook = judge->outlook;
     enum finding_level level = judge_low(outlook->spare, judge->limits->spare);
     struct finding *finding;
 
-    if (health == VERDICT_NO_QUORUM) {
+    if (judge->side != 0) {
+        add_split(judge);
+    } else if (health == VERDICT_NO_QUORUM) {
         add_no_quorum(judge, alive);
     } else if (health == VERDICT_NO_LEADER) {
         finding = findings_add(judge->findings, FINDING_NO_LEADER, FINDING_CRITICAL,
@@ -137,11 +193,7 @@ static void judge_service(const struct judge *judge, enum verdict_health health,
                         outlook->replicas != 0 ? "run `quadhsm node promote` for a replica"
                                                : "add one");
     }
-    if (outlook->now == OUTLOOK_NOTHING) {
-        finding = findings_add(judge->findings, FINDING_NO_KEYS, FINDING_CRITICAL, FINDING_NO_NODE,
-                               "no node is ready to use keys");
-        findings_advise(finding, "start, unlock or undrain a node of role hsm");
-    }
+    judge_keys(judge);
 }
 
 static void judge_history(const struct judge *judge)
@@ -205,6 +257,15 @@ static void append_briefs(const struct facts *facts, struct verdict *verdict, bo
     }
 }
 
+static const char *keys_text(const struct outlook *outlook)
+{
+    if (outlook->refused > 0) {
+        return outlook->now == OUTLOOK_NOTHING ? "max-staleness refuses all keys"
+                                               : "max-staleness refuses some keys";
+    }
+    return outlook->now == OUTLOOK_NOTHING ? "no node is ready to use keys" : "keys usable";
+}
+
 static void write_headline(const struct facts *facts, struct verdict *verdict, unsigned alive)
 {
     const struct outlook *outlook = &verdict->outlook;
@@ -212,8 +273,7 @@ static void write_headline(const struct facts *facts, struct verdict *verdict, u
     verdict->headline[0] = '\0';
     append(verdict, "%s: ", verdict_health_name(verdict->health));
     if (verdict_changes_wait(verdict)) {
-        append(verdict, "%s, changes wait%s; %u of %u voters",
-               outlook->now != OUTLOOK_NOTHING ? "keys usable" : "no node is ready to use keys",
+        append(verdict, "%s, changes wait%s; %u of %u voters", keys_text(outlook),
                verdict->health == VERDICT_NO_LEADER ? " until one is elected" : "", alive,
                outlook->voters);
         append_briefs(facts, verdict, true);
@@ -253,10 +313,12 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     struct judge judge = {
         .facts = facts, .limits = limits, .outlook = &verdict->outlook, .findings = findings};
     unsigned alive;
+    uint64_t side;
 
     links_find(facts, &judge.links);
     outlook_judge(facts, &verdict->outlook);
-    alive = count_alive(&judge);
+    side = find_side(&judge, find_alive(&judge));
+    alive = facts_count(side);
     verdict->health = alive <= verdict->outlook.voters / 2 ? VERDICT_NO_QUORUM
                       : !has_leader(facts)                 ? VERDICT_NO_LEADER
                                                            : VERDICT_HEALTHY;
@@ -264,6 +326,12 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
         outlook_deny_changes(&verdict->outlook);
     }
     judge.no_quorum = verdict->health == VERDICT_NO_QUORUM;
+    if (judge.no_quorum) {
+        judge.side = facts_count(find_alive(&judge)) > verdict->outlook.voters / 2 ? side : 0;
+        verdict->outlook.answering = alive;
+        verdict->outlook.majority = false;
+    }
+    findings->changes_wait = verdict_changes_wait(verdict);
     findings->count = 0;
     judge_service(&judge, verdict->health, alive);
     judge_history(&judge);
@@ -287,6 +355,7 @@ void verdict_judge_node(const struct facts *facts, unsigned index, bool no_quoru
     const struct facts_node *node = &facts->nodes[index];
     char names[FACTS_TEXT_ROOM];
 
+    ret_findings->changes_wait = no_quorum;
     ret_findings->count = 0;
     for (int i = 0; i < (int)facts->node_count; i++) {
         judge_nodes_condition(facts, i, no_quorum, ret_findings);

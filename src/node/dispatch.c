@@ -209,11 +209,19 @@ static void tell_stale(struct request *request, const struct directory_partition
 
     duration_text(partition->rules.max_staleness_s, limit);
     duration_text(age_ms / 1000u, age);
-    (void)snprintf(text, sizeof text,
-                   "this node has not heard from a majority of the voters %s%s, and partition %s "
-                   "allows %s (max-staleness): connect it to the others, or ask another node",
-                   age_ms == QUORUM_CONTACT_NEVER ? "since its machine started" : "for ",
-                   age_ms == QUORUM_CONTACT_NEVER ? "" : age, partition->name, limit);
+    if (atomic_load(&request->node->has_leader)) {
+        (void)snprintf(text, sizeof text,
+                       "this node is catching up with the leader, and partition %s allows records "
+                       "that are %s old (max-staleness): wait, or ask another node",
+                       partition->name, limit);
+    } else {
+        (void)snprintf(
+            text, sizeof text,
+            "this node has not heard from a majority of the voters %s%s, and partition %s "
+            "allows %s (max-staleness): connect it to the others, or ask another node",
+            age_ms == QUORUM_CONTACT_NEVER ? "since its machine started" : "for ",
+            age_ms == QUORUM_CONTACT_NEVER ? "" : age, partition->name, limit);
+    }
     detail = wire_string(text);
     if (detail != NULL) {
         request->response->detail = detail;

@@ -93,7 +93,7 @@ for node in r3 r4 r5 gamma; do
 done
 check "dead replicas share a finding, after that of the voter" \
     status_says '^test  degraded: 2 of 3 voters, gamma unreachable, 3 replicas do not answer, one more failure stops changes'
-check "the advice moves the voter's vote" has '^gamma does not answer: .*node promote r[0-9]+. and .quadhsm node demote gamma'
+check "the advice moves the voter's vote" has '^gamma does not answer: .*node demote gamma. and .quadhsm node promote r[0-9]+'
 if released_find 4bab16c; then
     check "a released command counts all voters" soon prints '^test  degraded: 2 of 3 voters' "$released/quadhsm" cluster status
     check "and knows the leader" has ' leader '

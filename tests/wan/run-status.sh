@@ -62,6 +62,11 @@ run gamma_join
 check "a cluster without a fault is healthy for all" is_healthy
 run soon wan_lead alpha
 
+run officer client enroll far --out "$work/far" --monitor
+run wan_client far south
+run wan_link far gamma 300
+check "a node that is far only from the command is reached" prints '^test  healthy' as_client far "$quadhsm" cluster status
+
 run wan_cut alpha gamma
 check "a cut link of the leader is named" \
     all_name beta "the link between alpha and gamma is cut in both directions" link_cut alpha gamma

@@ -8,6 +8,7 @@
 
 #include "base/host.h"
 #include "cli/checkup/partitions.h"
+#include "cli/status/fill.h"
 
 #define PLACE_ROOM (NODE_NAME_LENGTH_MAX + CONFIG_HOST_LENGTH_MAX + SOCKET_ADDRESS_TEXT_ROOM + 32u)
 
@@ -134,6 +135,35 @@ static const char *advise(const struct survey_visit *visit, enum qh_err err)
     }
 }
 
+/* Returns the first of this client's partitions that the node refuses, or NULL. */
+static const Quadhsm__Slot *find_refused(const struct survey_visit *visit)
+{
+    const Quadhsm__Response *answer = survey_answer(visit, SURVEY_SLOTS);
+
+    for (size_t i = 0; answer != NULL && i < answer->slots->n_slots; i++) {
+        if (facts_is_too_stale(answer->slots->slots[i]->max_staleness_s,
+                               fill_majority_age_ms(pong_of(visit)))) {
+            return answer->slots->slots[i];
+        }
+    }
+    return NULL;
+}
+
+/* Returns the youngest contact with a majority among the nodes that serve. */
+static uint64_t youngest_age_ms(const struct survey *survey)
+{
+    uint64_t youngest_ms = UINT64_MAX;
+
+    for (size_t i = 0; i < survey->visit_count; i++) {
+        if (serves(&survey->visits[i])) {
+            uint64_t age_ms = fill_majority_age_ms(pong_of(&survey->visits[i]));
+
+            youngest_ms = age_ms < youngest_ms ? age_ms : youngest_ms;
+        }
+    }
+    return youngest_ms;
+}
+
 static void judge_visit(struct checkup_report *report, const struct survey_visit *visit,
                         enum finding_level fault)
 {
@@ -151,6 +181,10 @@ static void judge_visit(struct checkup_report *report, const struct survey_visit
 
         checkup_report_add(report, "node", fault, advise(visit, err), "%s: %s", place,
                            detailed ? refusal->detail : err_message(err));
+    } else if (find_refused(visit) != NULL) {
+        checkup_report_add(report, "node", FINDING_WARNING, "see `quadhsm cluster status`",
+                           "%s: it refuses %s because of max-staleness", place,
+                           find_refused(visit)->name);
     } else if (!pong->has_leader) {
         checkup_report_add(report, "node", FINDING_WARNING, "see `quadhsm cluster status`",
                            "%s: keys can be used, but changes wait for a majority of the voters",
@@ -229,5 +263,5 @@ void checkup_nodes_judge(struct checkup_report *report, const struct survey *sur
     if (config->region[0] != '\0') {
         judge_region(report, best->answers[SURVEY_ENDPOINTS]->endpoints, config->region);
     }
-    checkup_partitions_judge(report, best->answers[SURVEY_SLOTS], config);
+    checkup_partitions_judge(report, best->answers[SURVEY_SLOTS], config, youngest_age_ms(survey));
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/core/cli.h"
+#include "health/facts.h"
 
 /* An older node names no role, and gives the client all of them. */
 static Quadhsm__Role user_role(const Quadhsm__Slot *slot, const struct client_config *config)
@@ -35,7 +36,7 @@ static void judge_user(struct checkup_report *report, const Quadhsm__Slot *slot,
 }
 
 static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
-                       const struct client_config *config)
+                       const struct client_config *config, uint64_t majority_age_ms)
 {
     Quadhsm__Role role = user_role(slot, config);
     const char *word = cli_role_word((int)role);
@@ -43,7 +44,14 @@ static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
     uint32_t tries = cu ? slot->cu_tries : slot->co_tries;
     uint32_t left = cu ? slot->cu_tries_left : slot->co_tries_left;
 
-    if (slot->roles != 0 && (slot->roles & 1u << role) == 0) {
+    if (facts_is_too_stale(slot->max_staleness_s, majority_age_ms)) {
+        checkup_report_add(
+            report, "partition", FINDING_CRITICAL,
+            "connect these nodes to a majority of the voters; see `quadhsm cluster status`",
+            "%s: no key can be used, because no node has heard from a majority within its "
+            "max-staleness",
+            slot->name);
+    } else if (slot->roles != 0 && (slot->roles & 1u << role) == 0) {
         checkup_report_add(report, "partition", FINDING_WARNING,
                            "change \"user:\" under \"pkcs11:\" in the configuration, or have an "
                            "administrator run `quadhsm client grant`",
@@ -77,7 +85,7 @@ static int compare_names(const void *left, const void *right)
 }
 
 void checkup_partitions_judge(struct checkup_report *report, const Quadhsm__Response *answer,
-                              const struct client_config *config)
+                              const struct client_config *config, uint64_t majority_age_ms)
 {
     if (answer->error != QH_OK || answer->result_case != QUADHSM__RESPONSE__RESULT_SLOTS) {
         checkup_report_add(report, "partition", FINDING_WARNING,
@@ -99,6 +107,6 @@ void checkup_partitions_judge(struct checkup_report *report, const Quadhsm__Resp
         qsort(answer->slots->slots, answer->slots->n_slots, sizeof(Quadhsm__Slot *), compare_names);
     }
     for (size_t i = 0; i < answer->slots->n_slots; i++) {
-        judge_slot(report, answer->slots->slots[i], config);
+        judge_slot(report, answer->slots->slots[i], config, majority_age_ms);
     }
 }

@@ -6,8 +6,9 @@
 #include "config/client_config.h"
 #include "proto/quadhsm.pb-c.h"
 
-/* @answer is the node's answer to Slots, which may be a refusal. */
+/* @answer is the node's answer to Slots, which may be a refusal. @majority_age_ms is the time
+ * since any node has heard from a majority. */
 void checkup_partitions_judge(struct checkup_report *report, const Quadhsm__Response *answer,
-                              const struct client_config *config);
+                              const struct client_config *config, uint64_t majority_age_ms);
 
 #endif

@@ -215,7 +215,7 @@ const struct command cluster_commands[] = {
      "\n\n"
      "The first line says \"healthy\" if every node works, has its role and hears its peers,\n"
      "and \"degraded\" if there is a fault but the cluster has a leader and a majority. With\n"
-     "\"no quorum\" or \"no leader\", keys can be used but changes wait. The line of a node\n"
+     "\"no quorum\" or \"no leader\", changes wait, but keys may be usable. A node's line\n"
      "shows whether it leads (a star) and can use keys, the round-trip time with its\n"
      "variation, its revision, and how far it is behind. The partitions follow with the\n"
      "number of their keys.\n\n"

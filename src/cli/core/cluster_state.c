@@ -208,15 +208,19 @@ static bool all_reached(struct quadhsm *handle, const Quadhsm__ClusterState *sta
 }
 
 /* The first answer shows how far away the nodes are. Give far nodes the rest of their time. A node
- * that the cluster hears gets it twice, because a new connection repeats lost packets slowly. */
+ * that the cluster hears then gets the time for the longest distance, because its link may have
+ * just become slower, or be slow only from here. */
 static void measure_far(struct quadhsm *handle, const Quadhsm__ClusterState *state)
 {
     unsigned limit_ms = distance_limit_ms(MEASURE_MS, MEASURE_ROUND_TRIPS,
                                           cluster_state_round_trip_ms(handle, state));
 
-    for (unsigned i = 0; i < 2 && limit_ms > MEASURE_MS && !all_reached(handle, state, i > 0);
-         i++) {
+    if (limit_ms > MEASURE_MS && !all_reached(handle, state, false)) {
         probe_measure(handle, clock_monotonic_ms() + limit_ms - MEASURE_MS);
+    }
+    if (!all_reached(handle, state, true)) {
+        probe_measure(handle, clock_monotonic_ms() + DISTANCE_FARTHEST_MS(MEASURE_ROUND_TRIPS) -
+                                  MEASURE_MS);
     }
 }
 

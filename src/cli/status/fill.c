@@ -68,20 +68,45 @@ static enum facts_state state_of(enum quadhsm_readiness readiness)
     }
 }
 
-static void add_measured(const struct quadhsm_endpoint *endpoints, size_t count,
+/* A node can have several addresses, and one that answers counts. Returns true if it has an address
+ * that does not answer. */
+static bool add_measured(const struct quadhsm_endpoint *endpoints, size_t count,
                          struct facts_node *node)
 {
+    bool missed = false;
+
     if (count > 0 && node_kind_serves(node->kind)) {
         node->state = FACTS_UNREACHABLE;
     }
     for (size_t i = 0; i < count; i++) {
-        if (strcmp(endpoints[i].node, node->name) == 0) {
+        if (strcmp(endpoints[i].node, node->name) != 0) {
+            continue;
+        }
+        if (endpoints[i].readiness == QUADHSM_UNREACHABLE) {
+            missed = true;
+        } else {
             node->state = state_of(endpoints[i].readiness);
-            node->round_trip_ms = facts_answered(node) ? endpoints[i].round_trip_ms : -1;
+            node->round_trip_ms = endpoints[i].round_trip_ms;
             node->jitter_ms = endpoints[i].jitter_ms;
             node->revision = endpoints[i].revision;
         }
     }
+    return missed;
+}
+
+/* Behind a forwarded port, the silence of a listed address says nothing about its node. */
+static void excuse_unreachable(struct facts *facts)
+{
+    for (unsigned i = 0; i < facts->node_count; i++) {
+        if (facts->nodes[i].state == FACTS_UNREACHABLE && facts->nodes[i].connected) {
+            facts->nodes[i].state = FACTS_UNASKED;
+        }
+    }
+}
+
+uint64_t fill_majority_age_ms(const Quadhsm__Pong *pong)
+{
+    return pong->heard_ms_ago != 0 || pong->has_leader ? pong->heard_ms_ago : pong->view_age_ms;
 }
 
 static uint64_t find_all(const struct facts *facts, char *const *names, size_t count)
@@ -183,19 +208,26 @@ static int compare_partitions(const void *left, const void *right)
 static void fill_nodes(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                        size_t count, struct facts *facts)
 {
-    bool leader_answers = false;
+    bool leader_answers = false, direct = false, indirect = false;
 
     for (size_t i = 0; i < state->n_nodes; i++) {
         leader_answers = leader_answers || (state->nodes[i]->self && state->nodes[i]->leader);
     }
     for (size_t i = 0; i < state->n_nodes && facts->node_count < NODES_MAX; i++) {
         struct facts_node *node = &facts->nodes[facts->node_count++];
+        bool missed;
 
         fill_node(state, state->nodes[i], leader_answers, node);
-        add_measured(endpoints, count, node);
+        missed = add_measured(endpoints, count, node);
+        direct = direct || (facts_answered(node) && !missed);
+        indirect = indirect || (facts_answered(node) && missed);
         if (!node->left_out && node->revision > facts->revision) {
             facts->revision = node->revision;
         }
+    }
+    facts->forwarded = indirect && !direct;
+    if (facts->forwarded) {
+        excuse_unreachable(facts);
     }
     sort_nodes(facts);
     for (size_t i = 0; i < state->n_nodes; i++) {
@@ -272,6 +304,7 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
         partition->objects = state->partitions[i]->object_count;
         partition->keys_known = state->partitions[i]->keys_case != 0;
         partition->keys = state->partitions[i]->key_count;
+        partition->max_staleness_s = state->partitions[i]->max_staleness_s;
         partition->returning = state->partitions[i]->returning;
     }
     qsort(facts->partitions, facts->partition_count, sizeof(facts->partitions[0]),

@@ -15,6 +15,9 @@
 void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                 size_t count, struct facts *ret_facts);
 
+/* Returns facts_node.majority_age_ms. An older node tells only when it last knew a leader. */
+uint64_t fill_majority_age_ms(const Quadhsm__Pong *pong);
+
 /* Add the condition of the node @index. Names that @facts does not have are left out. */
 void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int index);
 

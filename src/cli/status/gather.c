@@ -19,20 +19,20 @@
 #define PINGS_MS 300.0 /* no further ping begins after this time */
 
 /* Returns false if the node does not answer. */
-static bool ping_once(struct quadhsm *handle, const char *node, double *ret_ms,
-                      char ret_version[VERSION_LENGTH_MAX + 1])
+static bool ping_once(struct quadhsm *handle, struct facts_node *node, double *ret_ms)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__Ping ping = {0};
     Quadhsm__Request request = CLI_OP(ping, &ping).message;
     uint64_t began_ns = clock_monotonic_ns();
 
-    if (client_call_node(handle, node, &request, &answer) != QH_OK) {
+    if (client_call_node(handle, node->name, &request, &answer) != QH_OK) {
         return false;
     }
     *ret_ms = (double)(clock_monotonic_ns() - began_ns) / 1e6;
     if (answer->result_case == CLI_RESULT(PONG)) {
-        (void)snprintf(ret_version, VERSION_LENGTH_MAX + 1, "%s", answer->pong->version);
+        (void)snprintf(node->version, sizeof(node->version), "%s", answer->pong->version);
+        node->majority_age_ms = fill_majority_age_ms(answer->pong);
     }
     return true;
 }
@@ -55,11 +55,11 @@ static void ping_node(void *data, unsigned index)
     double sum_ms = 0;
     unsigned count = 0;
 
-    if (!ping_once(gathering->handle, node->name, &ms, node->version)) {
+    if (!ping_once(gathering->handle, node, &ms)) {
         return;
     }
     for (; count < PINGS && sum_ms < PINGS_MS; count++) {
-        if (!ping_once(gathering->handle, node->name, &ms, node->version)) {
+        if (!ping_once(gathering->handle, node, &ms)) {
             return;
         }
         least_ms = count == 0 || ms < least_ms ? ms : least_ms;
@@ -87,7 +87,7 @@ static void note_unresolved(const struct quadhsm_endpoint *endpoints, size_t cou
         struct resolver_answer answer;
 
         resolver_peek(endpoints[i].host, endpoints[i].port, &answer);
-        if (index >= 0 && (answer.problem != NULL || answer.count == 0)) {
+        if (index >= 0 && !facts->forwarded && (answer.problem != NULL || answer.count == 0)) {
             facts->nodes[index].unresolved_here = true;
         }
     }

@@ -12,7 +12,14 @@
 
 /* ---- the state of a node ---- */
 
-static const char *readiness_text(const struct facts_node *node)
+static enum facts_state shown_state(const struct facts *facts, const struct facts_node *node)
+{
+    return node->state == FACTS_READY && facts_refuses_all(facts, node->majority_age_ms)
+               ? FACTS_STALE
+               : node->state;
+}
+
+static const char *readiness_text(const struct facts *facts, const struct facts_node *node)
 {
     static const char *const texts[] = {
         [FACTS_UNINITIALIZED] = "uninitialized",
@@ -29,7 +36,7 @@ static const char *readiness_text(const struct facts_node *node)
     if (node->left_out) {
         return "left out";
     }
-    if (!node_kind_serves(node->kind)) {
+    if (!node_kind_serves(node->kind) || node->state == FACTS_UNASKED) {
         return node->connected ? "connected" : "not connected";
     }
     if (node->drained && node->state == FACTS_DRAINING) {
@@ -38,15 +45,16 @@ static const char *readiness_text(const struct facts_node *node)
     if (!facts_answered(node)) {
         return node->connected ? "unreachable from here" : "unreachable";
     }
-    return texts[node->state];
+    return texts[shown_state(facts, node)];
 }
 
-static enum output_style readiness_style(const struct facts_node *node)
+static enum output_style readiness_style(const struct facts *facts, const struct facts_node *node)
 {
     if (node->left_out || (!node->connected && !facts_answered(node))) {
         return STYLE_BAD;
     }
-    return !node_kind_serves(node->kind) || node->state == FACTS_READY ? STYLE_GOOD : STYLE_WARN;
+    return !node_kind_serves(node->kind) || shown_state(facts, node) == FACTS_READY ? STYLE_GOOD
+                                                                                    : STYLE_WARN;
 }
 
 /* ---- what the builds support ---- */
@@ -189,13 +197,13 @@ static void add_node_row(struct table *table, const struct facts *facts,
     const char *leader = output->utf8 ? "\xe2\x98\x85" : "*";
     const char *other = output->utf8 ? "\xe2\x97\x8f" : "-";
 
-    table_cell(table, readiness_style(node), "%s", node->leader ? leader : other);
+    table_cell(table, readiness_style(facts, node), "%s", node->leader ? leader : other);
     table_cell(table, STYLE_BOLD, "%s", node->name);
     table_cell(table, node->leader ? STYLE_BOLD : STYLE_DIM, "%s",
                standing_text(node)[0] != '\0' || node->kind == NODE_KIND_HSM
                    ? standing_text(node)
                    : node_kind_name(node->kind));
-    table_cell(table, readiness_style(node), "%s", readiness_text(node));
+    table_cell(table, readiness_style(facts, node), "%s", readiness_text(facts, node));
     cell_round_trip(table, node);
     if (facts_answered(node)) {
         table_cell(table, STYLE_PLAIN, "rev %" PRIu64, node->revision);
@@ -229,7 +237,7 @@ static void print_nodes(const struct facts *facts, uint64_t nodes, const struct 
 }
 
 /* Say why a replica is not ready. */
-static const char *trouble_text(const struct facts_node *node)
+static const char *trouble_text(const struct facts *facts, const struct facts_node *node)
 {
     if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
         return "disk stalled";
@@ -237,8 +245,8 @@ static const char *trouble_text(const struct facts_node *node)
     if (node->condition.catching_up) {
         return "catching up";
     }
-    if (node->state != FACTS_READY || node->left_out) {
-        return readiness_text(node);
+    if (shown_state(facts, node) != FACTS_READY || node->left_out) {
+        return readiness_text(facts, node);
     }
     return facts_is_joining(node) ? "joining" : "cut off";
 }
@@ -253,7 +261,8 @@ static void add_replicas_row(struct table *table, const struct facts *facts, uin
 
     for (unsigned i = 0; i < facts->node_count; i++) {
         if ((nodes & ~ready & FACTS_BIT(i)) != 0) {
-            roster_add(&names, "%s (%s)", facts->nodes[i].name, trouble_text(&facts->nodes[i]));
+            roster_add(&names, "%s (%s)", facts->nodes[i].name,
+                       trouble_text(facts, &facts->nodes[i]));
         }
     }
     for (unsigned i = 0; i < facts->node_count; i++) {
@@ -404,7 +413,7 @@ void status_view_print_nodes(const struct facts *facts, const struct output *out
         table_cell(&table, STYLE_PLAIN, "%s", node->region);
         table_cell(&table, STYLE_PLAIN, "%s%s%s", node_kind_name(node->kind),
                    standing_text(node)[0] != '\0' ? ", " : "", standing_text(node));
-        table_cell(&table, readiness_style(node), "%s", readiness_text(node));
+        table_cell(&table, readiness_style(facts, node), "%s", readiness_text(facts, node));
         cell_round_trip(&table, node);
         table_cell(&table, STYLE_DIM, "%s", node->address);
     }
@@ -422,7 +431,7 @@ static json_t *node_json(const struct facts *facts, const struct facts_node *nod
         "s:o, s:o, s:o, s:b}",
         "node", cli_json_text(node->name), "version", cli_json_maybe_text(node->version), "region",
         cli_json_text(node->region), "role", node_kind_name(node->kind), "voter", node->voter,
-        "leader", node->leader, "connected", node->connected, "state", readiness_text(node),
+        "leader", node->leader, "connected", node->connected, "state", readiness_text(facts, node),
         "round_trip_ms", reached ? json_real(node->round_trip_ms) : json_null(), "jitter_ms",
         reached ? json_real(node->jitter_ms) : json_null(), "revision",
         reached ? json_integer((json_int_t)node->revision) : json_null(), "entries_behind",

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "node/disk/quorum_contact.h"
 #include "proto/quadhsm.pb-c.h"
 
 bool observe_hangs(const struct sample *sample)
@@ -140,6 +141,8 @@ static void add_member(const struct node *node, const struct sample *sample,
     }
     if (self) {
         member->state = own_state(node, member->drained);
+        member->majority_age_ms =
+            node_kind_serves(node->config->kind) ? quorum_contact_age_ms(node) : 0;
     }
 }
 
@@ -190,6 +193,7 @@ static void add_directory(const struct view *view, const struct directory *direc
 
         (void)snprintf(partition->name, sizeof partition->name, "%s",
                        directory->partitions[i].name);
+        partition->max_staleness_s = directory->partitions[i].rules.max_staleness_s;
         partition->objects = view_object_count(view, directory->partitions[i].id);
     }
 }

@@ -78,6 +78,10 @@ static void put_banner(const struct page *page)
     if (!page->sample->member) {
         style = "warn";
         text = "This node belongs to no cluster yet";
+    } else if (verdict->outlook.refused > 0) {
+        text = verdict->outlook.now == OUTLOOK_NOTHING
+                   ? "No key can be used: without a majority, max-staleness refuses them all"
+                   : "Some keys cannot be used: without a majority, max-staleness refuses them";
     } else if (verdict->outlook.now == OUTLOOK_NOTHING) {
         text = "No node that can use keys answers this one";
     } else if (verdict->health == VERDICT_NO_QUORUM) {
@@ -115,6 +119,10 @@ static void put_spare(const struct page *page)
     if (outlook->now == OUTLOOK_NOTHING) {
         put(page, "<li>Nothing is left to fail.</li>");
         return;
+    }
+    if (facts_refused(page->facts, UINT64_MAX, NULL) > 0) {
+        put(page, "<li>Without a majority, partitions with <b>max-staleness</b> stop after that "
+                  "time.</li>");
     }
     if (outlook->next == OUTLOOK_NOTHING) {
         put(page, "<li>Only <b>one node</b> is left that can use keys. If it fails, no key can be "
@@ -184,6 +192,7 @@ static void put_state(const struct page *page, const struct facts_node *node, co
     put_tag(page, facts_is_demoting(node), "warn", "still votes");
     put_tag(page, facts_is_spare(node), "", "spare");
     put_tag(page, node->state == FACTS_LOCKED, "warn", "locked");
+    put_tag(page, facts_refused(page->facts, node->majority_age_ms, NULL) > 0, "warn", "too stale");
     put_tag(page, node->condition.catching_up, "warn", "catching up");
     put_tag(page, node->disk_blocks || node->condition.disk_wait_ms > 0, "bad", "disk stalled");
     put_tag(page, node->disk_full, "warn", "disk almost full");

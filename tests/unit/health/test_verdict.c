@@ -292,8 +292,9 @@ static const struct {
     const char *layout, *faults;
     const char *end; /* of the advice in the first entry */
 } advices[] = {
-    {"hhhrr", "Kb", "run `quadhsm node promote e` and `quadhsm node demote b`"},
-    {"hhhrr", "Fb Le", "run `quadhsm node promote d` and `quadhsm node demote b`"},
+    {"hhhrr", "Kb", "run `quadhsm node demote b` and `quadhsm node promote e`"},
+    {"hhhhr", "Kb", "run `quadhsm node promote e` and `quadhsm node demote b`"},
+    {"hhhrr", "Fb Le", "run `quadhsm node demote b` and `quadhsm node promote d`"},
     {"hhhrr", "Kb Aa", "repair gives its vote to a replica after 10m of silence"},
     {"hhhhhhhhhhhhhhhhr", "Kb", "run `quadhsm node demote b` and `quadhsm node promote q`"},
     {"hhhr", "Kb Kd Aa", "run `quadhsm node replace b`"},
@@ -353,6 +354,62 @@ START_TEST(the_command_says_why_it_does_not_reach_a_node)
     ck_assert_str_eq(verdict.headline, "degraded: 2 of 3 voters, b not resolved here, " NONE);
     ck_assert_str_eq(verdict.findings.all[0].advice,
                      "check the name service of this machine for b.example:7600");
+}
+END_TEST
+
+START_TEST(a_split_quad_has_no_quorum_although_the_command_reaches_all)
+{
+    make_world("hhhhr");
+    add_faults(">ac >ad >bc >bd >ca >da >cb >db Rb");
+    world.leader = NODES_MAX;
+    observe(0);
+    for (unsigned i = 0; i < world.count; i++) {
+        facts.nodes[i].state = i == 1 ? FACTS_DRAINING : FACTS_READY;
+    }
+    verdict_judge(&facts, &verdict_default_limits, &verdict);
+    ck_assert_str_eq(
+        verdict.headline,
+        "no quorum: keys usable, changes wait; 2 of 4 voters, b drained, c cut off, d cut off");
+    ck_assert_uint_eq(verdict.outlook.answering, 2);
+    ck_assert_ptr_nonnull(strstr(verdict.findings.all[0].advice, "between (a, b) and (c, d)"));
+    ck_assert_ptr_nonnull(strstr(verdict.findings.all[1].advice, "only when changes work again"));
+    ck_assert_ptr_null(strstr(verdict.findings.all[2].advice, "quadhsm"));
+}
+END_TEST
+
+static const struct {
+    const char *faults;
+    uint64_t age_ms;   /* of the observer a */
+    uint32_t second_s; /* the limit of a second partition; the first has 10 s */
+    const char *headline, *what;
+} stalenesses[] = {
+    {"Kb Kc", 10000, 10, "no quorum: keys usable,", "c does not answer"},
+    {"Kb Kc", 10001, 10, "no quorum: max-staleness refuses all keys,",
+     "no node serves p (max-staleness 10s), q (max-staleness 10s)"},
+    {"Kb Kc", UINT64_MAX, 0, "no quorum: max-staleness refuses some keys,",
+     "no node serves p (max-staleness 10s), because"},
+    {"", 10001, 0, "degraded: 3 of 3 voters, a too stale,", "a refuses p (max-staleness 10s)"},
+};
+
+START_TEST(keys_that_max_staleness_refuses_are_not_called_usable)
+{
+    bool named = false;
+
+    make_world("hhhr");
+    add_faults(stalenesses[_i].faults);
+    world.nodes[0].state = FACTS_READY;
+    world.nodes[0].majority_age_ms = stalenesses[_i].age_ms;
+    observe(0);
+    facts.partition_count = 2;
+    facts.partitions[0] = (struct facts_partition){.name = "p", .max_staleness_s = 10};
+    facts.partitions[1] =
+        (struct facts_partition){.name = "q", .max_staleness_s = stalenesses[_i].second_s};
+    verdict_judge(&facts, &verdict_default_limits, &verdict);
+    ck_assert_pstr_eq(strstr(verdict.headline, stalenesses[_i].headline), verdict.headline);
+    for (unsigned i = 0; i < verdict.findings.count; i++) {
+        named = named || strstr(verdict.findings.all[i].what, stalenesses[_i].what) != NULL;
+    }
+    ck_assert(named);
 }
 END_TEST
 
@@ -574,6 +631,9 @@ TEST_MAIN()
     tcase_add_test(tcase, a_replica_keeps_the_keys_but_not_the_changes_of_a_lost_region);
     tcase_add_test(tcase, a_command_that_reaches_only_replicas_counts_the_voters_that_they_hear);
     tcase_add_test(tcase, the_command_says_why_it_does_not_reach_a_node);
+    tcase_add_test(tcase, a_split_quad_has_no_quorum_although_the_command_reaches_all);
+    tcase_add_loop_test(tcase, keys_that_max_staleness_refuses_are_not_called_usable, 0,
+                        (int)(sizeof(stalenesses) / sizeof(stalenesses[0])));
     tcase_add_test(tcase, a_stopped_leader_is_previewed);
     tcase_add_loop_test(tcase, the_largest_cluster_with_the_most_faults_has_room, 0, 4);
     tcase_add_test(tcase, a_cluster_is_healthy_for_every_node_exactly_if_it_has_no_fault);

@@ -96,6 +96,19 @@ START_TEST(a_node_without_a_majority_is_a_warning)
 }
 END_TEST
 
+START_TEST(max_staleness_is_critical_if_no_node_serves_the_partition)
+{
+    slot.max_staleness_s = 10;
+    nodes[0].pong.heard_ms_ago = 10000;
+    nodes[1].pong.heard_ms_ago = 10001;
+    expect(FINDING_WARNING, "beta at 127.0.0.1 port 7600: it refuses apps");
+    nodes[0].pong.heard_ms_ago = 0; /* an older node */
+    nodes[0].pong.has_leader = false;
+    nodes[0].pong.view_age_ms = 10001;
+    expect(FINDING_CRITICAL, "apps: no key can be used");
+}
+END_TEST
+
 START_TEST(an_answer_of_the_wrong_kind_does_not_count)
 {
     nodes[0].answers[SURVEY_ENDPOINTS].result_case = QUADHSM__RESPONSE__RESULT_PONG;
@@ -144,6 +157,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tests, set_up, NULL);
     tcase_add_test(tests, a_locked_node_is_critical_only_if_no_other_serves);
     tcase_add_test(tests, a_node_without_a_majority_is_a_warning);
+    tcase_add_test(tests, max_staleness_is_critical_if_no_node_serves_the_partition);
     tcase_add_test(tests, an_answer_of_the_wrong_kind_does_not_count);
     tcase_add_test(tests, the_clock_may_differ_by_the_tolerance_from_the_nearest_node);
     tcase_add_test(tests, a_partition_says_why_a_login_would_fail);

@@ -113,6 +113,26 @@ static void lose(const char *name)
     }
 }
 
+START_TEST(a_forwarded_port_does_not_make_the_cluster_look_broken)
+{
+    struct quadhsm_endpoint all[5];
+
+    fill_endpoint(&all[0], "alpha", "east", 1);
+    for (unsigned i = 0; i < 4; i++) {
+        all[i + 1] = endpoints[i];
+        all[i + 1].readiness = QUADHSM_UNREACHABLE;
+    }
+    fill_facts(&state, all, 5, &view);
+    verdict_judge(&view, &verdict_default_limits, &judged);
+    ck_assert_str_eq(judged.headline, "healthy: 5 of 5 voters, can lose 2 more");
+    ck_assert_int_eq(judged.findings.all[0].kind, FINDING_FORWARDED);
+    all[1].readiness = QUADHSM_READY; /* The listed addresses lead somewhere from here. */
+    fill_facts(&state, all, 5, &view);
+    verdict_judge(&view, &verdict_default_limits, &judged);
+    ck_assert_int_eq(judged.findings.all[0].kind, FINDING_UNREACHABLE_HERE);
+}
+END_TEST
+
 START_TEST(the_headline_warns_of_the_first_certificate_that_ends)
 {
     uint64_t now_s = clock_unix_ms() / 1000;
@@ -668,6 +688,7 @@ TEST_MAIN()
     tcase_add_test(tcase, witness_lag_is_unknown_unless_the_leader_answers);
     tcase_add_test(tcase, lag_is_unknown_until_a_node_has_answered_the_new_leader);
     tcase_add_test(tcase, the_headline_warns_of_the_first_certificate_that_ends);
+    tcase_add_test(tcase, a_forwarded_port_does_not_make_the_cluster_look_broken);
     tcase_add_test(tcase, json_has_what_the_text_has);
     tcase_add_test(tcase, more_nodes_and_partitions_than_there_can_be_are_left_out);
     tcase_add_test(tcase, sizes_are_readable);
