@@ -7,8 +7,6 @@
 
 #include "base/assert.h"
 
-#define LATER ", but only when changes work again"
-
 static const struct {
     const char *name;
     bool degrades;
@@ -47,14 +45,13 @@ struct finding *findings_add(struct findings *findings, enum finding_kind kind,
     return finding;
 }
 
-/* Returns true if @advice names a command that is not known to work without a leader. */
-static bool needs_leader(const char *advice)
+bool findings_need_leader(const char *text, const char *program)
 {
-    static const char program[] = "`quadhsm ";
     static const char *const always[] = {"cluster recover", "cluster status", "node unlock",
-                                         "node list",       "node status",    "backup create"};
+                                         "node list",       "node status",    "node rekey",
+                                         "backup create"};
 
-    for (const char *at = strstr(advice, program); at != NULL; at = strstr(at + 1, program)) {
+    for (const char *at = strstr(text, program); at != NULL; at = strstr(at + 1, program)) {
         bool works = false;
 
         for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++) {
@@ -74,11 +71,11 @@ void findings_advise(struct finding *finding, const char *format, ...)
     va_start(arguments, format);
     (void)vsnprintf(finding->advice, sizeof(finding->advice), format, arguments);
     va_end(arguments);
-    if (finding->changes_wait && needs_leader(finding->advice) &&
-        strstr(finding->advice, LATER) == NULL) {
+    if (finding->changes_wait && findings_need_leader(finding->advice, "`quadhsm ") &&
+        strstr(finding->advice, FINDING_LATER) == NULL) {
         size_t length = strlen(finding->advice);
 
-        (void)snprintf(finding->advice + length, sizeof(finding->advice) - length, LATER);
+        (void)snprintf(finding->advice + length, sizeof(finding->advice) - length, FINDING_LATER);
     }
 }
 

@@ -71,6 +71,7 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)
+#define FINDING_LATER ", but only when changes work again" /* ends such advice */
 
 struct finding {
     enum finding_kind kind;
@@ -100,6 +101,10 @@ void findings_advise(struct finding *finding, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void findings_brief(struct finding *finding, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* Returns true if @text names a command that is not known to work while changes wait. @program is
+ * the text before the words of each command. */
+bool findings_need_leader(const char *text, const char *program);
 
 /* Put the worst findings first. The sort is stable. */
 void findings_sort(struct findings *findings);

@@ -69,6 +69,7 @@ node_kill omega
 check "alone, alpha refuses the limited partition after a while, with the reason" wait_for 20 refuses apps
 check_refused "the status says so" 5 'max-staleness refuses some keys' "$quadhsm" cluster status
 check_refused "and the client's check fails" 1 'apps: no key can be used' "$quadhsm" client check
+check_refused "the doctor's cures have to wait" 1 'only when changes work again:$' "$quadhsm" doctor
 check_refused "its key does not sign" 1 "$too_stale" with_reasons hastily sign apps
 check "a key of the other partition signs" sign free
 node_kill alpha

@@ -202,8 +202,14 @@ static int report(const struct output *output, const struct needs_facts *facts)
 
     for (const struct need *need = needs; need->name != NULL; need++) {
         struct need_result result = {0};
+        char later[NEED_TEXT_ROOM];
 
         need->judge(facts, &result);
+        if (verdict_changes_wait(&facts->verdict) && result.commands[0] != NULL &&
+            findings_need_leader(result.commands[0], "quadhsm ")) {
+            (void)snprintf(later, sizeof(later), "%s" FINDING_LATER, result.advice);
+            result.advice = later;
+        }
         worst = result.state > worst ? result.state : worst;
         (void)json_array_append_new(checks, result_json(need, &result));
         if (!output->json) {
