@@ -177,7 +177,8 @@ QUADHSM_API int quadhsm_endpoints(struct quadhsm *handle, bool measure,
 QUADHSM_API void quadhsm_free(void *block);
 
 /* The highest revision of the cluster's data that any node has reported to this handle. It includes
- * all changes that were made through the handle. Does not use the network. */
+ * all changes that were made through the handle. It falls if a recovery has lost some of them. Does
+ * not use the network. */
 QUADHSM_API uint64_t quadhsm_revision(struct quadhsm *handle);
 
 /* The name of the node that answered this thread's last call, or "" if none did.

@@ -8,6 +8,7 @@
 #include "client/cluster/handle.h"
 #include "client/core/notice.h"
 #include "client/policy/classify.h"
+#include "wire/operation.h"
 
 static uint64_t earlier(uint64_t left, uint64_t right)
 {
@@ -23,6 +24,11 @@ void call_require(struct call *call)
     call->seen_revision = atomic_load(&handle->revision);
     call->may_go_back = call->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request);
     call->min_revision = call->may_go_back ? call->seen_revision : request->min_revision;
+    /* A key or a login from before a recovery may have a revision that the cluster has lost. */
+    if (call->min_revision > call->seen_revision &&
+        call->min_revision <= atomic_load(&handle->lost_revision)) {
+        call->min_revision = call->seen_revision;
+    }
     call->wanted_revision = call->min_revision;
     call->behind_at_ms = call->may_go_back ? call->begun_ms + CALL_BEHIND_LOOK_MS : CALL_NEVER;
 }
@@ -61,9 +67,16 @@ static const struct health *best_offer(const struct call *call)
 void call_go_back(struct call *call, uint64_t now_ms)
 {
     struct quadhsm *handle = call->handle;
-    const struct health *best = call->may_go_back ? best_offer(call) : NULL;
+    const struct health *best;
     uint64_t due_ms;
 
+    if (!call->may_go_back) {
+        return;
+    }
+    /* The handle may have followed a recovery since the call began. */
+    call->wanted_revision = earlier(call->wanted_revision, atomic_load(&handle->revision));
+    call->min_revision = earlier(call->min_revision, call->wanted_revision);
+    best = best_offer(call);
     if (best == NULL || best->revision >= call->min_revision) {
         return;
     }
@@ -107,6 +120,24 @@ void call_look_behind(struct call *call, uint64_t now_ms)
     }
 }
 
+bool call_is_stranded(const struct call *call, const struct attempt *attempt)
+{
+    const struct endpoints *endpoints = &call->handle->endpoints;
+    const struct health *asked = &attempt->endpoint->health;
+    bool stranded;
+
+    handle_lock(call->handle);
+    stranded = attempt->lowered && asked->leaderless_ms >= CALL_STRANDED_MS;
+    for (size_t i = 0; stranded && i < endpoints->count; i++) {
+        const struct health *other = &endpoints->list[i]->health;
+
+        stranded = other->state == HEALTH_DOWN ||
+                   (health_is_cut_off(other) && other->revision <= asked->revision);
+    }
+    handle_unlock(call->handle);
+    return stranded;
+}
+
 /* Returns true if the node has refused the request although it needed no other node for it. */
 static bool has_declined(const struct attempt *attempt, const Quadhsm__Response *response)
 {
@@ -121,11 +152,42 @@ static bool has_declined(const struct attempt *attempt, const Quadhsm__Response 
     }
 }
 
+/* A node makes a session object by itself. */
+static bool has_session_object(const Quadhsm__Response *response)
+{
+    return response->result_case == QUADHSM__RESPONSE__RESULT_ENCAPSULATED ||
+           (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS &&
+            response->objects->n_objects > 0 && response->objects->objects[0]->revision == 0);
+}
+
+/* Returns true if the answer shows the state of a majority. A cluster whose disks were rolled back
+ * keeps its generation, so only such an answer tells that the newer revision is gone. */
+static bool is_of_majority(const struct call *call, const struct attempt *attempt,
+                           const Quadhsm__Response *response)
+{
+    const struct operation *operation = operation_find((unsigned)call->request->op_case);
+
+    if (operation->access == OPERATION_CHANGES) {
+        return response->error == QH_OK && attempt->lowered &&
+               attempt->endpoint->health.has_leader && !has_session_object(response);
+    }
+    return operation->waits && call->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE &&
+           (response->error == QH_OK || response->error == QH_ENOTFOUND);
+}
+
 void call_take_revision(struct call *call, const struct attempt *attempt,
                         const Quadhsm__Response *response, bool final, uint64_t now_ms)
 {
     struct quadhsm *handle = call->handle;
 
+    if (health_is_superseded(&attempt->endpoint->health, handle->generation)) {
+        return; /* the revisions of two generations cannot be compared */
+    }
+    if (response->revision < earlier(call->seen_revision, atomic_load(&handle->revision)) &&
+        is_of_majority(call, attempt, response)) {
+        handle_restart_at(handle, response->revision);
+        return;
+    }
     handle_saw_revision(handle, response->revision);
     if (!final && has_declined(attempt, response)) {
         attempt->endpoint->declined_ms = now_ms;

@@ -56,6 +56,7 @@
 /* So long, besides round trips, a call waits for a revision that no node offers. This covers an
  * ordinary election, after which the followers have the last change of the old leader. */
 #define CALL_BEHIND_MS 3000u
+#define CALL_STRANDED_MS 10000u  /* a node without a leader for so long is not about to catch up */
 #define CALL_BEHIND_LOOK_MS 100u /* how often a waiting call looks at the nodes' revisions */
 
 enum call_state {
@@ -158,6 +159,9 @@ void call_require(struct call *call);
 void call_go_back(struct call *call, uint64_t now_ms);
 /* The same when behind_at_ms has come. This repeats the attempts that wait for too new data. */
 void call_look_behind(struct call *call, uint64_t now_ms);
+/* The node of @attempt is too far behind to tell whether something exists. Returns true if no other
+ * node can know more, and no election is likely to change that. */
+bool call_is_stranded(const struct call *call, const struct attempt *attempt);
 /* Note the revision of an answer, and log if the handle went back.
  * Thread: with the handle's lock. */
 void call_take_revision(struct call *call, const struct attempt *attempt,

@@ -248,11 +248,15 @@ void call_take_answer(struct call *call, size_t index)
         call_distrust_idle(call, now_ns / 1000000u);
     }
     if (!final) {
+        bool stranded = err == QH_ESTALE && call_is_stranded(call, &attempt);
+
         call_note(call, attempt.endpoint, err, response->detail);
         call_let_go(call, &attempt);
         wire_message_free(&response->base);
         if (refusal_agreed(&call->refusal, err)) {
             call_end(call, QH_ETICKET);
+        } else if (stranded) {
+            call_end(call, QH_ESTALE);
         }
     } else if (err != QH_OK) {
         error_set_detail("%s", response->detail);

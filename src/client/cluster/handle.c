@@ -2,6 +2,7 @@
 #include "client/cluster/handle.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -93,6 +94,43 @@ bool handle_went_back(struct quadhsm *handle)
 void handle_changed_object(struct quadhsm *handle, uint64_t revision)
 {
     raise_to(&handle->objects_revision, revision);
+}
+
+void handle_restart_at(struct quadhsm *handle, uint64_t revision)
+{
+    uint64_t before = atomic_exchange(&handle->revision, revision);
+
+    if (before > revision) {
+        notice_warning("the cluster has lost changes that this process has seen, so it went back "
+                       "from revision %" PRIu64 " to %" PRIu64 "; check that its keys exist",
+                       before, revision);
+        raise_to(&handle->lost_revision, before);
+        atomic_store(&handle->objects_revision, revision);
+    }
+    handle_saw_revision(handle, revision);
+}
+
+/* The generation also goes down if only nodes that were left out answer, because a new process
+ * would use them. */
+void handle_follow_generation(struct quadhsm *handle)
+{
+    const struct endpoints *endpoints = &handle->endpoints;
+    uint64_t generation = endpoints_newest_generation(endpoints), revision = 0;
+
+    if (generation == 0 || generation == handle->generation) {
+        return;
+    }
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct health *health = &endpoints->list[i]->health;
+
+        if (health->generation == generation && health->revision > revision) {
+            revision = health->revision;
+        }
+    }
+    if (handle->generation != 0) {
+        handle_restart_at(handle, revision);
+    }
+    handle->generation = generation;
 }
 
 /* ---- endpoints ---- */

@@ -51,16 +51,18 @@ struct quadhsm {
     uint64_t lacking_ms; /* since when no node offers @revision; 0: a node has had it since */
     bool went_back;      /* and the log has said so */
     bool threads_forbidden;
-    bool interactive; /* see client_set_interactive(); set before the first call */
-    bool suspended;   /* by client_suspend(); only its caller reads it */
+    uint64_t generation; /* to which @revision belongs; 0: not known yet */
+    bool interactive;    /* see client_set_interactive(); set before the first call */
+    bool suspended;      /* by client_suspend(); only its caller reads it */
     atomic_uint level;
     bool served; /* a node has answered a call of this process */
     atomic_uint timeout_ms;
     atomic_bool timeout_given;              /* by the user; otherwise it may follow the distance */
     atomic_uint deadline_ms;                /* 0: none */
     atomic_bool keep_alive;                 /* see handle_keep_alive() */
-    atomic_uint_least64_t revision;         /* the highest that any node has reported */
+    atomic_uint_least64_t revision;         /* the highest that a node has reported */
     atomic_uint_least64_t objects_revision; /* of the last object that this handle has written */
+    atomic_uint_least64_t lost_revision;    /* the highest that handle_restart_at() has given up */
     atomic_uint_least64_t next_id;
 };
 
@@ -83,6 +85,12 @@ void handle_saw_pong(struct quadhsm *handle, const struct endpoint *endpoint);
 bool handle_went_back(struct quadhsm *handle);
 /* Note the revision of an object that a call has written. */
 void handle_changed_object(struct quadhsm *handle, uint64_t revision);
+
+/* The cluster goes on from @revision, and may never reach the handle's. Thread: with the lock. */
+void handle_restart_at(struct quadhsm *handle, uint64_t revision);
+/* Call this after each Pong. It restarts the handle's revision after a recovery or a restore.
+ * Thread: with the lock. */
+void handle_follow_generation(struct quadhsm *handle);
 
 /* Begin to connect to @endpoint. This asks no name server; lookup_ask() does. @certificate is the
  * client's certificate to present, or NULL for the one that new connections present.

@@ -248,6 +248,7 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     }
     health_pong(&endpoint->health, now_ms, round_trip_ms(&handle->prober, probe), &told,
                 interval_ms(handle, now_ms), some_number());
+    handle_follow_generation(handle);
     ranking_take_pong(&handle->endpoints, endpoint);
     handle_saw_pong(handle, endpoint);
     client_revision_proof_take(&handle->revision_proof, pong->receipt);

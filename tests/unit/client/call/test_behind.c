@@ -36,7 +36,7 @@ START_TEST(the_handle_goes_back_only_while_no_node_offers_its_revision)
     ck_assert_uint_ge(clock_monotonic_ms() - since_ms, CALL_BEHIND_MS);
     SYSLOG_HAS("revision 20", "went back to revision 10 of node beta");
     asked = peer_asked(peers[1]);
-    ck_assert_int_eq(call_destroy(), QH_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
     ck_assert_uint_eq(peer_asked(peers[1]), asked + 1); /* only the first call waits */
     ck_assert_uint_eq(peer_last(peers[1]).min_revision, OLD);
     SYSLOG_IS_EMPTY();
@@ -75,6 +75,48 @@ START_TEST(a_node_that_refuses_the_call_does_not_offer_its_revision)
 }
 END_TEST
 
+static uint32_t lacks_the_key(unsigned asked, const Quadhsm__Request *request,
+                              Quadhsm__Response *response)
+{
+    return refuses_newer(asked, request, response) == QH_OK ? QH_ENOTFOUND : QH_ESTALE;
+}
+
+/* The first turn is at the limit, and the second is below it. */
+START_TEST(a_call_does_not_wait_for_a_key_at_a_node_that_is_long_cut_off)
+{
+    peer_set_revision(peers[0], OLD);
+    peer_set_leaderless(peers[0], CALL_STRANDED_MS - (unsigned)_i);
+    peer_set_answer(peers[0], lacks_the_key);
+    open_handle(1);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 1000), QUADHSM_OK);
+    ck_assert_int_eq(call_use(SEEN), QH_ESTALE);
+    ck_assert_int_eq(peer_asked(peers[0]) > 2, _i);
+}
+END_TEST
+
+START_TEST(the_handle_follows_a_recovery_although_the_old_node_still_answers)
+{
+    see_alpha_ahead();
+    peer_recover(peers[1], OLD);
+    WAIT_UNTIL(quadhsm_revision(handle) == OLD);
+    ck_assert_int_eq(call_use(SEEN), QH_OK); /* of a key that was read before */
+    SYSLOG_HAS("has lost changes", "from revision 20 to 10");
+    ck_assert_str_eq(quadhsm_last_node(), "beta");
+    ck_assert_int_eq(peer_last(peers[1]).level, QUADHSM__LEVEL__LEVEL_SESSION);
+    ck_assert_uint_eq(peer_last(peers[1]).min_revision, OLD);
+}
+END_TEST
+
+START_TEST(a_change_shows_that_the_cluster_was_rolled_back)
+{
+    see_alpha_ahead();
+    peer_kill(peers[0]);
+    ck_assert_int_eq(call_destroy(), QH_OK);
+    ck_assert_uint_eq(quadhsm_revision(handle), OLD);
+    SYSLOG_HAS("has lost changes");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("client_behind");
@@ -86,6 +128,9 @@ TEST_MAIN()
     tcase_add_test(tcase, the_handle_goes_back_only_while_no_node_offers_its_revision);
     tcase_add_test(tcase, a_request_that_waits_for_the_revision_is_repeated);
     tcase_add_test(tcase, a_node_that_refuses_the_call_does_not_offer_its_revision);
+    tcase_add_test(tcase, the_handle_follows_a_recovery_although_the_old_node_still_answers);
+    tcase_add_test(tcase, a_change_shows_that_the_cluster_was_rolled_back);
+    tcase_add_loop_test(tcase, a_call_does_not_wait_for_a_key_at_a_node_that_is_long_cut_off, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
