@@ -2,7 +2,6 @@
  *
  * SCARCE_FILE names a file with one 64-bit number, which the test and the process share. While it
  * is positive, each allocation counts it down, and the one that reaches 0 fails. */
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdatomic.h>
@@ -17,10 +16,8 @@
 void *__libc_malloc(size_t size);
 void *__libc_calloc(size_t count, size_t size);
 void *__libc_realloc(void *block, size_t size);
-EXPORTED int __cxa_thread_atexit_impl(void (*destructor)(void *), void *data, void *dso);
 
 static _Atomic int64_t *left;
-static _Thread_local bool is_spared __attribute__((tls_model("initial-exec")));
 
 __attribute__((constructor)) static void share(void)
 {
@@ -37,7 +34,7 @@ __attribute__((constructor)) static void share(void)
 
 static bool fails(void)
 {
-    int64_t count = left != NULL && !is_spared ? atomic_load(left) : 0;
+    int64_t count = left != NULL ? atomic_load(left) : 0;
 
     while (count > 0 && !atomic_compare_exchange_weak(left, &count, count - 1)) {
     }
@@ -60,17 +57,4 @@ EXPORTED void *calloc(size_t count, size_t size)
 EXPORTED void *realloc(void *block, size_t size)
 {
     return size > 0 && fails() ? NULL : __libc_realloc(block, size);
-}
-
-/* glibc ends the process if its own allocation for this fails (thread_at_end() in base/os). */
-EXPORTED int __cxa_thread_atexit_impl(void (*destructor)(void *), void *data, void *dso)
-{
-    __typeof__(&__cxa_thread_atexit_impl) real;
-    int result;
-
-    is_spared = true;
-    *(void **)&real = dlsym(RTLD_NEXT, "__cxa_thread_atexit_impl");
-    result = real(destructor, data, dso);
-    is_spared = false;
-    return result;
 }

@@ -6,6 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -18,6 +19,7 @@
 
 #define LINGER_MS 1000u  /* for which other threads are held after the cleanup has begun */
 #define SETTLE_US 50000u /* for other threads to leave the gate, if nobody can wait for it */
+#define NOTE_ROOM 2048u  /* bytes; glibc keeps smaller blocks in a cache that calloc() ignores */
 
 static _Thread_local struct {
     struct thread_state state;
@@ -199,6 +201,17 @@ void guest_explain(void)
     }
 }
 
+/* glibc ends the process if it cannot allocate its note of thread_at_end(). A larger block that is
+ * freed leaves room for the note. Without that room, a later call of the thread tries again. */
+static bool has_room_for_note(void)
+{
+    void *volatile block = malloc(NOTE_ROOM);
+    bool has = block != NULL;
+
+    free(block);
+    return has;
+}
+
 static bool begin_outermost(void)
 {
     struct thread_state state = thread_borrow();
@@ -207,7 +220,7 @@ static bool begin_outermost(void)
         thread_give_back(state);
         return false;
     }
-    if (!mine.known) {
+    if (!mine.known && has_room_for_note()) {
         mine.known = true;
         thread_at_end(at_thread_end);
         thread_count_host();
@@ -259,11 +272,16 @@ void guest_end_failed(void)
     guest_end();
 }
 
+void guest_ignore_thread_end(void)
+{
+    mine.known = true;
+}
+
 /* The thread must not wait for the dynamic loader in thread_at_end(), because a constructor or
  * destructor that holds the loader's lock may be waiting for the thread. */
 bool guest_begin_own_thread(void)
 {
-    mine.known = true;
+    guest_ignore_thread_end();
     return guest_begin();
 }
 

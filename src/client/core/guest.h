@@ -43,6 +43,9 @@ void guest_end_failed(void);
 /* The same for the whole life of a thread that the library has started. */
 bool guest_begin_own_thread(void);
 void guest_end_own_thread(void);
+/* Do not register a handler for the end of this thread, which can abort without memory. This is for
+ * our own programs, which never fork, and join their threads before they exit. */
+void guest_ignore_thread_end(void);
 
 /* Set the error detail for a call that fails because of an earlier assertion, or because the
  * process is ending. */

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/os/thread.h"
+#include "client/core/guest.h"
 
 #define STACK_SIZE (1u << 20)
 #define BUCKETS 256u
@@ -119,6 +120,7 @@ static void *serve(void *data)
     bool finished = false;
 
     thread_set_name("worker");
+    guest_ignore_thread_end();
     mutex_lock(&pool->lock);
     while (!pool->closing) {
         struct lane *lane = choose(pool);

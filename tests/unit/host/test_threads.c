@@ -1,6 +1,7 @@
 /* Tests that the client's threads do not outlive those of the host, and how much stack a call
  * needs. */
 #include <pthread.h>
+#include <sys/resource.h>
 
 #include "client/cluster/handle.h"
 #include "tests/unit/fixture/host_fixture.h"
@@ -152,6 +153,38 @@ START_TEST(the_documented_stack_suffices_for_a_first_call_with_its_handshake)
 }
 END_TEST
 
+static void *call_without_memory(void *unused)
+{
+    struct rlimit limit;
+    uint8_t bytes[16];
+
+    NEED(getrlimit(RLIMIT_DATA, &limit) == 0);
+    limit.rlim_cur = 1;
+    NEED(setrlimit(RLIMIT_DATA, &limit) == 0);
+    for (size_t size = 4096; size > 0; size -= 8) {
+        for (void *volatile block = malloc(size); block != NULL; block = malloc(size)) {
+        }
+    }
+    _exit(quadhsm_random(handle, bytes, sizeof bytes) != QUADHSM_OK ? 0 : 1);
+    return unused;
+}
+
+static void let_a_thread_begin_without_memory(void)
+{
+    pthread_t thread;
+
+    with_threads = false;
+    (void)start(NULL);
+    NEED(pthread_create(&thread, NULL, call_without_memory, NULL) == 0);
+    NEED(pthread_join(thread, NULL) == 0);
+}
+
+START_TEST(the_first_call_of_a_thread_without_memory_only_fails)
+{
+    host_in_child(let_a_thread_begin_without_memory);
+}
+END_TEST
+
 TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("host_threads");
@@ -163,6 +196,7 @@ TEST_MAIN_WITH_THREADS()
         tcase_add_loop_test(tcase, a_process_ends_with_its_last_thread, 0, 4);
         tcase_add_test(tcase, a_child_ends_although_a_thread_of_its_parent_has_made_calls);
         tcase_add_test(tcase, a_call_after_the_end_of_the_main_thread_starts_probing_again);
+        tcase_add_test(tcase, the_first_call_of_a_thread_without_memory_only_fails);
     }
     tcase_add_test(tcase, probing_goes_on_while_the_main_thread_lives);
     tcase_add_loop_test(tcase, the_documented_stack_suffices_for_a_first_call_with_its_handshake, 0,
