@@ -53,6 +53,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/pki/authority.c \
 	src/crypto/pki/caller_chain.c src/crypto/pki/caller_chain.h \
 	src/crypto/pki/dates.h \
+	src/crypto/pki/lineage.c src/crypto/pki/lineage.h \
 	src/crypto/pki/loopback.c \
 	src/crypto/pki/pem.c \
 	src/crypto/pki/pki.c src/crypto/pki/pki.h \

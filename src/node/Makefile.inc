@@ -123,6 +123,7 @@ libqh_node_a_SOURCES = \
 	src/node/disk/tls_key.c src/node/disk/tls_key.h \
 	src/node/disk/tls_key_restore.c src/node/disk/tls_key_restore.h \
 	src/node/jobs/addresses.c src/node/jobs/addresses.h \
+	src/node/jobs/adopt.c src/node/jobs/adopt.h \
 	src/node/jobs/announce.c src/node/jobs/announce.h \
 	src/node/jobs/certificates.c src/node/jobs/certificates.h \
 	src/node/jobs/client_seen.c src/node/jobs/client_seen.h \
@@ -222,6 +223,7 @@ libqh_node_a_SOURCES = \
 	src/node/request/shape_records.c \
 	src/node/request/shape_users.c \
 	src/node/request/streams.c src/node/request/streams.h \
+	src/node/request/successor.c src/node/request/successor.h \
 	src/node/request/used_keys.c src/node/request/used_keys.h \
 	src/node/request/workers.c src/node/request/workers.h \
 	src/node/usage/anchor.c src/node/usage/anchor.h \

@@ -122,6 +122,15 @@ lost_the_folder_of_an_application() {
         guide officer 'client enroll' NAME=shop DIR=shop && guide officer 'client grant' NAME=shop --yes
 }
 
+lost_a_gateway() {
+    local -a po=(--pin-file "$pins/po")
+
+    officer client enroll gw --gateway --partition apps --out "$work/lost-gw" &&
+        with_approval user add till --role cu --partition apps --gateway gw "${po[@]}" &&
+        guide officer 'client revoke' NAME=gw --yes && guide officer 'client enroll' NAME=gw DIR=gw &&
+        guide with_approval 'user gateways' USER=till NAME=gw "${po[@]}"
+}
+
 lost_the_folder_of_the_last_administrator() {
     administrator_make beta second && guide officer 'client revoke' OLD=admin --yes
 }
@@ -206,8 +215,10 @@ lost_the_majority_and_the_shares() {
         soon officer_alone user list && guide officer unlock-shares DIR="$unlock_shares"
 }
 
+# The restore loses a renewal of the application's certificate.
 lost_everything() {
-    backup_make && alpha_restore && administrator_make alpha third && node_start beta &&
+    backup_make && signing_at alpha officer client renew shop --dir "$work/shop" --control "$(socket alpha)" &&
+        alpha_restore && administrator_make alpha third && node_start beta &&
         guide officer 'cluster token' TOKEN=last.token && on_node beta 'node join' TOKEN=last.token && soon voters 2
 }
 

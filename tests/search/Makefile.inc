@@ -27,7 +27,7 @@ tests_search_qh_search_LDFLAGS = $(AM_LDFLAGS) \
 	-Wl,--wrap=trash_index_next,--wrap=view_named_key_of,--wrap=view_named_may \
 	-Wl,--wrap=clock_monotonic_ms,--wrap=clock_monotonic_ns,--wrap=clock_unix_ms,--wrap=grace_watch \
 	-Wl,--wrap=password_check,--wrap=password_make,--wrap=signer_mechanism,--wrap=signer_verify \
-	-Wl,--wrap=pki_cert_life,--wrap=pki_fingerprint \
+	-Wl,--wrap=lineage_add,--wrap=lineage_read,--wrap=pki_cert_life,--wrap=pki_fingerprint \
 	-Wl,--wrap=pki_issue_client,--wrap=pki_issue_node,--wrap=pki_issue_witness \
 	-Wl,--wrap=pthread_create,--wrap=urcu_memb_call_rcu,--wrap=urcu_memb_synchronize_rcu \
 	-Wl,--wrap=replica_hears,--wrap=replica_hears_unlocked,--wrap=replica_propose \

@@ -8,7 +8,7 @@
 
 #include "crypto/core/password.h"
 #include "crypto/core/signer.h"
-#include "crypto/pki/pki.h"
+#include "crypto/pki/lineage.h"
 #include "tests/search/must.h"
 
 uint64_t cheap_hash(uint64_t digest, const void *base, size_t size)
@@ -171,6 +171,26 @@ static struct memo *memo_of(const char *function, struct bytes data, const char 
 ISSUES_ONCE(pki_issue_client)
 ISSUES_ONCE(pki_issue_node)
 ISSUES_ONCE(pki_issue_witness)
+
+/* No move presents a certificate that the records lack, so none needs a lineage. */
+WRAPS(lineage_add);
+QH_RESULT __wrap_lineage_add(struct bytes cert, const struct secret *ca_key,
+                             const struct secret *mac_key, const struct lineage *lineage,
+                             struct buffer *ret_cert)
+{
+    (void)ca_key;
+    (void)mac_key;
+    (void)lineage;
+    return buffer_copy(cert, ret_cert);
+}
+
+WRAPS(lineage_read);
+struct lineage __wrap_lineage_read(struct bytes cert, const struct secret *mac_key)
+{
+    (void)cert;
+    (void)mac_key;
+    return (struct lineage){.count = 0};
+}
 
 WRAPS(pki_cert_life);
 QH_RESULT __wrap_pki_cert_life(struct bytes cert, struct pki_life *ret_life)

@@ -85,6 +85,19 @@ static QH_RESULT put_client(const struct request *request, const struct keyring 
     return change_put_record(list, keyring, &key, NULL, &client.base);
 }
 
+/* Keep the certificate, so that the first renewal can tell whether it is for the same key. */
+static QH_RESULT put_certificate(const struct view *view, const Quadhsm__ClientCertificate *answer,
+                                 struct change_list *list)
+{
+    struct record_key key = record_key_issued(answer->client.data);
+    Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
+
+    issued.certificate = answer->certificate;
+    return view_allows(view, FEATURE_RENEWAL)
+               ? change_put_record(list, view_keyring(view), &key, NULL, &issued.base)
+               : QH_OK;
+}
+
 static enum qh_err build_enroll(struct request *request, const struct store *store,
                                 struct change_list *list, const char **ret_detail)
 {
@@ -132,6 +145,9 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
     if (err == QH_OK) {
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), CLIENTS_MAX);
         err = put_client(request, view_keyring(view), partitions, answer, list);
+    }
+    if (err == QH_OK) {
+        err = put_certificate(view, answer, list);
     }
     return err == QH_OK ? role_record_touch_settings(view_keyring(view), store, list) : err;
 }

@@ -5,7 +5,7 @@
  * previous certificate stays accepted until it expires. */
 #include <string.h>
 
-#include "crypto/pki/pki.h"
+#include "crypto/pki/lineage.h"
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
@@ -88,16 +88,54 @@ static QH_RESULT put_holder(const struct keyring *keyring, const struct holder *
     return err;
 }
 
+/* Let the new certificate name the client's newest one, @issued, and those before it. A restore may
+ * bring back a record that knows only one of them (request/successor.h). */
+static QH_RESULT add_lineage(const struct keyring *keyring, const struct store *store,
+                             const struct holder *holder, struct bytes issued,
+                             Quadhsm__ClientCertificate *answer, const char **ret_detail)
+{
+    struct lineage older = lineage_read(issued, keyring_receipt_key(keyring));
+    struct lineage lineage = {.count = older.count < LINEAGE_MAX ? older.count + 1 : LINEAGE_MAX};
+    SECRET_SCOPED struct secret *key = NULL;
+    Qhrec__Authority *authority;
+    struct buffer cert;
+    enum qh_err err = admin_load_authority(keyring, store, &authority, ret_detail);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    memcpy(lineage.fingerprints[0], holder->client->fingerprint.data, FINGERPRINT_SIZE);
+    memcpy(lineage.fingerprints + 1, older.fingerprints,
+           sizeof older.fingerprints - FINGERPRINT_SIZE);
+    err = secret_from(authority->key.data, authority->key.len, &key);
+    wire_message_free(&authority->base);
+    if (err == QH_OK) {
+        err = lineage_add(wire_span(answer->certificate), key, keyring_receipt_key(keyring),
+                          &lineage, &cert);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    wire_allocator.free(wire_allocator.allocator_data, answer->certificate.data);
+    answer->certificate = wire_bytes(buffer_bytes(cert));
+    buffer_free(&cert);
+    return answer->certificate.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
 static QH_RESULT replace_certificate(struct request *request, const struct store *store,
-                                     const struct holder *holder, ProtobufCBinaryData csr,
-                                     Quadhsm__ClientCertificate *answer, struct change_list *list,
-                                     const char **ret_detail)
+                                     const struct holder *holder, ProtobufCBinaryData issued,
+                                     ProtobufCBinaryData csr, Quadhsm__ClientCertificate *answer,
+                                     struct change_list *list, const char **ret_detail)
 {
     const struct keyring *keyring = view_keyring(request->node->view);
     bool with_old = view_allows(request->node->view, FEATURE_RENEWAL);
     enum qh_err err = admin_issue_client(keyring, store, holder->client->name, wire_span(csr),
                                          now_unix_s(request), answer, ret_detail);
 
+    /* Without @issued the old key is not known, and it usually stays. */
+    if (err == QH_OK && (issued.len == 0 || pki_cert_fits(wire_span(issued), wire_span(csr)))) {
+        err = add_lineage(keyring, store, holder, wire_span(issued), answer, ret_detail);
+    }
     if (err == QH_OK) {
         /* The previous certificate can outlive the newest one, if a clock was ahead. */
         bool keep_old = holder->ends_unix_s <= now_unix_s(request) &&
@@ -192,9 +230,9 @@ static QH_RESULT renew(struct request *request, const struct store *store,
         issued = ((Quadhsm__IssuedCertificate *)message)->certificate;
     }
     shared = is_shared(holder, asker, wire_span(issued), now_unix_s(request));
-    err = shared
-              ? share(keyring, store, issued, asker->csr, answer, ret_detail)
-              : replace_certificate(request, store, holder, asker->csr, answer, list, ret_detail);
+    err = shared ? share(keyring, store, issued, asker->csr, answer, ret_detail)
+                 : replace_certificate(request, store, holder, issued, asker->csr, answer, list,
+                                       ret_detail);
     wire_message_free(message);
     return err;
 }

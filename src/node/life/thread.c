@@ -23,6 +23,7 @@
 #include "node/disk/boot.h"
 #include "node/disk/boot_watch.h"
 #include "node/jobs/addresses.h"
+#include "node/jobs/adopt.h"
 #include "node/jobs/announce.h"
 #include "node/jobs/certificates.h"
 #include "node/jobs/client_seen.h"
@@ -55,7 +56,7 @@ static const struct job_type *const jobs[] = {
     &usage_anchor_job,   &approval_expire_job, &member_key_record_job,
     &member_key_ask_job, &unlock_shares_job,   &names_job,
     &announce_job,       &certificates_job,    &certificates_witness_job,
-    &client_seen_job, /* after the certificates, whose check makes it write */
+    &adopt_job,          &client_seen_job, /* after the certificates, whose check makes it write */
     &left_out_job,       &zeroize_job,         &repair_job,
     &prefer_job,         &rotation_job,        &sweep_expired_job,
 };

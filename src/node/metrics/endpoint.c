@@ -25,6 +25,7 @@
 #include "node/metrics/page.h"
 #include "node/metrics/relay.h"
 #include "node/metrics/show.h"
+#include "node/request/successor.h"
 
 #define BACKLOG 16
 /* The relay limits remote connections. This limit leaves room for connections that the relay has
@@ -85,8 +86,16 @@ static struct admission judge(const struct endpoint *endpoint,
     return admission;
 }
 
-static bool relay_may(void *data, const uint8_t fingerprint[FINGERPRINT_SIZE])
+static bool relay_may(void *data, const X509 *certificate,
+                      const uint8_t fingerprint[FINGERPRINT_SIZE])
 {
+    const struct view *view = ((const struct endpoint *)data)->node->view;
+    struct successor *successor = successor_new(view, certificate, fingerprint);
+
+    if (successor != NULL) {
+        (void)successor_offer(view, &successor); /* for the next request */
+        free(successor);
+    }
     return judge(data, fingerprint).status == MHD_HTTP_OK;
 }
 

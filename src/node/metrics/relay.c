@@ -171,7 +171,8 @@ static bool open_plain(const struct relay *relay, struct relay_conn *conn,
         return false;
     }
     conn->plain = pair[0];
-    conn->may = relay->hooks.may(relay->hooks.data, fingerprint);
+    conn->may =
+        relay->hooks.may(relay->hooks.data, SSL_get0_peer_certificate(conn->ssl), fingerprint);
     relay->hooks.open(relay->hooks.data, pair[1], fingerprint);
     return true;
 }

@@ -34,7 +34,7 @@ struct relay;
 struct relay_hooks {
     void *data;
     /* May this client use the server? If not, its connection can be replaced by a new one. */
-    bool (*may)(void *data, const uint8_t fingerprint[FINGERPRINT_SIZE]);
+    bool (*may)(void *data, const X509 *certificate, const uint8_t fingerprint[FINGERPRINT_SIZE]);
     /* A client is connected. The server owns @fd, which does not block, and closes it. */
     void (*open)(void *data, int fd, const uint8_t fingerprint[FINGERPRINT_SIZE]);
 };

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "node/port/conn_private.h"
 #include "node/port/connection_quota.h"
+#include "node/request/successor.h"
 #include "node/request/workers.h"
 #include "raft-glue/net/tls.h"
 
@@ -31,6 +32,7 @@ void conn_free(struct conn *conn)
 {
     wire_buffer_close(&conn->in);
     wire_buffer_close(&conn->out);
+    free(conn->successor);
     sodium_memzero(conn, sizeof *conn);
     free(conn);
 }
@@ -253,6 +255,11 @@ static void opened(struct conn *conn)
         return;
     }
     conn->caller.principal.origin = conn->join ? REQUEST_FROM_JOINER : REQUEST_FROM_CLIENT;
+    if (!conn->join) {
+        conn->successor =
+            successor_new(conn->service->node->view, SSL_get0_peer_certificate(conn->ssl),
+                          conn->caller.principal.fingerprint);
+    }
     tls_server_trim(conn->ssl);
     conn_move(conn, CONN_OPEN);
     conn->active_ms = conn->since_ms;

@@ -23,6 +23,8 @@ struct conn {
     SSL *ssl;
     char address[CONN_ADDRESS_ROOM];
 
+    struct successor *successor; /* while the records lack its certificate; else NULL */
+
     bool join; /* the client is a node that wants to join */
     bool counted_join;
     bool counted_quota;

@@ -4,6 +4,7 @@
 
 #include "base/explain.h"
 #include "node/port/conn_private.h"
+#include "node/request/successor.h"
 #include "wire/frame.h"
 
 #define CONN_ROUNDS_MAX 8u /* records at a time, before other connections get a turn */
@@ -72,6 +73,13 @@ static void take_frame(struct conn *conn, struct bytes body)
     }
     if (conn->refused) {
         refuse_over_quota(conn, (Quadhsm__Request *)message);
+        wire_message_free(message);
+        return;
+    }
+    if (conn->successor != NULL && successor_offer(conn->service->node->view, &conn->successor)) {
+        conn_put_error(conn, ((Quadhsm__Request *)message)->id, QH_EBUSY,
+                       "this node lacks the renewal of the client's certificate, and needs a "
+                       "majority of the voters to record it: try again");
         wire_message_free(message);
         return;
     }

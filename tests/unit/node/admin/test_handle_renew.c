@@ -4,7 +4,9 @@
 #include "node/admin/admin.h"
 #include "node/admin/client_times.h"
 #include "node/admin/witness_signature.h"
+#include "node/jobs/adopt.h"
 #include "node/jobs/client_seen.h"
+#include "node/request/successor.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
 #define DAY_S 86400u
@@ -199,6 +201,111 @@ START_TEST(a_reissue_writes_what_the_release_reads)
 }
 END_TEST
 
+/* ---- after a restore ---- */
+
+/* Renew with the newest certificate, so late that the client gets another one. */
+static struct buffer renew_again(const struct buffer *request)
+{
+    struct record_key name = record_key_client(user()->id);
+    ProtobufCMessage *message;
+    struct buffer cert;
+
+    ck_assert_int_eq(
+        control_load_record(&fixture.control, &name, &qhrec__client__descriptor, &message), QH_OK);
+    ((Qhrec__Client *)message)->old_ends_unix_s = 0;
+    fixture_put(&name, message);
+    wire_message_free(message);
+    memcpy(presented, user()->fingerprint, sizeof presented);
+    ck_assert_int_eq(ask_renew(request), QH_OK);
+    ck_assert_int_eq(buffer_copy(issued(), &cert), QH_OK);
+    return cert;
+}
+
+/* Bring back a record of the client that has never been renewed. With another @first, it is the
+ * record of another client of the same name. */
+static void restore(uint8_t first)
+{
+    struct record_key name = record_key_client(user()->id);
+    Quadhsm__IssuedCertificate none = QUADHSM__ISSUED_CERTIFICATE__INIT;
+    ProtobufCMessage *message;
+
+    ck_assert_int_eq(
+        control_load_record(&fixture.control, &name, &qhrec__client__descriptor, &message), QH_OK);
+    memset(((Qhrec__Client *)message)->fingerprint.data, first, FINGERPRINT_SIZE);
+    ((Qhrec__Client *)message)->old_fingerprint.len = 0;
+    fixture_put(&name, message);
+    wire_message_free(message);
+    name = record_key_issued(user()->id);
+    fixture_put(&name, &none.base);
+}
+
+/* Connect with @cert, and return true if the records know it after the job has run. */
+static bool connects(struct buffer cert)
+{
+    const uint8_t *next = cert.base;
+    X509 *parsed = d2i_X509(NULL, &next, (long)cert.size);
+    struct successor *successor;
+
+    ck_assert_int_eq(pki_fingerprint(buffer_bytes(cert), presented), QH_OK);
+    successor = successor_new(fixture.node.view, parsed, presented);
+    X509_free(parsed);
+    if (successor != NULL) {
+        (void)successor_offer(fixture.node.view, &successor);
+    }
+    free(successor);
+    atomic_store(&fixture.node.leader_seen_ms, clock_monotonic_ms());
+    job_run_now(job_find(&fixture.control, &adopt_job));
+    fixture_apply();
+    return directory_client_of(directory(), presented) == user();
+}
+
+START_TEST(a_certificate_is_accepted_after_so_many_lost_renewals)
+{
+    struct buffer certs[LINEAGE_MAX + 1];
+
+    (void)fixture_add_job(&adopt_job);
+    for (unsigned i = 0; i <= LINEAGE_MAX; i++) {
+        certs[i] = renew_again(&csr);
+    }
+    ck_assert(!connects(certs[0])); /* replaced ones do not come back */
+    restore(0x55);
+    ck_assert(!connects(certs[0]));
+    restore((uint8_t)~USER);
+    ck_assert(!connects(certs[LINEAGE_MAX]));
+    ck_assert(connects(certs[LINEAGE_MAX - 1]));
+    ck_assert_mem_eq(user()->fingerprint, presented, sizeof presented);
+    memset(presented, (uint8_t)~USER, sizeof presented); /* a machine that has not renewed */
+    ck_assert_int_eq(ask_renew(&csr), QH_OK);
+    ck_assert_int_eq(bytes_compare(issued(), buffer_bytes(certs[LINEAGE_MAX - 1])), 0);
+    for (unsigned i = 0; i <= LINEAGE_MAX; i++) {
+        buffer_free(&certs[i]);
+    }
+}
+END_TEST
+
+/* In the second turn the renewal after the restore replaces the key. */
+START_TEST(a_lost_certificate_outlives_another_renewal_only_for_the_same_key)
+{
+    SECRET_SCOPED struct secret *other_key = NULL;
+    struct buffer lost = renew_again(&csr), other, newest;
+
+    (void)fixture_add_job(&adopt_job);
+    ck_assert_int_eq(pki_request_new("client:user", &other_key, &other), QH_OK);
+    ck_assert_uint_eq(lineage_read(buffer_bytes(lost), keyring_once_key(fixture.keyring)).count, 0);
+    restore((uint8_t)~USER);
+    newest = renew_again(_i == 0 ? &csr : &other);
+    ck_assert_int_eq(connects(lost), _i == 0);
+    buffer_free(&lost);
+    lost = renew_again(&csr); /* another key begins a new lineage */
+    ck_assert_uint_eq(lineage_read(buffer_bytes(lost), keyring_receipt_key(fixture.keyring)).count,
+                      _i == 0 ? 2 : 0);
+    ck_assert(connects(newest));
+    buffer_free(&lost);
+    buffer_free(&other);
+    buffer_free(&newest);
+}
+END_TEST
+
 /* ---- by a witness ---- */
 
 static void put_witness(void)
@@ -376,6 +483,9 @@ TEST_MAIN()
     tcase_add_test(tcase, nothing_is_renewed_while_a_node_of_the_release_may_be_there);
     tcase_add_test(tcase, an_ended_client_gets_a_certificate_for_the_officers_password);
     tcase_add_test(tcase, a_reissue_writes_what_the_release_reads);
+    tcase_add_test(tcase, a_certificate_is_accepted_after_so_many_lost_renewals);
+    tcase_add_loop_test(tcase, a_lost_certificate_outlives_another_renewal_only_for_the_same_key, 0,
+                        2);
     tcase_add_test(tcase, a_witness_proves_itself_with_a_certificate_that_has_ended);
     tcase_add_test(tcase, a_witness_gets_it_without_a_majority);
     tcase_add_test(tcase, a_client_that_stays_is_written_once_an_hour);

@@ -1,0 +1,99 @@
+/* Repeats renewals that the cluster has lost. See adopt.h. */
+#include "node/jobs/adopt.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "node/audit/own.h"
+#include "node/request/successor.h"
+#include "proto/renewal.pb-c.h"
+#include "wire/frame.h"
+
+static struct bytes certificate_of(const struct successor *successor)
+{
+    return (struct bytes){successor->certificate, successor->size};
+}
+
+/* The client has got another certificate meanwhile. If that is for another key, an officer may have
+ * replaced a stolen one. */
+static bool has_newest_key(const struct job *job, const struct directory_client *client,
+                           const struct successor *successor)
+{
+    struct record_key key = record_key_issued(client->id);
+    ProtobufCMessage *message;
+    bool same;
+
+    if (control_load_record(job->control, &key, &quadhsm__issued_certificate__descriptor,
+                            &message) != QH_OK) {
+        return false;
+    }
+    same = lineage_same_key(wire_span(((Quadhsm__IssuedCertificate *)message)->certificate),
+                            certificate_of(successor));
+    wire_message_free(message);
+    return same;
+}
+
+/* The successor becomes the @newest certificate, or else the previous one. */
+static QH_RESULT put_client(const struct job *job, const struct directory_client *client,
+                            struct successor *successor, bool newest, struct change_list *list)
+{
+    const ProtobufCBinaryData fingerprint = {FINGERPRINT_SIZE, successor->fingerprint};
+    struct record_key key = record_key_client(client->id);
+    char details[sizeof "name=" + CLIENT_NAME_LENGTH_MAX];
+    ProtobufCMessage *message;
+    Qhrec__Client changed;
+    struct pki_life life;
+    enum qh_err err = pki_cert_life(certificate_of(successor), &life);
+
+    if (err == QH_OK) {
+        err = control_load_record(job->control, &key, &qhrec__client__descriptor, &message);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    changed = *(Qhrec__Client *)message;
+    changed.old_fingerprint = newest ? changed.fingerprint : fingerprint;
+    changed.old_ends_unix_s = newest ? directory_client_ends_unix_s(client) : life.until_s;
+    if (newest) {
+        changed.fingerprint = fingerprint;
+        changed.certificate_ends_unix_s = life.until_s;
+    }
+    (void)snprintf(details, sizeof details, "name=%s", client->name);
+    err = audit_own_update(list, job->node, &key, &changed.base, "client_adopt", details);
+    wire_message_free(message);
+    return err;
+}
+
+static QH_RESULT adopt(const struct job *job, struct successor *successor, struct change_list *list)
+{
+    Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
+    bool newest = false;
+    const struct directory_client *client =
+        successor_client(view_directory(job->node->view), successor, &newest);
+    struct record_key key;
+    enum qh_err err;
+
+    if (client == NULL || (!newest && !has_newest_key(job, client, successor))) {
+        return QH_ENOTFOUND;
+    }
+    err = put_client(job, client, successor, newest, list);
+    if (err != QH_OK || !newest) {
+        return err;
+    }
+    key = record_key_issued(client->id);
+    issued.certificate = wire_lend(certificate_of(successor));
+    return change_update_record(list, job->control, &key, &issued.base);
+}
+
+static enum qh_err build(struct job *job, struct change_list *list)
+{
+    struct successor *successor = successor_take();
+    enum qh_err err = successor != NULL && !control_is_alone(job->node)
+                          ? adopt(job, successor, list)
+                          : QH_ENOTFOUND;
+
+    free(successor);
+    return err;
+}
+
+const struct job_type adopt_job = {.needs = JOB_UNLOCKED, .build = build};
