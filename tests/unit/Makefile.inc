@@ -226,6 +226,7 @@ tests_unit_client_cluster_unit_SOURCES = \
 	tests/unit/client/cluster/test_lookup.c \
 	tests/unit/client/cluster/test_process.c \
 	tests/unit/client/cluster/test_renewal.c \
+	tests/unit/client/cluster/test_reread.c \
 	tests/unit/client/cluster/test_scout.c \
 	$(CLIENT_FIXTURE) \
 	tests/unit/fixture/name_server.c \

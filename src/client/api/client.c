@@ -56,22 +56,6 @@ static QH_RESULT set_context(struct quadhsm *handle)
     return err;
 }
 
-/* Ignore a cache file that is unreadable or damaged. */
-static void read_cache(struct quadhsm *handle)
-{
-    Quadhsm__EndpointList *list;
-    bool changed;
-
-    if (handle->config->cache == NULL ||
-        endpoints_file_read(handle->config->cache, &list) != QH_OK) {
-        return;
-    }
-    if (endpoints_update(&handle->endpoints, list, 0, clock_monotonic_ms(), &changed) != QH_OK) {
-        handle->endpoints.revision = 0;
-    }
-    wire_message_free(&list->base);
-}
-
 QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_handle)
 {
     struct quadhsm *handle;
@@ -94,6 +78,7 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     hedge_init(&handle->hedge);
     mutex_init(&handle->lock);
     prober_init(&handle->prober);
+    reread_open(handle);
     err = set_source(handle);
     if (err == QH_OK) {
         err = set_context(handle);
@@ -113,7 +98,7 @@ QH_RESULT client_open_config(struct client_config *config, struct quadhsm **ret_
     file_make_absolute(&config->key);
     file_make_absolute(&config->cache);
     renewal_open(handle);
-    read_cache(handle);
+    reread_cache(handle);
     lookup_open(handle);
     notice_open();
     process_add(handle);
@@ -170,7 +155,10 @@ void impl_quadhsm_close(struct quadhsm *handle)
     endpoints_close(&handle->endpoints);
     renewal_close(handle);
     fork_gate_enter();
-    SSL_CTX_free(handle->context);
+    for (SSL_CTX *context = handle->context, *older; context != NULL; context = older) {
+        older = SSL_CTX_get_app_data(context);
+        SSL_CTX_free(context);
+    }
     fork_gate_leave();
     client_config_free(handle->config);
     free(handle);

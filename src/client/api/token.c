@@ -70,15 +70,10 @@ void impl_quadhsm_token_close(struct quadhsm_token *token)
 
 bool token_has_ready_node(const struct quadhsm_token *token)
 {
-    const struct endpoints *endpoints = &token->handle->endpoints;
-    bool ready = false;
+    bool ready;
 
     handle_lock(token->handle);
-    for (size_t i = 0; !ready && i < endpoints->count; i++) {
-        const struct health *health = &endpoints->list[i]->health;
-
-        ready = health->state == HEALTH_UP && health_readiness(health) == QUADHSM_READY;
-    }
+    ready = endpoints_any_ready(&token->handle->endpoints);
     handle_unlock(token->handle);
     return ready;
 }
@@ -481,9 +476,9 @@ int impl_quadhsm_login(struct quadhsm_token *token, enum quadhsm_role role, cons
 }
 
 /* Hash the certificate's key, which stays the same when the certificate is renewed. */
-static bool digest_certificate(const struct quadhsm *handle, uint8_t ret_digest[32])
+static bool digest_certificate(struct quadhsm *handle, uint8_t ret_digest[32])
 {
-    const X509 *certificate = SSL_CTX_get0_certificate(handle->context);
+    const X509 *certificate = SSL_CTX_get0_certificate(handle_context(handle));
     unsigned size = 0;
     bool done;
 

@@ -250,6 +250,10 @@ void call_take_answer(struct call *call, size_t index)
     if (!final) {
         bool stranded = err == QH_ESTALE && call_is_stranded(call, &attempt);
 
+        if (err == QH_ENOTENROLLED) {
+            (void)handle_drop_refused(call->handle, attempt.endpoint,
+                                      shared_channel_channel(attempt.shared));
+        }
         call_note(call, attempt.endpoint, err, response->detail);
         call_let_go(call, &attempt);
         wire_message_free(&response->base);

@@ -62,26 +62,61 @@ static struct endpoint *find(const struct endpoints *endpoints, const char *host
     return NULL;
 }
 
+/* Retire the endpoints that are neither listed nor seeds. */
+static void retire_unnamed(struct endpoints *endpoints)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < endpoints->count; i++) {
+        struct endpoint *endpoint = endpoints->list[i];
+
+        if (endpoint->listed || endpoint->seed) {
+            if (!endpoint->listed) {
+                endpoint->node[0] = '\0';
+            }
+            endpoints->list[kept++] = endpoint;
+        } else {
+            endpoint->retired = true;
+            endpoint_unref(endpoint);
+        }
+    }
+    endpoints->count = kept;
+}
+
+QH_RESULT endpoints_seed(struct endpoints *endpoints, const struct client_config *config,
+                         uint64_t now_ms)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        endpoints->list[i]->seed = false;
+    }
+    retire_unnamed(endpoints);
+    for (unsigned i = 0; i < config->endpoint_count; i++) {
+        const struct config_address *address = &config->endpoints[i];
+        struct endpoint *endpoint = find(endpoints, address->host, address->port);
+
+        if (endpoint == NULL) {
+            endpoint = endpoint_new(address->host, address->port, now_ms);
+            if (endpoint == NULL) {
+                return QH_ENOMEM;
+            }
+            endpoints->list[endpoints->count++] = endpoint;
+        }
+        endpoint->seed = true;
+    }
+    return QH_OK;
+}
+
 QH_RESULT endpoints_init(struct endpoints *endpoints, const struct client_config *config,
                          uint64_t now_ms)
 {
-    memset(endpoints, 0, sizeof *endpoints);
-    for (unsigned i = 0; i < config->endpoint_count; i++) {
-        const struct config_address *address = &config->endpoints[i];
-        struct endpoint *endpoint;
+    enum qh_err err;
 
-        if (find(endpoints, address->host, address->port) != NULL) {
-            continue;
-        }
-        endpoint = endpoint_new(address->host, address->port, now_ms);
-        if (endpoint == NULL) {
-            endpoints_close(endpoints);
-            return QH_ENOMEM;
-        }
-        endpoint->seed = true;
-        endpoints->list[endpoints->count++] = endpoint;
+    memset(endpoints, 0, sizeof *endpoints);
+    err = endpoints_seed(endpoints, config, now_ms);
+    if (err != QH_OK) {
+        endpoints_close(endpoints);
     }
-    return QH_OK;
+    return err;
 }
 
 void endpoints_close(struct endpoints *endpoints)
@@ -91,6 +126,18 @@ void endpoints_close(struct endpoints *endpoints)
         endpoint_unref(endpoints->list[i]);
     }
     endpoints->count = 0;
+}
+
+bool endpoints_any_ready(const struct endpoints *endpoints)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct health *health = &endpoints->list[i]->health;
+
+        if (health->state == HEALTH_UP && health->readiness == QUADHSM_READY) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool endpoints_are_many(const struct endpoints *endpoints)
@@ -315,7 +362,6 @@ QH_RESULT endpoints_update(struct endpoints *endpoints, const Quadhsm__EndpointL
                            uint64_t generation, uint64_t now_ms, bool *ret_changed)
 {
     struct endpoint *fresh[NODES_MAX];
-    size_t kept = 0;
     enum qh_err err;
 
     if (!newer(endpoints, list, generation)) {
@@ -339,27 +385,14 @@ QH_RESULT endpoints_update(struct endpoints *endpoints, const Quadhsm__EndpointL
             name_endpoint(fresh[i], entry, now_ms);
         }
     }
-    for (size_t i = 0; i < endpoints->count; i++) {
-        struct endpoint *endpoint = endpoints->list[i];
-
-        if (endpoint->listed || endpoint->seed) {
-            if (!endpoint->listed) {
-                endpoint->node[0] = '\0';
-            }
-            endpoints->list[kept++] = endpoint;
-        } else {
-            endpoint->retired = true;
-            endpoint_unref(endpoint);
-        }
-    }
+    retire_unnamed(endpoints);
     /* The set has room for all seeds and all nodes of a cluster. */
     for (size_t i = 0; i < list->n_endpoints; i++) {
         if (fresh[i] != NULL) {
-            endpoints->list[kept++] = fresh[i];
+            endpoints->list[endpoints->count++] = fresh[i];
         }
     }
-    QH_ASSERT(kept <= ENDPOINTS_MAX);
-    endpoints->count = kept;
+    QH_ASSERT(endpoints->count <= ENDPOINTS_MAX);
     endpoints->revision = list->endpoints_revision;
     endpoints->generation = generation;
     memcpy(endpoints->cluster, list->cluster.data, CLUSTER_ID_SIZE);

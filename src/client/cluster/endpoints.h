@@ -69,6 +69,11 @@ struct endpoints {
 QH_RESULT endpoints_init(struct endpoints *endpoints, const struct client_config *config,
                          uint64_t now_ms);
 void endpoints_close(struct endpoints *endpoints);
+/* Replace the seeds by those of @config. Errors: QH_ENOMEM; some seeds are then missing. */
+QH_RESULT endpoints_seed(struct endpoints *endpoints, const struct client_config *config,
+                         uint64_t now_ms);
+/* Returns true if a node answers, and is ready for this client. */
+bool endpoints_any_ready(const struct endpoints *endpoints);
 
 /* Returns true if there are too many nodes to watch them all. Without a list, the seeds count. */
 bool endpoints_are_many(const struct endpoints *endpoints);

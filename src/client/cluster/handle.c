@@ -29,6 +29,16 @@ void handle_unlock(struct quadhsm *handle)
     mutex_unlock(&handle->lock);
 }
 
+SSL_CTX *handle_context(struct quadhsm *handle)
+{
+    SSL_CTX *context;
+
+    handle_lock(handle);
+    context = handle->context;
+    handle_unlock(handle);
+    return context;
+}
+
 /* Nodes of all versions use these words in each refusal that another client might not get. */
 static bool depends_on_client(enum qh_err err, const char *detail)
 {
@@ -47,7 +57,9 @@ static bool depends_on_client(enum qh_err err, const char *detail)
 void handle_name_client(struct quadhsm *handle, enum qh_err err)
 {
     if (depends_on_client(err, quadhsm_error_detail())) {
+        handle_lock(handle);
         error_add_detail(ERROR_CLIENT_CLAUSE "%s, from %s", handle->name, handle->config->path);
+        handle_unlock(handle);
     }
 }
 
@@ -158,11 +170,12 @@ static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct chann
     enum qh_err err;
     int errnum;
 
+    handle_lock(handle);
+    target->context = handle->context;
     if (certificate == NULL) {
-        handle_lock(handle);
         present = renewal_state_present(&handle->renewal, clock_unix_ms() / 1000);
-        handle_unlock(handle);
     }
+    handle_unlock(handle);
     target->certificate = certificate != NULL ? certificate : present;
     err = channel_open(target, ret);
     errnum = errno;
@@ -179,7 +192,7 @@ static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct chann
 QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509 *certificate,
                          struct channel **ret)
 {
-    struct channel_target target = {.context = handle->context, .source = handle->source};
+    struct channel_target target = {.source = handle->source};
     enum qh_err err;
 
     err = next_address(handle, endpoint, &target);
@@ -227,6 +240,27 @@ void handle_close_channels(struct quadhsm *handle, struct endpoint *endpoint)
 {
     handle_lock(handle);
     drop_channels(handle, endpoint);
+}
+
+bool handle_drop_refused(struct quadhsm *handle, struct endpoint *endpoint,
+                         const struct channel *channel)
+{
+    X509 *present;
+    bool outdated;
+
+    handle_lock(handle);
+    present = renewal_state_present(&handle->renewal, clock_unix_ms() / 1000);
+    handle_unlock(handle);
+    outdated = present != channel_certificate(channel);
+    fork_gate_enter();
+    X509_free(present);
+    fork_gate_leave();
+    if (outdated) {
+        handle_lock(handle);
+        health_hurry(&endpoint->health, clock_monotonic_ms());
+        drop_channels(handle, endpoint);
+    }
+    return outdated;
 }
 
 void handle_endpoint_failed(struct quadhsm *handle, struct endpoint *endpoint)

@@ -13,6 +13,7 @@
 #include "base/os/thread.h"
 #include "client/cluster/endpoints.h"
 #include "client/cluster/prober.h"
+#include "client/cluster/reread.h"
 #include "client/core/renewal_state.h"
 #include "client/core/request_ids.h"
 #include "client/core/revision_proof.h"
@@ -30,10 +31,11 @@ struct quadhsm {
     struct mutex lock;
     unsigned faults;                       /* shield_faults() when it was opened; never changes */
     struct client_config *config;          /* never changes */
-    SSL_CTX *context;                      /* never changes; has the first certificate */
+    SSL_CTX *context;                      /* its app data is the one that it has replaced */
     struct renewal renewal;                /* of the certificate */
-    char name[CLIENT_NAME_LENGTH_MAX + 1]; /* the client's, from its certificate; never changes */
+    char name[CLIENT_NAME_LENGTH_MAX + 1]; /* the client's, from its certificate */
     struct socket_address source;          /* local address; size 0: none; never changes */
+    struct reread reread;                  /* only for the thread that probes */
     struct endpoints endpoints;
     struct buffer addresses;  /* the text of the file of lookup.h */
     struct endpoint *current; /* where calls go, with a reference; NULL: none yet */
@@ -73,8 +75,12 @@ bool handle_is_broken(const struct quadhsm *handle);
 void handle_lock(struct quadhsm *handle);
 void handle_unlock(struct quadhsm *handle);
 
+/* The TLS context, with the key and the certificate that were read last.
+ * Owns: the handle, until it is closed. Thread: without the lock. */
+SSL_CTX *handle_context(struct quadhsm *handle);
+
 /* If the error @err and this thread's detail depend on which client asks, append the client's name
- * and the path of its configuration to the detail. Thread: any. */
+ * and the path of its configuration to the detail. Thread: without the lock. */
 void handle_name_client(struct quadhsm *handle, enum qh_err err);
 
 /* Note the revision of an answer, or the Pong that @endpoint has just sent. Thread: with the lock.
@@ -98,6 +104,11 @@ void handle_follow_generation(struct quadhsm *handle);
  * Thread: without the lock. */
 QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509 *certificate,
                          struct channel **ret);
+
+/* A node has refused the client on @channel. If new connections present another certificate, close
+ * the channels to @endpoint and return true. Thread: without the lock. */
+bool handle_drop_refused(struct quadhsm *handle, struct endpoint *endpoint,
+                         const struct channel *channel);
 
 /* Close the idle channels to @endpoint, and the others when their calls have ended.
  * Thread: without the lock. */

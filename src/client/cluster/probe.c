@@ -338,6 +338,11 @@ static void take_response(struct quadhsm *handle, struct probe *probe)
         probe->endpoint->listing = false;
         handle_unlock(handle);
     }
+    if (response->error == QH_ENOTENROLLED &&
+        handle_drop_refused(handle, probe->endpoint, probe_channel_channel(probe->channel))) {
+        probe_channel_close(probe->channel);
+        probe->channel = NULL;
+    }
     wire_message_free(&response->base);
     if (ask) {
         send_list_request(handle, probe, generation);
@@ -482,6 +487,7 @@ static uint64_t begin_due(struct quadhsm *handle, uint64_t until_ms)
     struct shared_channel *old;
     uint64_t now_ms = clock_monotonic_ms(), again_ms;
 
+    reread_look(handle, now_ms);
     handle_lock(handle);
     renewal_look(handle);
     again_ms = scout_update(handle, until_ms);

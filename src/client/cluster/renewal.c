@@ -71,7 +71,7 @@ void renewal_look(struct quadhsm *handle)
     look_at_board(renewal);
 }
 
-void renewal_open(struct quadhsm *handle)
+static void read_name(struct quadhsm *handle)
 {
     char subject[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX] = "";
     size_t prefix = strlen(PKI_CLIENT_PREFIX);
@@ -83,8 +83,19 @@ void renewal_open(struct quadhsm *handle)
     fork_gate_leave();
     (void)snprintf(handle->name, sizeof handle->name, "%.*s", (int)CLIENT_NAME_LENGTH_MAX,
                    strncmp(subject, PKI_CLIENT_PREFIX, prefix) == 0 ? subject + prefix : subject);
+}
+
+void renewal_open(struct quadhsm *handle)
+{
+    read_name(handle);
     /* The first check always reads the file, because it may have been replaced meanwhile. */
     renewal_state_open(&handle->renewal, SSL_CTX_get0_certificate(handle->context));
+}
+
+void renewal_restart(struct quadhsm *handle)
+{
+    read_name(handle);
+    renewal_state_replace(&handle->renewal, SSL_CTX_get0_certificate(handle->context));
 }
 
 void renewal_close(struct quadhsm *handle)
@@ -96,9 +107,9 @@ void renewal_close(struct quadhsm *handle)
 
 /* Make a certificate request for the handle's key. The subject does not matter. The caller is
  * inside the gate. */
-static bool make_request(const struct quadhsm *handle, ProtobufCBinaryData *ret_csr)
+static bool make_request(const SSL_CTX *context, ProtobufCBinaryData *ret_csr)
 {
-    EVP_PKEY *key = SSL_CTX_get0_privatekey(handle->context);
+    EVP_PKEY *key = SSL_CTX_get0_privatekey(context);
     const EVP_MD *digest = EVP_PKEY_get_base_id(key) == EVP_PKEY_ED25519 ? NULL : EVP_sha256();
     X509_REQ *request = X509_REQ_new_ex(guest_library(), NULL);
     unsigned char *next;
@@ -139,7 +150,7 @@ bool renewal_begin(struct quadhsm *handle, Quadhsm__ClientRenew *ret_renew)
     }
     quadhsm__client_renew__init(ret_renew);
     fork_gate_enter();
-    due = make_request(handle, &ret_renew->csr);
+    due = make_request(handle->context, &ret_renew->csr);
     fork_gate_leave();
     return due;
 }

@@ -23,6 +23,8 @@ struct quadhsm;
 
 /* Call this after the handle's TLS context was made. */
 void renewal_open(struct quadhsm *handle);
+/* Call this after the context was replaced. Thread: with the lock. */
+void renewal_restart(struct quadhsm *handle);
 void renewal_close(struct quadhsm *handle);
 
 /* Check whether another process or an operator has provided a new certificate. This is cheap, and

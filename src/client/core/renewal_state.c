@@ -63,6 +63,19 @@ void renewal_state_close(struct renewal *renewal)
     renewal_board_close(&renewal->board);
 }
 
+void renewal_state_replace(struct renewal *renewal, X509 *certificate)
+{
+    fork_gate_enter();
+    (void)X509_up_ref(certificate);
+    X509_free(renewal->current);
+    X509_free(renewal->next);
+    fork_gate_leave();
+    renewal->current = certificate;
+    renewal->next = NULL;
+    renewal->ask_ms = 0;
+    renewal->trouble[0] = '\0';
+}
+
 static const X509 *newest(const struct renewal *renewal)
 {
     return renewal->next != NULL ? renewal->next : renewal->current;

@@ -29,6 +29,8 @@ struct renewal {
  * Owns: the caller keeps its reference. */
 void renewal_state_open(struct renewal *renewal, X509 *certificate);
 void renewal_state_close(struct renewal *renewal);
+/* Present @certificate at once, whatever its key and its dates are. Owns: the same. */
+void renewal_state_replace(struct renewal *renewal, X509 *certificate);
 
 /* The certificate for a new connection.
  * Owns: release it with X509_free(). */

@@ -1,0 +1,32 @@
+/* Lets a handle that no node serves take over what a new process would read from its folder: the
+ * endpoints of the configuration, the cached list of nodes, the authority, the certificate and the
+ * key. The other settings of the configuration stay as they were.
+ *
+ * Thread: the one that probes, without the lock. */
+#ifndef QH_CLIENT_CLUSTER_REREAD_H
+#define QH_CLIENT_CLUSTER_REREAD_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/os/file.h"
+
+#define REREAD_LOOK_MS 1000u
+
+struct quadhsm;
+
+/* The versions of the files that the handle has read. */
+struct reread {
+    struct file_stamp config, cache, ca, certificate, key;
+    bool config_due, tls_due; /* the files have changed, and could not be used yet */
+    uint64_t look_ms;         /* when to look again */
+};
+
+/* Call this before a new handle reads its certificate. */
+void reread_open(struct quadhsm *handle);
+/* Take the list of nodes from the cache file, unless that is unreadable or damaged. */
+void reread_cache(struct quadhsm *handle);
+/* If no node is ready for this client, read the files that have changed. This is cheap. */
+void reread_look(struct quadhsm *handle, uint64_t now_ms);
+
+#endif
