@@ -117,13 +117,20 @@ def is_frozen(node: str) -> bool:
     return set(states) == {"T"}
 
 
+def greeted(source: str) -> ssl.SSLSocket:
+    """A connection has only 10 seconds for its first request, which a busy machine needs to open the others."""
+    link = connect(source)
+    expect(exchange(link, request("GET", "sys/health", "")), 200)
+    return link
+
+
 def fairness(node: str) -> None:
     """While the node is frozen, each call holds its thread. A flood of one user and of wrong tokens leaves some free."""
     other = token_of("other")
     for token in TOKEN, other:
         expect(ask(request("POST", PATH, token, TEXT)), 200)
     share = CONNECTIONS // 4
-    greedy, wrong = [connect() for _ in range(share + 1)], [connect("127.0.0.2") for _ in range(share + 1)]
+    greedy, wrong = [greeted("127.0.0.1") for _ in range(share + 1)], [greeted("127.0.0.2") for _ in range(share + 1)]
     os.kill(int(node), signal.SIGSTOP)
     try:
         wait_for(lambda: is_frozen(node))
