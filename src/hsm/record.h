@@ -17,7 +17,7 @@
  *                                      (node/jobs/member_key.h)
  *   v/<raft id, 8 bytes big-endian>    when clients were last connected to a node
  *   a/<client id>                      enrolled clients
- *   i/<client id>                      the newest certificate of a client that has renewed it
+ *   i/<client id>                      the newest certificate of a client
  *   w/<user id>                        named users of roles
  *   p/<partition id>                   partitions, with the verifiers of their roles' PINs
  *   l/<partition id>/<role>            failed logins; partition id zero for SO; role 1 byte;

@@ -1,5 +1,6 @@
 """The steps of run-minority.sh, in its folder. It freezes the nodes of a pair, and prints a line for each check."""
 import http.client
+import json
 import os
 import signal
 import sys
@@ -104,6 +105,17 @@ def answers(gateway: doors.Gateway, beta: int) -> None:
                 report(result == row[column], f"{row[0]}, {when} a majority: {result}")
 
 
+def warnings() -> None:
+    """The replica rho is down."""
+    door = doors.Transit()
+    door.ask("keys/other")
+    for path in ("rotate", "config"):
+        door.link.request("POST", f"/v1/transit/keys/other/{path}", "{}", door.headers)
+        with door.link.getresponse() as response:
+            said = json.load(response)["warnings"]
+        report(len(said) == 1 and said[0].endswith(": rho"), f"{path} names the node that has not confirmed it: {said}")
+
+
 def readiness() -> None:
     wait_for(lambda: status("/ready?partition=strict") == 503)
     wait_for(lambda: status("/ready") == 200)
@@ -164,6 +176,7 @@ def main() -> None:
     gateway = doors.Gateway(build, "data", limit_ms=2000, timeout_ms=TIMEOUT_MS, with_metrics=True)
     try:
         wait_for(lambda: status("/ready?partition=strict") == 200)
+        warnings()
         answers(gateway, nodes[1])
         changes(nodes[1])
         gateway.stop()

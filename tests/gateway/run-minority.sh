@@ -9,6 +9,9 @@ FAKETIME_LIBRARY=$(faketime_find)
 export FAKETIME_LIBRARY
 [ -n "$FAKETIME_LIBRARY" ] || skip "libfaketime is not installed"
 run cluster_pair
+node_config rho west replica
+run node_join rho
+run node_stop rho
 run officer partition create strict --max-staleness 10s
 run partition_make apps
 run doors_prepare --partition strict

@@ -347,14 +347,15 @@ static void explain(const struct call *call)
 {
     switch ((int)call->result) {
     case QH_ENOQUORUM:
-        error_set_detail("%s (%s)",
-                         is_login(call)
-                             ? "the PIN is wrong, or this client has given a wrong one before, so "
-                               "the login needs a majority of the voters"
-                         : kind_uses_keys(call->request)
-                             ? "this use of a key is a change, and needs a majority of the voters"
-                             : "keys can be used, changes wait for a majority of the voters",
-                         call->report.text);
+        error_set_detail(
+            "%s (%s)",
+            is_login(call) ? "the PIN is wrong, or this client has given a wrong one before, so "
+                             "the login needs a majority of the voters"
+            : kind_uses_keys(call->request)
+                ? "this use of a key is a change, and needs a majority of the voters"
+                : "changes wait for a majority of the voters; keys can be used as long as "
+                  "their partition's max-staleness allows",
+            call->report.text);
         return;
     case QH_EUNKNOWN:
         error_set_detail("the request was sent, and whether it was carried out is not known (%s)",
