@@ -12,6 +12,7 @@
 
 #define STEP_TIMEOUT_MS 80000u /* less than an agent waits for its token */
 #define ASK_AGAIN_MS 200
+#define RECONNECT_MS 20000u /* for the links that an earlier fault has broken */
 
 static bool complain(const char *node, const char *why)
 {
@@ -41,6 +42,21 @@ static void send_line(struct contact *contact, const char *text)
 
 /* ---- one node ---- */
 
+/* Just after another fault, two of the other nodes may not have connected to each other again. */
+static bool remove_old(const struct plan *plan, const char *node, char **ret_token,
+                       char ret_why[JUDGE_WHY_ROOM])
+{
+    uint64_t end_ms = clock_monotonic_ms() + RECONNECT_MS;
+
+    while (!judge_replace(plan, node, ret_token, ret_why)) {
+        if (strstr(ret_why, "not a majority") == NULL || clock_monotonic_ms() >= end_ms) {
+            return false;
+        }
+        (void)poll(NULL, 0, ASK_AGAIN_MS);
+    }
+    return true;
+}
+
 /* The token of `node replace` is for the node's last role, which differs from that of its
  * configuration once its vote has moved. A restored cluster has no old node to replace. */
 static bool send_token(const struct plan *plan, const struct judge_node *old,
@@ -51,7 +67,7 @@ static bool send_token(const struct plan *plan, const struct judge_node *old,
     char why[JUDGE_WHY_ROOM];
     char *token = NULL;
 
-    if (old != NULL && !judge_replace(plan, node, &token, why)) {
+    if (old != NULL && !remove_old(plan, node, &token, why)) {
         return complain(node, why);
     }
     if (token != NULL && role != NULL &&
