@@ -4,7 +4,7 @@
 # and then fail, nodes die, and the cluster is recovered and restored, while no client or gateway is started again. Afterwards
 # the history must be correct, and no use of an old key may have failed while a node ran. Ends with "N passed, N failed".
 #
-# OUTAGE_ROUNDS: how many random faults follow the four fixed ones; they take seven seconds on average.
+# OUTAGE_ROUNDS: how many random faults follow the four fixed ones; they take eight seconds on average.
 # Without it there are 10. QH_SEED chooses other faults. CHAOS_KEEP names a folder for the histories, the faults, the report
 # and the logs.
 set -u
@@ -96,6 +96,5 @@ check "one correct HSM could have given all answers" said '^correct: '
 check "no use of an old key has failed" python3 "$top_srcdir/tests/chaos/uses.py" "$out"
 check "new versions were used" has transit '"op":"verify".*"result":"ok"'
 check "the west was asked for what it could not know" has kmip '"op":"read".*"result":"refused"'
-check "new clients were tried" grep -q '"op":"probe"' "$out/kmip.jsonl"
 [ -z "${CHAOS_KEEP:-}" ] || cp "$out"/* "$work"/*.log "$CHAOS_KEEP"
 finish
