@@ -43,10 +43,17 @@ bool named_return_has_label(const struct object *head, const struct object *key)
     return label.size == 0 || bytes_compare(label, object_bytes(key, CKA_LABEL)) == 0;
 }
 
-void named_return_forget_label(struct amendment *amendment)
+struct bytes named_return_public_label(const struct object *head, struct bytes label)
 {
-    if (object_bytes(amendment->object, NAMED_RETURN_LABEL).size > 0) {
-        amendment_put(amendment, NAMED_RETURN_LABEL, (struct bytes){(const uint8_t *)"", 0});
+    struct bytes own = object_bytes(head, NAMED_RETURN_PUBLIC_LABEL);
+
+    return own.size > 0 ? own : label;
+}
+
+void named_return_forget_label(struct amendment *amendment, CK_ATTRIBUTE_TYPE type)
+{
+    if (object_bytes(amendment->object, type).size > 0) {
+        amendment_put(amendment, type, (struct bytes){(const uint8_t *)"", 0});
     }
 }
 

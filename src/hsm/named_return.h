@@ -18,6 +18,7 @@
 #define NAMED_RETURN_MOVES (CKA_VENDOR_DEFINED | 0x51480028UL)
 /* In a name object: the label that each new version gets (node/object/labels.h). */
 #define NAMED_RETURN_LABEL (CKA_VENDOR_DEFINED | 0x51480029UL)
+#define NAMED_RETURN_PUBLIC_LABEL (CKA_VENDOR_DEFINED | 0x5148002bUL) /* and its public half */
 /* In a part of version 1: it has joined its name for a later version's sake, and its own record
  * from the backup has not arrived yet. */
 #define NAMED_RETURN_EARLY (CKA_VENDOR_DEFINED | 0x5148002aUL)
@@ -30,7 +31,10 @@ void named_return_owner(const struct object *head, const struct object *part,
 struct bytes named_return_label(const struct object *head);
 /* Has @key that label? This is assumed if @head states none. */
 bool named_return_has_label(const struct object *head, const struct object *key);
-void named_return_forget_label(struct amendment *amendment);
+/* The label for the public half of such a version, whose key gets @label. */
+struct bytes named_return_public_label(const struct object *head, struct bytes label);
+/* @type is one of the two attributes. */
+void named_return_forget_label(struct amendment *amendment, CK_ATTRIBUTE_TYPE type);
 
 /* Number 0 is @name itself, 1 is NAME.restored, 2 is NAME.restored-2, and so on. A long name is
  * shortened. */

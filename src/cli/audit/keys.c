@@ -173,6 +173,11 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
     }
 }
 
+bool audit_keys_found_name(const struct audit_keys *keys)
+{
+    return keys->name_count > (has_name(keys, keys->ref.text) ? 1u : 0u);
+}
+
 bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
     struct keyref_object object;

@@ -21,6 +21,8 @@ struct audit_keys { /* all zero at first, except @ref */
 };
 
 void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event);
+/* Has a label led to a name of another spelling? Its earlier events must then be learnt again. */
+bool audit_keys_found_name(const struct audit_keys *keys);
 bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event);
 void audit_keys_close(struct audit_keys *keys);
 

@@ -41,6 +41,9 @@ int audit_live_open(struct audit_live *live, struct cli *cli, struct audit_filte
     if (status == EXIT_DONE && filter->key != NULL) {
         status = learn_keys(live);
     }
+    if (status == EXIT_DONE && audit_keys_found_name(&filter->keys)) {
+        status = learn_keys(live);
+    }
     if (status != EXIT_DONE) {
         return status;
     }

@@ -196,7 +196,7 @@ static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
         }
         if (shares_id(set, object)) {
             return "nothing was destroyed, because an older node gave its object id to another key "
-                   "as well: purge one of them by its id from `quadhsm key deleted`";
+                   "as well: remove the destroyed one with `quadhsm key purge` first";
         }
     }
     return NULL;
@@ -235,20 +235,6 @@ static bool spare_shared_heads(struct keyref_set *set)
     return other_name;
 }
 
-/* A node destroys all records with an id. */
-static bool hits_twin(const struct keyref_set *set)
-{
-    for (size_t i = 0; i < set->count; i++) {
-        for (size_t k = 0; set->list[i].mark != KEYREF_UNRELATED && k < set->count; k++) {
-            if (set->list[k].mark == KEYREF_UNRELATED &&
-                keyref_are_twins(&set->list[i], &set->list[k])) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 /* Leave a mark on one record of each object to destroy. */
 static int choose_keys(struct zeroizing *zeroizing)
 {
@@ -267,12 +253,6 @@ static int choose_keys(struct zeroizing *zeroizing)
         } else if (set->list[i].is_permanent) {
             return keyfind_check_destroyable(zeroizing->cli, &set->list[i]);
         }
-    }
-    if (hits_twin(set)) {
-        return output_fail(output, QH_EREFUSED,
-                           "another destroyed key has the same object id, and would go too: remove "
-                           "this one with `quadhsm key purge`",
-                           "zeroizing key %s", zeroizing->name);
     }
     zeroizing->head_stays = spare_shared_heads(set);
     keyref_drop_copies(set, true);

@@ -279,8 +279,7 @@ static int look_for(struct import *import, uint64_t object_class, const struct a
     *ret_there = object != NULL;
     if (object != NULL) {
         record(import, object, false);
-    } else if (status == EXIT_DONE && !import->trial && object_class == import->key->object_class &&
-               options_text(&cli->options, "name") == NULL) {
+    } else if (status == EXIT_DONE && !import->trial && object_class == import->key->object_class) {
         status = keypresent_warn_label(cli, import->token, &template);
     }
     return status;

@@ -298,11 +298,36 @@ int keynames_run_versions(struct cli *cli)
 
 /* ---- changing ---- */
 
+/* An application may have given the public half another label than its key, or none. */
+static int name_pair(const struct usekey *key, const char *name, struct quadhsm_object **ret_head)
+{
+    struct bytes info = attrlist_bytes_of(key->hidden, CKA_PUBLIC_KEY_INFO);
+    const struct quadhsm_object *public = key->public;
+    struct attrlist query = {.count = 0};
+    struct quadhsm_object **list = NULL;
+    size_t count = 0;
+    int err = QUADHSM_OK;
+
+    if (public == NULL && info.size > 0) {
+        attrlist_add_number(&query, CKA_CLASS, CKO_PUBLIC_KEY);
+        attrlist_add_flag(&query, CKA_MODIFIABLE, true);
+        attrlist_add_bytes(&query, CKA_ID, attrlist_bytes_of(key->hidden, CKA_ID));
+        attrlist_add_bytes(&query, CKA_PUBLIC_KEY_INFO, info);
+        err = quadhsm_find(key->token, query.list, query.count, KEYREF_KEYS_MAX, &list, &count);
+    }
+    for (size_t i = 0; public == NULL && i < count; i++) {
+        public = attrlist_bytes_of(list[i], CKA_QUADHSM_NAME).size == 0 ? list[i] : NULL;
+    }
+    if (err == QUADHSM_OK) {
+        err = quadhsm_name_key(key->token, key->hidden, public, name, ret_head);
+    }
+    quadhsm_objects_free(list, count);
+    return err;
+}
+
 static int adopt(const struct usekey *key, const char *name, struct quadhsm_object **ret_head)
 {
-    int err = key->hidden != NULL
-                  ? quadhsm_name_key(key->token, key->hidden, key->public, name, ret_head)
-                  : QUADHSM_OK;
+    int err = key->hidden != NULL ? name_pair(key, name, ret_head) : QUADHSM_OK;
 
     if (key->hidden == NULL) {
         return output_fail(&key->cli->output, QH_EKEYTYPE,

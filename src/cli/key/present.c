@@ -94,14 +94,21 @@ int keypresent_warn_label(struct cli *cli, struct quadhsm_token *token,
                           const struct attrlist *template)
 {
     const struct quadhsm_attribute *label = attrlist_find(template, CKA_LABEL);
+    const struct quadhsm_attribute *name = attrlist_find(template, CKA_QUADHSM_NAME);
     struct attrlist query = {.count = 0};
+    bool is_shared = false;
     struct keyfind found;
     int status;
 
     add_from(&query, template, CKA_CLASS);
     add_from(&query, template, CKA_LABEL);
     status = keyfind_query(cli, token, &query, "keys with the same label", &found);
-    if (status == EXIT_DONE && found.count > 0) {
+    for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
+        is_shared = is_shared || name == NULL ||
+                    bytes_compare(attrlist_bytes_of(found.objects[i], CKA_QUADHSM_NAME),
+                                  (struct bytes){name->value, name->size}) != 0;
+    }
+    if (is_shared) {
         (void)fprintf(cli->output.err,
                       "quadhsm: warning: another key has the label %.*s, and an application that "
                       "asks for it may get either; name them by id, or destroy one\n",

@@ -15,6 +15,8 @@ struct returned { /* all zero at first */
 };
 
 void returned_add(struct returned *returned, const Quadhsm__KeptInfo *info);
+/* Correct @info, which was added, if a later answer has brought the newest version of its name. */
+void returned_update(const struct returned *returned, Quadhsm__KeptInfo *info);
 /* Note the labels and KMIP Names of @answer that other keys have too. */
 void returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList *answer);
 void returned_close(struct returned *returned);

@@ -290,6 +290,9 @@ static void say_changed(struct trash_asking *asking, json_t *present, bool disca
     for (size_t i = 0; !discard && i < asking->count; i++) {
         returned_add(&returned, asking->found[i]);
     }
+    for (size_t i = 0; i < asking->count; i++) {
+        returned_update(&returned, asking->found[i]);
+    }
     for (size_t i = 0; i < asking->response_count; i++) {
         returned_add_shared(&returned, asking->responses[i]->kept);
     }

@@ -68,7 +68,8 @@ static QH_RESULT put_head(struct bring_back *back, struct bytes name, const stru
         named_rename(&amendment, back->edits.context.partition->key, name);
         amendment_put_ulong(&amendment, CKA_QUADHSM_ROTATE_EVERY, 0);
         amendment_put_flag(&amendment, NAMED_RETURN_MOVES, true);
-        named_return_forget_label(&amendment);
+        named_return_forget_label(&amendment, NAMED_RETURN_LABEL);
+        named_return_forget_label(&amendment, NAMED_RETURN_PUBLIC_LABEL);
     }
     if (back->from_backup) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_GENERATION, NAMED_NO_GENERATION);
@@ -421,7 +422,10 @@ static QH_RESULT relabel(struct bring_back *back, const struct object *key,
 
     if (place.version == named_version(head)) {
         if (place.part != KEY_NAME_HMAC && named_is_retired(key)) {
-            amendment_put(&amendment, CKA_LABEL, named_return_label(head));
+            label = named_return_label(head);
+            amendment_put(&amendment, CKA_LABEL,
+                          place.part == KEY_NAME_PUBLIC ? named_return_public_label(head, label)
+                                                        : label);
         }
     } else if (is_same(label, named_name(head)) ||
                (newest != NULL && is_same(label, named_return_label(head))) ||

@@ -8,11 +8,13 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "hsm/named_return.h"
 #include "hsm/object.h"
 #include "node/admin/admin.h"
 #include "node/admin/handlers.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
+#include "node/control/trash_index.h"
 #include "node/life/zeroize.h"
 #include "node/object/parts.h"
 #include "node/request/node.h"
@@ -68,6 +70,42 @@ static QH_RESULT name_destroyed(Quadhsm__KeptInfoList *list, ProtobufCBinaryData
     return object != NULL ? admin_item_describe(info, object) : QH_OK;
 }
 
+/* Older builds gave the id of a version to several keys, and only their values tell them apart. */
+static QH_RESULT check_one_key(const struct edits *edits, const uint8_t *id,
+                               const char **ret_detail)
+{
+    const struct directory_partition *partition = edits->context.partition;
+    const struct object *live = edits_get(edits, id);
+    struct object *first = NULL;
+    struct trash_index trash;
+    struct store_record record;
+    size_t position = 0;
+    enum qh_err err = trash_index_open(&trash, edits->store, partition->id);
+
+    while (err == QH_OK && trash_index_next(&trash, id, &position, &record)) {
+        struct object *other = NULL;
+
+        err = first == NULL && live != NULL ? edits_open(edits, live, &first) : QH_OK;
+        if (err != QH_OK || object_open(partition->key, edits->context.cluster, partition->id, id,
+                                        record.value, true, &other) != QH_OK) {
+            continue;
+        }
+        if (first == NULL) {
+            first = other;
+            continue;
+        }
+        if (!named_is_head(first) && !named_return_is_same(partition->key, first, other)) {
+            *ret_detail = "nothing was destroyed, because an older node gave its object id to "
+                          "another key as well: undelete or purge the destroyed one first";
+            err = QH_EREFUSED;
+        }
+        object_free(other);
+    }
+    object_free(first);
+    trash_index_close(&trash);
+    return err;
+}
+
 static QH_RESULT remove_key(struct request *request, struct edits *edits, ProtobufCBinaryData id,
                             struct change_list *list, const char **ret_detail)
 {
@@ -78,8 +116,11 @@ static QH_RESULT remove_key(struct request *request, struct edits *edits, Protob
     struct trash_places places = {message->partition.data, id.data, list, 0};
     struct store_record record;
     bool found = store_get(edits->store, record_key_bytes(&key), &record);
-    enum qh_err err = found ? parts_remove(edits, id.data, ret_detail) : QH_OK;
+    enum qh_err err = check_one_key(edits, id.data, ret_detail);
 
+    if (err == QH_OK && found) {
+        err = parts_remove(edits, id.data, ret_detail);
+    }
     if (err != QH_OK) {
         return err;
     }

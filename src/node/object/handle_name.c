@@ -157,7 +157,7 @@ static enum qh_err refuse_rival(void *key, const struct view_object *found)
 static QH_RESULT choose_label(const struct object_context *context, struct model *model,
                               const struct object *head)
 {
-    struct bytes label = named_return_label(head);
+    struct bytes label = named_return_label(head), public_label;
     bool has_label = named_return_has_label(head, model->key);
     enum qh_err err;
 
@@ -171,12 +171,13 @@ static QH_RESULT choose_label(const struct object_context *context, struct model
     if (err == QH_OK) {
         err = labels_visit(context, label, CKO_PRIVATE_KEY, refuse_rival, model->key);
     }
+    public_label = named_return_public_label(head, label);
     if (err == QH_EEXIST) {
-        label = named_name(head);
+        public_label = label = named_name(head);
         err = QH_OK;
     }
     if (err == QH_OK && model->public != NULL) {
-        err = label_model(&model->public, label);
+        err = label_model(&model->public, public_label);
     }
     return err == QH_OK ? label_model(&model->key, label) : err;
 }

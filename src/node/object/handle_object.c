@@ -202,6 +202,12 @@ static void note_if_marked(struct bytes_writer *ids, const uint8_t *id, const st
     }
 }
 
+static QH_RESULT refuse_label(const char **ret_detail)
+{
+    *ret_detail = "commands find a name by the label of this object: change that of its newest key";
+    return QH_EREADONLY;
+}
+
 /* Write what follows from the change of one object: the other parts of its version, the label of
  * its name, and the partition's list of marked keys. */
 static QH_RESULT change_others(const struct object_context *context, const struct store *store,
@@ -227,7 +233,7 @@ static QH_RESULT change_others(const struct object_context *context, const struc
     }
     if (err == QH_OK &&
         bytes_compare(object_bytes(before, CKA_LABEL), object_bytes(after, CKA_LABEL)) != 0) {
-        err = labels_adopt(&edits, after);
+        err = named_is_head(after) ? refuse_label(ret_detail) : labels_adopt(&edits, after);
     }
     bytes_writer_init(&marked, ids, sizeof ids);
     note_if_marked(&marked, set->ref->id.data, before, after);

@@ -48,37 +48,42 @@ QH_RESULT labels_visit(const struct object_context *context, struct bytes label,
 
 /* ---- the name object ---- */
 
-/* An older node would change labels and rotate without telling the name object. */
-static void state_label(const struct edits *edits, struct amendment *head, const struct object *key)
+static CK_ATTRIBUTE_TYPE type_for(const struct object *part)
 {
-    struct bytes label = label_of(key);
+    return named_part(part) == KEY_NAME_KEY ? NAMED_RETURN_LABEL : NAMED_RETURN_PUBLIC_LABEL;
+}
 
-    if (label.size > LABELS_KEPT_SIZE_MAX || named_is_retired(key) ||
+/* An older node would change labels and rotate without telling the name object. */
+static void state_label(const struct edits *edits, struct amendment *head,
+                        const struct object *part)
+{
+    struct bytes label = label_of(part);
+
+    if (label.size > LABELS_KEPT_SIZE_MAX || named_is_retired(part) ||
         !parts_have_own_ids(edits->request)) {
-        named_return_forget_label(head);
-    } else if (bytes_compare(label, object_bytes(head->object, NAMED_RETURN_LABEL)) != 0) {
-        amendment_put(head, NAMED_RETURN_LABEL, label);
+        named_return_forget_label(head, type_for(part));
+    } else if (bytes_compare(label, object_bytes(head->object, type_for(part))) != 0) {
+        amendment_put(head, type_for(part), label);
     }
 }
 
-QH_RESULT labels_adopt(struct edits *edits, const struct object *key)
+QH_RESULT labels_adopt(struct edits *edits, const struct object *part)
 {
-    struct amendment head = {.object = edits_head_of(edits, key)};
+    struct amendment head = {.object = edits_head_of(edits, part)};
 
-    if (head.object != NULL && named_part(key) == KEY_NAME_KEY &&
-        named_version(key) == named_version(head.object)) {
-        state_label(edits, &head, key);
+    if (head.object != NULL && named_part(part) != KEY_NAME_HMAC &&
+        named_version(part) == named_version(head.object)) {
+        state_label(edits, &head, part);
     }
     return edits_amend(edits, &head, NULL);
 }
 
-QH_RESULT labels_keep(struct edits *edits, const struct object *key)
+QH_RESULT labels_keep(struct edits *edits, const struct object *part)
 {
-    const struct object *head = edits_head_of(edits, key);
+    const struct object *head = edits_head_of(edits, part);
 
-    return head != NULL && object_bytes(head, NAMED_RETURN_LABEL).size == 0
-               ? labels_adopt(edits, key)
-               : QH_OK;
+    return head != NULL && object_bytes(head, type_for(part)).size == 0 ? labels_adopt(edits, part)
+                                                                        : QH_OK;
 }
 
 /* ---- the versions ---- */
@@ -109,12 +114,15 @@ QH_RESULT labels_give(struct edits *edits, struct amendment *head, uint64_t vers
     for (; err == QH_OK && to.part < KEY_NAME_HMAC; from.part++, to.part++) {
         const struct object *old = edits_part(edits, from);
 
-        label = retires && old != NULL && !named_is_retired(old) ? label_of(old) : label;
+        if (retires && old != NULL && !named_is_retired(old)) {
+            label = label_of(old);
+        } else if (to.part == KEY_NAME_PUBLIC) {
+            label = named_return_public_label(head->object, label);
+        }
         err = give(edits, to, label);
-    }
-    if (err == QH_OK && version > from.version) {
-        to.part = KEY_NAME_KEY;
-        state_label(edits, head, edits_part(edits, to));
+        if (err == QH_OK && version > from.version && edits_part(edits, to) != NULL) {
+            state_label(edits, head, edits_part(edits, to));
+        }
     }
     return err;
 }

@@ -1,6 +1,7 @@
 /* Keeps the label by which applications find a name. The name object owns it (NAMED_RETURN_LABEL):
  * it is the label that the key of the newest version was last given. Each new version gets it, and
- * the version before gets NAME:vN. A version with any other label keeps that one.
+ * the version before gets NAME:vN. A version with any other label keeps that one. The
+ * public halves pass on a label of their own in the same way.
  *
  * The name object of an older build does not state the label, and neither does one whose label is
  * longer than LABELS_KEPT_SIZE_MAX. The label of the last version then counts.
@@ -13,10 +14,10 @@
 
 #define LABELS_KEPT_SIZE_MAX 1024u /* bytes; the name object has room for them in any case */
 
-/* If @key is the key of its name's newest version, make its label that of the name. */
-QH_RESULT labels_adopt(struct edits *edits, const struct object *key);
-/* The same for a key that is about to be removed, unless the name states its label. */
-QH_RESULT labels_keep(struct edits *edits, const struct object *key);
+/* If @part is a half of its name's newest version, make its label that of the name. */
+QH_RESULT labels_adopt(struct edits *edits, const struct object *part);
+/* The same for a part that is about to be removed, unless the name states its label. */
+QH_RESULT labels_keep(struct edits *edits, const struct object *part);
 
 /* The two halves of a change of the newest version of @head to @version. The name object is written
  * between them, so that readers of the view always find the label. */

@@ -149,7 +149,7 @@ static QH_RESULT note_removed(struct edits *edits, const struct object *part)
 /* The other parts may lack what an older node has said only about the key. */
 static QH_RESULT leave_version(struct edits *edits, const struct object *key)
 {
-    enum qh_err err = labels_keep(edits, key);
+    enum qh_err err = QH_OK;
 
     for (enum key_name_part other = KEY_NAME_KEY; err == QH_OK && other < KEY_NAME_PARTS; other++) {
         const struct object *part = other_part(edits, key, other);
@@ -213,7 +213,10 @@ QH_RESULT parts_remove(struct edits *edits, const uint8_t id[OBJECT_ID_SIZE],
     }
     if (object != NULL && named_is_head(object)) {
         err = check_empty(edits, object, ret_detail);
-    } else if (object != NULL && named_part(object) == KEY_NAME_KEY) {
+    } else if (object != NULL) {
+        err = labels_keep(edits, object);
+    }
+    if (err == QH_OK && object != NULL && named_part(object) == KEY_NAME_KEY) {
         err = leave_version(edits, object);
     }
     if (err == QH_OK && object != NULL) {

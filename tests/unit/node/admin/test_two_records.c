@@ -291,6 +291,46 @@ START_TEST(a_label_beyond_the_limit_is_lost_with_its_version)
 }
 END_TEST
 
+START_TEST(a_public_half_passes_on_its_own_label_and_gets_it_back)
+{
+    naming_generate("data", true);
+    set_label(naming_public("data"), "public");
+    ck_assert_uint_eq(naming_rotate("data"), 2);
+    ck_assert_int_eq(naming_destroy(naming_public("public")), QH_OK);
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    ASSERT_SAME_ID(naming_public("public"), naming_part("data", 1, KEY_NAME_PUBLIC));
+}
+END_TEST
+
+START_TEST(the_label_of_a_name_object_cannot_be_changed)
+{
+    struct template changes = {.count = 0};
+
+    naming_generate("data", false);
+    with_text(&changes, CKA_LABEL, "other");
+    ck_assert_int_eq(naming_set(naming_head("data"), &changes), QH_EREADONLY);
+}
+END_TEST
+
+/* The second key is alive, or with _i in the trash too. */
+START_TEST(a_zeroize_does_not_take_two_keys_with_one_id)
+{
+    struct naming_id id;
+
+    fixture_write_format(formats_version(FEATURE_VERSION_IDS) - 1);
+    for (uint8_t fill = 1; fill <= 2; fill++) {
+        ck_assert_int_eq(naming_import("data", 2, fill, NULL), QH_OK);
+        id = KEY(2);
+        if (fill == 1 || _i == 1) {
+            ck_assert_int_eq(naming_destroy(id), QH_OK);
+        }
+    }
+    ck_assert_int_eq(naming_zeroize(id), QH_EREFUSED);
+    ck_assert_int_eq(naming_purge(id), QH_OK);
+    ck_assert_int_eq(naming_zeroize(id), QH_OK);
+}
+END_TEST
+
 START_TEST(a_rotation_leaves_a_label_to_a_pair_that_has_taken_it)
 {
     ck_assert_int_eq(naming_import(NULL, 0, 1, NULL), QH_OK);
@@ -356,6 +396,9 @@ TEST_MAIN()
     tcase_add_loop_test(test, a_label_beyond_the_limit_is_lost_with_its_version, 0, 2);
     tcase_add_test(test, a_rotation_leaves_a_label_to_a_pair_that_has_taken_it);
     tcase_add_test(test, the_record_of_a_disabled_name_stays_in_the_trash);
+    tcase_add_test(test, a_public_half_passes_on_its_own_label_and_gets_it_back);
+    tcase_add_test(test, the_label_of_a_name_object_cannot_be_changed);
+    tcase_add_loop_test(test, a_zeroize_does_not_take_two_keys_with_one_id, 0, 2);
     tcase_add_test(test, a_spare_name_does_not_take_the_label_of_the_key_in_use);
     suite_add_tcase(suite, test);
     return test_main(suite);
