@@ -33,8 +33,15 @@ void call_require(struct call *call)
     call->behind_at_ms = call->may_go_back ? call->begun_ms + CALL_BEHIND_LOOK_MS : CALL_NEVER;
 }
 
+/* After a line has lost packets, a probe gets seconds before it counts as failed. */
+static bool is_quiet(const struct call *call, const struct health *health, uint64_t now_ms)
+{
+    return health->served_ms < call->begun_ms && health->pong_ms < call->begun_ms &&
+           now_ms >= call->begun_ms + CALL_QUIET_MS + (uint64_t)health->round_trip_ms;
+}
+
 /* A node that has the revision counts only while it answers, and has not refused this call. */
-static bool offers(const struct call *call, const struct endpoint *endpoint)
+static bool offers(const struct call *call, const struct endpoint *endpoint, uint64_t now_ms)
 {
     const struct health *health = &endpoint->health;
     enum quadhsm_readiness readiness = health_readiness(health);
@@ -44,11 +51,12 @@ static bool offers(const struct call *call, const struct endpoint *endpoint)
         return false;
     }
     return health->revision < call->min_revision ||
-           (health->state == HEALTH_UP && endpoint->declined_ms < call->begun_ms);
+           (health->state == HEALTH_UP && endpoint->declined_ms < call->begun_ms &&
+            !is_quiet(call, health, now_ms));
 }
 
 /* Returns the node that offers the newest data, or NULL. */
-static const struct health *best_offer(const struct call *call)
+static const struct health *best_offer(const struct call *call, uint64_t now_ms)
 {
     const struct endpoints *endpoints = &call->handle->endpoints;
     const struct health *best = NULL;
@@ -56,7 +64,7 @@ static const struct health *best_offer(const struct call *call)
     for (size_t i = 0; i < endpoints->count; i++) {
         const struct endpoint *endpoint = endpoints->list[i];
 
-        if (offers(call, endpoint) &&
+        if (offers(call, endpoint, now_ms) &&
             (best == NULL || endpoint->health.revision > best->revision)) {
             best = &endpoint->health;
         }
@@ -76,7 +84,7 @@ void call_go_back(struct call *call, uint64_t now_ms)
     /* The handle may have followed a recovery since the call began. */
     call->wanted_revision = earlier(call->wanted_revision, atomic_load(&handle->revision));
     call->min_revision = earlier(call->min_revision, call->wanted_revision);
-    best = best_offer(call);
+    best = best_offer(call, now_ms);
     if (best == NULL || best->revision >= call->min_revision) {
         return;
     }
@@ -107,10 +115,15 @@ static bool waits_in_vain(const struct call *call, const struct attempt *attempt
 
 void call_look_behind(struct call *call, uint64_t now_ms)
 {
+    uint64_t before = call->min_revision;
+
     call->behind_at_ms = now_ms + CALL_BEHIND_LOOK_MS;
     handle_lock(call->handle);
     call_go_back(call, now_ms);
     handle_unlock(call->handle);
+    if (call->min_revision < before) {
+        call->retry_at_ms = now_ms; /* The nodes that were too far behind can answer now. */
+    }
     for (size_t i = call->attempt_count; i-- > 0;) {
         if (waits_in_vain(call, &call->attempts[i])) {
             call->attempts[i].late_at_ms = CALL_NEVER; /* the delay is not the node's fault */

@@ -56,6 +56,7 @@
 /* So long, besides round trips, a call waits for a revision that no node offers. This covers an
  * ordinary election, after which the followers have the last change of the old leader. */
 #define CALL_BEHIND_MS 3000u
+#define CALL_QUIET_MS 1500u      /* besides a round trip; a node that runs answers a probe sooner */
 #define CALL_STRANDED_MS 10000u  /* a node without a leader for so long is not about to catch up */
 #define CALL_BEHIND_LOOK_MS 100u /* how often a waiting call looks at the nodes' revisions */
 

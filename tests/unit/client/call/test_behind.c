@@ -1,5 +1,6 @@
 /* Tests calls while the nodes have older data than the handle has seen. */
 #include "client/call/call_private.h"
+#include "client/cluster/handle.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "tests/unit/fixture/syslog_fixture.h"
 
@@ -44,6 +45,27 @@ START_TEST(the_handle_goes_back_only_while_no_node_offers_its_revision)
     WAIT_UNTIL(probed("alpha", QUADHSM_READY));
     ck_assert_int_eq(call_random(), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "alpha");
+}
+END_TEST
+
+/* Such a line has so much jitter that neither the call nor a probe finds the node late in time. */
+START_TEST(a_node_behind_a_lossy_line_that_has_failed_does_not_offer_its_revision)
+{
+    see_alpha_ahead();
+    peer_set_mode(peers[0], PEER_FROZEN);
+    handle_lock(handle);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        struct health *health = &handle->endpoints.list[i]->health;
+
+        if (health->revision == SEEN) {
+            health->round_trip_ms = 700;
+            health->jitter_ms = 1000;
+        }
+    }
+    handle_unlock(handle);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 4000), QUADHSM_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "beta");
 }
 END_TEST
 
@@ -126,6 +148,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, syslog_set_up, syslog_tear_down);
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, the_handle_goes_back_only_while_no_node_offers_its_revision);
+    tcase_add_test(tcase, a_node_behind_a_lossy_line_that_has_failed_does_not_offer_its_revision);
     tcase_add_test(tcase, a_request_that_waits_for_the_revision_is_repeated);
     tcase_add_test(tcase, a_node_that_refuses_the_call_does_not_offer_its_revision);
     tcase_add_test(tcase, the_handle_follows_a_recovery_although_the_old_node_still_answers);
