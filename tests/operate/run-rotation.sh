@@ -11,13 +11,16 @@ library() { # CASE
     "$bin/tests/integration/qh-names" "$partition" "$(cat "$pins/co")" "$(cat "$pins/cu")" "$1"
 }
 
+p11() {
+    pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" "$@"
+}
+
 # Signs with the private key that has this label, as an application does. pkcs11-tool needs the id for that.
 p11_sign() { # LABEL
     local id
 
     id=$(key show "$1" --json | sed -n 's/.*"id": "\(.*\)".*/\1/p' | head -n 1)
-    pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
-        --sign --mechanism ECDSA-SHA256 --id "$id" --input-file "$work/data" --output-file "$work/p11.sig"
+    p11 --sign --mechanism ECDSA-SHA256 --id "$id" --input-file "$work/data" --output-file "$work/p11.sig"
 }
 
 p11_verify() { # LABEL
@@ -104,6 +107,12 @@ run key rotate site
 check "its successor does" key sign site --in "$work/data" --out "$work/fourth.sig"
 run key generate --type aes:256 --label taken
 check_refused "a new name does not take another key's label" 1 "key name" key generate --type aes:256 --name taken
+run key generate --type ec:P-256 --label root-ca --id 4341
+run p11 --read-object --type pubkey --id 4341 --output-file "$work/ca.der"
+run p11 --delete-object --type pubkey --id 4341
+run p11 --write-object "$work/ca.der" --type pubkey --id 4341 --label ca-public
+run key rotate root-ca
+check "a public half with another label joins the name, and passes its label on" prints '"version": *2' key show ca-public --json
 
 # ---- importing versions
 
@@ -115,6 +124,10 @@ check "an older one follows" key import "$work/v2.key" --secret aes --name moved
 check "the same import again changes nothing" prints "was there" key import "$work/v2.key" --secret aes --name moved --version 2
 check_refused "another key does not replace it" 1 "version 2 already" key import "$work/v5.key" --secret aes --name moved --version 2
 check "the rotation goes on from the highest" prints "version 6" key rotate moved
+run key generate --type aes:256 --label pins
+check "a version that takes another key's label gets a warning" prints "another key has the label pins" \
+    key import "$work/v2.key" --secret aes --name moved --version 7 --label pins
+check "the trail of that label has the earlier versions of its name" prints "moved:v2" officer audit list --key pins --partition apps
 run openssl genpkey -algorithm RSA -out "$work/pair.pem"
 run key generate --type aes:256 --name leaves --extractable
 run openssl pkey -in "$work/pair.pem" -pubout -out "$work/pair.pub"
@@ -225,8 +238,7 @@ run approved as_po undelete aside
 check_refused "the old record of a key that is in use again is called so" 1 "an old record" zeroize 5160
 check_refused "and its id zeroizes nothing" 1 "in use again as aside.restored" zeroize "$(offered 'an old record')"
 run key destroy aside --yes
-run pkcs11-tool --module "$bin/.libs/libquadhsm-pkcs11.so" --token-label apps --login --pin "$(cat "$pins/co")" \
-    --delete-object --type pubkey --id 5160
+run p11 --delete-object --type pubkey --id 5160
 run approved as_po undelete aside.restored
 check "a half that comes back does not move its key" prints "EC pair.*aside.restored:v1" key list --versions
 run key generate --type aes:256 --label hidden

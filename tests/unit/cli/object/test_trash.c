@@ -2,6 +2,7 @@
 #include "cli/object/trash.h"
 
 #include "base/cryptoki.h"
+#include "cli/object/returned.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "wire/frame.h"
 
@@ -209,6 +210,24 @@ START_TEST(a_partition_is_shown_as_being_restored_until_its_keys_are_back)
 }
 END_TEST
 
+/* With _i, a later answer brings the newest version. */
+START_TEST(a_version_counts_as_missing_only_if_it_still_is_at_the_end)
+{
+    Quadhsm__KeptInfo head = QUADHSM__KEPT_INFO__INIT, key;
+    struct returned returned = {0};
+
+    head.key_name = wire_lend((struct bytes){(const uint8_t *)"data", 4});
+    key = head;
+    head.missing_newest = 2;
+    key.missing_newest = _i == 0 ? 2 : 0;
+    returned_add(&returned, &head);
+    returned_add(&returned, &key);
+    returned_update(&returned, &head);
+    ck_assert_uint_eq(head.missing_newest, key.missing_newest);
+    returned_close(&returned);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("trash");
@@ -222,6 +241,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_wait_for_restored_keys_ends_if_the_partition_goes);
     tcase_add_loop_test(tcase, a_partition_is_shown_as_being_restored_until_its_keys_are_back, 0,
                         4);
+    tcase_add_loop_test(tcase, a_version_counts_as_missing_only_if_it_still_is_at_the_end, 0, 2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
