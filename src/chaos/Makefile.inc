@@ -3,7 +3,7 @@
 noinst_LIBRARIES += libqh-chaos.a
 libqh_chaos_a_SOURCES = \
 	src/chaos/act.c src/chaos/act.h \
-	src/chaos/conduct.c src/chaos/conduct.h \
+	src/chaos/conduct.c src/chaos/conduct.h src/chaos/conduct_types.h \
 	src/chaos/connection.c src/chaos/connection.h \
 	src/chaos/contact.c src/chaos/contact.h \
 	src/chaos/disk.c src/chaos/disk.h \

@@ -4,7 +4,7 @@
 #ifndef QH_CHAOS_REBUILD_H
 #define QH_CHAOS_REBUILD_H
 
-#include "chaos/conduct.h"
+#include "chaos/conduct_types.h"
 #include "chaos/contact.h"
 #include "chaos/judge.h"
 

@@ -48,6 +48,7 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/ranking.c src/client/cluster/ranking.h \
 	src/client/cluster/renewal.c src/client/cluster/renewal.h \
 	src/client/cluster/reread.c src/client/cluster/reread.h \
+	src/client/cluster/reread_state.h \
 	src/client/cluster/scout.c src/client/cluster/scout.h \
 	src/client/cluster/tickets.c src/client/cluster/tickets.h \
 	src/client/core/allowed.c src/client/core/allowed.h \

@@ -8,6 +8,9 @@
 #include "base/clock.h"
 #include "cli/core/cluster_state.h"
 #include "client/api/client.h"
+#include "client/core/haste.h"
+
+#define NEWEST_WAIT_MS 4000u /* for a majority across the longest distance */
 
 /* ---- finding them ---- */
 
@@ -203,6 +206,24 @@ void unreached_finish(struct cli *cli)
     }
 }
 
+/* A node that is behind would confirm its own revision, so a majority must tell the newest one. */
+static QH_RESULT note_newest(struct quadhsm *handle)
+{
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    Quadhsm__Slots slots = {0};
+    Quadhsm__Request request = CLI_OP(slots, &slots).message;
+    enum qh_err err;
+
+    request.level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    haste_set((struct haste){.end_ms = clock_monotonic_ms() + NEWEST_WAIT_MS});
+    err = client_call(handle, &request, &response);
+    haste_set((struct haste){0});
+    if (err == QH_OK) {
+        confirm_note(response->revision);
+    }
+    return err;
+}
+
 static void warn(const struct cli *cli, struct quadhsm *handle)
 {
     static const char *const all[] = {NULL};
@@ -210,10 +231,15 @@ static void warn(const struct cli *cli, struct quadhsm *handle)
     struct unreached unreached;
     char names[NAMES_ROOM];
 
-    if (cluster_state_ask(handle, &response) != QH_OK) {
+    if (note_newest(handle) != QH_OK) {
+        if (cluster_state_ask_node(handle, (ProtobufCBinaryData){0}, NULL, &response) == QH_OK) {
+            cli_notice(cli,
+                       "%s may lack the latest changes, because no majority has answered in time. "
+                       "To be safe, wait until `quadhsm cluster status` shows all nodes in step",
+                       quadhsm_last_node());
+        }
         return;
     }
-    confirm_note(response->cluster->revision);
     ask(handle, all, &unreached);
     if (unreached.count > 0) {
         cli_notice(cli,

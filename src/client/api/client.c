@@ -15,6 +15,7 @@
 #include "client/cluster/probe.h"
 #include "client/cluster/process.h"
 #include "client/cluster/renewal.h"
+#include "client/cluster/reread.h"
 #include "client/core/error.h"
 #include "client/core/notice.h"
 #include "client/core/reason.h"

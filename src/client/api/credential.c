@@ -78,7 +78,7 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
     request.level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
     request.op_case = QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN;
     request.credential_login = login;
-    haste_set((struct haste){usual.deadline_ms, latest_end_ms()});
+    haste_set((struct haste){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms()});
     err = client_call(handle, &request, &response);
     haste_set(usual);
     if (err != QH_OK) {

@@ -70,7 +70,7 @@ static QH_RESULT ask_briefly(enum qh_err (*ask)(void *data), void *data)
 
     if (atomic_fetch_add(&outage->waiters, 1) < LATEST_WAITERS_MAX ||
         clock_monotonic_ms() >= atomic_load(&outage->until_ms)) {
-        haste_set((struct haste){usual.deadline_ms, latest_end_ms()});
+        haste_set((struct haste){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms()});
         err = ask(data);
         haste_set(usual);
         if (err == QH_ENOQUORUM || err == QH_ETIMEOUT) {

@@ -16,7 +16,7 @@ static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request,
     enum qh_err err;
 
     request->level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
-    haste_set((struct haste){.end_ms = latest_end_ms()});
+    haste_set((struct haste){.end_ms = latest_end_ms(), .any_revision = true});
     err = client_call(handle, request, ret_response);
     haste_set((struct haste){0});
     return err;
@@ -46,11 +46,14 @@ static QH_RESULT check_any(struct quadhsm *handle, const Quadhsm__SlotList *slot
     enum qh_err err = QH_ENOTFOUND;
 
     error_set_detail("this client may use no such partition: see quadhsm client list");
-    for (size_t i = 0; i < slots->n_slots && err != QH_OK; i++) {
+    /* A partition with a maximum staleness may take long to fail, so it comes in a second pass. */
+    for (size_t i = 0; i < 2 * slots->n_slots && err != QH_OK; i++) {
         size_t index = (*first + i) % slots->n_slots;
+        const Quadhsm__Slot *slot = slots->slots[index];
 
-        if (name == NULL || strcmp(slots->slots[index]->name, name) == 0) {
-            err = check_partition(handle, slots->slots[index]);
+        if ((slot->max_staleness_s > 0) == (i >= slots->n_slots) &&
+            (name == NULL || strcmp(slot->name, name) == 0)) {
+            err = check_partition(handle, slot);
             *first = err == QH_OK ? index : *first;
         }
     }

@@ -35,7 +35,7 @@ struct attempt {
     bool stuck;          /* the answer is overdue, although the channel is alive */
     bool missed;         /* the node had the whole deadline, and did not answer */
     bool reused;         /* the channel existed before this attempt */
-    bool told;           /* the node has answered that its data is too old */
+    bool told;           /* the node is known not to catch up at once */
     bool lowered;        /* the node may answer with older data than the call wants */
     bool ahead;          /* the node has the data that the request needs */
     bool unattended;     /* it was sent ahead, so the time of its answer is not known */

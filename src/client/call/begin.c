@@ -18,7 +18,8 @@
 /* A node is farther than another if its round trip is longer by this factor and this time. */
 #define FARTHER_RATIO 1.5
 #define FARTHER_MS 10.0
-#define SPARE_MS 30u /* for the work of a node that is asked as late as the deadline allows */
+#define BEHIND_SHARE 3u /* a node that is behind gets a third of the deadline */
+#define SPARE_MS 30u    /* for the work of a node that is asked as late as the deadline allows */
 
 /* ---- the node ---- */
 
@@ -64,7 +65,8 @@ static void consider(struct call *call, struct attempt *attempt)
     }
     attempt->shared =
         pool_take(&endpoint->pool, &wish, attempt->begun_ns / 1000000u, &attempt->fresh);
-    attempt->told = attempt->begun_ns / 1000000u < endpoint->behind_until_ms;
+    attempt->told = attempt->begun_ns / 1000000u < endpoint->behind_until_ms ||
+                    health_is_cut_off(health) || (call->urgent && health->lagging);
     attempt->ahead = health->revision >= call->min_revision;
     attempt->aged =
         attempt->shared != NULL && pool_is_aged(attempt->shared, attempt->begun_ns / 1000000u);
@@ -95,6 +97,26 @@ static uint64_t next_by_ms(const struct call *call, const struct choice_candidat
         need_ms = (uint64_t)((other->pool.count > 0 ? 1.5 : 3.5) * round_trip_ms) + SPARE_MS;
         at_ms = need_ms < left_ms ? call->deadline_ms - need_ms : now_ms;
         by_ms = by_ms == 0 || at_ms < by_ms ? at_ms : by_ms;
+    }
+    return by_ms;
+}
+
+/* A node that is behind comes last, but must still be asked in time for a use with a deadline.
+ * Returns that time, or @by_ms if it is earlier. The caller holds the lock. */
+static uint64_t behind_by_ms(const struct call *call, const struct choice_candidate *candidates,
+                             const struct endpoint *endpoint, uint64_t by_ms)
+{
+    const struct endpoints *endpoints = &call->handle->endpoints;
+    uint64_t at_ms = call->deadline_ms - (call->deadline_ms - call->begun_ms) / BEHIND_SHARE;
+
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct endpoint *other = endpoints->list[i];
+
+        if (other != endpoint && !candidates[i].excluded && candidates[i].class <= CHOICE_BEHIND &&
+            other->health.state == HEALTH_UP && other->health.revision < call->seen_revision &&
+            other->health.round_trip_ms < endpoint->health.round_trip_ms) {
+            return by_ms != 0 && by_ms < at_ms ? by_ms : at_ms;
+        }
     }
     return by_ms;
 }
@@ -141,6 +163,10 @@ static bool choose(struct call *call, struct attempt *attempt)
         if (call->urgent && attempt->backup) {
             attempt->next_by_ms =
                 next_by_ms(call, candidates, attempt->endpoint, attempt->begun_ns / 1000000u);
+        }
+        if (call->urgent) {
+            attempt->next_by_ms =
+                behind_by_ms(call, candidates, attempt->endpoint, attempt->next_by_ms);
         }
     }
     handle_unlock(handle);

@@ -6,6 +6,7 @@
 
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
+#include "client/core/haste.h"
 #include "client/core/notice.h"
 #include "client/policy/classify.h"
 #include "wire/operation.h"
@@ -22,7 +23,8 @@ void call_require(struct call *call)
 
     call->level = request->level;
     call->seen_revision = atomic_load(&handle->revision);
-    call->may_go_back = call->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request);
+    call->may_go_back = call->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request) &&
+                        !haste_of_thread().any_revision;
     call->min_revision = call->may_go_back ? call->seen_revision : request->min_revision;
     /* A key or a login from before a recovery may have a revision that the cluster has lost. */
     if (call->min_revision > call->seen_revision &&
@@ -36,8 +38,10 @@ void call_require(struct call *call)
 /* After a line has lost packets, a probe gets seconds before it counts as failed. */
 static bool is_quiet(const struct call *call, const struct health *health, uint64_t now_ms)
 {
-    return health->served_ms < call->begun_ms && health->pong_ms < call->begun_ms &&
-           now_ms >= call->begun_ms + CALL_QUIET_MS + (uint64_t)health->round_trip_ms;
+    uint64_t heard_ms = health->served_ms > health->pong_ms ? health->served_ms : health->pong_ms;
+
+    return now_ms >= (heard_ms > call->begun_ms ? heard_ms : call->begun_ms) + CALL_QUIET_MS +
+                         (uint64_t)health->round_trip_ms;
 }
 
 /* A node that has the revision counts only while it answers, and has not refused this call. */
@@ -94,7 +98,7 @@ void call_go_back(struct call *call, uint64_t now_ms)
     due_ms = earlier(earlier(handle->lacking_ms, call->begun_ms) + CALL_BEHIND_MS +
                          (uint64_t)(8.0 * best->round_trip_ms),
                      call->begun_ms + (call->deadline_ms - call->begun_ms) / 2u);
-    if (now_ms >= due_ms) {
+    if (now_ms >= due_ms || handle->went_back) {
         call->min_revision = best->revision;
     } else {
         call->behind_at_ms = earlier(call->behind_at_ms, due_ms);
@@ -139,13 +143,17 @@ bool call_is_stranded(const struct call *call, const struct attempt *attempt)
     const struct health *asked = &attempt->endpoint->health;
     bool stranded;
 
+    /* A node that has declined the call refuses for max-staleness, which another may not do yet. */
     handle_lock(call->handle);
-    stranded = attempt->lowered && asked->leaderless_ms >= CALL_STRANDED_MS;
+    stranded = (attempt->lowered || attempt->endpoint->declined_ms >= call->begun_ms) &&
+               asked->leaderless_ms >= CALL_STRANDED_MS;
     for (size_t i = 0; stranded && i < endpoints->count; i++) {
         const struct health *other = &endpoints->list[i]->health;
 
         stranded = other->state == HEALTH_DOWN ||
-                   (health_is_cut_off(other) && other->revision <= asked->revision);
+                   (health_is_cut_off(other) &&
+                    (attempt->lowered ? other->revision <= asked->revision
+                                      : endpoints->list[i]->declined_ms >= call->begun_ms));
     }
     handle_unlock(call->handle);
     return stranded;

@@ -10,7 +10,6 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/call/call_private.h"
-#include "client/call/confirm.h"
 #include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"

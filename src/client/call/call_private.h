@@ -168,6 +168,13 @@ bool call_is_stranded(const struct call *call, const struct attempt *attempt);
 void call_take_revision(struct call *call, const struct attempt *attempt,
                         const Quadhsm__Response *response, bool final, uint64_t now_ms);
 
+/* ---- confirm.c ---- */
+
+/* Note that quadhsm_last_node() has made the change of @request at @revision. If the change
+ * restricts something, wait for the nodes, but not beyond @deadline_ms (clock_monotonic_ms()). */
+void confirm_change(struct quadhsm *handle, const Quadhsm__Request *request, uint64_t revision,
+                    uint64_t deadline_ms);
+
 /* ---- overdue.c ---- */
 
 enum call_finding {

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/os/thread.h"
 #include "client/call/call.h"
+#include "client/call/call_private.h"
 #include "client/core/error.h"
 #include "client/core/haste.h"
 #include "client/policy/classify.h"

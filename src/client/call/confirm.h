@@ -23,10 +23,6 @@ struct confirm_place {
     uint64_t index; /* for nodes before format version 12: the change is at or before this entry */
 };
 
-/* Note that quadhsm_last_node() has made the change of @request at @revision. If the change
- * restricts something, wait for the nodes, but not beyond @deadline_ms (clock_monotonic_ms()). */
-void confirm_change(struct quadhsm *handle, const Quadhsm__Request *request, uint64_t revision,
-                    uint64_t deadline_ms);
 /* Treat the @revision that quadhsm_last_node() has told as this thread's last change. */
 void confirm_note(uint64_t revision);
 /* Has this thread made a change that restricts something? */

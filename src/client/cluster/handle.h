@@ -13,7 +13,7 @@
 #include "base/os/thread.h"
 #include "client/cluster/endpoints.h"
 #include "client/cluster/prober.h"
-#include "client/cluster/reread.h"
+#include "client/cluster/reread_state.h"
 #include "client/core/renewal_state.h"
 #include "client/core/request_ids.h"
 #include "client/core/revision_proof.h"

@@ -15,6 +15,7 @@
 #include "client/cluster/probe_private.h"
 #include "client/cluster/probe_set.h"
 #include "client/cluster/prober.h"
+#include "client/cluster/reread.h"
 #include "client/cluster/scout.h"
 #include "client/cluster/ranking.h"
 #include "client/cluster/renewal.h"

@@ -108,28 +108,50 @@ static bool read_tls(struct quadhsm *handle, uint64_t now_ms)
     return true;
 }
 
-static bool has_ready_node(struct quadhsm *handle)
+struct service {
+    bool ready;   /* A node serves this client. */
+    bool led;     /* Such a node has a leader. */
+    bool refused; /* A node answers, but does not know this client. */
+};
+
+static struct service look_at_nodes(struct quadhsm *handle)
 {
-    bool ready;
+    struct service service = {false, false, false};
 
     handle_lock(handle);
-    ready = endpoints_any_ready(&handle->endpoints);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        const struct health *health = &handle->endpoints.list[i]->health;
+        bool up = health->state == HEALTH_UP, ready = up && health->readiness == QUADHSM_READY;
+
+        service.ready = service.ready || ready;
+        service.led = service.led || (ready && !health_is_cut_off(health));
+        service.refused = service.refused || (up && health->readiness == QUADHSM_UNINITIALIZED);
+    }
     handle_unlock(handle);
-    return ready;
+    return service;
 }
 
 /* The command is too short-lived for this, and writes these files itself. */
 void reread_look(struct quadhsm *handle, uint64_t now_ms)
 {
     struct reread *files = &handle->reread;
+    struct service service;
 
-    if (now_ms < files->look_ms || handle->interactive || has_ready_node(handle)) {
+    if (now_ms < files->look_ms || handle->interactive) {
+        return;
+    }
+    service = look_at_nodes(handle);
+    if (service.led) {
         return;
     }
     files->look_ms = now_ms + REREAD_LOOK_MS;
-    if (take_stamps(handle->config, files)) {
+    /* This process writes the cache itself while a node answers. */
+    if (take_stamps(handle->config, files) && !service.ready) {
         reread_cache(handle);
     }
     files->config_due = files->config_due && !read_endpoints(handle, now_ms);
-    files->tls_due = files->tls_due && !read_tls(handle, now_ms);
+    /* A node that is cut off may know only the old certificate. */
+    if (!service.ready || service.refused) {
+        files->tls_due = files->tls_due && !read_tls(handle, now_ms);
+    }
 }

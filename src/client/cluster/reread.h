@@ -6,21 +6,11 @@
 #ifndef QH_CLIENT_CLUSTER_REREAD_H
 #define QH_CLIENT_CLUSTER_REREAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
-
-#include "base/os/file.h"
 
 #define REREAD_LOOK_MS 1000u
 
 struct quadhsm;
-
-/* The versions of the files that the handle has read. */
-struct reread {
-    struct file_stamp config, cache, ca, certificate, key;
-    bool config_due, tls_due; /* the files have changed, and could not be used yet */
-    uint64_t look_ms;         /* when to look again */
-};
 
 /* Call this before a new handle reads its certificate. */
 void reread_open(struct quadhsm *handle);

@@ -3,6 +3,7 @@
 #ifndef QH_CLIENT_CORE_HASTE_H
 #define QH_CLIENT_CORE_HASTE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #define HASTE_LEAST_MS 50u /* a call that begins near or after the end still gets this time */
@@ -15,6 +16,7 @@ struct haste {
     /* Uses and reads fail at this time of clock_monotonic_ms(), also reads that need a majority.
      * The deadline then only says how early further nodes are asked. */
     uint64_t end_ms;
+    bool any_revision; /* A read may get older data than the handle has seen. */
 };
 
 void haste_set(struct haste wanted);

@@ -116,6 +116,30 @@ START_TEST(a_call_does_not_wait_for_a_key_at_a_node_that_is_long_cut_off)
 }
 END_TEST
 
+START_TEST(a_use_does_not_ask_a_node_that_is_cut_off_to_catch_up)
+{
+    peer_set_revision(peers[0], OLD);
+    peer_set_leaderless(peers[0], HEALTH_ELECTION_MS);
+    open_ready(1);
+    peer_set_answer(peers[0], refuses_newer);
+    ck_assert_int_eq(call_use(SEEN), QH_OK);
+    ck_assert_uint_eq(peer_asked(peers[0]), 1);
+}
+END_TEST
+
+START_TEST(a_refusal_for_staleness_is_final_if_no_other_node_is_left)
+{
+    unsigned before;
+
+    peer_set_leaderless(peers[0], CALL_STRANDED_MS);
+    open_ready(1);
+    peer_set_error(peers[0], QH_ESTALE, NULL);
+    before = peer_requests(peers[0]);
+    ck_assert_int_eq(call_random(), QH_ESTALE);
+    ck_assert_uint_eq(peer_requests(peers[0]), before + 1);
+}
+END_TEST
+
 START_TEST(the_handle_follows_a_recovery_although_the_old_node_still_answers)
 {
     see_alpha_ahead();
@@ -149,6 +173,8 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, the_handle_goes_back_only_while_no_node_offers_its_revision);
     tcase_add_test(tcase, a_node_behind_a_lossy_line_that_has_failed_does_not_offer_its_revision);
+    tcase_add_test(tcase, a_use_does_not_ask_a_node_that_is_cut_off_to_catch_up);
+    tcase_add_test(tcase, a_refusal_for_staleness_is_final_if_no_other_node_is_left);
     tcase_add_test(tcase, a_request_that_waits_for_the_revision_is_repeated);
     tcase_add_test(tcase, a_node_that_refuses_the_call_does_not_offer_its_revision);
     tcase_add_test(tcase, the_handle_follows_a_recovery_although_the_old_node_still_answers);

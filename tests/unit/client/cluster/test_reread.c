@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "client/policy/health.h"
 #include "tests/lib/certs.h"
 #include "tests/unit/fixture/client_fixture.h"
 
@@ -43,6 +44,16 @@ START_TEST(a_new_address_in_the_configuration_is_used)
 }
 END_TEST
 
+START_TEST(a_node_that_is_cut_off_does_not_hide_a_new_address)
+{
+    peer_set_leaderless(peers[0], HEALTH_ELECTION_MS);
+    open_folder();
+    peer_set_error(peers[0], QH_EBUSY, NULL);
+    configure(peers[1]);
+    WAIT_UNTIL(call_random() == QH_OK);
+}
+END_TEST
+
 static bool is_refused_as(const char *clause)
 {
     return call_random() == QH_ENOTENROLLED && strstr(quadhsm_error_detail(), clause) != NULL;
@@ -73,6 +84,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, a_new_address_in_the_configuration_is_used);
     tcase_add_test(tcase, a_client_that_was_enrolled_again_uses_its_new_key);
+    tcase_add_test(tcase, a_node_that_is_cut_off_does_not_hide_a_new_address);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,6 +1,7 @@
 /* Tests the answers of Transit when the cluster fails between a change and the next read. */
 #include <string.h>
 
+#include "client/call/confirm.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/router.h"
 #include "tests/lib/test.h"
@@ -18,6 +19,7 @@ TEST_WRAPS(quadhsm_generate);
 TEST_WRAPS(quadhsm_rotate);
 TEST_WRAPS(quadhsm_set_attributes_if);
 TEST_WRAPS(quadhsm_object_free);
+TEST_WRAPS(confirm_wait_names);
 
 static struct quadhsm_object *the_name(void)
 {
@@ -94,6 +96,13 @@ void __wrap_quadhsm_object_free(struct quadhsm_object *object)
     (void)object;
 }
 
+enum qh_err __wrap_confirm_wait_names(struct quadhsm *handle, char *ret_names, size_t room)
+{
+    (void)handle;
+    memset(ret_names, 0, room);
+    return QH_OK;
+}
+
 static void tear_down(void)
 {
     wipe_clear(&output);
@@ -104,8 +113,9 @@ static void tear_down(void)
 static unsigned post(const char *target)
 {
     static const struct login login;
+    static const struct gateway gateway;
     struct route route;
-    struct call call = {.route = &route, .login = &login};
+    struct call call = {.gateway = &gateway, .route = &route, .login = &login};
 
     router_find("POST", target, &route);
     ck_assert(field_parse(&call, (struct bytes){0}));
