@@ -33,9 +33,24 @@ static bool has_newest_key(const struct job *job, const struct directory_client 
     return same;
 }
 
-/* The successor becomes the @newest certificate, or else the previous one. */
+/* Two machines may have renewed one certificate, before and after the loss. The earlier renewal
+ * replaces the later one, whose machine may still show the certificate before. If that machine does
+ * show the later one, the record gets both, so the two never take turns. */
+static bool is_earlier(const struct directory_client *client, const struct successor *successor,
+                       struct pki_life life)
+{
+    uint64_t ends_unix_s = directory_client_ends_unix_s(client);
+
+    return life.until_s != ends_unix_s
+               ? life.until_s < ends_unix_s
+               : bytes_compare((struct bytes){successor->fingerprint, FINGERPRINT_SIZE},
+                               (struct bytes){client->fingerprint, FINGERPRINT_SIZE}) < 0;
+}
+
+/* The successor becomes the newest certificate. With @follows it is the renewal of the present one.
+ */
 static QH_RESULT put_client(const struct job *job, const struct directory_client *client,
-                            struct successor *successor, bool newest, struct change_list *list)
+                            struct successor *successor, bool follows, struct change_list *list)
 {
     const ProtobufCBinaryData fingerprint = {FINGERPRINT_SIZE, successor->fingerprint};
     struct record_key key = record_key_client(client->id);
@@ -52,12 +67,12 @@ static QH_RESULT put_client(const struct job *job, const struct directory_client
         return err;
     }
     changed = *(Qhrec__Client *)message;
-    changed.old_fingerprint = newest ? changed.fingerprint : fingerprint;
-    changed.old_ends_unix_s = newest ? directory_client_ends_unix_s(client) : life.until_s;
-    if (newest) {
-        changed.fingerprint = fingerprint;
-        changed.certificate_ends_unix_s = life.until_s;
+    if (follows || !is_earlier(client, successor, life)) {
+        changed.old_fingerprint = changed.fingerprint;
+        changed.old_ends_unix_s = directory_client_ends_unix_s(client);
     }
+    changed.fingerprint = fingerprint;
+    changed.certificate_ends_unix_s = life.until_s;
     (void)snprintf(details, sizeof details, "name=%s", client->name);
     err = audit_own_update(list, job->node, &key, &changed.base, "client_adopt", details);
     wire_message_free(message);
@@ -77,7 +92,7 @@ static QH_RESULT adopt(const struct job *job, struct successor *successor, struc
         return QH_ENOTFOUND;
     }
     err = put_client(job, client, successor, newest, list);
-    if (err != QH_OK || !newest) {
+    if (err != QH_OK) {
         return err;
     }
     key = record_key_issued(client->id);

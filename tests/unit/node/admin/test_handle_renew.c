@@ -283,6 +283,19 @@ START_TEST(a_certificate_is_accepted_after_so_many_lost_renewals)
 }
 END_TEST
 
+/* The certificates of a test are issued within seconds, so the record must tell their order. */
+static void move_end(int days)
+{
+    struct record_key name = record_key_client(user()->id);
+    ProtobufCMessage *message;
+
+    ck_assert_int_eq(
+        control_load_record(&fixture.control, &name, &qhrec__client__descriptor, &message), QH_OK);
+    ((Qhrec__Client *)message)->certificate_ends_unix_s += (uint64_t)(days * INT64_C(86400));
+    fixture_put(&name, message);
+    wire_message_free(message);
+}
+
 /* In the second turn the renewal after the restore replaces the key. */
 START_TEST(a_lost_certificate_outlives_another_renewal_only_for_the_same_key)
 {
@@ -294,7 +307,13 @@ START_TEST(a_lost_certificate_outlives_another_renewal_only_for_the_same_key)
     ck_assert_uint_eq(lineage_read(buffer_bytes(lost), keyring_once_key(fixture.keyring)).count, 0);
     restore((uint8_t)~USER);
     newest = renew_again(_i == 0 ? &csr : &other);
+    move_end(1);
     ck_assert_int_eq(connects(lost), _i == 0);
+    ck_assert_uint_eq(user()->old_fingerprint[0], (uint8_t)~USER); /* a machine may still show it */
+    move_end(-1);
+    ck_assert(connects(newest));
+    ck_assert_int_eq(connects(lost), _i == 0);
+    ck_assert(connects(newest));
     buffer_free(&lost);
     lost = renew_again(&csr); /* another key begins a new lineage */
     ck_assert_uint_eq(lineage_read(buffer_bytes(lost), keyring_receipt_key(fixture.keyring)).count,
