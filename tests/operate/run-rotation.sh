@@ -136,6 +136,11 @@ check_refused "a disabled key is not exported" 1 "key is disabled" \
     approved key export leaves --wrapped --wrapping-key "$work/pair.pub" --out "$work/no.wrapped"
 check "a pair is imported with both halves" key import "$work/pair.pem" --name pair
 check "and rotated" prints "version 2" key rotate pair
+run key import "$work/pair.pem" --name halves --label before
+run openssl genpkey -algorithm RSA -out "$work/next.pem"
+run key import "$work/next.pem" --name halves --version 2 --label after
+run key destroy halves:v2 --yes
+check "both halves keep one label when an import is undone" not prints '"label": *"before"' key list --json
 
 # ---- the trash and backups
 

@@ -154,16 +154,23 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
         note_version(keys, &object);
     }
     for (size_t i = 0; i < event->n_objects; i++) {
+        size_t index;
         unsigned hits;
+        bool is_new;
 
         describe(event, i, &object);
+        is_new = !find(keys, object.id, &index);
         hits = hits_of(keys, &object);
         if (hits != 0) {
             note_id(keys, event->objects[i]->object);
         }
-        if ((hits & KEYREF_BY_LABEL) != 0) {
+        by_label = by_label || (hits & KEYREF_BY_LABEL) != 0;
+        if ((hits & KEYREF_BY_LABEL) != 0 || (keys->relabelled && find(keys, object.id, &index))) {
             note_name(keys, &object);
-            by_label = true;
+        }
+        if ((hits & KEYREF_BY_LABEL) != 0 && is_new &&
+            strcmp(event->operation, "set_attributes") == 0) {
+            keys->relabelled = true;
         }
     }
     /* Re-key has moved the label from the old key, whose earlier events may be gone. */
@@ -175,7 +182,7 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 
 bool audit_keys_found_name(const struct audit_keys *keys)
 {
-    return keys->name_count > (has_name(keys, keys->ref.text) ? 1u : 0u);
+    return keys->relabelled || keys->name_count > (has_name(keys, keys->ref.text) ? 1u : 0u);
 }
 
 bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)

@@ -17,11 +17,12 @@ struct audit_keys { /* all zero at first, except @ref */
     /* The version whose parts the text means as an id. 0: none is known. */
     char version_name[KEY_NAME_SIZE_MAX + 1];
     uint32_t version;
+    bool relabelled; /* An object got the text as its label later. */
     enum qh_err err; /* QH_ENOMEM if an object could not be noted */
 };
 
 void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event);
-/* Has a label led to a name of another spelling? Its earlier events must then be learnt again. */
+/* May events that were learnt before the label led to a name tell more? */
 bool audit_keys_found_name(const struct audit_keys *keys);
 bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event);
 void audit_keys_close(struct audit_keys *keys);

@@ -41,7 +41,10 @@ int audit_live_open(struct audit_live *live, struct cli *cli, struct audit_filte
     if (status == EXIT_DONE && filter->key != NULL) {
         status = learn_keys(live);
     }
-    if (status == EXIT_DONE && audit_keys_found_name(&filter->keys)) {
+    /* A label leads to an id, that id to a name, and the name to further ids. */
+    for (size_t names = SIZE_MAX; status == EXIT_DONE && names != filter->keys.name_count &&
+                                  audit_keys_found_name(&filter->keys);) {
+        names = filter->keys.name_count;
         status = learn_keys(live);
     }
     if (status != EXIT_DONE) {

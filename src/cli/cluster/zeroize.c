@@ -133,12 +133,17 @@ static int find_whole(struct zeroizing *zeroizing)
     return find_keys(zeroizing);
 }
 
-/* A node removes all records with an id. Is one of them another key? */
+/* A node removes all records with an id, and refuses if one of them is another key. The record of a
+ * key that has come back under another id would stay. */
 static bool shares_id(const struct keyref_set *set, const struct keyref_object *object)
 {
     for (size_t i = 0; object->name.size > 0 && i < set->count; i++) {
-        if (memcmp(set->list[i].id, object->id, OBJECT_ID_SIZE) == 0 &&
-            !keyref_is_copy(&set->list[i], object) && set->list[i].mark < KEYREF_PART) {
+        const struct keyref_object *other = &set->list[i];
+        bool is_older = other->created_unix_s > 0 && object->created_unix_s > other->created_unix_s;
+
+        if (memcmp(other->other_id, object->id, OBJECT_ID_SIZE) == 0 ||
+            (memcmp(other->id, object->id, OBJECT_ID_SIZE) == 0 &&
+             (!keyref_is_copy(other, object) || (is_older && object->version > 1)))) {
             return true;
         }
     }
@@ -196,7 +201,9 @@ static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
         }
         if (shares_id(set, object)) {
             return "nothing was destroyed, because an older node gave its object id to another key "
-                   "as well: remove the destroyed one with `quadhsm key purge` first";
+                   "as well: purge the records in `quadhsm key deleted` first, after undeleting a "
+                   "key that "
+                   "you need";
         }
     }
     return NULL;

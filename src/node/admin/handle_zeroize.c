@@ -95,8 +95,9 @@ static QH_RESULT check_one_key(const struct edits *edits, const uint8_t *id,
             continue;
         }
         if (!named_is_head(first) && !named_return_is_same(partition->key, first, other)) {
-            *ret_detail = "nothing was destroyed, because an older node gave its object id to "
-                          "another key as well: undelete or purge the destroyed one first";
+            *ret_detail =
+                "this key stays, because an older node gave its object id to another key as "
+                "well: purge the destroyed one first, after undeleting it if you need it";
             err = QH_EREFUSED;
         }
         object_free(other);

@@ -1,6 +1,8 @@
 /* Destroys objects and sets their attributes. handle_find.c finds objects, and handle_make.c makes
  * them. */
 
+#include <string.h>
+
 #include "base/explain.h"
 #include "crypto/core/seal.h"
 #include "hsm/lifecycle.h"
@@ -202,8 +204,16 @@ static void note_if_marked(struct bytes_writer *ids, const uint8_t *id, const st
     }
 }
 
-static QH_RESULT refuse_label(const char **ret_detail)
+/* An older node has allowed other labels, so the right one can be set again. */
+static QH_RESULT check_head_label(const struct object *head, const char **ret_detail)
 {
+    struct bytes label = object_bytes(head, CKA_LABEL), name = named_name(head);
+
+    if (label.size == name.size + strlen(KEY_NAME_SUFFIX) &&
+        memcmp(label.base, name.base, name.size) == 0 &&
+        memcmp(label.base + name.size, KEY_NAME_SUFFIX, strlen(KEY_NAME_SUFFIX)) == 0) {
+        return QH_OK;
+    }
     *ret_detail = "commands find a name by the label of this object: change that of its newest key";
     return QH_EREADONLY;
 }
@@ -233,7 +243,8 @@ static QH_RESULT change_others(const struct object_context *context, const struc
     }
     if (err == QH_OK &&
         bytes_compare(object_bytes(before, CKA_LABEL), object_bytes(after, CKA_LABEL)) != 0) {
-        err = named_is_head(after) ? refuse_label(ret_detail) : labels_adopt(&edits, after);
+        err = named_is_head(after) ? check_head_label(after, ret_detail)
+                                   : labels_adopt(&edits, after);
     }
     bytes_writer_init(&marked, ids, sizeof ids);
     note_if_marked(&marked, set->ref->id.data, before, after);

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "hsm/named_return.h"
-#include "node/object/parts.h"
 #include "node/request/node.h"
 
 #define PAGE_MAX 64u
@@ -60,7 +59,7 @@ static void state_label(const struct edits *edits, struct amendment *head,
     struct bytes label = label_of(part);
 
     if (label.size > LABELS_KEPT_SIZE_MAX || named_is_retired(part) ||
-        !parts_have_own_ids(edits->request)) {
+        !view_allows(edits->request->node->view, FEATURE_VERSION_IDS)) {
         named_return_forget_label(head, type_for(part));
     } else if (bytes_compare(label, object_bytes(head->object, type_for(part))) != 0) {
         amendment_put(head, type_for(part), label);

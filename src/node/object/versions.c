@@ -361,7 +361,11 @@ static QH_RESULT add_public(struct addition *addition)
     if (err == QH_OK) {
         err = put_part(addition, addition->public, KEY_NAME_PUBLIC);
     }
-    return err == QH_OK ? put_head(addition) : err;
+    if (err == QH_OK) {
+        err = put_head(addition);
+    }
+    return err == QH_OK ? labels_adopt(&addition->edits, find_part(addition, KEY_NAME_PUBLIC))
+                        : err;
 }
 
 /* Another part knows its key, and begins with the key's restrictions. */
