@@ -2,7 +2,6 @@
 #include "node/change/change.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,11 +32,9 @@ struct change {
     void (*work)(struct request *request); /* for change_precheck(); otherwise NULL */
     uint8_t id[ONCE_ID_SIZE];              /* from bind_id(), or next_id() after a fence */
     unsigned attempts, attempts_max;
-    bool before;                   /* started by change_run_before() */
-    struct turn turn;              /* only if @before */
-    uint64_t barrier;              /* the barrier that retry_after_barrier() began, or 0 */
-    enum qh_err refusal;           /* the answer if the barrier does not complete in time */
-    char detail[2 * EXPLAIN_ROOM]; /* the text for @refusal, or "" */
+    bool before;      /* started by change_run_before() */
+    struct turn turn; /* only if @before */
+    uint64_t barrier; /* the barrier that retry_after_barrier() began, or 0 */
 };
 
 struct delayed {
@@ -64,15 +61,6 @@ static struct request *end(struct change *change)
 static void answer(struct change *change, enum qh_err err, const char *detail)
 {
     request_answer(end(change), err, detail);
-}
-
-/* Give the answer that retry_after_barrier() has delayed. */
-static void answer_refusal(struct change *change)
-{
-    char detail[sizeof change->detail];
-
-    memcpy(detail, change->detail, sizeof detail);
-    answer(change, change->refusal, detail[0] != '\0' ? detail : NULL);
 }
 
 /* Answer with the response as it was built, or continue with @then. The response may be a refusal:
@@ -422,7 +410,7 @@ static void propose_or_park(struct change *change, const struct change_list *lis
  * something that it has just created at another node. The node therefore applies everything that is
  * committed by now, and then builds the change again. It also does so during an election. Returns
  * false if the refusal is final. */
-static bool retry_after_barrier(struct change *change, enum qh_err err, const char *detail)
+static bool retry_after_barrier(struct change *change, enum qh_err err)
 {
     struct control *control = change->request->node->control;
     struct delayed *delayed;
@@ -433,8 +421,6 @@ static bool retry_after_barrier(struct change *change, enum qh_err err, const ch
         return false;
     }
     delayed = job_state(control, &change_job);
-    change->refusal = err;
-    (void)snprintf(change->detail, sizeof change->detail, "%s", detail != NULL ? detail : "");
     change->next = delayed->after_barrier;
     delayed->after_barrier = change;
     change->barrier = control_wait_begin_barrier(control);
@@ -493,7 +479,7 @@ static void attempt(struct change *change)
     }
     /* A refusal with a text of its own, such as a missing approval, is in the response. */
     refusal = err == QH_OK && list.count == 0 ? (enum qh_err)request->response->error : err;
-    if (refusal == QH_OK || !retry_after_barrier(change, refusal, detail)) {
+    if (refusal == QH_OK || !retry_after_barrier(change, refusal)) {
         if (err != QH_OK) {
             answer(change, err, detail);
         } else if (list.count == 0) {
@@ -656,11 +642,10 @@ static void look_again(const struct job *job)
             answer_duplicate(change); /* another node made it meanwhile */
         } else if (control_wait_barrier_done(control, change->barrier)) {
             attempt(change);
-        } else if (is_withdrawn(change)) {
+        } else if (is_withdrawn(change) || control_is_stopping(control)) {
             answer_failure(change, QH_EBUSY);
-        } else if (control_is_stopping(control) || control_is_alone(job->node) ||
-                   job->now_ms >= change->request->deadline_ms) {
-            answer_refusal(change);
+        } else if (control_is_alone(job->node) || job->now_ms >= change->request->deadline_ms) {
+            answer_no_majority(change); /* The refusal may be wrong. */
         } else {
             change->next = delayed->after_barrier;
             delayed->after_barrier = change;

@@ -253,6 +253,16 @@ START_TEST(a_refusal_waits_until_the_node_has_caught_up)
 }
 END_TEST
 
+START_TEST(a_node_that_cannot_catch_up_does_not_give_its_refusal)
+{
+    send_copy();
+    alone = true;
+    tick();
+    ck_assert_uint_eq(refusals, 1);
+    ck_assert_int_eq(last_error, QH_ENOQUORUM);
+}
+END_TEST
+
 /* A client can ask another node. A command at the control socket cannot, so its change waits. */
 START_TEST(a_node_that_is_alone_gives_up_the_changes_of_clients)
 {
@@ -453,6 +463,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("change");
 
     tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, a_node_that_cannot_catch_up_does_not_give_its_refusal);
     tcase_add_test(tcase, a_refusal_waits_until_the_node_has_caught_up);
     tcase_add_loop_test(tcase, a_node_that_is_alone_gives_up_the_changes_of_clients, 0, 2);
     tcase_add_test(tcase, two_copies_that_waited_for_the_node_are_both_answered);
