@@ -9,6 +9,7 @@
 #include "wire/frame.h"
 
 #define NAME_FIELD "name=\""
+#define LABEL_FIELD "CKA_LABEL from \""
 #define VERSION_FIELD "\", version="
 
 /* An event that adds a version has its name and number in the details. Its objects begin with those
@@ -144,6 +145,21 @@ static void note_version(struct audit_keys *keys, const struct keyref_object *ob
     }
 }
 
+/* Does the event replace a label other than NAME:vN? A new label of an older version is its own. */
+static bool relabels_newest(const Quadhsm__AuditEvent *event)
+{
+    const char *from = strstr(event->details, LABEL_FIELD);
+    struct keyref_object before = {.object_class = CKO_SECRET_KEY};
+
+    if (from == NULL || strcmp(event->operation, "set_attributes") != 0) {
+        return false;
+    }
+    from += strlen(LABEL_FIELD);
+    before.label = (struct bytes){(const uint8_t *)from, strcspn(from, "\"")};
+    keyref_guess(&before);
+    return before.version == 0;
+}
+
 void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
     struct keyref_object object;
@@ -168,8 +184,7 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
         if ((hits & KEYREF_BY_LABEL) != 0 || (keys->relabelled && find(keys, object.id, &index))) {
             note_name(keys, &object);
         }
-        if ((hits & KEYREF_BY_LABEL) != 0 && is_new &&
-            strcmp(event->operation, "set_attributes") == 0) {
+        if ((hits & KEYREF_BY_LABEL) != 0 && is_new && relabels_newest(event)) {
             keys->relabelled = true;
         }
     }

@@ -61,7 +61,7 @@ static void note_newest(struct returned *returned, const Quadhsm__KeptInfo *info
         return;
     }
     returned->headless = returned->headless != NULL ? returned->headless : json_object();
-    if (info->missing_newest > 0 && info->former_name.len == 0) {
+    if (info->missing_newest > 0) {
         (void)json_object_setn_new(returned->headless, name, info->key_name.len,
                                    json_integer(info->missing_newest));
     } else {
@@ -87,7 +87,7 @@ void returned_add(struct returned *returned, const Quadhsm__KeptInfo *info)
 
 void returned_update(const struct returned *returned, Quadhsm__KeptInfo *info)
 {
-    if (info->missing_newest > 0 && info->former_name.len == 0) {
+    if (info->missing_newest > 0) {
         info->missing_newest = (uint32_t)json_integer_value(json_object_getn(
             returned->headless, (const char *)info->key_name.data, info->key_name.len));
     }

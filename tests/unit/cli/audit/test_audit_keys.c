@@ -103,6 +103,25 @@ START_TEST(a_label_finds_all_the_names_that_have_had_it)
 }
 END_TEST
 
+/* The newest version gets the label, or with _i an older one. */
+START_TEST(a_later_label_means_the_name_only_if_the_newest_version_gets_it)
+{
+    static const struct row relabels[] = {
+        {"set_attributes", "CKA_LABEL from \"web\" to \"shop\"", {{2, "shop"}}, false},
+        {"set_attributes", "CKA_LABEL from \"data:v1\" to \"shop\"", {{1, "shop"}}, false}};
+    struct audit_keys keys = {.count = 0};
+
+    keyref_read("shop", &keys.ref);
+    (void)visit(&keys, &relabels[_i], true);
+    ck_assert_int_eq(audit_keys_found_name(&keys), _i == 0);
+    for (size_t i = 0; i < ROWS; i++) {
+        (void)visit(&keys, &rows[i], !rows[i].is_use);
+    }
+    ck_assert_int_eq(visit(&keys, &rows[5], false), _i == 0);
+    audit_keys_close(&keys);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("audit_keys");
@@ -110,6 +129,8 @@ TEST_MAIN()
 
     tcase_add_test(tcase, a_key_is_found_under_all_its_labels);
     tcase_add_test(tcase, a_label_finds_all_the_names_that_have_had_it);
+    tcase_add_loop_test(tcase, a_later_label_means_the_name_only_if_the_newest_version_gets_it, 0,
+                        2);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
