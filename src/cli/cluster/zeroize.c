@@ -276,17 +276,19 @@ static int choose_keys(struct zeroizing *zeroizing)
                      "key %s", zeroizing->name);
 }
 
-/* A key that came back from a backup or under a spare name is in the trash too, with the same id.
- */
+/* A key that came back from a backup or under a spare name is in the trash too, with the same id,
+ * or with the other id of its record. */
 static int check_not_back(const struct zeroizing *zeroizing)
 {
     for (size_t i = 0; i < zeroizing->set.count; i++) {
         const struct keyref_object *object = &zeroizing->set.list[i];
         struct quadhsm_object *live = NULL;
-        int err = object->mark != KEYREF_UNRELATED && object->until_unix_s > 0
-                      ? quadhsm_read(zeroizing->token, object->id, &live)
-                      : QUADHSM_ENOTFOUND;
+        bool is_record = object->mark != KEYREF_UNRELATED && object->until_unix_s > 0;
+        int err = is_record ? quadhsm_read(zeroizing->token, object->id, &live) : QUADHSM_ENOTFOUND;
 
+        if (is_record && err == QUADHSM_ENOTFOUND && object->version > 0) {
+            err = quadhsm_read(zeroizing->token, object->other_id, &live);
+        }
         if (err == QUADHSM_OK) {
             const char *detail = explain_back(attrlist_bytes_of(live, CKA_LABEL));
 
