@@ -213,9 +213,10 @@ END_TEST
 /* With _i, a later answer brings the newest version. */
 START_TEST(a_version_counts_as_missing_only_if_it_still_is_at_the_end)
 {
-    Quadhsm__KeptInfo head = QUADHSM__KEPT_INFO__INIT, key;
+    Quadhsm__KeptInfo head, key;
     struct returned returned = {0};
 
+    quadhsm__kept_info__init(&head);
     head.key_name = wire_lend((struct bytes){(const uint8_t *)"data", 4});
     key = head;
     head.missing_newest = 2;
