@@ -70,34 +70,44 @@ static QH_RESULT name_destroyed(Quadhsm__KeptInfoList *list, ProtobufCBinaryData
     return object != NULL ? admin_item_describe(info, object) : QH_OK;
 }
 
+/* Returns NULL if the record is damaged. Owns: object_free(). */
+static struct object *open_record(const struct edits *edits, const uint8_t *id, struct bytes value)
+{
+    const struct directory_partition *partition = edits->context.partition;
+    struct object *object = NULL;
+
+    return object_open(partition->key, edits->context.cluster, partition->id, id, value, true,
+                       &object) == QH_OK
+               ? object
+               : NULL;
+}
+
 /* Older builds gave the id of a version to several keys, and only their values tell them apart. */
 static QH_RESULT check_one_key(const struct edits *edits, const uint8_t *id,
                                const char **ret_detail)
 {
     const struct directory_partition *partition = edits->context.partition;
-    const struct object *live = edits_get(edits, id);
-    struct object *first = NULL;
-    struct trash_index trash;
+    struct record_key key = record_key_object(partition->id, id);
     struct store_record record;
+    struct object *first = store_get(edits->store, record_key_bytes(&key), &record)
+                               ? open_record(edits, id, record.value)
+                               : NULL;
+    struct trash_index trash;
     size_t position = 0;
     enum qh_err err = trash_index_open(&trash, edits->store, partition->id);
 
     while (err == QH_OK && trash_index_next(&trash, id, &position, &record)) {
-        struct object *other = NULL;
+        struct object *other = open_record(edits, id, record.value);
 
-        err = first == NULL && live != NULL ? edits_open(edits, live, &first) : QH_OK;
-        if (err != QH_OK || object_open(partition->key, edits->context.cluster, partition->id, id,
-                                        record.value, true, &other) != QH_OK) {
-            continue;
-        }
         if (first == NULL) {
             first = other;
             continue;
         }
-        if (!named_is_head(first) && !named_return_is_same(partition->key, first, other)) {
+        if (other != NULL && !named_is_head(first) &&
+            !named_return_is_same(partition->key, first, other)) {
             *ret_detail =
-                "this key stays, because an older node gave its object id to another key as "
-                "well: purge the destroyed one first, after undeleting it if you need it";
+                "this key stays, because an older node gave its object id to another key "
+                "as well: purge the destroyed one first, after undeleting it if you need it";
             err = QH_EREFUSED;
         }
         object_free(other);
