@@ -17,7 +17,8 @@
 #include "tests/lib/test.h"
 
 #define PATIENCE_MS 20000u
-#define ENTRY_SIZE 4096u /* about fifteen in a segment */
+#define ENTRY_SIZE 4096u
+#define SEGMENT_ENTRIES 15u
 #define KEPT_MAX 4096u
 
 static uv_loop_t loop;
@@ -151,12 +152,14 @@ static void fill_segments(unsigned count)
     }
 }
 
+/* libraft closes a full segment in the background, after the append that has filled it. */
 static void wait_for_note(void)
 {
     uint64_t end_ms = clock_monotonic_ms() + PATIENCE_MS;
     char name[300];
 
-    while (noted() < last_closed(name) && clock_monotonic_ms() < end_ms) {
+    while ((last_closed(name) + SEGMENT_ENTRIES + 1 < next_index || noted() < last_closed(name)) &&
+           clock_monotonic_ms() < end_ms) {
         (void)uv_run(&loop, UV_RUN_ONCE);
     }
     ck_assert_uint_gt(noted(), 0);
