@@ -62,22 +62,14 @@ libqh_cli_a_SOURCES = \
 	src/cli/cluster/unlock_shares.c \
 	src/cli/cluster/zeroize.c \
 	src/cli/core/ask.c src/cli/core/ask.h \
-	src/cli/core/backup_input.c src/cli/core/backup_input.h \
 	src/cli/core/cli.c src/cli/core/cli.h \
-	src/cli/core/cluster_state.c src/cli/core/cluster_state.h \
 	src/cli/core/control.c src/cli/core/control.h \
 	src/cli/core/defaults.c \
 	src/cli/core/early.c src/cli/core/early.h \
-	src/cli/core/installed.c src/cli/core/installed.h \
 	src/cli/core/node_socket.c src/cli/core/node_socket.h \
-	src/cli/core/offline.c src/cli/core/offline.h \
 	src/cli/core/outfile.c src/cli/core/outfile.h \
 	src/cli/core/parallel.c src/cli/core/parallel.h \
 	src/cli/core/pemfile.c src/cli/core/pemfile.h \
-	src/cli/core/share_input.c src/cli/core/share_input.h \
-	src/cli/core/share_mend.c src/cli/core/share_mend.h \
-	src/cli/core/share_sheets.c src/cli/core/share_sheets.h \
-	src/cli/core/unreached.c src/cli/core/unreached.h \
 	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
 	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
@@ -128,6 +120,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/keyfile/pkcs8.c \
 	src/cli/keyfile/secret.c \
 	src/cli/keyfile/tsig.c \
+	src/cli/local/installed.c src/cli/local/installed.h \
+	src/cli/local/offline.c src/cli/local/offline.h \
 	src/cli/login/commands.c src/cli/login/commands.h \
 	src/cli/login/kept.c src/cli/login/kept.h \
 	src/cli/login/login.c src/cli/login/login.h \
@@ -158,6 +152,12 @@ libqh_cli_a_SOURCES = \
 	src/cli/partition/partition.c \
 	src/cli/partition/rules.c src/cli/partition/rules.h \
 	src/cli/partition/rules_text.c src/cli/partition/rules_text.h \
+	src/cli/reach/cluster_state.c src/cli/reach/cluster_state.h \
+	src/cli/reach/unreached.c src/cli/reach/unreached.h \
+	src/cli/shares/backup_input.c src/cli/shares/backup_input.h \
+	src/cli/shares/share_input.c src/cli/shares/share_input.h \
+	src/cli/shares/share_mend.c src/cli/shares/share_mend.h \
+	src/cli/shares/share_sheets.c src/cli/shares/share_sheets.h \
 	src/cli/status/check.c src/cli/status/check.h \
 	src/cli/status/check_values.c src/cli/status/check_values.h \
 	src/cli/status/faults.c src/cli/status/faults.h \

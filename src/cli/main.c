@@ -9,7 +9,7 @@
 #include "base/secret.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "cli/login/kept.h"
 #include "cli/manual/complete.h"
 #include "cli/manual/manual.h"

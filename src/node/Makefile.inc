@@ -6,54 +6,13 @@ libqh_node_a_SOURCES = \
 	src/node/handlers.c src/node/handlers.h \
 	src/node/harden.c src/node/harden.h \
 	src/node/resources.c src/node/resources.h \
-	src/node/admin/access.h \
+	src/node/access/access.h \
+	src/node/access/client_times.c src/node/access/client_times.h \
+	src/node/access/handle_access.c \
+	src/node/access/handle_client.c \
+	src/node/access/handle_renew.c \
 	src/node/admin/admin.c src/node/admin/admin.h \
-	src/node/admin/bring_back.c src/node/admin/bring_back.h \
-	src/node/admin/bring_back_answer.c \
-	src/node/admin/bring_back_name.c src/node/admin/bring_back_name.h \
-	src/node/admin/bring_back_state.h \
-	src/node/admin/candidates.c src/node/admin/candidates.h \
-	src/node/admin/client_times.c src/node/admin/client_times.h \
-	src/node/admin/handle_access.c \
-	src/node/admin/handle_approval.c \
-	src/node/admin/handle_audit.c \
-	src/node/admin/handle_backup.c \
-	src/node/admin/handle_client.c \
-	src/node/admin/handle_cluster.c \
-	src/node/admin/handle_endpoints.c \
-	src/node/admin/handle_join.c \
-	src/node/admin/handle_limits.c \
-	src/node/admin/handle_members.c \
-	src/node/admin/handle_monitor.c \
-	src/node/admin/handle_node_init.c \
-	src/node/admin/handle_node_join.c \
-	src/node/admin/handle_node_key.c \
-	src/node/admin/handle_node_rekey.c \
-	src/node/admin/handle_node_status.c \
-	src/node/admin/handle_node_unlock.c \
-	src/node/admin/handle_partition.c \
-	src/node/admin/handle_partition_init.c \
-	src/node/admin/handle_placement.c \
-	src/node/admin/handle_record_restore.c \
-	src/node/admin/handle_renew.c \
-	src/node/admin/handle_rules.c \
-	src/node/admin/handle_token.c \
-	src/node/admin/handle_trash.c \
-	src/node/admin/handle_unlock_policy.c \
-	src/node/admin/handle_unlock_share.c \
-	src/node/admin/handle_usage.c \
-	src/node/admin/handle_zeroize.c \
 	src/node/admin/handlers.h \
-	src/node/admin/join_attempt.c src/node/admin/join_attempt.h \
-	src/node/admin/introduce.c src/node/admin/introduce.h \
-	src/node/admin/join_client.c src/node/admin/join_client.h \
-	src/node/admin/member_ask.c src/node/admin/member_ask.h \
-	src/node/admin/member_query.c src/node/admin/member_query.h \
-	src/node/admin/node_state.h \
-	src/node/admin/partition_info.c src/node/admin/partition_info.h \
-	src/node/admin/wipe.c src/node/admin/wipe.h \
-	src/node/admin/witness_renew.c src/node/admin/witness_renew.h \
-	src/node/admin/witness_signature.c src/node/admin/witness_signature.h \
 	src/node/approval/asker.c src/node/approval/asker.h \
 	src/node/approval/expire.c src/node/approval/expire.h \
 	src/node/approval/gate.c src/node/approval/gate.h \
@@ -87,6 +46,12 @@ libqh_node_a_SOURCES = \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
 	src/node/change/room.c src/node/change/room.h \
 	src/node/change/turns.c src/node/change/turns.h \
+	src/node/cluster/handle_backup.c \
+	src/node/cluster/handle_cluster.c \
+	src/node/cluster/handle_endpoints.c \
+	src/node/cluster/handle_limits.c \
+	src/node/cluster/handle_members.c \
+	src/node/cluster/handle_placement.c \
 	src/node/control/change_list.c src/node/control/change_list.h \
 	src/node/control/change_list_private.h \
 	src/node/control/control.c src/node/control/control.h \
@@ -165,6 +130,19 @@ libqh_node_a_SOURCES = \
 	src/node/login/sealed_pin.c src/node/login/sealed_pin.h \
 	src/node/login/ticket_judge.c src/node/login/ticket_judge.h \
 	src/node/login/user_list.c src/node/login/user_list.h \
+	src/node/member/candidates.c src/node/member/candidates.h \
+	src/node/member/handle_join.c \
+	src/node/member/handle_node_init.c \
+	src/node/member/handle_node_join.c \
+	src/node/member/handle_node_status.c \
+	src/node/member/handle_token.c \
+	src/node/member/join_attempt.c src/node/member/join_attempt.h \
+	src/node/member/introduce.c src/node/member/introduce.h \
+	src/node/member/join_client.c src/node/member/join_client.h \
+	src/node/member/member_query.c src/node/member/member_query.h \
+	src/node/member/node_state.h \
+	src/node/member/witness_renew.c src/node/member/witness_renew.h \
+	src/node/member/witness_signature.c src/node/member/witness_signature.h \
 	src/node/object/edits.c src/node/object/edits.h \
 	src/node/object/handle_find.c \
 	src/node/object/handle_hand_out.c \
@@ -193,6 +171,15 @@ libqh_node_a_SOURCES = \
 	src/node/object/to_trash.c src/node/object/to_trash.h \
 	src/node/object/use_batch.c src/node/object/use_batch.h \
 	src/node/object/use_kind.h \
+	src/node/oversight/handle_approval.c \
+	src/node/oversight/handle_audit.c \
+	src/node/oversight/handle_monitor.c \
+	src/node/oversight/handle_usage.c \
+	src/node/partition/handle_partition.c \
+	src/node/partition/handle_partition_init.c \
+	src/node/partition/handle_rules.c \
+	src/node/partition/partition_info.c src/node/partition/partition_info.h \
+	src/node/partition/wipe.c src/node/partition/wipe.h \
 	src/node/port/busy_poll.c src/node/port/busy_poll.h \
 	src/node/port/conn.c src/node/port/conn.h \
 	src/node/port/conn_post.c \
@@ -226,6 +213,19 @@ libqh_node_a_SOURCES = \
 	src/node/request/successor.c src/node/request/successor.h \
 	src/node/request/used_keys.c src/node/request/used_keys.h \
 	src/node/request/workers.c src/node/request/workers.h \
+	src/node/trash/bring_back.c src/node/trash/bring_back.h \
+	src/node/trash/bring_back_answer.c \
+	src/node/trash/bring_back_name.c src/node/trash/bring_back_name.h \
+	src/node/trash/bring_back_state.h \
+	src/node/trash/handle_record_restore.c \
+	src/node/trash/handle_trash.c \
+	src/node/trash/handle_zeroize.c \
+	src/node/unlock/handle_node_key.c \
+	src/node/unlock/handle_node_rekey.c \
+	src/node/unlock/handle_node_unlock.c \
+	src/node/unlock/handle_unlock_policy.c \
+	src/node/unlock/handle_unlock_share.c \
+	src/node/unlock/member_ask.c src/node/unlock/member_ask.h \
 	src/node/usage/anchor.c src/node/usage/anchor.h \
 	src/node/usage/counts.c src/node/usage/counts.h \
 	src/node/usage/entry.h \

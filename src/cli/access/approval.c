@@ -9,7 +9,7 @@
 #include "base/duration.h"
 #include "base/paste.h"
 #include "cli/core/ask.h"
-#include "cli/core/cluster_state.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/core/node_socket.h"
 #include "cli/login/signer.h"
 #include "cli/object/find.h"

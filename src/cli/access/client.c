@@ -9,7 +9,7 @@
 #include "cli/checkup/checkup.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "health/verdict.h"
 
 #define ENDPOINT_ROOM (CONFIG_HOST_LENGTH_MAX + 16u)

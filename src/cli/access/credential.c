@@ -6,7 +6,7 @@
 #include "base/duration.h"
 #include "cli/core/ask.h"
 #include "cli/core/pemfile.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "cli/login/manager.h"
 #include "hsm/access_key.h"
 #include "hsm/bearer.h"

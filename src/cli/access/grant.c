@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/core/ask.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 
 #define TEXT_ROOM 1024u /* bytes */
 #define PARTITION_ROLES \

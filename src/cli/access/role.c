@@ -8,13 +8,13 @@
 #include "base/duration.h"
 #include "base/limits.h"
 #include "cli/core/ask.h"
-#include "cli/core/backup_input.h"
-#include "cli/core/cluster_state.h"
+#include "cli/shares/backup_input.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/core/early.h"
 #include "cli/core/node_socket.h"
-#include "cli/core/share_input.h"
+#include "cli/shares/share_input.h"
 #include "cli/login/manager.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "hsm/formats.h"
 
 /* Parse --role, which must be a role of a partition or, with @or_so, the security officer. */

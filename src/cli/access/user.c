@@ -6,8 +6,8 @@
 #include "base/limits.h"
 #include "cli/core/ask.h"
 #include "cli/core/early.h"
-#include "cli/core/share_input.h"
-#include "cli/core/unreached.h"
+#include "cli/shares/share_input.h"
+#include "cli/reach/unreached.h"
 #include "cli/login/manager.h"
 #include "cli/login/signer.h"
 

@@ -10,10 +10,10 @@
 #include "cli/backup/part.h"
 #include "cli/backup/restore.h"
 #include "cli/backup/verify.h"
-#include "cli/core/cluster_state.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/core/outfile.h"
-#include "cli/core/share_input.h"
-#include "cli/core/share_sheets.h"
+#include "cli/shares/share_input.h"
+#include "cli/shares/share_sheets.h"
 #include "crypto/recovery/backup_file.h"
 
 /* ---- the recovery secret ---- */

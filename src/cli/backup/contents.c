@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/backup/plan.h"
-#include "cli/core/backup_input.h"
+#include "cli/shares/backup_input.h"
 #include "cli/object/describe.h"
 #include "cli/object/listing.h"
 

@@ -15,7 +15,7 @@
 #include "base/os/file.h"
 #include "base/os/stream.h"
 #include "cli/backup/keep.h"
-#include "cli/core/cluster_state.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/term/newfile.h"
 #include "cli/term/progress.h"
 #include "crypto/recovery/backup_file.h"

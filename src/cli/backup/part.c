@@ -7,9 +7,9 @@
 
 #include "cli/backup/ask.h"
 #include "cli/backup/plan.h"
-#include "cli/core/backup_input.h"
-#include "cli/core/cluster_state.h"
-#include "cli/core/share_input.h"
+#include "cli/shares/backup_input.h"
+#include "cli/reach/cluster_state.h"
+#include "cli/shares/share_input.h"
 #include "cli/object/returned.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"

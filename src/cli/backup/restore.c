@@ -3,8 +3,8 @@
 
 #include <inttypes.h>
 
-#include "cli/core/backup_input.h"
-#include "cli/core/offline.h"
+#include "cli/shares/backup_input.h"
+#include "cli/local/offline.h"
 
 static void say_what_follows(const struct cli *cli, const struct backup_input *input,
                              const json_t *done)

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "cli/core/backup_input.h"
+#include "cli/shares/backup_input.h"
 
 static json_t *partitions_json(const struct backup_input *input)
 {

@@ -6,7 +6,7 @@
 
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
-#include "cli/core/cluster_state.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/core/ask.h"
 #include "cli/status/gather.h"
 #include "cli/status/view.h"

@@ -4,8 +4,8 @@
 #include "base/limits.h"
 #include "cli/cluster/join_token.h"
 #include "cli/core/node_socket.h"
-#include "cli/core/offline.h"
-#include "cli/core/share_sheets.h"
+#include "cli/local/offline.h"
+#include "cli/shares/share_sheets.h"
 #include "cli/status/check.h"
 
 /* ---- node ---- */

@@ -1,6 +1,6 @@
 /* `quadhsm node check`: looks at data directories of stopped nodes. quadhsmd reads them. */
 #include "cli/cluster/commands.h"
-#include "cli/core/offline.h"
+#include "cli/local/offline.h"
 
 /* Without an argument the directory is that of the configuration. */
 static const char *name_of(const struct cli *cli, size_t index)

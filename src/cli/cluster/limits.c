@@ -3,7 +3,7 @@
 
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
-#include "cli/core/cluster_state.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/status/gather.h"
 #include "cli/status/view.h"
 #include "hsm/formats.h"

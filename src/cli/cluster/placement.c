@@ -7,7 +7,7 @@
 #include "base/explain.h"
 #include "cli/cluster/commands.h"
 #include "cli/cluster/preview.h"
-#include "cli/core/cluster_state.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/term/progress.h"
 #include "health/roster.h"
 

@@ -4,7 +4,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "cli/core/cluster_state.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/status/fill.h"
 #include "cli/term/progress.h"
 

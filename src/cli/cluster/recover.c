@@ -1,7 +1,7 @@
 /* `quadhsm cluster recover` forces a new cluster from one stopped node. The daemon does the work,
  * because this command has no libraft. */
 #include "cli/cluster/commands.h"
-#include "cli/core/offline.h"
+#include "cli/local/offline.h"
 
 static QH_RESULT ask_daemon(const struct cli *cli, const char *mode, json_t **ret_answer)
 {

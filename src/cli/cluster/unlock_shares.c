@@ -8,9 +8,9 @@
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
-#include "cli/core/share_input.h"
-#include "cli/core/share_sheets.h"
-#include "cli/core/unreached.h"
+#include "cli/shares/share_input.h"
+#include "cli/shares/share_sheets.h"
+#include "cli/reach/unreached.h"
 
 /* ---- the policy ---- */
 

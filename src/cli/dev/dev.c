@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/os/ssh.h"
-#include "cli/core/installed.h"
+#include "cli/local/installed.h"
 
 static void say_node(const struct dev *dev, const struct dev_node *node)
 {

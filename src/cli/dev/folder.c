@@ -14,7 +14,7 @@
 #include "base/os/folder.h"
 #include "base/os/ssh.h"
 #include "base/os/system.h"
-#include "cli/core/installed.h"
+#include "cli/local/installed.h"
 #include "cli/dev/dev.h"
 #include "client/api/credential.h"
 

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "base/cryptoki.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "cli/object/trash.h"
 #include "cli/use/usekey.h"
 

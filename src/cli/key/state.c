@@ -6,7 +6,7 @@
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "cli/use/usekey.h"
 
 #define TAGS_MAX (QUADHSM_TAGS_SIZE_MAX / 6u + OPTIONS_VALUES_MAX) /* a tag has 6 bytes or more */

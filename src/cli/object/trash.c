@@ -9,7 +9,7 @@
 #include "base/clock.h"
 #include "base/os/thread.h"
 #include "cli/core/ask.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "cli/object/trash_private.h"
 #include "cli/term/progress.h"
 #include "client/api/client.h"

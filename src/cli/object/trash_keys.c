@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "cli/object/returned.h"
 #include "cli/object/trash.h"
 #include "cli/object/trash_private.h"

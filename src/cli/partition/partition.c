@@ -7,7 +7,7 @@
 #include "base/duration.h"
 #include "base/limits.h"
 #include "cli/core/cli.h"
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 #include "cli/object/listing.h"
 #include "cli/object/trash.h"
 #include "cli/partition/rules.h"

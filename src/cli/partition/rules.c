@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/core/share_input.h"
+#include "cli/shares/share_input.h"
 #include "cli/partition/rules_text.h"
 
 /* ---- options ---- */

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/distance.h"
 #include "base/resolver.h"
-#include "cli/core/cluster_state.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/core/parallel.h"
 #include "cli/status/fill.h"
 #include "client/api/client.h"

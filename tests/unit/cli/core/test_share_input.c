@@ -1,5 +1,5 @@
 /* Tests how commands read the owner's secrets: whole or in shares, from files. */
-#include "cli/core/share_input.h"
+#include "cli/shares/share_input.h"
 
 #include <sodium.h>
 #include <stdio.h>

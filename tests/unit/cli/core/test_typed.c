@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "cli/cluster/join_token.h"
-#include "cli/core/share_input.h"
+#include "cli/shares/share_input.h"
 #include "crypto/recovery/paper.h"
 #include "hsm/join_token.h"
 #include "tests/lib/test.h"

@@ -1,5 +1,5 @@
 /* Tests how the cluster's state shows the nodes that a change has not reached yet. */
-#include "cli/core/unreached.h"
+#include "cli/reach/unreached.h"
 
 #include <stdlib.h>
 #include <string.h>

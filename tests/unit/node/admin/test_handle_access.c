@@ -1,7 +1,7 @@
 /* Tests that granting and denying a client's access takes effect at once, also for running
  * applications. */
 #include "base/clock.h"
-#include "node/admin/access.h"
+#include "node/access/access.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
 #define PO (1u << HSM_ROLE_PO)

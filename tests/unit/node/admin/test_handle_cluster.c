@@ -1,6 +1,6 @@
 /* Tests removing, replacing and draining nodes. The tests fill in the membership directly. */
 #include "hsm/join_token.h"
-#include "node/admin/node_state.h"
+#include "node/member/node_state.h"
 #include "node/jobs/membership.h"
 #include "tests/unit/fixture/admin_fixture.h"
 

@@ -1,7 +1,7 @@
 /* Tests C_InitToken: the PIN, which data is deleted or kept, claims, and the state after an
  * interruption. */
 #include "hsm/object.h"
-#include "node/admin/wipe.h"
+#include "node/partition/wipe.h"
 #include "node/view/keycache.h"
 #include "tests/unit/fixture/admin_fixture.h"
 

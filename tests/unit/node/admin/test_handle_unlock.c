@@ -5,7 +5,7 @@
 #include "crypto/pki/pki.h"
 #include "crypto/recovery/shamir.h"
 #include "node/admin/admin.h"
-#include "node/admin/witness_signature.h"
+#include "node/member/witness_signature.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/unlock_shares.h"
 #include "tests/unit/fixture/admin_fixture.h"

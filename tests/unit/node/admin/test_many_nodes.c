@@ -1,7 +1,7 @@
 /* Tests the work that grows with the nodes, in a cluster of one voter and NODES_MAX - 1 replicas.
  */
 #include "hsm/formats.h"
-#include "node/admin/member_query.h"
+#include "node/member/member_query.h"
 #include "node/audit/members.h"
 #include "node/jobs/formats.h"
 #include "node/life/zeroize_report.h"

@@ -1,0 +1,80 @@
+/* Runs quadhsmd on a stopped node's data. See offline.h. */
+#include "cli/local/offline.h"
+
+#include "base/key_name.h"
+#include "base/os/process_run.h"
+#include "cli/local/installed.h"
+
+/* Why the last offline_ask() has failed, or "" if the daemon has said why. */
+static char problem[PROCESS_ERR_ROOM + 512];
+
+static enum qh_err judge(const struct cli *cli, const struct process_run *run, enum qh_err err)
+{
+    const char *daemon = options_text(&cli->options, "daemon");
+
+    problem[0] = '\0';
+    if (err == QH_ENOTFOUND && daemon == NULL) {
+        (void)snprintf(problem, sizeof problem,
+                       "quadhsmd was not found: run this on the node's machine, or give its path "
+                       "with --daemon");
+    } else if (err != QH_OK) {
+        (void)snprintf(
+            problem, sizeof problem,
+            "%.200s cannot be run (%s): give the path of the program quadhsmd with --daemon",
+            daemon != NULL ? daemon : "quadhsmd",
+            run->err[0] != '\0' ? run->err : "it is missing or not executable");
+    } else if (run->status != 1) {
+        (void)snprintf(problem, sizeof problem,
+                       "%.200s has ended with status %d and without an answer: check that it is "
+                       "quadhsmd, in the version of this command",
+                       run->arguments.list[0], run->status);
+    }
+    return err == QH_OK                             ? QH_EREFUSED
+           : err == QH_ENOTFOUND || err == QH_EPERM ? QH_ENOTFOUND
+                                                    : QH_ESYSTEM;
+}
+
+QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct bytes input,
+                      json_t **ret_answer)
+{
+    const char *config = options_text(&cli->options, "config");
+    char daemon[PATH_MAX];
+    struct process_run run = {
+        .arguments.list = {daemon, "--config", config != NULL ? config : OFFLINE_CONFIG},
+        .inputs = {{.base = input.base, .size = input.size}},
+        .input_count = 1,
+        .inherits_input = input.size == 0,
+        .errors = PROCESS_ERRORS_SHOWN};
+    enum qh_err err;
+
+    if (!installed_daemon(options_text(&cli->options, "daemon"), daemon)) {
+        return judge(cli, &run, QH_ENOTFOUND);
+    }
+    arguments_add_all(&run.arguments, options);
+    err = process_run(&run, PROCESS_FOREVER);
+    *ret_answer = err == QH_OK && run.status == 0 ? json_loads(run.out, 0, NULL) : NULL;
+    err = *ret_answer != NULL ? QH_OK : judge(cli, &run, err);
+    process_run_close(&run);
+    return err;
+}
+
+int offline_fail(struct cli *cli, enum qh_err err, const char *what)
+{
+    if (problem[0] == '\0' && !cli->output.json) {
+        (void)fprintf(cli->output.err, "quadhsm: %s failed: see the message of quadhsmd above\n",
+                      what);
+        return (int)output_exit_status(err);
+    }
+    return output_fail(&cli->output, err,
+                       problem[0] != '\0' ? problem : "see the message of quadhsmd above", "%s",
+                       what);
+}
+
+void offline_say_skips(const struct cli *cli)
+{
+    output_say(&cli->output,
+               "the next rotation of each key with a name skips %u version numbers, and one more "
+               "for each period that its schedule has missed, because lost versions may have them. "
+               "`quadhsm backup restore-key` brings such versions back from a newer backup",
+               KEY_NAME_MARGIN);
+}

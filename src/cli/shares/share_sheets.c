@@ -1,0 +1,302 @@
+/* Writes and reads the files that hold shares. */
+#include "cli/shares/share_sheets.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cli/reach/cluster_state.h"
+#include "cli/core/outfile.h"
+#include "cli/shares/share_input.h"
+#include "cli/term/newfile.h"
+
+#define HEAD_ROOM 768u
+
+int share_sheets_numbers(struct cli *cli, unsigned *ret_needed, unsigned *ret_count)
+{
+    unsigned needed = options_number(&cli->options, "need", 0);
+    unsigned count = options_number(&cli->options, "of", 0);
+
+    if ((needed == 0) != (count == 0)) {
+        return output_misuse(&cli->output, "shares need both numbers: --need M --of N");
+    }
+    if (needed > count) {
+        return output_misuse(&cli->output, "%u shares cannot be needed if there are %u", needed,
+                             count);
+    }
+    *ret_needed = needed;
+    *ret_count = count;
+    return EXIT_DONE;
+}
+
+int share_sheets_cluster(struct cli *cli, char ret_name[BACKUP_FILE_NAME_ROOM])
+{
+    ANSWER_SCOPED Quadhsm__Response *response = NULL;
+    enum qh_err err = cluster_state_ask(cli->handle, &response);
+
+    if (err != QH_OK) {
+        return cli_fail(cli, (int)err, "asking for the cluster's name");
+    }
+    (void)snprintf(ret_name, BACKUP_FILE_NAME_ROOM, "%s", response->cluster->cluster_name);
+    return EXIT_DONE;
+}
+
+/* The caller frees the result, which is NULL if memory runs out. */
+static char *path_of(const struct cli *cli, unsigned number)
+{
+    char *path;
+
+    return asprintf(&path, "%s/share-%u.txt", options_text(&cli->options, "out"), number) >= 0
+               ? path
+               : NULL;
+}
+
+static int write_head(char ret_head[HEAD_ROOM], const struct shamir_head *head, unsigned count,
+                      const char *cluster)
+{
+    bool unlocks = head->kind == SHAMIR_UNLOCK;
+    char id[RECOVERY_ID_ROOM], safe[128];
+
+    recovery_id_text(head->id, id);
+    output_safe(cluster, strlen(cluster), safe, sizeof safe);
+    return snprintf(ret_head, HEAD_ROOM,
+                    "# Share %u of %u of the %s %s of the Quadhsm cluster %s\n"
+                    "# Any %u of these shares together %s\n"
+                    "# Print this share or copy it to a safe place of its own, then delete the "
+                    "file.\n"
+                    "# No node has a copy.\n",
+                    head->number, count, unlocks ? "unlock secret" : "recovery secret", id, safe,
+                    head->needed,
+                    unlocks ? "unlock a node: quadhsm node unlock --share FILE"
+                            : "open the cluster's backups: --recovery FILE, once for each share");
+}
+
+static int write_share(struct cli *cli, const struct secret *share, unsigned count,
+                       const char *cluster)
+{
+    SECRET_SCOPED struct secret *lines = NULL;
+    struct staged file;
+    struct shamir_head head = {.number = 0};
+    char text[HEAD_ROOM];
+    char *path;
+    int status;
+    enum qh_err err = shamir_look((struct bytes){secret_view(share), secret_size(share)}, &head);
+
+    if (err == QH_OK) {
+        err = shamir_write(share, &lines);
+    }
+    path = path_of(cli, head.number);
+    if (err != QH_OK || path == NULL) {
+        free(path);
+        return output_fail(&cli->output, err != QH_OK ? err : QH_ENOMEM, NULL, "making the shares");
+    }
+    status = outfile_new_begin(&file, &cli->output, path);
+    if (status == EXIT_DONE) {
+        int length = write_head(text, &head, count, cluster);
+
+        status = outfile_new_write(&file, &cli->output,
+                                   (struct bytes){(const uint8_t *)text, (size_t)length});
+    }
+    if (status == EXIT_DONE) {
+        status = outfile_new_write(&file, &cli->output,
+                                   (struct bytes){secret_view(lines), secret_size(lines)});
+    }
+    if (status == EXIT_DONE) {
+        status = outfile_new_commit(&file, &cli->output);
+    }
+    outfile_new_close(&file);
+    free(path);
+    return status;
+}
+
+static void remove_shares(const struct cli *cli)
+{
+    for (unsigned i = 1; i <= SHAMIR_SHARES_MAX; i++) {
+        char *path = path_of(cli, i);
+
+        (void)(path != NULL && unlink(path));
+        free(path);
+    }
+    (void)rmdir(options_text(&cli->options, "out"));
+}
+
+int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
+                       unsigned needed, unsigned count, const char *cluster)
+{
+    const char *folder = options_text(&cli->options, "out");
+    struct secret *shares[SHAMIR_SHARES_MAX] = {NULL};
+    enum qh_err err = shamir_make(kind, secret, needed, count, shares);
+    int status = EXIT_DONE;
+
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, NULL, "making the shares");
+    }
+    if (outfile_make_folder(folder) != 0) {
+        status = output_fail(
+            &cli->output, err_from_errno(errno),
+            errno == EEXIST
+                ? "it exists already, and nothing is overwritten: name another folder with --out"
+                : strerror(errno),
+            "making the folder %s", folder);
+    } else {
+        /* The first share is written last, so it shows that the folder is complete. */
+        for (unsigned i = count; i > 0 && status == EXIT_DONE; i--) {
+            status = write_share(cli, shares[i - 1], count, cluster);
+        }
+        if (status != EXIT_DONE) {
+            remove_shares(cli);
+        }
+    }
+    for (unsigned i = 0; i < count; i++) {
+        secret_free(shares[i]);
+    }
+    return status;
+}
+
+static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
+                     struct shamir_set *set)
+{
+    SECRET_SCOPED struct secret *share = NULL;
+    SECRET_SCOPED struct secret *whole = NULL;
+    struct share_input input;
+    const char *detail = "it has no share";
+    int status = share_input_open(cli, path, &input);
+    enum qh_err err = QH_EMALFORMED;
+
+    if (status == EXIT_DONE) {
+        status = share_input_next(cli, &input, &share, &whole);
+    }
+    share_input_close(&input);
+    if (status == EXIT_DONE && share != NULL) {
+        err = shamir_set_add(set, kind, (struct bytes){secret_view(share), secret_size(share)},
+                             &detail);
+    }
+    return status != EXIT_DONE || err == QH_OK
+               ? status
+               : output_fail(&cli->output, err, detail, "reading %s", path);
+}
+
+static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
+                      struct shamir_set *set)
+{
+    char *path = path_of(cli, number);
+    int status = path != NULL ? read_file(cli, path, kind, set)
+                              : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
+
+    free(path);
+    return status;
+}
+
+static bool is_missing(const struct cli *cli, unsigned number)
+{
+    char *path = path_of(cli, number);
+    bool missing = path != NULL && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
+
+    free(path);
+    return missing;
+}
+
+/* The cluster and its officers are told the numbers of the options, so these must be true. */
+static int check_numbers(struct cli *cli, unsigned needed)
+{
+    unsigned wanted = options_number(&cli->options, "of", 0);
+    unsigned count = 0, first_missing = 0;
+    char detail[200];
+
+    for (unsigned i = SHAMIR_SHARES_MAX; i > 0; i--) {
+        if (is_missing(cli, i)) {
+            first_missing = i;
+        } else {
+            count++;
+        }
+    }
+    if (needed == options_number(&cli->options, "need", 0) && count == wanted &&
+        (first_missing == 0 || first_missing > count)) {
+        return EXIT_DONE;
+    }
+    (void)snprintf(detail, sizeof detail,
+                   "it has %u shares, of which %u are needed: give --need and --of as in the first "
+                   "call, and keep all files until the command has finished",
+                   count, needed);
+    return output_fail(&cli->output, QH_EINVAL, detail, "continuing with %s",
+                       options_text(&cli->options, "out"));
+}
+
+static int check_complete(struct cli *cli)
+{
+    return is_missing(cli, 1)
+               ? output_fail(&cli->output, QH_ENOTFOUND,
+                             "the file is not there; if the command was interrupted before it "
+                             "wrote this file, the cluster "
+                             "has not changed: run it with a new folder and without --again",
+                             "%s/share-1.txt", options_text(&cli->options, "out"))
+               : EXIT_DONE;
+}
+
+int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret)
+{
+    struct shamir_set set = {0};
+    int status = check_complete(cli);
+    enum qh_err err;
+
+    if (status == EXIT_DONE) {
+        status = read_share(cli, 1, kind, &set);
+    }
+    if (status == EXIT_DONE) {
+        status = check_numbers(cli, set.head.needed);
+    }
+    /* Also the shares that are not needed now must be intact. */
+    for (unsigned i = 2; status == EXIT_DONE && i <= options_number(&cli->options, "of", 0); i++) {
+        status = read_share(cli, i, kind, &set);
+    }
+    if (status == EXIT_DONE) {
+        err = shamir_set_join(&set, ret_secret);
+        status = err == QH_OK ? EXIT_DONE
+                              : output_fail(&cli->output, err == QH_EPIN ? QH_ECORRUPT : err, NULL,
+                                            "putting the shares of %s together",
+                                            options_text(&cli->options, "out"));
+    }
+    shamir_set_close(&set);
+    return status;
+}
+
+int share_sheets_check(const struct cli *cli)
+{
+    return options_flag(&cli->options, "again")
+               ? EXIT_DONE
+               : outfile_check_name(cli, "nothing is overwritten: give another name with --out, or "
+                                         "add --again to finish the command that wrote it");
+}
+
+static bool is_refusal(enum qh_err err)
+{
+    return err == QH_EEXIST || err == QH_EPERM || err == QH_EREFUSED || err == QH_EUNSUPPORTED ||
+           err == QH_ENOQUORUM;
+}
+
+int share_sheets_fail(struct cli *cli, enum qh_err err, const char *what)
+{
+    const char *out = options_text(&cli->options, "out");
+    char text[HEAD_ROOM];
+    const struct cli_advice advice[] = {{err, text}, {QH_OK, NULL}};
+    int status;
+
+    if (is_refusal(err) && !options_flag(&cli->options, "again")) {
+        remove_shares(cli);
+        (void)unlink(out);
+        return cli_fail(cli, (int)err, "%s", what);
+    }
+    (void)snprintf(
+        text, sizeof text,
+        err == QH_EAPPROVAL
+            ? "keep %.200s. When officers have approved it, run the same command with --again"
+            : "keep %.200s, because the cluster may depend on it. To finish, run the same "
+              "command with --again",
+        out);
+    cli->advice = advice;
+    status = cli_fail(cli, (int)err, "%s", what);
+    cli->advice = NULL;
+    return status;
+}

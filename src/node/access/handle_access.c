@@ -1,0 +1,419 @@
+/* Changes which partitions and roles a client may use. */
+#include <string.h>
+
+#include "base/explain.h"
+#include "hsm/formats.h"
+#include "node/access/access.h"
+#include "node/admin/admin.h"
+#include "node/admin/handlers.h"
+#include "node/login/role_record.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+#define NO_ROLE (1u << HSM_ROLE_NONE)
+
+const uint8_t access_nowhere[PARTITION_ID_SIZE];
+
+static const char out_of_memory[] = "the node is out of memory: ask another one";
+static const char last_officer[] =
+    "it is the last administrator that can be the officer of the partition, and nobody else could "
+    "set PINs there: grant the partition to another administrator first";
+static const char last_of_all[] =
+    "it is the last administrator that may use every partition, also those that are made later: "
+    "enroll another one first, with quadhsm client enroll --admin";
+
+/* ---- a client's access, as a list ---- */
+
+/* The part of a client's record that this file changes. */
+struct access {
+    bool everywhere; /* all partitions, including future ones, with everywhere_roles */
+    unsigned everywhere_roles;
+    unsigned count;
+    uint8_t partitions[PARTITIONS_MAX][PARTITION_ID_SIZE];
+    unsigned roles[PARTITIONS_MAX];
+};
+
+/* Deleted partitions are left out. */
+static void access_read(const struct directory *directory, const struct directory_client *client,
+                        struct access *ret_access)
+{
+    *ret_access = (struct access){.everywhere = client->partition_count == 0,
+                                  .everywhere_roles = client->roles[0]};
+    for (unsigned i = 0; i < client->partition_count; i++) {
+        if (directory_partition(directory, client->partitions[i]) != NULL) {
+            memcpy(ret_access->partitions[ret_access->count], client->partitions[i],
+                   PARTITION_ID_SIZE);
+            ret_access->roles[ret_access->count++] = client->roles[i];
+        }
+    }
+}
+
+static void access_add(struct access *access, const uint8_t *partition, unsigned roles)
+{
+    memcpy(access->partitions[access->count], partition, PARTITION_ID_SIZE);
+    access->roles[access->count++] = roles;
+}
+
+/* Replace access to every partition by an explicit list of the existing partitions. */
+static void access_spell_out(const struct directory *directory, struct access *access)
+{
+    for (unsigned i = 0; access->everywhere && i < directory->partition_count; i++) {
+        access_add(access, directory->partitions[i].id, access->everywhere_roles);
+    }
+    access->everywhere = false;
+}
+
+static void access_remove(struct access *access, unsigned index)
+{
+    access->count--;
+    for (unsigned i = index; i < access->count; i++) {
+        memcpy(access->partitions[i], access->partitions[i + 1], PARTITION_ID_SIZE);
+        access->roles[i] = access->roles[i + 1];
+    }
+}
+
+/* Errors: QH_ELIMIT. */
+static QH_RESULT access_set(struct access *access, const uint8_t *partition, unsigned roles)
+{
+    unsigned index = 0;
+
+    while (index < access->count &&
+           memcmp(access->partitions[index], partition, PARTITION_ID_SIZE) != 0) {
+        index++;
+    }
+    if (index < access->count && roles == 0) {
+        access_remove(access, index);
+    } else if (index < access->count) {
+        access->roles[index] = roles;
+    } else if (access->count == PARTITIONS_MAX) {
+        return explain_limit(NULL, "a client has at most %u partitions: deny it another one first",
+                             PARTITIONS_MAX);
+    } else if (roles != 0) {
+        access_add(access, partition, roles);
+    }
+    return QH_OK;
+}
+
+static bool access_is_limited(const struct access *access)
+{
+    bool limited = access->everywhere && access->everywhere_roles != DIRECTORY_ROLES;
+
+    for (unsigned i = 0; i < access->count; i++) {
+        limited = limited || access->roles[i] != DIRECTORY_ROLES;
+    }
+    return limited;
+}
+
+/* ---- the answer ---- */
+
+/* Report a client without partitions as "(none)". An empty list would mean every partition, also to
+ * commands that do not know roles. */
+static QH_RESULT tell_none(Quadhsm__ClientInfo *info)
+{
+    info->partitions[0] = wire_string("(none)");
+    info->roles[0] = NO_ROLE;
+    info->n_partitions = info->partitions[0] != NULL;
+    info->n_roles = 1;
+    return info->partitions[0] != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static QH_RESULT tell(const struct directory *directory, const struct access *access,
+                      Quadhsm__ClientInfo *info)
+{
+    info->partitions = wire_zalloc((access->count + 1) * sizeof(char *));
+    info->roles = wire_zalloc((access->count + 1) * sizeof(uint32_t));
+    if (info->partitions == NULL || info->roles == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; i < access->count; i++) {
+        const struct directory_partition *partition =
+            directory_partition(directory, access->partitions[i]);
+
+        info->partitions[i] = wire_string(partition->name);
+        if (info->partitions[i] == NULL) {
+            return QH_ENOMEM;
+        }
+        info->n_partitions++;
+        info->roles[info->n_roles++] = access->roles[i];
+    }
+    if (access->everywhere) {
+        info->roles[info->n_roles++] = access->everywhere_roles;
+    }
+    return access->everywhere || access->count > 0 ? QH_OK : tell_none(info);
+}
+
+static QH_RESULT add_info(const struct directory *directory, const struct directory_client *client,
+                          const struct access *access, Quadhsm__ClientInfoList *list)
+{
+    Quadhsm__ClientInfo *info = wire_message_new(&quadhsm__client_info__descriptor);
+
+    if (info == NULL) {
+        return QH_ENOMEM;
+    }
+    list->clients[list->n_clients++] = info;
+    info->name = wire_string(client->name);
+    info->client = wire_bytes((struct bytes){client->id, CLIENT_ID_SIZE});
+    info->fingerprint = wire_bytes((struct bytes){client->fingerprint, FINGERPRINT_SIZE});
+    info->admin = client->admin;
+    info->monitor = client->monitor;
+    info->gateway = client->gateway;
+    info->enrolled_unix_s = client->enrolled_unix_s;
+    return info->name != NULL && info->client.data != NULL && info->fingerprint.data != NULL
+               ? tell(directory, access, info)
+               : QH_ENOMEM;
+}
+
+QH_RESULT access_add_client(const struct directory *directory,
+                            const struct directory_client *client, Quadhsm__ClientInfoList *list)
+{
+    struct access access;
+
+    access_read(directory, client, &access);
+    return add_info(directory, client, &access, list);
+}
+
+static QH_RESULT answer(struct request *request, const struct directory_client *client,
+                        const struct access *before, const struct access *after)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    Quadhsm__ClientInfoList *list =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENTS);
+    enum qh_err err;
+
+    if (list == NULL) {
+        return QH_ENOMEM;
+    }
+    list->clients = wire_zalloc(2 * sizeof(Quadhsm__ClientInfo *));
+    err = list->clients != NULL ? add_info(directory, client, before, list) : QH_ENOMEM;
+    return err == QH_OK ? add_info(directory, client, after, list) : err;
+}
+
+/* ---- checks ---- */
+
+/* Can another administrator be the officer of @partition? Such an administrator must remain,
+ * because only it can set the officer's PIN. A NULL @partition stands for future partitions. */
+static bool other_admin(const struct directory *directory, const struct directory_client *client,
+                        const uint8_t *partition)
+{
+    for (unsigned i = 0; i < directory->client_count; i++) {
+        const struct directory_client *other = &directory->clients[i];
+        unsigned roles = other->partition_count == 0 ? other->roles[0]
+                         : partition != NULL         ? directory_client_roles(other, partition)
+                                                     : 0;
+
+        if (other != client && other->admin && (roles & (1u << HSM_ROLE_PO)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static QH_RESULT check_officer(const struct directory *directory,
+                               const struct directory_client *client, const struct access *before,
+                               const struct access *after, const uint8_t *partition,
+                               unsigned roles_after, const char **ret_detail)
+{
+    const unsigned officer = 1u << HSM_ROLE_PO;
+    unsigned roles_before = directory_client_roles(client, partition);
+
+    if (!client->admin) {
+        return QH_OK;
+    }
+    if ((roles_before & officer) != 0 && (roles_after & officer) == 0 &&
+        !other_admin(directory, client, partition)) {
+        *ret_detail = last_officer;
+        return QH_EREFUSED;
+    }
+    if (before->everywhere && !after->everywhere && (before->everywhere_roles & officer) != 0 &&
+        !other_admin(directory, client, NULL)) {
+        *ret_detail = last_of_all;
+        return QH_EREFUSED;
+    }
+    return QH_OK;
+}
+
+/* ---- the change ---- */
+
+static unsigned new_roles(const Quadhsm__ClientAccess *message, unsigned old)
+{
+    unsigned named = message->roles != 0 ? message->roles : DIRECTORY_ROLES;
+
+    if (message->change == QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY) {
+        return old & ~named;
+    }
+    return old == DIRECTORY_ROLES ? named : old | named;
+}
+
+struct plan {
+    const struct directory_client *client;
+    struct access before, after;
+    bool changes;
+};
+
+static QH_RESULT find(const struct directory *directory, const Quadhsm__ClientAccess *message,
+                      const struct directory_client **ret_client,
+                      const struct directory_partition **ret_partition, const char **ret_detail)
+{
+    *ret_client = directory_client_by_name(directory, message->name);
+    *ret_partition = directory_partition_by_name(directory, message->partition);
+    if (*ret_client != NULL && (*ret_client)->monitor) {
+        *ret_detail = "this client only monitors the cluster: enroll another one for partitions";
+        return QH_EREFUSED;
+    }
+    if (*ret_client == NULL) {
+        *ret_detail = "there is no client of this name: see quadhsm client list";
+    } else if (*ret_partition == NULL) {
+        *ret_detail = "there is no partition of this name: see quadhsm partition list";
+    }
+    return *ret_client != NULL && *ret_partition != NULL ? QH_OK : QH_ENOTFOUND;
+}
+
+static QH_RESULT make_plan(const struct directory *directory, const Quadhsm__ClientAccess *message,
+                           struct plan *plan, const char **ret_detail)
+{
+    const struct directory_partition *partition;
+    unsigned old, roles;
+    enum qh_err err = find(directory, message, &plan->client, &partition, ret_detail);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    access_read(directory, plan->client, &plan->before);
+    plan->after = plan->before;
+    old = directory_client_roles(plan->client, partition->id);
+    roles = new_roles(message, old);
+    plan->changes = roles != old;
+    if (!plan->changes) {
+        return QH_OK;
+    }
+    access_spell_out(directory, &plan->after);
+    err = access_set(&plan->after, partition->id, roles);
+    if (err != QH_OK) {
+        *ret_detail = explain_take_limit();
+        return err;
+    }
+    err = check_officer(directory, plan->client, &plan->before, &plan->after, partition->id, roles,
+                        ret_detail);
+    if (err == QH_OK && access_is_limited(&plan->after)) {
+        err = formats_require(directory, FEATURE_CLIENT_ROLES, ret_detail);
+    }
+    return err;
+}
+
+static bool visit_deleted(void *data, const struct store_record *record)
+{
+    struct access *access = data;
+    struct record_trash trash;
+
+    if (access->count < PARTITIONS_MAX && record_key_is_trash(record->key, &trash)) {
+        access_add(access, trash.partition, access->everywhere_roles);
+    }
+    return true;
+}
+
+/* A deleted partition may be restored, so the client's record keeps its access while there is room.
+ */
+static void access_keep_deleted(const struct directory *directory, const struct store *store,
+                                const struct directory_client *client, struct access *access)
+{
+    struct record_key prefix = record_prefix("d");
+
+    if (client->partition_count == 0) {
+        store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted,
+                   access);
+    }
+    for (unsigned i = 0; i < client->partition_count && access->count < PARTITIONS_MAX; i++) {
+        if (directory_partition(directory, client->partitions[i]) == NULL &&
+            memcmp(client->partitions[i], access_nowhere, PARTITION_ID_SIZE) != 0) {
+            access_add(access, client->partitions[i], client->roles[i]);
+        }
+    }
+}
+
+/* The record keeps any fields that this build does not know. */
+static QH_RESULT put_access(const struct keyring *keyring, const struct store *store,
+                            const uint8_t *id, const struct access *after, struct change_list *list)
+{
+    struct record_key key = record_key_client(id);
+    ProtobufCBinaryData partitions[PARTITIONS_MAX];
+    uint32_t roles[PARTITIONS_MAX];
+    struct store_record record;
+    ProtobufCMessage *message;
+    Qhrec__Client *client, loaded;
+    enum qh_err err =
+        record_load(keyring, store, &key, &qhrec__client__descriptor, &message, &record);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    client = (Qhrec__Client *)message;
+    loaded = *client; /* the message owns its own lists */
+    for (unsigned i = 0; i < after->count; i++) {
+        partitions[i] =
+            (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)after->partitions[i]};
+        roles[i] = after->roles[i];
+    }
+    if (after->count == 0) {
+        partitions[0] =
+            (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)access_nowhere};
+    }
+    client->partitions = partitions;
+    client->n_partitions = after->count > 0 ? after->count : 1;
+    client->roles = roles;
+    client->n_roles = access_is_limited(after) ? after->count : 0;
+    err = change_put_record(list, keyring, &key, &record, message);
+    client->partitions = loaded.partitions;
+    client->n_partitions = loaded.n_partitions;
+    client->roles = loaded.roles;
+    client->n_roles = loaded.n_roles;
+    wire_message_free(message);
+    return err;
+}
+
+static enum qh_err build_access(struct request *request, const struct store *store,
+                                struct change_list *list, const char **ret_detail)
+{
+    const struct view *view = request->node->view;
+    const struct keyring *keyring = view_keyring(view);
+    struct plan plan;
+    enum qh_err err =
+        make_plan(view_directory(view), request->message->client_access, &plan, ret_detail);
+
+    if (err == QH_OK && plan.changes) {
+        struct access stored = plan.after;
+
+        access_keep_deleted(view_directory(view), store, plan.client, &stored);
+        err = put_access(keyring, store, plan.client->id, &stored, list);
+    }
+    /* If two administrators deny each other a partition at once, only one of them succeeds. */
+    if (err == QH_OK && plan.changes) {
+        err = role_record_touch_settings(keyring, store, list);
+    }
+    return err == QH_OK ? answer(request, plan.client, &plan.before, &plan.after) : err;
+}
+
+static void look(struct request *request)
+{
+    const char *detail = NULL;
+    struct plan plan;
+    enum qh_err err;
+
+    view_enter();
+    err = make_plan(view_directory(request->node->view), request->message->client_access, &plan,
+                    &detail);
+    if (err == QH_OK) {
+        err = answer(request, plan.client, &plan.before, &plan.after);
+        detail = err == QH_OK ? NULL : out_of_memory;
+    }
+    view_leave();
+    request_answer(request, err, detail);
+}
+
+void handle_client_access(struct request *request)
+{
+    if (request->message->client_access->look) {
+        look(request);
+    } else {
+        change_run(request, build_access);
+    }
+}

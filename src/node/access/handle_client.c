@@ -1,0 +1,271 @@
+/* Enrolls, revokes and lists clients. */
+#include <sodium.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/explain.h"
+#include "crypto/pki/pki.h"
+#include "hsm/formats.h"
+#include "node/access/access.h"
+#include "node/admin/admin.h"
+#include "node/access/client_times.h"
+#include "node/admin/handlers.h"
+#include "node/control/control.h"
+#include "node/login/role_record.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+#include "wire/operation.h"
+
+static const char out_of_memory[] = "the node is out of memory: ask another one";
+
+/* ---- enroll ---- */
+
+/* Translate the names of partitions into ids. Errors: QH_ENOTFOUND. */
+static QH_RESULT find_partitions(const struct directory *directory,
+                                 const Quadhsm__ClientEnroll *enroll,
+                                 ProtobufCBinaryData ret_ids[PARTITIONS_MAX],
+                                 const char **ret_detail)
+{
+    for (size_t i = 0; i < enroll->n_partitions; i++) {
+        const struct directory_partition *partition =
+            directory_partition_by_name(directory, enroll->partitions[i]);
+
+        if (partition == NULL) {
+            *ret_detail = "one of the named partitions does not exist: see quadhsm partition list";
+            return QH_ENOTFOUND;
+        }
+        ret_ids[i] = (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)partition->id};
+    }
+    return QH_OK;
+}
+
+static bool is_monitor(const struct request *request)
+{
+    return request->message->op_case == QUADHSM__REQUEST__OP_MONITOR_ENROLL;
+}
+
+static bool is_gateway(const struct request *request)
+{
+    return request->message->op_case == QUADHSM__REQUEST__OP_GATEWAY_ENROLL;
+}
+
+static const Quadhsm__ClientEnroll *enroll_of(const struct request *request)
+{
+    return (const Quadhsm__ClientEnroll *)operation_message(request->message);
+}
+
+static QH_RESULT put_client(const struct request *request, const struct keyring *keyring,
+                            ProtobufCBinaryData *partitions,
+                            const Quadhsm__ClientCertificate *answer, struct change_list *list)
+{
+    const Quadhsm__ClientEnroll *enroll = enroll_of(request);
+    struct record_key key = record_key_client(answer->client.data);
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+    Qhrec__Client client;
+    struct pki_life life;
+    enum qh_err err = pki_fingerprint(wire_span(answer->certificate), fingerprint);
+
+    if (err == QH_OK) {
+        err = pki_cert_life(wire_span(answer->certificate), &life);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    qhrec__client__init(&client);
+    client.id = answer->client;
+    client.name = enroll->name;
+    client.fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
+    client.n_partitions = enroll->n_partitions;
+    client.partitions = partitions;
+    client.admin = enroll->admin;
+    client.monitor = is_monitor(request);
+    client.gateway = is_gateway(request);
+    client.enrolled_unix_s = clock_unix_ms() / 1000;
+    client.certificate_ends_unix_s = life.until_s;
+    return change_put_record(list, keyring, &key, NULL, &client.base);
+}
+
+/* Keep the certificate, so that the first renewal can tell whether it is for the same key. */
+static QH_RESULT put_certificate(const struct view *view, const Quadhsm__ClientCertificate *answer,
+                                 struct change_list *list)
+{
+    struct record_key key = record_key_issued(answer->client.data);
+    Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
+
+    issued.certificate = answer->certificate;
+    return view_allows(view, FEATURE_RENEWAL)
+               ? change_put_record(list, view_keyring(view), &key, NULL, &issued.base)
+               : QH_OK;
+}
+
+static enum qh_err build_enroll(struct request *request, const struct store *store,
+                                struct change_list *list, const char **ret_detail)
+{
+    const struct view *view = request->node->view;
+    const struct directory *directory = view_directory(view);
+    const Quadhsm__ClientEnroll *enroll = enroll_of(request);
+    ProtobufCBinaryData partitions[PARTITIONS_MAX];
+    struct record_key prefix = record_prefix("a");
+    Quadhsm__ClientCertificate *answer;
+    uint8_t id[CLIENT_ID_SIZE];
+    enum qh_err err;
+
+    if (is_monitor(request) &&
+        formats_require(directory, FEATURE_MONITOR_CLIENTS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (is_gateway(request) &&
+        formats_require(directory, FEATURE_CREDENTIALS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (directory_client_by_name(directory, enroll->name) != NULL) {
+        *ret_detail = "there is a client of this name: revoke it first, or choose another name";
+        return QH_EEXIST;
+    }
+    if (store_count_prefix(store, record_key_bytes(&prefix)) >= CLIENTS_MAX) {
+        return explain_limit(ret_detail,
+                             "the cluster has the maximum number of clients, %u, which cannot be "
+                             "raised: revoke one first",
+                             CLIENTS_MAX);
+    }
+    answer = request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+    if (answer == NULL) {
+        return QH_ENOMEM;
+    }
+    randombytes_buf(id, sizeof id);
+    answer->client = wire_bytes((struct bytes){id, sizeof id});
+    err = answer->client.data != NULL ? QH_OK : QH_ENOMEM;
+    if (err == QH_OK) {
+        err = find_partitions(directory, enroll, partitions, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = admin_issue_client(view_keyring(view), store, enroll->name, wire_span(enroll->csr),
+                                 clock_unix_ms() / 1000, answer, ret_detail);
+    }
+    if (err == QH_OK) {
+        change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), CLIENTS_MAX);
+        err = put_client(request, view_keyring(view), partitions, answer, list);
+    }
+    if (err == QH_OK) {
+        err = put_certificate(view, answer, list);
+    }
+    return err == QH_OK ? role_record_touch_settings(view_keyring(view), store, list) : err;
+}
+
+void handle_client_enroll(struct request *request)
+{
+    const Quadhsm__ClientEnroll *enroll = enroll_of(request);
+
+    if (!pki_client_name_valid(enroll->name)) {
+        request_answer(request, QH_EINVAL,
+                       "a client's name has 1 to 57 letters, digits, '-', '.' and '_', with a "
+                       "letter or digit at both ends");
+    } else if (enroll->n_partitions > PARTITIONS_MAX) {
+        request_answer(
+            request,
+            explain_limit(NULL, "a client is enrolled for at most %u partitions", PARTITIONS_MAX),
+            NULL);
+    } else if (is_monitor(request) && (enroll->admin || enroll->n_partitions > 0)) {
+        request_answer(
+            request, QH_EINVAL,
+            "a client that monitors the cluster cannot be an administrator or use a partition");
+    } else if (is_gateway(request) && enroll->admin) {
+        request_answer(request, QH_EINVAL,
+                       "a gateway cannot be an administrator: enroll another client for that");
+    } else {
+        change_run(request, build_enroll);
+    }
+}
+
+/* ---- revoke ---- */
+
+static enum qh_err build_revoke(struct request *request, const struct store *store,
+                                struct change_list *list, const char **ret_detail)
+{
+    const struct view *view = request->node->view;
+    const struct directory *directory = view_directory(view);
+    const struct directory_client *client =
+        directory_client_by_name(directory, request->message->client_revoke->name);
+    struct record_key key, issued;
+    struct store_record record;
+
+    *ret_detail = "there is no client of this name: see quadhsm client list";
+    if (client == NULL) {
+        return QH_ENOTFOUND;
+    }
+    key = record_key_client(client->id);
+    if (!store_get(store, record_key_bytes(&key), &record)) {
+        return QH_ENOTFOUND;
+    }
+    *ret_detail = NULL;
+    change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
+    change_delete(list, record_key_bytes(&key));
+    issued = record_key_issued(client->id);
+    change_delete(list, record_key_bytes(&issued)); /* it may not exist */
+    /* If two administrators revoke each other at once, only one of them succeeds. */
+    return role_record_touch_settings(view_keyring(view), store, list);
+}
+
+void handle_client_revoke(struct request *request)
+{
+    change_run(request, build_revoke);
+}
+
+/* ---- list ---- */
+
+static void fill_times(const struct directory_client *client, const struct client_times *times,
+                       uint64_t now_unix_s, Quadhsm__ClientInfo *info)
+{
+    info->certificate_ends_unix_s = directory_client_ends_unix_s(client);
+    info->last_seen_unix_s = client_times_last(times);
+    if (client_times_uses_old(client, times, now_unix_s)) {
+        info->old_certificate_ends_unix_s = client->old_ends_unix_s;
+    }
+}
+
+static QH_RESULT fill_clients(struct request *request, const struct client_times *times)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    Quadhsm__ClientInfoList *list =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENTS);
+    uint64_t now_unix_s = node_unix_ms(request->node) / 1000;
+    enum qh_err err = QH_OK;
+
+    if (list == NULL) {
+        return QH_ENOMEM;
+    }
+    list->clients = wire_zalloc((directory->client_count + 1) * sizeof(Quadhsm__ClientInfo *));
+    if (list->clients == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; err == QH_OK && i < directory->client_count; i++) {
+        err = access_add_client(directory, &directory->clients[i], list);
+        if (err == QH_OK) {
+            fill_times(&directory->clients[i], &times[i], now_unix_s, list->clients[i]);
+        }
+    }
+    return err;
+}
+
+static void run_list(struct request *request)
+{
+    const struct control *control = request->node->control;
+    struct client_times *times = NULL;
+    enum qh_err err;
+
+    view_enter();
+    err = client_times_load(view_keyring(request->node->view), control_store(control),
+                            view_directory(request->node->view), &times);
+    if (err == QH_OK) {
+        err = fill_clients(request, times);
+    }
+    view_leave();
+    free(times);
+    request_answer(request, err, err == QH_OK ? NULL : out_of_memory);
+}
+
+/* This runs on the control thread, because the view lacks the records with the last-seen times. */
+void handle_client_list(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run_list);
+}

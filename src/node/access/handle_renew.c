@@ -1,0 +1,483 @@
+/* Renews the certificates of clients and of witnesses.
+ *
+ * A client can have many processes and machines with one certificate, and each of them asks for a
+ * new one by itself. The first request gets a new certificate, and the others get the same one. The
+ * previous certificate stays accepted until it expires. */
+#include <string.h>
+
+#include "crypto/pki/lineage.h"
+#include "hsm/directory_credential.h"
+#include "hsm/formats.h"
+#include "node/admin/admin.h"
+#include "node/admin/handlers.h"
+#include "node/member/witness_signature.h"
+#include "node/control/control.h"
+#include "node/login/login.h"
+#include "wire/frame.h"
+
+static uint64_t now_unix_s(const struct request *request)
+{
+    return node_unix_ms(request->node) / 1000;
+}
+
+/* ---- a new certificate for a client ---- */
+
+/* The client's record, as it was read. */
+struct holder {
+    Qhrec__Client *client;
+    struct store_record record;
+    uint64_t ends_unix_s; /* when its certificate expires */
+};
+
+static QH_RESULT load_holder(const struct keyring *keyring, const struct store *store,
+                             const struct directory_client *client, struct holder *ret_holder)
+{
+    struct record_key key = record_key_client(client->id);
+    ProtobufCMessage *message;
+    enum qh_err err = record_load(keyring, store, &key, &qhrec__client__descriptor, &message,
+                                  &ret_holder->record);
+
+    if (err == QH_OK) {
+        ret_holder->client = (Qhrec__Client *)message;
+        ret_holder->ends_unix_s = directory_client_ends_unix_s(client);
+    }
+    return err;
+}
+
+/* Store the new certificate, so that the client's other processes and machines can fetch it. */
+static QH_RESULT put_issued(const struct keyring *keyring, const struct store *store,
+                            const Quadhsm__ClientCertificate *answer, struct change_list *list)
+{
+    struct record_key key = record_key_issued(answer->client.data);
+    Quadhsm__IssuedCertificate issued = QUADHSM__ISSUED_CERTIFICATE__INIT;
+    struct store_record old;
+    bool there = store_get(store, record_key_bytes(&key), &old);
+
+    issued.certificate = answer->certificate;
+    return change_put_record(list, keyring, &key, there ? &old : NULL, &issued.base);
+}
+
+/* The record keeps any fields that this build does not know. Nodes of the first release know only
+ * one certificate per client, so @with_old is false while the cluster may have such a node. */
+static QH_RESULT put_holder(const struct keyring *keyring, const struct holder *holder,
+                            const Quadhsm__ClientCertificate *answer, bool with_old,
+                            struct change_list *list)
+{
+    struct record_key key = record_key_client(answer->client.data);
+    Qhrec__Client *client = holder->client;
+    const ProtobufCBinaryData before = client->fingerprint, old = client->old_fingerprint;
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+    struct pki_life life;
+    enum qh_err err = pki_fingerprint(wire_span(answer->certificate), fingerprint);
+
+    if (err == QH_OK) {
+        err = pki_cert_life(wire_span(answer->certificate), &life);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    client->fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
+    client->certificate_ends_unix_s = life.until_s;
+    if (with_old) {
+        client->old_fingerprint = before;
+        client->old_ends_unix_s = holder->ends_unix_s;
+    }
+    err = change_put_record(list, keyring, &key, &holder->record, &client->base);
+    client->fingerprint = before; /* the message owns these */
+    client->old_fingerprint = old;
+    return err;
+}
+
+/* Let the new certificate name the client's newest one, @issued, and those before it. A restore may
+ * bring back a record that knows only one of them (request/successor.h). */
+static QH_RESULT add_lineage(const struct keyring *keyring, const struct store *store,
+                             const struct holder *holder, struct bytes issued,
+                             Quadhsm__ClientCertificate *answer, const char **ret_detail)
+{
+    struct lineage older = lineage_read(issued, keyring_receipt_key(keyring));
+    struct lineage lineage = {.count = older.count < LINEAGE_MAX ? older.count + 1 : LINEAGE_MAX};
+    SECRET_SCOPED struct secret *key = NULL;
+    Qhrec__Authority *authority;
+    struct buffer cert;
+    enum qh_err err = admin_load_authority(keyring, store, &authority, ret_detail);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    memcpy(lineage.fingerprints[0], holder->client->fingerprint.data, FINGERPRINT_SIZE);
+    memcpy(lineage.fingerprints + 1, older.fingerprints,
+           sizeof older.fingerprints - FINGERPRINT_SIZE);
+    err = secret_from(authority->key.data, authority->key.len, &key);
+    wire_message_free(&authority->base);
+    if (err == QH_OK) {
+        err = lineage_add(wire_span(answer->certificate), key, keyring_receipt_key(keyring),
+                          &lineage, &cert);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    wire_allocator.free(wire_allocator.allocator_data, answer->certificate.data);
+    answer->certificate = wire_bytes(buffer_bytes(cert));
+    buffer_free(&cert);
+    return answer->certificate.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static QH_RESULT replace_certificate(struct request *request, const struct store *store,
+                                     const struct holder *holder, ProtobufCBinaryData issued,
+                                     ProtobufCBinaryData csr, Quadhsm__ClientCertificate *answer,
+                                     struct change_list *list, const char **ret_detail)
+{
+    const struct keyring *keyring = view_keyring(request->node->view);
+    bool with_old = view_allows(request->node->view, FEATURE_RENEWAL);
+    enum qh_err err = admin_issue_client(keyring, store, holder->client->name, wire_span(csr),
+                                         now_unix_s(request), answer, ret_detail);
+
+    /* Without @issued the old key is not known, and it usually stays. */
+    if (err == QH_OK && (issued.len == 0 || pki_cert_fits(wire_span(issued), wire_span(csr)))) {
+        err = add_lineage(keyring, store, holder, wire_span(issued), answer, ret_detail);
+    }
+    if (err == QH_OK) {
+        /* The previous certificate can outlive the newest one, if a clock was ahead. */
+        bool keep_old = holder->ends_unix_s <= now_unix_s(request) &&
+                        holder->client->old_ends_unix_s > now_unix_s(request);
+
+        err = put_holder(keyring, holder, answer, with_old && !keep_old, list);
+    }
+    return err == QH_OK && with_old ? put_issued(keyring, store, answer, list) : err;
+}
+
+/* ---- by the client itself ---- */
+
+/* Only one previous certificate is accepted. Issuing another certificate too early would lock out
+ * the processes that still use the previous one. */
+static bool is_fresh(const struct holder *holder, const struct pki_life *issued, uint64_t now_s)
+{
+    return holder->client->old_ends_unix_s > now_s &&
+           now_s < issued->from_s + (issued->until_s - issued->from_s) / 2;
+}
+
+static QH_RESULT share(const struct keyring *keyring, const struct store *store,
+                       ProtobufCBinaryData issued, ProtobufCBinaryData csr,
+                       Quadhsm__ClientCertificate *answer, const char **ret_detail)
+{
+    Qhrec__Authority *authority;
+    enum qh_err err;
+
+    if (!pki_cert_fits(wire_span(issued), wire_span(csr))) {
+        *ret_detail =
+            "the client has a newer certificate, for another key: copy its folder to this "
+            "machine";
+        return QH_EREFUSED;
+    }
+    err = admin_load_authority(keyring, store, &authority, ret_detail);
+    if (err != QH_OK) {
+        return err;
+    }
+    answer->certificate = wire_bytes(wire_span(issued));
+    answer->ca = wire_bytes(wire_span(authority->certificate));
+    wire_message_free(&authority->base);
+    return answer->certificate.data != NULL && answer->ca.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+/* The caller that asks for a certificate. */
+struct asker {
+    ProtobufCBinaryData csr;
+    bool newest;  /* presented the client's newest certificate, or needs none */
+    bool officer; /* the security officer, who may also replace the client's key */
+};
+
+/* Does the caller get @issued, the newest certificate, instead of a new one? The officer never gets
+ * a certificate that was issued by a clock that was ahead. */
+static bool is_shared(const struct holder *holder, const struct asker *asker, struct bytes issued,
+                      uint64_t now_s)
+{
+    struct pki_life life;
+
+    if (pki_cert_life(issued, &life) != QH_OK) {
+        return !asker->newest;
+    }
+    if (asker->officer) {
+        return life.from_s <= now_s && is_fresh(holder, &life, now_s) &&
+               pki_cert_fits(issued, wire_span(asker->csr));
+    }
+    if (asker->newest) {
+        return is_fresh(holder, &life, now_s);
+    }
+    /* The holder of a replaced key never gets a certificate, so share() refuses it. */
+    return now_s < life.until_s || !pki_cert_fits(issued, wire_span(asker->csr));
+}
+
+static QH_RESULT renew(struct request *request, const struct store *store,
+                       const struct holder *holder, const struct asker *asker,
+                       Quadhsm__ClientCertificate *answer, struct change_list *list,
+                       const char **ret_detail)
+{
+    const struct keyring *keyring = view_keyring(request->node->view);
+    struct record_key key = record_key_issued(answer->client.data);
+    ProtobufCBinaryData issued = {0};
+    ProtobufCMessage *message = NULL;
+    bool shared;
+    enum qh_err err =
+        record_load(keyring, store, &key, &quadhsm__issued_certificate__descriptor, &message, NULL);
+
+    if (err != QH_OK && err != QH_ENOTFOUND) {
+        *ret_detail =
+            "the record of the client's newest certificate is damaged: revoke the client, "
+            "and enroll it again";
+        return err;
+    }
+    if (err == QH_OK) {
+        issued = ((Quadhsm__IssuedCertificate *)message)->certificate;
+    }
+    shared = is_shared(holder, asker, wire_span(issued), now_unix_s(request));
+    err = shared ? share(keyring, store, issued, asker->csr, answer, ret_detail)
+                 : replace_certificate(request, store, holder, issued, asker->csr, answer, list,
+                                       ret_detail);
+    wire_message_free(message);
+    return err;
+}
+
+static QH_RESULT renew_client(struct request *request, const struct store *store,
+                              const struct directory_client *client, const struct asker *asker,
+                              struct change_list *list, const char **ret_detail)
+{
+    Quadhsm__ClientCertificate *answer =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+    struct holder holder;
+    enum qh_err err;
+
+    if (answer != NULL) {
+        answer->client = wire_bytes((struct bytes){client->id, CLIENT_ID_SIZE});
+    }
+    if (answer == NULL || answer->client.data == NULL) {
+        return QH_ENOMEM;
+    }
+    err = load_holder(view_keyring(request->node->view), store, client, &holder);
+    if (err == QH_OK) {
+        err = renew(request, store, &holder, asker, answer, list, ret_detail);
+        wire_message_free(&holder.client->base);
+    }
+    return err;
+}
+
+static enum qh_err build_renew(struct request *request, const struct store *store,
+                               struct change_list *list, const char **ret_detail)
+{
+    const struct view *view = request->node->view;
+    const struct directory *directory = view_directory(view);
+    const struct directory_client *client = directory_client_of(directory, request->fingerprint);
+    struct asker asker = {.csr = request->message->client_renew->csr};
+
+    if (client == NULL) {
+        return QH_ENOTENROLLED;
+    }
+    if (formats_require(directory, FEATURE_RENEWAL, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    asker.newest = memcmp(client->fingerprint, request->fingerprint, FINGERPRINT_SIZE) == 0;
+    return renew_client(request, store, client, &asker, list, ret_detail);
+}
+
+void handle_client_renew(struct request *request)
+{
+    change_run(request, build_renew);
+}
+
+/* ---- by the security officer, on a node's control socket ---- */
+
+/* A client that acts for a user needs no PIN. With that client's certificate, one officer would get
+ * around the approvals and the rule so-reset. */
+static bool is_guarded(const struct directory *directory, const struct directory_client *client)
+{
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+        const struct directory_partition *partition =
+            directory_partition(directory, user->partition);
+
+        if (directory_credential_trusts(user, client) &&
+            (directory->approvals_needed > 0 || partition == NULL ||
+             partition->rules.so_reset != QUADHSM__SO_RESET__RESET_ALLOW)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum qh_err reissue(struct request *request, const struct store *store,
+                           struct change_list *list, const char **ret_detail)
+{
+    const struct view *view = request->node->view;
+    const Quadhsm__ClientReissue *message = request->message->client_reissue;
+    const struct directory_client *client =
+        directory_client_by_name(view_directory(view), message->name);
+    const struct asker asker = {.csr = message->csr, .newest = true, .officer = true};
+
+    if (client == NULL) {
+        *ret_detail =
+            "there is no client of this name: `quadhsm client list --control SOCKET` shows the "
+            "names, and `quadhsm client enroll --control SOCKET` makes a new client";
+        return QH_ENOTFOUND;
+    }
+    if (is_guarded(view_directory(view), client)) {
+        *ret_detail = "this client acts for users without a PIN, so approvals or the rule so-reset "
+                      "keep one officer from renewing it: enroll a new client, and let the "
+                      "partition's officer name it with quadhsm user gateways or quadhsm "
+                      "credential add";
+        return QH_EREFUSED;
+    }
+    return renew_client(request, store, client, &asker, list, ret_detail);
+}
+
+static enum qh_err build_reissue(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    const struct login *login = request->state;
+    enum qh_err err = login_record(request, store, list, ret_detail);
+
+    return err == QH_OK && login->right ? reissue(request, store, list, ret_detail) : err;
+}
+
+static void verify(struct request *request)
+{
+    if (login_verify(request)) {
+        change_run(request, build_reissue);
+    }
+}
+
+static QH_RESULT begin_officer(struct request *request, const char **ret_detail)
+{
+    Quadhsm__ClientReissue *message = request->message->client_reissue;
+    uint8_t user[USER_ID_SIZE] = {0};
+    enum qh_err err = QH_OK;
+
+    if (message->officer[0] != '\0') {
+        err = login_find_user(request, HSM_ROLE_SO, message->officer, user, ret_detail);
+    }
+    return err == QH_OK
+               ? login_begin_user(request, HSM_ROLE_SO, user, &message->so_password, ret_detail)
+               : err;
+}
+
+/* The officer has logged in on this connection, or the request has the password. */
+void handle_client_reissue(struct request *request)
+{
+    const char *detail = NULL;
+    enum qh_err err;
+
+    if (request->ticket.role == HSM_ROLE_SO) {
+        change_run(request, reissue);
+        return;
+    }
+    err = begin_officer(request, &detail);
+    if (err != QH_OK) {
+        request_answer(request, err, detail);
+    } else {
+        request_run_on(request, REQUEST_SLOW, verify);
+    }
+}
+
+/* ---- for a witness: the member's side ---- */
+
+static QH_RESULT issue_witness(struct request *request, const struct store *store,
+                               const char **ret_detail)
+{
+    const Quadhsm__NodeRenew *renewal = request->message->node_renew;
+    const struct admin_order order = {pki_issue_witness, renewal->node, wire_span(renewal->csr),
+                                      now_unix_s(request)};
+    Quadhsm__ClientCertificate *answer =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE);
+
+    if (answer == NULL) {
+        return QH_ENOMEM;
+    }
+    return admin_issue(control_keyring(request->node->control), store, &order, &answer->certificate,
+                       &answer->ca, ret_detail);
+}
+
+/* Issue the certificate, and write its expiry into the witness's record. */
+static enum qh_err build_node_renew(struct request *request, const struct store *store,
+                                    struct change_list *list, const char **ret_detail)
+{
+    const struct keyring *keyring = control_keyring(request->node->control);
+    struct record_key key = record_key_node(request->message->node_renew->raft_id);
+    struct store_record record;
+    ProtobufCMessage *message;
+    struct pki_life life;
+    enum qh_err err = issue_witness(request, store, ret_detail);
+
+    if (err == QH_OK) {
+        err = pki_cert_life(wire_span(request->response->client_certificate->certificate), &life);
+    }
+    if (err == QH_OK) {
+        err = record_load(keyring, store, &key, &qhrec__node__descriptor, &message, &record);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    ((Qhrec__Node *)message)->certificate_ends_unix_s = life.until_s;
+    err = change_put_record(list, keyring, &key, &record, message);
+    wire_message_free(message);
+    return err;
+}
+
+/* Inside view_enter(). */
+static QH_RESULT judge_witness(struct request *request, const char **ret_detail)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const Quadhsm__NodeRenew *renewal = request->message->node_renew;
+    const struct directory_node *node = directory_node(directory, renewal->raft_id);
+    const struct witness_signature proof = {.node = renewal->node,
+                                            .certificate = renewal->certificate,
+                                            .signature = renewal->signature,
+                                            .may_have_ended = true};
+    enum qh_err err =
+        witness_signature_hash(renewal, request->caller->principal.exporter, request->fingerprint);
+
+    if (err == QH_OK) {
+        err = witness_signature_check(request->node->control, &proof, request->fingerprint);
+        *ret_detail = "the proof is wrong: the node is not of this cluster";
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    if (directory_is_removed(directory, renewal->raft_id)) {
+        *ret_detail = "the cluster has removed this node";
+        return QH_EREFUSED;
+    }
+    *ret_detail = "the cluster has no such witness";
+    if (node == NULL || node_kind_has_master_key(node->kind) ||
+        strcmp(node->name, renewal->node) != 0) {
+        return QH_ENOTFOUND;
+    }
+    *ret_detail = NULL;
+    return QH_OK;
+}
+
+/* The certificate is issued even without a majority, because the majority may depend on the
+ * witness. */
+static void run_node_renew(struct request *request)
+{
+    const struct control *control = request->node->control;
+    const char *detail = NULL;
+    bool alone = control_is_alone(request->node) || !atomic_load(&request->node->has_leader);
+    enum qh_err err = QH_ELOCKED;
+
+    if (control_keyring(control) != NULL) {
+        view_enter();
+        err = judge_witness(request, &detail);
+        view_leave();
+    }
+    if (err == QH_OK && !alone) {
+        change_run(request, build_node_renew);
+        return;
+    }
+    if (err == QH_OK) {
+        err = issue_witness(request, control_store(control), &detail);
+    }
+    request_answer(request, err, detail);
+}
+
+void handle_node_renew(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run_node_renew);
+}

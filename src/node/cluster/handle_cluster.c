@@ -1,0 +1,444 @@
+/* Reports the state of the cluster. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "crypto/pki/pki.h"
+#include "hsm/formats.h"
+#include "hsm/invariants.h"
+#include "hsm/last_backup.h"
+#include "node/partition/partition_info.h"
+#include "node/admin/admin.h"
+#include "node/access/client_times.h"
+#include "node/admin/handlers.h"
+#include "node/member/node_state.h"
+#include "node/control/left_out.h"
+#include "node/control/witnesses.h"
+#include "node/control/trail.h"
+#include "node/disk/place.h"
+#include "node/jobs/membership.h"
+#include "wire/frame.h"
+#include "wire/kind.h"
+
+static const char out_of_memory[] = "the node is out of memory";
+
+/* Returns an empty string if there is no address. A witness, for example, has no client port. */
+static char *make_address(const char *host, uint16_t port)
+{
+    return host[0] != '\0' && port != 0 ? node_state_address(host, port) : wire_string("");
+}
+
+static Quadhsm__ClusterNode *make_node(const struct control *control,
+                                       const struct directory_node *node,
+                                       const struct replica_status *status)
+{
+    Quadhsm__ClusterNode *state = wire_message_new(&quadhsm__cluster_node__descriptor);
+    const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
+
+    if (state == NULL) {
+        return NULL;
+    }
+    state->node = wire_string(node->name);
+    state->region = wire_string(node->region);
+    wire_kind_set(&state->base, node->kind);
+    state->drained = node->drained;
+    state->raft_id = node->raft_id;
+    state->format = node->format;
+    state->abilities = node->abilities;
+    state->certificate_ends_unix_s = node->certificate_ends_unix_s;
+    state->peer_address = make_address(node->peer_host, node->peer_port);
+    state->client_address = make_address(node->client_host, node->client_port);
+    state->self = node->raft_id == status->id;
+    state->leader = node->raft_id == status->leader || (state->self && status->leading);
+    if (state->self) {
+        state->connected = true;
+        state->match_index = status->last_index;
+        state->confirmed = status->revision;
+        state->confirms = true;
+        state->voter = peer != NULL ? peer->voter : node_kind_votes(node->kind);
+    } else if (peer != NULL) {
+        state->voter = peer->voter;
+        state->connected = replica_hears(control_replica(control), peer->id);
+        state->silent = peer->connected && !state->connected;
+        state->match_index = peer->match_index;
+        state->confirmed = peer->confirmed;
+        state->confirms = peer->format >= formats_version(FEATURE_VERSION_IDS);
+    }
+    if (peer != NULL) {
+        state->standby = !peer->voter;
+        state->relayed = peer->unlinked;
+        state->clock_known = peer->clock_known;
+        state->clock_ms = peer->clock_ms;
+        state->disk_full = peer->space_few;
+        state->history_damaged = peer->history_damaged;
+        state->condition = node_state_condition(status, peer);
+    }
+    state->left_out = state->self
+                          ? left_out_is(control)
+                          : !state->voter && !state->connected &&
+                                left_out_joined_earlier(control, node->raft_id, status->generation);
+    return state;
+}
+
+/* Add removed nodes that are still in the membership, because they count until they have left
+ * it. */
+static QH_RESULT add_leaving(const struct control *control, const struct directory *directory,
+                             const struct replica_status *status, Quadhsm__ClusterState *state)
+{
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        struct directory_node node = {.raft_id = status->peers[i].id,
+                                      .kind = status->peers[i].standby ? NODE_KIND_REPLICA
+                                                                       : NODE_KIND_HSM};
+        Quadhsm__ClusterNode *leaving;
+
+        if (!directory_is_removed(directory, node.raft_id)) {
+            continue;
+        }
+        memcpy(node.name, status->peers[i].name, sizeof node.name);
+        leaving = make_node(control, &node, status);
+        if (leaving == NULL) {
+            return QH_ENOMEM;
+        }
+        leaving->leaving = true;
+        state->nodes[state->n_nodes++] = leaving;
+    }
+    return QH_OK;
+}
+
+static int rank_of(const Quadhsm__ClusterNode *node)
+{
+    return node->leader ? 0 : node->voter ? 1 : node->self ? 2 : node->connected ? 3 : 4;
+}
+
+/* Released commands judge only the first RELEASED_NODES_MAX nodes. They need the leader and the
+ * voters for their verdict on changes, and replicas that run for their verdict on keys. */
+static int compare_nodes(const void *left, const void *right)
+{
+    const Quadhsm__ClusterNode *a = *(Quadhsm__ClusterNode *const *)left;
+    const Quadhsm__ClusterNode *b = *(Quadhsm__ClusterNode *const *)right;
+
+    return rank_of(a) != rank_of(b) ? rank_of(a) - rank_of(b)
+                                    : (a->raft_id > b->raft_id) - (a->raft_id < b->raft_id);
+}
+
+static Quadhsm__PartitionInfo *make_partition(const struct view *view,
+                                              const struct directory_partition *partition)
+{
+    Quadhsm__PartitionInfo *info = wire_message_new(&quadhsm__partition_info__descriptor);
+
+    if (info == NULL) {
+        return NULL;
+    }
+    info->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
+    info->name = wire_string(partition->name);
+    info->serial = wire_string(partition->serial);
+    partition_info_count(info, view, partition);
+    info->revision = partition->mod_revision;
+    info->max_staleness_s = partition->rules.max_staleness_s;
+    return info;
+}
+
+/* Administrators, monitors and callers on the control socket see the whole cluster. */
+static bool sees_all(const struct request *request, const struct directory *directory)
+{
+    const struct directory_client *client = directory_client(directory, request->fingerprint);
+
+    return request->origin == REQUEST_FROM_CONTROL || request->admin ||
+           request->ticket.role == HSM_ROLE_MONITOR || (client != NULL && client->monitor);
+}
+
+/* An application sees only the partitions that it may use. */
+static bool may_see(const struct request *request, const struct directory *directory,
+                    const struct directory_partition *partition)
+{
+    const struct directory_client *client = directory_client(directory, request->fingerprint);
+
+    return sees_all(request, directory) ||
+           (client != NULL && directory_client_may(client, partition->id));
+}
+
+static QH_RESULT fill_lists(const struct request *request, const struct directory *directory,
+                            const struct replica_status *status, Quadhsm__ClusterState *state)
+{
+    state->nodes =
+        wire_zalloc((directory->node_count + NODES_MAX) * sizeof(Quadhsm__ClusterNode *));
+    state->partitions =
+        wire_zalloc((directory->partition_count + 1) * sizeof(Quadhsm__PartitionInfo *));
+    if (state->nodes == NULL || state->partitions == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        state->nodes[i] = make_node(request->node->control, &directory->nodes[i], status);
+        if (state->nodes[i] == NULL) {
+            return QH_ENOMEM;
+        }
+        state->n_nodes = i + 1;
+    }
+    if (add_leaving(request->node->control, directory, status, state) != QH_OK) {
+        return QH_ENOMEM;
+    }
+    if (state->n_nodes > RELEASED_NODES_MAX) {
+        qsort(state->nodes, state->n_nodes, sizeof(Quadhsm__ClusterNode *), compare_nodes);
+    }
+    for (unsigned i = 0; i < directory->partition_count; i++) {
+        Quadhsm__PartitionInfo *info;
+
+        if (!may_see(request, directory, &directory->partitions[i])) {
+            continue;
+        }
+        info = make_partition(request->node->view, &directory->partitions[i]);
+        if (info == NULL) {
+            return QH_ENOMEM;
+        }
+        state->partitions[state->n_partitions++] = info;
+    }
+    return QH_OK;
+}
+
+/* A client whose certificate expired more than a month ago no longer causes a warning. */
+#define FORGOTTEN_S (30u * 86400u)
+
+/* An application sees only its own client. */
+static bool may_see_client(const struct request *request, const struct directory *directory,
+                           const struct directory_client *client)
+{
+    return sees_all(request, directory) || memcmp(request->client, client->id, CLIENT_ID_SIZE) == 0;
+}
+
+/* Report the client certificate that expires first. A client's previous certificate counts while it
+ * is in use. The times of use are loaded only if a previous certificate expires soon. */
+static void fill_client_ends(const struct request *request, const struct directory *directory,
+                             Quadhsm__ClusterState *state)
+{
+    const struct control *control = request->node->control;
+    uint64_t now_unix_s = node_unix_ms(request->node) / 1000;
+    struct client_times *times = NULL;
+    const char *name = "";
+
+    if (client_times_matter(directory, now_unix_s) &&
+        client_times_load(control_keyring(control), control_store(control), directory, &times) !=
+            QH_OK) {
+        times = NULL;
+    }
+    for (unsigned i = 0; i < directory->client_count; i++) {
+        const struct directory_client *client = &directory->clients[i];
+        uint64_t ends = times != NULL && client_times_uses_old(client, &times[i], now_unix_s)
+                            ? client->old_ends_unix_s
+                            : directory_client_ends_unix_s(client);
+
+        if (ends + FORGOTTEN_S > now_unix_s && may_see_client(request, directory, client) &&
+            (state->client_ends_unix_s == 0 || ends < state->client_ends_unix_s)) {
+            state->client_ends_unix_s = ends;
+            name = client->name;
+        }
+    }
+    state->client_ends = wire_string(name);
+    free(times);
+}
+
+static void fill_ends(const struct request *request, const struct directory *directory,
+                      Quadhsm__ClusterState *state)
+{
+    const struct control *control = request->node->control;
+    Qhrec__Authority *authority;
+    struct pki_life life;
+    const char *detail;
+
+    if (control_keyring(control) == NULL) {
+        return;
+    }
+    fill_client_ends(request, directory, state);
+    if (admin_load_authority(control_keyring(control), control_store(control), &authority,
+                             &detail) == QH_OK) {
+        if (pki_cert_life(wire_span(authority->certificate), &life) == QH_OK) {
+            state->authority_ends_unix_s = life.until_s;
+        }
+        state->owner_ends_unix_s = authority->owner_ends_unix_s;
+        wire_message_free(&authority->base);
+    }
+}
+
+static Quadhsm__Breach *make_breach(const struct invariants_rule *rule)
+{
+    Quadhsm__Breach *breach = wire_message_new(&quadhsm__breach__descriptor);
+
+    if (breach != NULL) {
+        breach->invariant = wire_string(invariants_name(rule->invariant));
+        breach->state = wire_string(rule->state);
+        breach->remedy = wire_string(rule->remedy);
+    }
+    return breach;
+}
+
+static QH_RESULT fill_breaches(const struct request *request, const struct directory *directory,
+                               const struct replica_status *status, Quadhsm__ClusterState *state)
+{
+    const struct control *control = request->node->control;
+    unsigned breaches = 0, told = 0;
+    enum qh_err err = QH_OK;
+
+    /* A node that is joining does not have all records yet. */
+    if (control_keyring(control) != NULL && sees_all(request, directory) &&
+        directory->client_count > 0) {
+        err = invariants_check(control_keyring(control), control_store(control), &breaches);
+        breaches |= witnesses_are_majority(directory, status) ? 1u << BREACH_WITNESS_MAJORITY : 0u;
+    }
+    if (breaches == 0) {
+        return err;
+    }
+    state->breaches = wire_zalloc(BREACHES * sizeof(Quadhsm__Breach *));
+    for (unsigned i = 0; i < BREACHES && state->breaches != NULL; i++) {
+        const struct invariants_rule *rule = invariants_rule((enum invariants_breach)i);
+
+        if ((breaches & 1u << i) != 0 && (told & 1u << rule->invariant) == 0) {
+            told |= 1u << rule->invariant;
+            state->breaches[state->n_breaches] = make_breach(rule);
+            if (state->breaches[state->n_breaches] == NULL) {
+                return QH_ENOMEM;
+            }
+            state->n_breaches++;
+        }
+    }
+    return state->breaches != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static void fill_backup(const struct node *node, Quadhsm__ClusterState *state)
+{
+    state->backup_unix_s =
+        last_backup_unix_s(control_keyring(node->control), control_store(node->control));
+    if (state->backup_unix_s != 0) {
+        state->backup_age_s = (int64_t)(node_unix_ms(node) / 1000 - state->backup_unix_s);
+    }
+}
+
+static QH_RESULT fill_audit(const struct node *node, Quadhsm__ClusterState *state)
+{
+    struct facts_trail use = trail_use_of(node);
+
+    if (use.events_max == 0) {
+        return QH_OK;
+    }
+    state->audit = wire_message_new(&quadhsm__audit_use__descriptor);
+    if (state->audit == NULL) {
+        return QH_ENOMEM;
+    }
+    state->audit->events = use.events;
+    state->audit->events_max = use.events_max;
+    state->audit->so_events = use.so_events;
+    state->audit->po_events = use.po_events;
+    state->audit->officer_events_max = use.officer_events_max;
+    state->audit->unexported = use.unexported;
+    state->audit->lost = use.lost;
+    state->audit->held = use.held;
+    return QH_OK;
+}
+
+static Quadhsm__UnlockPlace find_unlock_place(const struct node_config *config)
+{
+    static const Quadhsm__UnlockPlace places[] = {
+        [PLACE_UNKNOWN] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN,
+        [PLACE_SHARED] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK,
+        [PLACE_APART] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_APART,
+    };
+
+    return config->unlock_file != NULL ? places[place_compare(config->unlock_file, config->data)]
+                                       : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
+}
+
+/* The setup is sent only on request, because the place of the unlock key takes system calls. */
+static QH_RESULT fill_setup(const struct request *request, const struct directory *directory,
+                            Quadhsm__ClusterState *state)
+{
+    if (!request->message->cluster_status->with_setup ||
+        control_keyring(request->node->control) == NULL) {
+        return QH_OK;
+    }
+    state->setup = wire_message_new(&quadhsm__setup__descriptor);
+    if (state->setup == NULL) {
+        return QH_ENOMEM;
+    }
+    state->setup->withheld = !sees_all(request, directory);
+    if (!state->setup->withheld) {
+        state->setup->unlock = find_unlock_place(request->node->config);
+        state->setup->officers = directory->so.verifier[0] != '\0';
+        for (unsigned i = 0; i < directory->user_count; i++) {
+            state->setup->officers += directory->users[i].role == HSM_ROLE_SO;
+        }
+    }
+    return QH_OK;
+}
+
+static QH_RESULT fill_placement(const struct directory *directory, Quadhsm__ClusterState *state)
+{
+    state->repair_after_s = directory->repair_after_s;
+    state->preferred = wire_zalloc((directory->preferred_count + 1) * sizeof(char *));
+    if (state->preferred == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; i < directory->preferred_count; i++) {
+        state->preferred[i] = wire_string(directory->preferred[i]);
+        if (state->preferred[i] == NULL) {
+            return QH_ENOMEM;
+        }
+        state->n_preferred++;
+    }
+    return QH_OK;
+}
+
+static QH_RESULT fill_cluster(struct request *request)
+{
+    Quadhsm__ClusterState *state =
+        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLUSTER);
+    const struct control *control = request->node->control;
+    const struct directory *directory = view_directory(request->node->view);
+    struct replica_status status;
+
+    if (state == NULL) {
+        return QH_ENOMEM;
+    }
+    replica_status(control_replica(control), &status);
+    state->cluster = wire_bytes((struct bytes){control_cluster(control), 16});
+    state->generation = status.generation;
+    state->term = status.term;
+    state->leader = status.leading ? status.id : status.leader;
+    state->last_index = status.last_index;
+    state->round_trip_ms = status.round_trip_ms;
+    state->applied_index = status.applied_index;
+    state->revision = status.revision;
+    state->record_count = status.record_count;
+    state->data_size = status.data_size;
+    state->cluster_name = wire_string(directory->cluster_name);
+    state->partitions_max = directory->partitions_max;
+    state->store_size = store_snapshot_size(status.record_count, status.data_size);
+    state->store_size_max = directory->store_size_max;
+    state->client_count = directory->client_count;
+    state->format = formats_writable(directory);
+    state->lost_revision = control_lost_revision(control);
+    state->forged_by = node_state_name(directory, status.forged_by);
+    if (request->message->cluster_status->confirm > 0) {
+        replica_ask_confirmation(control_replica(control),
+                                 request->message->cluster_status->confirm);
+        return fill_lists(request, directory, &status, state);
+    }
+    fill_ends(request, directory, state);
+    fill_backup(request->node, state);
+    return fill_audit(request->node, state) == QH_OK && fill_placement(directory, state) == QH_OK &&
+                   fill_setup(request, directory, state) == QH_OK &&
+                   fill_breaches(request, directory, &status, state) == QH_OK
+               ? fill_lists(request, directory, &status, state)
+               : QH_ENOMEM;
+}
+
+static void run_cluster_status(struct request *request)
+{
+    if (control_replica(request->node->control) == NULL) {
+        request_answer(request, QH_EUNINITIALIZED,
+                       "run quadhsm node init or quadhsm node join on it");
+        return;
+    }
+    request_answer_from_view(request, fill_cluster, out_of_memory);
+}
+
+void handle_cluster_status(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run_cluster_status);
+}

@@ -1,0 +1,388 @@
+/* Reports the state of this node, and announces its address to the others. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/version.h"
+#include "crypto/lanes/rsa8.h"
+#include "crypto/core/seal.h"
+#include "node/admin/admin.h"
+#include "node/member/candidates.h"
+#include "node/admin/handlers.h"
+#include "node/member/introduce.h"
+#include "node/member/member_query.h"
+#include "node/member/node_state.h"
+#include "node/control/left_out.h"
+#include "node/control/observe.h"
+#include "node/disk/quorum_contact.h"
+#include "node/jobs/announce.h"
+#include "wire/frame.h"
+#include "wire/kind.h"
+
+char *node_state_name(const struct directory *directory, uint64_t raft_id)
+{
+    const struct directory_node *node = directory_node(directory, raft_id);
+    char number[24] = "";
+
+    if (node == NULL && raft_id != 0) {
+        (void)snprintf(number, sizeof number, "%llu", (unsigned long long)raft_id);
+    }
+    return wire_string(node != NULL ? node->name : number);
+}
+
+char *node_state_address(const char *host, uint16_t port)
+{
+    char text[300];
+
+    (void)snprintf(text, sizeof text, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u", host, port);
+    return wire_string(text);
+}
+
+/* Members that this node does not know are omitted. Returns false without memory. */
+static bool name_members(const struct replica_status *status,
+                         const struct condition_members *members, char ***names, size_t *count)
+{
+    *names = wire_zalloc(NODES_MAX * sizeof **names);
+    for (unsigned i = 0; i < status->peer_count && *names != NULL; i++) {
+        if (condition_has_member(members, status->peers[i].id)) {
+            (*names)[*count] = wire_string(status->peers[i].name);
+            if ((*names)[*count] == NULL) {
+                return false;
+            }
+            ++*count;
+        }
+    }
+    return *names != NULL;
+}
+
+Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status,
+                                             const struct replica_peer_status *peer)
+{
+    const struct replica_condition *from = &peer->condition;
+    Quadhsm__NodeCondition *to =
+        peer->condition_known ? wire_message_new(&quadhsm__node_condition__descriptor) : NULL;
+
+    if (to == NULL) {
+        return NULL;
+    }
+    to->disk_wait_ms = from->disk_wait_ms;
+    to->catching_up = from->catching_up;
+    to->catch_up_percent = from->catch_up_percent;
+    to->catch_up_left_s = from->catch_up_left_s;
+    if (!name_members(status, &from->unheard, &to->unheard, &to->n_unheard) ||
+        !name_members(status, &from->unresolved, &to->unresolved, &to->n_unresolved) ||
+        !name_members(status, &from->forgotten, &to->forgotten, &to->n_forgotten)) {
+        wire_message_free(&to->base);
+        return NULL;
+    }
+    return to;
+}
+
+/* If memory runs out, the answer omits links. */
+static void fill_links(const struct replica_status *status, Quadhsm__NodeState *state)
+{
+    state->peer_links = wire_zalloc((status->peer_count + 1) * sizeof *state->peer_links);
+    for (unsigned i = 0; i < status->peer_count && state->peer_links != NULL; i++) {
+        Quadhsm__PeerLink *link;
+
+        if (status->peers[i].group[0] == '\0') {
+            continue;
+        }
+        link = wire_message_new(&quadhsm__peer_link__descriptor);
+        if (link == NULL) {
+            return;
+        }
+        link->node = wire_string(status->peers[i].name);
+        link->group = wire_string(status->peers[i].group);
+        link->disk_wait_ms = status->peers[i].condition.disk_wait_ms;
+        state->peer_links[state->n_peer_links++] = link;
+    }
+}
+
+static bool finds_no_quorum(const struct node *node)
+{
+    struct observation *observation;
+    bool no_quorum;
+
+    if (observe_now(node, &observation) != QH_OK) {
+        return false;
+    }
+    no_quorum = observation->verdict.health == VERDICT_NO_QUORUM;
+    free(observation);
+    return no_quorum;
+}
+
+static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
+{
+    struct replica_status status;
+    const struct directory *directory;
+    const struct directory_node *leader;
+    uint64_t leader_id;
+    uint64_t age_ms = quorum_contact_age_ms(node);
+
+    replica_status(control_replica(node->control), &status);
+    state->raft_id = status.id;
+    wire_kind_set(&state->base, observe_own_kind(node, status.id));
+    state->leading = status.leading;
+    state->term = status.term;
+    state->revision = status.revision;
+    state->last_index = status.last_index;
+    state->applied_index = status.applied_index;
+    state->alone = control_is_alone(node);
+    state->uncertain_entries = state->alone ? status.last_index - status.applied_index : 0;
+    state->contradicted = status.contradicted_by != 0;
+    state->differs = status.differs;
+    state->left_out = left_out_is(node->control);
+    state->heard_ms_ago = age_ms == QUORUM_CONTACT_NEVER ? 0 : age_ms + 1; /* 0 means never */
+    state->cluster = wire_bytes((struct bytes){control_cluster(node->control), 16});
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        if (status.peers[i].id == status.id) {
+            state->member = status.peers[i].voter || status.peers[i].standby;
+            state->condition = node_state_condition(&status, &status.peers[i]);
+        }
+    }
+    state->no_quorum = state->member && finds_no_quorum(node);
+    fill_links(&status, state);
+    leader_id = status.leading ? status.id : status.leader;
+    view_enter();
+    directory = view_directory(node->view);
+    if (directory != NULL) {
+        const struct directory_node *self = directory_node(directory, status.id);
+
+        state->drained = self != NULL && self->drained;
+        leader = directory_node(directory, leader_id);
+        state->leader = wire_string(leader != NULL ? leader->name : "");
+        state->forged_by = node_state_name(directory, status.forged_by);
+        state->cluster_name = wire_string(directory->cluster_name);
+    }
+    view_leave();
+}
+
+static Quadhsm__RsaBatches rsa_batches(const struct node_config *config)
+{
+    return !node_kind_serves(config->kind) ? QUADHSM__RSA_BATCHES__RSA_BATCHES_UNKNOWN
+           : !config->rsa_batches          ? QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF
+           : rsa8_available()              ? QUADHSM__RSA_BATCHES__RSA_BATCHES_USED
+                                           : QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED;
+}
+
+void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
+{
+    const struct node_config *config = node->config;
+
+    state->readiness = (Quadhsm__Readiness)atomic_load(&node->readiness);
+    state->node = wire_string(config->node);
+    state->region = wire_string(config->region);
+    wire_kind_set(&state->base, config->kind);
+    state->rsa_batches = rsa_batches(config);
+    state->unlock = wire_string(!node_kind_has_master_key(config->kind)      ? "none"
+                                : config->unlock == CONFIG_UNLOCK_PASSPHRASE ? "passphrase"
+                                : config->unlock == CONFIG_UNLOCK_MEMBER     ? "member"
+                                                                             : "file");
+    state->version = wire_string(version_text());
+    state->uptime_ms = clock_monotonic_ms() - node->started_ms;
+    state->peer_address =
+        node_state_address(config->peer_advertise.host, config->peer_advertise.port);
+    if (node_kind_serves(config->kind)) {
+        state->client_address =
+            node_state_address(config->client_advertise.host, config->client_advertise.port);
+    }
+    if (control_replica(node->control) != NULL) {
+        fill_replica(node, state);
+    }
+}
+
+static void run_node_status(struct request *request)
+{
+    Quadhsm__NodeState *state = request_result(request->response, QUADHSM__RESPONSE__RESULT_NODE);
+
+    if (state == NULL) {
+        request_answer(request, QH_ENOMEM, "the node is out of memory");
+        return;
+    }
+    node_state_fill(request->node, state);
+    request_answer(request, QH_OK, NULL);
+}
+
+void handle_node_status(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run_node_status);
+}
+
+/* ---- telling the others ---- */
+
+struct announcer {
+    struct member_query query;
+    Quadhsm__Announce announce; /* borrows from the configuration */
+    uint8_t mac[SEAL_MAC_SIZE];
+    struct candidates candidates;
+    enum qh_err err;
+};
+
+static void free_announcer(void *data)
+{
+    struct announcer *announcer = data;
+
+    member_query_close(&announcer->query);
+    free(announcer);
+}
+
+static QH_RESULT add_mac(struct announcer *announcer, const uint8_t hash[FINGERPRINT_SIZE])
+{
+    const struct keyring *keyring;
+
+    view_enter();
+    keyring = view_keyring(announcer->query.node->view);
+    if (keyring != NULL) {
+        seal_mac(keyring_receipt_key(keyring), (struct bytes){hash, FINGERPRINT_SIZE},
+                 announcer->mac);
+    }
+    view_leave();
+    announcer->announce.proof = (ProtobufCBinaryData){sizeof announcer->mac, announcer->mac};
+    return keyring != NULL ? QH_OK : QH_ELOCKED;
+}
+
+/* A node without the master key cannot make a MAC, so it signs with the key of its certificate. */
+static enum qh_err fill_announce(void *data, const uint8_t exporter[32], Quadhsm__Request *request)
+{
+    struct announcer *announcer = data;
+    struct member_query *query = &announcer->query;
+    uint8_t hash[FINGERPRINT_SIZE];
+    enum qh_err err = admin_announce_hash(&announcer->announce, exporter, hash);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    request->op_case = QUADHSM__REQUEST__OP_ANNOUNCE;
+    request->announce = &announcer->announce;
+    if (node_kind_has_master_key(query->node->config->kind)) {
+        return add_mac(announcer, hash);
+    }
+    request->announce->certificate = wire_lend(buffer_bytes(query->certificate));
+    return member_query_sign(query, hash, &request->announce->signature);
+}
+
+/* Tell every member, because each member makes its own connection to this node, and a majority may
+ * depend on that connection. Returns QH_EREFUSED if a member says that this node was removed, and
+ * QH_EGENERATION if the cluster was recovered without it. */
+static enum qh_err tell_members(struct announcer *announcer)
+{
+    const struct member_query *query = &announcer->query;
+    enum qh_err result = QH_ECONN;
+
+    for (unsigned i = 0; i < query->count; i++) {
+        Quadhsm__Response *response = NULL;
+        enum qh_err err =
+            join_client_ask(query->authority, &query->members[i], query->node->config->peer_source,
+                            fill_announce, announcer, &response);
+
+        candidates_collect(&announcer->candidates, response);
+        wire_message_free((ProtobufCMessage *)response);
+        if (err == QH_EREFUSED || err == QH_EGENERATION) {
+            return err;
+        }
+        result = err == QH_OK || result != QH_OK ? err : result;
+    }
+    return result;
+}
+
+/* A node that joins accepts all nodes whose addresses it got. */
+static void run_told(struct request *request)
+{
+    const struct announcer *announcer = request->state;
+
+    if (announcer->err == QH_OK && announcer->announce.generation != 0) {
+        candidates_admit(&announcer->candidates, request->node);
+    }
+    request_answer(request, announcer->err, NULL);
+}
+
+static void run_tell(struct request *request)
+{
+    struct announcer *announcer = request->state;
+
+    announcer->err = member_query_load(&announcer->query);
+    if (announcer->err == QH_OK) {
+        announcer->err = tell_members(announcer);
+    }
+    request_run_on(request, REQUEST_CONTROL, run_told);
+}
+
+static void describe_self(const struct node *node, uint64_t raft_id, Quadhsm__Announce *announce)
+{
+    const struct node_config *config = node->config;
+
+    quadhsm__announce__init(announce);
+    announce->raft_id = raft_id;
+    announce->node = wire_borrow(config->node);
+    announce->peer_host = wire_borrow(config->peer_advertise.host);
+    announce->peer_port = config->peer_advertise.port;
+    announce->client_host = wire_borrow(config->client_advertise.host);
+    announce->client_port = config->client_advertise.port;
+}
+
+static enum qh_err build_own_address(struct request *request, const struct store *store,
+                                     struct change_list *list, const char **ret_detail)
+{
+    const struct control *control = request->node->control;
+    struct replica_status status;
+    Quadhsm__Announce announce;
+
+    (void)ret_detail;
+    replica_status(control_replica(control), &status);
+    describe_self(request->node, status.id, &announce);
+    return admin_put_address(control_keyring(control), store, &announce, list);
+}
+
+/* An unlocked node with a leader writes its own record. Any other node tells the members its
+ * address, so that they can reach it, and learns from the answers whether it is still a member. */
+static void run_node_announce(struct request *request)
+{
+    const struct node *node = request->node;
+    const struct directory_node *self;
+    struct announcer *announcer;
+    struct replica_status status;
+    Quadhsm__Announce announce;
+    bool known, only_asks;
+
+    if (control_replica(node->control) == NULL) {
+        request_answer(request, QH_EUNINITIALIZED, NULL);
+        return;
+    }
+    replica_status(control_replica(node->control), &status);
+    describe_self(node, status.id, &announce);
+    view_enter();
+    self = directory_node(view_directory(node->view), status.id);
+    /* A node without its own record is joining, and may not have the cluster's generation yet. */
+    announce.generation = self != NULL ? status.generation : 0;
+    known = self != NULL && admin_address_known(self, &announce);
+    only_asks = known && status.newer_generation;
+    view_leave();
+    if (announce_estranged(node->control) != 0) {
+        introduce_send(request, announce_estranged(node->control), &announce);
+        return;
+    }
+    if (control_keyring(node->control) != NULL && atomic_load(&node->has_leader) && !only_asks) {
+        change_run(request, build_own_address);
+        return;
+    }
+    announcer = request_state_new(request, sizeof *announcer, free_announcer);
+    if (announcer == NULL) {
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
+    }
+    member_query_init(&announcer->query, node);
+    if (known) {
+        /* Without a leader, every node would otherwise call every other one. */
+        member_query_shorten(&announcer->query);
+    }
+    announcer->announce = announce;
+    /* The RSA thread is normally idle here, because token keys need a leader and the keyring. */
+    request_run_on(request, REQUEST_PRIMES, run_tell);
+}
+
+void handle_node_announce(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run_node_announce);
+}

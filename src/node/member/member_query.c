@@ -1,0 +1,93 @@
+/* Finds the client addresses of the other data nodes, and signs questions to them. */
+#include "node/member/member_query.h"
+
+#include <sodium.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "node/member/witness_signature.h"
+#include "node/disk/tls_cert.h"
+#include "node/disk/tls_key.h"
+#include "node/jobs/addresses.h"
+
+/* Add the nodes that are known to be @unlocked, or the others, in a random order. */
+static void add_group(struct member_query *query, const struct directory_node *nodes,
+                      unsigned count, bool unlocked)
+{
+    const struct replica *replica = control_replica(query->node->control);
+    unsigned first = query->count;
+
+    for (unsigned i = 0; i < count && query->count < NODES_MAX; i++) {
+        if (node_kind_serves(nodes[i].kind) && nodes[i].raft_id != query->raft_id &&
+            nodes[i].client_port != 0 &&
+            replica_hears_unlocked(replica, nodes[i].raft_id) == unlocked) {
+            struct join_client_member *member =
+                &query->members[first + randombytes_uniform(query->count - first + 1)];
+
+            query->members[query->count++] = *member;
+            (void)snprintf(member->host, sizeof member->host, "%s", nodes[i].client_host);
+            member->port = nodes[i].client_port;
+        }
+    }
+}
+
+static void pick(struct member_query *query, const struct directory_node *nodes, unsigned count)
+{
+    add_group(query, nodes, count, true);
+    add_group(query, nodes, count, false);
+}
+
+void member_query_init(struct member_query *query, const struct node *node)
+{
+    struct directory_node saved[NODES_MAX];
+    const struct directory *directory;
+    struct replica_status status;
+    unsigned saved_count;
+
+    replica_status(control_replica(node->control), &status);
+    *query = (struct member_query){.node = node, .raft_id = status.id};
+    view_enter();
+    directory = view_directory(node->view);
+    if (directory != NULL && directory->node_count > 0) {
+        pick(query, directory->nodes, directory->node_count);
+    } else if (addresses_read(node->config->data, saved, &saved_count) == QH_OK) {
+        pick(query, saved, saved_count);
+    }
+    view_leave();
+}
+
+void member_query_shorten(struct member_query *query)
+{
+    query->count = query->count < MEMBER_QUERY_ROUND_MAX ? query->count : MEMBER_QUERY_ROUND_MAX;
+}
+
+void member_query_close(struct member_query *query)
+{
+    secret_free(query->key);
+    buffer_free(&query->certificate);
+    free(query->signature.data);
+}
+
+QH_RESULT member_query_load(struct member_query *query)
+{
+    const struct node_config *config = query->node->config;
+    struct pki_life life;
+    enum qh_err err = tls_key_load(config, control_cluster(query->node->control), &query->key);
+
+    if (err == QH_OK) {
+        err = tls_cert_read(config, &query->certificate, &life);
+    }
+    return err == QH_OK ? tls_cert_authority(config, query->authority) : err;
+}
+
+QH_RESULT member_query_sign(struct member_query *query, const uint8_t hash[FINGERPRINT_SIZE],
+                            ProtobufCBinaryData *ret_signature)
+{
+    enum qh_err err;
+
+    free(query->signature.data);
+    query->signature = (ProtobufCBinaryData){0};
+    err = witness_signature_sign(query->key, hash, &query->signature);
+    *ret_signature = query->signature;
+    return err;
+}

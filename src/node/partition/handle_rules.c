@@ -1,0 +1,203 @@
+/* Reads and changes the rules of partitions. Every role that may set a rule can make it stricter.
+ * Only the security officer can loosen it, and the cluster may require the approval of other
+ * officers for that (approval/judge.h). The partition officer lifts the rule that binds the
+ * security officer (change/duties.h). */
+#include <stdio.h>
+
+#include "node/admin/handlers.h"
+#include "node/partition/partition_info.h"
+#include "node/change/change.h"
+#include "node/login/role_record.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+static const char no_partition[] = "there is no such partition any more";
+
+/* Answer with a list that has only @partition, with these @rules. Call this inside view_enter(). */
+static QH_RESULT answer(struct request *request, const struct directory_partition *partition,
+                        const struct rules *rules)
+{
+    const struct view *view = request->node->view;
+    Quadhsm__PartitionInfoList *list = partition_info_begin(request, 1);
+
+    if (list == NULL || partition_info_add(list, view, partition) != QH_OK) {
+        return QH_ENOMEM;
+    }
+    return rules_write(rules, &list->partitions[0]->base) ? QH_OK : QH_ENOMEM;
+}
+
+/* ---- the change ---- */
+
+/* The first rule that is loosened, and that only the security officer may loosen. */
+static const struct rule *needs_so(const struct rules *before, const struct rules *after)
+{
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (!rule->binds_so && rule_is_loosened(rule, before, after)) {
+            return rule;
+        }
+    }
+    return NULL;
+}
+
+/* A refusal goes into the response, and the change then writes nothing. */
+static bool may_change(struct request *request, const struct rules *before,
+                       const struct rules *after)
+{
+    const struct rule *rule = needs_so(before, after);
+    char text[160];
+    char *detail;
+
+    if (rule == NULL || request->ticket.role == HSM_ROLE_SO) {
+        return true;
+    }
+    (void)snprintf(
+        text, sizeof text,
+        "this value of --%s allows more than before: only the security officer may set it",
+        rule->option);
+    detail = wire_string(text);
+    if (detail != NULL) {
+        request->response->detail = detail;
+    }
+    request->response->error = QH_EPERM;
+    return false;
+}
+
+/* Apply the request, which is one of two operations, to @rules. */
+static bool apply(const Quadhsm__Request *message, struct rules *rules)
+{
+    enum object_export export = rules->export;
+    bool understood;
+
+    if (message->op_case == QUADHSM__REQUEST__OP_PARTITION_RULES) {
+        return rules_read(&message->partition_rules->base, rules);
+    }
+    understood = rules_read(&message->partition_policy->base, rules);
+    if (message->partition_policy->keep_export) {
+        rules->export = export;
+    }
+    return understood;
+}
+
+static QH_RESULT change_record(struct request *request, const struct role_record *record,
+                               const struct directory_partition *partition,
+                               struct change_list *list, const char **ret_detail)
+{
+    const struct view *view = request->node->view;
+    struct rules before = {0};
+    struct rules after;
+    enum qh_err err;
+
+    if (!rules_read(record->message, &before)) {
+        return QH_ECORRUPT;
+    }
+    after = before;
+    if (!apply(request->message, &after)) {
+        return QH_EINVAL;
+    }
+    if (!may_change(request, &before, &after)) {
+        return QH_OK; /* the response holds the refusal */
+    }
+    if (rules_count(&after) > 0 && view_require(view, FEATURE_RULES, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (after.hand_out && view_require(view, FEATURE_HAND_OUT, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
+    if (!rules_write(&after, record->message)) {
+        return QH_ENOMEM;
+    }
+    err = role_record_write(view_keyring(view), record, list);
+    if (err == QH_OK && after.so_reset != before.so_reset) {
+        /* A concurrent change of the recovery secret is then judged again. */
+        err = role_record_touch_settings(view_keyring(view), control_store(request->node->control),
+                                         list);
+    }
+    return err == QH_OK ? answer(request, partition, &after) : err;
+}
+
+/* @revision is the partition's when the client read its rules, or 0 for any. */
+static QH_RESULT build(struct request *request, const struct store *store,
+                       const struct directory_partition *partition, uint64_t revision,
+                       struct change_list *list, const char **ret_detail)
+{
+    struct role_record record;
+    enum qh_err err = role_record_load(view_keyring(request->node->view), store, partition->id,
+                                       HSM_ROLE_PO, &record);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    if (revision != 0 && revision != record.record.mod_revision) {
+        *ret_detail = "the partition was changed since its rules were read: look at them again";
+        err = QH_ECONFLICT;
+    } else {
+        err = change_record(request, &record, partition, list, ret_detail);
+    }
+    role_record_close(&record);
+    return err;
+}
+
+/* ---- partition_policy ---- */
+
+static enum qh_err build_policy(struct request *request, const struct store *store,
+                                struct change_list *list, const char **ret_detail)
+{
+    const struct directory_partition *partition = directory_partition_by_name(
+        view_directory(request->node->view), request->message->partition_policy->name);
+
+    if (partition == NULL) {
+        *ret_detail = "there is no partition of this name: see quadhsm partition list";
+        return QH_ENOTFOUND;
+    }
+    return build(request, store, partition, 0, list, ret_detail);
+}
+
+void handle_partition_policy(struct request *request)
+{
+    change_run(request, build_policy);
+}
+
+/* ---- partition_rules ---- */
+
+static enum qh_err build_rules(struct request *request, const struct store *store,
+                               struct change_list *list, const char **ret_detail)
+{
+    const Quadhsm__Request *message = request->message;
+    const struct directory_partition *partition =
+        directory_partition(view_directory(request->node->view), message->partition.data);
+
+    if (partition == NULL) {
+        *ret_detail = no_partition;
+        return QH_ENOTFOUND;
+    }
+    return build(request, store, partition, message->partition_rules->revision, list, ret_detail);
+}
+
+static bool only_reads(const Quadhsm__PartitionRules *message)
+{
+    uint32_t value;
+
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (rule_get(rule, &message->base, &value)) {
+            return false;
+        }
+    }
+    return message->rules == NULL;
+}
+
+void handle_partition_rules(struct request *request)
+{
+    const struct directory_partition *partition;
+    enum qh_err err;
+
+    if (!only_reads(request->message->partition_rules)) {
+        change_run(request, build_rules);
+        return;
+    }
+    view_enter();
+    partition =
+        directory_partition(view_directory(request->node->view), request->message->partition.data);
+    err = partition != NULL ? answer(request, partition, &partition->rules) : QH_ENOTFOUND;
+    view_leave();
+    request_answer(request, err, err == QH_ENOTFOUND ? no_partition : NULL);
+}

@@ -1,0 +1,388 @@
+/* Restores a partition, its named users and its objects to the cluster that a backup came from. The
+ * records arrive sealed as the cluster wrote them, and none replaces an existing one. */
+#include <string.h>
+
+#include "base/explain.h"
+#include "hsm/named.h"
+#include "hsm/formats.h"
+#include "node/admin/admin.h"
+#include "node/trash/bring_back.h"
+#include "node/admin/handlers.h"
+#include "node/change/room.h"
+#include "node/control/trash.h"
+#include "node/login/role_record.h"
+#include "node/request/node.h"
+#include "wire/frame.h"
+
+struct restoring { /* the state of one restore request; inside view_enter() */
+    struct request *request;
+    const struct store *store;
+    struct change_list *list;
+    const char **ret_detail;
+    Quadhsm__KeptInfoList *answer;
+    const uint8_t *partition; /* the id in the request's first record, if that is a partition's */
+    uint64_t generation;      /* of this partition after the change */
+    unsigned users_added;
+    bool names_change;
+    struct bring_back back;
+    bool has_objects; /* @back is open */
+};
+
+/* ---- the partition ---- */
+
+/* The partition may have had an officer and keys since the backup, so it is not offered again. */
+static QH_RESULT put_unclaimable(struct restoring *restoring, const struct record_key *key,
+                                 Qhrec__Partition *partition, struct bytes value)
+{
+    if (partition->claimable) {
+        partition->claimable = false;
+        return change_put_record(restoring->list, view_keyring(restoring->request->node->view), key,
+                                 NULL, &partition->base);
+    }
+    change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
+    change_put(restoring->list, record_key_bytes(key), value);
+    return QH_OK;
+}
+
+/* The sweep removes the objects and users of a deleted partition some time after its record. */
+static bool has_remains(const struct restoring *restoring, const uint8_t id[PARTITION_ID_SIZE])
+{
+    const struct directory *directory = view_directory(restoring->request->node->view);
+    struct record_key objects = record_prefix_objects(id);
+
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        if (!hsm_role_is_of_cluster(directory->users[i].role) &&
+            memcmp(directory->users[i].partition, id, PARTITION_ID_SIZE) == 0) {
+            return true;
+        }
+    }
+    return store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0 ||
+           trash_has_objects(restoring->store, id);
+}
+
+static QH_RESULT put_partition(struct restoring *restoring, const struct record_key *key,
+                               Qhrec__Partition *partition, struct bytes value)
+{
+    const struct directory *directory = view_directory(restoring->request->node->view);
+    Quadhsm__KeptInfo *info;
+    enum qh_err err;
+
+    if (directory_partition_by_name(directory, partition->name) != NULL) {
+        *restoring->ret_detail =
+            "there is another partition of this name: delete that partition first";
+        return QH_EEXIST;
+    }
+    if (trash_has_partition(restoring->store, key->base + 2)) {
+        *restoring->ret_detail = "the partition was deleted and is kept: run quadhsm partition "
+                                 "undelete, or remove it with quadhsm partition purge";
+        return QH_EEXIST;
+    }
+    err = room_for_partition(directory, restoring->store, restoring->list, restoring->ret_detail);
+    if (err != QH_OK) {
+        return err;
+    }
+    if (has_remains(restoring, key->base + 2)) {
+        *restoring->ret_detail = "the cluster is still removing the keys and users of the deleted "
+                                 "partition: try again in a minute";
+        return QH_EBUSY;
+    }
+    info = admin_items_add(restoring->answer, key->base + 2);
+    if (info == NULL) {
+        return QH_ENOMEM;
+    }
+    info->name = wire_string(partition->name);
+    restoring->generation = partition->generation;
+    restoring->names_change = true;
+    return put_unclaimable(restoring, key, partition, value);
+}
+
+/* An existing partition is left unchanged. */
+static QH_RESULT restore_partition(struct restoring *restoring, struct bytes key_bytes,
+                                   struct bytes value)
+{
+    struct record_key key = record_key_partition(key_bytes.base + 2);
+    const struct directory_partition *present =
+        directory_partition(view_directory(restoring->request->node->view), key_bytes.base + 2);
+    struct store_record record;
+    ProtobufCMessage *message;
+    enum qh_err err;
+
+    if (restoring->partition != NULL || restoring->has_objects) {
+        *restoring->ret_detail = "a request has one partition, and its record comes first";
+        return QH_EINVAL;
+    }
+    restoring->partition = key_bytes.base + 2;
+    if (store_get(restoring->store, key_bytes, &record)) {
+        restoring->generation = present != NULL ? present->generation : 0;
+        return QH_OK;
+    }
+    err = record_open(view_keyring(restoring->request->node->view), key_bytes, value,
+                      &qhrec__partition__descriptor, &message);
+    if (err != QH_OK) {
+        *restoring->ret_detail = "the record does not belong to this cluster, or is damaged";
+        return err;
+    }
+    err = put_partition(restoring, &key, (Qhrec__Partition *)message, value);
+    wire_message_free(message);
+    return err;
+}
+
+/* ---- named users ---- */
+
+/* Returns true if the user exists. The change then depends on that. */
+static bool hold_user(struct restoring *restoring, const uint8_t *id)
+{
+    struct record_key key = record_key_user(id);
+    struct store_record record;
+
+    if (!store_get(restoring->store, record_key_bytes(&key), &record)) {
+        return false;
+    }
+    change_compare(restoring->list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
+    return true;
+}
+
+/* The answer names the users that the partition has afterwards. It omits a user whose name another
+ * one has now, or who has ended because the partition was initialized. */
+static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, struct bytes key,
+                          struct bytes value)
+{
+    const struct directory *directory = view_directory(restoring->request->node->view);
+    enum hsm_role role = (enum hsm_role)user->auth->role;
+    const struct directory_user *namesake =
+        directory_user_by_name(directory, role, restoring->partition, user->name);
+    Quadhsm__KeptInfo *info;
+    bool added = false;
+
+    if (role != HSM_ROLE_PO && user->generation != restoring->generation) {
+        return QH_OK;
+    }
+    if (!hold_user(restoring, key.base + 2)) {
+        if (namesake != NULL && hold_user(restoring, namesake->id)) {
+            return QH_OK;
+        }
+        if (directory->user_count + ++restoring->users_added > USERS_MAX) {
+            return explain_limit(restoring->ret_detail,
+                                 "the cluster has the maximum number of users, %u, which cannot be "
+                                 "raised: remove some first",
+                                 USERS_MAX);
+        }
+        change_compare(restoring->list, TXN_ABSENT, key, 0);
+        change_put(restoring->list, key, value);
+        restoring->names_change = added = true;
+    }
+    info = admin_items_add(restoring->answer, restoring->partition);
+    if (info == NULL) {
+        return QH_ENOMEM;
+    }
+    if (added) { /* for the audit event */
+        info->name = wire_string(user->name);
+    }
+    info->id = wire_bytes((struct bytes){key.base + 2, USER_ID_SIZE});
+    return info->id.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+/* Users of the cluster's roles have no partition, so an officer who was removed cannot come back
+ * this way. */
+static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, struct bytes value)
+{
+    const struct view *view = restoring->request->node->view;
+    ProtobufCMessage *message;
+    const Qhrec__User *user;
+    enum qh_err err;
+
+    if (!view_allows(view, FEATURE_USERS)) {
+        *restoring->ret_detail = "all nodes must run the new version before users can be restored: "
+                                 "quadhsm cluster status names those that do not";
+        return QH_EUNSUPPORTED;
+    }
+    err = record_open(view_keyring(view), key, value, &qhrec__user__descriptor, &message);
+    if (err != QH_OK) {
+        *restoring->ret_detail = "the user does not belong to this cluster, or is damaged";
+        return err;
+    }
+    user = (const Qhrec__User *)message;
+    if (restoring->partition == NULL || user->auth == NULL ||
+        bytes_compare(wire_span(user->partition),
+                      (struct bytes){restoring->partition, PARTITION_ID_SIZE}) != 0) {
+        *restoring->ret_detail = "a user can be restored only together with the user's partition";
+        err = QH_EINVAL;
+    } else {
+        err = put_user(restoring, user, key, value);
+    }
+    wire_message_free(message);
+    return err;
+}
+
+/* ---- objects ---- */
+
+static bool is_asked_for(const Quadhsm__RecordRestore *restore, const struct object *object,
+                         const uint8_t *own_id)
+{
+    const struct attribute *label = object_attribute(object, CKA_LABEL);
+    const struct attribute *id = object_attribute(object, CKA_ID);
+    struct bytes own = {own_id, OBJECT_ID_SIZE};
+    struct bytes wanted = {(const uint8_t *)restore->label, strlen(restore->label)};
+
+    if (restore->n_ids == 0 && wanted.size == 0) {
+        return true;
+    }
+    if (wanted.size > 0 && label != NULL && bytes_compare(label->value, wanted) == 0) {
+        return true;
+    }
+    /* A name stands for all its versions, without which old data would stay closed. */
+    if (wanted.size > 0 && bytes_compare(named_name(object), wanted) == 0) {
+        return true;
+    }
+    for (size_t i = 0; i < restore->n_ids; i++) {
+        struct bytes one = {restore->ids[i].data, restore->ids[i].len};
+
+        if (bytes_compare(one, own) == 0 || (id != NULL && bytes_compare(id->value, one) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static QH_RESULT put_object(struct restoring *restoring, const struct object *object,
+                            struct bytes value)
+{
+    const struct directory *directory = view_directory(restoring->request->node->view);
+    struct brought_back result;
+    enum qh_err err = bring_back_object(&restoring->back, object, value, &result);
+
+    if (err != QH_OK || result.was_there) {
+        return err;
+    }
+    /* A cluster that was restored from an older backup may be behind the one that made this key. */
+    if (object_format(object) > formats_writable(directory) ||
+        (object->was_compact && !formats_allow(directory, FEATURE_COMPACT_OBJECTS))) {
+        *restoring->ret_detail =
+            "all nodes must run the new version before this key can be restored: "
+            "quadhsm cluster status names those that do not";
+        return QH_EUNSUPPORTED;
+    }
+    return bring_back_answer(&restoring->back, object, &result, restoring->answer);
+}
+
+static QH_RESULT open_partition(struct restoring *restoring, const uint8_t id[PARTITION_ID_SIZE])
+{
+    const struct directory_partition *partition =
+        directory_partition(view_directory(restoring->request->node->view), id);
+
+    if (partition == NULL) {
+        *restoring->ret_detail = "the key's partition does not exist: restore the partition first";
+        return QH_ENOTFOUND;
+    }
+    if (partition->returning) {
+        *restoring->ret_detail = "the partition's keys are still being restored: try again later";
+        return QH_EBUSY;
+    }
+    if ((restoring->partition != NULL &&
+         memcmp(restoring->partition, id, PARTITION_ID_SIZE) != 0) ||
+        (restoring->has_objects && restoring->back.edits.context.partition != partition)) {
+        *restoring->ret_detail = "a request has the records of one partition";
+        return QH_EINVAL;
+    }
+    if (restoring->has_objects) {
+        return QH_OK;
+    }
+    restoring->has_objects = true;
+    return bring_back_open(&restoring->back, restoring->request, partition, restoring->store, true,
+                           restoring->ret_detail);
+}
+
+static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, struct bytes value)
+{
+    const struct object_context *context = &restoring->back.edits.context;
+    const uint8_t *partition, *id;
+    struct object *object;
+    enum qh_err err;
+
+    if (!record_key_is_object(key, &partition, &id)) {
+        *restoring->ret_detail =
+            "only partitions, their users and their objects can be restored one by one";
+        return QH_EINVAL;
+    }
+    err = open_partition(restoring, partition);
+    if (err != QH_OK) {
+        return err;
+    }
+    err = object_open(context->partition->key, context->cluster, partition, id, value, false,
+                      &object);
+    if (err != QH_OK) {
+        *restoring->ret_detail = "the key does not belong to this partition, or is damaged";
+        return err;
+    }
+    if (is_asked_for(restoring->request->message->record_restore, object, id)) {
+        err = put_object(restoring, object, value);
+    }
+    object_free(object);
+    return err;
+}
+
+/* ---- the change ---- */
+
+static bool is_key_of(struct bytes key, char letter, size_t id_size)
+{
+    return key.size == 2 + id_size && key.base[0] == (uint8_t)letter && key.base[1] == '/';
+}
+
+/* Refuse the restore if the partition would be too full, or is deleted concurrently. A partition
+ * that is itself being restored gets its objects from later requests. */
+static QH_RESULT finish(const struct restoring *restoring)
+{
+    struct request *request = restoring->request;
+    const struct directory_partition *partition =
+        restoring->partition != NULL
+            ? directory_partition(view_directory(request->node->view), restoring->partition)
+            : NULL;
+
+    if (restoring->has_objects) {
+        return bring_back_commit(&restoring->back, request, restoring->list);
+    }
+    return partition != NULL
+               ? room_for_objects(request, restoring->store, partition, 0, restoring->list)
+               : QH_OK;
+}
+
+static enum qh_err build_record_restore(struct request *request, const struct store *store,
+                                        struct change_list *list, const char **ret_detail)
+{
+    const Quadhsm__RecordRestore *restore = request->message->record_restore;
+    struct restoring restoring = {
+        .request = request, .store = store, .list = list, .ret_detail = ret_detail};
+    enum qh_err err = QH_OK;
+
+    restoring.answer = admin_items_begin(request, restore->n_records);
+    if (restoring.answer == NULL) {
+        return QH_ENOMEM;
+    }
+    for (size_t i = 0; err == QH_OK && i < restore->n_records; i++) {
+        struct bytes key = {restore->records[i]->key.data, restore->records[i]->key.len};
+        struct bytes value = {restore->records[i]->value.data, restore->records[i]->value.len};
+
+        if (is_key_of(key, 'p', PARTITION_ID_SIZE)) {
+            err = restore_partition(&restoring, key, value);
+        } else if (is_key_of(key, 'w', USER_ID_SIZE)) {
+            err = restore_user(&restoring, key, value);
+        } else {
+            err = restore_object(&restoring, key, value);
+        }
+    }
+    if (err == QH_OK && restoring.names_change) {
+        err = role_record_touch_settings(view_keyring(request->node->view), store, list);
+    }
+    if (err == QH_OK) {
+        err = finish(&restoring);
+    }
+    if (restoring.has_objects) {
+        bring_back_close(&restoring.back);
+    }
+    return err;
+}
+
+void handle_record_restore(struct request *request)
+{
+    change_run_contended(request, build_record_restore);
+}

@@ -1,0 +1,472 @@
+/* Deleted partitions and keys that can still be restored: lists them, restores them, or removes
+ * them early. */
+#include <string.h>
+
+#include "crypto/recovery/recovery.h"
+#include "hsm/named.h"
+#include "hsm/named_return.h"
+#include "node/admin/admin.h"
+#include "node/trash/bring_back.h"
+#include "node/admin/handlers.h"
+#include "node/change/room.h"
+#include "node/control/control.h"
+#include "node/control/trash.h"
+#include "node/login/role_record.h"
+#include "node/request/node.h"
+#include "raft-glue/replica.h"
+#include "wire/frame.h"
+#include "wire/kept.h"
+
+#define LIST_MAX 200u            /* in one answer */
+#define VISITS_MAX 2000u         /* records examined for one answer */
+#define RESTORE_SIZE_MAX 110000u /* bytes of values per change; the last value may exceed it */
+
+/* ---- list; control thread, inside view_enter() ---- */
+
+struct listing {
+    const struct request *request;
+    const struct store *store;
+    const struct directory_partition *partition; /* NULL: deleted partitions are listed */
+    Quadhsm__KeptInfoList *list;
+    unsigned visits;
+    struct record_key last; /* the last record examined */
+    bool more;
+    enum qh_err err;
+};
+
+static struct keyring const *keyring_of(const struct request *request)
+{
+    return control_keyring(request->node->control);
+}
+
+static Quadhsm__KeptInfo *add_info(struct listing *listing, const struct record_trash *trash)
+{
+    Quadhsm__KeptInfo *info = admin_items_add(listing->list, trash->partition);
+
+    if (info == NULL) {
+        listing->err = QH_ENOMEM;
+        return NULL;
+    }
+    info->until_unix_s = trash->until_unix_s;
+    return info;
+}
+
+/* A partition whose record does not open is listed without a name. Its id suffices to remove it. */
+static void add_partition(struct listing *listing, const struct record_trash *trash,
+                          const struct store_record *record)
+{
+    struct record_key key = record_key_partition(trash->partition);
+    struct record_key objects = record_prefix_objects(trash->partition);
+    ProtobufCMessage *message = NULL;
+    Quadhsm__KeptInfo *info = add_info(listing, trash);
+    enum qh_err err;
+
+    if (info == NULL) {
+        return;
+    }
+    info->object_count = store_count_prefix(listing->store, record_key_bytes(&objects));
+    err = record_open(keyring_of(listing->request), record_key_bytes(&key), record->value,
+                      &qhrec__partition__descriptor, &message);
+    if (err == QH_OK) {
+        info->name = wire_string(((const Qhrec__Partition *)message)->name);
+        wire_message_free(message);
+    }
+}
+
+static QH_RESULT add_other_id(const struct listing *listing, const struct record_trash *trash,
+                              const struct store_record *record, Quadhsm__KeptInfo *info)
+{
+    const struct directory_partition *partition = listing->partition;
+    uint8_t id[OBJECT_ID_SIZE];
+    struct object *key;
+    enum qh_err err = object_open(partition->key, keyring_cluster(keyring_of(listing->request)),
+                                  partition->id, trash->object, record->value, true, &key);
+
+    if (err != QH_OK) {
+        return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
+    }
+    named_return_id(partition->key, key, id);
+    object_free(key);
+    info->other_id = wire_bytes((struct bytes){id, sizeof id});
+    return info->other_id.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static void add_object(struct listing *listing, const struct record_trash *trash,
+                       const struct store_record *record)
+{
+    const struct directory_partition *partition = listing->partition;
+    Quadhsm__KeptInfo *info = add_info(listing, trash);
+    struct object *object;
+
+    if (info == NULL) {
+        return;
+    }
+    info->object = wire_bytes((struct bytes){trash->object, OBJECT_ID_SIZE});
+    if (object_open(partition->key, keyring_cluster(keyring_of(listing->request)), partition->id,
+                    trash->object, record->value, false, &object) != QH_OK) {
+        return;
+    }
+    info->destroyed_revision = record->mod_revision;
+    listing->err = admin_item_describe(info, object);
+    if (listing->err == QH_OK && named_part(object) != KEY_NAME_PARTS) {
+        listing->err = add_other_id(listing, trash, record, info);
+    }
+    object_free(object);
+}
+
+static bool visit_trash(void *data, const struct store_record *record)
+{
+    struct listing *listing = data;
+    struct record_trash trash;
+
+    if (listing->visits == VISITS_MAX || listing->list->n_kept == LIST_MAX) {
+        listing->more = true;
+        return false;
+    }
+    listing->visits++;
+    if (!record_key_is_trash(record->key, &trash)) {
+        return true;
+    }
+    memcpy(listing->last.base, record->key.base, record->key.size);
+    listing->last.size = record->key.size;
+    if (listing->partition == NULL) {
+        add_partition(listing, &trash, record);
+    } else if (memcmp(trash.partition, listing->partition->id, PARTITION_ID_SIZE) == 0) {
+        add_object(listing, &trash, record);
+    }
+    return listing->err == QH_OK;
+}
+
+static QH_RESULT list_trash(struct request *request, struct listing *listing)
+{
+    const ProtobufCBinaryData *after = &request->message->kept_list->after;
+    struct record_key prefix = record_prefix(listing->partition != NULL ? "k" : "d");
+
+    store_scan(listing->store, record_key_bytes(&prefix), wire_span(*after), visit_trash, listing);
+    if (listing->more) {
+        listing->list->next = wire_bytes(record_key_bytes(&listing->last));
+    }
+    return listing->err;
+}
+
+static QH_RESULT fill_list(struct request *request)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const ProtobufCBinaryData *id = &request->message->partition;
+    struct listing listing = {.request = request, .store = control_store(request->node->control)};
+    uint8_t key_id[RECOVERY_ID_SIZE];
+
+    listing.list = admin_items_begin(request, LIST_MAX);
+    if (listing.list == NULL) {
+        return QH_ENOMEM;
+    }
+    listing.list->with_names = true;
+    listing.list->keep_s = trash_keep_s(directory);
+    if (directory->has_backup_key) {
+        recovery_id(directory->backup_key, key_id);
+        listing.list->backup_key_id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    }
+    if (id->len > 0) {
+        listing.partition = directory_partition(directory, id->data);
+        if (listing.partition == NULL) {
+            return QH_ENOTFOUND;
+        }
+    }
+    /* Listing keys needs a login, and listing partitions needs an administrator. */
+    if (id->len > 0 ? request->ticket.role == HSM_ROLE_NONE : !request->admin) {
+        return QH_OK;
+    }
+    return list_trash(request, &listing);
+}
+
+static void run_list(struct request *request)
+{
+    if (control_keyring(request->node->control) == NULL) {
+        request_answer(request, QH_ELOCKED, NULL);
+    } else {
+        request_answer_from_view(request, fill_list, NULL);
+    }
+}
+
+void handle_trash_list(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run_list);
+}
+
+/* ---- restore ---- */
+
+struct restoring { /* the state of one restore request; inside view_enter() */
+    struct request *request;
+    const struct store *store;
+    struct change_list *list;
+    const char **ret_detail;
+    struct record_key trash; /* the item's place under d/ or k/ */
+    struct store_record record;
+    Quadhsm__KeptInfoList *answer;
+    struct bring_back *back; /* NULL unless objects are restored */
+    bool stops;              /* The next item is left to a request of its own. */
+};
+
+/* Delete the record in the trash. For a partition that is not restored, sweep.h then removes the
+ * objects. */
+static void forget(struct restoring *restoring)
+{
+    change_compare(restoring->list, TXN_AT_REVISION, record_key_bytes(&restoring->trash),
+                   restoring->record.mod_revision);
+    change_delete(restoring->list, record_key_bytes(&restoring->trash));
+}
+
+/* An object that is there already must not keep the rest of its name in the trash, unless its
+ * @record there is the stricter one. */
+static bool may_drop(const struct restoring *restoring, const struct object *record,
+                     const uint8_t *id)
+{
+    struct amendment stricter = {.object = edits_get(&restoring->back->edits, id)};
+
+    if (stricter.object != NULL && named_is_head(record)) {
+        return object_flag(record, CKA_QUADHSM_DISABLED) <=
+                   object_flag(stricter.object, CKA_QUADHSM_DISABLED) &&
+               object_ulong(record, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0) <=
+                   object_ulong(stricter.object, CKA_QUADHSM_MIN_DECRYPT_VERSION, 0);
+    }
+    if (stricter.object != NULL && named_part(record) != KEY_NAME_PARTS) {
+        named_return_restrict(&stricter, record);
+    }
+    return named_name(record).size > 0 && stricter.count == 0;
+}
+
+/* The record of a key under a spare name stays, so that the key can move to its own name later. */
+static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__KeptItem *item)
+{
+    const struct object_context *context = &restoring->back->edits.context;
+    Quadhsm__KeptInfoList *answer = restoring->answer;
+    struct brought_back result = {.was_there = false};
+    struct object *object = NULL;
+    enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
+                                  item->id.data, restoring->record.value, false, &object);
+
+    if (err != QH_OK) {
+        *restoring->ret_detail = "its record is damaged: purge it, and restore it from a backup";
+        return err;
+    }
+    err = bring_back_object(restoring->back, object, restoring->record.value, &result);
+    /* The caller learns which key it is, because only the first item of a request is refused. */
+    if (err == QH_OK && result.was_there && !may_drop(restoring, object, result.id)) {
+        object_free(object);
+        restoring->stops = answer->n_kept > 0;
+        if (restoring->stops) {
+            return QH_OK;
+        }
+        *restoring->ret_detail = KEPT_IN_USE;
+        return QH_EEXIST;
+    }
+    if (err == QH_OK) {
+        err = bring_back_answer(restoring->back, object, &result, answer);
+    }
+    if (err == QH_OK) {
+        answer->kept[answer->n_kept - 1]->until_unix_s = item->until_unix_s;
+    }
+    if (err == QH_OK && !result.is_displaced) {
+        forget(restoring);
+    }
+    object_free(object);
+    return err;
+}
+
+/* Put the partition's record back, under a new name if the request has one. */
+static QH_RESULT put_partition(struct restoring *restoring, const struct record_key *key)
+{
+    const struct view *view = restoring->request->node->view;
+    const struct keyring *keyring = view_keyring(view);
+    char *rename = restoring->request->message->kept_restore->rename;
+    struct buffer value = {NULL, 0};
+    ProtobufCMessage *message;
+    Qhrec__Partition *partition;
+    char *name;
+    enum qh_err err = record_open(keyring, record_key_bytes(key), restoring->record.value,
+                                  &qhrec__partition__descriptor, &message);
+
+    if (err != QH_OK) {
+        *restoring->ret_detail = "its record is damaged: restore it from a backup";
+        return err;
+    }
+    partition = (Qhrec__Partition *)message;
+    name = partition->name;
+    partition->name = rename[0] != '\0' ? rename : name;
+    if (directory_partition_by_name(view_directory(view), partition->name) != NULL) {
+        *restoring->ret_detail =
+            "there is a partition of this name: give the restored one another name with --name";
+        err = QH_EEXIST;
+    } else if (rename[0] != '\0') {
+        err = record_seal(keyring, key, restoring->record.value, message, &value);
+    }
+    partition->name = name; /* the message owns it */
+    wire_message_free(message);
+    if (err == QH_OK) {
+        change_compare(restoring->list, TXN_ABSENT, record_key_bytes(key), 0);
+        change_put(restoring->list, record_key_bytes(key),
+                   value.size > 0 ? buffer_bytes(value) : restoring->record.value);
+        buffer_free(&value);
+        err = role_record_touch_settings(keyring, restoring->store, restoring->list);
+    }
+    return err;
+}
+
+static QH_RESULT restore_partition(struct restoring *restoring, const uint8_t *id)
+{
+    struct record_key key = record_key_partition(id);
+    struct record_key mark = record_key_returning(id);
+    struct record_key objects = record_prefix_objects(id);
+    enum qh_err err = room_for_partition(view_directory(restoring->request->node->view),
+                                         restoring->store, restoring->list, restoring->ret_detail);
+
+    if (err == QH_OK) {
+        err = put_partition(restoring, &key);
+    }
+    if (err == QH_OK) {
+        forget(restoring);
+        if (store_count_prefix(restoring->store, record_key_bytes(&objects)) > 0) {
+            change_put(restoring->list, record_key_bytes(&mark), (struct bytes){NULL, 0});
+        }
+    }
+    return err;
+}
+
+/* The answer describes the item as the list does, and the audit event takes its names from there.
+ */
+static QH_RESULT answer_item(const struct restoring *restoring, const Quadhsm__KeptItem *item)
+{
+    const struct request *request = restoring->request;
+    Quadhsm__KeptInfoList *answer = restoring->answer;
+    const ProtobufCBinaryData *owner = &request->message->partition;
+    struct listing listing = {.request = request, .store = restoring->store, .list = answer};
+    struct record_trash trash = {item->until_unix_s, item->id.data, NULL};
+    Quadhsm__KeptInfo *info;
+
+    if (owner->len > 0) {
+        trash = (struct record_trash){item->until_unix_s, owner->data, item->id.data};
+        listing.partition = directory_partition(view_directory(request->node->view), owner->data);
+        if (listing.partition == NULL) {
+            return QH_ENOTFOUND;
+        }
+        add_object(&listing, &trash, &restoring->record);
+        return listing.err;
+    }
+    add_partition(&listing, &trash, &restoring->record);
+    if (listing.err != QH_OK) {
+        return listing.err;
+    }
+    info = answer->kept[answer->n_kept - 1];
+    info->object = wire_bytes(wire_span(item->id));
+    return info->object.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+static QH_RESULT restore_item(struct restoring *restoring, const Quadhsm__KeptItem *item)
+{
+    const Quadhsm__Request *message = restoring->request->message;
+    bool is_object = message->partition.len > 0;
+    enum qh_err err = QH_OK;
+
+    restoring->trash =
+        is_object ? record_key_destroyed(item->until_unix_s, message->partition.data, item->id.data)
+                  : record_key_deleted(item->until_unix_s, item->id.data);
+    if (!store_get(restoring->store, record_key_bytes(&restoring->trash), &restoring->record)) {
+        *restoring->ret_detail =
+            "it cannot be restored: the period for which it was kept may be over";
+        return QH_ENOTFOUND;
+    }
+    if (restoring->back != NULL) {
+        return restore_object(restoring, item);
+    }
+    if (message->kept_restore->discard) {
+        forget(restoring);
+    } else {
+        err = restore_partition(restoring, item->id.data);
+    }
+    return err == QH_OK ? answer_item(restoring, item) : err;
+}
+
+/* The caller repeats the request for the items that do not fit into this change. Each item also
+ * takes a place in the transaction for its record in the trash. */
+static QH_RESULT restore_items(struct restoring *restoring)
+{
+    const Quadhsm__KeptRestore *restore = restoring->request->message->kept_restore;
+    const struct bring_back *back = restoring->back;
+    enum qh_err err = QH_OK;
+    size_t size = 0;
+
+    for (size_t i = 0;
+         err == QH_OK && !restoring->stops && i < restore->n_items && size < RESTORE_SIZE_MAX &&
+         (back == NULL || i + back->edits.count + BRING_BACK_EDITS_MAX <= EDITS_MAX);
+         i++) {
+        err = restore_item(restoring, restore->items[i]);
+        size += restoring->record.value.size;
+    }
+    return err;
+}
+
+/* The objects stay in the trash if the partition would be too full, or is deleted concurrently. */
+static QH_RESULT change_objects(struct restoring restoring)
+{
+    struct request *request = restoring.request;
+    const struct directory_partition *partition =
+        directory_partition(view_directory(request->node->view), request->message->partition.data);
+    struct bring_back back;
+    enum qh_err err;
+
+    if (partition == NULL) {
+        return QH_ENOTFOUND;
+    }
+    if (request->message->kept_restore->discard) {
+        err = restore_items(&restoring);
+        return err == QH_OK
+                   ? room_for_objects(request, restoring.store, partition, 0, restoring.list)
+                   : err;
+    }
+    restoring.back = &back;
+    err = bring_back_open(&back, request, partition, restoring.store, false, restoring.ret_detail);
+    if (err == QH_OK) {
+        err = restore_items(&restoring);
+    }
+    if (err == QH_OK) {
+        err = bring_back_commit(&back, request, restoring.list);
+    }
+    bring_back_close(&back);
+    return err;
+}
+
+static enum qh_err build_restore(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    const Quadhsm__KeptRestore *restore = request->message->kept_restore;
+    struct restoring restoring = {.request = request,
+                                  .store = store,
+                                  .list = list,
+                                  .ret_detail = ret_detail,
+                                  .answer = admin_items_begin(request, restore->n_items)};
+    enum qh_err err = restoring.answer != NULL ? QH_OK : QH_ENOMEM;
+
+    if (err == QH_OK) {
+        err = request->message->partition.len > 0 ? change_objects(restoring)
+                                                  : restore_items(&restoring);
+    }
+    /* The compact record erases discarded data from the disks. Older nodes do not know it. */
+    if (err == QH_OK && restore->discard && view_allows(request->node->view, FEATURE_COMPACTION)) {
+        change_put(list, replica_compact_key(), (struct bytes){NULL, 0});
+    }
+    return err;
+}
+
+void handle_trash_restore(struct request *request)
+{
+    const Quadhsm__KeptRestore *restore = request->message->kept_restore;
+
+    if (request->message->partition.len == 0 &&
+        (request->ticket.role != HSM_ROLE_SO || !request->admin)) {
+        request_answer(request, QH_EPERM, "the security officer restores partitions");
+    } else if (restore->rename[0] != '\0' && !admin_name_valid(restore->rename)) {
+        request_answer(request, QH_EINVAL, admin_name_rule);
+    } else {
+        change_run_contended(request, build_restore);
+    }
+}

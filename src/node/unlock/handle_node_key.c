@@ -1,0 +1,127 @@
+/* Gives the cluster's key to a restarted node that asks for it. This member seals the key to a
+ * one-time key of the asking node. It gives the key only if the owner allows that and if the asking
+ * node is a member whose unlock.method is member (node/jobs/member_key.h). */
+#include <sodium.h>
+#include <string.h>
+
+#include "base/log.h"
+#include "node/admin/admin.h"
+#include "node/admin/handlers.h"
+#include "node/member/witness_signature.h"
+#include "node/audit/event.h"
+#include "node/control/control.h"
+#include "node/jobs/member_key.h"
+#include "wire/frame.h"
+
+QH_RESULT handle_node_key_hash(const Quadhsm__NodeKey *ask, const uint8_t exporter[32],
+                               uint8_t ret_hash[FINGERPRINT_SIZE])
+{
+    Quadhsm__NodeKey plain = *ask;
+
+    plain.signature = (ProtobufCBinaryData){0};
+    return admin_hash("quadhsm-node-key", &plain.base, exporter, ret_hash);
+}
+
+/* Does the caller have the private key of a certificate that the cluster issued to a node of this
+ * name? An expired certificate is accepted, because it may have expired while the node was down,
+ * and a locked node cannot renew it. */
+static QH_RESULT check_proof(struct request *request)
+{
+    const Quadhsm__NodeKey *ask = request->message->node_key;
+    const struct witness_signature proof = {.node = ask->node,
+                                            .certificate = ask->certificate,
+                                            .signature = ask->signature,
+                                            .may_have_ended = true};
+    uint8_t hash[FINGERPRINT_SIZE];
+    enum qh_err err = handle_node_key_hash(ask, request->caller->principal.exporter, hash);
+
+    return err == QH_OK ? witness_signature_check(request->node->control, &proof, hash) : err;
+}
+
+/* Does the certificate have the key that this node had when it was last unlocked? An earlier node
+ * of the same name had a different key. */
+static QH_RESULT check_noted(const struct control *control, const Quadhsm__NodeKey *ask)
+{
+    struct record_key key = record_key_member(ask->raft_id);
+    const Quadhsm__UnlockMember *member;
+    uint8_t hash[FINGERPRINT_SIZE];
+    ProtobufCMessage *message;
+    enum qh_err err = member_key_hash(wire_span(ask->certificate), hash);
+
+    if (err == QH_OK) {
+        err = record_load(control_keyring(control), control_store(control), &key,
+                          &quadhsm__unlock_member__descriptor, &message, NULL);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    member = (const Quadhsm__UnlockMember *)message;
+    if (member->key_hash.len != sizeof hash ||
+        sodium_memcmp(member->key_hash.data, hash, sizeof hash) != 0) {
+        err = QH_EPERM;
+    }
+    wire_message_free(message);
+    return err;
+}
+
+/* Inside view_enter(). */
+static QH_RESULT judge(struct request *request, const char **ret_detail)
+{
+    const struct directory *directory = view_directory(request->node->view);
+    const Quadhsm__NodeKey *ask = request->message->node_key;
+    const struct directory_node *node = directory_node(directory, ask->raft_id);
+    enum qh_err err = check_proof(request);
+
+    if (err != QH_OK) {
+        *ret_detail = "the proof is wrong: the node is not of this cluster";
+        return err;
+    }
+    if (directory_is_removed(directory, ask->raft_id)) {
+        *ret_detail = HANDLE_NODE_KEY_REMOVED;
+        return QH_EREFUSED;
+    }
+    if (node == NULL || !node_kind_has_master_key(node->kind) ||
+        strcmp(node->name, ask->node) != 0) {
+        *ret_detail = "the cluster has no such node";
+        return QH_EPERM;
+    }
+    if (!directory->unlock_by_member) {
+        *ret_detail = "the owner does not allow it: quadhsm cluster unlock-policy --members allow";
+        return QH_EREFUSED;
+    }
+    if (check_noted(request->node->control, ask) != QH_OK) {
+        *ret_detail = "the unlock method of this node was not member when it was last unlocked";
+        return QH_EPERM;
+    }
+    return QH_OK;
+}
+
+static void run(struct request *request)
+{
+    const struct control *control = request->node->control;
+    const char *detail = NULL;
+    enum qh_err err = QH_ELOCKED;
+
+    if (control_keyring(control) != NULL && control_replica(control) != NULL) {
+        view_enter();
+        err = judge(request, &detail);
+        view_leave();
+    }
+    if (err == QH_OK) {
+        Quadhsm__JoinDone *done = request_result(request->response, QUADHSM__RESPONSE__RESULT_JOIN);
+
+        err = done != NULL ? admin_seal_cmk(control, request->message->node_key->key_box_pk, done)
+                           : QH_ENOMEM;
+    }
+    if (err == QH_OK) {
+        log_info("a restarted node gets the cluster's key: node=%s",
+                 request->message->node_key->node);
+        audit_event_note(request);
+    }
+    request_answer(request, err, detail);
+}
+
+void handle_node_key(struct request *request)
+{
+    request_run_on(request, REQUEST_CONTROL, run);
+}

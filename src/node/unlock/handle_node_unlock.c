@@ -1,0 +1,121 @@
+/* Unlocks this node with its passphrase, or with the key from a running member. */
+#include <stdlib.h>
+
+#include "base/log.h"
+#include "node/admin/handlers.h"
+#include "node/unlock/member_ask.h"
+#include "node/audit/event.h"
+#include "node/disk/boot.h"
+#include "node/life/thread.h"
+#include "node/login/login.h"
+
+struct unlock_state {
+    struct control *control;
+    struct secret *passphrase, *cmk;
+    enum qh_err err;
+};
+
+static void free_unlock(void *data)
+{
+    struct unlock_state *state = data;
+
+    (void)control_end_booting(state->control, state);
+    secret_free(state->passphrase);
+    secret_free(state->cmk);
+    free(state);
+}
+
+static void answer_unlock(struct request *request, enum qh_err err)
+{
+    (void)control_end_booting(request->node->control, request->state);
+    if (err == QH_EEXIST) {
+        request_answer(request, QH_OK, NULL); /* a member supplied the key first */
+        return;
+    }
+    if (err == QH_OK) {
+        log_event(LOG_LEVEL_INFO, LOG_EVENT_UNLOCKED, LOG_FIELDS(LOG_TEXT("by", "passphrase")),
+                  "unlocked");
+        audit_event_note(request);
+    } else {
+        log_warning("unlocking failed: %s", err_message(err));
+    }
+    request_answer(request, err,
+                   err == QH_EPIN
+                       ? "try again with the passphrase from this node's init, join or last rekey"
+                       : NULL);
+}
+
+static void finish_unlock(struct request *request)
+{
+    struct unlock_state *state = request->state;
+
+    if (state->err == QH_OK) {
+        control_thread_unlock(request, &state->cmk, answer_unlock);
+    } else {
+        answer_unlock(request, state->err);
+    }
+}
+
+static void open_with_passphrase(struct request *request)
+{
+    struct unlock_state *state = request->state;
+
+    state->err = boot_open_cmk(request->node->config, control_cluster(request->node->control),
+                               state->passphrase, &state->cmk);
+    request_run_on(request, REQUEST_CONTROL, finish_unlock);
+}
+
+QH_RESULT handle_node_unlock_check(const struct node *node, const char **ret_detail)
+{
+    const struct control *control = node->control;
+
+    if (control_replica(control) == NULL) {
+        *ret_detail = "run quadhsm node init or quadhsm node join first";
+        return QH_EUNINITIALIZED;
+    }
+    if (!node_kind_has_master_key(node->config->kind)) {
+        *ret_detail = "a witness holds no key and has nothing to unlock";
+        return QH_EINVAL;
+    }
+    if (control_keyring(control) != NULL || control_is_booting(control)) {
+        *ret_detail = "the node is unlocked already, or being unlocked";
+        return QH_EEXIST;
+    }
+    return QH_OK;
+}
+
+void handle_node_unlock(struct request *request)
+{
+    struct control *control = request->node->control;
+    ProtobufCBinaryData *passphrase = &request->message->node_unlock->passphrase;
+    struct unlock_state *state;
+    const char *detail = NULL;
+    enum qh_err err = handle_node_unlock_check(request->node, &detail);
+
+    if (err == QH_OK && passphrase->len == 0 &&
+        request->node->config->unlock == CONFIG_UNLOCK_MEMBER) {
+        member_ask_run(request);
+        return;
+    }
+    if (err == QH_OK && (passphrase->len > PIN_SIZE_MAX || passphrase->len == 0)) {
+        err = QH_EPINRANGE;
+        detail = "a passphrase has 8 to 255 bytes";
+    }
+    if (err != QH_OK) {
+        request_answer(request, err, detail);
+        return;
+    }
+    state = request_state_new(request, sizeof *state, free_unlock);
+    if (state == NULL) {
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
+    }
+    state->control = control;
+    err = login_take_pin(passphrase, &state->passphrase);
+    if (err != QH_OK) {
+        request_answer(request, err, "the limit of locked memory may be too low (ulimit -l)");
+        return;
+    }
+    control_begin_booting(control, state);
+    request_run_on(request, REQUEST_SLOW, open_with_passphrase);
+}
