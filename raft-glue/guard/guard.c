@@ -453,11 +453,27 @@ void guard_set_key(struct guard *guard, const struct secret *key)
     guard_leave(guard);
 }
 
+/* GUARD_R27_SNAPSHOT_TERMS_RISE.
+ * What libraft does: raft_recover() appends its configuration with term 1, whatever the entries
+ * before it have. raft_uv orders snapshots by their term, and only then by their index.
+ * Why that is wrong: a snapshot at this entry counts as the oldest, but the log before it is
+ * removed. The survivor then sends new members a snapshot from which its log does not continue, and
+ * cannot start again.
+ * What the rule does: it postpones a snapshot whose term would be below that of the last one.
+ * Why that is safe: a snapshot may always be postponed. The next entry has the leader's term. */
+static bool would_seem_older(const struct guard *guard)
+{
+    const struct raft *raft = guard->raft;
+
+    return guard_has(guard, GUARD_R27_SNAPSHOT_TERMS_RISE) &&
+           guard_log_term(raft, raft->last_applied) < raft->log.snapshot.last_term;
+}
+
 bool guard_snapshot_allowed(const struct guard *guard)
 {
     const struct raft *raft = guard->raft;
 
-    if (guard->restart_wanted) {
+    if (guard->restart_wanted || would_seem_older(guard)) {
         return false;
     }
     if (guard_has(guard, GUARD_R16_TRUNCATE_SNAPSHOT) && guard->truncate_pending) {

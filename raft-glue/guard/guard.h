@@ -40,8 +40,9 @@ enum guard_rule {
     GUARD_R24_SNAPSHOT_PARTS = 1 << 18, /* needs R23, like the next two */
     GUARD_R25_STANDBY_HELD_BACK = 1 << 19,
     GUARD_R26_SILENT_STANDBY_PARKED = 1 << 20,
+    GUARD_R27_SNAPSHOT_TERMS_RISE = 1 << 21,
 };
-#define GUARD_RULES_ALL 0x1fffffu
+#define GUARD_RULES_ALL 0x3fffffu
 
 struct guard;
 
@@ -200,7 +201,7 @@ struct guard {
 void guard_init(struct guard *guard, struct raft_io *inner, struct raft *raft, unsigned rules,
                 struct guard_callbacks callbacks);
 
-/* While this is false, FSM.snapshot must return RAFT_BUSY (R10, R16). */
+/* While this is false, FSM.snapshot must return RAFT_BUSY (R10, R16, R27). */
 bool guard_snapshot_allowed(const struct guard *guard);
 
 /* Returns true if this node leads and its barrier of the current term is applied. Only then may it

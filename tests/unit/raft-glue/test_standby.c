@@ -220,15 +220,16 @@ static void on_proposed(void *data, const struct propose_result *result)
 }
 
 /* Write a record through the node @i, which must have the record when it answers. */
-static void put(unsigned i, uint8_t key)
+static void put_value(unsigned i, uint8_t key, struct bytes value)
 {
-    const uint8_t id[ONCE_ID_SIZE] = {key};
+    static uint8_t count;
+    const uint8_t id[ONCE_ID_SIZE] = {key, count++};
     struct bytes bytes = {&key, 1};
     struct txn_builder builder;
     struct buffer encoded;
 
     txn_build_once(&builder, id, store_revision(replica_store(replicas[i])), bytes);
-    txn_build_put(&builder, bytes, bytes, 0);
+    txn_build_put(&builder, bytes, value, 0);
     ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
     WAIT(replica_propose(replicas[i], buffer_bytes(encoded), PATIENCE_MS, on_proposed, NULL) ==
          QH_OK);
@@ -236,6 +237,11 @@ static void put(unsigned i, uint8_t key)
     WAIT(!busy);
     buffer_free(&encoded);
     ck_assert(has_record(i, key));
+}
+
+static void put(unsigned i, uint8_t key)
+{
+    put_value(i, key, (struct bytes){&key, 1});
 }
 
 static bool is_linked(unsigned from, unsigned to)
@@ -484,6 +490,53 @@ START_TEST(standbys_follow_change_roles_and_survive_the_voters)
 }
 END_TEST
 
+/* Two snapshots, and then more log than a third one may wait for. A node postpones that snapshot
+ * like this while it is not the first of the voters. */
+static void postpone_snapshot(void)
+{
+    static const uint8_t large[STORE_VALUE_SIZE_MAX];
+    struct fsm *fsm;
+
+    ck_assert_int_eq(replica_bootstrap(dirs[ALPHA], members, 1), QH_OK);
+    start(ALPHA);
+    fsm = &replicas[ALPHA]->fsm;
+    raft_set_snapshot_threshold(fsm->raft, 1);
+    fsm->entries_max = 1;
+    UNTIL(fsm->snapshots_taken >= 2, put(ALPHA, 'a'));
+    fsm->entries_max = FSM_SNAPSHOT_ENTRIES_MAX;
+    fsm->bytes_min = FSM_SNAPSHOT_BYTES_MAX;
+    WAIT(fsm->view == NULL);
+    while (fsm->bytes_since <= 3 * (uint64_t)FSM_SNAPSHOT_BYTES_MIN) {
+        put_value(ALPHA, 'b', (struct bytes){large, sizeof large});
+    }
+    put(ALPHA, 'c');
+}
+
+static void recover_and_take_snapshot(void)
+{
+    uint64_t generation;
+
+    ck_assert_int_eq(replica_recover(dirs[ALPHA], members, 1, 0, &generation), QH_OK);
+    start(ALPHA);
+    WAIT(replicas[ALPHA]->fsm.snapshots_taken > 0 && replicas[ALPHA]->fsm.view == NULL);
+}
+
+static void restart_and_grow(void)
+{
+    start(ALPHA);
+    start(BETA);
+    (void)give_role(BETA, ROLE_STANDBY);
+    WAIT(has_record(BETA, 'c'));
+}
+
+START_TEST(r27_a_survivor_whose_snapshot_is_due_starts_again_and_takes_members)
+{
+    run(postpone_snapshot);
+    run(recover_and_take_snapshot);
+    run(restart_and_grow);
+}
+END_TEST
+
 /* A port that refuses connections for as long as this process runs. */
 static uint16_t reserve_port(void)
 {
@@ -570,6 +623,7 @@ TEST_MAIN()
     tcase_add_test(tcase, standbys_follow_change_roles_and_survive_the_voters);
     tcase_add_test(tcase, a_cluster_has_64_members_with_long_names_from_format_9_on);
     tcase_add_test(tcase, a_standby_learns_of_another_from_the_voters);
+    tcase_add_test(tcase, r27_a_survivor_whose_snapshot_is_due_starts_again_and_takes_members);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
