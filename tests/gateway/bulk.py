@@ -8,7 +8,7 @@ import urllib.request
 from contextlib import contextmanager
 from typing import Any, Iterator
 
-from wire import WORK, Answer, ask, b64, connect, expect, main, metric, receive, request, token_of, wait_for
+from wire import WORK, Answer, ask, b64, connect, expect, freeze, main, metric, receive, request, token_of, wait_for
 
 TOKEN = token_of("shop")
 USER_THREADS = 40
@@ -108,7 +108,7 @@ def refusals() -> None:
 def at_once(messages: list[bytes]) -> list[Answer]:
     """The messages wait together, because the user's threads wait for a frozen node."""
     blockers, links = [connect() for _ in range(USER_THREADS)], [connect() for _ in messages]
-    os.kill(int(os.environ["NODE_PID"]), signal.SIGSTOP)
+    freeze(int(os.environ["NODE_PID"]))
     try:
         for link in blockers:
             link.sendall(message("hmac/other", {"batch_input": [{"input": ""}]}))

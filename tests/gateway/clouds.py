@@ -20,7 +20,7 @@ from cryptography.hazmat.primitives import hashes, keywrap, serialization
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from wire import Answer, b64, expect, main, metric, wait_for
+from wire import Answer, b64, expect, freeze, main, metric, wait_for
 
 XKS, AZURE = os.environ["XKS_API"], os.environ["AZURE_API"]
 METADATA = {"requestMetadata": {"kmsOperation": "Test", "kmsRequestId": "by-botocore", "later": {"member": 1}}}
@@ -281,7 +281,7 @@ def steady() -> None:
 def late(node: str) -> None:
     """The deadline is 50 ms. A read would otherwise wait for the timeout of 10 seconds, and find the node thawed."""
     wait_for(lambda: azure("info").status == 200)
-    os.kill(int(node), signal.SIGSTOP)
+    freeze(int(node))
     signal.signal(signal.SIGALRM, lambda *_: os.kill(int(node), signal.SIGCONT))
     signal.alarm(8)
     try:

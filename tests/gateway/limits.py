@@ -6,8 +6,8 @@ import socket
 import ssl
 from typing import Any
 
-from wire import (ADDRESS, WORK, Answer, ask, b64, connect, dial, exchange, expect, head, main, metric, receive, request,
-                  token_of, wait_for)
+from wire import (ADDRESS, WORK, Answer, ask, b64, connect, dial, exchange, expect, freeze, head, main, metric, receive,
+                  request, token_of, wait_for)
 
 TOKEN = token_of("shop")
 PATH = "transit/encrypt/app"
@@ -108,15 +108,6 @@ def hoard() -> None:
     assert sorted(exchange(link, b" ").status for link in links) == [200] * 16 + [429]
 
 
-def is_frozen(node: str) -> bool:
-    """The threads of a process go on until one of them has taken the signal."""
-    states = []
-    for thread in os.listdir(f"/proc/{node}/task"):
-        with open(f"/proc/{node}/task/{thread}/stat", encoding="ascii") as file:
-            states.append(file.read().rpartition(")")[2].split()[0])
-    return set(states) == {"T"}
-
-
 def greeted(source: str) -> ssl.SSLSocket:
     """A connection has only 10 seconds for its first request, which a busy machine needs to open the others."""
     link = connect(source)
@@ -131,9 +122,8 @@ def fairness(node: str) -> None:
         expect(ask(request("POST", PATH, token, TEXT)), 200)
     share = CONNECTIONS // 4
     greedy, wrong = [greeted("127.0.0.1") for _ in range(share + 1)], [greeted("127.0.0.2") for _ in range(share + 1)]
-    os.kill(int(node), signal.SIGSTOP)
+    freeze(int(node))
     try:
-        wait_for(lambda: is_frozen(node))
         for number in range(share):
             greedy[number].sendall(request("POST", PATH, TOKEN, {"batch_input": [TEXT]}))  # which joins no group
             wrong[number].sendall(request("POST", PATH, f"wrong-{number}", TEXT))

@@ -12,7 +12,7 @@ import doors
 from kmip_steps import ACTIVE, AES, create, creation
 from kmip_wire import attribute, field
 from native import Refused
-from wire import ADDRESS, b64, metric, wait_for
+from wire import ADDRESS, b64, freeze, metric, wait_for
 
 SECRET = bytes(32)
 CHANGES = 45  # more than one user has threads
@@ -98,7 +98,7 @@ def answers(gateway: doors.Gateway, beta: int) -> None:
     rows = table(gateway)
     for column, when in ((3, "with"), (4, "without")):
         if when == "without":
-            os.kill(beta, signal.SIGSTOP)
+            freeze(beta)
             wait_for(lambda: outcome(rows[0][2], doors.Transit()) == "503")
         with ThreadPoolExecutor(len(rows)) as pool:
             for row, result in zip(rows, pool.map(outcome, [row[2] for row in rows], [row[1]() for row in rows])):
@@ -143,7 +143,7 @@ def late_login(build: str, nodes: list[int]) -> None:
     gateway = doors.Gateway(build, "data", limit_ms=TIMEOUT_MS, cloud_ms=200)
     doors.Transit().ask("encrypt/data", plaintext="")
     for node in nodes:
-        os.kill(node, signal.SIGSTOP)
+        freeze(node)
     end = time.monotonic() + TIMEOUT_MS / 2000
     result = outcome(lambda door: door.encrypt("data", SECRET), doors.Xks())
     report(result == "DependencyTimeoutException" and time.monotonic() < end, "a request of a cloud does not wait for its login")

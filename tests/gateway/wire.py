@@ -3,6 +3,7 @@ import base64
 import http.client
 import json
 import os
+import signal
 import socket
 import ssl
 import sys
@@ -80,6 +81,19 @@ def wait_for(condition: Callable[[], bool]) -> None:
     while not condition():
         assert time.monotonic() < end, "the condition never held"
         time.sleep(0.02)
+
+
+def freeze(process: int) -> None:
+    """The threads of a process go on, and may answer a request, until one of them has taken the signal."""
+    def is_stopped(thread: str) -> bool:
+        try:
+            with open(f"/proc/{process}/task/{thread}/stat", encoding="ascii") as file:
+                return file.read().rpartition(")")[2].split()[0] == "T"
+        except (FileNotFoundError, ProcessLookupError):
+            return False
+
+    os.kill(process, signal.SIGSTOP)
+    wait_for(lambda: all(map(is_stopped, os.listdir(f"/proc/{process}/task"))))
 
 
 def main(cases: dict[str, Any]) -> None:

@@ -356,8 +356,13 @@ process_start() { # NAME PROGRAM [ARGUMENT...]
     process_pid[$1]=$!
 }
 
+# After STOP, the threads of a process go on until one of them has taken the signal. A thread that
+# waits for a disk (D) stops before it runs again.
 process_signal() { # NAME SIGNAL
-    kill -s "$2" "${process_pid[$1]}"
+    kill -s "$2" "${process_pid[$1]}" || return 1
+    while [ "$2" = STOP ] && grep -Eqs '^State:\s+[RS]' "/proc/${process_pid[$1]}"/task/*/status; do
+        sleep 0.01
+    done
 }
 
 process_runs() { # NAME
