@@ -609,6 +609,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
+	-Wl,--wrap=object_open \
 	-Wl,--wrap=replica_add \
 	-Wl,--wrap=replica_remove \
 	-Wl,--wrap=replica_transfer \

@@ -484,6 +484,7 @@ static int run_partition(struct cli *cli)
         status = find_partition(cli, name, id);
     }
     if (status == EXIT_DONE) {
+        unreached_warn(cli);
         cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
                    name);
         status = confirm(cli, "partition", name);

@@ -70,16 +70,18 @@ static QH_RESULT name_destroyed(Quadhsm__KeptInfoList *list, ProtobufCBinaryData
     return object != NULL ? admin_item_describe(info, object) : QH_OK;
 }
 
-/* Returns NULL if the record is damaged. Owns: object_free(). */
-static struct object *open_record(const struct edits *edits, const uint8_t *id, struct bytes value)
+/* *ret_object is NULL if the record is damaged, because such a key must be removable.
+ * Errors: QH_ENOMEM, QH_ESYSTEM. Owns: object_free(). */
+static QH_RESULT open_record(const struct edits *edits, const uint8_t *id, struct bytes value,
+                             struct object **ret_object)
 {
     const struct directory_partition *partition = edits->context.partition;
     struct object *object = NULL;
+    enum qh_err err = object_open(partition->key, edits->context.cluster, partition->id, id, value,
+                                  true, &object);
 
-    return object_open(partition->key, edits->context.cluster, partition->id, id, value, true,
-                       &object) == QH_OK
-               ? object
-               : NULL;
+    *ret_object = object;
+    return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
 }
 
 /* Older builds gave the id of a version to several keys, and only their values tell them apart. */
@@ -89,16 +91,18 @@ static QH_RESULT check_one_key(const struct edits *edits, const uint8_t *id,
     const struct directory_partition *partition = edits->context.partition;
     struct record_key key = record_key_object(partition->id, id);
     struct store_record record;
-    struct object *first = store_get(edits->store, record_key_bytes(&key), &record)
-                               ? open_record(edits, id, record.value)
-                               : NULL;
+    struct object *first = NULL;
     struct trash_index trash;
     size_t position = 0;
     enum qh_err err = trash_index_open(&trash, edits->store, partition->id);
 
+    if (err == QH_OK && store_get(edits->store, record_key_bytes(&key), &record)) {
+        err = open_record(edits, id, record.value, &first);
+    }
     while (err == QH_OK && trash_index_next(&trash, id, &position, &record)) {
-        struct object *other = open_record(edits, id, record.value);
+        struct object *other;
 
+        err = open_record(edits, id, record.value, &other);
         if (first == NULL) {
             first = other;
             continue;

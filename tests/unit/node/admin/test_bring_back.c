@@ -8,6 +8,20 @@
 #define HMAC(version) naming_part("data", version, KEY_NAME_HMAC)
 #define SPARE(version) naming_part("data.restored", version, KEY_NAME_KEY)
 
+static unsigned failing_open; /* this call of object_open() lacks memory; 0: none */
+
+__typeof__(object_open) __real_object_open;
+TEST_WRAPS(object_open);
+QH_RESULT __wrap_object_open(const struct secret *partition_key, const uint8_t cluster[16],
+                             const uint8_t partition[PARTITION_ID_SIZE], const uint8_t *id,
+                             struct bytes value, bool with_material, struct object **ret_object)
+{
+    return failing_open > 0 && --failing_open == 0
+               ? QH_ENOMEM
+               : __real_object_open(partition_key, cluster, partition, id, value, with_material,
+                                    ret_object);
+}
+
 static const Quadhsm__KeptInfo *answer_about(struct naming_id id)
 {
     const Quadhsm__KeptInfoList *answer = fixture.answer->kept;
@@ -123,6 +137,26 @@ START_TEST(a_second_key_with_one_number_gets_a_spare_name_until_its_place_is_fre
     ck_assert_uint_eq(naming_restore(backup), 1);
     ASSERT_SAME_ID(naming_labelled("data"), spare);
     ASSERT_SAME_ID(KEY(2), spare);
+}
+END_TEST
+
+START_TEST(zeroize_never_hits_two_keys_with_one_id_also_without_memory)
+{
+    struct naming_id twin;
+
+    fixture_write_format(formats_version(FEATURE_VERSION_IDS) - 1);
+    ck_assert_int_eq(naming_import("data", 2, 1, NULL), QH_OK);
+    twin = KEY(2);
+    ck_assert_int_eq(naming_destroy(twin), QH_OK);
+    ck_assert_int_eq(naming_import("data", 2, 2, NULL), QH_OK);
+    ASSERT_SAME_ID(KEY(2), twin);
+    for (unsigned call = 1; failing_open == 0; call++) {
+        enum qh_err err;
+
+        failing_open = call;
+        err = naming_zeroize(twin);
+        ck_assert(err == QH_EREFUSED || (err == QH_ENOMEM && failing_open == 0));
+    }
 }
 END_TEST
 
@@ -674,6 +708,7 @@ TEST_MAIN()
     tcase_add_test(test, a_version_of_a_disabled_name_is_also_disabled_under_a_spare_name);
     tcase_add_loop_test(
         test, a_pair_that_joins_its_name_has_the_state_of_the_backup_and_not_of_its_half, 0, 2);
+    tcase_add_test(test, zeroize_never_hits_two_keys_with_one_id_also_without_memory);
     tcase_add_test(test, a_key_with_too_many_records_is_not_zeroized_in_part);
     tcase_add_test(test, the_records_of_other_keys_and_names_with_one_id_stay);
     tcase_add_test(test, a_key_in_service_stays_so_when_it_joins_a_name_without_a_newest_version);
