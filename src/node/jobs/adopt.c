@@ -1,6 +1,7 @@
 /* Repeats renewals that the cluster has lost. See adopt.h. */
 #include "node/jobs/adopt.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -54,7 +55,8 @@ static QH_RESULT put_client(const struct job *job, const struct directory_client
 {
     const ProtobufCBinaryData fingerprint = {FINGERPRINT_SIZE, successor->fingerprint};
     struct record_key key = record_key_client(client->id);
-    char details[sizeof "name=" + CLIENT_NAME_LENGTH_MAX];
+    char details[sizeof "name=, sha256=" + CLIENT_NAME_LENGTH_MAX + 2 * FINGERPRINT_SIZE];
+    char hex[2 * FINGERPRINT_SIZE + 1];
     ProtobufCMessage *message;
     Qhrec__Client changed;
     struct pki_life life;
@@ -73,7 +75,8 @@ static QH_RESULT put_client(const struct job *job, const struct directory_client
     }
     changed.fingerprint = fingerprint;
     changed.certificate_ends_unix_s = life.until_s;
-    (void)snprintf(details, sizeof details, "name=%s", client->name);
+    (void)snprintf(details, sizeof details, "name=%s, sha256=%s", client->name,
+                   sodium_bin2hex(hex, sizeof hex, successor->fingerprint, FINGERPRINT_SIZE));
     err = audit_own_update(list, job->node, &key, &changed.base, "client_adopt", details);
     wire_message_free(message);
     return err;

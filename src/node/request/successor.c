@@ -64,6 +64,9 @@ static void post(struct successor *successor)
     if (successor->offered_ms != 0 && now_ms < successor->offered_ms + SUCCESSOR_OFFER_MS) {
         return;
     }
+    if (successor->offered_ms == 0) {
+        successor->first_offered_ms = now_ms;
+    }
     successor->offered_ms = now_ms;
     copy = malloc(size);
     if (copy != NULL) {
@@ -76,7 +79,7 @@ bool successor_offer(const struct view *view, struct successor **successor)
 {
     struct successor *one = *successor;
     const struct keyring *keyring;
-    bool newest = false;
+    bool newest = false, again = false;
 
     view_enter();
     keyring = view_keyring(view);
@@ -87,12 +90,13 @@ bool successor_offer(const struct view *view, struct successor **successor)
     if (keyring != NULL && view_allows(view, FEATURE_RENEWAL) &&
         successor_client(view_directory(view), one, &newest) != NULL) {
         post(one);
+        again = newest || clock_monotonic_ms() < one->first_offered_ms + SUCCESSOR_DOUBT_MS;
     } else if (keyring != NULL) {
         free(one);
         *successor = NULL;
     }
     view_leave();
-    return newest;
+    return again;
 }
 
 struct successor *successor_take(void)

@@ -13,11 +13,14 @@
 #include "node/view/view.h"
 
 #define SUCCESSOR_OFFER_MS 200u /* between two offers of one connection */
+/* Only the job can tell whether a successor of the previous certificate has the client's key. Such
+ * a client is told to ask again for so long, and is then refused. */
+#define SUCCESSOR_DOUBT_MS 1000u
 
 struct successor {
     uint8_t fingerprint[FINGERPRINT_SIZE];
     struct lineage lineage; /* empty until the node has had its keys */
-    uint64_t offered_ms;
+    uint64_t first_offered_ms, offered_ms;
     size_t size;
     uint8_t certificate[]; /* DER */
 };
@@ -26,9 +29,9 @@ struct successor {
  * Owns: free(). Thread: not inside view_enter(). */
 struct successor *successor_new(const struct view *view, const X509 *certificate,
                                 const uint8_t fingerprint[FINGERPRINT_SIZE]);
-/* Offer *@successor if it succeeds a client's certificate. Returns true if the client is about to
- * be accepted, and should ask again. This frees *@successor, and sets it to NULL, once it is known
- * or can never be. Thread: not inside view_enter(). */
+/* Offer *@successor if it succeeds a client's certificate. Returns true if the client may be about
+ * to be accepted, and should ask again. This frees *@successor, and sets it to NULL, once it is
+ * known or can never be. Thread: not inside view_enter(). */
 bool successor_offer(const struct view *view, struct successor **successor);
 /* Take the last offer, or NULL. Owns: free(). */
 struct successor *successor_take(void);

@@ -239,6 +239,8 @@ static void restore(uint8_t first)
     fixture_put(&name, &none.base);
 }
 
+static bool asks_again, asks_for_ever; /* what the last connects() was told, at first and later */
+
 /* Connect with @cert, and return true if the records know it after the job has run. */
 static bool connects(struct buffer cert)
 {
@@ -250,7 +252,11 @@ static bool connects(struct buffer cert)
     successor = successor_new(fixture.node.view, parsed, presented);
     X509_free(parsed);
     if (successor != NULL) {
-        (void)successor_offer(fixture.node.view, &successor);
+        asks_again = successor_offer(fixture.node.view, &successor);
+    }
+    if (successor != NULL) {
+        successor->first_offered_ms -= SUCCESSOR_DOUBT_MS;
+        asks_for_ever = successor_offer(fixture.node.view, &successor);
     }
     free(successor);
     atomic_store(&fixture.node.leader_seen_ms, clock_monotonic_ms());
@@ -272,7 +278,7 @@ START_TEST(a_certificate_is_accepted_after_so_many_lost_renewals)
     ck_assert(!connects(certs[0]));
     restore((uint8_t)~USER);
     ck_assert(!connects(certs[LINEAGE_MAX]));
-    ck_assert(connects(certs[LINEAGE_MAX - 1]));
+    ck_assert(connects(certs[LINEAGE_MAX - 1]) && asks_again && asks_for_ever);
     ck_assert_mem_eq(user()->fingerprint, presented, sizeof presented);
     memset(presented, (uint8_t)~USER, sizeof presented); /* a machine that has not renewed */
     ck_assert_int_eq(ask_renew(&csr), QH_OK);
@@ -309,6 +315,7 @@ START_TEST(a_lost_certificate_outlives_another_renewal_only_for_the_same_key)
     newest = renew_again(_i == 0 ? &csr : &other);
     move_end(1);
     ck_assert_int_eq(connects(lost), _i == 0);
+    ck_assert(asks_again && !asks_for_ever);
     ck_assert_uint_eq(user()->old_fingerprint[0], (uint8_t)~USER); /* a machine may still show it */
     move_end(-1);
     ck_assert(connects(newest));
