@@ -2,8 +2,9 @@
 # The usage log and the audit file leave the space alone that a node needs to start, and uses then follow the
 # partition's rule. Needs root, for a small file system. Ends with "N passed, N failed".
 set -u
-# shellcheck source=tests/lib/cluster.sh
-. "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck source=tests/gateway/lib.sh
+. "$(dirname "$0")/../gateway/lib.sh"
+need curl openssl
 
 small=$work/alpha
 mkdir "$small"
@@ -21,6 +22,7 @@ leave() { # KIB
     [ "$more" -le 0 ] || head -c $((more << 10)) /dev/zero >>"$small/filler"
 }
 sizes() { stat -c %s "$small"/uses/* "$small/audit.json"; }
+ready_is() { test "$(curl -s -o /dev/null -w '%{http_code}' "$gateway_metrics/ready${2:-}")" = "$1"; } # STATUS [QUERY]
 stopped_recording() {
     "$quadhsm" bench --partition apps --pin-file "$pins/co" --operation hmac --seconds 1 &&
         grep "cannot be recorded.*reserve" "$work/alpha.log"
@@ -31,11 +33,13 @@ run cluster_make alpha
 run partition_make apps
 run key generate --type ec:P-256 --label key
 run officer partition rules apps --audit all --audit-required on
+run gateway_make
 
 leave $((reserve_kib + 600))
 check "above the reserve a use is recorded" sign
 run officer partition rules apps --audit-required off
 check "at the reserve the record stops, and keys work" soon stopped_recording
+check "so the gateway is ready" ready_is 200 '?partition=apps'
 check "the reserve is untouched" test "$(free_kib)" -ge $((reserve_kib - 8))
 check "the log says that the audit file misses events" soon grep "did not reach $small/audit.json" "$work/alpha.log"
 leave $((reserve_kib - 64))
@@ -45,9 +49,12 @@ check "the node starts again" node_restart alpha
 leave $((reserve_kib - 64))
 before=$(sizes)
 check_refused "a use that must be recorded is refused" 1 "cannot be recorded" sign
+check "so the gateway is not ready" soon ready_is 503
+check "nor for this partition" ready_is 503 '?partition=apps'
 check "neither file has grown" test "$(sizes)" = "$before"
 
 rm "$small/filler"
+check "with space the gateway is ready, without a use" soon ready_is 200
 check "with space the use works again" soon sign
 check "the trail says that uses are missing" prints uses_gap officer audit list --operation uses_gap
 finish

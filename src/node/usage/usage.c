@@ -16,6 +16,7 @@
 #include "proto/audit.pb-c.h"
 
 #define LOOK_MS 1000u /* the writer checks the time at least this often */
+#define UNRECORDED "the node cannot write its usage log: ask another one, and see its log"
 
 struct usage {
     struct node *node;
@@ -168,8 +169,7 @@ static void miss(struct usage *usage, struct request *request, const struct rule
 {
     if (rules->uses_required && has_result(request, rules)) {
         atomic_fetch_add(&usage->refused, 1);
-        request_withhold(request, QH_EUNRECORDED,
-                         "the node cannot write its usage log: ask another one, and see its log");
+        request_withhold(request, QH_EUNRECORDED, UNRECORDED);
     } else {
         usage_writer_lose(usage->writer);
     }
@@ -213,6 +213,26 @@ static bool record(struct usage *usage, struct request *request, const struct us
     return false;
 }
 
+/* A health check asks for the users without a login (client/api/serving.h). It must learn that this
+ * node would refuse each use, so that it asks another one. */
+static void warn_health_check(struct request *request)
+{
+    const ProtobufCBinaryData *id = &request->message->partition;
+    const struct directory_partition *partition;
+
+    if (request->message->op_case != QUADHSM__REQUEST__OP_USER_LIST ||
+        request->response->error != QH_ENOLOGIN || id->len != PARTITION_ID_SIZE ||
+        !atomic_load(&request->node->usage->failing)) {
+        return;
+    }
+    view_enter();
+    partition = directory_partition(view_directory(request->node->view), id->data);
+    if (partition != NULL && partition->rules.uses_required) {
+        request_withhold(request, QH_EUNRECORDED, UNRECORDED);
+    }
+    view_leave();
+}
+
 bool usage_record(struct request *request)
 {
     struct usage *usage = request->node->usage;
@@ -221,6 +241,7 @@ bool usage_record(struct request *request)
     bool taken = false;
     struct use use;
 
+    warn_health_check(request);
     if (!usage_event_describe(request, &use) || id->len != PARTITION_ID_SIZE) {
         return false;
     }
