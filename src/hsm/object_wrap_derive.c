@@ -9,12 +9,11 @@
 
 /* ---- wrap ---- */
 
-/* Can the mechanism wrap only secret keys? The output of these is as long as the modulus, or does
- * not contain the length of the wrapped key. */
-static bool is_for_secrets(CK_MECHANISM_TYPE type)
+static bool may(const struct mech_params *mechanism, enum mech_trait trait)
 {
-    return type == CKM_RSA_PKCS || type == CKM_RSA_PKCS_OAEP || type == CKM_RSA_X_509 ||
-           type == CKM_AES_ECB || type == CKM_AES_CBC || type == CKM_DES3_CBC;
+    const struct mech_info *info = mech_find(mechanism->type);
+
+    return info != NULL && (info->traits & trait) != 0;
 }
 
 QH_RESULT object_may_wrap(const struct object *wrapping, const struct object *key,
@@ -26,16 +25,11 @@ QH_RESULT object_may_wrap(const struct object *wrapping, const struct object *ke
     if (!object_flag(key, CKA_EXTRACTABLE)) {
         return QH_EUNEXTRACTABLE;
     }
-    if (object_flag(key, CKA_WRAP_WITH_TRUSTED) && !object_flag(wrapping, CKA_TRUSTED)) {
-        return QH_ENOTWRAPPABLE;
-    }
-    /* If somebody reuses the IV of a wrapping to wrap a known key, the outputs of GCM and CCM
-     * reveal the difference of both keys. */
     if (object_flag(key, CKA_WRAP_WITH_TRUSTED) &&
-        (mechanism->type == CKM_AES_GCM || mechanism->type == CKM_AES_CCM)) {
+        (!object_flag(wrapping, CKA_TRUSTED) || !may(mechanism, MECH_WRAPS_GUARDED))) {
         return QH_ENOTWRAPPABLE;
     }
-    if (key->object_class == CKO_PRIVATE_KEY && is_for_secrets(mechanism->type)) {
+    if (key->object_class == CKO_PRIVATE_KEY && !may(mechanism, MECH_WRAPS_PRIVATE)) {
         return QH_ENOTWRAPPABLE;
     }
     return nested_match(wrapping, key);
@@ -128,7 +122,7 @@ QH_RESULT object_unwrap_check(const struct mech_params *mechanism, struct attrib
     struct draft draft;
     enum qh_err err = unwrapped_class(template, &object_class, &key_type);
 
-    if (err == QH_OK && object_class == CKO_PRIVATE_KEY && is_for_secrets(mechanism->type)) {
+    if (err == QH_OK && object_class == CKO_PRIVATE_KEY && !may(mechanism, MECH_WRAPS_PRIVATE)) {
         err = QH_ETEMPLATE;
     }
     if (err == QH_OK) {

@@ -141,7 +141,7 @@ QH_RESULT rules_judge_generate(const struct rules *rules, CK_MECHANISM_TYPE type
         *ret_why = why_mechanism;
         return QH_EMECHANISM;
     }
-    if (rules->fips && (mech_fips_flags(info) & flag) == 0) {
+    if (rules->fips && (info->approved & flag) == 0) {
         return explain_fips(QH_EMECHANISM, ret_why);
     }
     if (type == CKM_RSA_PKCS_KEY_PAIR_GEN && bits > 0 && bits < rules->rsa_bits_min) {

@@ -42,7 +42,7 @@ struct mech_info allowed_info(const struct allowed *allowed, const struct mech_i
     }
     left.key_min = least_size(allowed, info);
     if (allowed->fips) {
-        left.flags &= ~uses | mech_fips_flags(info);
+        left.flags &= ~uses | info->approved;
     }
     if ((pq_set_is_type(info->key_type) && !allowed->post_quantum) ||
         !is_listed(allowed, info->type) || left.key_min > info->key_max ||

@@ -46,6 +46,11 @@ CK_FLAGS mechanism_flags(const struct mech_info *info)
 
 /* ---- opening ---- */
 
+static bool is_tagged(const struct mech_info *info)
+{
+    return info != NULL && (info->traits & MECH_TAGGED) != 0;
+}
+
 static CKR_RESULT check_span(const void *base, size_t size, size_t size_max)
 {
     return size > size_max || (size > 0 && base == NULL) ? CKR_MECHANISM_PARAM_INVALID : CKR_OK;
@@ -149,7 +154,7 @@ CKR_RESULT mechanism_open_authenticated(const CK_MECHANISM *from, struct bytes a
         return CKR_ARGUMENTS_BAD;
     }
     memcpy(&given, (const void *)from, sizeof given);
-    if (given.mechanism != CKM_AES_GCM && given.mechanism != CKM_AES_CCM) {
+    if (!is_tagged(mech_find(given.mechanism))) {
         return CKR_MECHANISM_INVALID;
     }
     parameter.params.type = given.mechanism;
@@ -372,12 +377,12 @@ size_t mechanism_signature_size(const struct mechanism *mechanism, const struct 
 size_t mechanism_encrypted_size(const struct mechanism *mechanism, const struct quadhsm_object *key,
                                 size_t data_size)
 {
+    if (is_tagged(mechanism->info)) {
+        return data_size + mechanism->params.tag_bits / 8;
+    }
     switch (mechanism->params.type) {
     case CKM_AES_CBC_PAD:
         return (data_size / PARAMETER_BLOCK_SIZE + 1) * PARAMETER_BLOCK_SIZE;
-    case CKM_AES_GCM:
-    case CKM_AES_CCM:
-        return data_size + mechanism->params.tag_bits / 8;
     case CKM_AES_KEY_WRAP:
     case CKM_AES_KEY_WRAP_PAD:
     case CKM_AES_KEY_WRAP_KWP:
@@ -393,10 +398,10 @@ size_t mechanism_decrypted_size(const struct mechanism *mechanism, const struct 
     size_t tag_size = mechanism->params.tag_bits / 8;
     size_t modulus_size = mechanism_modulus_size(key);
 
-    switch (mechanism->params.type) {
-    case CKM_AES_GCM:
-    case CKM_AES_CCM:
+    if (is_tagged(mechanism->info)) {
         return data_size > tag_size ? data_size - tag_size : 0;
+    }
+    switch (mechanism->params.type) {
     case CKM_AES_KEY_WRAP:
     case CKM_AES_KEY_WRAP_PAD:
     case CKM_AES_KEY_WRAP_KWP:
@@ -417,10 +422,10 @@ size_t mechanism_decrypted_least(const struct mechanism *mechanism, size_t data_
 {
     size_t tag_size = mechanism->params.tag_bits / 8;
 
-    switch (mechanism->params.type) {
-    case CKM_AES_GCM:
-    case CKM_AES_CCM:
+    if (is_tagged(mechanism->info)) {
         return data_size > tag_size ? data_size - tag_size : 0;
+    }
+    switch (mechanism->params.type) {
     case CKM_AES_CBC_PAD:
         return data_size > PARAMETER_BLOCK_SIZE ? data_size - PARAMETER_BLOCK_SIZE : 0;
     case CKM_DES3_CBC_PAD:

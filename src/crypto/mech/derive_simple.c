@@ -10,7 +10,7 @@ bool mech_copies_base(CK_MECHANISM_TYPE type)
 {
     const struct mech_info *info = mech_find(type);
 
-    return info != NULL && info->copies_base;
+    return info != NULL && (info->traits & MECH_COPIES_BASE) != 0;
 }
 
 bool mech_cuts_base(const struct mech_params *params, size_t base_size, size_t size)

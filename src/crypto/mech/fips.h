@@ -2,9 +2,9 @@
  * is not a validation: Quadhsm has no FIPS certificate.
  *
  * FIPS 140-3 leaves the list of approved functions to NIST SP 800-140C and SP 800-140D, which name
- * the standards that fips.c cites. SP 800-131A Rev. 2 says which key sizes and hashes are
- * still acceptable, and for what: those for "legacy use" may decrypt and verify existing data, but
- * not protect new data. Pure. Thread: any. */
+ * the standards that fips.c and table.c cite. SP 800-131A Rev. 2 says which key sizes and hashes
+ * are still acceptable, and for what: those for "legacy use" may decrypt and verify existing data,
+ * but not protect new data. Pure. Thread: any. */
 #ifndef QH_CRYPTO_MECH_FIPS_H
 #define QH_CRYPTO_MECH_FIPS_H
 
@@ -20,9 +20,6 @@ struct mech_fips_key {
     struct bytes exponent; /* of RSA, without leading zeroes */
     struct bytes ec_params;
 };
-
-/* The approved operations, CKF_SIGN and so on, of a mechanism with a key of sufficient size. */
-CK_FLAGS mech_fips_flags(const struct mech_info *info);
 
 /* May such a key be made or imported? Errors: QH_EKEYSIZE, QH_ECURVE. */
 QH_RESULT mech_fips_made(const struct mech_fips_key *key);

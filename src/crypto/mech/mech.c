@@ -11,36 +11,14 @@
 
 const struct mech_family *mech_family_of(const struct mech_info *info)
 {
-    switch (info->type) {
-    case CKM_AES_CMAC:
-    case CKM_DES3_CMAC:
-        return &mech_mac;
-    case CKM_AES_CCM:
-        return &mech_ccm;
-    case CKM_AES_KEY_WRAP:
-    case CKM_AES_KEY_WRAP_PAD:
-    case CKM_AES_KEY_WRAP_KWP:
-        return &mech_kw;
-    default:
-        break;
-    }
-    switch (info->key_type) {
-    case CKK_RSA:
-        return &mech_rsa;
-    case CKK_EC:
-        return &mech_ecdsa;
-    case CKK_EC_EDWARDS:
-        return &mech_eddsa;
-    case CKK_AES:
-        return &mech_aes;
-    case CKK_DES3:
-        return &mech_des;
-    case CKK_ML_DSA:
-    case CKK_SLH_DSA:
-        return &mech_pq;
-    default:
-        return &mech_mac;
-    }
+    static const struct mech_family *const code[FAMILY_COUNT] = {
+        [FAMILY_HMAC] = &mech_mac,  [FAMILY_CMAC] = &mech_mac,    [FAMILY_AES] = &mech_aes,
+        [FAMILY_CCM] = &mech_ccm,   [FAMILY_KEY_WRAP] = &mech_kw, [FAMILY_DES3] = &mech_des,
+        [FAMILY_RSA] = &mech_rsa,   [FAMILY_ECDSA] = &mech_ecdsa, [FAMILY_EDDSA] = &mech_eddsa,
+        [FAMILY_ML_DSA] = &mech_pq, [FAMILY_SLH_DSA] = &mech_pq,
+    };
+
+    return code[info->family];
 }
 
 /* Legacy keys must not be used to derive new keys. */
@@ -63,7 +41,7 @@ bool mech_takes(const struct mech_info *info, CK_KEY_TYPE type)
     case CKM_SP800_108_DOUBLE_PIPELINE_KDF:
         return may_derive(type);
     default:
-        if (info->copies_base) {
+        if ((info->traits & MECH_COPIES_BASE) != 0) {
             return may_derive(type);
         }
         hash = key_hash_of_hmac(info->type);

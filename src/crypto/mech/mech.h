@@ -6,6 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/family.h"
 #include "crypto/key/key.h"
 
 #define MECH_LABEL_SIZE_MAX 4096u       /* bytes of OAEP's label */
@@ -61,17 +62,30 @@ enum mech_cost {
     MECH_SLOW   /* RSA key generation: a worker of its own */
 };
 
+/* A mechanism may do none of this unless its row says so. */
+enum mech_trait {
+    MECH_WRAPS_PRIVATE = 1 << 0, /* Its output has room for a private key, and tells its length. */
+    /* It wraps keys with CKA_WRAP_WITH_TRUSTED. No stream mode may, because a caller who wraps a
+     * known key with the same IV learns the difference of both keys. */
+    MECH_WRAPS_GUARDED = 1 << 1,
+    MECH_TAGGED = 1 << 2,     /* Its ciphertext has the size of the data, and then a tag. */
+    MECH_COPIES_BASE = 1 << 3 /* It derives, but not one-way: see mech_copies_base(). */
+};
+
 struct mech_info {
     CK_MECHANISM_TYPE type;
+    const char *name;     /* "CKM_AES_GCM" */
     CK_KEY_TYPE key_type; /* CK_UNAVAILABLE_INFORMATION for digests */
     /* As in CK_MECHANISM_INFO: bits for RSA and EC, bytes for AES and of post-quantum public keys
      */
     CK_ULONG key_min, key_max;
     CK_FLAGS flags;           /* CKF_SIGN | CKF_VERIFY ...; CKF_EC_* for EC */
+    CK_FLAGS approved;        /* the uses that FIPS 140-3 approves with a key of sufficient size */
     CK_MECHANISM_TYPE digest; /* of mechanisms that hash first, or CK_UNAVAILABLE_INFORMATION */
     CK_MECHANISM_TYPE plain;  /* the mechanism that signs the hash, or this one */
-    enum mech_cost cost;      /* with the private or secret key */
-    bool copies_base;         /* a derivation that is not one-way: see mech_copies_base() */
+    enum family family;
+    enum mech_cost cost; /* with the private or secret key */
+    unsigned traits;     /* enum mech_trait */
 };
 
 /* All mechanisms, sorted by type. */

@@ -29,6 +29,7 @@ struct mech_family {
 extern const struct mech_family mech_rsa, mech_ecdsa, mech_eddsa, mech_aes, mech_ccm, mech_des,
     mech_kw, mech_mac, mech_pq;
 
+/* NULL for a family that neither signs nor encrypts. */
 const struct mech_family *mech_family_of(const struct mech_info *info);
 /* Check a call for @use. The mechanism must have @flag. */
 enum qh_err mech_begin(struct key *key, const struct mech_params *params, CK_FLAGS flag,

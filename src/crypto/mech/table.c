@@ -1,4 +1,5 @@
-/* Lists every mechanism, as PKCS#11 shows it. */
+/* Lists every mechanism, with all that the rest of the tree asks about it. The comments name the
+ * standards by which FIPS 140-3 approves it; fips.c explains "IG". */
 #include <stdlib.h>
 
 #include "crypto/mech/mech.h"
@@ -8,110 +9,115 @@
 #define WRAPS (CKF_WRAP | CKF_UNWRAP)
 #define ON_CURVE (CKF_EC_F_P | CKF_EC_NAMEDCURVE | CKF_EC_UNCOMPRESS)
 #define NO_DIGEST CK_UNAVAILABLE_INFORMATION
-#define EC_BITS_MIN 224
-#define EC_BITS_MAX 521
 
-#define RSA(type, flags)                                                                       \
-    {                                                                                          \
-        type, CKK_RSA, KEY_RSA_BITS_MIN, KEY_RSA_BITS_MAX, flags, NO_DIGEST, type, MECH_HEAVY, \
-            false                                                                              \
+/* The approved uses of a mechanism. */
+#define ALL (~(CK_FLAGS)ON_CURVE)
+#define NONE 0
+#define BY_HASH(digest) ((digest) == CKM_SHA_1 ? CKF_VERIFY : SIGNS) /* IG C.M */
+
+#define WRAPS_ANY (MECH_WRAPS_PRIVATE | MECH_WRAPS_GUARDED)
+#define AEAD (MECH_WRAPS_PRIVATE | MECH_TAGGED)
+
+/* The type of the keys, and their least and largest size in the units of PKCS#11. */
+#define NO_KEYS CK_UNAVAILABLE_INFORMATION, 0, 0
+#define RSA_KEYS CKK_RSA, KEY_RSA_BITS_MIN, KEY_RSA_BITS_MAX
+#define EC_KEYS CKK_EC, 224, 521
+#define EDWARDS_KEYS CKK_EC_EDWARDS, 255, 448
+#define MONTGOMERY_KEYS CKK_EC_MONTGOMERY, 255, 448
+#define AES_KEYS CKK_AES, 16, 32
+#define DES3_KEYS CKK_DES3, 24, 24
+#define GENERIC_KEYS CKK_GENERIC_SECRET, 8, 8 * KEY_SECRET_SIZE_MAX
+#define HKDF_KEYS CKK_HKDF, 8, 8 * KEY_SECRET_SIZE_MAX
+#define ML_KEM_KEYS CKK_ML_KEM, 800, 1568
+#define ML_DSA_KEYS CKK_ML_DSA, 1312, 2592
+#define SLH_DSA_KEYS CKK_SLH_DSA, 32, 64
+
+/* The last argument is one of the lists *_KEYS. */
+#define ROW(type, name, family, flags, approved, digest, plain, cost, traits, ...)            \
+    {                                                                                         \
+        type, name, __VA_ARGS__, flags, (flags) & (approved), digest, plain, FAMILY_##family, \
+            MECH_##cost, traits                                                               \
     }
+
+#define PAIRS(type, family, keys, flags, approved, cost)                                          \
+    ROW(type, #type, family, CKF_GENERATE_KEY_PAIR | (flags), approved, NO_DIGEST, type, cost, 0, \
+        keys)
+/* SP 800-133 Rev. 2 */
+#define SECRETS(type, family, keys) \
+    ROW(type, #type, family, CKF_GENERATE, ALL, NO_DIGEST, type, CHEAP, 0, keys)
+#define RSA(type, flags, approved, traits) \
+    ROW(type, #type, RSA, flags, approved, NO_DIGEST, type, HEAVY, traits, RSA_KEYS)
 /* The mechanism hashes the data, then continues as @plain. */
-#define RSA_HASHED(type, digest, plain)                                                            \
-    {                                                                                              \
-        type, CKK_RSA, KEY_RSA_BITS_MIN, KEY_RSA_BITS_MAX, SIGNS, digest, plain, MECH_HEAVY, false \
-    }
-#define ECDSA(type, digest)                                                                      \
-    {                                                                                            \
-        type, CKK_EC, EC_BITS_MIN, EC_BITS_MAX, SIGNS | ON_CURVE, digest, CKM_ECDSA, MECH_CHEAP, \
-            false                                                                                \
-    }
-#define EDWARDS(type, flags, cost)                                                       \
-    {                                                                                    \
-        type, CKK_EC_EDWARDS, 255, 448, (flags) | ON_CURVE, NO_DIGEST, type, cost, false \
-    }
-/* P-256 has a fast implementation in OpenSSL, the others take ten times as long. */
-#define ECDH(type)                                                                      \
-    {                                                                                   \
-        type, CKK_EC, EC_BITS_MIN, EC_BITS_MAX, CKF_DERIVE | ON_CURVE, NO_DIGEST, type, \
-            MECH_HEAVY, false                                                           \
-    }
-#define AES(type, flags)                                                 \
-    {                                                                    \
-        type, CKK_AES, 16, 32, flags, NO_DIGEST, type, MECH_CHEAP, false \
-    }
-/* PKCS#11 gives the sizes of generic secrets in bits. */
-#define SECRET(type, flags)                                                                       \
-    {                                                                                             \
-        type, CKK_GENERIC_SECRET, 8, 8 * KEY_SECRET_SIZE_MAX, flags, NO_DIGEST, type, MECH_CHEAP, \
-            false                                                                                 \
-    }
-/* The derived key holds bytes of its base key. */
-#define COPIES(type)                                                                       \
-    {                                                                                      \
-        type, CKK_GENERIC_SECRET, 8, 8 * KEY_SECRET_SIZE_MAX, CKF_DERIVE, NO_DIGEST, type, \
-            MECH_CHEAP, true                                                               \
-    }
-/* Triple DES is only for existing data, and never encrypts or signs. */
-#define DES3(type, flags)                                                 \
-    {                                                                     \
-        type, CKK_DES3, 24, 24, flags, NO_DIGEST, type, MECH_CHEAP, false \
-    }
-#define DIGEST(type)                                                                           \
-    {                                                                                          \
-        type, CK_UNAVAILABLE_INFORMATION, 0, 0, CKF_DIGEST, NO_DIGEST, type, MECH_CHEAP, false \
-    }
-
-/* The sizes are bytes of the public key. */
-#define ML_DSA(type, flags, digest, plain)                                    \
-    {                                                                         \
-        type, CKK_ML_DSA, 1312, 2592, flags, digest, plain, MECH_HEAVY, false \
-    }
-#define SLH_DSA(type, flags, digest, plain)                                \
-    {                                                                      \
-        type, CKK_SLH_DSA, 32, 64, flags, digest, plain, MECH_HEAVY, false \
-    }
+#define RSA_HASHED(type, digest, plain) \
+    ROW(type, #type, RSA, SIGNS, BY_HASH(digest), digest, plain, HEAVY, 0, RSA_KEYS)
+/* FIPS 186-5, 6 */
+#define ECDSA(type, digest) \
+    ROW(type, #type, ECDSA, SIGNS | ON_CURVE, BY_HASH(digest), digest, CKM_ECDSA, CHEAP, 0, EC_KEYS)
+#define EDDSA(type, approved) \
+    ROW(type, #type, EDDSA, SIGNS | ON_CURVE, approved, NO_DIGEST, type, CHEAP, 0, EDWARDS_KEYS)
+/* SP 800-56A Rev. 3, 5.7.1.2; the cofactor of its curves is 1. P-256 has a fast implementation in
+ * OpenSSL, and the others take ten times as long. */
+#define ECDH(type) \
+    ROW(type, #type, ECDH, CKF_DERIVE | ON_CURVE, ALL, NO_DIGEST, type, HEAVY, 0, EC_KEYS)
+#define AES(type, family, flags, approved, traits) \
+    ROW(type, #type, family, flags, approved, NO_DIGEST, type, CHEAP, traits, AES_KEYS)
+/* Triple DES is only for existing data, and never encrypts or signs (IG C.M). */
+#define DES3(type, family, flags, traits) \
+    ROW(type, #type, family, flags, ALL, NO_DIGEST, type, CHEAP, traits, DES3_KEYS)
+/* FIPS 180-4 and FIPS 202 */
+#define DIGEST(type) ROW(type, #type, HASH, CKF_DIGEST, ALL, NO_DIGEST, type, CHEAP, 0, NO_KEYS)
+/* FIPS 198-1 */
+#define HMAC(type) ROW(type, #type, HMAC, SIGNS, ALL, NO_DIGEST, type, CHEAP, 0, GENERIC_KEYS)
+#define KDF(type, approved, traits) \
+    ROW(type, #type, KDF, CKF_DERIVE, approved, NO_DIGEST, type, CHEAP, traits, GENERIC_KEYS)
+#define KEM(type, approved)                                                                       \
+    ROW(type, #type, ML_KEM, CKF_ENCAPSULATE | CKF_DECAPSULATE, approved, NO_DIGEST, type, CHEAP, \
+        0, ML_KEM_KEYS)
+/* FIPS 204, 5.2 to 5.4 */
+#define ML_DSA(type, digest, plain) \
+    ROW(type, #type, ML_DSA, SIGNS, ALL, digest, plain, HEAVY, 0, ML_DSA_KEYS)
+/* FIPS 205, 10.2 and 10.3 */
+#define SLH_DSA(type, digest, plain) \
+    ROW(type, #type, SLH_DSA, SIGNS, ALL, digest, plain, HEAVY, 0, SLH_DSA_KEYS)
 
 /* The table is sorted by type, for the binary search in mech_find(). */
 static const struct mech_info table[] = {
-    {CKM_RSA_PKCS_KEY_PAIR_GEN, CKK_RSA, KEY_RSA_BITS_MIN, KEY_RSA_BITS_MAX, CKF_GENERATE_KEY_PAIR,
-     NO_DIGEST, CKM_RSA_PKCS_KEY_PAIR_GEN, MECH_SLOW, false},
-    RSA(CKM_RSA_PKCS, SIGNS | CRYPTS | WRAPS),
-    RSA(CKM_RSA_X_509, SIGNS | CRYPTS),
+    PAIRS(CKM_RSA_PKCS_KEY_PAIR_GEN, RSA, RSA_KEYS, 0, ALL, SLOW), /* FIPS 186-5, A */
+    /* FIPS 186-5, 5.4; no longer for encryption (IG D.G) */
+    RSA(CKM_RSA_PKCS, SIGNS | CRYPTS | WRAPS, SIGNS, MECH_WRAPS_GUARDED),
+    RSA(CKM_RSA_X_509, SIGNS | CRYPTS, NONE, 0),
     RSA_HASHED(CKM_SHA1_RSA_PKCS, CKM_SHA_1, CKM_RSA_PKCS),
-    RSA(CKM_RSA_PKCS_OAEP, CRYPTS | WRAPS),
-    RSA(CKM_RSA_PKCS_PSS, SIGNS),
+    RSA(CKM_RSA_PKCS_OAEP, CRYPTS | WRAPS, ALL, MECH_WRAPS_GUARDED), /* SP 800-56B, IG D.G */
+    RSA(CKM_RSA_PKCS_PSS, SIGNS, ALL, 0),                            /* FIPS 186-5, 5.4 */
     RSA_HASHED(CKM_SHA1_RSA_PKCS_PSS, CKM_SHA_1, CKM_RSA_PKCS_PSS),
-    {CKM_ML_KEM_KEY_PAIR_GEN, CKK_ML_KEM, 800, 1568, CKF_GENERATE_KEY_PAIR, NO_DIGEST,
-     CKM_ML_KEM_KEY_PAIR_GEN, MECH_HEAVY, false},
-    {CKM_ML_KEM, CKK_ML_KEM, 800, 1568, CKF_ENCAPSULATE | CKF_DECAPSULATE, NO_DIGEST, CKM_ML_KEM,
-     MECH_CHEAP, false},
-    ML_DSA(CKM_ML_DSA_KEY_PAIR_GEN, CKF_GENERATE_KEY_PAIR, NO_DIGEST, CKM_ML_DSA_KEY_PAIR_GEN),
-    ML_DSA(CKM_ML_DSA, SIGNS, NO_DIGEST, CKM_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA, SIGNS, NO_DIGEST, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHA224, SIGNS, CKM_SHA224, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHA256, SIGNS, CKM_SHA256, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHA384, SIGNS, CKM_SHA384, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHA512, SIGNS, CKM_SHA512, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHA3_224, SIGNS, CKM_SHA3_224, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHA3_256, SIGNS, CKM_SHA3_256, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHA3_384, SIGNS, CKM_SHA3_384, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHA3_512, SIGNS, CKM_SHA3_512, CKM_HASH_ML_DSA),
-    ML_DSA(CKM_HASH_ML_DSA_SHAKE128, SIGNS, NO_DIGEST, CKM_HASH_ML_DSA_SHAKE128),
-    ML_DSA(CKM_HASH_ML_DSA_SHAKE256, SIGNS, NO_DIGEST, CKM_HASH_ML_DSA_SHAKE256),
-    SLH_DSA(CKM_SLH_DSA_KEY_PAIR_GEN, CKF_GENERATE_KEY_PAIR, NO_DIGEST, CKM_SLH_DSA_KEY_PAIR_GEN),
-    SLH_DSA(CKM_SLH_DSA, SIGNS, NO_DIGEST, CKM_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA, SIGNS, NO_DIGEST, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHA224, SIGNS, CKM_SHA224, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHA256, SIGNS, CKM_SHA256, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHA384, SIGNS, CKM_SHA384, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHA512, SIGNS, CKM_SHA512, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHA3_224, SIGNS, CKM_SHA3_224, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHA3_256, SIGNS, CKM_SHA3_256, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHA3_384, SIGNS, CKM_SHA3_384, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHA3_512, SIGNS, CKM_SHA3_512, CKM_HASH_SLH_DSA),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHAKE128, SIGNS, NO_DIGEST, CKM_HASH_SLH_DSA_SHAKE128),
-    SLH_DSA(CKM_HASH_SLH_DSA_SHAKE256, SIGNS, NO_DIGEST, CKM_HASH_SLH_DSA_SHAKE256),
+    PAIRS(CKM_ML_KEM_KEY_PAIR_GEN, ML_KEM, ML_KEM_KEYS, 0, ALL, HEAVY), /* FIPS 203, 7.1 */
+    KEM(CKM_ML_KEM, ALL),                                               /* FIPS 203, 7.2 and 7.3 */
+    PAIRS(CKM_ML_DSA_KEY_PAIR_GEN, ML_DSA, ML_DSA_KEYS, 0, ALL, HEAVY), /* FIPS 204, 5.1 */
+    ML_DSA(CKM_ML_DSA, NO_DIGEST, CKM_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA, NO_DIGEST, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHA224, CKM_SHA224, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHA256, CKM_SHA256, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHA384, CKM_SHA384, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHA512, CKM_SHA512, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHA3_224, CKM_SHA3_224, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHA3_256, CKM_SHA3_256, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHA3_384, CKM_SHA3_384, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHA3_512, CKM_SHA3_512, CKM_HASH_ML_DSA),
+    ML_DSA(CKM_HASH_ML_DSA_SHAKE128, NO_DIGEST, CKM_HASH_ML_DSA_SHAKE128),
+    ML_DSA(CKM_HASH_ML_DSA_SHAKE256, NO_DIGEST, CKM_HASH_ML_DSA_SHAKE256),
+    PAIRS(CKM_SLH_DSA_KEY_PAIR_GEN, SLH_DSA, SLH_DSA_KEYS, 0, ALL, HEAVY), /* FIPS 205, 10.1 */
+    SLH_DSA(CKM_SLH_DSA, NO_DIGEST, CKM_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA, NO_DIGEST, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHA224, CKM_SHA224, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHA256, CKM_SHA256, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHA384, CKM_SHA384, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHA512, CKM_SHA512, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHA3_224, CKM_SHA3_224, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHA3_256, CKM_SHA3_256, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHA3_384, CKM_SHA3_384, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHA3_512, CKM_SHA3_512, CKM_HASH_SLH_DSA),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHAKE128, NO_DIGEST, CKM_HASH_SLH_DSA_SHAKE128),
+    SLH_DSA(CKM_HASH_SLH_DSA_SHAKE256, NO_DIGEST, CKM_HASH_SLH_DSA_SHAKE256),
     RSA_HASHED(CKM_SHA256_RSA_PKCS, CKM_SHA256, CKM_RSA_PKCS),
     RSA_HASHED(CKM_SHA384_RSA_PKCS, CKM_SHA384, CKM_RSA_PKCS),
     RSA_HASHED(CKM_SHA512_RSA_PKCS, CKM_SHA512, CKM_RSA_PKCS),
@@ -128,39 +134,38 @@ static const struct mech_info table[] = {
     RSA_HASHED(CKM_SHA3_512_RSA_PKCS_PSS, CKM_SHA3_512, CKM_RSA_PKCS_PSS),
     RSA_HASHED(CKM_SHA3_224_RSA_PKCS, CKM_SHA3_224, CKM_RSA_PKCS),
     RSA_HASHED(CKM_SHA3_224_RSA_PKCS_PSS, CKM_SHA3_224, CKM_RSA_PKCS_PSS),
-    DES3(CKM_DES3_ECB, CKF_DECRYPT),
-    DES3(CKM_DES3_CBC, CKF_DECRYPT | CKF_UNWRAP),
-    DES3(CKM_DES3_CBC_PAD, CKF_DECRYPT | CKF_UNWRAP),
-    DES3(CKM_DES3_CMAC, CKF_VERIFY),
+    DES3(CKM_DES3_ECB, DES3, CKF_DECRYPT, 0),
+    DES3(CKM_DES3_CBC, DES3, CKF_DECRYPT | CKF_UNWRAP, 0),
+    DES3(CKM_DES3_CBC_PAD, DES3, CKF_DECRYPT | CKF_UNWRAP, MECH_WRAPS_PRIVATE),
+    DES3(CKM_DES3_CMAC, CMAC, CKF_VERIFY, 0),
     DIGEST(CKM_SHA_1),
-    SECRET(CKM_SHA_1_HMAC, SIGNS),
+    HMAC(CKM_SHA_1_HMAC),
     DIGEST(CKM_SHA256),
-    SECRET(CKM_SHA256_HMAC, SIGNS),
+    HMAC(CKM_SHA256_HMAC),
     DIGEST(CKM_SHA224),
-    SECRET(CKM_SHA224_HMAC, SIGNS),
+    HMAC(CKM_SHA224_HMAC),
     DIGEST(CKM_SHA384),
-    SECRET(CKM_SHA384_HMAC, SIGNS),
+    HMAC(CKM_SHA384_HMAC),
     DIGEST(CKM_SHA512),
-    SECRET(CKM_SHA512_HMAC, SIGNS),
+    HMAC(CKM_SHA512_HMAC),
     DIGEST(CKM_SHA3_256),
-    SECRET(CKM_SHA3_256_HMAC, SIGNS),
+    HMAC(CKM_SHA3_256_HMAC),
     DIGEST(CKM_SHA3_224),
-    SECRET(CKM_SHA3_224_HMAC, SIGNS),
+    HMAC(CKM_SHA3_224_HMAC),
     DIGEST(CKM_SHA3_384),
-    SECRET(CKM_SHA3_384_HMAC, SIGNS),
+    HMAC(CKM_SHA3_384_HMAC),
     DIGEST(CKM_SHA3_512),
-    SECRET(CKM_SHA3_512_HMAC, SIGNS),
-    SECRET(CKM_GENERIC_SECRET_KEY_GEN, CKF_GENERATE),
-    COPIES(CKM_CONCATENATE_BASE_AND_KEY),
-    COPIES(CKM_CONCATENATE_BASE_AND_DATA),
-    COPIES(CKM_CONCATENATE_DATA_AND_BASE),
-    COPIES(CKM_XOR_BASE_AND_DATA),
-    COPIES(CKM_EXTRACT_KEY_FROM_KEY),
-    SECRET(CKM_SP800_108_COUNTER_KDF, CKF_DERIVE),
-    SECRET(CKM_SP800_108_FEEDBACK_KDF, CKF_DERIVE),
-    SECRET(CKM_SP800_108_DOUBLE_PIPELINE_KDF, CKF_DERIVE),
-    {CKM_EC_KEY_PAIR_GEN, CKK_EC, EC_BITS_MIN, EC_BITS_MAX, CKF_GENERATE_KEY_PAIR | ON_CURVE,
-     NO_DIGEST, CKM_EC_KEY_PAIR_GEN, MECH_HEAVY, false},
+    HMAC(CKM_SHA3_512_HMAC),
+    SECRETS(CKM_GENERIC_SECRET_KEY_GEN, HMAC, GENERIC_KEYS),
+    KDF(CKM_CONCATENATE_BASE_AND_KEY, ALL, MECH_COPIES_BASE), /* SP 800-133 Rev. 2, 6.3 */
+    KDF(CKM_CONCATENATE_BASE_AND_DATA, NONE, MECH_COPIES_BASE),
+    KDF(CKM_CONCATENATE_DATA_AND_BASE, NONE, MECH_COPIES_BASE),
+    KDF(CKM_XOR_BASE_AND_DATA, ALL, MECH_COPIES_BASE), /* SP 800-133 Rev. 2, 6.3 */
+    KDF(CKM_EXTRACT_KEY_FROM_KEY, NONE, MECH_COPIES_BASE),
+    KDF(CKM_SP800_108_COUNTER_KDF, ALL, 0), /* SP 800-108 Rev. 1 */
+    KDF(CKM_SP800_108_FEEDBACK_KDF, ALL, 0),
+    KDF(CKM_SP800_108_DOUBLE_PIPELINE_KDF, ALL, 0),
+    PAIRS(CKM_EC_KEY_PAIR_GEN, ECDSA, EC_KEYS, ON_CURVE, ALL, HEAVY), /* FIPS 186-5, A */
     ECDSA(CKM_ECDSA, NO_DIGEST),
     ECDSA(CKM_ECDSA_SHA1, CKM_SHA_1),
     ECDSA(CKM_ECDSA_SHA224, CKM_SHA224),
@@ -173,27 +178,29 @@ static const struct mech_info table[] = {
     ECDSA(CKM_ECDSA_SHA3_512, CKM_SHA3_512),
     ECDH(CKM_ECDH1_DERIVE),
     ECDH(CKM_ECDH1_COFACTOR_DERIVE),
-    RSA(CKM_RSA_AES_KEY_WRAP, WRAPS),
-    EDWARDS(CKM_EC_EDWARDS_KEY_PAIR_GEN, CKF_GENERATE_KEY_PAIR, MECH_HEAVY),
-    {CKM_EC_MONTGOMERY_KEY_PAIR_GEN, CKK_EC_MONTGOMERY, 255, 448, CKF_GENERATE_KEY_PAIR | ON_CURVE,
-     NO_DIGEST, CKM_EC_MONTGOMERY_KEY_PAIR_GEN, MECH_HEAVY, false},
-    EDWARDS(CKM_EDDSA, SIGNS, MECH_CHEAP),
-    AES(CKM_AES_KEY_GEN, CKF_GENERATE),
-    AES(CKM_AES_ECB, CRYPTS),
-    AES(CKM_AES_CBC, CRYPTS | WRAPS),
-    AES(CKM_AES_CBC_PAD, CRYPTS | WRAPS),
-    AES(CKM_AES_CTR, CRYPTS),
-    AES(CKM_AES_GCM, CRYPTS | WRAPS),
-    AES(CKM_AES_CCM, CRYPTS | WRAPS),
-    AES(CKM_AES_CMAC, SIGNS),
-    AES(CKM_AES_ECB_ENCRYPT_DATA, CKF_DERIVE),
-    AES(CKM_AES_CBC_ENCRYPT_DATA, CKF_DERIVE),
-    AES(CKM_AES_KEY_WRAP, CRYPTS | WRAPS),
-    AES(CKM_AES_KEY_WRAP_PAD, CRYPTS | WRAPS),
-    AES(CKM_AES_KEY_WRAP_KWP, CRYPTS | WRAPS),
-    SECRET(CKM_HKDF_DERIVE, CKF_DERIVE),
-    {CKM_HKDF_KEY_GEN, CKK_HKDF, 8, 8 * KEY_SECRET_SIZE_MAX, CKF_GENERATE, NO_DIGEST,
-     CKM_HKDF_KEY_GEN, MECH_CHEAP, false},
+    RSA(CKM_RSA_AES_KEY_WRAP, WRAPS, ALL, WRAPS_ANY), /* as OAEP, and SP 800-38F */
+    PAIRS(CKM_EC_EDWARDS_KEY_PAIR_GEN, EDDSA, EDWARDS_KEYS, ON_CURVE, ALL, HEAVY),
+    PAIRS(CKM_EC_MONTGOMERY_KEY_PAIR_GEN, ECDH, MONTGOMERY_KEYS, ON_CURVE, NONE, HEAVY),
+    EDDSA(CKM_EDDSA, ALL), /* FIPS 186-5, 7.6 and 7.7 */
+    SECRETS(CKM_AES_KEY_GEN, AES, AES_KEYS),
+    /* SP 800-38A. A wrapped key needs integrity as well (SP 800-38F). IG D.G tolerates unwrapping
+     * without it, and does not approve it. */
+    AES(CKM_AES_ECB, AES, CRYPTS, CRYPTS, 0),
+    AES(CKM_AES_CBC, AES, CRYPTS | WRAPS, CRYPTS, MECH_WRAPS_GUARDED),
+    AES(CKM_AES_CBC_PAD, AES, CRYPTS | WRAPS, CRYPTS, WRAPS_ANY),
+    AES(CKM_AES_CTR, AES, CRYPTS, CRYPTS, 0),
+    /* SP 800-38D. To encrypt, IG C.H wants an IV that was made inside the module, which
+     * mech_fips_used() recognizes. */
+    AES(CKM_AES_GCM, AES, CRYPTS | WRAPS, CKF_DECRYPT | CKF_UNWRAP, AEAD),
+    AES(CKM_AES_CCM, CCM, CRYPTS | WRAPS, ALL, AEAD), /* SP 800-38C, and for keys SP 800-38F */
+    AES(CKM_AES_CMAC, CMAC, SIGNS, ALL, 0),           /* SP 800-38B */
+    AES(CKM_AES_ECB_ENCRYPT_DATA, AES, CKF_DERIVE, NONE, 0),
+    AES(CKM_AES_CBC_ENCRYPT_DATA, AES, CKF_DERIVE, NONE, 0),
+    AES(CKM_AES_KEY_WRAP, KEY_WRAP, CRYPTS | WRAPS, ALL, WRAPS_ANY), /* SP 800-38F */
+    AES(CKM_AES_KEY_WRAP_PAD, KEY_WRAP, CRYPTS | WRAPS, ALL, WRAPS_ANY),
+    AES(CKM_AES_KEY_WRAP_KWP, KEY_WRAP, CRYPTS | WRAPS, ALL, WRAPS_ANY),
+    KDF(CKM_HKDF_DERIVE, ALL, 0), /* SP 800-56C Rev. 2 */
+    SECRETS(CKM_HKDF_KEY_GEN, KDF, HKDF_KEYS),
 };
 
 #define TABLE_COUNT (sizeof table / sizeof table[0])

@@ -48,8 +48,13 @@ static bool can_wrap(const struct key *key, const struct mech_info *info)
 
 size_t mech_wrapped_size(const struct key *key, const struct mech_params *params, size_t plain_size)
 {
-    if (!can_wrap(key, mech_find(params->type)) || plain_size > MECH_WRAP_SIZE_MAX) {
+    const struct mech_info *info = mech_find(params->type);
+
+    if (!can_wrap(key, info) || plain_size > MECH_WRAP_SIZE_MAX) {
         return 0;
+    }
+    if ((info->traits & MECH_TAGGED) != 0) {
+        return plain_size + params->tag_bits / 8;
     }
     switch (params->type) {
     case CKM_RSA_AES_KEY_WRAP:
@@ -58,15 +63,8 @@ size_t mech_wrapped_size(const struct key *key, const struct mech_params *params
         return round_up(plain_size);
     case CKM_AES_CBC_PAD:
         return plain_size / BLOCK_SIZE * BLOCK_SIZE + BLOCK_SIZE;
-    case CKM_AES_GCM:
-    case CKM_AES_CCM:
-        return plain_size + params->tag_bits / 8;
-    case CKM_AES_KEY_WRAP:
-    case CKM_AES_KEY_WRAP_PAD:
-    case CKM_AES_KEY_WRAP_KWP:
-        return kwp_size(plain_size);
     default:
-        return key->size; /* RSA */
+        return info->family == FAMILY_KEY_WRAP ? kwp_size(plain_size) : key->size;
     }
 }
 

@@ -82,6 +82,10 @@ START_TEST(what_asks_for_trust_is_not_wrapped_by_a_stream)
     with_flag(&trust, CKA_TRUSTED, true);
     ck_assert_int_eq(object_change(wrapping, all_of(&trust), true, &trusted), QH_OK);
     assert_may_wrap(trusted, key, CKM_AES_GCM, QH_ENOTWRAPPABLE);
+    assert_may_wrap(trusted, key, CKM_AES_CCM, QH_ENOTWRAPPABLE);
+    assert_may_wrap(trusted, key, CKM_AES_CTR, QH_ENOTWRAPPABLE); /* if it ever learns to wrap */
+    assert_may_wrap(trusted, key, CKM_AES_CBC, QH_OK);
+    assert_may_wrap(trusted, key, CKM_RSA_PKCS_OAEP, QH_OK);
     assert_may_wrap(trusted, key, CKM_AES_KEY_WRAP_KWP, QH_OK);
     assert_may_wrap(trusted, wrapping, CKM_AES_GCM, QH_OK);
     object_free(key);

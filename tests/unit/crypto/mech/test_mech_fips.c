@@ -58,8 +58,8 @@ START_TEST(mechanisms_keep_what_is_approved)
     };
 
     for (unsigned i = 0; i < sizeof approved / sizeof approved[0]; i++) {
-        ck_assert_msg(mech_fips_flags(mech_find(approved[i].type)) == approved[i].flags,
-                      "mechanism 0x%lx", approved[i].type);
+        ck_assert_msg(mech_find(approved[i].type)->approved == approved[i].flags, "mechanism 0x%lx",
+                      approved[i].type);
     }
 }
 END_TEST
