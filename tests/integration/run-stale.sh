@@ -72,6 +72,8 @@ check_refused "and the client's check fails" 1 'apps: no key can be used' "$quad
 check_refused "the doctor's cures have to wait" 1 'only when changes work again:$' "$quadhsm" doctor
 check_refused "its key does not sign" 1 "$too_stale" with_reasons hastily sign apps
 check "a key of the other partition signs" sign free
+check_refused "a final step names the node that answers" 2 'alpha may lack the latest changes' \
+    officer zeroize partition free
 node_kill alpha
 run node_restart alpha
 check "after a restart it still refuses" refuses apps

@@ -255,7 +255,8 @@ void unreached_warn(const struct cli *cli)
 {
     struct quadhsm *own = NULL;
 
-    if (options_flag(&cli->options, "yes") || cli->at_socket) {
+    if (options_maybe_given(&cli->options, "yes") ||
+        options_maybe_given(&cli->options, "confirm") || cli->at_socket) {
         return;
     }
     if (cli->handle != NULL) {

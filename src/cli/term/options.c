@@ -369,6 +369,13 @@ bool options_flag(const struct options *options, const char *name)
     return given(options, spec);
 }
 
+bool options_maybe_given(const struct options *options, const char *name)
+{
+    const struct option_spec *spec = find_spec(options->command, name);
+
+    return spec != NULL && given(options, spec);
+}
+
 unsigned options_number(const struct options *options, const char *name, unsigned otherwise)
 {
     const struct option_spec *spec = find_spec(options->command, name);

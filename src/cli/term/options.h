@@ -93,6 +93,8 @@ const char *options_maybe_text(const struct options *options, const char *name);
 /* Give an option that was left out the value @text, which is not copied. */
 void options_supply(struct options *options, const char *name, const char *text);
 bool options_flag(const struct options *options, const char *name);
+/* Returns false also if the command has no such option. */
+bool options_maybe_given(const struct options *options, const char *name);
 unsigned options_number(const struct options *options, const char *name, unsigned otherwise);
 /* The @index-th value of an OPTION_MANY. NULL after the last one. */
 const char *options_many(const struct options *options, const char *name, unsigned index);
