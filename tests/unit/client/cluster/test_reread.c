@@ -75,6 +75,24 @@ START_TEST(a_client_that_was_enrolled_again_uses_its_new_key)
 }
 END_TEST
 
+START_TEST(a_node_that_is_cut_off_does_not_hide_a_new_certificate)
+{
+    unsigned accepted;
+
+    peer_set_list(peers[0], 1, peers, 2);
+    open_folder();
+    WAIT_UNTIL(probed("beta", QUADHSM_READY));
+    peer_set_leaderless(peers[0], HEALTH_ELECTION_MS);
+    peer_set_readiness(peers[1], QUADHSM__READINESS__READINESS_UNINITIALIZED);
+    accepted = peer_accepted(peers[0]);
+    certs_make_subject(dir, "app", "client:again");
+    WAIT_UNTIL(call_random() == QH_OK && peer_accepted(peers[0]) > accepted);
+    peer_set_error(peers[0], QH_ENOTENROLLED, NULL);
+    peer_set_error(peers[1], QH_ENOTENROLLED, NULL);
+    WAIT_UNTIL(is_refused_as("again, from"));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("reread");
@@ -85,6 +103,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_new_address_in_the_configuration_is_used);
     tcase_add_test(tcase, a_client_that_was_enrolled_again_uses_its_new_key);
     tcase_add_test(tcase, a_node_that_is_cut_off_does_not_hide_a_new_address);
+    tcase_add_test(tcase, a_node_that_is_cut_off_does_not_hide_a_new_certificate);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
