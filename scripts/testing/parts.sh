@@ -44,9 +44,10 @@ row lint all compile in_gcc lint,windows \
 row ports all compile in_gcc cluster,windows \
     'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
 row checks default,all compile in_gcc check,lint \
-    'style, layers, names, documents, built files, and this runner' \
-    tests/checks/{layers,gate,loops,names,production,style,docs,texts,manual,completion,built}.sh \
-    tests/checks/{caches,runner,parts,selftest}.sh
+    'style, layers, names, documents, built files, and this table' \
+    tests/checks/{layers,gate,loops,names,production,style,docs,texts,manual,completion,built,parts}.sh
+row runner long compile in_gcc check,lint \
+    "this runner, its caches, and the scenarios' library" tests/checks/{caches,runner,selftest}.sh
 row tarball all compile in_gcc cluster \
     'make dist leaves out no file' tests/checks/tarball.sh
 
@@ -73,11 +74,11 @@ row torture long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}
 row damage long alone in_gcc cluster \
     'cuts, changes and removes each file of a large log' tests/torture/run-damage.sh
-row rounds all,long idle in_gcc cluster,host \
+row rounds long idle in_gcc cluster,host \
     'random faults on a real cluster, whose history is checked' tests/chaos/run-rounds.sh
 row outages long idle in_gcc cluster,host \
     'failing lines, recoveries and restores under two gateways and their clients; needs root' tests/chaos/run-outages.sh
-row year all,long idle in_gcc cluster \
+row year long idle in_gcc cluster \
     'generated years of commands, clock jumps and losses' 'tests/year/*'
 row monitoring long idle in_gcc cluster,host,monitoring \
     'metrics, alerts and the status page' 'tests/monitoring/*'
@@ -131,7 +132,7 @@ row replay default,all,long compute in_gcc build \
 row fuzz all,long compute with_libfuzzer clang \
     'libFuzzer on each parser' 'tests/fuzz/*'
 
-row drill all alone in_gcc cluster \
+row drill long alone in_gcc cluster \
     'an application signs while nodes and a region die' 'tests/drill/*'
 row many long alone in_gcc cluster,released \
     'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
@@ -158,8 +159,8 @@ piece_parts=(
     [6]='damage portable'
     [7]='interop windows'
     [8]='package monitoring scarce year'
-    [9]='outages'
-    [10]='outages'
+    [9]='outages runner'
+    [10]='drill outages'
     [11]='outages'
 )
 
