@@ -5,6 +5,7 @@ libqh_node_a_SOURCES = \
 	src/node/dispatch.c src/node/dispatch.h \
 	src/node/handlers.c src/node/handlers.h \
 	src/node/harden.c src/node/harden.h \
+	src/node/syscalls.c src/node/syscalls.h \
 	src/node/resources.c src/node/resources.h \
 	src/node/access/access.h \
 	src/node/access/client_times.c src/node/access/client_times.h \

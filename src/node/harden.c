@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/os/daemon.h"
 #include "base/secret.h"
+#include "node/syscalls.h"
 #include "node/view/key_memory.h"
 
 QH_RESULT harden_process(void)
@@ -15,6 +16,11 @@ QH_RESULT harden_process(void)
     if (!daemon_restrict()) {
         log_error("cannot switch off core dumps and ptrace: %s", strerror(errno));
         return QH_ESYSTEM;
+    }
+    if (!syscalls_deny()) {
+        log_warning("the node runs without its filter of system calls: %s; use a kernel with "
+                    "seccomp, and let the sandbox allow prctl()",
+                    strerror(errno));
     }
     if (secret_setup() != QH_OK) {
         log_error("libsodium cannot start");

@@ -7,8 +7,8 @@
 #include "base/err.h"
 #include "node/resources.h"
 
-/* Forbid core dumps, ptrace by others and new privileges, and make new files private by default.
- * Errors: QH_ESYSTEM, logged. Thread: before any other. */
+/* Forbid core dumps, ptrace by others, new privileges and the calls of syscalls.h, and make new
+ * files private by default. Errors: QH_ESYSTEM, logged. Thread: before any other. */
 QH_RESULT harden_process(void);
 
 /* Create OpenSSL's secure heap for private keys, in locked memory. When the heap is full, OpenSSL's

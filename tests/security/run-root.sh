@@ -42,6 +42,7 @@ if [ "$(id -u)" = 0 ]; then
 else
     skip_part "what other users may do" "it needs root"
 fi
+check "the daemon filters its own system calls" grep -E '^Seccomp:\s+2$' "/proc/${node_pid[alpha]}/status"
 check "a crash leaves no memory on the disk" grep -E 'Max core file size +0 +0 ' "/proc/${node_pid[alpha]}/limits"
 
 # --- a node that waits for its passphrase

@@ -197,6 +197,7 @@ tests_unit_client_api_unit_SOURCES = \
 	tests/unit/client/api/test_attribute.c \
 	tests/unit/client/api/test_encapsulate.c \
 	tests/unit/client/api/test_parameter_set.c \
+	tests/unit/client/api/test_serving.c \
 	tests/unit/client/api/test_token.c \
 	tests/unit/client/api/test_use_many.c \
 	tests/unit/client/api/test_use_stream.c \
@@ -579,6 +580,7 @@ tests_unit_node_unit_SOURCES = \
 	tests/unit/node/dispatch_operations.h \
 	tests/unit/node/test_dispatch.c \
 	tests/unit/node/test_resources.c \
+	tests/unit/node/test_syscalls.c \
 	tests/unit/node/test_use.c \
 	tests/unit/node/test_use_stream.c \
 	$(NODE_FIXTURE)
