@@ -64,7 +64,7 @@ START_TEST(a_thread_can_be_made_and_is_filtered_but_a_process_cannot)
 }
 END_TEST
 
-TEST_MAIN()
+TEST_MAIN_WITH_THREADS()
 {
     Suite *suite = suite_create("syscalls");
     TCase *tcase = tcase_create("syscalls");
