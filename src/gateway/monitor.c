@@ -17,14 +17,15 @@
 
 #define PARTITION_QUERY "/ready?partition="
 
-/* A check that is repeated. The worker owns @err, @detail and @first while it runs. */
+/* A check that is repeated. The worker owns @err and @detail while it runs. */
 struct check {
     struct work work;
     const char *good, *bad; /* for the log */
     bool *verdict;
     bool running, judged;
-    uint64_t since_ms; /* when it last began or ended */
-    size_t first;      /* for serving_check() */
+    uint64_t since_ms;   /* when it last began, went on to another partition, or ended */
+    atomic_size_t asked; /* for serving_check() */
+    size_t seen;         /* @asked at the last tick */
     int err;
     char detail[512];
 };
@@ -83,7 +84,7 @@ static void check_partitions(struct work *work)
 {
     struct check *check = (struct check *)work;
 
-    note(check, serving_check(monitor.gateway->handle, NULL, &check->first));
+    note(check, serving_check(monitor.gateway->handle, NULL, &check->asked));
 }
 
 static void on_checked(struct work *work)
@@ -101,6 +102,12 @@ void monitor_tick(uint64_t now_ms)
         port_tick(server_port(monitor.server), now_ms);
     }
     for (struct check *check = monitor.checks; check < monitor.checks + 2; check++) {
+        size_t asked = atomic_load(&check->asked);
+
+        if (check->running && asked != check->seen) {
+            check->since_ms = now_ms;
+        }
+        check->seen = asked;
         if (check->running && now_ms >= check->since_ms + MONITOR_LATE_MS) {
             judge(check, QUADHSM_ETIMEOUT, "run `quadhsm client check` with the gateway's client");
         }
@@ -170,8 +177,8 @@ static void answer_metrics(struct exchange *exchange)
 
 static void check_partition(struct work *work)
 {
-    int err =
-        serving_check(monitor.gateway->handle, ((struct question *)work)->partition, &(size_t){0});
+    int err = serving_check(monitor.gateway->handle, ((struct question *)work)->partition,
+                            &(atomic_size_t){0});
 
     for (; work != NULL; work = work->with) {
         ((struct question *)work)->err = err;

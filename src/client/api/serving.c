@@ -10,6 +10,8 @@
 #include "client/core/error.h"
 #include "wire/frame.h"
 
+#define PASSES 3u
+
 static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request,
                               Quadhsm__Response **ret_response)
 {
@@ -40,21 +42,27 @@ static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *sl
     return err == QH_ENOLOGIN ? QH_OK : err;
 }
 
-static QH_RESULT check_any(struct quadhsm *handle, const Quadhsm__SlotList *slots, const char *name,
-                           size_t *first)
+/* A partition that fails may take long for it. So the one that was asked last comes first, and
+ * those with a maximum staleness come last. */
+static unsigned pass_of(const Quadhsm__SlotList *slots, size_t index, size_t last)
 {
+    return index == last ? 0 : slots->slots[index]->max_staleness_s == 0 ? 1 : 2;
+}
+
+static QH_RESULT check_any(struct quadhsm *handle, const Quadhsm__SlotList *slots, const char *name,
+                           atomic_size_t *asked)
+{
+    const size_t last = atomic_load(asked);
     enum qh_err err = QH_ENOTFOUND;
 
     error_set_detail("this client may use no such partition: see quadhsm client list");
-    /* A partition with a maximum staleness may take long to fail, so it comes in a second pass. */
-    for (size_t i = 0; i < 2 * slots->n_slots && err != QH_OK; i++) {
-        size_t index = (*first + i) % slots->n_slots;
-        const Quadhsm__Slot *slot = slots->slots[index];
+    for (size_t i = 0; i < PASSES * slots->n_slots && err != QH_OK; i++) {
+        size_t index = i % slots->n_slots;
 
-        if ((slot->max_staleness_s > 0) == (i >= slots->n_slots) &&
-            (name == NULL || strcmp(slot->name, name) == 0)) {
-            err = check_partition(handle, slot);
-            *first = err == QH_OK ? index : *first;
+        if (pass_of(slots, index, last) == i / slots->n_slots &&
+            (name == NULL || strcmp(slots->slots[index]->name, name) == 0)) {
+            atomic_store(asked, index);
+            err = check_partition(handle, slots->slots[index]);
         }
     }
     return err;
@@ -71,7 +79,7 @@ static bool certificate_has_ended(struct quadhsm *handle)
     return clock_unix_ms() / 1000 >= ends_unix_s;
 }
 
-int serving_check(struct quadhsm *handle, const char *name, size_t *first)
+int serving_check(struct quadhsm *handle, const char *name, atomic_size_t *asked)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
@@ -87,7 +95,7 @@ int serving_check(struct quadhsm *handle, const char *name, size_t *first)
     err = call_briefly(handle, &request, &response);
     if (err == QH_OK) {
         err = response->result_case == QUADHSM__RESPONSE__RESULT_SLOTS
-                  ? check_any(handle, response->slots, name, first)
+                  ? check_any(handle, response->slots, name, asked)
                   : QH_EMALFORMED;
         wire_message_free(&response->base);
     }

@@ -14,6 +14,7 @@
 #include "node/usage/queue.h"
 #include "node/usage/writer.h"
 #include "proto/audit.pb-c.h"
+#include "raft-glue/replica.h"
 
 #define LOOK_MS 1000u /* the writer checks the time at least this often */
 #define UNRECORDED "the node cannot write its usage log: ask another one, and see its log"
@@ -28,6 +29,7 @@ struct usage {
     _Atomic bool sending_away; /* see usage_send_away() */
     _Atomic bool ending, ended, stopping;
     _Atomic bool failing;      /* the usage log cannot be written */
+    _Atomic unsigned waits_ms; /* the last result of usage_wait_ms() */
     _Atomic unsigned inside;   /* threads that are in usage_record() */
     _Atomic unsigned failures; /* refused uses since the counts were written */
     _Atomic uint64_t refused;
@@ -214,21 +216,25 @@ static bool record(struct usage *usage, struct request *request, const struct us
 }
 
 /* A health check asks for the users without a login (client/api/serving.h). It must learn that this
- * node would refuse each use, so that it asks another one. */
+ * node would refuse each use or let it wait, so that it asks another one. */
 static void warn_health_check(struct request *request)
 {
     const ProtobufCBinaryData *id = &request->message->partition;
+    const struct usage *usage = request->node->usage;
     const struct directory_partition *partition;
 
     if (request->message->op_case != QUADHSM__REQUEST__OP_USER_LIST ||
-        request->response->error != QH_ENOLOGIN || id->len != PARTITION_ID_SIZE ||
-        !atomic_load(&request->node->usage->failing)) {
+        request->response->error != QH_ENOLOGIN || id->len != PARTITION_ID_SIZE) {
         return;
     }
     view_enter();
     partition = directory_partition(view_directory(request->node->view), id->data);
-    if (partition != NULL && partition->rules.uses_required) {
+    if (partition != NULL && partition->rules.uses_required && atomic_load(&usage->failing)) {
         request_withhold(request, QH_EUNRECORDED, UNRECORDED);
+    } else if (partition != NULL && partition->rules.uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL &&
+               (atomic_load(&usage->sending_away) ||
+                atomic_load(&usage->waits_ms) >= REPLICA_DISK_LIMIT_MS)) {
+        request_withhold(request, QH_EBUSY, NODE_DISK_STALLED);
     }
     view_leave();
 }
@@ -261,7 +267,10 @@ bool usage_record(struct request *request)
 
 unsigned usage_wait_ms(struct usage *usage, unsigned interval_ms)
 {
-    return pulse_look(&usage->pulse, interval_ms);
+    unsigned waits_ms = pulse_look(&usage->pulse, interval_ms);
+
+    atomic_store(&usage->waits_ms, waits_ms);
+    return waits_ms;
 }
 
 void usage_send_away(struct usage *usage, bool on)

@@ -7,10 +7,10 @@
 #define SLOTS 3u
 #define SEEN_REVISION 1000u
 
-/* Only the last partition has no maximum staleness, and the node is too stale for the others. */
+/* The node serves only the last partition. That is at first the only one without a maximum
+ * staleness, and from the second check on the only one with it. */
 static uint32_t answer(unsigned asked, const Quadhsm__Request *request, Quadhsm__Response *response)
 {
-    (void)asked;
     if (request->min_revision > response->revision) {
         return QH_ESTALE;
     }
@@ -25,7 +25,7 @@ static uint32_t answer(unsigned asked, const Quadhsm__Request *request, Quadhsm_
         Quadhsm__Slot *slot = wire_message_new(&quadhsm__slot__descriptor);
 
         slot->partition = wire_bytes((struct bytes){id, sizeof id});
-        slot->max_staleness_s = i < SLOTS - 1 ? 10 : 0;
+        slot->max_staleness_s = (i < SLOTS - 1) == (asked == 0) ? 10 : 0;
         response->slots->slots[response->slots->n_slots++] = slot;
     }
     return QH_OK;
@@ -34,14 +34,16 @@ static uint32_t answer(unsigned asked, const Quadhsm__Request *request, Quadhsm_
 /* In the second turn the node lacks a change that the handle has seen. */
 START_TEST(a_partition_that_is_served_is_found_with_two_requests)
 {
-    size_t first = 0;
+    atomic_size_t asked = SLOTS;
 
     open_ready(1);
     peer_set_answer(peers[0], answer);
     handle_saw_revision(handle, _i == 0 ? 0 : SEEN_REVISION);
-    ck_assert_int_eq(serving_check(handle, NULL, &first), QUADHSM_OK);
-    ck_assert_uint_eq(first, SLOTS - 1);
+    ck_assert_int_eq(serving_check(handle, NULL, &asked), QUADHSM_OK);
+    ck_assert_uint_eq(atomic_load(&asked), SLOTS - 1);
     ck_assert_uint_eq(peer_asked(peers[0]), 2);
+    ck_assert_int_eq(serving_check(handle, NULL, &asked), QUADHSM_OK);
+    ck_assert_uint_eq(peer_asked(peers[0]), 4);
 }
 END_TEST
 

@@ -199,6 +199,24 @@ static bool answers_after_sending_away(void *data)
     return poll(&readable, 1, 0) == 1;
 }
 
+/* What a gateway's health check hears about the partition of @use. */
+static int check_health(struct use *use)
+{
+    Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
+    Quadhsm__Request request = use->request;
+    Quadhsm__Response *response;
+    int error;
+
+    request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
+    request.user_list = &list;
+    request.ticket.len = 0;
+    ck_assert(fixture_send(&use->client, &request));
+    response = fixture_receive(&use->client);
+    error = (int)response->error;
+    quadhsm__response__free_unpacked(response, NULL);
+    return error;
+}
+
 /* The audit file is a FIFO, so the writer hangs in open() until the FIFO has a reader. */
 START_TEST(uses_that_would_wait_for_a_hung_writer_are_sent_away)
 {
@@ -214,8 +232,10 @@ START_TEST(uses_that_would_wait_for_a_hung_writer_are_sent_away)
     ck_assert_int_eq(usage_start(&fixture.node), QH_OK);
     set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_ALL, true);
     use_begin(&use);
+    ck_assert_int_eq(check_health(&use), QH_ENOLOGIN);
     ck_assert_int_eq(sign(&use), QH_OK);
     ck_assert(fixture_until(writer_waits, NULL));
+    ck_assert_int_eq(check_health(&use), QH_EBUSY);
 
     ck_assert(fixture_send(&use.client, &use.request));
     ck_assert(fixture_until(answers_after_sending_away, &use));
@@ -228,6 +248,7 @@ START_TEST(uses_that_would_wait_for_a_hung_writer_are_sent_away)
     set_rules(QUADHSM__USE_DETAIL__USE_DETAIL_COUNTS, false);
     ck_assert_int_eq(sign(&use), QH_OK);
     ck_assert_int_eq(miss(&use), QH_ENOTFOUND);
+    ck_assert_int_eq(check_health(&use), QH_ENOLOGIN);
 
     reader = open(fifo, O_RDWR | O_CLOEXEC);
     usage_send_away(fixture.node.usage, false);
