@@ -42,14 +42,16 @@ static void send_line(struct contact *contact, const char *text)
 
 /* ---- one node ---- */
 
-/* Just after another fault, two of the other nodes may not have connected to each other again. */
+/* Just after another fault, two of the other nodes may not have connected to each other again. The
+ * others may also not have noticed yet that the node has ended. */
 static bool remove_old(const struct plan *plan, const char *node, char **ret_token,
                        char ret_why[JUDGE_WHY_ROOM])
 {
     uint64_t end_ms = clock_monotonic_ms() + RECONNECT_MS;
 
     while (!judge_replace(plan, node, ret_token, ret_why)) {
-        if (strstr(ret_why, "not a majority") == NULL || clock_monotonic_ms() >= end_ms) {
+        if ((strstr(ret_why, "not a majority") == NULL && strstr(ret_why, "is running") == NULL) ||
+            clock_monotonic_ms() >= end_ms) {
             return false;
         }
         (void)poll(NULL, 0, ASK_AGAIN_MS);
