@@ -157,9 +157,12 @@ static void run(struct work *work)
                               "the deadline of %u ms has passed before the request could begin",
                               request->proxy->deadline_ms);
     } else if (proxy_call_parse(call, (struct bytes){message->body.base, message->body.size})) {
-        /* A request can have two uses, so the library plans each for half of the time. */
+        /* A request can have two uses, so the library plans each for half of the time. That leaves
+         * none to wait for a node that has all that this process has seen, so reads take any. A
+         * majority still confirms what they do not find. */
         haste_set((struct haste){.deadline_ms = request->proxy->deadline_ms / 2,
-                                 .end_ms = request->end_ms});
+                                 .end_ms = request->end_ms,
+                                 .any_revision = true});
         call->operation->run(call);
         quadhsm_set_reference(NULL);
     }
