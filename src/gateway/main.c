@@ -12,6 +12,7 @@
 #include "base/secret.h"
 #include "base/version.h"
 #include "client/api/latest.h"
+#include "client/core/haste.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/logins.h"
 #include "gateway/core/stats.h"
@@ -116,6 +117,7 @@ static QH_RESULT open_handle(void)
 {
     int err = quadhsm_open(gateway.config->client, &gateway.handle);
 
+    haste_share_threads();
     latest_insist(gateway.config->deadline_ms);
     if (err == QUADHSM_OK) {
         err = quadhsm_set_deadline(gateway.handle, gateway.config->deadline_ms);

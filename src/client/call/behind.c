@@ -4,6 +4,7 @@
  * them. Uses of keys need only the revision of their key, and begin.c lowers that. */
 #include <inttypes.h>
 
+#include "base/clock.h"
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
 #include "client/core/haste.h"
@@ -35,10 +36,15 @@ void call_require(struct call *call)
     call->behind_at_ms = call->may_go_back ? call->begun_ms + CALL_BEHIND_LOOK_MS : CALL_NEVER;
 }
 
+static uint64_t last_heard_ms(const struct health *health)
+{
+    return health->served_ms > health->pong_ms ? health->served_ms : health->pong_ms;
+}
+
 /* After a line has lost packets, a probe gets seconds before it counts as failed. */
 static bool is_quiet(const struct call *call, const struct health *health, uint64_t now_ms)
 {
-    uint64_t heard_ms = health->served_ms > health->pong_ms ? health->served_ms : health->pong_ms;
+    uint64_t heard_ms = last_heard_ms(health);
 
     return now_ms >= (heard_ms > call->begun_ms ? heard_ms : call->begun_ms) + CALL_QUIET_MS +
                          (uint64_t)health->round_trip_ms;
@@ -137,6 +143,15 @@ void call_look_behind(struct call *call, uint64_t now_ms)
     }
 }
 
+/* A node that restarts is down for a moment, and may still answer within the call's time. */
+static bool is_long_gone(const struct health *health)
+{
+    uint64_t heard_ms = last_heard_ms(health);
+
+    return health->state == HEALTH_DOWN &&
+           (heard_ms == 0 || clock_monotonic_ms() >= heard_ms + CALL_STRANDED_MS);
+}
+
 bool call_is_stranded(const struct call *call, const struct attempt *attempt)
 {
     const struct endpoints *endpoints = &call->handle->endpoints;
@@ -145,12 +160,13 @@ bool call_is_stranded(const struct call *call, const struct attempt *attempt)
 
     /* A node that has declined the call refuses for max-staleness, which another may not do yet. */
     handle_lock(call->handle);
-    stranded = (attempt->lowered || attempt->endpoint->declined_ms >= call->begun_ms) &&
+    stranded = (attempt->lowered ||
+                (haste_threads_are_shared() && attempt->endpoint->declined_ms >= call->begun_ms)) &&
                asked->leaderless_ms >= CALL_STRANDED_MS;
     for (size_t i = 0; stranded && i < endpoints->count; i++) {
         const struct health *other = &endpoints->list[i]->health;
 
-        stranded = other->state == HEALTH_DOWN ||
+        stranded = (attempt->lowered ? other->state == HEALTH_DOWN : is_long_gone(other)) ||
                    (health_is_cut_off(other) &&
                     (attempt->lowered ? other->revision <= asked->revision
                                       : endpoints->list[i]->declined_ms >= call->begun_ms));

@@ -2,6 +2,7 @@
 #include "client/core/haste.h"
 
 static _Thread_local struct haste haste;
+static bool shared;
 
 void haste_set(struct haste wanted)
 {
@@ -11,4 +12,14 @@ void haste_set(struct haste wanted)
 struct haste haste_of_thread(void)
 {
     return haste;
+}
+
+void haste_share_threads(void)
+{
+    shared = true;
+}
+
+bool haste_threads_are_shared(void)
+{
+    return shared;
 }

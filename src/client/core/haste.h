@@ -22,4 +22,9 @@ struct haste {
 void haste_set(struct haste wanted);
 struct haste haste_of_thread(void);
 
+/* The threads of this process serve many callers, so a call that is most likely in vain ends early.
+ * Call this before the first call. */
+void haste_share_threads(void);
+bool haste_threads_are_shared(void);
+
 #endif

@@ -1,6 +1,7 @@
 /* Tests calls while the nodes have older data than the handle has seen. */
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
+#include "client/core/haste.h"
 #include "tests/unit/fixture/client_fixture.h"
 #include "tests/unit/fixture/syslog_fixture.h"
 
@@ -127,16 +128,39 @@ START_TEST(a_use_does_not_ask_a_node_that_is_cut_off_to_catch_up)
 }
 END_TEST
 
-START_TEST(a_refusal_for_staleness_is_final_if_no_other_node_is_left)
+START_TEST(in_a_gateway_a_refusal_for_staleness_is_final_if_no_other_node_is_left)
 {
     unsigned before;
 
+    haste_share_threads();
     peer_set_leaderless(peers[0], CALL_STRANDED_MS);
     open_ready(1);
     peer_set_error(peers[0], QH_ESTALE, NULL);
     before = peer_requests(peers[0]);
     ck_assert_int_eq(call_random(), QH_ESTALE);
     ck_assert_uint_eq(peer_requests(peers[0]), before + 1);
+}
+END_TEST
+
+static uint32_t is_stale_at_first(unsigned asked, const Quadhsm__Request *request,
+                                  Quadhsm__Response *response)
+{
+    (void)request;
+    (void)response;
+    return asked == 0 ? QH_ESTALE : QH_EPERM;
+}
+
+/* In the first turn an application has no other node. In the second, a gateway has just lost it. */
+START_TEST(otherwise_a_call_outlasts_a_refusal_for_staleness)
+{
+    peer_set_leaderless(peers[0], CALL_STRANDED_MS);
+    if (_i == 1) {
+        haste_share_threads();
+    }
+    open_ready(1 + (unsigned)_i);
+    peer_kill(peers[1]);
+    peer_set_answer(peers[0], is_stale_at_first);
+    ck_assert_int_eq(call_random(), QH_EPERM);
 }
 END_TEST
 
@@ -174,7 +198,8 @@ TEST_MAIN()
     tcase_add_test(tcase, the_handle_goes_back_only_while_no_node_offers_its_revision);
     tcase_add_test(tcase, a_node_behind_a_lossy_line_that_has_failed_does_not_offer_its_revision);
     tcase_add_test(tcase, a_use_does_not_ask_a_node_that_is_cut_off_to_catch_up);
-    tcase_add_test(tcase, a_refusal_for_staleness_is_final_if_no_other_node_is_left);
+    tcase_add_test(tcase, in_a_gateway_a_refusal_for_staleness_is_final_if_no_other_node_is_left);
+    tcase_add_loop_test(tcase, otherwise_a_call_outlasts_a_refusal_for_staleness, 0, 2);
     tcase_add_test(tcase, a_request_that_waits_for_the_revision_is_repeated);
     tcase_add_test(tcase, a_node_that_refuses_the_call_does_not_offer_its_revision);
     tcase_add_test(tcase, the_handle_follows_a_recovery_although_the_old_node_still_answers);
