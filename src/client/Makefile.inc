@@ -94,7 +94,7 @@ lib_LTLIBRARIES += libquadhsm.la
 libquadhsm_la_SOURCES = src/crypto/key/pq_set.c src/crypto/key/pq_set.h
 libquadhsm_la_LIBADD = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la
 # The library stays loaded, because a thread may still wait for a name server (base/resolver.h).
-libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 2:0:2 -no-undefined -Wl,-z,nodelete \
+libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 2:0:2 -no-undefined -Wl,-z,nodelete -Wl,--gc-sections \
 	-Wl,--version-script=$(srcdir)/src/client/libquadhsm.map
 EXTRA_libquadhsm_la_DEPENDENCIES = src/client/libquadhsm.map
 EXTRA_DIST += src/client/libquadhsm.map src/client/quadhsm.pc.in

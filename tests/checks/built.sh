@@ -1,6 +1,7 @@
 #!/bin/sh
 # The check of the built files: every ELF program and shared object below the
 # build directory is hardened and exports only what tests/checks/exports.txt lists.
+# The library and the module contain no code that only nodes, commands or the gateway need.
 #
 # Reads top_srcdir and top_builddir; QH_SANITIZE is what --enable-sanitize was
 # given. Prints each breach as FILE: what, then "N passed, N failed".
@@ -17,6 +18,10 @@ if [ "${QH_SANITIZE:-no}" != no ]; then
     exit 77
 fi
 export LC_ALL=C
+
+# Other programs' configurations, the records, the authority, backups, the audit trail, passwords and the making of keys.
+not_for_clients='^((node|deploy|gateway)_config_|qhrec_|pki_(cert|key|issue|authority|request)|caller_chain_|backup_|recovery_'
+not_for_clients="$not_for_clients|paper_|audit_|password_|signer_|key_generate_)"
 
 is_elf() {
     [ "$(head -c 4 "$1" | od -An -tx1 | tr -d ' \n')" = 7f454c46 ]
@@ -38,6 +43,8 @@ check_common() { # FILE: for programs and shared objects
         if grep -Eq ' UND (posix_spawnp?|exec[lv]p?e?)(@|$)' "$work/symbols"; then
             echo "$1: starts programs"
         fi
+        nm --defined-only "$1" 2>/dev/null | awk -v file="$1" -v names="$not_for_clients" '
+            $3 ~ names { print file ": contains " $3 ", which no client needs"; exit }'
         ;;
     esac
 }
