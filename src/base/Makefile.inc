@@ -1,5 +1,6 @@
 noinst_LTLIBRARIES += libqh-base.la
 libqh_base_la_SOURCES = \
+	src/base/array.c src/base/array.h \
 	src/base/assert.c src/base/assert.h \
 	src/base/base64.c src/base/base64.h \
 	src/base/buffer.c src/base/buffer.h \
@@ -21,6 +22,7 @@ libqh_base_la_SOURCES = \
 	src/base/log.c src/base/log.h \
 	src/base/log_event.h \
 	src/base/node_kind.c src/base/node_kind.h \
+	src/base/number.c src/base/number.h \
 	src/base/os/cgroup.h src/base/os/cgroup_linux.c \
 	src/base/os/clock_linux.c \
 	src/base/os/descriptor.h src/base/os/descriptor_linux.c \
@@ -40,10 +42,12 @@ libqh_base_la_SOURCES = \
 	src/base/resolver.c src/base/resolver.h \
 	src/base/resolver_private.h \
 	src/base/resolver_text.c \
+	src/base/role.c src/base/role.h \
 	src/base/secret.c src/base/secret.h \
 	src/base/shield.c src/base/shield.h \
 	src/base/spin.c src/base/spin.h \
 	src/base/tags.c src/base/tags.h \
+	src/base/text.c src/base/text.h \
 	src/base/utf8.c src/base/utf8.h \
 	src/base/version.c src/base/version.h
 libqh_base_la_LIBADD = $(SODIUM_LIBS)
@@ -81,6 +85,7 @@ libqh_process_la_SOURCES = \
 	src/base/os/account.h src/base/os/account_linux.c \
 	src/base/os/arguments.c src/base/os/arguments.h \
 	src/base/os/daemon.h src/base/os/daemon_linux.c \
+	src/base/os/ip_socket.h src/base/os/ip_socket_linux.c \
 	src/base/os/process.h src/base/os/process_linux.c \
 	src/base/os/process_run.c src/base/os/process_run.h \
 	src/base/os/program.h src/base/os/program_linux.c \

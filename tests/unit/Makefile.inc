@@ -42,6 +42,7 @@ EXTRA_DIST += tests/unit/fixture tests/lib/raftdir.h tests/lib/raw_peer.h tests/
 
 UNIT_TESTS += tests/unit/base/unit
 tests_unit_base_unit_SOURCES = \
+	tests/unit/base/test_array.c \
 	tests/unit/base/test_base64.c \
 	tests/unit/base/test_buffer.c \
 	tests/unit/base/test_bytes.c \
@@ -55,12 +56,15 @@ tests_unit_base_unit_SOURCES = \
 	tests/unit/base/test_html.c \
 	tests/unit/base/test_log.c \
 	tests/unit/base/test_node_kind.c \
+	tests/unit/base/test_number.c \
 	tests/unit/base/test_paste.c \
 	tests/unit/base/test_promtext.c \
 	tests/unit/base/test_resolver.c \
+	tests/unit/base/test_role.c \
 	tests/unit/base/test_secret.c \
 	tests/unit/base/test_spin.c \
 	tests/unit/base/test_tags.c \
+	tests/unit/base/test_text.c \
 	tests/unit/base/test_utf8.c \
 	tests/unit/fixture/fake_clock.c \
 	tests/unit/fixture/name_server.c
@@ -76,6 +80,7 @@ tests_unit_base_os_unit_SOURCES = \
 	tests/unit/base/os/test_file.c \
 	tests/unit/base/os/test_folder.c \
 	tests/unit/base/os/test_fork.c \
+	tests/unit/base/os/test_ip_socket.c \
 	tests/unit/base/os/test_log_journal.c \
 	tests/unit/base/os/test_pipe.c \
 	tests/unit/base/os/test_process.c \
