@@ -14,6 +14,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/os/folder.h"
+#include "base/text.h"
 
 #define FILE_NAME "identity"
 #define RAFT_DIR_NAME "raft"
@@ -28,30 +29,9 @@
 
 static const uint8_t magic[MAGIC_SIZE] = {'Q', 'H', 'I', 'D', 'E', 'N', 'T', 0};
 
-static bool name_char_inner(char c)
-{
-    return c == '-' || c == '.';
-}
-
-static bool name_char_outer(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
 bool identity_name_valid(const char *name)
 {
-    size_t length = strnlen(name, NODE_NAME_LENGTH_MAX + 1);
-
-    if (length == 0 || length > NODE_NAME_LENGTH_MAX || !name_char_outer(name[0]) ||
-        !name_char_outer(name[length - 1])) {
-        return false;
-    }
-    for (size_t i = 0; i < length; i++) {
-        if (!name_char_outer(name[i]) && !name_char_inner(name[i])) {
-            return false;
-        }
-    }
-    return true;
+    return text_is_name(name, NODE_NAME_LENGTH_MAX, "-.");
 }
 
 static void draw_setup(void)

@@ -2,8 +2,8 @@
 #include "base/explain.h"
 
 #include <errno.h>
-#include <stdarg.h>
-#include <stdio.h>
+
+#include "base/text.h"
 
 /* This needs no destructor, which matters because the module may be unloaded while threads live. */
 static _Thread_local struct {
@@ -14,11 +14,8 @@ static _Thread_local struct {
 const char *explain_text(const char *format, ...)
 {
     int errnum = errno;
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(last.text, sizeof last.text, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(last.text, sizeof last.text, format);
     last.is_limit = false;
     errno = errnum;
     return last.text;

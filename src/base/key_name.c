@@ -1,15 +1,11 @@
 /* Checks the names of keys. */
 #include "base/key_name.h"
 
+#include "base/text.h"
+
 _Static_assert(KEY_NAME_SIZE_MAX == 128, "key_name_rule has this number");
 const char key_name_rule[] =
     "this cannot be the name of a key: use 1 to 128 letters, digits, '_', '-' and '.'";
-
-static bool is_allowed(uint8_t byte)
-{
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9') || byte == '_' || byte == '-' || byte == '.';
-}
 
 bool key_name_valid(struct bytes name)
 {
@@ -17,7 +13,7 @@ bool key_name_valid(struct bytes name)
         return false;
     }
     for (size_t i = 0; i < name.size; i++) {
-        if (!is_allowed(name.base[i])) {
+        if (!text_is_alnum(name.base[i], "_-.")) {
             return false;
         }
     }

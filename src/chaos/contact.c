@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "chaos/agent.h"
 #include "chaos/program.h"
 
@@ -19,11 +19,7 @@
 __attribute__((format(printf, 2, 3))) static void fail(struct contact *contact, const char *format,
                                                        ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(contact->error, sizeof(contact->error), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(contact->error, sizeof(contact->error), format);
     contact->state = CONTACT_FAILED;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "base/version.h"
 #include "chaos/agent.h"
 #include "chaos/conduct.h"
@@ -185,15 +186,12 @@ static int do_fault(const struct options *options, const struct plan *plan)
 
 static const char *choose_folder(const struct options *options, char room[PATH_MAX])
 {
-    time_t now = time(NULL);
-    struct tm parts = {0};
-    char stamp[32] = "";
+    char stamp[32];
 
     if (options->out != NULL) {
         return options->out;
     }
-    (void)gmtime_r(&now, &parts);
-    (void)strftime(stamp, sizeof(stamp), "%Y%m%d-%H%M%S", &parts);
+    (void)text_time((uint64_t)time(NULL), "%Y%m%d-%H%M%S", stamp, sizeof(stamp));
     (void)snprintf(room, PATH_MAX, "%s.%s", options->words[1], stamp);
     return room;
 }

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,8 +11,9 @@
 #include <unistd.h>
 
 #include "base/os/file.h"
-#include "chaos/program.h"
 #include "base/os/socket.h"
+#include "base/text.h"
+#include "chaos/program.h"
 
 #define PROGRAM_TIMEOUT_MS 60000u
 #define STOP_TIMEOUT_MS 30000u
@@ -21,11 +21,7 @@
 
 enum qh_err site_fail(struct site *site, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(site->error, sizeof(site->error), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(site->error, sizeof(site->error), format);
     return QH_ESYSTEM;
 }
 

@@ -7,12 +7,13 @@
 
 #include "base/os/program.h"
 #include "base/secret.h"
+#include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
-#include "cli/reach/unreached.h"
 #include "cli/login/kept.h"
 #include "cli/manual/complete.h"
 #include "cli/manual/manual.h"
+#include "cli/reach/unreached.h"
 #include "cli/table/groups.h"
 #include "cli/table/guess.h"
 #include "cli/table/overview.h"
@@ -149,10 +150,7 @@ static int refuse_words(const struct group *group, const char *first, const char
 
     guess_command(first, second, guess);
     if (groups_others[0] != '\0' && group == NULL && unknown[0] != '-') {
-        size_t length = strlen(guess);
-
-        (void)snprintf(guess + length, sizeof guess - length, "%s%s", length > 0 ? " " : "",
-                       groups_others);
+        (void)text_join(guess, sizeof guess, " ", "%s", groups_others);
     }
     if (guess[0] == '\0' && unknown[0] == '-') { /* The value may be a secret, so it is left out. */
         return output_misuse(

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/os/socket.h"
+#include "base/text.h"
 
 #define ADDRESS_LABEL_LENGTH_MAX 63u /* RFC 1035 */
 #define ADDRESS_PORT_DIGITS_MAX 5u
@@ -39,13 +40,6 @@ bool config_host_is_loopback(const char *text)
     return size == 4 ? ip[0] == 127 : size == 16 && memcmp(ip, v6_loopback, size) == 0;
 }
 
-/* This test does not depend on the locale. */
-static bool is_label_character(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-           c == '_';
-}
-
 /* Returns the length of the name without its final dot. */
 static size_t name_length(const char *text)
 {
@@ -76,7 +70,7 @@ static bool is_name(const char *text)
             digits = true;
             continue;
         }
-        if (!is_label_character(c) || (label == 0 && c == '-') ||
+        if (!text_is_alnum(c, "-_") || (label == 0 && c == '-') ||
             ++label > ADDRESS_LABEL_LENGTH_MAX) {
             return false;
         }

@@ -1,13 +1,13 @@
 /* Builds the tree of a YAML file from the events of libyaml. See document.h. */
 #include "config/document.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <yaml.h>
 
 #include "base/assert.h"
 #include "base/buffer.h"
+#include "base/text.h"
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 
@@ -31,24 +31,19 @@ const struct document_entry *document_find(const struct document_entry *section,
 
 void document_path_append(char path[DOCUMENT_PATH_ROOM], const char *key)
 {
-    size_t length = strlen(path);
-
-    (void)snprintf(path + length, DOCUMENT_PATH_ROOM - length, "%s%s", length > 0 ? "." : "", key);
+    (void)text_join(path, DOCUMENT_PATH_ROOM, ".", "%s", key);
 }
 
 void document_path(const struct document_entry *entry, char ret_path[DOCUMENT_PATH_ROOM])
 {
-    size_t length;
-
     if (entry->parent == NULL) {
         ret_path[0] = '\0';
         return;
     }
     /* The recursion ends at DOCUMENT_DEPTH_MAX, because the reader refuses deeper files. */
     document_path(entry->parent, ret_path);
-    length = strlen(ret_path);
     if (entry->position > 0) {
-        (void)snprintf(ret_path + length, DOCUMENT_PATH_ROOM - length, "[%u]", entry->position);
+        (void)text_append(ret_path, DOCUMENT_PATH_ROOM, "[%u]", entry->position);
     } else {
         document_path_append(ret_path, entry->key);
     }

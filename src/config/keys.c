@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/os/pipe.h"
+#include "base/text.h"
 
 static const struct config_key *find_key(const struct config_key *section, const char *name)
 {
@@ -97,11 +98,8 @@ bool config_looks_like_key(const char *text)
 void config_refuse(const struct config_value *value, const char *format, ...)
 {
     char what[PROBLEMS_TEXT_MAX];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(what, sizeof(what), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(what, sizeof(what), format);
     if (config_looks_like_key(value->text)) {
         config_complain(value, NULL, "the value, which may be a secret, %s", what);
     } else {
@@ -141,12 +139,9 @@ void config_require(const struct config_value *section, const char *name)
 static void complain_unknown(const struct config_value *value, const struct config_key *section)
 {
     char known[PROBLEMS_TEXT_MAX] = "";
-    size_t at = 0;
 
-    for (const struct config_key *key = section->keys; key->name != NULL && at < sizeof(known);
-         key++) {
-        at +=
-            (size_t)snprintf(known + at, sizeof(known) - at, "%s%s", at > 0 ? ", " : "", key->name);
+    for (const struct config_key *key = section->keys; key->name != NULL; key++) {
+        (void)text_join(known, sizeof(known), ", ", "%s", key->name);
     }
     config_complain(value, NULL, "is not a known key here; use one of %s", known);
 }

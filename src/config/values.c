@@ -2,13 +2,13 @@
 #include "config/values.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/os/file.h"
 #include "base/os/system.h"
+#include "base/text.h"
 #include "config/address.h"
 
 /* The field's size is all that a row knows about its C type. */
@@ -47,7 +47,6 @@ void value_number(const struct config_value *value)
 void value_choice_of(const struct config_value *value, const char *const *choices)
 {
     char known[PROBLEMS_TEXT_MAX] = "";
-    size_t at = 0;
 
     for (unsigned i = 0; choices[i] != NULL; i++) {
         if (choices[i][0] == '\0') {
@@ -61,9 +60,7 @@ void value_choice_of(const struct config_value *value, const char *const *choice
             }
             return;
         }
-        at += (size_t)snprintf(known + at, sizeof(known) - at, "%s%s", at > 0 ? " or " : "",
-                               choices[i]);
-        QH_ASSERT(at < sizeof(known));
+        (void)text_join(known, sizeof(known), " or ", "%s", choices[i]);
     }
     config_refuse(value, "is not an allowed value; write %s", known);
 }
@@ -92,23 +89,10 @@ void value_bool(const struct config_value *value)
 
 /* ---- names and addresses ---- */
 
-static bool is_alnum(char c)
-{
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
-
 static void read_name(const struct config_value *value, const char *others,
                       const char *others_named)
 {
-    const char *text = value->text;
-    size_t length = strlen(text);
-    bool valid =
-        length >= 1 && length < value->key->size && is_alnum(text[0]) && is_alnum(text[length - 1]);
-
-    for (size_t i = 0; valid && i < length; i++) {
-        valid = is_alnum(text[i]) || strchr(others, text[i]) != NULL;
-    }
-    if (!valid) {
+    if (!text_is_name(value->text, value->key->size - 1, others)) {
         config_refuse(value,
                       "is not a name; write 1 to %zu letters, digits, %s, with a letter or digit "
                       "at both ends",

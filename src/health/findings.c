@@ -1,11 +1,10 @@
 /* Keeps a list of findings. */
 #include "health/findings.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 static const struct {
     const char *name;
@@ -30,7 +29,6 @@ struct finding *findings_add(struct findings *findings, enum finding_kind kind,
                              enum finding_level level, int node, const char *format, ...)
 {
     struct finding *finding;
-    va_list arguments;
 
     QH_ASSERT(findings->count < FINDINGS_MAX);
     finding = &findings->all[findings->count++];
@@ -39,9 +37,7 @@ struct finding *findings_add(struct findings *findings, enum finding_kind kind,
                                 .node = node,
                                 .peer = FINDING_NO_NODE,
                                 .changes_wait = findings->changes_wait};
-    va_start(arguments, format);
-    (void)vsnprintf(finding->what, sizeof(finding->what), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(finding->what, sizeof(finding->what), format);
     return finding;
 }
 
@@ -66,26 +62,16 @@ bool findings_need_leader(const char *text, const char *program)
 
 void findings_advise(struct finding *finding, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(finding->advice, sizeof(finding->advice), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(finding->advice, sizeof(finding->advice), format);
     if (finding->changes_wait && findings_need_leader(finding->advice, "`quadhsm ") &&
         strstr(finding->advice, FINDING_LATER) == NULL) {
-        size_t length = strlen(finding->advice);
-
-        (void)snprintf(finding->advice + length, sizeof(finding->advice) - length, FINDING_LATER);
+        (void)text_append(finding->advice, sizeof(finding->advice), FINDING_LATER);
     }
 }
 
 void findings_brief(struct finding *finding, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(finding->brief, sizeof(finding->brief), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(finding->brief, sizeof(finding->brief), format);
 }
 
 void findings_sort(struct findings *findings)

@@ -1,9 +1,10 @@
 /* Joins items to a text of limited length. */
 #include "health/roster.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "base/text.h"
 
 void roster_add(struct roster *roster, const char *format, ...)
 {
@@ -11,11 +12,8 @@ void roster_add(struct roster *roster, const char *format, ...)
     char *end = roster->text + roster->length;
     size_t room = sizeof(roster->text) - roster->length;
     char item[ROSTER_LENGTH_MAX + 1];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(item, sizeof(item), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(item, sizeof(item), format);
     if (roster->omitted > 0 || roster->length + strlen(comma) + strlen(item) > ROSTER_LENGTH_MAX) {
         (void)snprintf(end, room, " and %u more", ++roster->omitted);
     } else {

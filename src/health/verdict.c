@@ -2,10 +2,8 @@
 #include "health/verdict.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
 
+#include "base/text.h"
 #include "health/digest.h"
 #include "health/judge.h"
 
@@ -224,18 +222,10 @@ static void judge_history(const struct judge *judge)
     }
 }
 
+#define APPEND(verdict, ...) \
+    (void)text_append((verdict)->headline, sizeof((verdict)->headline), __VA_ARGS__)
+
 /* ---- the headline ---- */
-
-__attribute__((format(printf, 2, 3))) static void append(struct verdict *verdict,
-                                                         const char *format, ...)
-{
-    size_t at = strlen(verdict->headline);
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(verdict->headline + at, sizeof(verdict->headline) - at, format, arguments);
-    va_end(arguments);
-}
 
 /* Append text such as ", beta unreachable, gamma locked". */
 static void append_briefs(const struct facts *facts, struct verdict *verdict, bool degrading)
@@ -250,10 +240,10 @@ static void append_briefs(const struct facts *facts, struct verdict *verdict, bo
             continue;
         }
         if (named++ == NAMED_MAX) {
-            append(verdict, " and more");
+            APPEND(verdict, " and more");
             return;
         }
-        append(verdict, ", %s", entry.brief);
+        APPEND(verdict, ", %s", entry.brief);
     }
 }
 
@@ -271,24 +261,24 @@ static void write_headline(const struct facts *facts, struct verdict *verdict, u
     const struct outlook *outlook = &verdict->outlook;
 
     verdict->headline[0] = '\0';
-    append(verdict, "%s: ", verdict_health_name(verdict->health));
+    APPEND(verdict, "%s: ", verdict_health_name(verdict->health));
     if (verdict_changes_wait(verdict)) {
-        append(verdict, "%s, changes wait%s; %u of %u voters", keys_text(outlook),
+        APPEND(verdict, "%s, changes wait%s; %u of %u voters", keys_text(outlook),
                verdict->health == VERDICT_NO_LEADER ? " until one is elected" : "", alive,
                outlook->voters);
         append_briefs(facts, verdict, true);
         return;
     }
-    append(verdict, "%u of %u voters", outlook->answering, outlook->voters);
+    APPEND(verdict, "%u of %u voters", outlook->answering, outlook->voters);
     append_briefs(facts, verdict, true);
     if (outlook->spare == 0) {
-        append(verdict, ", one more failure stops changes");
+        APPEND(verdict, ", one more failure stops changes");
     } else {
-        append(verdict, ", can lose %u more", outlook->spare);
+        APPEND(verdict, ", can lose %u more", outlook->spare);
     }
     append_briefs(facts, verdict, false);
     if (outlook->replicas != 0) {
-        append(verdict, "; %u of %u replicas ready", facts_count(outlook->replicas_ready),
+        APPEND(verdict, "; %u of %u replicas ready", facts_count(outlook->replicas_ready),
                facts_count(outlook->replicas));
     }
 }

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/text.h"
+
 #define US_PER_S 1000000u
 
 static const struct {
@@ -103,15 +105,8 @@ void findings_add_line(struct findings *findings, enum finding_kind kind, uint32
 
 static void time_text(uint64_t time_us, char ret_text[32])
 {
-    time_t seconds = (time_t)(time_us / US_PER_S);
-    struct tm parts;
-    char text[16];
-
-    if (gmtime_r(&seconds, &parts) == NULL ||
-        strftime(text, sizeof text, "%H:%M:%S", &parts) == 0) {
-        text[0] = '\0';
-    }
-    (void)snprintf(ret_text, 32, "%s.%06" PRIu64, text, time_us % US_PER_S);
+    (void)text_time(time_us / US_PER_S, "%H:%M:%S", ret_text, 32);
+    (void)text_append(ret_text, 32, ".%06" PRIu64, time_us % US_PER_S);
 }
 
 void finding_call_text(const struct trace *trace, const struct trace_call *call,

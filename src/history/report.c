@@ -4,9 +4,9 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/html.h"
+#include "base/text.h"
 #include "history/report_private.h"
 
 #define US_PER_S 1000000u
@@ -47,14 +47,7 @@ const char *report_time(uint64_t time_us, char ret_text[REPORT_TIME_ROOM])
 
 const char *report_clock(uint64_t time_us, char ret_text[REPORT_TIME_ROOM])
 {
-    time_t seconds = (time_t)(time_us / US_PER_S);
-    struct tm parts;
-
-    if (gmtime_r(&seconds, &parts) == NULL ||
-        strftime(ret_text, REPORT_TIME_ROOM, "%H:%M:%S", &parts) == 0) {
-        ret_text[0] = '\0';
-    }
-    return ret_text;
+    return text_time(time_us / US_PER_S, "%H:%M:%S", ret_text, REPORT_TIME_ROOM);
 }
 
 /* ---- the verdict ---- */
@@ -181,13 +174,9 @@ static void print_findings(const struct report *report, FILE *file)
 
 static void print_head(const struct report *report, FILE *file)
 {
-    time_t seconds = (time_t)(report->stats->start_us / US_PER_S);
-    struct tm parts;
-    char day[REPORT_TIME_ROOM] = "";
+    char day[REPORT_TIME_ROOM];
 
-    if (gmtime_r(&seconds, &parts) != NULL) {
-        (void)strftime(day, sizeof day, "%Y-%m-%d", &parts);
-    }
+    (void)text_time(report->stats->start_us / US_PER_S, "%Y-%m-%d", day, sizeof day);
     (void)fprintf(file,
                   "<!doctype html>\n<html lang=\"en\"><head><meta charset=\"utf-8\">\n"
                   "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; "

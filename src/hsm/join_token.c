@@ -8,6 +8,7 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/paste.h"
+#include "base/text.h"
 #include "crypto/core/seal.h"
 
 #define TOKEN_FAMILY "qhjoin" /* all versions begin with this */
@@ -241,12 +242,6 @@ QH_RESULT join_token_parse(const char *text, struct join_token *ret_token)
 
 /* ---- pasted text ---- */
 
-static bool is_token_character(uint8_t character)
-{
-    return (character >= '0' && character <= '9') || (character >= 'A' && character <= 'Z') ||
-           (character >= 'a' && character <= 'z') || character == '-' || character == '_';
-}
-
 static QH_RESULT try_text(const char *text)
 {
     struct join_token token;
@@ -268,12 +263,12 @@ static QH_RESULT gather(struct bytes rest, char text[JOIN_TOKEN_TEXT_LENGTH_MAX 
     for (size_t i = 0; i < rest.size && rest.base[i] != '.' && err == QH_EMALFORMED &&
                        length < JOIN_TOKEN_TEXT_LENGTH_MAX;
          i++) {
-        if (!is_token_character(rest.base[i])) {
+        if (!text_is_alnum(rest.base[i], "-_")) {
             continue;
         }
         text[length++] = (char)rest.base[i];
         text[length] = '\0';
-        if (i + 1 == rest.size || !is_token_character(rest.base[i + 1])) {
+        if (i + 1 == rest.size || !text_is_alnum(rest.base[i + 1], "-_")) {
             err = try_text(text);
         }
     }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
@@ -43,23 +44,15 @@ struct restored_rank restored_rank(const struct backup_file_head *head, uint64_t
 
 /* ---- reading ---- */
 
-static bool begins_with(struct bytes key, const char *prefix)
-{
-    size_t size = strlen(prefix);
-
-    return key.size >= size && bytes_compare((struct bytes){key.base, size},
-                                             (struct bytes){(const uint8_t *)prefix, size}) == 0;
-}
-
 /* Count a record that is left out. The records m/ go with the old nodes, which are counted. */
 static bool leave_out(struct restored_left_out *left_out, struct bytes key)
 {
-    bool token = begins_with(key, "c/t/");
-    bool approval = begins_with(key, "q/");
+    bool token = text_begins(key, "c/t/");
+    bool approval = text_begins(key, "q/");
 
     left_out->join_tokens += token;
     left_out->approvals += approval;
-    return token || approval || begins_with(key, "m/");
+    return token || approval || text_begins(key, "m/");
 }
 
 static QH_RESULT load_records(struct restored *restored, struct backup_reader *reader)

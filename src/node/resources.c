@@ -14,6 +14,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/os/file.h"
+#include "base/text.h"
 #include "node/object/use_batch.h"
 #include "node/request/streams.h"
 #include "node/view/key_memory.h"
@@ -158,19 +159,19 @@ static QH_RESULT check_descriptors(const struct node_config *config, uint64_t al
 {
     uint64_t needed = count_descriptors(config);
     uint64_t own = count_own_descriptors(config);
-    int length;
 
     if (needed <= allowed) {
         return QH_OK;
     }
-    length = snprintf(ret_why, RESOURCES_WHY_ROOM,
-                      "the node needs %" PRIu64 " file descriptors and may open %" PRIu64
-                      "; set LimitNOFILE=%" PRIu64
-                      " in the systemd unit (elsewhere nofile in limits.conf)",
-                      needed, allowed, needed);
+    (void)snprintf(ret_why, RESOURCES_WHY_ROOM,
+                   "the node needs %" PRIu64 " file descriptors and may open %" PRIu64
+                   "; set LimitNOFILE=%" PRIu64
+                   " in the systemd unit (elsewhere nofile in limits.conf)",
+                   needed, allowed, needed);
     if (node_kind_serves(config->kind) && allowed > own) {
-        (void)snprintf(ret_why + length, RESOURCES_WHY_ROOM - (size_t)length,
-                       ", or limits.connections: %" PRIu64 " in the configuration", allowed - own);
+        (void)text_append(ret_why, RESOURCES_WHY_ROOM,
+                          ", or limits.connections: %" PRIu64 " in the configuration",
+                          allowed - own);
     }
     return QH_ELIMIT;
 }

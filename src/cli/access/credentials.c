@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/explain.h"
+#include "base/text.h"
 #include "cli/core/outfile.h"
 #include "cli/core/pemfile.h"
 #include "client/net/renewal_file.h"
@@ -302,25 +303,22 @@ static int write_certificate(struct cli *cli, const char *dir, const char *name,
 static int write_yaml(struct cli *cli, const char *dir, const char *const *endpoints, size_t count)
 {
     char *text = malloc(YAML_ROOM);
-    size_t at;
+    struct text yaml;
     int status;
 
     if (text == NULL) {
         return output_fail(&cli->output, QH_ENOMEM, NULL, "writing client.yaml");
     }
-    at = (size_t)snprintf(text, YAML_ROOM,
-                          "# For the library, the PKCS#11 module and the quadhsm command: "
-                          "quadhsm.yaml(5).\nendpoints:\n");
-    for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX && at < YAML_ROOM; i++) {
-        at += (size_t)snprintf(text + at, YAML_ROOM - at, "  - \"%s\"\n", endpoints[i]);
+    yaml = text_begin(text, YAML_ROOM, "");
+    text_add(&yaml, "# For the library, the PKCS#11 module and the quadhsm command: "
+                    "quadhsm.yaml(5).\nendpoints:\n");
+    for (size_t i = 0; i < count && i < CLIENT_CONFIG_ENDPOINTS_MAX; i++) {
+        text_add(&yaml, "  - \"%s\"\n", endpoints[i]);
     }
-    at += at < YAML_ROOM
-              ? (size_t)snprintf(text + at, YAML_ROOM - at,
-                                 "ca: ca.crt\ncertificate: client.crt\nkey: " KEY_FILE "\n"
-                                 "# What the nodes say of where they all are is kept here.\n"
-                                 "cache: endpoints.cache\n")
-              : 0;
-    if (at >= YAML_ROOM) {
+    text_add(&yaml, "ca: ca.crt\ncertificate: client.crt\nkey: " KEY_FILE "\n"
+                    "# What the nodes say of where they all are is kept here.\n"
+                    "cache: endpoints.cache\n");
+    if (yaml.cut) {
         free(text);
         return output_fail(
             &cli->output,
@@ -330,7 +328,7 @@ static int write_yaml(struct cli *cli, const char *dir, const char *const *endpo
                 (unsigned)YAML_ROOM),
             NULL, "writing client.yaml");
     }
-    status = write_file(cli, dir, "client.yaml", 0644, text, at);
+    status = write_file(cli, dir, "client.yaml", 0644, text, yaml.length);
     free(text);
     return status;
 }

@@ -1,9 +1,9 @@
 /* `quadhsm client grant` and `client deny`: the partitions and roles of a client. */
 #include "cli/access/grant.h"
 
-#include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/reach/unreached.h"
 
@@ -22,20 +22,13 @@ static unsigned roles_at(const Quadhsm__ClientInfo *info, size_t index)
     return roles == 0 ? PARTITION_ROLES : roles & PARTITION_ROLES;
 }
 
-static void append(char *text, size_t room, const char *first, const char *second)
-{
-    size_t length = strlen(text);
-
-    (void)snprintf(text + length, room - length, "%s%s", first, second);
-}
-
 static void append_roles(unsigned roles, char *text, size_t room)
 {
     const char *between = "";
 
     for (int role = QUADHSM_PO; role <= QUADHSM_CU; role++) {
         if ((roles & (1u << role)) != 0) {
-            append(text, room, between, cli_role_name(role));
+            (void)text_append(text, room, "%s%s", between, cli_role_name(role));
             between = ", ";
         }
     }
@@ -84,15 +77,15 @@ void access_text(const Quadhsm__ClientInfo *info, bool every_role, char *ret_tex
         if (roles == 0) {
             continue;
         }
-        append(ret_text, room, between, name != NULL ? name : "all");
+        (void)text_append(ret_text, room, "%s%s", between, name != NULL ? name : "all");
         if (tell_roles) {
-            append(ret_text, room, ": ", "");
+            (void)text_append(ret_text, room, ": ");
             append_roles(roles, ret_text, room);
         }
         between = tell_roles ? "; " : ", ";
     }
     if (ret_text[0] == '\0') {
-        append(ret_text, room, "none", "");
+        (void)text_append(ret_text, room, "none");
     }
 }
 

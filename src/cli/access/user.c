@@ -4,12 +4,13 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/core/early.h"
-#include "cli/shares/share_input.h"
-#include "cli/reach/unreached.h"
 #include "cli/login/manager.h"
 #include "cli/login/signer.h"
+#include "cli/reach/unreached.h"
+#include "cli/shares/share_input.h"
 
 static const char *name_of(Quadhsm__Role role)
 {
@@ -77,17 +78,16 @@ static void say_programs(const struct cli *cli, const Quadhsm__UserInfoList *lis
 {
     for (size_t i = 0; i < list->n_users; i++) {
         const Quadhsm__UserInfo *info = list->users[i];
-        char names[TABLE_CELL_ROOM] = "none";
-        size_t length = 0;
+        char names[TABLE_CELL_ROOM] = "";
+        bool whole = true;
 
-        for (size_t j = 0; j < info->n_gateways && length < sizeof(names); j++) {
-            length += (size_t)snprintf(names + length, sizeof(names) - length, "%s%s",
-                                       j > 0 ? ", " : "", info->gateways[j]);
+        for (size_t j = 0; j < info->n_gateways && whole; j++) {
+            whole = text_join(names, sizeof(names), ", ", "%s", info->gateways[j]);
         }
         if (info->n_gateways > 0 || info->credential_count > 0) {
             output_say(&cli->output, "%s (%s): credentials: %u; gateways: %s%s", info->name,
-                       name_of(info->role), (unsigned)info->credential_count, names,
-                       length >= sizeof(names) ? "..." : "");
+                       name_of(info->role), (unsigned)info->credential_count,
+                       info->n_gateways > 0 ? names : "none", whole ? "" : "...");
         }
     }
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/audit/commands.h"
 #include "cli/audit/file.h"
 #include "cli/audit/filter.h"
@@ -126,10 +127,11 @@ static int check_missing(const struct verify *verify)
 
         if (used < sizeof detail - 2 * AUDIT_PROBLEM_ROOM && !is_excused(verify->cli, name) &&
             audit_missing_find(nodes, &nodes->list[i], &missing)) {
-            (void)snprintf(detail + used, sizeof detail - used,
-                           "uses of keys of node %s: %s\n%s; to check the file without them, give "
-                           "--without %s\n",
-                           name, missing.what, missing.remedy, name);
+            (void)text_append(
+                detail, sizeof detail,
+                "uses of keys of node %s: %s\n%s; to check the file without them, give "
+                "--without %s\n",
+                name, missing.what, missing.remedy, name);
         }
     }
     return detail[0] == '\0' ? EXIT_DONE

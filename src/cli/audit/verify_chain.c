@@ -2,10 +2,10 @@
 #include "cli/audit/verify_chain.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "wire/frame.h"
 
 /* The cluster can drop events after it has signed its last block, but fewer than a jump skips. */
@@ -16,8 +16,6 @@ static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
 
 static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
 {
-    va_list arguments;
-
     size_t used = 0;
 
     if (checker->flawed) {
@@ -28,9 +26,7 @@ static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
                        "uses of keys of node %s: ", checker->node);
         used = strlen(checker->problem);
     }
-    va_start(arguments, format);
-    (void)vsnprintf(checker->problem + used, sizeof checker->problem - used, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(checker->problem + used, sizeof checker->problem - used, format);
     return QH_ECORRUPT;
 }
 

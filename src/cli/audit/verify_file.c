@@ -2,11 +2,11 @@
 #include "cli/audit/verify_file.h"
 
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/text.h"
 #include "cli/audit/anchor.h"
 #include "crypto/audit/export.h"
 #include "wire/frame.h"
@@ -24,11 +24,7 @@ static QH_RESULT found(struct audit_chains *chains, const char *format, ...)
 
 static QH_RESULT found(struct audit_chains *chains, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(chains->problem, sizeof chains->problem, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(chains->problem, sizeof chains->problem, format);
     return QH_ECORRUPT;
 }
 

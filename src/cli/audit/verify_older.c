@@ -2,10 +2,10 @@
 #include "cli/audit/verify_older.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "hsm/record.h"
 #include "wire/frame.h"
 
@@ -14,11 +14,7 @@ static QH_RESULT found(struct audit_older *older, const char *format, ...)
 
 static QH_RESULT found(struct audit_older *older, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(older->problem, sizeof older->problem, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(older->problem, sizeof older->problem, format);
     return QH_ECORRUPT;
 }
 

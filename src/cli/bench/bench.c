@@ -2,6 +2,7 @@
  */
 #include <stdlib.h>
 
+#include "base/text.h"
 #include "cli/bench/kind.h"
 #include "cli/core/cli.h"
 
@@ -99,16 +100,10 @@ static json_t *row_json(const struct row *row, unsigned threads)
 
 static void nodes_text(const struct bench_result *result, char *ret_text, size_t room)
 {
-    size_t length = 0;
-
     ret_text[0] = '\0';
-    for (unsigned i = 0; i < NODES_MAX && result->nodes[i].count > 0 && length < room; i++) {
-        int added =
-            snprintf(ret_text + length, room - length, "%s%s %.0f%%", i > 0 ? ", " : "",
-                     result->nodes[i].name,
-                     100.0 * (double)result->nodes[i].count / (double)result->latency.count);
-
-        length += added > 0 ? (size_t)added : 0;
+    for (unsigned i = 0; i < NODES_MAX && result->nodes[i].count > 0; i++) {
+        (void)text_join(ret_text, room, ", ", "%s %.0f%%", result->nodes[i].name,
+                        100.0 * (double)result->nodes[i].count / (double)result->latency.count);
     }
 }
 

@@ -1,23 +1,19 @@
 /* The table of what production needs. See needs.h. */
 #include "cli/checkup/needs.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 
 #define DAY_S 86400
 
 __attribute__((format(printf, 3, 4))) static void
 say(struct need_result *result, enum need_state state, const char *format, ...)
 {
-    va_list arguments;
-
     result->state = state;
-    va_start(arguments, format);
-    (void)vsnprintf(result->what, sizeof result->what, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(result->what, sizeof result->what, format);
 }
 
 static void cure(struct need_result *result, const char *advice, const char *first,

@@ -1,10 +1,10 @@
 /* Keeps the results as JSON, from which the text for people is made. */
 #include "cli/checkup/report.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/status/faults.h"
 
@@ -14,11 +14,8 @@ void checkup_report_add(struct checkup_report *report, const char *name, enum fi
                         const char *advice, const char *format, ...)
 {
     char what[TEXT_ROOM];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(what, sizeof what, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(what, sizeof what, format);
     report->worst = level > report->worst ? level : report->worst;
     (void)json_array_append_new(report->checks,
                                 json_pack("{s:s, s:s, s:o, s:o}", "check", name, "status",

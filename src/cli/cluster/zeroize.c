@@ -5,12 +5,13 @@
 
 #include "base/cryptoki.h"
 #include "base/explain.h"
+#include "base/text.h"
 #include "cli/core/ask.h"
-#include "cli/reach/cluster_state.h"
 #include "cli/core/node_socket.h"
-#include "cli/reach/unreached.h"
 #include "cli/object/find.h"
 #include "cli/object/trash.h"
+#include "cli/reach/cluster_state.h"
+#include "cli/reach/unreached.h"
 #include "cli/term/progress.h"
 
 #define WAIT_MS 30000u /* the answer comes when the other nodes have followed */
@@ -309,15 +310,14 @@ static QH_RESULT try_keys(struct zeroizing *zeroizing, ProtobufCBinaryData *ids,
 {
     Quadhsm__Zeroize one = {.key = ids[0]}, pair = {.n_pair = KEYS_MAX, .pair = ids};
     struct cli_request request = CLI_OP(zeroize, count == KEYS_MAX ? &pair : &one);
-    size_t length = strlen(zeroizing->waiting);
     enum qh_err err;
 
     request.token = zeroizing->token;
     cli_answer_cleanup(&zeroizing->newest);
     err = cli_try(zeroizing->cli, request, CLI_RESULT(ZEROIZED), &zeroizing->newest);
     if (err == QH_EAPPROVAL) {
-        (void)snprintf(zeroizing->waiting + length, sizeof zeroizing->waiting - length, "%s%.300s",
-                       length > 0 ? "\n" : "", quadhsm_error_detail());
+        (void)text_join(zeroizing->waiting, sizeof zeroizing->waiting, "\n", "%.300s",
+                        quadhsm_error_detail());
     }
     return err == QH_EAPPROVAL ? QH_OK : err;
 }

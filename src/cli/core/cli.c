@@ -2,7 +2,6 @@
 #include "cli/core/cli.h"
 
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "base/limits.h"
 #include "base/os/terminal.h"
 #include "base/paste.h"
+#include "base/text.h"
 #include "cli/core/variables.h"
 #include "cli/term/password.h"
 #include "client/api/client.h"
@@ -63,11 +63,8 @@ int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char 
 int cli_fail(struct cli *cli, int err, const char *format, ...)
 {
     char what[OPTIONS_ERROR_ROOM];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(what, sizeof(what), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(what, sizeof(what), format);
     return cli_report(cli, (enum qh_err)err,
                       cli->at_socket ? cli->socket.detail : quadhsm_error_detail(), what);
 }
@@ -175,15 +172,12 @@ int cli_confirm(struct cli *cli, const char *format, ...)
 {
     static const char *const accepted[] = {"yes", "y", NULL};
     char question[OPTIONS_ERROR_ROOM];
-    va_list arguments;
 
     say_partition(cli);
     if (options_flag(&cli->options, "yes")) {
         return EXIT_DONE;
     }
-    va_start(arguments, format);
-    (void)vsnprintf(question, sizeof(question), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(question, sizeof(question), format);
     return ask_confirmation(cli, question, "yes/no", accepted);
 }
 
@@ -191,15 +185,12 @@ int cli_confirm_word(struct cli *cli, const char *word, const char *format, ...)
 {
     const char *const accepted[] = {word, NULL};
     char question[OPTIONS_ERROR_ROOM];
-    va_list arguments;
 
     say_partition(cli);
     if (options_flag(&cli->options, "yes")) {
         return EXIT_DONE;
     }
-    va_start(arguments, format);
-    (void)vsnprintf(question, sizeof(question), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(question, sizeof(question), format);
     return ask_confirmation(cli, question, "its name, if so", accepted);
 }
 

@@ -2,13 +2,13 @@
 #include "cli/core/control.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/os/socket.h"
 #include "base/os/thread.h"
+#include "base/text.h"
 #include "wire/frame.h"
 
 #define STEPS 10u /* of a silence; a ping is sent after each, unless one is unanswered */
@@ -28,11 +28,7 @@ struct call {
 __attribute__((format(printf, 3, 4))) static enum qh_err
 say(const struct call *call, enum qh_err err, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(call->detail, CONTROL_DETAIL_ROOM, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(call->detail, CONTROL_DETAIL_ROOM, format);
     return err;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/os/stream.h"
+#include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/core/variables.h"
 #include "cli/term/password.h"
@@ -64,12 +65,10 @@ static int compare_names(const void *one, const void *other)
 static int refuse_several(struct cli *cli, struct quadhsm_partition *list, size_t count)
 {
     char names[PARTITIONS_NAMED_MAX * (PARTITION_NAME_LENGTH_MAX + 2) + 1] = "";
-    size_t length = 0;
 
     qsort(list, count, sizeof(*list), compare_names);
     for (size_t i = 0; i < count && i < PARTITIONS_NAMED_MAX; i++) {
-        length += (size_t)snprintf(names + length, sizeof(names) - length, "%s%s",
-                                   i > 0 ? ", " : "", list[i].name);
+        (void)text_join(names, sizeof(names), ", ", "%s", list[i].name);
     }
     return output_misuse(&cli->output,
                          "--partition P is missing, and this client may use %zu partitions; give "

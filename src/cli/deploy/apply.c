@@ -4,13 +4,14 @@
 
 #include <stdlib.h>
 
+#include "base/os/ssh.h"
+#include "base/text.h"
 #include "cli/core/outfile.h"
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
 #include "cli/deploy/ssh.h"
 #include "cli/term/progress.h"
-#include "base/os/ssh.h"
 
 /* ---- looking ---- */
 
@@ -40,10 +41,9 @@ static int ask_cluster(struct deploy *deploy, const struct deploy_seen *seen,
 static int fail_conflicts(const struct deploy *deploy, const struct deploy_plan *plan)
 {
     char detail[DEPLOY_DETAIL_ROOM] = "";
-    size_t at = 0;
 
-    for (unsigned i = 0; i < plan->conflict_count && at < sizeof(detail); i++) {
-        at += (size_t)snprintf(detail + at, sizeof(detail) - at, "%s\n", plan->conflicts[i]);
+    for (unsigned i = 0; i < plan->conflict_count; i++) {
+        (void)text_append(detail, sizeof(detail), "%s\n", plan->conflicts[i]);
     }
     return deploy_fail(deploy, EXIT_FAILED, detail, "the hosts do not fit the file");
 }

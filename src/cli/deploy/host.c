@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "cli/deploy/scripts.h"
 #include "cli/deploy/ssh.h"
 
@@ -105,8 +106,8 @@ static void explain(const struct process_run *job, char ret_text[DEPLOY_DETAIL_R
     deploy_job_detail(job, ret_text);
     length = strlen(ret_text);
     if (hint[0] != '\0') {
-        (void)snprintf(ret_text + length, DEPLOY_DETAIL_ROOM - length, "%s%s",
-                       length > 0 && ret_text[length - 1] != '\n' ? "\n" : "", hint);
+        (void)text_append(ret_text, DEPLOY_DETAIL_ROOM, "%s%s",
+                          length > 0 && ret_text[length - 1] != '\n' ? "\n" : "", hint);
     }
 }
 
@@ -343,12 +344,10 @@ int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host
 /* Format the files as "NAME SIZE NAME SIZE". Names have no blanks. */
 static void list_files(const struct deploy_packages *packages, char *ret_text, size_t room)
 {
-    size_t at = 0;
-
     ret_text[0] = '\0';
-    for (unsigned i = 0; i < packages->count && at < room; i++) {
-        at += (size_t)snprintf(ret_text + at, room - at, "%s %zu ", packages->files[i].name,
-                               packages->files[i].size);
+    for (unsigned i = 0; i < packages->count; i++) {
+        (void)text_append(ret_text, room, "%s %zu ", packages->files[i].name,
+                          packages->files[i].size);
     }
 }
 

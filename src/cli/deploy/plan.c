@@ -1,11 +1,11 @@
 /* Plans the steps from the current state to the state that a file describes. See plan.h. */
 #include "cli/deploy/plan.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 
 /* The described state and the observed state. */
 struct view {
@@ -26,12 +26,8 @@ static void add_step(struct deploy_plan *plan, enum deploy_step_kind kind, unsig
 __attribute__((format(printf, 3, 4))) static void
 add_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *count, const char *format, ...)
 {
-    va_list arguments;
-
     if (*count < DEPLOY_NOTES_MAX) {
-        va_start(arguments, format);
-        (void)vsnprintf(lines[*count], DEPLOY_NOTE_ROOM, format, arguments);
-        va_end(arguments);
+        TEXT_FORMAT(lines[*count], DEPLOY_NOTE_ROOM, format);
         *count += 1;
     }
 }
@@ -483,12 +479,12 @@ _Static_assert((REGION_NAME_LENGTH_MAX + 8u) * PREFERRED_REGIONS_MAX + 32u < DEP
 
 static void prefer_text(const struct deploy_config *config, char ret_text[DEPLOY_NOTE_ROOM])
 {
-    size_t at = 0;
-
-    (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "prefer no region for the leader");
+    (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,
+                   config->preferred_count > 0 ? "keep the leader in"
+                                               : "prefer no region for the leader");
     for (unsigned i = 0; i < config->preferred_count; i++) {
-        at += (size_t)snprintf(ret_text + at, DEPLOY_NOTE_ROOM - at, "%s %s",
-                               i == 0 ? "keep the leader in" : ", else", config->preferred[i]);
+        (void)text_append(ret_text, DEPLOY_NOTE_ROOM, "%s %s", i > 0 ? ", else" : "",
+                          config->preferred[i]);
     }
 }
 

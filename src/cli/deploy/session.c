@@ -1,12 +1,12 @@
 /* Provides the helpers that the `quadhsm deploy` commands share. See session.h. */
 #include "cli/deploy/session.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "cli/deploy/listen.h"
 
 #define WHAT_ROOM 600u
@@ -132,11 +132,8 @@ int deploy_fail(const struct deploy *deploy, int status, const char *detail, con
 {
     const struct output *output = &deploy->cli->output;
     char what[WHAT_ROOM], safe[WHAT_ROOM];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(what, sizeof(what), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(what, sizeof(what), format);
     output_safe(what, strlen(what), safe, sizeof(safe));
     if (output->json) {
         output_error_json(output,

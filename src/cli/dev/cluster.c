@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "base/os/folder.h"
+#include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
 #include "cli/dev/layout.h"
@@ -172,15 +173,13 @@ static int configure_node(const struct dev *dev, const struct dev_node *node)
 /* There is no cache, which could hold the ports of an earlier start. */
 int dev_configure_client(const struct dev *dev, const char *name, const char *more)
 {
-    char text[1024];
-    size_t at = (size_t)snprintf(text, sizeof text,
-                                 "# `quadhsm dev` writes this file at each start.\n"
-                                 "ca: ca.crt\ncertificate: client.crt\nkey: client.key\n"
-                                 "endpoints:\n");
+    char text[1024] = "# `quadhsm dev` writes this file at each start.\n"
+                      "ca: ca.crt\ncertificate: client.crt\nkey: client.key\n"
+                      "endpoints:\n";
 
     for (unsigned i = 0; i < dev->node_count; i++) {
-        at += (size_t)snprintf(text + at, sizeof text - at, "  - \"" DEV_HOST ":%u\"\n",
-                               dev->nodes[i].ports[DEV_CLIENT_PORT]);
+        (void)text_append(text, sizeof text, "  - \"" DEV_HOST ":%u\"\n",
+                          dev->nodes[i].ports[DEV_CLIENT_PORT]);
     }
     return dev_folder_write(dev, name, "%s%s", text, more);
 }

@@ -8,6 +8,7 @@
 
 #include "base/explain.h"
 #include "base/limits.h"
+#include "base/text.h"
 
 #define SLOTS_MAX 1024u
 #define FIND_COUNT 256u
@@ -86,14 +87,6 @@ static void copy_text(const CK_UTF8CHAR *text, size_t size, char ret_text[SOURCE
     output_safe((const char *)text, size, ret_text, SOURCE_NAME_ROOM);
 }
 
-/* Append a token's label to the list for the error message. */
-static void add_name(char *names, const char *name)
-{
-    size_t used = strlen(names);
-
-    (void)snprintf(names + used, DETAIL_ROOM - used, "%s\"%s\"", used > 0 ? ", " : "", name);
-}
-
 static bool read_token(struct source *source, CK_SLOT_ID slot)
 {
     CK_TOKEN_INFO info;
@@ -122,7 +115,7 @@ static int choose(struct cli *cli, const CK_SLOT_ID *slots, CK_ULONG count, cons
         if (!read_token(source, slots[i])) {
             continue;
         }
-        add_name(names, source->name);
+        (void)text_join(names, DETAIL_ROOM, ", ", "\"%s\"", source->name);
         if (label == NULL || strcmp(label, source->name) == 0) {
             chosen = *source;
             matching++;

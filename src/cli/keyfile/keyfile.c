@@ -4,7 +4,6 @@
 #include <openssl/err.h>
 #include <openssl/provider.h>
 #include <openssl/store.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include "base/explain.h"
 #include "base/os/file.h"
 #include "base/paste.h"
+#include "base/text.h"
 #include "cli/keyfile/keyfile_private.h"
 #include "cli/keyfile/pem.h"
 #include "config.h"
@@ -73,11 +73,7 @@ QH_RESULT keyfile_read(const char *path, struct secret **ret_content,
 enum qh_err keyfile_say(const struct keyfile_reading *reading, enum qh_err err, const char *format,
                         ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(reading->detail, KEYFILE_DETAIL_ROOM, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(reading->detail, KEYFILE_DETAIL_ROOM, format);
     return err;
 }
 

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/keyfile/keyfile_private.h"
 
 #define MAGIC "openssh-key-v1" /* with its zero byte */
@@ -24,11 +25,6 @@ static uint32_t read_number(struct bytes_reader *reader)
 static struct bytes read_string(struct bytes_reader *reader)
 {
     return bytes_read_span(reader, read_number(reader));
-}
-
-static bool is_text(struct bytes bytes, const char *text)
-{
-    return bytes.size == strlen(text) && memcmp(bytes.base, text, bytes.size) == 0;
 }
 
 /* Read the comment that follows a key. Returns false if the key or its comment is cut off. */
@@ -65,10 +61,10 @@ static QH_RESULT take_ec(struct keyfile_reading *reading, struct bytes_reader *r
     struct bytes curve = read_string(reader);
     struct bytes point = read_string(reader);
     struct bytes value = read_string(reader);
-    int nid = is_text(curve, "nistp256")   ? NID_X9_62_prime256v1
-              : is_text(curve, "nistp384") ? NID_secp384r1
-              : is_text(curve, "nistp521") ? NID_secp521r1
-                                           : NID_undef;
+    int nid = text_equals(curve, "nistp256")   ? NID_X9_62_prime256v1
+              : text_equals(curve, "nistp384") ? NID_secp384r1
+              : text_equals(curve, "nistp521") ? NID_secp521r1
+                                               : NID_undef;
     char name[KEYFILE_NAME_ROOM];
 
     return read_name(reader, name) && nid != NID_undef && value.size > 0
@@ -99,10 +95,10 @@ static QH_RESULT take_next(struct keyfile_reading *reading, struct bytes_reader 
             "the key is in a security token, and the file only says where: make a new "
             "key in the cluster");
     }
-    if (is_text(type, "ssh-rsa")) {
+    if (text_equals(type, "ssh-rsa")) {
         return take_rsa(reading, reader);
     }
-    if (is_text(type, "ssh-ed25519")) {
+    if (text_equals(type, "ssh-ed25519")) {
         return take_ed25519(reading, reader);
     }
     if (type.size > 11 && memcmp(type.base, "ecdsa-sha2-", 11) == 0) {
@@ -127,7 +123,7 @@ QH_RESULT keyfile_take_openssh(struct keyfile_reading *reading, struct bytes con
     if (reader.failed || memcmp(magic.base, MAGIC, sizeof(MAGIC)) != 0 || count > KEYS_MAX) {
         return keyfile_say(reading, QH_EMALFORMED, DAMAGED);
     }
-    if (!is_text(cipher, "none")) {
+    if (!text_equals(cipher, "none")) {
         return keyfile_say(reading, QH_EPIN,
                            "an OpenSSH key with a passphrase cannot be read; remove it from a "
                            "copy: ssh-keygen -p -N '' -f COPY, import the copy, and destroy it");

@@ -6,6 +6,7 @@
 
 #include "base/explain.h"
 #include "base/paste.h"
+#include "base/text.h"
 
 #define LINE 64u
 #define BEGIN "BEGIN "
@@ -30,19 +31,12 @@ static size_t unescape(uint8_t *text, size_t length)
 
 /* ---- base64 ---- */
 
-static bool is_base64(uint8_t character)
-{
-    return (character >= 'A' && character <= 'Z') || (character >= 'a' && character <= 'z') ||
-           (character >= '0' && character <= '9') || character == '+' || character == '/' ||
-           character == '=';
-}
-
 static bool all_base64(struct bytes text)
 {
     size_t count = 0;
 
     for (size_t i = 0; i < text.size; i++) {
-        if (is_base64(text.base[i])) {
+        if (text_is_alnum(text.base[i], "+/=")) {
             count++;
         } else if (!paste_is_filler(text.base[i])) {
             return false;

@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/paste.h"
+#include "base/text.h"
 #include "cli/keyfile/keyfile_private.h"
 
 /* ---- tokens ---- */
@@ -18,11 +19,6 @@ static bool starts_with(struct bytes text, const char *begin)
 static bool is(struct bytes token, const char *word)
 {
     return token.size == strlen(word) && starts_with(token, word);
-}
-
-static bool has(struct bytes text, const char *word)
-{
-    return memmem(text.base, text.size, word, strlen(word)) != NULL;
 }
 
 /* Remove @size bytes from the start of @rest, and return them. */
@@ -124,7 +120,8 @@ QH_RESULT keyfile_take_tsig(struct keyfile_reading *reading, struct bytes plain)
         keyword = name;
         name = token;
     }
-    if (err == QH_ENOTFOUND && has(plain, "algorithm:") && has(plain, "secret:")) {
+    if (err == QH_ENOTFOUND && text_contains(plain, "algorithm:") &&
+        text_contains(plain, "secret:")) {
         return keyfile_say(reading, QH_EMALFORMED,
                            "it is a TSIG key in the configuration of Knot, NSD or Unbound; save "
                            "only the value of \"secret:\", and import it with --secret generic "

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/os/ssh.h"
+#include "base/text.h"
 #include "client/cluster/handle.h"
 #include "wire/frame.h"
 
@@ -132,10 +133,9 @@ const char *kept_refusal(enum qh_err err)
 static void add_option(char text[NEXT_ROOM], const char *name, const char *value)
 {
     char *quoted = value != NULL && value[0] != '\0' ? ssh_quote(value) : NULL;
-    size_t length = strlen(text);
 
     if (quoted != NULL) {
-        (void)snprintf(text + length, NEXT_ROOM - length, " --%s %s", name, quoted);
+        (void)text_append(text, NEXT_ROOM, " --%s %s", name, quoted);
     }
     free(quoted);
 }
@@ -143,16 +143,13 @@ static void add_option(char text[NEXT_ROOM], const char *name, const char *value
 static void advise_login(const struct cli *cli, const struct ticket_file *file,
                          char ret_text[NEXT_ROOM])
 {
-    size_t length;
-
     (void)snprintf(ret_text, NEXT_ROOM, "log in again with `quadhsm login --role %s",
                    cli_role_word((int)file->role));
     add_option(ret_text, "partition", file->partition_name);
     add_option(ret_text, "user", file->user);
     add_option(ret_text, "config", options_maybe_text(&cli->options, "config"));
-    length = strlen(ret_text);
-    (void)snprintf(ret_text + length, NEXT_ROOM - length, "`%s",
-                   file->user[0] != '\0' ? ", and --user-key if the user has a key" : "");
+    (void)text_append(ret_text, NEXT_ROOM, "`%s",
+                      file->user[0] != '\0' ? ", and --user-key if the user has a key" : "");
 }
 
 static int fail_ended(struct cli *cli, const struct ticket_folder *folder,

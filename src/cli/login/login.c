@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/core/early.h"
 #include "cli/core/variables.h"
@@ -87,8 +88,8 @@ static int person_prove(struct cli *cli, const struct person *person, Quadhsm__R
         return cli_fail(cli, (int)err, "asking for a challenge");
     }
     ret_login->signature = signature;
-    return cli_signer_sign(cli, person->signer, (struct bytes){(const uint8_t *)text, strlen(text)},
-                           signature, &ret_login->signature_size);
+    return cli_signer_sign(cli, person->signer, text_bytes(text), signature,
+                           &ret_login->signature_size);
 }
 
 /* A wrong signature and an unknown name get the same exit status as a wrong password. */
@@ -303,11 +304,9 @@ static int fail_unknown(struct cli *cli, const char *name, const Quadhsm__Role *
 {
     char tried[DOING_ROOM] = "", detail[DETAIL_ROOM];
     bool of_partition = false;
-    size_t length = 0;
 
     for (; *roles != LOGIN_ROLE(NONE); roles++) {
-        length += (size_t)snprintf(tried + length, sizeof(tried) - length, "%s%s",
-                                   length > 0 ? ", " : "", cli_role_word((int)*roles));
+        (void)text_join(tried, sizeof(tried), ", ", "%s", cli_role_word((int)*roles));
         of_partition = of_partition || cli_role_is_of_partition(*roles);
     }
     (void)snprintf(

@@ -7,6 +7,7 @@
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
+#include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/template.h"
@@ -105,13 +106,11 @@ static void usage_of(const struct quadhsm_object *object, char *ret_text, size_t
         {CKA_DECAPSULATE, "decapsulate"},
         {CKA_QUADHSM_HAND_OUT, "hand-out"},
     };
-    size_t at = 0;
 
     ret_text[0] = '\0';
     for (size_t i = 0; i < sizeof(uses) / sizeof(uses[0]); i++) {
         if (attrlist_flag_of(object, uses[i].type)) {
-            at +=
-                (size_t)snprintf(ret_text + at, room - at, "%s%s", at > 0 ? "," : "", uses[i].name);
+            (void)text_join(ret_text, room, ",", "%s", uses[i].name);
         }
     }
 }

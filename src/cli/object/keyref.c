@@ -8,6 +8,7 @@
 
 #include "base/cryptoki.h"
 #include "base/paste.h"
+#include "base/text.h"
 #include "cli/term/output.h"
 
 #define SHOWN_MAX 8u          /* keys that an error lists */
@@ -58,7 +59,7 @@ void keyref_read(const char *text, struct keyref *ret_ref)
 {
     struct bytes name, rest;
 
-    *ret_ref = (struct keyref){.text = {(const uint8_t *)text, strlen(text)}};
+    *ret_ref = (struct keyref){.text = text_bytes(text)};
     ret_ref->id_size = paste_id(text, ret_ref->id, sizeof ret_ref->id);
     if (split(ret_ref->text, &name, &rest) && (rest.size == 0 || version_after(rest, ":v") > 0)) {
         ret_ref->name = name;
@@ -68,7 +69,7 @@ void keyref_read(const char *text, struct keyref *ret_ref)
 
 void keyref_guess(struct keyref_object *object)
 {
-    const struct bytes suffix = {(const uint8_t *)KEY_NAME_SUFFIX, strlen(KEY_NAME_SUFFIX)};
+    const struct bytes suffix = text_bytes(KEY_NAME_SUFFIX);
     struct bytes name, rest;
 
     object->part = object->object_class == CKO_PUBLIC_KEY ? KEY_NAME_PUBLIC : KEY_NAME_KEY;
@@ -636,7 +637,7 @@ static void show(const struct keyref_set *set, const struct keyref_object *shown
 {
     char hex[2 * SHOWN_ID_SIZE_MAX + 1], until[OUTPUT_TIME_ROOM] = "", what[64];
     struct bytes id = id_among(set, shown);
-    size_t length = strlen(detail), versions = 0;
+    size_t versions = 0;
 
     for (size_t i = 0; i < set->count; i++) {
         const struct keyref_object *other = &set->list[i];
@@ -658,10 +659,10 @@ static void show(const struct keyref_set *set, const struct keyref_object *shown
     if (shown->until_unix_s > 0) {
         (void)output_time(shown->until_unix_s, TIME_SECOND, until);
     }
-    (void)snprintf(detail + length, KEYREF_DETAIL_ROOM - length, "\n%s  %s%s%s%s",
-                   sodium_bin2hex(hex, sizeof hex, id.base, id.size), what,
-                   until[0] != '\0' ? ", destroyed and kept until " : "", until,
-                   until[0] != '\0' ? " UTC" : "");
+    (void)text_append(detail, KEYREF_DETAIL_ROOM, "\n%s  %s%s%s%s",
+                      sodium_bin2hex(hex, sizeof hex, id.base, id.size), what,
+                      until[0] != '\0' ? ", destroyed and kept until " : "", until,
+                      until[0] != '\0' ? " UTC" : "");
 }
 
 /* A key is shown by its most telling object. */

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/cryptoki.h"
+#include "base/text.h"
 #include "cli/object/describe.h"
 #include "cli/object/find.h"
 
@@ -217,12 +218,9 @@ static void add_usage(char usage[KEYINFO_TEXT_ROOM], char *more)
 
     (void)snprintf(have, sizeof(have), ",%s,", usage);
     for (char *word = strtok_r(more, ",", &rest); word != NULL; word = strtok_r(NULL, ",", &rest)) {
-        size_t length = strlen(usage);
-
         (void)snprintf(wanted, sizeof(wanted), ",%s,", word);
         if (strstr(have, wanted) == NULL) {
-            (void)snprintf(usage + length, KEYINFO_TEXT_ROOM - length, "%s%s",
-                           length > 0 ? "," : "", word);
+            (void)text_join(usage, KEYINFO_TEXT_ROOM, ",", "%s", word);
         }
     }
 }

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "cli/reach/cluster_state.h"
 #include "client/api/client.h"
 #include "client/core/haste.h"
@@ -108,11 +109,9 @@ static void time_text(uint64_t unix_s, char *ret_text, size_t room)
 
 static const char *list_names(const struct unreached *unreached, char room[NAMES_ROOM])
 {
-    size_t at = 0;
-
+    room[0] = '\0';
     for (unsigned i = 0; i < unreached->count; i++) {
-        at += (size_t)snprintf(room + at, NAMES_ROOM - at, "%s%s", i > 0 ? ", " : "",
-                               unreached->nodes[i]);
+        (void)text_join(room, NAMES_ROOM, ", ", "%s", unreached->nodes[i]);
     }
     return room;
 }

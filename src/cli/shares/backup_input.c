@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -13,6 +12,7 @@
 #include "base/os/file.h"
 #include "base/os/stream.h"
 #include "base/paste.h"
+#include "base/text.h"
 #include "cli/shares/share_input.h"
 #include "hsm/formats.h"
 
@@ -322,11 +322,8 @@ QH_RESULT backup_input_hand_over(struct backup_input *input, char ret_path[BACKU
 void backup_input_note(json_t *phrases, const char *format, ...)
 {
     char phrase[PHRASE_ROOM];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(phrase, sizeof phrase, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(phrase, sizeof phrase, format);
     (void)json_array_append_new(phrases, cli_json_text(phrase));
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "health/digest.h"
 
 #define DAY_S 86400u
@@ -151,24 +152,23 @@ void check_summary(const struct facts *facts, const struct verdict *verdict, cha
 {
     const struct findings *findings = &verdict->findings;
     char reserve[FACTS_TEXT_ROOM];
-    size_t at = (size_t)snprintf(ret_text, room, "%s: ", facts->cluster);
     unsigned count = 0;
 
+    (void)snprintf(ret_text, room, "%s: ", facts->cluster);
     if (findings->count == 0) {
         outlook_text(&verdict->outlook, reserve);
-        (void)snprintf(ret_text + at, room - at, "%s",
-                       verdict->outlook.voters == 1 && verdict->outlook.replicas == 0 ? "one node"
-                                                                                      : reserve);
-        return;
+        (void)text_append(
+            ret_text, room, "%s",
+            verdict->outlook.voters == 1 && verdict->outlook.replicas == 0 ? "one node" : reserve);
     }
-    for (unsigned i = 0; i < findings->count && at < room; i++) {
+    for (unsigned i = 0; i < findings->count; i++) {
         struct finding entry;
 
         if (digest_entry(facts, findings, i, &entry) && count++ < SUMMARY_FINDINGS) {
-            at += (size_t)snprintf(ret_text + at, room - at, "%s%s", i > 0 ? "; " : "", entry.what);
+            (void)text_append(ret_text, room, "%s%s", i > 0 ? "; " : "", entry.what);
         }
     }
-    if (count > SUMMARY_FINDINGS && at < room) {
-        (void)snprintf(ret_text + at, room - at, "; %u more", count - SUMMARY_FINDINGS);
+    if (count > SUMMARY_FINDINGS) {
+        (void)text_append(ret_text, room, "; %u more", count - SUMMARY_FINDINGS);
     }
 }

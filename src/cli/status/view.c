@@ -2,9 +2,9 @@
 #include "cli/status/view.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/status/faults.h"
 #include "health/digest.h"
@@ -336,11 +336,8 @@ print_line(const struct output *output, enum output_style style, const char *for
 {
     char text[2 * FINDING_TEXT_ROOM + 2];
     char safe[sizeof(text)];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(text, sizeof(text), format);
     if (text[0] != '\0') {
         output_safe(text, strlen(text), safe, sizeof(safe));
         (void)fprintf(output->out, "%s%s%s\n", output_style(output, style), safe,

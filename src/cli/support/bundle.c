@@ -1,11 +1,11 @@
 /* Holds the parts of a support bundle. */
 #include "cli/support/bundle.h"
 
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 static struct support_part *next_part(struct support_bundle *bundle, const char *name,
                                       const char *what)
@@ -41,11 +41,8 @@ void support_add_missing(struct support_bundle *bundle, const char *name, const 
                          const char *format, ...)
 {
     struct support_part *part = next_part(bundle, name, what);
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(part->why, sizeof part->why, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(part->why, sizeof part->why, format);
 }
 
 void support_bundle_close(struct support_bundle *bundle)

@@ -2,10 +2,10 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "cli/status/view.h"
 #include "cli/support/bundle.h"
 #include "cli/support/tarball.h"
@@ -22,16 +22,12 @@
 /* Name the archive and its top folder, for example "quadhsm-support-alpha-20260102T030405Z". */
 static void make_name(char *ret_name, size_t room)
 {
-    time_t now = (time_t)(clock_unix_ms() / 1000u);
     char host[65] = "";
     char stamp[32] = "";
-    struct tm utc;
 
     (void)gethostname(host, sizeof host - 1);
     host[strcspn(host, "./")] = '\0';
-    if (gmtime_r(&now, &utc) != NULL) {
-        (void)strftime(stamp, sizeof stamp, "%Y%m%dT%H%M%SZ", &utc);
-    }
+    (void)text_time(clock_unix_ms() / 1000u, "%Y%m%dT%H%M%SZ", stamp, sizeof stamp);
     (void)snprintf(ret_name, room, "quadhsm-support-%.40s-%.16s", host, stamp);
 }
 

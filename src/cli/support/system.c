@@ -13,8 +13,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "cli/support/bundle.h"
 #include "base/os/socket.h"
+#include "base/text.h"
+#include "cli/support/bundle.h"
 
 #define LISTED_MAX 1000u /* files of the data directory */
 
@@ -63,13 +64,9 @@ static void print_clock(FILE *out)
 {
     struct timex clock = {.modes = 0};
     int state = adjtimex(&clock);
-    time_t now = time(NULL);
-    struct tm utc;
-    char text[64] = "";
+    char text[64];
 
-    if (gmtime_r(&now, &utc) != NULL) {
-        (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &utc);
-    }
+    (void)text_time((uint64_t)time(NULL), "%Y-%m-%dT%H:%M:%SZ", text, sizeof text);
     (void)fprintf(out, "\n== clock\n%s\n", text);
     if (state < 0) {
         (void)fprintf(out, "its synchronisation is not known: %s\n", strerror(errno));

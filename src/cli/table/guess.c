@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/table/groups.h"
 #include "cli/term/similar.h"
 
@@ -210,12 +211,11 @@ void guess_command(const char *first, const char *second, char ret_text[GUESS_RO
     for (unsigned i = 0; i < guesses.count; i++) {
         const char *name = guesses.list[i].name;
         bool last = i + 1 == guesses.count;
-        size_t length = strlen(ret_text);
 
-        (void)snprintf(ret_text + length, GUESS_ROOM - length, "%s`quadhsm %s%s%s`%s",
-                       i == 0 ? "Did you mean "
-                       : last ? " or "
-                              : ", ",
-                       guesses.list[i].group, name[0] != '\0' ? " " : "", name, last ? "?" : "");
+        (void)text_append(ret_text, GUESS_ROOM, "%s`quadhsm %s%s%s`%s",
+                          i == 0 ? "Did you mean "
+                          : last ? " or "
+                                 : ", ",
+                          guesses.list[i].group, name[0] != '\0' ? " " : "", name, last ? "?" : "");
     }
 }

@@ -1,11 +1,11 @@
 /* Parses a command's options and arguments. See options.h. */
 #include "cli/term/options.h"
 
-#include <stdarg.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/text.h"
 #include "cli/term/output.h"
 #include "cli/term/similar.h"
 
@@ -70,16 +70,9 @@ static const char *gap(const struct command *command)
 __attribute__((format(printf, 3, 4))) static enum qh_err
 refuse(const struct command *command, char *ret_error, const char *format, ...)
 {
-    va_list arguments;
-    size_t length;
-
-    va_start(arguments, format);
-    (void)vsnprintf(ret_error, OPTIONS_ERROR_ROOM, format, arguments);
-    va_end(arguments);
-    length = strlen(ret_error);
-    (void)snprintf(ret_error + length, OPTIONS_ERROR_ROOM - length,
-                   "; `quadhsm %s%s%s --help` explains it", command->group, gap(command),
-                   command->name);
+    TEXT_FORMAT(ret_error, OPTIONS_ERROR_ROOM, format);
+    (void)text_append(ret_error, OPTIONS_ERROR_ROOM, "; `quadhsm %s%s%s --help` explains it",
+                      command->group, gap(command), command->name);
     return QH_EINVAL;
 }
 
@@ -129,10 +122,9 @@ static enum qh_err refuse_option(const struct command *command, const char *text
     size_t dashes = strspn(text, "-");
     const char *guess = guess_option(command, text + dashes, length - dashes);
     enum qh_err err = refuse(command, ret_error, "there is no option %.*s", (int)length, text);
-    size_t used = strlen(ret_error);
 
     if (guess != NULL) {
-        (void)snprintf(ret_error + used, OPTIONS_ERROR_ROOM - used, ". Did you mean --%s?", guess);
+        (void)text_append(ret_error, OPTIONS_ERROR_ROOM, ". Did you mean --%s?", guess);
     }
     return err;
 }

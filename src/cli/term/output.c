@@ -5,12 +5,12 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/assert.h"
 #include "base/explain.h"
 #include "base/os/terminal.h"
+#include "base/text.h"
 
 #define TEXT_ROOM 1024u
 #define LINE_ROOM 2048u
@@ -105,17 +105,13 @@ size_t output_width(const char *text)
 
 const char *output_time(uint64_t unix_s, enum time_form form, char ret_text[OUTPUT_TIME_ROOM])
 {
-    time_t seconds = (time_t)unix_s;
-    struct tm parts;
-
-    if (gmtime_r(&seconds, &parts) == NULL) {
+    (void)text_time(unix_s,
+                    form == TIME_DAY      ? "%Y-%m-%d"
+                    : form == TIME_MINUTE ? "%Y-%m-%d %H:%M UTC"
+                                          : "%Y-%m-%d %H:%M:%S",
+                    ret_text, OUTPUT_TIME_ROOM);
+    if (ret_text[0] == '\0') {
         (void)snprintf(ret_text, OUTPUT_TIME_ROOM, "-");
-    } else if (form == TIME_DAY) {
-        (void)strftime(ret_text, OUTPUT_TIME_ROOM, "%Y-%m-%d", &parts);
-    } else if (form == TIME_MINUTE) {
-        (void)strftime(ret_text, OUTPUT_TIME_ROOM, "%Y-%m-%d %H:%M UTC", &parts);
-    } else {
-        (void)strftime(ret_text, OUTPUT_TIME_ROOM, "%Y-%m-%d %H:%M:%S", &parts);
     }
     return ret_text;
 }
@@ -363,11 +359,8 @@ int output_fail(const struct output *output, enum qh_err err, const char *detail
     int status = (int)output_exit_status(err);
     char what[TEXT_ROOM];
     char safe[TEXT_ROOM];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(what, sizeof(what), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(what, sizeof(what), format);
     output_safe(what, strlen(what), safe, sizeof(safe));
     detail = detail_of(err, detail);
     if (output->json) {
@@ -385,11 +378,8 @@ int output_misuse(const struct output *output, const char *format, ...)
 {
     char what[TEXT_ROOM];
     char safe[TEXT_ROOM];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(what, sizeof(what), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(what, sizeof(what), format);
     output_safe(what, strlen(what), safe, sizeof(safe));
     if (output->json) {
         fail_json(output, QH_EINVAL, safe, "", EXIT_USAGE);
@@ -482,11 +472,8 @@ static void append_cell(struct table *table, enum output_style style, bool line,
 void table_cell(struct table *table, enum output_style style, const char *format, ...)
 {
     char text[TEXT_ROOM];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(text, sizeof(text), format);
     append_cell(table, style, false, text);
 }
 
@@ -502,11 +489,8 @@ void table_pair(struct table *table, const char *name, enum output_style style, 
                 ...)
 {
     char text[TEXT_ROOM];
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(text, sizeof(text), format);
     append_cell(table, STYLE_DIM, false, name);
     append_cell(table, style, false, text);
 }

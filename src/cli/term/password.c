@@ -2,7 +2,6 @@
 #include "cli/term/password.h"
 
 #include <errno.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,6 +9,7 @@
 #include "base/limits.h"
 #include "base/os/file.h"
 #include "base/os/terminal.h"
+#include "base/text.h"
 #include "base/utf8.h"
 
 static const uint8_t mark[] = {0xef, 0xbb, 0xbf}; /* the byte order mark of Windows editors */
@@ -22,11 +22,8 @@ say(char *ret_detail, enum qh_err err, const struct password_ask *ask, const cha
 {
     int length =
         ask->with_name ? snprintf(ret_detail, PASSWORD_DETAIL_ROOM, "%.64s: ", ask->prompt) : 0;
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(ret_detail + length, PASSWORD_DETAIL_ROOM - (size_t)length, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(ret_detail + length, PASSWORD_DETAIL_ROOM - (size_t)length, format);
     return err;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/os/thread.h"
+#include "base/text.h"
 
 #define STACK_SIZE (512u << 10)
 #define FRAME_MS 120u
@@ -147,20 +148,17 @@ void progress_step(struct progress *progress, size_t done)
     char text[PROGRESS_TEXT_ROOM];
     uint64_t now_ms = clock_monotonic_ms();
     uint64_t took_ms, left_s;
-    int length;
 
     if (progress == NULL || now_ms < progress->step_ms) {
         return;
     }
     progress->step_ms = now_ms + (progress->terminal ? STEP_MS : STEP_LINE_MS);
     took_ms = now_ms - progress->began_ms;
-    length = snprintf(text, sizeof(text), "%s: %zu of %zu", progress->work, done, progress->total);
-    if (done > 0 && done <= progress->total && took_ms >= STEP_GUESS_MS && length > 0 &&
-        (size_t)length < sizeof(text)) {
+    (void)snprintf(text, sizeof(text), "%s: %zu of %zu", progress->work, done, progress->total);
+    if (done > 0 && done <= progress->total && took_ms >= STEP_GUESS_MS) {
         left_s = took_ms * (progress->total - done) / done / 1000 + 1;
-        (void)snprintf(text + length, sizeof(text) - (size_t)length,
-                       left_s < 120 ? ", %llu s left" : ", %llu min left",
-                       (unsigned long long)(left_s < 120 ? left_s : (left_s + 59) / 60));
+        (void)text_append(text, sizeof(text), left_s < 120 ? ", %llu s left" : ", %llu min left",
+                          (unsigned long long)(left_s < 120 ? left_s : (left_s + 59) / 60));
     }
     progress_set(progress, text);
 }

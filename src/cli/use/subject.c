@@ -2,11 +2,11 @@
 #include "cli/use/subject.h"
 
 #include <ctype.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/text.h"
 #include "base/utf8.h"
 
 #define EXAMPLE "write it like /O=Example/CN=www.example.com"
@@ -15,11 +15,7 @@ static enum qh_err refuse(char *ret_problem, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 static enum qh_err refuse(char *ret_problem, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(ret_problem, SUBJECT_PROBLEM_ROOM, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(ret_problem, SUBJECT_PROBLEM_ROOM, format);
     return QH_EINVAL;
 }
 

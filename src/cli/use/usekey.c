@@ -9,6 +9,7 @@
 #include "cli/object/template.h"
 #include "base/os/stream.h"
 
+#include "base/text.h"
 #include "crypto/mech/name.h"
 
 #define SEVERAL_SHOWN_MAX 8u /* keys that an error lists */
@@ -125,14 +126,12 @@ static int fail_several(const struct usekey *key)
 
     for (size_t i = 0, shown = 0; i < key->found.count && shown < SEVERAL_SHOWN_MAX; i++) {
         const struct quadhsm_object *object = key->found.objects[i];
-        size_t length = strlen(detail);
         const char *name;
 
         keyinfo_of(object, &info);
         name = is_key(object) ? name_among(&key->found, object, &info) : NULL;
         if (name != NULL) {
-            (void)snprintf(detail + length, sizeof(detail) - length, "\n%s  %s %s", name, info.type,
-                           info.size);
+            (void)text_append(detail, sizeof(detail), "\n%s  %s %s", name, info.type, info.size);
             shown++;
         }
     }

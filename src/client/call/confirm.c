@@ -2,11 +2,11 @@
 #include "client/call/confirm.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/os/thread.h"
+#include "base/text.h"
 #include "client/call/call.h"
 #include "client/call/call_private.h"
 #include "client/core/error.h"
@@ -161,11 +161,9 @@ QH_RESULT confirm_wait_names(struct quadhsm *handle, char *ret_names, size_t roo
     ret_names[0] = '\0';
     for (size_t i = 0; i < response->cluster->n_nodes; i++) {
         const Quadhsm__ClusterNode *node = response->cluster->nodes[i];
-        size_t length = strlen(ret_names);
 
         if (confirm_is_missing(response->cluster, node, place)) {
-            (void)snprintf(ret_names + length, room - length, "%s%s", length > 0 ? ", " : "",
-                           node->node);
+            (void)text_join(ret_names, room, ", ", "%s", node->node);
         }
     }
     wire_message_free(&response->base);

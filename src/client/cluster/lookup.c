@@ -9,6 +9,7 @@
 #include "base/host.h"
 #include "base/os/file.h"
 #include "base/resolver.h"
+#include "base/text.h"
 #include "client/cluster/handle.h"
 
 /* ---- the file ---- */
@@ -88,15 +89,14 @@ void lookup_close(struct quadhsm *handle)
 
 void lookup_explain(const struct endpoint *endpoint, char *text, size_t room)
 {
-    size_t length = strlen(text);
     struct resolver_answer answer;
 
     resolver_peek(endpoint->host, endpoint->port, &answer);
     if (answer.problem != NULL || answer.count == 0) {
-        (void)snprintf(text + length, room - length, "%sthe host name does not resolve (%s): %s",
-                       length > 0 ? " at the last known address, and " : "",
-                       answer.problem != NULL ? answer.problem : "no name server has answered yet",
-                       endpoint->host);
+        (void)text_join(text, room, " at the last known address, and ",
+                        "the host name does not resolve (%s): %s",
+                        answer.problem != NULL ? answer.problem : "no name server has answered yet",
+                        endpoint->host);
     }
 }
 

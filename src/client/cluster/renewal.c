@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/os/fork.h"
+#include "base/text.h"
 #include "client/cluster/handle.h"
 #include "client/core/guest.h"
 #include "client/core/notice.h"
@@ -240,23 +240,20 @@ void renewal_explain(struct quadhsm *handle, char ret_text[RENEWAL_TEXT_ROOM])
 {
     const struct renewal *renewal = &handle->renewal;
     uint64_t now_s = clock_unix_ms() / 1000;
-    char day[16] = "";
-    struct tm fields;
-    time_t ends;
+    char day[16];
+    uint64_t ends;
 
     ret_text[0] = '\0';
     handle_lock(handle);
-    ends = (time_t)renewal_state_ends_unix_s(renewal);
-    if (gmtime_r(&ends, &fields) != NULL) {
-        (void)strftime(day, sizeof day, "%Y-%m-%d", &fields);
-    }
-    if (now_s >= (uint64_t)ends) {
+    ends = renewal_state_ends_unix_s(renewal);
+    (void)text_time(ends, "%Y-%m-%d", day, sizeof day);
+    if (now_s >= ends) {
         (void)snprintf(
             ret_text, RENEWAL_TEXT_ROOM,
             "this client's certificate ended on %s: run `quadhsm client renew %s` on the "
             "machine of a node",
             day, handle->name);
-    } else if (renewal->trouble[0] != '\0' && now_s + WARN_S >= (uint64_t)ends) {
+    } else if (renewal->trouble[0] != '\0' && now_s + WARN_S >= ends) {
         (void)snprintf(ret_text, RENEWAL_TEXT_ROOM, "this client's certificate ends on %s, and %s",
                        day, renewal->trouble);
     }

@@ -1,12 +1,11 @@
 /* Errors as the application sees them. */
 #include "client/core/error.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/limits.h"
 #include "base/os/system.h"
+#include "base/text.h"
 #include "client/quadhsm.h"
 
 /* Public and internal error codes must have the same numbers. */
@@ -86,22 +85,15 @@ const char *quadhsm_last_node(void)
 
 void error_set_detail(const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(detail, sizeof detail, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(detail, sizeof detail, format);
 }
 
 void error_add_detail(const char *format, ...)
 {
     char clause[ERROR_DETAIL_ROOM / 2];
     size_t at = strlen(detail), most;
-    va_list arguments;
 
-    va_start(arguments, format);
-    (void)vsnprintf(clause, sizeof clause, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(clause, sizeof clause, format);
     most = sizeof detail - sizeof "; " - strlen(clause);
     at = at < most ? at : most;
     if (at > 0) {

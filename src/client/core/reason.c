@@ -1,11 +1,10 @@
 /* Decides which errors need a reason, and words it. */
 #include "client/core/reason.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/text.h"
 #include "client/core/notice.h"
 
 /* This leaves room in a line for the function and its result. */
@@ -58,10 +57,9 @@ static const char *advice_for(enum qh_err err)
 static void append_lines(const char *text, const char *separator)
 {
     while (*text != '\0') {
-        size_t at = strlen(reason.text), length = strcspn(text, "\n");
+        size_t length = strcspn(text, "\n");
 
-        (void)snprintf(reason.text + at, sizeof reason.text - at, "%s%.*s", separator, (int)length,
-                       text);
+        (void)text_append(reason.text, sizeof reason.text, "%s%.*s", separator, (int)length, text);
         text += length + (text[length] == '\n' ? 1 : 0);
         separator = "; ";
     }
@@ -98,12 +96,8 @@ void reason_begin(void)
 
 void reason_give(const char *format, ...)
 {
-    va_list arguments;
-
     reason.overcome = false;
-    va_start(arguments, format);
-    (void)vsnprintf(reason.text, sizeof reason.text, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(reason.text, sizeof reason.text, format);
 }
 
 bool reason_is_given(void)

@@ -6,10 +6,10 @@
 #include <openssl/pem.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/bytes.h"
 #include "base/os/pipe.h"
+#include "base/text.h"
 #include "client/core/guest.h"
 
 #define DER_SEQUENCE 0x30
@@ -86,11 +86,6 @@ static bool use_key(SSL_CTX *context, BIO *pem)
     return good;
 }
 
-static bool contains(struct bytes text, const char *word)
-{
-    return memmem(text.base, text.size, word, strlen(word)) != NULL;
-}
-
 /* OpenSSL's words for the common mistakes mislead, such as "unsupported" for an empty key. */
 static void explain(const struct file_kind *kind, struct bytes text,
                     char ret_why[TLS_FILES_TEXT_ROOM])
@@ -101,13 +96,13 @@ static void explain(const struct file_kind *kind, struct bytes text,
 
     if (text.size == 0) {
         (void)snprintf(ret_why, room, "the file is empty");
-    } else if (text.base[0] == DER_SEQUENCE && !contains(text, "-----BEGIN")) {
+    } else if (text.base[0] == DER_SEQUENCE && !text_contains(text, "-----BEGIN")) {
         (void)snprintf(ret_why, room, "it is not PEM; if it is DER, convert it with `openssl %s`",
                        kind->command);
-    } else if (!contains(text, kind->label)) {
+    } else if (!text_contains(text, kind->label)) {
         (void)snprintf(ret_why, room, "the file has no %s in PEM",
                        kind->use == use_key ? "private key" : "certificate");
-    } else if (kind->use == use_key && contains(text, "ENCRYPTED")) {
+    } else if (kind->use == use_key && text_contains(text, "ENCRYPTED")) {
         (void)snprintf(ret_why, room, "it is encrypted; decrypt it with `openssl pkey`");
     } else if (ERR_GET_LIB(error) == ERR_LIB_X509 &&
                (ERR_GET_REASON(error) == X509_R_KEY_VALUES_MISMATCH ||

@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+
 /* The more an error says about the cluster, the higher its rank. */
 static unsigned rank_of(enum qh_err err)
 {
@@ -36,16 +38,13 @@ void report_begin_round(struct report *report)
 static void add_note(struct report *report, const char *node, const char *text)
 {
     const size_t room = sizeof report->notes;
-    size_t length = strlen(report->notes);
 
     if (report->cut_at != 0) {
         (void)snprintf(report->notes + report->cut_at, room - report->cut_at, " ...; %u more",
                        ++report->omitted);
         return;
     }
-    length += (size_t)snprintf(report->notes + length, room - length, "%s%s: %s",
-                               length > 0 ? "; " : "", node, text);
-    if (length >= room) {
+    if (!text_join(report->notes, room, "; ", "%s: %s", node, text)) {
         report->cut_at = room - sizeof " ...; 4294967295 more";
         while (report->cut_at > room / 2 && report->notes[report->cut_at] != ' ') {
             report->cut_at--;

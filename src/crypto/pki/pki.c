@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "crypto/pki/pki_private.h"
 
 #define PKI_SERIAL_SIZE 16u
@@ -22,32 +23,9 @@
 
 /* ---- names ---- */
 
-static bool letter_or_digit(char character)
-{
-    return (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z') ||
-           (character >= '0' && character <= '9');
-}
-
-/* @others lists the characters that are allowed between letters and digits. */
-static bool name_valid(const char *name, size_t length_max, const char *others)
-{
-    size_t length = strnlen(name, length_max + 1);
-
-    if (length == 0 || length > length_max || !letter_or_digit(name[0]) ||
-        !letter_or_digit(name[length - 1])) {
-        return false;
-    }
-    for (size_t i = 0; i < length; i++) {
-        if (!letter_or_digit(name[i]) && strchr(others, name[i]) == NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 bool pki_client_name_valid(const char *name)
 {
-    return name_valid(name, CLIENT_NAME_LENGTH_MAX, "-._");
+    return text_is_name(name, CLIENT_NAME_LENGTH_MAX, "-._");
 }
 
 /* ---- keys ---- */
@@ -387,7 +365,7 @@ static QH_RESULT issue_peer(struct bytes ca_cert, const struct secret *ca_key, s
 {
     char alt_name[sizeof "DNS:" + NODE_NAME_LENGTH_MAX];
 
-    if (!name_valid(leaf->common_name, NODE_NAME_LENGTH_MAX, "-.")) {
+    if (!text_is_name(leaf->common_name, NODE_NAME_LENGTH_MAX, "-.")) {
         return QH_EINVAL;
     }
     join_text(alt_name, sizeof alt_name, "DNS:", leaf->common_name);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/paste.h"
+#include "base/text.h"
 #include "crypto/recovery/paper.h"
 #include "crypto/recovery/shamir.h"
 
@@ -30,12 +31,6 @@ struct search {
 
 /* ---- symbols ---- */
 
-static bool is_symbol(uint8_t byte)
-{
-    return (byte >= '0' && byte <= '9') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= 'a' && byte <= 'z');
-}
-
 static size_t take_symbols(struct bytes text, uint8_t *ret_symbols)
 {
     size_t length = paste_decode(text, ret_symbols);
@@ -43,7 +38,7 @@ static size_t take_symbols(struct bytes text, uint8_t *ret_symbols)
     size_t count = 0;
 
     for (size_t i = 0; i < length; i++) {
-        if (is_symbol(ret_symbols[i])) {
+        if (text_is_alnum(ret_symbols[i], "")) {
             ret_symbols[count++] = ret_symbols[i] | begins;
             begins = 0;
         } else {
@@ -64,7 +59,7 @@ static size_t size_of(struct bytes text, size_t count)
         size_t length = paste_feed(&paste, text.base[size++], characters);
 
         for (size_t i = 0; i < length; i++) {
-            seen += is_symbol(characters[i]);
+            seen += text_is_alnum(characters[i], "");
         }
     }
     return size;

@@ -1,13 +1,13 @@
 /* The failures and the JSON of a cloud's request. See proxy_call.h. */
 #include "gateway/cloud/proxy_call.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/text.h"
 #include "client/core/error.h"
 #include "gateway/core/absence.h"
 #include "gateway/core/jsonmem.h"
@@ -57,20 +57,12 @@ static enum proxy_fault fault_of(int err)
 
 bool proxy_call_fail(struct proxy_call *call, enum proxy_fault fault, const char *format, ...)
 {
-    va_list arguments;
-
     if (call->fault != PROXY_NO_FAULT) {
         return false;
     }
     call->fault = fault;
-    va_start(arguments, format);
-    (void)vsnprintf(call->message, sizeof call->message, format, arguments);
-    va_end(arguments);
-    for (char *at = call->message; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~') {
-            *at = '?';
-        }
-    }
+    TEXT_FORMAT(call->message, sizeof call->message, format);
+    text_make_printable(call->message);
     return false;
 }
 

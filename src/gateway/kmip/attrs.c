@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 #define OWN_ROOM 2048u /* of a list's room, for the values that the gateway adds */
 #define NEVER_SHOWN 99u
@@ -115,11 +116,6 @@ static const struct attrs_rule rules[] = {
 
 /* ---- rules ---- */
 
-static struct bytes text_of(const char *text)
-{
-    return (struct bytes){(const uint8_t *)text, text != NULL ? strlen(text) : 0};
-}
-
 static const struct attrs_rule *rule_of_tag(uint32_t tag)
 {
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
@@ -150,7 +146,7 @@ static size_t vendor_size(struct bytes name)
 const struct attrs_rule *attrs_rule_of_name(struct bytes name)
 {
     for (size_t i = 0; i < sizeof rules / sizeof *rules; i++) {
-        if (bytes_compare(text_of(words_name(rules[i].tag)), name) == 0) {
+        if (bytes_compare(text_bytes(words_name(rules[i].tag)), name) == 0) {
             return &rules[i];
         }
     }
@@ -277,7 +273,7 @@ static struct bytes keep(struct attrs *attrs, struct bytes bytes)
 
 struct attr *attrs_add(struct attrs *attrs, uint32_t tag, struct bytes value)
 {
-    struct attr attr = {.rule = rule_of_tag(tag), .name = text_of(words_name(tag))}, *added;
+    struct attr attr = {.rule = rule_of_tag(tag), .name = text_bytes(words_name(tag))}, *added;
 
     QH_ASSERT(attr.rule != NULL);
     attr.item = (struct ttlv){tag, attr.rule->type, keep(attrs, value)};
@@ -327,7 +323,7 @@ static bool read_name(struct attrs *attrs, struct ttlv structure, struct attr *a
                              FAULT_TEXT(name));
         }
         attr->name = (struct bytes){keep(attrs, vendor.value).base, size};
-        (void)keep(attrs, text_of("-"));
+        (void)keep(attrs, text_bytes("-"));
         (void)keep(attrs, name);
         if (vendor_size(attr->name) != vendor.value.size) {
             return fault_set(fault, FAULT_INVALID_FIELD,
@@ -344,7 +340,7 @@ static struct attr attr_of_tag(uint32_t tag)
     const char *name = words_name(tag);
 
     return (struct attr){.rule = rule_of_tag(tag),
-                         .name = text_of(name != NULL ? name : "of an unknown tag")};
+                         .name = text_bytes(name != NULL ? name : "of an unknown tag")};
 }
 
 bool attrs_read(struct attrs *attrs, struct ttlv item, struct fault *fault)

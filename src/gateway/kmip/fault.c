@@ -1,10 +1,9 @@
 /* Translates failures for KMIP's clients. See fault.h. */
 #include "gateway/kmip/fault.h"
 
-#include <stdarg.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "client/core/error.h"
 #include "client/quadhsm.h"
 #include "gateway/core/absence.h"
@@ -68,21 +67,13 @@ static const struct {
 
 bool fault_set(struct fault *fault, enum fault_reason reason, const char *format, ...)
 {
-    va_list arguments;
-
     if (fault->reason != FAULT_NONE) {
         return false;
     }
     fault->reason = reason;
-    va_start(arguments, format);
-    (void)vsnprintf(fault->message, sizeof fault->message, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(fault->message, sizeof fault->message, format);
     /* The text quotes the caller, goes into the log, and may have been cut within a character. */
-    for (char *at = fault->message; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~') {
-            *at = '?';
-        }
-    }
+    text_make_printable(fault->message);
     return false;
 }
 

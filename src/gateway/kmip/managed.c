@@ -4,10 +4,10 @@
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/assert.h"
 #include "base/tags.h"
+#include "base/text.h"
 
 /* These two tags describe the tag after them. Without them, an instance has the next index, and a
  * name is plain text. */
@@ -88,7 +88,7 @@ static bool read_tags(struct attrs *attrs, struct bytes tags)
 
     bytes_reader_init(&reader, tags.base, tags.size);
     while (tags_read(&reader, &tag)) {
-        attr.name = (struct bytes){(const uint8_t *)tag.name, strlen(tag.name)};
+        attr.name = text_bytes(tag.name);
         attr.item = (struct ttlv){KMIP_ATTRIBUTE_VALUE, (enum ttlv_type)tag.type, tag.value};
         if (strcmp(tag.name, INDEX_TAG) == 0) {
             attr.index = (uint32_t)ttlv_number(attr.item);
@@ -224,8 +224,7 @@ static void derive_rest(struct attrs *attrs, const struct quadhsm_object *object
     char text[MANAGED_ID_ROOM];
 
     managed_id_format(object->id, text);
-    attrs_add(attrs, KMIP_UNIQUE_IDENTIFIER, (struct bytes){(const uint8_t *)text, strlen(text)})
-        ->derived = true;
+    attrs_add(attrs, KMIP_UNIQUE_IDENTIFIER, text_bytes(text))->derived = true;
     attrs_add(attrs, KMIP_SHORT_UNIQUE_IDENTIFIER, (struct bytes){object->id, sizeof object->id})
         ->derived = true;
     derive(attrs, KMIP_KEY_FORMAT_TYPE, WORDS_RAW);
@@ -349,11 +348,9 @@ static void put_day(struct managed_template *template, const struct quadhsm_obje
                     uint64_t type, int64_t unix_s)
 {
     char *room = template->dates[type == QUADHSM_CKA_END_DATE];
-    time_t seconds = (time_t)(unix_s < 0 ? 0 : unix_s > LAST_SECOND ? LAST_SECOND : unix_s);
-    struct tm parts;
+    int64_t seconds = unix_s < 0 ? 0 : unix_s > LAST_SECOND ? LAST_SECOND : unix_s;
 
-    if (gmtime_r(&seconds, &parts) != NULL &&
-        strftime(room, sizeof *template->dates, "%Y%m%d", &parts) == 8) {
+    if (strlen(text_time((uint64_t)seconds, "%Y%m%d", room, sizeof *template->dates)) == 8) {
         put_changed(template, old, type, (struct bytes){(const uint8_t *)room, 8});
     }
 }

@@ -2,9 +2,9 @@
 #include "gateway/kmip/ttlv.h"
 
 #include <sodium.h>
-#include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 static const struct {
     const char *name;
@@ -205,7 +205,7 @@ void ttlv_put_number(struct ttlv_writer *writer, uint32_t tag, enum ttlv_type ty
 
 void ttlv_put_text(struct ttlv_writer *writer, uint32_t tag, const char *text)
 {
-    ttlv_put(writer, tag, TTLV_TEXT, (struct bytes){(const uint8_t *)text, strlen(text)});
+    ttlv_put(writer, tag, TTLV_TEXT, text_bytes(text));
 }
 
 size_t ttlv_open(struct ttlv_writer *writer, uint32_t tag)

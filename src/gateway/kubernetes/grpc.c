@@ -2,12 +2,12 @@
 #include "gateway/kubernetes/grpc.h"
 
 #include <nghttp2/nghttp2.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 #define PREFIX_SIZE 5u /* of a message: a flag for compression, and a big-endian size */
 #define FRAME_HEADER_SIZE 9u
@@ -232,11 +232,6 @@ static int on_headers_begin(nghttp2_session *session, const nghttp2_frame *frame
     return 0;
 }
 
-static bool equals(struct bytes bytes, const char *text)
-{
-    return bytes_compare(bytes, (struct bytes){(const uint8_t *)text, strlen(text)}) == 0;
-}
-
 static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name_base,
                      size_t name_size, const uint8_t *value_base, size_t value_size, uint8_t flags,
                      void *data)
@@ -251,13 +246,15 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
         return 0;
     }
     stream->headers_size += name_size + value_size + HEADER_OVERHEAD;
-    if (equals(name, ":method")) {
-        stream->is_post = equals(value, "POST");
-    } else if (equals(name, "content-type")) {
-        stream->is_grpc = equals(value, CONTENT_TYPE) || equals(value, CONTENT_TYPE "+proto");
-    } else if (equals(name, ":path")) {
+    if (text_equals(name, ":method")) {
+        stream->is_post = text_equals(value, "POST");
+    } else if (text_equals(name, "content-type")) {
+        stream->is_grpc =
+            text_equals(value, CONTENT_TYPE) || text_equals(value, CONTENT_TYPE "+proto");
+    } else if (text_equals(name, ":path")) {
         stream->method = 0;
-        while (grpc->paths[stream->method] != NULL && !equals(value, grpc->paths[stream->method])) {
+        while (grpc->paths[stream->method] != NULL &&
+               !text_equals(value, grpc->paths[stream->method])) {
             stream->method++;
         }
         stream->has_method = grpc->paths[stream->method] != NULL;
@@ -448,11 +445,7 @@ bool grpc_take(struct grpc *grpc, struct grpc_call *ret_call)
 
 void grpc_refuse(struct grpc_call *call, enum grpc_status status, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(call->text, sizeof call->text, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(call->text, sizeof call->text, format);
     call->status = status;
     call->size = 0;
 }

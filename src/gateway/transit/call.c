@@ -2,14 +2,13 @@
 #include "gateway/transit/call.h"
 
 #include <sodium.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/text.h"
 #include "client/core/error.h"
-#include "gateway/transit/flat.h"
 #include "gateway/core/absence.h"
+#include "gateway/transit/flat.h"
 
 /* All other errors of the library are faults of the request, with the status 400. The gateway
  * sends only mechanisms that the nodes know, so EMECHANISM means that a rule forbids one. */
@@ -40,22 +39,14 @@ static unsigned status_of(int err)
 
 bool call_fail(struct call *call, unsigned status, const char *format, ...)
 {
-    va_list arguments;
-
     if (call->failed) {
         return false;
     }
     call->failed = true;
     call->status = status;
-    va_start(arguments, format);
-    (void)vsnprintf(call->error, sizeof call->error, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(call->error, sizeof call->error, format);
     /* The text may have been cut within a character, which JSON could not carry. */
-    for (char *at = call->error; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~') {
-            *at = '?';
-        }
-    }
+    text_make_printable(call->error);
     return false;
 }
 
@@ -133,14 +124,7 @@ void call_make_id(struct call *call)
 
 const char *call_date(uint64_t unix_s, char room[CALL_DATE_ROOM])
 {
-    time_t seconds = (time_t)unix_s;
-    struct tm parts;
-
-    if (gmtime_r(&seconds, &parts) == NULL ||
-        strftime(room, CALL_DATE_ROOM, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0) {
-        room[0] = '\0';
-    }
-    return room;
+    return text_time(unix_s, "%Y-%m-%dT%H:%M:%SZ", room, CALL_DATE_ROOM);
 }
 
 static bool add_text(struct wipe_buffer *output, const char *text)

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/clocks.h"
 #include "base/explain.h"
+#include "base/text.h"
 #include "crypto/audit/approval.h"
 #include "crypto/core/signer.h"
 #include "hsm/formats.h"
@@ -195,11 +196,9 @@ static char *join_names(const struct approval_officers *officers)
 {
     size_t room = 1 + officers->count * (size_t)(USER_NAME_LENGTH_MAX + 2);
     char *names = calloc(1, room);
-    size_t length = 0;
 
     for (unsigned i = 0; names != NULL && i < officers->count; i++) {
-        length += (size_t)snprintf(names + length, room - length, "%s%s", i > 0 ? ", " : "",
-                                   officers->list[i]->name);
+        (void)text_join(names, room, ", ", "%s", officers->list[i]->name);
     }
     return names;
 }

@@ -3,11 +3,9 @@
 
 #include <sodium.h>
 #include <stdarg.h>
-#include <stdio.h>
-#include <string.h>
-#include <time.h>
 
 #include "base/duration.h"
+#include "base/text.h"
 
 #define ESCAPE_LENGTH 4u /* \xNN */
 /* From this column on, a line ends at the next blank between two words. */
@@ -17,19 +15,14 @@
 
 void approval_text_add(struct approval_text *text, const char *format, ...)
 {
-    size_t room = sizeof text->base - text->length;
+    struct text view = {text->base, text->length, sizeof text->base, "", text->failed};
     va_list arguments;
-    int length;
 
     va_start(arguments, format);
-    length = vsnprintf(text->base + text->length, room, format, arguments);
+    text_add_list(&view, format, arguments);
     va_end(arguments);
-    if (length < 0 || (size_t)length >= room) {
-        text->base[text->length] = '\0';
-        text->failed = true;
-    } else {
-        text->length += (size_t)length;
-    }
+    text->length = view.length;
+    text->failed = view.cut;
 }
 
 static void add_digits(struct approval_text *text, struct bytes value)
@@ -84,7 +77,7 @@ void approval_text_quote(struct approval_text *text, struct bytes value)
 
 void approval_text_name(struct approval_text *text, const char *name)
 {
-    approval_text_quote(text, (struct bytes){(const uint8_t *)name, strlen(name)});
+    approval_text_quote(text, text_bytes(name));
 }
 
 void approval_text_hex(struct approval_text *text, struct bytes value)
@@ -104,16 +97,11 @@ void approval_text_duration(struct approval_text *text, uint64_t seconds)
 
 void approval_text_time(struct approval_text *text, uint64_t unix_s)
 {
-    time_t seconds = (time_t)unix_s;
     char written[40];
-    struct tm parts;
 
-    if (gmtime_r(&seconds, &parts) != NULL &&
-        strftime(written, sizeof written, "%Y-%m-%d %H:%M:%S UTC", &parts) > 0) {
-        approval_text_add(text, "%s", written);
-    } else {
-        text->failed = true;
-    }
+    approval_text_add(text, "%s",
+                      text_time(unix_s, "%Y-%m-%d %H:%M:%S UTC", written, sizeof written));
+    text->failed = text->failed || written[0] == '\0';
 }
 
 void approval_text_fold(struct approval_text *text, const struct approval_text *sentence)

@@ -10,34 +10,15 @@
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
+#include "base/text.h"
 #include "hsm/lifecycle.h"
 #include "hsm/rules_text.h"
 #include "wire/effect.h"
 #include "wire/operation.h"
 
-struct text {
-    char *base; /* has room for AUDIT_DETAILS_LENGTH_MAX + 1 bytes */
-    size_t length;
-    bool cut;
-};
-
-static void add(struct text *text, const char *part, size_t length)
-{
-    if (text->cut || length > AUDIT_DETAILS_LENGTH_MAX - 3u - text->length) {
-        if (!text->cut) {
-            memcpy(text->base + text->length, "...", 4);
-        }
-        text->cut = true;
-        return;
-    }
-    memcpy(text->base + text->length, part, length);
-    text->length += length;
-    text->base[text->length] = '\0';
-}
-
 static void add_text(struct text *text, const char *part)
 {
-    add(text, part, strlen(part));
+    text_put(text, part, strlen(part));
 }
 
 /* Quote and escape a user's text, so that it cannot be mistaken for another field. */
@@ -48,17 +29,9 @@ static void add_quoted(struct text *text, const char *value)
         if (*value == '"' || *value == '\\') {
             add_text(text, "\\");
         }
-        add(text, value, 1);
+        text_put(text, value, 1);
     }
     add_text(text, "\"");
-}
-
-static void add_number(struct text *text, uint64_t value)
-{
-    char digits[24];
-
-    (void)snprintf(digits, sizeof digits, "%" PRIu64, value);
-    add_text(text, digits);
 }
 
 /* Show an enum value without its prefix: EXPORT_NEVER becomes "never". */
@@ -68,13 +41,13 @@ static void add_enum(struct text *text, const ProtobufCEnumDescriptor *type, int
     const char *name = found != NULL ? strchr(found->name, '_') : NULL;
 
     if (name == NULL) {
-        add_number(text, (uint64_t)value);
+        text_add(text, "%" PRIu64, (uint64_t)value);
         return;
     }
     for (name++; *name != '\0'; name++) {
         char letter = (char)(*name >= 'A' && *name <= 'Z' ? *name - 'A' + 'a' : *name);
 
-        add(text, &letter, 1);
+        text_put(text, &letter, 1);
     }
 }
 
@@ -195,7 +168,7 @@ static void add_scalar(struct text *text, const ProtobufCFieldDescriptor *field,
     } else if (strcmp(field->name, "kinds") == 0) {
         add_kinds(text, number);
     } else {
-        add_number(text, number);
+        text_add(text, "%" PRIu64, number);
     }
 }
 
@@ -226,7 +199,7 @@ static void add_field(struct text *text, const ProtobufCFieldDescriptor *field,
 
 static void write_details(const char *first, const ProtobufCMessage *message, char *ret_text)
 {
-    struct text text = {.base = ret_text};
+    struct text text = text_begin(ret_text, AUDIT_DETAILS_LENGTH_MAX + 1, "...");
 
     add_text(&text, first);
     for (unsigned i = 0; i < message->descriptor->n_fields; i++) {
@@ -251,7 +224,7 @@ void audit_credential_details(const Quadhsm__Request *request, const Quadhsm__Cr
 {
     bool adds = request->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_ADD;
     char first[AUDIT_DETAILS_LENGTH_MAX + 1];
-    struct text text = {.base = first};
+    struct text text = text_begin(first, sizeof first, "...");
 
     add_text(&text, adds ? "id=" : "user=");
     add_quoted(&text, adds ? info->id : info->user);
@@ -266,7 +239,7 @@ void audit_credential_details(const Quadhsm__Request *request, const Quadhsm__Cr
 
 void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
-    struct text text = {.base = ret_text};
+    struct text text = text_begin(ret_text, AUDIT_DETAILS_LENGTH_MAX + 1, "...");
 
     add_quoted(&text, value);
 }
@@ -331,7 +304,7 @@ static struct bytes value_of(const struct object *object, const struct audit_att
     if (attribute->form == AUDIT_FORM_FLAG) {
         const char *word = object_flag(object, attribute->type) ? "true" : "false";
 
-        return (struct bytes){(const uint8_t *)word, strlen(word)};
+        return text_bytes(word);
     }
     return found != NULL ? found->value : (struct bytes){NULL, 0};
 }
@@ -342,7 +315,7 @@ static void add_value(struct text *text, enum audit_form form, struct bytes valu
     const char *quote = form == AUDIT_FORM_FLAG ? "" : "\"";
 
     if (form == AUDIT_FORM_NUMBER) {
-        add_number(text, object_number_of(value));
+        text_add(text, "%" PRIu64, object_number_of(value));
         return;
     }
     if (form == AUDIT_FORM_STATE) {
@@ -352,14 +325,14 @@ static void add_value(struct text *text, enum audit_form form, struct bytes valu
     add_text(text, quote);
     for (size_t i = 0; i < value.size && i < VALUE_SIZE_MAX; i++) {
         uint8_t byte = value.base[i];
-        char part[8] = {(char)byte};
 
         if (form == AUDIT_FORM_HEX) {
-            (void)snprintf(part, sizeof part, "%02x", byte);
+            text_add(text, "%02x", byte);
         } else if (byte < ' ' || byte > '~' || byte == '"' || byte == '\\') {
-            (void)snprintf(part, sizeof part, "\\x%02x", byte);
+            text_add(text, "\\x%02x", byte);
+        } else {
+            text_add(text, "%c", byte);
         }
-        add_text(text, part);
     }
     add_text(text, quote);
     add_text(text, value.size > VALUE_SIZE_MAX ? "..." : "");
@@ -368,9 +341,8 @@ static void add_value(struct text *text, enum audit_form form, struct bytes valu
 void audit_object_changes(const struct object *before, const struct object *after,
                           char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
-    struct text text = {.base = ret_text};
+    struct text text = text_begin(ret_text, AUDIT_DETAILS_LENGTH_MAX + 1, "...");
 
-    ret_text[0] = '\0';
     for (size_t i = 0; i < sizeof attributes / sizeof attributes[0]; i++) {
         const struct audit_attribute *attribute = &attributes[i];
         struct bytes from = value_of(before, attribute), to = value_of(after, attribute);

@@ -2,41 +2,18 @@
 #include "node/audit/json.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/assert.h"
 #include "base/err.h"
+#include "base/text.h"
 #include "base/utf8.h"
 
 #define TEXT_MAX 800u   /* bytes of one string; enough for an event's details */
 #define OBJECTS_MAX 20u /* objects that one line names */
 
-struct line {
-    char *base;
-    size_t length;
-};
-
-static void put(struct line *line, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void put(struct line *line, const char *format, ...)
-{
-    size_t room = AUDIT_JSON_ROOM - line->length;
-    va_list arguments;
-    int length;
-
-    va_start(arguments, format);
-    length = vsnprintf(line->base + line->length, room, format, arguments);
-    va_end(arguments);
-    /* The limits above guarantee that the line fits. */
-    QH_ASSERT(length >= 0 && (size_t)length < room);
-    line->length += (size_t)length;
-}
-
-static void put_text(struct line *line, const char *name, const char *text, size_t size)
+static void put_text(struct text *line, const char *name, const char *text, size_t size)
 {
     bool is_text = utf8_is_text(text, size);
 
@@ -44,54 +21,51 @@ static void put_text(struct line *line, const char *name, const char *text, size
         size = TEXT_MAX;
         is_text = utf8_is_text(text, size);
     }
-    put(line, ",\"%s\":\"", name);
+    text_add(line, ",\"%s\":\"", name);
     for (size_t i = 0; i < size; i++) {
         uint8_t byte = (uint8_t)text[i];
 
         if (byte == '"' || byte == '\\') {
-            put(line, "\\%c", byte);
+            text_add(line, "\\%c", byte);
         } else if (byte < 0x20 || byte == 0x7f || (byte >= 0x80 && !is_text)) {
-            put(line, "\\\\x%02x", byte);
+            text_add(line, "\\\\x%02x", byte);
         } else {
-            line->base[line->length++] = (char)byte;
+            text_put(line, text + i, 1);
         }
     }
-    put(line, "\"");
+    text_add(line, "\"");
 }
 
-static void put_string(struct line *line, const char *name, const char *text)
+static void put_string(struct text *line, const char *name, const char *text)
 {
     if (text[0] != '\0') {
         put_text(line, name, text, strlen(text));
     }
 }
 
-static void put_hex(struct line *line, const char *name, ProtobufCBinaryData bytes)
+static void put_hex(struct text *line, const char *name, ProtobufCBinaryData bytes)
 {
-    put(line, ",\"%s\":\"", name);
+    text_add(line, ",\"%s\":\"", name);
     for (size_t i = 0; i < bytes.len && i < 64; i++) {
-        put(line, "%02x", bytes.data[i]);
+        text_add(line, "%02x", bytes.data[i]);
     }
-    put(line, "\"");
+    text_add(line, "\"");
 }
 
-static void put_time(struct line *line, uint64_t unix_ms)
+static void put_time(struct text *line, uint64_t unix_ms)
 {
-    time_t seconds = (time_t)(unix_ms / 1000);
-    struct tm parts = {0};
-    char text[32] = "";
+    char text[32];
 
-    (void)gmtime_r(&seconds, &parts);
-    (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &parts);
-    put(line, "{\"time\":\"%s.%03uZ\",\"unix_ms\":%" PRIu64, text, (unsigned)(unix_ms % 1000),
-        unix_ms);
+    (void)text_time(unix_ms / 1000, "%Y-%m-%dT%H:%M:%S", text, sizeof text);
+    text_add(line, "{\"time\":\"%s.%03uZ\",\"unix_ms\":%" PRIu64, text, (unsigned)(unix_ms % 1000),
+             unix_ms);
 }
 
-static void put_objects(struct line *line, const Quadhsm__AuditEvent *event)
+static void put_objects(struct text *line, const Quadhsm__AuditEvent *event)
 {
     size_t used = 0;
 
-    put(line, ",\"objects\":[");
+    text_add(line, ",\"objects\":[");
     for (size_t i = 0; i < event->n_objects && i < OBJECTS_MAX; i++) {
         const Quadhsm__AuditObject *object = event->objects[i];
 
@@ -99,23 +73,23 @@ static void put_objects(struct line *line, const Quadhsm__AuditEvent *event)
         if (AUDIT_JSON_ROOM - line->length < 5 * object->label.len + 1024) {
             break;
         }
-        put(line, "%s{\"class\":%" PRIu64, used++ > 0 ? "," : "", object->object_class);
+        text_add(line, "%s{\"class\":%" PRIu64, used++ > 0 ? "," : "", object->object_class);
         put_hex(line, "object", object->object);
         put_hex(line, "id", object->id);
         put_text(line, "label", (const char *)object->label.data, object->label.len);
-        put(line, "}");
+        text_add(line, "}");
     }
-    put(line, "]");
+    text_add(line, "]");
 }
 
-static void put_use(struct line *line, const Quadhsm__AuditEvent *event)
+static void put_use(struct text *line, const Quadhsm__AuditEvent *event)
 {
     if (event->mechanism > 0) {
-        put(line, ",\"mechanism\":%" PRIu64 ",\"count\":%" PRIu64, event->mechanism,
-            event->count > 0 ? event->count : 1);
+        text_add(line, ",\"mechanism\":%" PRIu64 ",\"count\":%" PRIu64, event->mechanism,
+                 event->count > 0 ? event->count : 1);
     }
     if (event->since_unix_ms > 0) {
-        put(line, ",\"since_unix_ms\":%" PRIu64, event->since_unix_ms);
+        text_add(line, ",\"since_unix_ms\":%" PRIu64, event->since_unix_ms);
     }
     if (event->digest.len > 0) {
         put_hex(line, "sha256", event->digest);
@@ -129,11 +103,11 @@ size_t audit_json_line(const Quadhsm__AuditEvent *event, const char *node,
                        char ret_line[AUDIT_JSON_ROOM])
 {
     static const char *const roles[] = {"", "so", "po", "co", "cu", "auditor", "monitor"};
-    struct line line = {.base = ret_line};
+    struct text line = text_begin(ret_line, AUDIT_JSON_ROOM, "");
 
     put_time(&line, event->unix_ms);
     if (event->number > 0) {
-        put(&line, ",\"number\":%" PRIu64, event->number);
+        text_add(&line, ",\"number\":%" PRIu64, event->number);
     }
     put_string(&line, "node", node);
     put_string(&line, "operation", event->operation);
@@ -153,6 +127,7 @@ size_t audit_json_line(const Quadhsm__AuditEvent *event, const char *node,
     if (event->n_objects > 0) {
         put_objects(&line, event);
     }
-    put(&line, "}\n");
+    text_add(&line, "}\n");
+    QH_ASSERT(!line.cut); /* the limits above guarantee that the line fits */
     return line.length;
 }

@@ -7,11 +7,12 @@
 #include <linux/posix_acl.h>
 #include <linux/posix_acl_xattr.h>
 #include <pwd.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+
+#include "base/text.h"
 
 #define ENTRIES_MAX 32u  /* of an ACL */
 #define TEXT_ROOM 16384u /* bytes for the strings of one user or group */
@@ -25,11 +26,7 @@ struct acl {
 /* Always returns false. */
 static __attribute__((format(printf, 2, 3))) bool distrust(char *ret_who, const char *format, ...)
 {
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(ret_who, READERS_WHO_ROOM, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(ret_who, READERS_WHO_ROOM, format);
     return false;
 }
 

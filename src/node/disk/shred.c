@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 
 #include "base/os/file.h"
 #include "base/os/folder.h"
+#include "base/text.h"
 
 #define DEPTH_MAX 16u
 #define ZFS_MAGIC 0x2fc12fc1
@@ -26,14 +26,11 @@ static void say(const struct shred *shred, const char *format, ...)
 static void say(const struct shred *shred, const char *format, ...)
 {
     char text[SHRED_TEXT_ROOM];
-    va_list arguments;
 
     if (shred->remains == NULL) {
         return;
     }
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(text, sizeof text, format);
     shred->remains(shred->data, text);
 }
 

@@ -2,10 +2,10 @@
 #include "node/jobs/certificates.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/text.h"
 #include "crypto/pki/pki.h"
 #include "node/audit/own.h"
 #include "node/disk/tls_cert.h"
@@ -65,14 +65,9 @@ static QH_RESULT update_record(const struct job *job, const struct record_key *k
                                const ProtobufCMessage *message, const char *operation,
                                uint64_t until_s, struct change_list *list)
 {
-    time_t when = (time_t)until_s;
-    struct tm parts;
     char details[32];
 
-    if (gmtime_r(&when, &parts) == NULL ||
-        strftime(details, sizeof details, "ends=%Y-%m-%d", &parts) == 0) {
-        details[0] = '\0';
-    }
+    (void)text_time(until_s, "ends=%Y-%m-%d", details, sizeof details);
     return audit_own_update(list, job->node, key, message, operation, details);
 }
 

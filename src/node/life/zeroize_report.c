@@ -1,11 +1,10 @@
 /* Reports which data remains after a zeroization, and where. */
 #include "node/life/zeroize_report.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/text.h"
 #include "hsm/record.h"
 #include "wire/frame.h"
 
@@ -16,15 +15,12 @@
 void zeroize_report_add(Quadhsm__ZeroizeReport *report, const char *format, ...)
 {
     char text[TEXT_ROOM];
-    va_list arguments;
     char *copy;
 
     if (report->remains == NULL) {
         report->remains = wire_zalloc(REMAINS_MAX * sizeof(char *));
     }
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
+    TEXT_FORMAT(text, sizeof text, format);
     copy = report->remains != NULL && report->n_remains < REMAINS_MAX ? wire_string(text) : NULL;
     if (copy != NULL) {
         report->remains[report->n_remains++] = copy;
@@ -160,9 +156,7 @@ void zeroize_report_backups(Quadhsm__ZeroizeReport *report, const struct keyring
                             const struct store *store)
 {
     struct newest newest = {.keyring = keyring};
-    char text[32] = "";
-    struct tm parts = {0};
-    time_t seconds;
+    char text[32];
 
     if (keyring != NULL) {
         find_newest(&newest, store);
@@ -172,9 +166,7 @@ void zeroize_report_backups(Quadhsm__ZeroizeReport *report, const struct keyring
                                    "encrypted; the audit trail names none lately");
         return;
     }
-    seconds = (time_t)(newest.unix_ms / 1000);
-    (void)gmtime_r(&seconds, &parts);
-    (void)strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", &parts);
+    (void)text_time(newest.unix_ms / 1000, "%Y-%m-%d %H:%M UTC", text, sizeof text);
     zeroize_report_add(
         report,
         "backups: all that were made while it existed have it, encrypted; the newest "

@@ -14,7 +14,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <sodium.h>
@@ -23,6 +22,7 @@
 #include "base/distance.h"
 #include "base/os/thread.h"
 #include "base/resolver.h"
+#include "base/text.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
@@ -192,9 +192,7 @@ static bool is_node(const SSL *ssl)
 static void explain_handshake(const struct attempt *attempt)
 {
     long verified = SSL_get_verify_result(attempt->ssl);
-    time_t now = (time_t)(clock_unix_ms() / 1000);
-    char text[32] = "";
-    struct tm parts;
+    char text[32];
 
     if (verified != X509_V_ERR_CERT_NOT_YET_VALID && verified != X509_V_ERR_CERT_HAS_EXPIRED) {
         (void)snprintf(attempt->detail, attempt->detail_room,
@@ -204,9 +202,7 @@ static void explain_handshake(const struct attempt *attempt)
                            : "the handshake failed");
         return;
     }
-    if (gmtime_r(&now, &parts) != NULL) {
-        (void)strftime(text, sizeof text, "%Y-%m-%d %H:%M UTC", &parts);
-    }
+    (void)text_time(clock_unix_ms() / 1000, "%Y-%m-%d %H:%M UTC", text, sizeof text);
     (void)snprintf(attempt->detail, attempt->detail_room,
                    "this machine's clock shows %s, and at that time the member's certificate %s: "
                    "set the clock that is wrong, for example with NTP, and join again",

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/html.h"
+#include "base/text.h"
 #include "base/version.h"
 #include "health/digest.h"
 #include "health/links.h"
@@ -299,13 +299,9 @@ static void put_nodes(const struct page *page)
 
 static void put_time(const struct page *page, uint64_t unix_ms)
 {
-    time_t seconds = (time_t)(unix_ms / 1000u);
-    struct tm utc = {0};
     char text[64];
 
-    (void)gmtime_r(&seconds, &utc);
-    (void)strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S", &utc);
-    put(page, text);
+    put(page, text_time(unix_ms / 1000u, "%Y-%m-%d %H:%M:%S", text, sizeof text));
 }
 
 static void put_events(const struct page *page)

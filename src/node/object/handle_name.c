@@ -1,6 +1,6 @@
 /* Gives stored keys a name, and rotates names. */
-#include <string.h>
 
+#include "base/text.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named_next.h"
 #include "hsm/named_return.h"
@@ -12,11 +12,6 @@
 #include "node/request/node.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
-
-static struct bytes bytes_of(const char *name)
-{
-    return (struct bytes){(const uint8_t *)name, strlen(name)};
-}
 
 /* ---- KeyName ---- */
 
@@ -80,7 +75,7 @@ static enum qh_err build_name(struct request *request, const struct store *store
         err = object_answer_begin(&answer, request->response, 3);
     }
     if (err == QH_OK) {
-        err = versions_add(&versions, VERSIONS_ADOPTED, bytes_of(message->name), key, public);
+        err = versions_add(&versions, VERSIONS_ADOPTED, text_bytes(message->name), key, public);
     }
     object_free(key);
     object_free(public);
@@ -211,7 +206,7 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     if (err != QH_OK) {
         return err;
     }
-    head = view_named_head(view, context.partition, bytes_of(name));
+    head = view_named_head(view, context.partition, text_bytes(name));
     if (versions_is_scheduled(request) &&
         (head == NULL || head->mod_revision != versions_rotation(request)->if_revision ||
          !named_is_due(head->object, node_unix_ms(request->node) / 1000u))) {
@@ -256,8 +251,8 @@ static enum qh_err build_rotate(struct request *request, const struct store *sto
         err = object_answer_begin(&answer, request->response, 3);
     }
     return err == QH_OK ? versions_add(&versions, VERSIONS_ROTATED,
-                                       bytes_of(versions_rotation(request)->name), made->objects[0],
-                                       made->objects[1])
+                                       text_bytes(versions_rotation(request)->name),
+                                       made->objects[0], made->objects[1])
                         : err;
 }
 
@@ -314,7 +309,8 @@ static bool is_slow(const struct request *request)
 
     view_enter();
     if (object_context_open(request, &context) == QH_OK) {
-        head = view_named_head(view, context.partition, bytes_of(versions_rotation(request)->name));
+        head =
+            view_named_head(view, context.partition, text_bytes(versions_rotation(request)->name));
     }
     if (head != NULL) {
         key = view_named_last(view, context.partition, head->object);
