@@ -1,17 +1,14 @@
 /* Decides whether the disk has stalled, and whether the node withdraws. */
 #include "raft-glue/log/disk_watch.h"
 
+#include "base/number.h"
+
 void disk_watch_init(struct disk_watch *watch, struct guard *guard, struct disk_watch_ops ops)
 {
     *watch = (struct disk_watch){.guard = guard, .ops = ops};
 }
 
 /* ---- the disk ---- */
-
-static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
-}
 
 static uint64_t follow_wait(struct disk_watch_wait *wait, uint64_t write, uint64_t step_ms)
 {
@@ -26,9 +23,9 @@ static uint64_t longest_wait(struct disk_watch *watch, const struct disk_watch_w
     uint64_t wait_ms = follow_wait(&watch->log, guard_oldest_write(watch->guard), step_ms);
 
     for (unsigned i = 0; i < DISK_WATCH_QUEUES; i++) {
-        wait_ms = longer(wait_ms, follow_wait(&watch->queues[i], writes->oldest[i], step_ms));
+        wait_ms = number_max(wait_ms, follow_wait(&watch->queues[i], writes->oldest[i], step_ms));
     }
-    return longer(wait_ms, writes->other_ms);
+    return number_max(wait_ms, writes->other_ms);
 }
 
 static void judge_disk(struct disk_watch *watch, uint64_t wait_ms, uint64_t step_ms)
@@ -47,7 +44,7 @@ static void judge_disk(struct disk_watch *watch, uint64_t wait_ms, uint64_t step
     }
     watch->stalled_ms += step_ms;
     watch->stall_ms =
-        (uint32_t)longer(watch->stall_ms, wait_ms < UINT32_MAX ? wait_ms : UINT32_MAX);
+        (uint32_t)number_max(watch->stall_ms, wait_ms < UINT32_MAX ? wait_ms : UINT32_MAX);
 }
 
 /* ---- the other voters ---- */

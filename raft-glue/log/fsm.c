@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/number.h"
 #include "raft-glue/base/aside.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/entry/entry.h"
@@ -71,24 +72,15 @@ static uint64_t stagger(const struct fsm *fsm, uint64_t amount)
     return amount + amount / 4 * (place_of_self(fsm->raft) % 4);
 }
 
-static uint64_t at_most(uint64_t value, uint64_t limit)
-{
-    return value < limit ? value : limit;
-}
-
-static uint64_t at_least(uint64_t value, uint64_t limit)
-{
-    return value > limit ? value : limit;
-}
-
 /* A snapshot writes the whole store once, so a larger store allows more log before the next one.
  * The log is also in memory, and in the longest message to a lagging peer. Its share therefore
  * falls as the store grows. */
 uint64_t fsm_snapshot_bytes(uint64_t store_size, uint64_t bytes_min)
 {
-    uint64_t bytes = at_least(at_most(store_size / 2, FSM_SNAPSHOT_BYTES_HALF), store_size / 5);
+    uint64_t bytes =
+        number_max(number_min(store_size / 2, FSM_SNAPSHOT_BYTES_HALF), store_size / 5);
 
-    return at_most(at_least(bytes, bytes_min), FSM_SNAPSHOT_BYTES_MAX);
+    return number_min(number_max(bytes, bytes_min), FSM_SNAPSHOT_BYTES_MAX);
 }
 
 /* The limit on entries bounds the time of a restart. */

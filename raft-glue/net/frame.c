@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "raft-glue/base/heap.h"
 
 void frame_reader_init(struct frame_reader *reader, size_t limit)
@@ -24,11 +25,6 @@ static void input_skip(struct bytes *input, size_t size)
     input->size -= size;
 }
 
-static size_t least(size_t left, size_t right)
-{
-    return left < right ? left : right;
-}
-
 /* The announced size. Only if the head is complete. */
 static size_t body_size(const struct frame_reader *reader)
 {
@@ -39,7 +35,7 @@ static size_t body_size(const struct frame_reader *reader)
 
 static void take_head(struct frame_reader *reader, struct bytes *input)
 {
-    size_t size = least(FRAME_HEAD_SIZE - reader->head_size, input->size);
+    size_t size = number_min(FRAME_HEAD_SIZE - reader->head_size, input->size);
 
     memcpy(reader->head + reader->head_size, input->base, size);
     reader->head_size += size;
@@ -59,7 +55,7 @@ static QH_RESULT make_room(struct frame_reader *reader, size_t size, size_t whol
     if (room < reader->size + size) {
         room = reader->size + size;
     }
-    room = least(room, whole);
+    room = number_min(room, whole);
     base = malloc(room);
     if (base == NULL) {
         return QH_ENOMEM;
@@ -104,7 +100,7 @@ QH_RESULT frame_reader_take(struct frame_reader *reader, struct bytes *input, bo
         reader->head_size = 0;
         return QH_OK;
     }
-    size = least(whole - reader->size, input->size);
+    size = number_min(whole - reader->size, input->size);
     if (size == 0) {
         *ret_whole = false;
         return QH_OK;

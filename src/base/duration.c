@@ -5,6 +5,8 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "base/number.h"
+
 static const struct {
     char letter;
     uint32_t seconds;
@@ -30,16 +32,13 @@ bool duration_parse(const char *text, uint32_t *ret_seconds)
         return false;
     }
     while (*text != '\0') {
-        const char *digits = text;
-        uint64_t number = 0;
+        unsigned number;
 
-        for (; *text >= '0' && *text <= '9' && number <= UINT32_MAX; text++) {
-            number = number * 10 + (uint64_t)(*text - '0');
-        }
-        if (text == digits || unit_seconds(*text) == 0 || number > UINT32_MAX) {
+        text = number_scan(text, UINT32_MAX, &number);
+        if (text == NULL || unit_seconds(*text) == 0) {
             return false;
         }
-        sum += number * unit_seconds(*text++);
+        sum += (uint64_t)number * unit_seconds(*text++);
         if (sum > UINT32_MAX) {
             return false;
         }

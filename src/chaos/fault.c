@@ -1,11 +1,12 @@
 /* The kinds of faults. See fault.h. */
 #include "chaos/fault.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/number.h"
+#include "base/text.h"
 
 #define DELAY_MAX_MS 60000
 #define RATE_MAX_KBIT 1000000
@@ -116,17 +117,14 @@ bool fault_find(const char *const *list, const char *name, unsigned *ret_index)
 static bool read_number(const char *text, const char *unit, int64_t factor, int64_t max,
                         int64_t *ret_number)
 {
-    size_t length = strspn(text, "0123456789");
-    int64_t number;
+    struct bytes rest = text_bytes(text);
+    uint64_t number;
 
-    if (length == 0 || length > 9 || strcmp(text + length, unit) != 0) {
+    if (!number_take(&rest, (uint64_t)(max / factor), &number) || number == 0 ||
+        !text_equals(rest, unit)) {
         return false;
     }
-    number = strtol(text, NULL, 10) * factor;
-    if (number < 1 || number > max) {
-        return false;
-    }
-    *ret_number = number;
+    *ret_number = (int64_t)number * factor;
     return true;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "chaos/agent.h"
@@ -311,11 +312,7 @@ static int do_command(const struct options *options)
 
 static bool read_seed(const char *text, struct options *options)
 {
-    char *end = NULL;
-    unsigned long seed = strtoul(text, &end, 10);
-
-    options->seeded = text[0] >= '0' && text[0] <= '9' && *end == '\0' && seed <= UINT32_MAX;
-    options->seed = (unsigned)seed;
+    options->seeded = number_parse(text, 0, UINT32_MAX, &options->seed);
     if (!options->seeded) {
         (void)misuse("--seed takes a number, not ", text);
     }

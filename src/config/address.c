@@ -3,11 +3,11 @@
 
 #include <string.h>
 
+#include "base/number.h"
 #include "base/os/socket.h"
 #include "base/text.h"
 
 #define ADDRESS_LABEL_LENGTH_MAX 63u /* RFC 1035 */
-#define ADDRESS_PORT_DIGITS_MAX 5u
 
 /* Returns 4 for an IPv4 address, 16 for an IPv6 address, and otherwise 0. */
 static size_t ip_size(const char *text)
@@ -97,19 +97,9 @@ void config_host_copy(const char *text, char ret_host[CONFIG_HOST_LENGTH_MAX + 1
 /* Accept 1 to 65,535, without a sign or leading zero. */
 static bool parse_port(const char *text, uint16_t *ret_port)
 {
-    size_t length = strlen(text);
-    unsigned long port = 0;
+    unsigned port;
 
-    if (length == 0 || length > ADDRESS_PORT_DIGITS_MAX || text[0] == '0') {
-        return false;
-    }
-    for (size_t i = 0; i < length; i++) {
-        if (text[i] < '0' || text[i] > '9') {
-            return false;
-        }
-        port = port * 10 + (unsigned long)(text[i] - '0');
-    }
-    if (port > UINT16_MAX) {
+    if (text[0] == '0' || !number_parse(text, 1, UINT16_MAX, &port)) {
         return false;
     }
     *ret_port = (uint16_t)port;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "base/os/file.h"
 #include "base/os/system.h"
 #include "base/text.h"
@@ -26,22 +27,15 @@ void value_store(const struct config_value *value)
 
 void value_number(const struct config_value *value)
 {
-    const char *text = value->text;
-    unsigned min = value->key->min, max = value->key->max;
-    uint64_t number = 0;
+    unsigned min = value->key->min, max = value->key->max, number;
 
-    for (size_t i = 0; text[i] != '\0' && number <= max; i++) {
-        if (text[i] < '0' || text[i] > '9') {
-            config_refuse(value, "is not a number; write %u to %u, digits only", min, max);
-            return;
-        }
-        number = number * 10 + (uint64_t)(text[i] - '0');
-    }
-    if (text[0] == '\0' || number < min || number > max) {
+    if (value->text[strspn(value->text, "0123456789")] != '\0') {
+        config_refuse(value, "is not a number; write %u to %u, digits only", min, max);
+    } else if (!number_parse(value->text, min, max, &number)) {
         config_refuse(value, "is out of range; write %u to %u", min, max);
-        return;
+    } else {
+        store(value, &number, sizeof number);
     }
-    store(value, &(unsigned){(unsigned)number}, sizeof(unsigned));
 }
 
 void value_choice_of(const struct config_value *value, const char *const *choices)

@@ -1,5 +1,4 @@
 /* quadhsm-history: records what a cluster answers under load, and checks whether it was right. */
-#include <errno.h>
 #include <getopt.h>
 #include <signal.h>
 #include <stdio.h>
@@ -7,6 +6,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/number.h"
 #include "base/secret.h"
 #include "base/version.h"
 #include "client/core/notice.h"
@@ -98,17 +98,11 @@ static const struct option run_table[] = {
 
 static bool parse_number(const char *text, unsigned min, unsigned max, unsigned *ret_number)
 {
-    char *end;
-    unsigned long number;
-
-    errno = 0;
-    number = strtoul(text, &end, 10);
-    if (errno != 0 || *text < '0' || *text > '9' || *end != '\0' || number < min || number > max) {
+    if (!number_parse(text, min, max, ret_number)) {
         (void)fprintf(stderr, "quadhsm-history: %s: write a number from %u to %u\n", text, min,
                       max);
         return false;
     }
-    *ret_number = (unsigned)number;
     return true;
 }
 

@@ -7,13 +7,13 @@
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/host.h"
+#include "base/number.h"
 
 #define CONNECT_S 2    /* for each step of TCP and TLS */
 #define ANSWER_S 20    /* longer than a gateway waits for a change by default */
@@ -26,10 +26,10 @@ static bool parse_address(const char *text, size_t length, struct remote_address
     const char *colon = memrchr(text, ':', length);
     size_t host_length = colon != NULL ? (size_t)(colon - text) : 0;
     size_t port_length = length - host_length - 1;
-    unsigned long port;
+    unsigned port;
 
     if (host_length == 0 || port_length >= sizeof ret_address->port ||
-        strspn(colon + 1, "0123456789") != port_length) {
+        number_scan(colon + 1, UINT16_MAX, &port) != text + length) {
         return false;
     }
     if (host_length > 2 && text[0] == '[' && text[host_length - 1] == ']') {
@@ -38,8 +38,7 @@ static bool parse_address(const char *text, size_t length, struct remote_address
     } else if (memchr(text, ':', host_length) != NULL) {
         return false;
     }
-    port = strtoul(colon + 1, NULL, 10);
-    if (host_length >= sizeof ret_address->host || port == 0 || port > UINT16_MAX) {
+    if (host_length >= sizeof ret_address->host || port == 0) {
         return false;
     }
     *ret_address = (struct remote_address){.host = ""};

@@ -4,7 +4,9 @@
 #include <string.h>
 #include <strings.h>
 
-#define DIGITS_MAX 9u
+#include "base/number.h"
+
+#define NUMBER_MAX 999999999u
 
 /* Remove @word, in any case, from the start of *text. */
 static bool take_word(struct bytes *text, const char *word)
@@ -16,21 +18,6 @@ static bool take_word(struct bytes *text, const char *word)
     }
     *text = (struct bytes){text->base + length, text->size - length};
     return true;
-}
-
-static bool take_number(struct bytes *text, unsigned *ret_number)
-{
-    unsigned number = 0, count = 0;
-
-    for (; count < text->size && text->base[count] >= '0' && text->base[count] <= '9'; count++) {
-        if (count == DIGITS_MAX) {
-            return false;
-        }
-        number = 10 * number + (unsigned)(text->base[count] - '0');
-    }
-    *text = (struct bytes){text->base + count, text->size - count};
-    *ret_number = number;
-    return count > 0;
 }
 
 static bool take_line(struct bytes *rest, struct bytes *ret_line)
@@ -49,15 +36,16 @@ enum reply_state reply_read(struct bytes input, struct reply *ret_reply)
 {
     struct reply reply = {0};
     struct bytes line;
-    unsigned size = 0;
+    uint64_t status, size = 0;
     bool sized = false;
 
     if (!take_line(&input, &line)) {
         return REPLY_PARTIAL;
     }
-    if (!take_word(&line, "HTTP/1.1 ") || !take_number(&line, &reply.status)) {
+    if (!take_word(&line, "HTTP/1.1 ") || !number_take(&line, NUMBER_MAX, &status)) {
         return REPLY_BAD;
     }
+    reply.status = (unsigned)status;
     while (true) {
         if (!take_line(&input, &line)) {
             return REPLY_PARTIAL;
@@ -66,7 +54,7 @@ enum reply_state reply_read(struct bytes input, struct reply *ret_reply)
             break;
         }
         if (take_word(&line, "Content-Length: ")) {
-            sized = take_number(&line, &size) && line.size == 0;
+            sized = number_take(&line, NUMBER_MAX, &size) && line.size == 0;
         } else if (take_word(&line, "Connection: close")) {
             reply.last = true;
         }

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "base/number.h"
+
 struct moment {
     uint32_t client;
     uint32_t took_us; /* capped at UINT32_MAX */
@@ -35,13 +37,6 @@ enum stats_group stats_group_of(const struct trace_call *call)
 bool stats_has_failed(const struct trace_call *call)
 {
     return call->outcome == LINE_REFUSED || call->outcome == LINE_UNKNOWN;
-}
-
-static int compare_numbers(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-
-    return (a > b) - (a < b);
 }
 
 static int compare_by_end(const void *left, const void *right)
@@ -223,7 +218,7 @@ QH_RESULT stats_open(const struct trace *trace, struct stats *ret_stats)
 void stats_sort_ends(uint64_t *ends, uint32_t count)
 {
     if (count > 0) {
-        qsort(ends, count, sizeof *ends, compare_numbers);
+        qsort(ends, count, sizeof *ends, number_compare);
     }
 }
 

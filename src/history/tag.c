@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define NUMBER_LENGTH_MAX 20u
+#include "base/number.h"
 
 void tag_text(struct tag tag, char ret_text[TAG_TEXT_ROOM])
 {
@@ -34,19 +34,10 @@ bool tag_run_parse(const char *text, size_t length, uint64_t *ret_run)
 
 static bool parse_number(const char *text, size_t length, uint64_t *ret_number)
 {
-    uint64_t number = 0;
+    struct bytes digits = {(const uint8_t *)text, length};
 
-    if (length == 0 || length > NUMBER_LENGTH_MAX || (text[0] == '0' && length > 1)) {
-        return false;
-    }
-    for (size_t i = 0; i < length; i++) {
-        if (text[i] < '0' || text[i] > '9' || __builtin_mul_overflow(number, 10, &number) ||
-            __builtin_add_overflow(number, (uint64_t)(text[i] - '0'), &number)) {
-            return false;
-        }
-    }
-    *ret_number = number;
-    return true;
+    return (length < 2 || text[0] != '0') && number_take(&digits, UINT64_MAX, ret_number) &&
+           digits.size == 0;
 }
 
 bool tag_parse(const char *text, size_t length, struct tag *ret_tag)

@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 
+#include "base/number.h"
 #include "crypto/audit/chain.h"
 #include "wire/frame.h"
 
@@ -12,16 +13,11 @@
 /* A random jump takes at most this fraction of the remaining numbers, so they never run out. */
 #define RANDOM_FRACTION 64u
 
-static uint64_t later(uint64_t one, uint64_t other)
-{
-    return one > other ? one : other;
-}
-
 uint64_t audit_jump_choose(uint64_t last_event, uint64_t known_unix_ms, uint64_t now_unix_ms)
 {
     uint64_t passed_ms = known_unix_ms < LATEST_UNIX_MS ? known_unix_ms : 0;
-    uint64_t reached_ms =
-        later(last_event / AUDIT_JUMP_EVENTS_PER_MS + 1, later(passed_ms, EARLIEST_UNIX_MS));
+    uint64_t reached_ms = number_max(last_event / AUDIT_JUMP_EVENTS_PER_MS + 1,
+                                     number_max(passed_ms, EARLIEST_UNIX_MS));
     uint64_t half_ms, random;
 
     if (now_unix_ms >= reached_ms && now_unix_ms < LATEST_UNIX_MS) {
@@ -82,9 +78,9 @@ QH_RESULT audit_jump_head(const struct keyring *keyring, const struct store *sto
         return err;
     }
     head = (Quadhsm__AuditHead *)message;
-    known_unix_ms = later(known_unix_ms, time_of_block(keyring, store, head->block));
+    known_unix_ms = number_max(known_unix_ms, time_of_block(keyring, store, head->block));
     head->jump_to =
-        audit_jump_choose(later(head->event, head->jump_to), known_unix_ms, now_unix_ms);
+        audit_jump_choose(number_max(head->event, head->jump_to), known_unix_ms, now_unix_ms);
     *ret_head = head;
     return QH_OK;
 }

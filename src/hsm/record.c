@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/explain.h"
+#include "base/number.h"
 #include "base/secret.h"
 #include "crypto/core/seal.h"
 #include "wire/frame.h"
@@ -42,21 +43,8 @@ static struct record_key key_of_number(const char *prefix, uint64_t number)
 {
     uint8_t encoded[8];
 
-    for (unsigned i = 0; i < 8; i++) {
-        encoded[i] = (uint8_t)(number >> (56 - 8 * i));
-    }
+    number_put_big(encoded, sizeof encoded, number);
     return key_make(prefix, encoded, sizeof encoded);
-}
-
-/* The caller has checked that @key is long enough. */
-static uint64_t number_of_key(struct bytes key)
-{
-    uint64_t number = 0;
-
-    for (unsigned i = 0; i < 8; i++) {
-        number = number << 8 | key.base[2 + i];
-    }
-    return number;
 }
 
 struct record_key record_key_settings(void)
@@ -234,7 +222,7 @@ struct record_key record_key_older(enum hsm_role role, uint64_t first_event)
 
 uint64_t record_event_revision(struct bytes key)
 {
-    return key.size >= 10 ? number_of_key(key) : 0;
+    return key.size >= 10 ? number_get_big(key.base + 2, 8) : 0;
 }
 
 struct record_key record_prefix(const char *letter)
@@ -270,7 +258,7 @@ bool record_key_is_trash(struct bytes key, struct record_trash *ret_trash)
         key.base[1] != '/') {
         return false;
     }
-    ret_trash->until_unix_s = number_of_key(key);
+    ret_trash->until_unix_s = number_get_big(key.base + 2, 8);
     ret_trash->partition = key.base + 2 + UNTIL_SIZE + 1;
     ret_trash->object = destroyed ? ret_trash->partition + PARTITION_ID_SIZE + 1 : NULL;
     return true;

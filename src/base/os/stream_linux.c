@@ -6,13 +6,13 @@
 #include <limits.h>
 #include <poll.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/os/file.h"
 
 #define CHUNK_SIZE 65536u
@@ -22,14 +22,11 @@
 static int number_after(const char *path, const char *prefix)
 {
     size_t length = strlen(prefix);
-    char *end;
-    long number;
+    unsigned number;
 
-    if (strncmp(path, prefix, length) != 0 || path[length] < '0' || path[length] > '9') {
-        return -1;
-    }
-    number = strtol(path + length, &end, 10);
-    return *end == '\0' && number <= INT_MAX ? (int)number : -1;
+    return strncmp(path, prefix, length) == 0 && number_parse(path + length, 0, INT_MAX, &number)
+               ? (int)number
+               : -1;
 }
 
 int stream_descriptor(const char *path, int dash)

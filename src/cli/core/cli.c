@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/os/terminal.h"
 #include "base/paste.h"
+#include "base/role.h"
 #include "base/text.h"
 #include "cli/core/variables.h"
 #include "cli/term/password.h"
@@ -227,19 +228,12 @@ void cli_token_cleanup(struct quadhsm_token **token)
 
 const char *cli_role_word(int role)
 {
-    static const char *const words[] = {"", "so", "po", "co", "cu", "auditor", "monitor"};
-
-    return role >= 0 && role <= (int)QUADHSM__ROLE__ROLE_MONITOR ? words[role] : "";
+    return role_word((unsigned)role, "");
 }
 
 Quadhsm__Role cli_role_of(const char *word)
 {
-    int role = QUADHSM__ROLE__ROLE_MONITOR;
-
-    while (role > QUADHSM__ROLE__ROLE_NONE && strcmp(word, cli_role_word(role)) != 0) {
-        role--;
-    }
-    return (Quadhsm__Role)role;
+    return (Quadhsm__Role)role_by_word(word);
 }
 
 bool cli_role_is_of_partition(Quadhsm__Role role)
@@ -249,10 +243,10 @@ bool cli_role_is_of_partition(Quadhsm__Role role)
 
 const char *cli_role_name(int role)
 {
-    static const char *const names[] = {"nobody", "security officer", "po",     "co",
-                                        "cu",     "auditor",          "monitor"};
-
-    return role >= 0 && role <= (int)QUADHSM__ROLE__ROLE_MONITOR ? names[role] : "unknown role";
+    if (role == QUADHSM__ROLE__ROLE_SO) {
+        return "security officer";
+    }
+    return role_word((unsigned)role, role == QUADHSM__ROLE__ROLE_NONE ? "nobody" : "unknown role");
 }
 
 void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room)

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "base/text.h"
 #include "cli/keyfile/keyfile_private.h"
 
@@ -17,9 +18,7 @@ static uint32_t read_number(struct bytes_reader *reader)
 {
     struct bytes four = bytes_read_span(reader, 4);
 
-    return four.base == NULL ? 0
-                             : (uint32_t)four.base[0] << 24 | (uint32_t)four.base[1] << 16 |
-                                   (uint32_t)four.base[2] << 8 | four.base[3];
+    return four.base == NULL ? 0 : (uint32_t)number_get_big(four.base, 4);
 }
 
 static struct bytes read_string(struct bytes_reader *reader)

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/cryptoki.h"
+#include "base/number.h"
 #include "base/paste.h"
 #include "client/api/parameter_set.h"
 #include "crypto/key/curve.h"
@@ -135,17 +136,6 @@ void keyplan_add_public(struct attrlist *list, uint64_t key_type, const struct k
 
 /* ---- generating ---- */
 
-/* Parse a decimal number without sign or blanks. Returns 0 for any other text. */
-static unsigned bits_of(const char *text)
-{
-    unsigned bits = 0;
-
-    for (; *text >= '0' && *text <= '9' && bits < 100000; text++) {
-        bits = bits * 10 + (unsigned)(*text - '0');
-    }
-    return *text == '\0' ? bits : 0;
-}
-
 static void plan_pair(uint64_t mechanism, CK_KEY_TYPE key_type, struct keyplan *plan)
 {
     plan->mechanism.type = mechanism;
@@ -157,9 +147,9 @@ static void plan_pair(uint64_t mechanism, CK_KEY_TYPE key_type, struct keyplan *
 static QH_RESULT plan_rsa(const char *size, struct keyplan *plan, const char **ret_problem)
 {
     static const uint8_t exponent[] = {0x01, 0x00, 0x01};
-    unsigned bits = bits_of(size);
+    unsigned bits;
 
-    if (bits < 2048 || bits > 8192 || bits % 8 != 0) {
+    if (!number_parse(size, 2048, 8192, &bits) || bits % 8 != 0) {
         *ret_problem = "an RSA key has 2048 to 8192 bits: write rsa:2048, rsa:3072 or rsa:4096";
         return QH_EINVAL;
     }
@@ -211,9 +201,9 @@ static QH_RESULT plan_curve(const char *name, bool ec, struct keyplan *plan,
 
 static QH_RESULT plan_aes(const char *size, struct keyplan *plan, const char **ret_problem)
 {
-    unsigned bits = bits_of(size);
+    unsigned bits;
 
-    if (bits != 128 && bits != 192 && bits != 256) {
+    if (!number_parse(size, 128, 256, &bits) || bits % 64 != 0) {
         *ret_problem = "an AES key has 128, 192 or 256 bits: write aes:256";
         return QH_EINVAL;
     }
@@ -225,9 +215,9 @@ static QH_RESULT plan_aes(const char *size, struct keyplan *plan, const char **r
 
 static QH_RESULT plan_hmac(const char *size, struct keyplan *plan, const char **ret_problem)
 {
-    unsigned bits = bits_of(size);
+    unsigned bits;
 
-    if (bits < 128 || bits > 4096 || bits % 8 != 0) {
+    if (!number_parse(size, 128, 4096, &bits) || bits % 8 != 0) {
         *ret_problem = "an HMAC key has 128 to 4096 bits, in whole bytes: write hmac:256";
         return QH_EINVAL;
     }

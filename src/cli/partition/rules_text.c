@@ -2,11 +2,11 @@
 #include "cli/partition/rules_text.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/number.h"
 #include "crypto/mech/name.h"
 #include "hsm/rules_text.h"
 
@@ -27,9 +27,6 @@ static bool parse_choice(const struct rule *rule, const char *text, uint32_t *re
 
 static bool parse_limit(const struct rule *rule, const char *text, uint32_t *ret_value)
 {
-    char *end = NULL;
-    unsigned long number;
-
     if (strcmp(text, "none") == 0) {
         *ret_value = 0;
         return true;
@@ -37,9 +34,7 @@ static bool parse_limit(const struct rule *rule, const char *text, uint32_t *ret
     if (rule->kind == RULE_DURATION) {
         return duration_parse(text, ret_value) && *ret_value > 0;
     }
-    number = text[0] >= '0' && text[0] <= '9' ? strtoul(text, &end, 10) : 0;
-    *ret_value = (uint32_t)number;
-    return number > 0 && number <= UINT32_MAX && *end == '\0';
+    return number_parse(text, 1, UINT32_MAX, ret_value);
 }
 
 /* Read a list of names with commas between them. Repeated names count once. */

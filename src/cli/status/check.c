@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/number.h"
 #include "cli/status/check_values.h"
 #include "cli/status/faults.h"
 #include "cli/status/gather.h"
@@ -152,21 +153,13 @@ static void start_alarm(const struct output *output, unsigned timeout_s)
 /* Parse a pair of limits, such as "30,7". */
 static bool parse_pair(const char *text, struct verdict_pair *ret_pair)
 {
-    unsigned long numbers[2];
+    unsigned first, second;
 
-    for (unsigned i = 0; i < 2; i++) {
-        char *end;
-
-        if (text[0] < '0' || text[0] > '9') {
-            return false;
-        }
-        numbers[i] = strtoul(text, &end, 10);
-        if (numbers[i] > THRESHOLD_MAX || *end != (i == 0 ? ',' : '\0')) {
-            return false;
-        }
-        text = end + 1;
+    text = number_scan(text, THRESHOLD_MAX, &first);
+    if (text == NULL || *text != ',' || !number_parse(text + 1, 0, THRESHOLD_MAX, &second)) {
+        return false;
     }
-    *ret_pair = (struct verdict_pair){(unsigned)numbers[0], (unsigned)numbers[1]};
+    *ret_pair = (struct verdict_pair){first, second};
     return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/duration.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "cli/term/output.h"
 #include "cli/term/similar.h"
@@ -131,27 +132,6 @@ static enum qh_err refuse_option(const struct command *command, const char *text
 
 /* ---- parsing ---- */
 
-/* Accept only decimal digits. */
-static bool parse_number(const char *text, unsigned min, unsigned max, unsigned *ret_number)
-{
-    unsigned long number = 0;
-
-    if (text[0] == '\0') {
-        return false;
-    }
-    for (size_t i = 0; text[i] != '\0'; i++) {
-        if (text[i] < '0' || text[i] > '9' || number > max) {
-            return false;
-        }
-        number = number * 10 + (unsigned long)(text[i] - '0');
-    }
-    if (number < min || number > max) {
-        return false;
-    }
-    *ret_number = (unsigned)number;
-    return true;
-}
-
 static bool is_seconds(const struct option_spec *spec)
 {
     return strcmp(spec->argument, "SECONDS") == 0;
@@ -167,7 +147,7 @@ static bool parse_value(const struct option_spec *spec, const char *text, unsign
         *ret_number = seconds;
         return true;
     }
-    return parse_number(text, spec->min, spec->max, ret_number);
+    return number_parse(text, spec->min, spec->max, ret_number);
 }
 
 static bool given(const struct options *options, const struct option_spec *spec)

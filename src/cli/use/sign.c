@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "base/os/stream.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
@@ -161,12 +162,9 @@ enum form { FORM_RAW, FORM_HEX, FORM_BASE64 };
 /* Returns 0 for anything but a number in the range. */
 static size_t read_size(const char *text)
 {
-    uint64_t size = 0;
+    unsigned size;
 
-    for (; *text >= '0' && *text <= '9' && size <= RANDOM_TOTAL_SIZE_MAX; text++) {
-        size = 10 * size + (uint64_t)(*text - '0');
-    }
-    return *text == '\0' && size <= RANDOM_TOTAL_SIZE_MAX ? (size_t)size : 0;
+    return number_parse(text, 1, RANDOM_TOTAL_SIZE_MAX, &size) ? size : 0;
 }
 
 /* @text has room for twice the bytes and a zero byte, and for 5 characters in any case. */

@@ -8,6 +8,7 @@
  *   only the ping is answered   The node is slow, and gets a longer delay. If another node then
  *                               answers first, the node is stuck, and is avoided for a while. */
 #include "base/distance.h"
+#include "base/number.h"
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/ranking.h"
@@ -19,24 +20,14 @@
 #define LOOK_MIN_MS 20u
 #define LOOK_MAX_MS 100u
 
-static uint64_t earlier(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
-
-static uint64_t later(uint64_t left, uint64_t right)
-{
-    return left > right ? left : right;
-}
-
 static uint64_t ping_after_ms(unsigned delay_ms)
 {
-    return later(delay_ms / 2u, PING_MIN_MS);
+    return number_max(delay_ms / 2u, PING_MIN_MS);
 }
 
 static uint64_t look_after_ms(unsigned delay_ms)
 {
-    return earlier(later(delay_ms / 4u, LOOK_MIN_MS), LOOK_MAX_MS);
+    return number_min(number_max(delay_ms / 4u, LOOK_MIN_MS), LOOK_MAX_MS);
 }
 
 /* The detection of a fault, new connections and an election all take longer between far nodes. The
@@ -98,12 +89,12 @@ void call_plan(struct call *call, struct attempt *attempt)
 
     attempt->unsent_ms = begun_ms;
     attempt->late_at_ms = begun_ms + attempt->delays.silent_ms;
-    call->look_at_ms = begun_ms + earlier(ping_after_ms(delay_ms), look_after_ms(delay_ms));
+    call->look_at_ms = begun_ms + number_min(ping_after_ms(delay_ms), look_after_ms(delay_ms));
     if (attempt->next_by_ms != 0) {
         call->hedge_at_ms = attempt->next_by_ms;
     }
     if (call->work_ms > 0) {
-        call->hedge_at_ms = earlier(attempt->late_at_ms, begun_ms + ATTEMPT_WATCH_MS);
+        call->hedge_at_ms = number_min(attempt->late_at_ms, begun_ms + ATTEMPT_WATCH_MS);
     }
     if (call->work_ms > 0 && kind_is_bulky(call->request)) {
         call->look_at_ms = CALL_NEVER; /* on a slow line, a ping would wait behind the data */
@@ -123,11 +114,11 @@ static struct news consult(struct call *call, struct attempt *attempt,
     uint64_t begun_ms = attempt->begun_ns / 1000000u;
     struct news news;
 
-    attempt->size = later(attempt->size, attempt->exchange->size + signs->incoming_size);
+    attempt->size = number_max(attempt->size, attempt->exchange->size + signs->incoming_size);
     handle_lock(call->handle);
     call_time(call, attempt, !signs->sent);
     /* Costly work stays at a node that has recovered already. */
-    news.silent = health->silent_ms > later(begun_ms, signs->heard_ms) && !attempt->redial &&
+    news.silent = health->silent_ms > number_max(begun_ms, signs->heard_ms) && !attempt->redial &&
                   (call_is_quick(call) || health->state != HEALTH_UP);
     news.stuck = health->stuck[call->once].since_ms > begun_ms && call->kind != HEDGE_LOGIN;
     handle_unlock(call->handle);
@@ -161,7 +152,7 @@ static enum call_finding take_silence(struct call *call, struct attempt *attempt
     }
     handle_unlock(call->handle);
     close_all(unused, count);
-    attempt->late_at_ms = earlier(attempt->late_at_ms, now_ms);
+    attempt->late_at_ms = number_min(attempt->late_at_ms, now_ms);
     /* On a slow line, a second copy of much data would only delay the first. */
     return attempt->aged && attempt->size <= KIND_BULKY_SIZE ? CALL_FORGOTTEN : CALL_OVERDUE;
 }
@@ -187,7 +178,8 @@ static struct timers timers_of(const struct attempt *attempt,
         at.ping_ms = quiet_ms + ping_after_ms(delay_ms);
     } else {
         /* The ping gets its time even if this process has stood still. */
-        at.silent_ms = later(earlier(at.silent_ms, at.slow_ms), signs->pinged_ms + delay_ms / 3u);
+        at.silent_ms =
+            number_max(number_min(at.silent_ms, at.slow_ms), signs->pinged_ms + delay_ms / 3u);
         at.slow_ms = signs->heard ? at.slow_ms : at.silent_ms;
     }
     return at;
@@ -213,7 +205,7 @@ enum call_finding call_look(struct call *call, uint64_t now_ms)
     struct news news = consult(call, attempt, &signs);
     unsigned delay_ms =
         attempt->aged && !signs.heard ? attempt->delays.stale_ms : attempt->delays.silent_ms;
-    uint64_t quiet_ms = later(attempt->begun_ns / 1000000u, signs.heard_ms);
+    uint64_t quiet_ms = number_max(attempt->begun_ns / 1000000u, signs.heard_ms);
     struct timers at = timers_of(attempt, &signs, quiet_ms, delay_ms);
 
     if (!signs.sent) {
@@ -232,8 +224,8 @@ enum call_finding call_look(struct call *call, uint64_t now_ms)
         attempt->stuck = now_ms >= at.slow_ms && signs.heard;
         return !signs.heard && may_redial(call, attempt, now_ms) ? CALL_FORGOTTEN : CALL_OVERDUE;
     }
-    call->look_at_ms = earlier(earlier(at.silent_ms, at.slow_ms),
-                               earlier(at.ping_ms, now_ms + look_after_ms(delay_ms)));
+    call->look_at_ms = number_min(number_min(at.silent_ms, at.slow_ms),
+                                  number_min(at.ping_ms, now_ms + look_after_ms(delay_ms)));
     return CALL_ON_TIME;
 }
 

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/shield.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
@@ -111,11 +112,6 @@ static bool under_way(const struct prober *prober, uint64_t since_ms)
     return false;
 }
 
-static uint64_t earlier(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
-
 /* Without a probing thread, the call itself probes. It waits briefly for new probes and checks
  * those from earlier calls. The caller holds the lock, which is released meanwhile. */
 static void work_in_call(struct quadhsm *handle, uint64_t now_ms, uint64_t deadline_ms)
@@ -124,7 +120,7 @@ static void work_in_call(struct quadhsm *handle, uint64_t now_ms, uint64_t deadl
     uint64_t until_ms = now_ms;
 
     if (anything_due(handle, now_ms)) {
-        until_ms = earlier(deadline_ms, now_ms + PROBE_IN_CALL_MS);
+        until_ms = number_min(deadline_ms, now_ms + PROBE_IN_CALL_MS);
     } else if (!under_way(prober, 0)) {
         return;
     }
@@ -152,7 +148,7 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
         probe_start(handle);
     }
     if (never_probed(handle)) {
-        wait_for(handle, &wish, earlier(deadline_ms, now_ms + PROBE_FIRST_MS));
+        wait_for(handle, &wish, number_min(deadline_ms, now_ms + PROBE_FIRST_MS));
         wait_in_line(handle, now_ms, deadline_ms);
     } else if (!prober->running && !prober->busy) {
         work_in_call(handle, now_ms, deadline_ms);
@@ -160,7 +156,7 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
     /* A node that is cut off may lack keys, so the first calls wait for farther nodes. */
     if (!handle->served && deadline_ms > now_ms && ranking_any_cut_off(&handle->endpoints)) {
         wish.current = true;
-        wait_for(handle, &wish, now_ms + earlier((deadline_ms - now_ms) / 2u, PROBE_FIRST_MS));
+        wait_for(handle, &wish, now_ms + number_min((deadline_ms - now_ms) / 2u, PROBE_FIRST_MS));
     }
 }
 

@@ -3,30 +3,29 @@
 
 #include <string.h>
 
+#include "base/number.h"
 #include "gateway/azure/azure_operations.h"
 #include "gateway/cloud/proxy_key.h"
 #include "gateway/core/identity.h"
 
 #define PARAMETER "api-version="
-#define VERSION_DIGITS_MAX 9u
+#define VERSION_MAX 999999999u
 
 /* A wrapped key has no room for a version, so the identifier NAME-vN names one. */
 static bool read_key(struct proxy_call *call, struct bytes part)
 {
     const uint8_t *dash = memrchr(part.base, '-', part.size), *end = part.base + part.size;
-    uint32_t version = 0;
+    struct bytes digits;
+    uint64_t version;
 
-    if (dash == NULL || end - dash < 3 || end - dash > 2 + VERSION_DIGITS_MAX || dash[1] != 'v' ||
-        dash[2] == '0') {
+    if (dash == NULL || end - dash < 3 || dash[1] != 'v' || dash[2] == '0') {
         return false;
     }
-    for (const uint8_t *at = dash + 2; at < end; at++) {
-        if (*at < '0' || *at > '9') {
-            return false;
-        }
-        version = version * 10 + (uint32_t)(*at - '0');
+    digits = (struct bytes){dash + 2, (size_t)(end - dash - 2)};
+    if (!number_take(&digits, VERSION_MAX, &version) || digits.size > 0) {
+        return false;
     }
-    call->version = version;
+    call->version = (uint32_t)version;
     return proxy_key_name(call, (struct bytes){part.base, (size_t)(dash - part.base)});
 }
 

@@ -4,6 +4,7 @@
 #include <sodium.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "base/text.h"
 
 static const struct {
@@ -35,29 +36,13 @@ static size_t padding_of(size_t size)
     return (8 - size % 8) % 8;
 }
 
-static uint64_t load(const uint8_t *base, size_t size)
-{
-    uint64_t number = 0;
-
-    for (size_t i = 0; i < size; i++) {
-        number = number << 8 | base[i];
-    }
-    return number;
-}
-
-static void store(uint8_t *base, size_t size, uint64_t number)
-{
-    for (size_t i = 0; i < size; i++) {
-        base[i] = (uint8_t)(number >> 8 * (size - 1 - i));
-    }
-}
-
 /* ---- reading ---- */
 
 struct ttlv ttlv_head(const uint8_t head[TTLV_HEAD_SIZE])
 {
-    return (struct ttlv){
-        (uint32_t)load(head, 3), (enum ttlv_type)head[3], {NULL, (size_t)load(head + 4, 4)}};
+    return (struct ttlv){(uint32_t)number_get_big(head, 3),
+                         (enum ttlv_type)head[3],
+                         {NULL, (size_t)number_get_big(head + 4, 4)}};
 }
 
 static const char *take(struct bytes *rest, struct ttlv *ret_item)
@@ -85,7 +70,7 @@ static const char *take(struct bytes *rest, struct ttlv *ret_item)
                                    : size % types[item.type].unit != 0) {
         return "the length of an item does not fit its type";
     }
-    if (item.type == TTLV_BOOLEAN && load(item.value.base, size) > 1) {
+    if (item.type == TTLV_BOOLEAN && number_get_big(item.value.base, size) > 1) {
         return "a Boolean is neither 0 nor 1";
     }
     size += padding_of(size);
@@ -151,7 +136,7 @@ int64_t ttlv_number(struct ttlv item)
     if (!is_type(item.type) || item.value.size != types[item.type].size) {
         return 0;
     }
-    number = load(item.value.base, item.value.size);
+    number = number_get_big(item.value.base, item.value.size);
     return item.value.size == 4 && types[item.type].is_signed ? (int32_t)(uint32_t)number
                                                               : (int64_t)number;
 }
@@ -179,7 +164,7 @@ struct ttlv ttlv_of_number(uint32_t tag, enum ttlv_type type, int64_t number, ui
 {
     QH_ASSERT(is_type(type));
     QH_ASSERT(types[type].size != 0);
-    store(room, types[type].size, (uint64_t)number);
+    number_put_big(room, types[type].size, (uint64_t)number);
     return (struct ttlv){tag, type, {room, types[type].size}};
 }
 
@@ -188,9 +173,9 @@ void ttlv_put(struct ttlv_writer *writer, uint32_t tag, enum ttlv_type type, str
     static const uint8_t zeros[8];
     uint8_t head[TTLV_HEAD_SIZE];
 
-    store(head, 3, tag);
+    number_put_big(head, 3, tag);
     head[3] = (uint8_t)type;
-    store(head + 4, 4, value.size);
+    number_put_big(head + 4, 4, value.size);
     writer->failed = writer->failed || !wipe_append(&writer->buffer, head, sizeof head) ||
                      !wipe_append(&writer->buffer, value.base, value.size) ||
                      !wipe_append(&writer->buffer, zeros, padding_of(value.size));
@@ -217,7 +202,7 @@ size_t ttlv_open(struct ttlv_writer *writer, uint32_t tag)
 void ttlv_close(struct ttlv_writer *writer, size_t start)
 {
     if (!writer->failed) {
-        store(writer->buffer.base + start - 4, 4, writer->buffer.size - start);
+        number_put_big(writer->buffer.base + start - 4, 4, writer->buffer.size - start);
     }
 }
 

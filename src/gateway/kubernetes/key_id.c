@@ -4,8 +4,9 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
+
+#include "base/number.h"
 
 #define DIGITS "0123456789"
 #define OBJECT_LENGTH ((size_t)2 * QUADHSM_OBJECT_ID_SIZE)
@@ -22,25 +23,21 @@ void key_id_format(const char *name, const struct quadhsm_used *used, char ret_i
 bool key_id_version(const char *id, const char *name, uint32_t *ret_version)
 {
     size_t length = strlen(name);
-    const char *version, *object, *created;
-    unsigned long number;
+    const char *object, *created;
+    unsigned version;
 
     if (strncmp(id, name, length) != 0 || id[length] != ':') {
         return false;
     }
-    version = id + length + 1;
-    object = version + strspn(version, DIGITS);
-    if (*object++ != ':' || strspn(object, DIGITS "abcdef") != OBJECT_LENGTH) {
+    object = number_scan(id + length + 1, QUADHSM_VERSIONS_MAX, &version);
+    if (object == NULL || version == 0 || *object++ != ':' ||
+        strspn(object, DIGITS "abcdef") != OBJECT_LENGTH) {
         return false;
     }
     created = object + OBJECT_LENGTH;
     if (*created++ != ':' || *created == '\0' || created[strspn(created, DIGITS)] != '\0') {
         return false;
     }
-    number = strtoul(version, NULL, 10);
-    if (number == 0 || number > QUADHSM_VERSIONS_MAX) {
-        return false;
-    }
-    *ret_version = (uint32_t)number;
+    *ret_version = version;
     return true;
 }

@@ -8,6 +8,7 @@
 
 #include "base/base64.h"
 #include "base/duration.h"
+#include "base/number.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/transit/flat.h"
 
@@ -100,30 +101,13 @@ const char *field_text(struct call *call, const json_t *object, const char *name
     return json_is_string(value) ? json_string_value(value) : missing;
 }
 
-/* Read the digits at the start of @text. Returns what follows them, or NULL. */
-static const char *read_digits(const char *text, uint32_t *ret_number)
-{
-    const char *at = text;
-    uint64_t number = 0;
-
-    for (; *at >= '0' && *at <= '9' && number <= UINT32_MAX; at++) {
-        number = number * 10 + (uint64_t)(*at - '0');
-    }
-    if (at == text || number > UINT32_MAX) {
-        return NULL;
-    }
-    *ret_number = (uint32_t)number;
-    return at;
-}
-
 static bool as_number(const json_t *value, uint32_t *ret_number)
 {
     const char *text = json_string_value(value);
     json_int_t number = json_integer_value(value);
 
     if (text != NULL) {
-        text = read_digits(text[0] != '\0' ? text : "0", ret_number);
-        return text != NULL && *text == '\0';
+        return number_parse(text[0] != '\0' ? text : "0", 0, UINT32_MAX, ret_number);
     }
     *ret_number = (uint32_t)number;
     return json_is_integer(value) && number >= 0 && number <= UINT32_MAX;
@@ -205,8 +189,9 @@ struct field_data field_versioned(struct call *call, const json_t *object, const
         (void)call_fail(call, 400, "missing %s", name);
         return (struct field_data){0};
     }
-    text = strncmp(text, PREFIX, strlen(PREFIX)) == 0 ? read_digits(text + strlen(PREFIX), &version)
-                                                      : NULL;
+    text = strncmp(text, PREFIX, strlen(PREFIX)) == 0
+               ? number_scan(text + strlen(PREFIX), UINT32_MAX, &version)
+               : NULL;
     if (text == NULL || *text != ':') {
         (void)call_fail(call, 400, "invalid %s: it must begin like " PREFIX "1:", name);
         return (struct field_data){0};

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "base/version.h"
 #include "gateway/cloud/proxy.h"
 #include "gateway/cloud/proxy_key.h"
@@ -200,15 +201,10 @@ static void run_encrypt(struct proxy_call *call)
 /* Returns 0 unless this gateway can have made the metadata. */
 static uint32_t version_in(struct bytes metadata)
 {
-    uint32_t version = 0;
-
     if (metadata.size != METADATA_SIZE || metadata.base[0] != METADATA_FORM) {
         return 0;
     }
-    for (size_t i = 1; i < METADATA_SIZE; i++) {
-        version = version << 8 | metadata.base[i];
-    }
-    return version;
+    return (uint32_t)number_get_big(metadata.base + 1, METADATA_SIZE - 1);
 }
 
 /* If the name exists, a missing version is a fault of the ciphertext. */

@@ -5,17 +5,8 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/role.h"
 #include "node/request/node.h"
-
-const char *asker_role_name(unsigned role)
-{
-    static const char *const names[HSM_ROLES] = {
-        [HSM_ROLE_NONE] = "none",      [HSM_ROLE_SO] = "so", [HSM_ROLE_PO] = "po",
-        [HSM_ROLE_CO] = "co",          [HSM_ROLE_CU] = "cu", [HSM_ROLE_AUDITOR] = "auditor",
-        [HSM_ROLE_MONITOR] = "monitor"};
-
-    return names[role < HSM_ROLES ? role : HSM_ROLE_NONE];
-}
 
 static uint64_t raft_id_of(const struct node *node)
 {
@@ -56,9 +47,9 @@ void asker_describe(const struct request *request, struct approval_text *text)
     if (!sodium_is_zero(request->ticket.user, USER_ID_SIZE)) {
         approval_text_add(text, ", user %s (id ", request->user_name);
         approval_text_hex(text, (struct bytes){request->ticket.user, USER_ID_SIZE});
-        approval_text_add(text, ") as %s", asker_role_name(request->ticket.role));
+        approval_text_add(text, ") as %s", role_word(request->ticket.role, "none"));
     } else if (request->ticket.role != HSM_ROLE_NONE) {
         approval_text_add(text, ", with the shared login of %s",
-                          asker_role_name(request->ticket.role));
+                          role_word(request->ticket.role, "none"));
     }
 }

@@ -14,7 +14,5 @@
 void asker_id(const struct request *request, uint8_t ret_id[ASKER_ID_SIZE]);
 /* The same for officers: client admin (id ...), user anna (id ...) as so */
 void asker_describe(const struct request *request, struct approval_text *text);
-/* "so", "po" and so on. */
-const char *asker_role_name(unsigned role);
 
 #endif

@@ -2,6 +2,7 @@
 #include "node/approval/sentence_private.h"
 
 #include "base/cryptoki.h"
+#include "base/role.h"
 #include "hsm/object_origin.h"
 #include "node/approval/asker.h"
 #include "node/approval/need.h"
@@ -95,7 +96,7 @@ void phrase_client(struct draft *draft, const char *name)
 
 void phrase_role(struct draft *draft, unsigned role)
 {
-    SAY(draft, "the role %s", asker_role_name(role));
+    SAY(draft, "the role %s", role_word(role, "none"));
     if (!hsm_role_is_of_cluster((enum hsm_role)role) &&
         draft->message->partition.len == PARTITION_ID_SIZE) {
         SAY(draft, " of ");

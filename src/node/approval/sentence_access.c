@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/role.h"
 #include "node/approval/asker.h"
 #include "wire/frame.h"
 
@@ -256,7 +257,7 @@ static void say_roles(struct draft *draft, unsigned roles)
 
     for (unsigned role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
         if ((roles & (1u << role)) != 0) {
-            SAY(draft, "%s%s", between, asker_role_name(role));
+            SAY(draft, "%s%s", between, role_word(role, "none"));
             between = "+";
         }
     }

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/cryptoki.h"
 #include "base/log.h"
+#include "base/role.h"
 #include "node/audit/details.h"
 #include "node/audit/recovery.h"
 #include "node/audit/retention.h"
@@ -292,7 +293,6 @@ static void tell(const struct request *request)
 
 void audit_event_log(const struct request *request)
 {
-    static const char *const roles[] = {"none", "so", "po", "co", "cu", "auditor", "monitor"};
     const Quadhsm__Response *response = request->response;
     const ProtobufCBinaryData *id = &request->message->partition;
     const struct directory_partition *partition = NULL;
@@ -315,7 +315,7 @@ void audit_event_log(const struct request *request)
              response->error == 0 ? "done" : err_message((enum qh_err)response->error),
              operation_find(request->message->op_case)->name,
              request->client_name[0] != '\0' ? request->client_name : "none",
-             roles[request->ticket.role], name, details[0] != '\0' ? " " : "", details);
+             role_word(request->ticket.role, "none"), name, details[0] != '\0' ? " " : "", details);
     if (request->node->tell != NULL) {
         tell(request);
     }

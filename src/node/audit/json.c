@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/err.h"
+#include "base/role.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -102,7 +103,6 @@ static void put_use(struct text *line, const Quadhsm__AuditEvent *event)
 size_t audit_json_line(const Quadhsm__AuditEvent *event, const char *node,
                        char ret_line[AUDIT_JSON_ROOM])
 {
-    static const char *const roles[] = {"", "so", "po", "co", "cu", "auditor", "monitor"};
     struct text line = text_begin(ret_line, AUDIT_JSON_ROOM, "");
 
     put_time(&line, event->unix_ms);
@@ -114,8 +114,7 @@ size_t audit_json_line(const Quadhsm__AuditEvent *event, const char *node,
     put_string(&line, "result",
                event->error == 0 ? "done" : err_message((enum qh_err)event->error));
     put_string(&line, "client", event->client);
-    put_string(&line, "role",
-               event->role < sizeof roles / sizeof roles[0] ? roles[event->role] : "");
+    put_string(&line, "role", role_word(event->role, ""));
     put_string(&line, "user", event->user);
     put_string(&line, "partition", event->partition_name);
     put_string(&line, "details", event->details);

@@ -2,12 +2,8 @@
 #include "node/jobs/grace.h"
 
 #include "base/clocks.h"
+#include "base/number.h"
 #include "hsm/record.h"
-
-static uint64_t lower(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 struct search {
     uint64_t until_unix_s, revision;
@@ -40,16 +36,16 @@ static bool has_records(const struct store *store, uint64_t until_unix_s, uint64
 static void watch_clock(struct grace *grace, uint64_t unix_ms, uint64_t now_ms, uint32_t grace_s)
 {
     int64_t offset_ms = (int64_t)(unix_ms - now_ms), step_ms = offset_ms - grace->offset_ms;
-    uint64_t now_s = unix_ms / 1000, overdue_s = now_s - lower(now_s, GRACE_LATE_S);
+    uint64_t now_s = unix_ms / 1000, overdue_s = now_s - number_min(now_s, GRACE_LATE_S);
 
     if (grace->now_unix_s == 0 || (!clocks_agree(step_ms) && step_ms < 0)) {
         grace->offset_ms = offset_ms;
         grace->overdue_unix_s = now_s;
-        grace->hold.until_unix_s = lower(grace->hold.until_unix_s, now_s);
+        grace->hold.until_unix_s = number_min(grace->hold.until_unix_s, now_s);
     } else if (!clocks_agree(step_ms)) {
         grace->offset_ms = offset_ms;
         /* A jump to just before the end of a period also takes the owner's time away. */
-        overdue_s = now_s + lower((uint64_t)step_ms / 1000, grace_s);
+        overdue_s = now_s + number_min((uint64_t)step_ms / 1000, grace_s);
     }
     if (overdue_s > grace->overdue_unix_s) {
         grace->overdue_unix_s = overdue_s;
@@ -67,8 +63,9 @@ void grace_watch(struct grace *grace, const struct store *store, uint64_t unix_m
     if (hold->revision != 0) {
         uint64_t until_unix_s;
 
-        hold->left_s = grace_s - (uint32_t)lower((now_ms - hold->began_ms) / 1000, grace_s);
-        until_unix_s = lower(hold->until_unix_s, hold->left_s > 0 ? UINT64_MAX : grace->now_unix_s);
+        hold->left_s = grace_s - (uint32_t)number_min((now_ms - hold->began_ms) / 1000, grace_s);
+        until_unix_s =
+            number_min(hold->until_unix_s, hold->left_s > 0 ? UINT64_MAX : grace->now_unix_s);
         if (has_records(store, until_unix_s, hold->revision)) {
             return;
         }

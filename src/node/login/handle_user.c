@@ -4,9 +4,9 @@
 
 #include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/explain.h"
+#include "base/role.h"
 #include "crypto/core/signer.h"
 #include "crypto/pki/pki.h"
 #include "node/login/handlers.h"
@@ -29,20 +29,9 @@ static const uint8_t *partition_of(const struct request *request)
 }
 
 /* A user cannot have a role's name, because PKCS#11 applications give either in the same place. */
-static bool is_role(const char *name)
-{
-    static const char *const roles[] = {"so", "po", "co", "cu", "auditor", "monitor"};
-    bool found = false;
-
-    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++) {
-        found = found || strcmp(name, roles[i]) == 0;
-    }
-    return found;
-}
-
 static bool is_name(const char *name)
 {
-    return pki_client_name_valid(name) && !is_role(name);
+    return pki_client_name_valid(name) && role_by_word(name) == 0;
 }
 
 /* ---- permission ---- */

@@ -1,12 +1,9 @@
 /* Writes the metrics of partitions: their objects and their failed logins. A witness and a locked
  * node know no partitions. */
 #include "base/clock.h"
+#include "base/role.h"
 #include "hsm/logins.h"
 #include "node/metrics/show.h"
-
-static const char *const role_names[HSM_ROLES] = {
-    [HSM_ROLE_SO] = "so", [HSM_ROLE_PO] = "po",           [HSM_ROLE_CO] = "co",
-    [HSM_ROLE_CU] = "cu", [HSM_ROLE_AUDITOR] = "auditor", [HSM_ROLE_MONITOR] = "monitor"};
 
 /* The credentials of a role, or of one of its users. */
 struct holder {
@@ -66,7 +63,7 @@ static void show_roles(const struct show *show, const struct directory *director
             if (partition->roles[role].verifier[0] != '\0') {
                 holder = holder_of(partition, (enum hsm_role)role, &partition->roles[role]);
                 promtext_value(show->text, figure(&holder, now_ms), "partition", partition->name,
-                               "role", role_names[role], NULL);
+                               "role", role_word(role, ""), NULL);
             }
         }
     }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "crypto/core/seal.h"
 
 void usage_list_name(uint64_t number, char ret_name[USAGE_NAME_ROOM])
@@ -23,13 +24,6 @@ static bool read_name(const char *name, uint64_t *ret_number)
     usage_list_name(number, same);
     *ret_number = number;
     return number > 0 && strcmp(name, same) == 0;
-}
-
-static int compare(const void *left, const void *right)
-{
-    uint64_t a = *(const uint64_t *)left, b = *(const uint64_t *)right;
-
-    return a < b ? -1 : a > b;
 }
 
 QH_RESULT usage_list_read(const char *folder, struct usage_list *ret_list)
@@ -62,7 +56,7 @@ QH_RESULT usage_list_read(const char *folder, struct usage_list *ret_list)
     }
     (void)closedir(stream);
     if (list.count > 0) {
-        qsort(list.numbers, list.count, sizeof *list.numbers, compare);
+        qsort(list.numbers, list.count, sizeof *list.numbers, number_compare);
     }
     *ret_list = list;
     return QH_OK;
