@@ -2,8 +2,9 @@
 #include "raft-glue/net/listener.h"
 
 #include <errno.h>
-#include <netinet/in.h>
 #include <unistd.h>
+
+#include "base/os/ip_socket.h"
 
 #define ACCEPT_MAX 16u /* connections at a time, so that other handles of the loop get a turn */
 
@@ -60,36 +61,14 @@ static void on_ready(uv_poll_t *poll, int status, int events)
     }
 }
 
-static int open_socket(const struct sockaddr *address, socklen_t size, int backlog, int *ret_fd)
-{
-    int fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int on = 1, off = 0;
-
-    if (fd < 0) {
-        return uv_translate_sys_error(errno);
-    }
-    if (address->sa_family == AF_INET6) { /* "::" is any address of either family */
-        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-    }
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-        bind(fd, address, size) != 0 || listen(fd, backlog) != 0) {
-        int error = uv_translate_sys_error(errno);
-
-        (void)close(fd);
-        return error;
-    }
-    *ret_fd = fd;
-    return 0;
-}
-
 int listener_open(struct listener *listener, const struct sockaddr *address, socklen_t size,
                   int backlog)
 {
-    int fd = -1;
-    int rv = open_socket(address, size, backlog, &fd);
+    int fd = ip_socket_listen(address, size, backlog, IP_SOCKET_BOTH_FAMILIES);
+    int rv;
 
-    if (rv != 0) {
-        return rv;
+    if (fd < 0) {
+        return uv_translate_sys_error(errno);
     }
     rv = uv_poll_init(listener->retry.loop, &listener->poll, fd);
     if (rv != 0) {

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "crypto/pki/dates.h"
+#include "crypto/pki/parse.h"
 #include "raft-glue/disk/identity.h"
 
 /* ALPN names: the channel, then a format version. */
@@ -56,17 +57,6 @@ static enum qh_err log_file_error(const char *what, const char *file)
     tls_error_text(NULL, text, sizeof text);
     log_error("cannot use the %s: %s file=%s", what, text, file);
     return QH_ETLS;
-}
-
-/* A key that is protected by a password is an error. OpenSSL must not ask for the password on the
- * terminal. */
-static int refuse_password(char *buffer, int size, int writing, void *data)
-{
-    (void)buffer;
-    (void)size;
-    (void)writing;
-    (void)data;
-    return -1;
 }
 
 /* The format version in the ALPN name @name, or 0 if the name is not one of ours. */
@@ -126,7 +116,7 @@ static int select_protocol(SSL *ssl, const unsigned char **ret_name, unsigned ch
  * certificate. */
 static int restrict_context(SSL_CTX *context, uintptr_t format)
 {
-    SSL_CTX_set_default_passwd_cb(context, refuse_password);
+    SSL_CTX_set_default_passwd_cb(context, pki_refuse_password);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                        pki_dates_verify);
     (void)SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -418,24 +408,11 @@ const char *tls_session_group(SSL *ssl)
     return name != NULL ? name : "unknown";
 }
 
-/* Several common names are refused, because it would not be clear which one counts. */
 static QH_RESULT subject_name(const X509_NAME *subject, char ret_name[NODE_NAME_LENGTH_MAX + 1])
 {
-    int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    const ASN1_STRING *value;
     char name[NODE_NAME_LENGTH_MAX + 1] = {0};
-    int length;
 
-    if (at < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0) {
-        return QH_EPEER;
-    }
-    value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
-    length = ASN1_STRING_length(value);
-    if (length < 1 || length > (int)NODE_NAME_LENGTH_MAX) {
-        return QH_EPEER;
-    }
-    memcpy(name, ASN1_STRING_get0_data(value), (size_t)length);
-    if (strlen(name) != (size_t)length || !identity_name_valid(name)) {
+    if (!pki_common_name(subject, name, sizeof name) || !identity_name_valid(name)) {
         return QH_EPEER;
     }
     memcpy(ret_name, name, sizeof name);

@@ -55,6 +55,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/pki/dates.h \
 	src/crypto/pki/lineage.c src/crypto/pki/lineage.h \
 	src/crypto/pki/loopback.c \
+	src/crypto/pki/parse.h \
 	src/crypto/pki/pem.c \
 	src/crypto/pki/pki.c src/crypto/pki/pki.h \
 	src/crypto/pki/pki_private.h \

@@ -14,10 +14,12 @@
 #include "base/clock.h"
 #include "base/host.h"
 #include "base/number.h"
+#include "base/os/ip_socket.h"
 
-#define CONNECT_S 2    /* for each step of TCP and TLS */
-#define ANSWER_S 20    /* longer than a gateway waits for a change by default */
-#define AWAY_MS 10000u /* at another gateway than the thread's own */
+#define CONNECT_MS 2000u  /* for each step of TCP and TLS */
+#define ANSWER_MS 20000u  /* longer than a gateway waits for a change by default */
+#define AWAY_MS 10000u    /* at another gateway than the thread's own */
+#define ADDRESSES_MAX 16u /* of one name */
 
 /* ---- addresses ---- */
 
@@ -25,11 +27,9 @@ static bool parse_address(const char *text, size_t length, struct remote_address
 {
     const char *colon = memrchr(text, ':', length);
     size_t host_length = colon != NULL ? (size_t)(colon - text) : 0;
-    size_t port_length = length - host_length - 1;
     unsigned port;
 
-    if (host_length == 0 || port_length >= sizeof ret_address->port ||
-        number_scan(colon + 1, UINT16_MAX, &port) != text + length) {
+    if (host_length == 0 || number_scan(colon + 1, UINT16_MAX, &port) != text + length) {
         return false;
     }
     if (host_length > 2 && text[0] == '[' && text[host_length - 1] == ']') {
@@ -41,9 +41,8 @@ static bool parse_address(const char *text, size_t length, struct remote_address
     if (host_length >= sizeof ret_address->host || port == 0) {
         return false;
     }
-    *ret_address = (struct remote_address){.host = ""};
+    *ret_address = (struct remote_address){.port = (uint16_t)port};
     memcpy(ret_address->host, text, host_length);
-    memcpy(ret_address->port, colon + 1, port_length);
     return true;
 }
 
@@ -78,40 +77,23 @@ static const char *tls_reason(const SSL *ssl)
     return reason != NULL ? reason : "no answer";
 }
 
-static void set_patience(int fd, time_t seconds)
-{
-    const struct timeval time = {.tv_sec = seconds};
-
-    (void)setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &time, sizeof time); /* also limits connect() */
-    (void)setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &time, sizeof time);
-}
-
 /* Returns a socket, or -1 with *ret_why. */
 static int dial(const struct remote_address *address, const char **ret_why)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-    struct addrinfo *list = NULL;
-    int fd = -1, error = getaddrinfo(address->host, address->port, &hints, &list);
+    struct socket_address found[ADDRESSES_MAX];
+    unsigned count = 0;
+    int fd = -1;
 
-    if (error != 0) {
-        *ret_why = gai_strerror(error);
-        return -1;
+    *ret_why = socket_look_up(address->host, ADDRESSES_MAX, found, &count);
+    for (unsigned i = 0; i < count && fd < 0; i++) {
+        const struct socket_address one = socket_address_with_port(&found[i], address->port);
+
+        fd = ip_socket_connect(&one, "", CONNECT_MS);
+        *ret_why = strerror(errno);
     }
-    for (const struct addrinfo *at = list; at != NULL && fd < 0; at = at->ai_next) {
-        fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        if (fd >= 0) {
-            set_patience(fd, CONNECT_S);
-            (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-        }
-        if (fd < 0 || connect(fd, at->ai_addr, at->ai_addrlen) != 0) {
-            *ret_why = strerror(errno == EINPROGRESS ? ETIMEDOUT : errno);
-            if (fd >= 0) {
-                (void)close(fd);
-            }
-            fd = -1;
-        }
+    if (fd >= 0) {
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
     }
-    freeaddrinfo(list);
     return fd;
 }
 
@@ -120,7 +102,7 @@ static void move_on(struct remote *remote, const char *why)
     const struct remote_address *address = &remote->addresses[remote->at];
     char text[sizeof remote->why];
 
-    (void)snprintf(text, sizeof text, "%s, port %s: %.200s", address->host, address->port, why);
+    (void)snprintf(text, sizeof text, "%s, port %u: %.200s", address->host, address->port, why);
     memcpy(remote->why, text, sizeof text);
     remote->at = (remote->at + 1) % remote->count;
 }
@@ -146,14 +128,14 @@ static bool is_on_this_host(int fd)
 static void try_gateway(struct remote *remote)
 {
     struct remote_address *address = &remote->addresses[remote->at];
-    const char *why = "it has no address";
+    const char *why;
     int fd = dial(address, &why);
     SSL *ssl = fd >= 0 ? SSL_new(remote->tls) : NULL;
 
     if (ssl != NULL && SSL_set_fd(ssl, fd) == 1 && SSL_set1_host(ssl, address->host) == 1 &&
         (!host_is_name(address->host) || SSL_set_tlsext_host_name(ssl, address->host) == 1) &&
         SSL_connect(ssl) == 1) {
-        set_patience(fd, ANSWER_S);
+        ip_socket_limit(fd, ANSWER_MS, ANSWER_MS);
         remote->ssl = ssl;
         remote->access.far = !is_on_this_host(fd);
         remote->connected_ms = clock_monotonic_ms();

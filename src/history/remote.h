@@ -20,7 +20,8 @@ struct remote {
     struct access access; /* first */
     struct record *record;
     struct remote_address {
-        char host[REMOTE_HOST_ROOM], port[6];
+        char host[REMOTE_HOST_ROOM];
+        uint16_t port;
     } addresses[RUN_GATEWAYS_MAX];
     unsigned count;
     unsigned home, at; /* the thread's own gateway, and the one that it uses or tries next */

@@ -16,6 +16,7 @@
 #include "client/core/guest.h"
 #include "client/net/tls_files.h"
 #include "crypto/pki/dates.h"
+#include "crypto/pki/parse.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
 #include "wire/frame.h"
@@ -361,25 +362,12 @@ bool client_tls_node_name_valid(const char *name)
     return length > 0 && length <= NODE_NAME_LENGTH_MAX && strspn(name, allowed) == length;
 }
 
-/* Refuse a subject with several common names, because it is ambiguous. */
 static QH_RESULT subject_name(const X509_NAME *subject, char ret_node[NODE_NAME_LENGTH_MAX + 1])
 {
-    int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    const ASN1_STRING *value;
     char name[NODE_NAME_LENGTH_MAX + 1] = {0};
-    int length;
 
-    if (at < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0 ||
-        pki_is_witness(subject)) {
-        return QH_EPEER;
-    }
-    value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
-    length = ASN1_STRING_length(value);
-    if (length < 1 || length > (int)NODE_NAME_LENGTH_MAX) {
-        return QH_EPEER;
-    }
-    memcpy(name, ASN1_STRING_get0_data(value), (size_t)length);
-    if (strlen(name) != (size_t)length || !client_tls_node_name_valid(name)) {
+    if (pki_is_witness(subject) || !pki_common_name(subject, name, sizeof name) ||
+        !client_tls_node_name_valid(name)) {
         return QH_EPEER;
     }
     memcpy(ret_node, name, sizeof name);

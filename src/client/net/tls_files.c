@@ -11,6 +11,7 @@
 #include "base/os/pipe.h"
 #include "base/text.h"
 #include "client/core/guest.h"
+#include "crypto/pki/parse.h"
 
 #define DER_SEQUENCE 0x30
 
@@ -21,20 +22,10 @@ struct file_kind {
     const char *command; /* of openssl(1), for a conversion */
 };
 
-/* Fail on an encrypted key instead of prompting on the terminal. */
-static int refuse_password(char *buffer, int size, int writing, void *data)
-{
-    (void)buffer;
-    (void)size;
-    (void)writing;
-    (void)data;
-    return -1;
-}
-
 static bool use_authorities(SSL_CTX *context, BIO *pem)
 {
     STACK_OF(X509_INFO) *all =
-        PEM_X509_INFO_read_bio_ex(pem, NULL, refuse_password, NULL, guest_library(), NULL);
+        PEM_X509_INFO_read_bio_ex(pem, NULL, pki_refuse_password, NULL, guest_library(), NULL);
     X509_STORE *store = SSL_CTX_get_cert_store(context);
     bool any = false, good = true;
 
@@ -53,7 +44,7 @@ static X509 *next_certificate(BIO *pem)
     X509 *certificate = X509_new_ex(guest_library(), NULL);
 
     if (certificate != NULL &&
-        PEM_read_bio_X509_AUX(pem, &certificate, refuse_password, NULL) == NULL) {
+        PEM_read_bio_X509_AUX(pem, &certificate, pki_refuse_password, NULL) == NULL) {
         X509_free(certificate);
         return NULL;
     }
@@ -77,7 +68,7 @@ static bool use_chain(SSL_CTX *context, BIO *pem)
 static bool use_key(SSL_CTX *context, BIO *pem)
 {
     EVP_PKEY *key =
-        PEM_read_bio_PrivateKey_ex(pem, NULL, refuse_password, NULL, guest_library(), NULL);
+        PEM_read_bio_PrivateKey_ex(pem, NULL, pki_refuse_password, NULL, guest_library(), NULL);
     bool good = key != NULL &&
                 X509_check_private_key(SSL_CTX_get0_certificate(context), key) == 1 &&
                 SSL_CTX_use_PrivateKey(context, key) == 1;

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/base64.h"
+#include "crypto/pki/parse.h"
 #include "crypto/pki/pki_private.h"
 
 #define PEM_LINE_SIZE 48u /* bytes, which are 64 characters */
@@ -131,21 +132,11 @@ QH_RESULT pki_cert_from_pem(struct bytes pem, struct buffer *ret_cert)
     return QH_OK;
 }
 
-/* Fail on an encrypted key instead of prompting on the terminal. */
-static int refuse_password(char *buffer, int size, int writing, void *data)
-{
-    (void)buffer;
-    (void)size;
-    (void)writing;
-    (void)data;
-    return -1;
-}
-
 QH_RESULT pki_key_from_pem(struct bytes pem, struct secret **ret_key)
 {
     BIO *file = pem.size <= INT_MAX ? BIO_new_mem_buf(pem.base, (int)pem.size) : NULL;
     EVP_PKEY *key =
-        file != NULL ? PEM_read_bio_PrivateKey(file, NULL, refuse_password, NULL) : NULL;
+        file != NULL ? PEM_read_bio_PrivateKey(file, NULL, pki_refuse_password, NULL) : NULL;
     enum qh_err err = key != NULL ? pki_key_to_secret(key, ret_key) : QH_EMALFORMED;
 
     EVP_PKEY_free(key);
@@ -160,7 +151,7 @@ QH_RESULT pki_request_from_file(struct bytes file, struct buffer *ret_csr)
     BIO *text =
         file.size <= PKI_DER_SIZE_MAX * 2u ? BIO_new_mem_buf(file.base, (int)file.size) : NULL;
     X509_REQ *request =
-        text != NULL ? PEM_read_bio_X509_REQ(text, NULL, refuse_password, NULL) : NULL;
+        text != NULL ? PEM_read_bio_X509_REQ(text, NULL, pki_refuse_password, NULL) : NULL;
     enum qh_err err = QH_EMALFORMED;
     unsigned char *der = NULL;
     int size;

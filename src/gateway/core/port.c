@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/os/ip_socket.h"
 #include "gateway/core/identity.h"
 #include "gateway/core/share.h"
 #include "gateway/core/stats.h"
@@ -280,29 +281,16 @@ static void on_connection(uv_poll_t *poll, int status, int events)
 static int listen_at(const struct config_address *address)
 {
     union {
-        struct sockaddr any;
         struct sockaddr_in four;
         struct sockaddr_in6 six;
     } local;
     bool four = uv_ip4_addr(address->host, address->port, &local.four) == 0;
-    const int on = 1;
-    int fd;
 
     if (!four && uv_ip6_addr(address->host, address->port, &local.six) != 0) {
         errno = EINVAL;
         return -1;
     }
-    fd = socket(local.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-                    bind(fd, &local.any, four ? sizeof local.four : sizeof local.six) != 0 ||
-                    listen(fd, SOMAXCONN) != 0)) {
-        int errnum = errno;
-
-        (void)close(fd);
-        errno = errnum;
-        return -1;
-    }
-    return fd;
+    return ip_socket_listen(&local, four ? sizeof local.four : sizeof local.six, SOMAXCONN, 0);
 }
 
 /* Callers must not take the descriptors that the library needs for the nodes. */

@@ -13,13 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #include <sodium.h>
 
 #include "base/clock.h"
 #include "base/distance.h"
+#include "base/os/ip_socket.h"
 #include "base/os/thread.h"
 #include "base/resolver.h"
 #include "base/text.h"
@@ -44,63 +44,10 @@ struct attempt {
 
 /* ---- connecting ---- */
 
-static int bind_source(int fd, const char *text, const struct socket_address *address)
-{
-    struct socket_address source;
-
-    if (!socket_address_parse(text, 0, &source) ||
-        socket_address_is_ipv6(&source) != socket_address_is_ipv6(address)) {
-        return 0;
-    }
-    return bind(fd, (const struct sockaddr *)source.opaque, source.size);
-}
-
-static void limit_socket(int fd, int option, unsigned timeout_ms)
-{
-    const struct timeval limit = {.tv_sec = timeout_ms / 1000,
-                                  .tv_usec = timeout_ms % 1000 * 1000L};
-
-    (void)setsockopt(fd, SOL_SOCKET, option, &limit, sizeof limit);
-}
-
-/* A call on a socket with a time limit ends with EINTR when the process was stopped and continues,
- * also without a signal handler. */
-static int connect_patiently(int fd, const struct socket_address *address)
-{
-    int rv;
-
-    do {
-        rv = connect(fd, (const struct sockaddr *)address->opaque, address->size);
-    } while (rv != 0 && errno == EINTR);
-    return rv;
-}
-
-/* The same for a call of OpenSSL that has returned @rv. Such a call must be repeated. */
+/* A call of OpenSSL that has returned @rv must be repeated if the process was stopped in it. */
 static bool was_interrupted(const SSL *ssl, int rv)
 {
     return rv <= 0 && errno == EINTR && (SSL_want_read(ssl) || SSL_want_write(ssl));
-}
-
-static int connect_one(const struct attempt *attempt, const struct socket_address *address,
-                       unsigned connect_ms)
-{
-    int fd =
-        socket(socket_address_is_ipv6(address) ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-
-    if (fd < 0) {
-        return -1;
-    }
-    limit_socket(fd, SO_SNDTIMEO, connect_ms); /* also limits connect() */
-    if (bind_source(fd, attempt->source, address) != 0 || connect_patiently(fd, address) != 0) {
-        int error = errno;
-
-        (void)close(fd);
-        errno = error;
-        return -1;
-    }
-    limit_socket(fd, SO_SNDTIMEO, attempt->timeout_ms);
-    limit_socket(fd, SO_RCVTIMEO, attempt->timeout_ms);
-    return fd;
 }
 
 /* Connect to one of the known addresses of @host. A dead one must not use up the whole time. */
@@ -117,16 +64,15 @@ static QH_RESULT open_socket(struct attempt *attempt, const char *host, uint16_t
     }
     for (unsigned i = 0; i < answer.count; i++) {
         attempt->fd =
-            connect_one(attempt, &answer.addresses[i],
-                        i + 1 < answer.count ? JOIN_CLIENT_ANNOUNCE_MS : attempt->timeout_ms);
+            ip_socket_connect(&answer.addresses[i], attempt->source,
+                              i + 1 < answer.count ? JOIN_CLIENT_ANNOUNCE_MS : attempt->timeout_ms);
         if (attempt->fd >= 0) {
             resolver_prefer(host, &answer.addresses[i]);
             return QH_OK;
         }
     }
     (void)snprintf(attempt->detail, attempt->detail_room, "%s:%u: %s", host, port,
-                   errno == EAGAIN || errno == EINPROGRESS || errno == EALREADY ? "no answer"
-                                                                                : strerror(errno));
+                   errno == ETIMEDOUT ? "no answer" : strerror(errno));
     return QH_ECONN;
 }
 
@@ -272,8 +218,8 @@ static void limit_reads(const struct attempt *attempt, unsigned work_ms)
     socklen_t size = sizeof info;
 
     (void)getsockopt(attempt->fd, IPPROTO_TCP, TCP_INFO, &info, &size);
-    limit_socket(attempt->fd, SO_RCVTIMEO,
-                 work_ms + distance_limit_ms(attempt->timeout_ms / 2, 1, info.tcpi_rtt / 1000));
+    ip_socket_limit(attempt->fd, attempt->timeout_ms,
+                    work_ms + distance_limit_ms(attempt->timeout_ms / 2, 1, info.tcpi_rtt / 1000));
 }
 
 static QH_RESULT write_all(SSL *ssl, const uint8_t *base, size_t size)

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <microhttpd.h>
-#include <netdb.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -20,6 +19,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/ip_socket.h"
 #include "base/os/wakeup.h"
 #include "base/resolver.h"
 #include "node/metrics/page.h"
@@ -306,50 +306,14 @@ static void *run(void *data)
 
 /* ---- Starting and stopping. */
 
-static uint16_t port_of(int fd)
-{
-    struct sockaddr_storage address;
-    socklen_t size = sizeof address;
-    char port[NI_MAXSERV];
-
-    if (getsockname(fd, (struct sockaddr *)(void *)&address, &size) != 0 ||
-        getnameinfo((const struct sockaddr *)(const void *)&address, size, NULL, 0, port,
-                    sizeof port, NI_NUMERICSERV) != 0) {
-        return 0;
-    }
-    return (uint16_t)strtoul(port, NULL, 10);
-}
-
-static int open_socket(const struct socket_address *address)
-{
-    bool ipv6 = socket_address_is_ipv6(address);
-    int fd = socket(ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int on = 1, off = 0;
-
-    if (fd < 0) {
-        return -1;
-    }
-    if (ipv6) { /* "::" is any address of either family */
-        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-    }
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-        bind(fd, (const struct sockaddr *)address->opaque, address->size) != 0 ||
-        listen(fd, BACKLOG) != 0) {
-        int error = errno;
-
-        (void)close(fd);
-        errno = error;
-        return -1;
-    }
-    return fd;
-}
-
 /* Open a listening socket. Errors: QH_ESYSTEM, logged. */
 static QH_RESULT listen_at(const struct config_address *address, int *ret_fd)
 {
     struct socket_address local;
     const char *problem = resolver_local(address->host, address->port, &local);
-    int fd = problem == NULL ? open_socket(&local) : -1;
+    int fd = problem == NULL
+                 ? ip_socket_listen(local.opaque, local.size, BACKLOG, IP_SOCKET_BOTH_FAMILIES)
+                 : -1;
 
     if (fd < 0) {
         log_error("there are no metrics at %s port %u: %s; change metrics: in the configuration "
@@ -426,7 +390,7 @@ QH_RESULT endpoint_new(const struct node *node, struct sampler *sampler,
         err = listen_at(local, &listener);
     }
     if (err == QH_OK) {
-        endpoint->local_port = listener >= 0 ? port_of(listener) : 0;
+        endpoint->local_port = listener >= 0 ? ip_socket_port(listener) : 0;
         err = start_daemons(endpoint, listener);
     }
     if (err == QH_OK) {
@@ -468,7 +432,7 @@ QH_RESULT endpoint_listen(struct endpoint *endpoint, const struct config_address
         (void)close(listener);
         return err;
     }
-    endpoint->port = port_of(listener);
+    endpoint->port = ip_socket_port(listener);
     atomic_store(&endpoint->relay, relay);
     wakeup_signal(endpoint->wake);
     return QH_OK;

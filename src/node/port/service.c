@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/os/ip_socket.h"
 #include "base/resolver.h"
 #include "node/port/conn.h"
 #include "node/port/connection_quota.h"
@@ -57,92 +58,40 @@ static void address_text(const struct sockaddr_storage *address, char *ret_text,
                    (unsigned)port);
 }
 
-static uint16_t get_port(const struct sockaddr_storage *address)
-{
-    return ntohs(address->ss_family == AF_INET6
-                     ? ((const struct sockaddr_in6 *)(const void *)address)->sin6_port
-                     : ((const struct sockaddr_in *)(const void *)address)->sin_port);
-}
-
-static QH_RESULT resolve(const struct config_address *listen, struct sockaddr_storage *ret_address,
-                         socklen_t *ret_size)
+/* Open one socket for each thread, all on the port of the first socket. A probe that only binds
+ * comes first, because the kernel would otherwise let two daemons of one user share the port. */
+static QH_RESULT open_listeners(struct services *services, const struct config_address *listen)
 {
     struct socket_address address;
     const char *problem = resolver_local(listen->host, listen->port, &address);
+    int fd;
 
     if (problem != NULL) {
         log_error("cannot listen for clients: %s host=\"%s\"", problem, listen->host);
         return QH_ESYSTEM;
     }
-    memset(ret_address, 0, sizeof *ret_address);
-    memcpy(ret_address, address.opaque, address.size);
-    *ret_size = address.size;
-    return QH_OK;
-}
-
-/* Open a socket on @address. With @shared, the socket listens and shares its port with the other
- * threads. Without @shared, it only binds, to detect another process on the port. The kernel would
- * otherwise let two daemons of one user share the port. */
-static QH_RESULT listen_on(const struct sockaddr_storage *address, socklen_t size, bool shared,
-                           int *ret_fd)
-{
-    int fd = socket(address->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int on = 1, off = 0;
-    enum qh_err err = QH_ESYSTEM;
-
-    if (fd < 0) {
-        return QH_ESYSTEM;
+    fd = ip_socket_listen(address.opaque, address.size, 0, IP_SOCKET_BOTH_FAMILIES);
+    if (fd >= 0) {
+        (void)close(fd);
     }
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
-        (shared && setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on) != 0)) {
-        goto out;
-    }
-    if (address->ss_family == AF_INET6) { /* "::" is any address of either family */
-        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-    }
-    if (bind(fd, (const struct sockaddr *)(const void *)address, size) != 0 ||
-        (shared && listen(fd, SERVICE_BACKLOG) != 0)) {
-        err = errno == EADDRINUSE ? QH_EEXIST : QH_ESYSTEM;
-        goto out;
-    }
-    *ret_fd = fd;
-    return QH_OK;
-out:
-    (void)close(fd);
-    return err;
-}
-
-/* Open one socket for each thread, all on the port of the first socket. */
-static QH_RESULT open_listeners(struct services *services, const struct config_address *listen)
-{
-    struct sockaddr_storage address;
-    socklen_t size = 0;
-    int probe;
-    enum qh_err err = resolve(listen, &address, &size);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    err = listen_on(&address, size, false, &probe);
-    if (err == QH_OK) {
-        (void)close(probe);
-    }
-    for (unsigned i = 0; i < services->count && err == QH_OK; i++) {
-        err = listen_on(&address, size, true, &services->threads[i].listener);
-        if (err == QH_OK && i == 0) {
-            if (getsockname(services->threads[0].listener, (struct sockaddr *)(void *)&address,
-                            &size) != 0) {
-                err = QH_ESYSTEM;
-            }
-            services->port = get_port(&address);
+    for (unsigned i = 0; i < services->count && fd >= 0; i++) {
+        fd = ip_socket_listen(address.opaque, address.size, SERVICE_BACKLOG,
+                              IP_SOCKET_BOTH_FAMILIES | IP_SOCKET_SHARED);
+        services->threads[i].listener = fd;
+        if (fd >= 0 && i == 0) {
+            services->port = ip_socket_port(fd);
+            address = socket_address_with_port(&address, services->port);
         }
     }
-    if (err != QH_OK) {
+    if (fd < 0) {
+        bool taken = errno == EADDRINUSE;
+
         log_error("cannot listen for clients: %s host=%s port=%u; is another node running here?",
-                  err == QH_EEXIST ? "the address is in use" : strerror(errno), listen->host,
+                  taken ? "the address is in use" : strerror(errno), listen->host,
                   (unsigned)listen->port);
+        return taken ? QH_EEXIST : QH_ESYSTEM;
     }
-    return err;
+    return QH_OK;
 }
 
 /* ---- Accepting. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "crypto/pki/dates.h"
+#include "crypto/pki/parse.h"
 #include "crypto/pki/pki.h"
 #include "raft-glue/net/tls.h"
 #include "wire/frame.h"
@@ -49,15 +50,6 @@ static int select_protocol(SSL *ssl, const unsigned char **ret_name, unsigned ch
     return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-static int refuse_password(char *buffer, int size, int writing, void *data)
-{
-    (void)buffer;
-    (void)size;
-    (void)writing;
-    (void)data;
-    return -1;
-}
-
 /* The length of an answer must not reveal the length of a decrypted message. Short records are
  * therefore padded to hold the longest RSA plaintext. They still fit into one packet. */
 static size_t pad_record(SSL *ssl, int type, size_t size, void *data)
@@ -70,7 +62,7 @@ static size_t pad_record(SSL *ssl, int type, size_t size, void *data)
 
 static bool restrict_context(SSL_CTX *tls)
 {
-    SSL_CTX_set_default_passwd_cb(tls, refuse_password);
+    SSL_CTX_set_default_passwd_cb(tls, pki_refuse_password);
     SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, pki_dates_verify);
     (void)SSL_CTX_set_session_cache_mode(tls, SSL_SESS_CACHE_OFF);
     /* Received plaintext is wiped, because it contains PINs. A client that dies sends no alert.
@@ -145,25 +137,13 @@ QH_RESULT tls_server_protocol(const SSL *ssl, bool *ret_join)
     return QH_ETLS;
 }
 
-/* A subject with several common names is refused, because it is ambiguous. */
 static bool names_client(const X509_NAME *subject)
 {
     static const char prefix[] = PKI_CLIENT_PREFIX;
-    int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-    char name[sizeof prefix + CLIENT_NAME_LENGTH_MAX] = {0};
-    const ASN1_STRING *value;
-    int length;
+    char name[sizeof prefix + CLIENT_NAME_LENGTH_MAX];
 
-    if (at < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0) {
-        return false;
-    }
-    value = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
-    length = ASN1_STRING_length(value);
-    if (length <= (int)sizeof prefix - 1 || length >= (int)sizeof name) {
-        return false;
-    }
-    memcpy(name, ASN1_STRING_get0_data(value), (size_t)length);
-    return strlen(name) == (size_t)length && strncmp(name, prefix, sizeof prefix - 1) == 0;
+    return pki_common_name(subject, name, sizeof name) && strlen(name) >= sizeof prefix &&
+           strncmp(name, prefix, sizeof prefix - 1) == 0;
 }
 
 QH_RESULT tls_server_client(const SSL *ssl, uint8_t ret_fingerprint[FINGERPRINT_SIZE])
