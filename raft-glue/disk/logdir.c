@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/log.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/snapmeta.h"
@@ -138,14 +139,11 @@ static uint64_t snapshot_index(const struct check *check)
 static QH_RESULT doom(struct check *check, size_t index)
 {
     struct logdir *logdir = check->logdir;
-    char(*grown)[LOGDIR_NAME_SIZE] =
-        realloc(check->doomed, (check->doomed_count + 1) * sizeof(*check->doomed));
 
-    if (grown == NULL) {
+    if (!ARRAY_GROW(check->doomed, check->doomed_count)) {
         return QH_ENOMEM;
     }
-    check->doomed = grown;
-    memcpy(grown[check->doomed_count++], logdir->segments[index].name, LOGDIR_NAME_SIZE);
+    memcpy(check->doomed[check->doomed_count++], logdir->segments[index].name, LOGDIR_NAME_SIZE);
     logdir->closed_count--;
     logdir->segment_count--;
     memmove(&logdir->segments[index], &logdir->segments[index + 1],

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/log.h"
 #include "base/os/folder.h"
 #include "raft-glue/disk/closed_index.h"
@@ -71,33 +72,18 @@ static bool parse_snapshot(const char *name, struct logdir_snapshot *ret_snapsho
     return snapshot.has_data || snapshot.has_meta;
 }
 
-/* Make room for one more element of @size bytes. The room is doubled when it is full. */
-static void *grow(void *array, size_t count, size_t size)
-{
-    if (count != 0 && (count & (count - 1)) != 0) {
-        return array;
-    }
-    return realloc(array, (count == 0 ? 1 : 2 * count) * size);
-}
-
 static QH_RESULT add_segment(struct logdir *logdir, const struct logdir_segment *segment)
 {
-    struct logdir_segment *grown =
-        grow(logdir->segments, logdir->segment_count, sizeof(*logdir->segments));
-
-    if (grown == NULL) {
+    if (!ARRAY_GROW(logdir->segments, logdir->segment_count)) {
         return QH_ENOMEM;
     }
-    logdir->segments = grown;
-    grown[logdir->segment_count++] = *segment;
+    logdir->segments[logdir->segment_count++] = *segment;
     logdir->closed_count += segment->open ? 0 : 1;
     return QH_OK;
 }
 
 static QH_RESULT add_snapshot(struct logdir *logdir, const struct logdir_snapshot *snapshot)
 {
-    struct logdir_snapshot *grown;
-
     for (size_t i = 0; i < logdir->snapshot_count; i++) {
         if (strcmp(logdir->snapshots[i].name, snapshot->name) == 0) {
             logdir->snapshots[i].has_data |= snapshot->has_data;
@@ -105,12 +91,10 @@ static QH_RESULT add_snapshot(struct logdir *logdir, const struct logdir_snapsho
             return QH_OK;
         }
     }
-    grown = grow(logdir->snapshots, logdir->snapshot_count, sizeof(*logdir->snapshots));
-    if (grown == NULL) {
+    if (!ARRAY_GROW(logdir->snapshots, logdir->snapshot_count)) {
         return QH_ENOMEM;
     }
-    logdir->snapshots = grown;
-    grown[logdir->snapshot_count++] = *snapshot;
+    logdir->snapshots[logdir->snapshot_count++] = *snapshot;
     return QH_OK;
 }
 

@@ -1,8 +1,7 @@
 /* Computes the checksum of a snapshot while another thread reads the records. */
 #include "raft-glue/log/snapload.h"
 
-#include <pthread.h>
-#include <signal.h>
+#include "base/os/thread.h"
 
 struct checking {
     struct bytes encoded;
@@ -21,21 +20,14 @@ QH_RESULT snapload_decode(struct bytes encoded, struct store **ret_store)
 {
     struct checking checking = {.encoded = encoded, .err = QH_OK};
     struct store *store = NULL;
-    sigset_t all, before;
-    pthread_t thread;
+    struct thread thread;
     enum qh_err err;
-    int rv;
 
-    /* Only the other threads handle signals. */
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    rv = pthread_create(&thread, NULL, check, &checking);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (rv != 0) {
+    if (thread_start(check, &checking, 0, &thread) != QH_OK) {
         return store_snapshot_decode(encoded, ret_store);
     }
     err = store_snapshot_decode_unverified(encoded, &store);
-    (void)pthread_join(thread, NULL);
+    thread_join(&thread);
     if (checking.err != QH_OK) {
         err = checking.err; /* the decoded records are not valid */
     }

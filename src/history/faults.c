@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "history/trace.h"
 
 #define US_PER_S 1e6
@@ -80,15 +81,8 @@ QH_RESULT faults_parse(const char *text, size_t size, struct fault *ret_fault, c
 
 static QH_RESULT push(struct faults *faults, const struct fault *fault)
 {
-    /* Double the capacity at each power of two. */
-    if ((faults->count & (faults->count - 1)) == 0) {
-        size_t room = faults->count > 0 ? 2 * faults->count : 1;
-        struct fault *list = realloc(faults->list, room * sizeof *list);
-
-        if (list == NULL) {
-            return QH_ENOMEM;
-        }
-        faults->list = list;
+    if (!ARRAY_GROW(faults->list, faults->count)) {
+        return QH_ENOMEM;
     }
     faults->list[faults->count++] = *fault;
     return QH_OK;

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
+
 #define EXTENSION ".jsonl"
 
 static void name_application(const char *path, char ret_name[PAUSES_NAME_ROOM])
@@ -37,15 +39,8 @@ static QH_RESULT add_call(struct pauses_calls *calls, const struct trace_call *c
         calls->failures++;
         return QH_OK;
     }
-    /* Double the capacity at each power of two. */
-    if ((calls->count & (calls->count - 1)) == 0) {
-        size_t room = calls->count > 0 ? 2 * (size_t)calls->count : 1;
-        uint64_t *ends = realloc(calls->ends, room * sizeof *ends);
-
-        if (ends == NULL) {
-            return QH_ENOMEM;
-        }
-        calls->ends = ends;
+    if (!ARRAY_GROW(calls->ends, calls->count)) {
+        return QH_ENOMEM;
     }
     calls->ends[calls->count++] = call->end_us;
     return QH_OK;

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
+
 void trace_close(struct trace *trace)
 {
     for (unsigned i = 0; i < trace->file_count; i++) {
@@ -52,18 +54,14 @@ static QH_RESULT reserve(void **base, uint32_t *room, uint32_t index, size_t siz
 
 static QH_RESULT add_run(struct trace *trace, const struct line_run *run, const char **ret_why)
 {
-    struct line_run *runs;
-
     if (trace->run_count == TRACE_RUNS_MAX) {
         *ret_why = "there are more than 10,000 runs";
         return QH_ELIMIT;
     }
-    runs = realloc(trace->runs, (trace->run_count + 1) * sizeof *runs);
-    if (runs == NULL) {
+    if (!ARRAY_GROW(trace->runs, trace->run_count)) {
         return QH_ENOMEM;
     }
-    trace->runs = runs;
-    runs[trace->run_count++] = *run;
+    trace->runs[trace->run_count++] = *run;
     return QH_OK;
 }
 
@@ -297,22 +295,19 @@ QH_RESULT trace_add_line(struct trace *trace, const struct line *line, uint32_t 
 
 QH_RESULT trace_add_file(struct trace *trace, const char *path)
 {
-    char **files;
     char *name;
 
     if (trace->file_count == TRACE_FILES_MAX) {
         return QH_ELIMIT;
     }
-    files = realloc(trace->files, (trace->file_count + 1) * sizeof *files);
-    if (files == NULL) {
+    if (!ARRAY_GROW(trace->files, trace->file_count)) {
         return QH_ENOMEM;
     }
-    trace->files = files;
     name = strdup(path);
     if (name == NULL) {
         return QH_ENOMEM;
     }
-    files[trace->file_count++] = name;
+    trace->files[trace->file_count++] = name;
     return QH_OK;
 }
 

@@ -56,7 +56,9 @@ struct thread {
     uint64_t opaque;
 };
 
-/* Run @work in a thread that blocks all signals, because they belong to the application.
+/* Run @work in a thread that blocks all signals, because they belong to the application or
+ * to the main thread. A write to a closed socket then fails without SIGPIPE. A @stack_size of 0 is
+ * the system's default.
  * Errors: QH_ESYSTEM. Owns: release *ret_thread with thread_join() or thread_detach(). */
 QH_RESULT thread_start(void *(*work)(void *data), void *data, size_t stack_size,
                        struct thread *ret_thread);

@@ -189,7 +189,9 @@ QH_RESULT thread_start(void *(*work)(void *data), void *data, size_t stack_size,
     int result;
 
     (void)pthread_attr_init(&attributes); /* cannot fail with glibc */
-    (void)pthread_attr_setstacksize(&attributes, stack_size);
+    if (stack_size > 0) {
+        (void)pthread_attr_setstacksize(&attributes, stack_size);
+    }
     (void)sigfillset(&every);
     (void)pthread_sigmask(SIG_SETMASK, &every, &before);
     result = pthread_create(&thread, &attributes, work, data);

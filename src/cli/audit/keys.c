@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/cryptoki.h"
 #include "wire/frame.h"
 
@@ -98,15 +99,9 @@ static void note_id(struct audit_keys *keys, ProtobufCBinaryData id)
     if (id.len != OBJECT_ID_SIZE || find(keys, id.data, &index)) {
         return;
     }
-    if (keys->count == keys->room) {
-        void *ids = reallocarray(keys->ids, 2 * keys->room + 16, OBJECT_ID_SIZE);
-
-        if (ids == NULL) {
-            keys->err = QH_ENOMEM;
-            return;
-        }
-        keys->ids = ids;
-        keys->room = 2 * keys->room + 16;
+    if (!ARRAY_GROW(keys->ids, keys->count)) {
+        keys->err = QH_ENOMEM;
+        return;
     }
     memmove(keys->ids + index + 1, keys->ids + index, (keys->count++ - index) * OBJECT_ID_SIZE);
     memcpy(keys->ids[index], id.data, OBJECT_ID_SIZE);
@@ -115,19 +110,15 @@ static void note_id(struct audit_keys *keys, ProtobufCBinaryData id)
 /* The nodes' own labels have a colon, and stand for one object of a name. */
 static void note_name(struct audit_keys *keys, const struct keyref_object *object)
 {
-    void *names;
-
     if (!key_name_valid(object->name) || has_name(keys, object->name) ||
         (object->label.size > object->name.size && object->label.base[object->name.size] == ':' &&
          memcmp(object->label.base, object->name.base, object->name.size) == 0)) {
         return;
     }
-    names = reallocarray(keys->names, keys->name_count + 1, sizeof keys->names[0]);
-    if (names == NULL) {
+    if (!ARRAY_GROW(keys->names, keys->name_count)) {
         keys->err = QH_ENOMEM;
         return;
     }
-    keys->names = names;
     (void)snprintf(keys->names[keys->name_count++], sizeof keys->names[0], "%.*s",
                    (int)object->name.size, (const char *)object->name.base);
 }
@@ -220,5 +211,5 @@ void audit_keys_close(struct audit_keys *keys)
     free(keys->names);
     keys->ids = NULL;
     keys->names = NULL;
-    keys->count = keys->room = keys->name_count = 0;
+    keys->count = keys->name_count = 0;
 }

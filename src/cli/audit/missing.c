@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/explain.h"
 #include "hsm/audit_jump.h"
 
@@ -50,12 +51,10 @@ QH_RESULT audit_nodes_get(struct audit_nodes *nodes, const char *name, struct au
     if (nodes->count == AUDIT_NODES_MAX) {
         return explain_limit(NULL, "an export names at most %u nodes", AUDIT_NODES_MAX);
     }
-    node = reallocarray(nodes->list, nodes->count + 1, sizeof *node);
-    if (node == NULL) {
+    if (!ARRAY_GROW(nodes->list, nodes->count)) {
         return QH_ENOMEM;
     }
-    nodes->list = node;
-    node += nodes->count++;
+    node = &nodes->list[nodes->count++];
     memset(node, 0, sizeof *node);
     memcpy(node->name, name, strnlen(name, NODE_NAME_LENGTH_MAX));
     *ret_node = node;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/explain.h"
 #include "base/text.h"
 #include "cli/audit/anchor.h"
@@ -239,12 +240,10 @@ static QH_RESULT begin_uses(struct audit_chains *chains, const Quadhsm__AuditBlo
     if (err != QH_OK) {
         return err;
     }
-    uses = reallocarray(chains->uses, chains->use_count + 1, sizeof *uses);
-    if (uses == NULL) {
+    if (!ARRAY_GROW(chains->uses, chains->use_count)) {
         return QH_ENOMEM;
     }
-    chains->uses = uses;
-    uses += chains->use_count++;
+    uses = &chains->uses[chains->use_count++];
     *uses = (struct audit_checker){.public = chains->public, .tolerant = chains->tolerant};
     uses->trimmed = sodium_is_zero(block->before.data, block->before.len) == 0;
     memcpy(uses->chain, block->chain.data, sizeof uses->chain);

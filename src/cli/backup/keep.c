@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "cli/core/cli.h"
 #include "crypto/recovery/backup_file.h"
 
@@ -80,17 +81,12 @@ static size_t list_backups(const char *path, const char *cluster, char ***ret_na
     size_t count = 0;
 
     while (folder != NULL && (entry = readdir(folder)) != NULL) {
-        char **more;
-
         if (!backup_keep_is_name(entry->d_name, cluster)) {
             continue;
         }
-        more = reallocarray(names, count + 1, sizeof *names);
-        if (more == NULL || (more[count] = strdup(entry->d_name)) == NULL) {
-            names = more != NULL ? more : names;
+        if (!ARRAY_GROW(names, count) || (names[count] = strdup(entry->d_name)) == NULL) {
             break;
         }
-        names = more;
         count++;
     }
     if (folder != NULL) {

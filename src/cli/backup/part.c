@@ -43,11 +43,6 @@ struct batch {
     size_t count, size;
 };
 
-static ProtobufCBinaryData borrow(struct bytes bytes)
-{
-    return (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.base};
-}
-
 /* Add as many of @records as fit, and return their number. */
 static size_t batch_add(struct batch *batch, const struct store_record *records, size_t count)
 {
@@ -60,8 +55,8 @@ static size_t batch_add(struct batch *batch, const struct store_record *records,
             break;
         }
         quadhsm__backup_record__init(added);
-        added->key = borrow(records[taken].key);
-        added->value = borrow(records[taken].value);
+        added->key = wire_lend(records[taken].key);
+        added->value = wire_lend(records[taken].value);
         batch->list[batch->count++] = added;
         batch->size += added->value.len;
     }

@@ -53,7 +53,7 @@ static int choose(struct destroying *destroying)
 
         (void)snprintf(destroying->name, sizeof destroying->name, "%.*s", (int)name.size,
                        (const char *)name.base);
-        (void)attrlist_number_of(found->head, CKA_QUADHSM_VERSION, &destroying->newest);
+        (void)quadhsm_object_number(found->head, CKA_QUADHSM_VERSION, &destroying->newest);
         if (found->set.kind == KEYREF_NAME) {
             status = keyfind_add_versions(cli, destroying->token, name, destroying->text, found);
         }

@@ -114,7 +114,7 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
     int status;
     int err = QUADHSM_ENOMEM;
 
-    (void)attrlist_number_of(wrapping, CKA_KEY_TYPE, &type);
+    (void)quadhsm_object_number(wrapping, CKA_KEY_TYPE, &type);
     if (type == CKK_AES) {
         mechanism = (struct quadhsm_mechanism){.type = CKM_AES_KEY_WRAP_KWP};
     }

@@ -29,7 +29,7 @@ static uint64_t number_of(const struct quadhsm_object *object, uint64_t type)
 {
     uint64_t number = 0;
 
-    (void)attrlist_number_of(object, type, &number);
+    (void)quadhsm_object_number(object, type, &number);
     return number;
 }
 
@@ -364,7 +364,7 @@ static uint64_t count_skipped(const struct quadhsm_object *before, uint64_t vers
 {
     uint64_t highest = number_of(before, CKA_QUADHSM_VERSION);
 
-    (void)attrlist_number_of(before, CKA_QUADHSM_HIGHEST_VERSION, &highest);
+    (void)quadhsm_object_number(before, CKA_QUADHSM_HIGHEST_VERSION, &highest);
     return version > highest + KEY_NAME_MARGIN ? version - highest - 1 : 0;
 }
 

@@ -54,7 +54,7 @@ static int change_if_behind(const struct usekey *key, const uint8_t *id, uint64_
         return err == QUADHSM_ENOTFOUND ? EXIT_DONE
                                         : cli_fail(key->cli, err, "changing key %s", key->name);
     }
-    (void)attrlist_number_of(object, CKA_QUADHSM_STATE, &state);
+    (void)quadhsm_object_number(object, CKA_QUADHSM_STATE, &state);
     if (type == CKA_QUADHSM_DISABLED ? attrlist_flag_of(object, type) != (value != 0)
                                      : state < value) {
         status = change_object(key, object, type, value);
@@ -93,7 +93,7 @@ static bool is_label_of_name(const struct usekey *key)
     for (size_t i = 0; member != NULL && i < key->found.set.count; i++) {
         const struct keyref_object *object = &key->found.set.list[i];
 
-        (void)attrlist_number_of(key->found.head, CKA_QUADHSM_VERSION, &newest);
+        (void)quadhsm_object_number(key->found.head, CKA_QUADHSM_VERSION, &newest);
         if (object->mark == KEYREF_NAMED && object->hits == KEYREF_BY_LABEL &&
             object->name.size > 0 && object->version == newest && object->part != KEY_NAME_HMAC) {
             return true;
@@ -187,8 +187,8 @@ static int change_state(struct usekey *key, uint64_t state)
     uint64_t now = QUADHSM_ACTIVE;
     int status = EXIT_DONE;
 
-    (void)attrlist_number_of(key->hidden != NULL ? key->hidden : key->public, CKA_QUADHSM_STATE,
-                             &now);
+    (void)quadhsm_object_number(key->hidden != NULL ? key->hidden : key->public, CKA_QUADHSM_STATE,
+                                &now);
     if (state < now) {
         return output_fail(&key->cli->output, QH_EREADONLY,
                            "a state never goes back: make a new key, or rotate its name",

@@ -236,7 +236,7 @@ static int create_public(struct cli *cli, struct quadhsm_token *token,
     int status;
     int err;
 
-    (void)attrlist_number_of(private, CKA_KEY_TYPE, &key_type);
+    (void)quadhsm_object_number(private, CKA_KEY_TYPE, &key_type);
     attrlist_add_number(&template, CKA_CLASS, CKO_PUBLIC_KEY);
     for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
         struct bytes value = attrlist_bytes_of(private, same[i]);

@@ -224,7 +224,7 @@ static bool same_size(const struct pair *pair)
     uint64_t ours = 0;
     CK_ULONG theirs = source_number(pair->source, pair->theirs, CKA_VALUE_LEN, 0);
 
-    (void)attrlist_number_of(pair->ours, CKA_VALUE_LEN, &ours);
+    (void)quadhsm_object_number(pair->ours, CKA_VALUE_LEN, &ours);
     return theirs == 0 || ours == theirs;
 }
 
@@ -360,7 +360,7 @@ int migrate_compare(const struct source *source, CK_OBJECT_HANDLE theirs,
     struct migrate_comparison result = {.verdict = VERDICT_NONE};
     uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
 
-    (void)attrlist_number_of(ours, CKA_KEY_TYPE, &key_type);
+    (void)quadhsm_object_number(ours, CKA_KEY_TYPE, &key_type);
     pair.key_type = key_type;
     if (open_public(&pair) == QH_OK) {
         result = compare(&pair);

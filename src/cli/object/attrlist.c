@@ -60,19 +60,6 @@ const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint6
     return NULL;
 }
 
-bool attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t *ret_number)
-{
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-    struct bytes_reader reader;
-
-    if (attribute == NULL || attribute->size != 8) {
-        return false;
-    }
-    bytes_reader_init(&reader, attribute->value, attribute->size);
-    *ret_number = bytes_read_u64(&reader);
-    return true;
-}
-
 bool attrlist_flag_of(const struct quadhsm_object *object, uint64_t type)
 {
     const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
@@ -92,5 +79,5 @@ bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_clas
 {
     uint64_t number;
 
-    return attrlist_number_of(object, CKA_CLASS, &number) && number == object_class;
+    return quadhsm_object_number(object, CKA_CLASS, &number) && number == object_class;
 }

@@ -30,7 +30,6 @@ const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint6
 
 /* Read attributes of an object. If one is missing or has another type, the result is false or
  * empty. */
-bool attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t *ret_number);
 bool attrlist_flag_of(const struct quadhsm_object *object, uint64_t type);
 struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t type);
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class);

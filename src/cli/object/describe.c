@@ -80,11 +80,11 @@ static void size_of(const struct quadhsm_object *object, uint64_t key_type, char
         (void)snprintf(ret_text, room, "%s", set->name + strlen(key_type_name(key_type)) + 1);
     } else if (key_type == CKK_EC || key_type == CKK_EC_EDWARDS || key_type == CKK_EC_MONTGOMERY) {
         (void)snprintf(ret_text, room, "%s", curve_name(object));
-    } else if (attrlist_number_of(object, CKA_MODULUS_BITS, &number)) {
+    } else if (quadhsm_object_number(object, CKA_MODULUS_BITS, &number)) {
         (void)snprintf(ret_text, room, "%llu", (unsigned long long)number);
     } else if (key_type == CKK_RSA && modulus != NULL) {
         (void)snprintf(ret_text, room, "%zu", modulus->size * 8);
-    } else if (attrlist_number_of(object, CKA_VALUE_LEN, &number)) {
+    } else if (quadhsm_object_number(object, CKA_VALUE_LEN, &number)) {
         (void)snprintf(ret_text, room, "%llu", (unsigned long long)number * 8);
     }
 }
@@ -140,8 +140,8 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
     if (label != NULL && label->size > 0) {
         output_safe(label->value, label->size, ret_info->label, sizeof(ret_info->label));
     }
-    (void)attrlist_number_of(object, CKA_CLASS, &object_class);
-    key = attrlist_number_of(object, CKA_KEY_TYPE, &key_type);
+    (void)quadhsm_object_number(object, CKA_CLASS, &object_class);
+    key = quadhsm_object_number(object, CKA_KEY_TYPE, &key_type);
     (void)snprintf(ret_info->type, sizeof(ret_info->type), "%s%s",
                    key ? key_type_name(key_type) : "", class_name(object_class));
     size_of(object, key_type, ret_info->size, sizeof(ret_info->size));
@@ -204,18 +204,18 @@ json_t *keyinfo_object_json(const struct quadhsm_object *object)
 
     keyinfo_of(object, &info);
     json = keyinfo_json(&info);
-    if (attrlist_number_of(object, CKA_QUADHSM_VERSION, &number)) {
+    if (quadhsm_object_number(object, CKA_QUADHSM_VERSION, &number)) {
         (void)json_object_set_new(json, "name", json_stringn((const char *)name.base, name.size));
         (void)json_object_set_new(json, "version", json_integer((json_int_t)number));
     }
-    if (attrlist_number_of(object, CKA_QUADHSM_STATE, &number)) {
+    if (quadhsm_object_number(object, CKA_QUADHSM_STATE, &number)) {
         (void)json_object_set_new(json, "state", json_string(key_name_state(number)));
     }
     if (attrlist_flag_of(object, CKA_QUADHSM_DISABLED)) {
         (void)json_object_set_new(json, "disabled", json_true());
     }
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
-        if (attrlist_number_of(object, times[i].type, &number)) {
+        if (quadhsm_object_number(object, times[i].type, &number)) {
             (void)json_object_set_new(json, times[i].field, json_integer((json_int_t)number));
         }
     }
@@ -239,15 +239,15 @@ static void add_lifecycle(const struct quadhsm_object *object, struct table *tab
     struct quadhsm_tag tag;
     uint64_t number;
 
-    if (attrlist_number_of(object, CKA_QUADHSM_VERSION, &number)) {
+    if (quadhsm_object_number(object, CKA_QUADHSM_VERSION, &number)) {
         table_pair(table, "name", STYLE_PLAIN, "%.*s, version %llu", (int)name.size,
                    (const char *)name.base, (unsigned long long)number);
     }
-    if (attrlist_number_of(object, CKA_QUADHSM_STATE, &number)) {
+    if (quadhsm_object_number(object, CKA_QUADHSM_STATE, &number)) {
         table_pair(table, "state", STYLE_PLAIN, "%s", key_name_state(number));
     }
     for (size_t i = 0; i < sizeof times / sizeof times[0]; i++) {
-        if (attrlist_number_of(object, times[i].type, &number)) {
+        if (quadhsm_object_number(object, times[i].type, &number)) {
             table_pair(table, times[i].word, STYLE_PLAIN, "%s UTC",
                        output_time(number, TIME_SECOND, time));
         }

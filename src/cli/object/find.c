@@ -112,15 +112,15 @@ void keyfind_describe(const struct quadhsm_object *object, struct keyref_object 
                                          .label = attrlist_bytes_of(object, CKA_LABEL),
                                          .key_id = attrlist_bytes_of(object, CKA_ID)};
     memcpy(ret_object->id, object->id, sizeof ret_object->id);
-    (void)attrlist_number_of(object, CKA_CLASS, &ret_object->object_class);
+    (void)quadhsm_object_number(object, CKA_CLASS, &ret_object->object_class);
     ret_object->needs_officers = attrlist_flag_of(object, CKA_QUADHSM_APPROVAL);
     ret_object->is_permanent = quadhsm_object_attribute(object, CKA_DESTROYABLE) != NULL &&
                                !attrlist_flag_of(object, CKA_DESTROYABLE);
     if (series.size > KEY_NAME_SERIES_SIZE) {
         memcpy(ret_object->series, series.base, KEY_NAME_SERIES_SIZE);
         ret_object->name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
-        (void)attrlist_number_of(object, CKA_QUADHSM_VERSION, &version);
-        (void)attrlist_number_of(object, CKA_QUADHSM_CREATED_AT, &ret_object->created_unix_s);
+        (void)quadhsm_object_number(object, CKA_QUADHSM_VERSION, &version);
+        (void)quadhsm_object_number(object, CKA_QUADHSM_CREATED_AT, &ret_object->created_unix_s);
         ret_object->version = (uint32_t)version;
     }
     if (series.size == KEY_NAME_SERIES_SIZE + 1) {
@@ -152,7 +152,8 @@ static void read_version(struct search *search, struct bytes name, uint64_t vers
     wanted[1] = quadhsm_text(CKA_LABEL, label);
     read_with(search, wanted, 2, KEYFIND_MAX);
     head = head_of(search->found, name);
-    if (head != NULL && (version > 0 || attrlist_number_of(head, CKA_QUADHSM_VERSION, &version))) {
+    if (head != NULL &&
+        (version > 0 || quadhsm_object_number(head, CKA_QUADHSM_VERSION, &version))) {
         attrlist_add_bytes(&query, CKA_QUADHSM_NAME, name);
         attrlist_add_number(&query, CKA_QUADHSM_VERSION, version);
         read_with(search, query.list, query.count, KEYFIND_MAX);
@@ -381,7 +382,7 @@ static bool is_of(const struct quadhsm_object *object, unsigned classes)
 {
     uint64_t object_class = CK_UNAVAILABLE_INFORMATION;
 
-    (void)attrlist_number_of(object, CKA_CLASS, &object_class);
+    (void)quadhsm_object_number(object, CKA_CLASS, &object_class);
     return (object_class == CKO_PUBLIC_KEY && (classes & KEYFIND_PUBLIC) != 0) ||
            (object_class == CKO_PRIVATE_KEY && (classes & KEYFIND_PRIVATE) != 0) ||
            (object_class == CKO_SECRET_KEY && (classes & KEYFIND_SECRET) != 0);
@@ -517,7 +518,7 @@ uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
     }
     (void)snprintf(name, sizeof name, "%.*s", (int)gone->name.size, (const char *)gone->name.base);
     if (quadhsm_find_name(token, name, &head) == QUADHSM_OK) {
-        (void)attrlist_number_of(head, CKA_QUADHSM_VERSION, &newest);
+        (void)quadhsm_object_number(head, CKA_QUADHSM_VERSION, &newest);
         quadhsm_object_free(head);
     }
     if (newest == gone->version) {

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/cryptoki.h"
 #include "base/paste.h"
 #include "base/text.h"
@@ -189,14 +190,8 @@ QH_RESULT keyref_add(struct keyref_set *set, const struct keyref_object *object)
     struct keyref_object added = *object;
     uint8_t *at;
 
-    if (set->count == set->room) {
-        struct keyref_object *list = reallocarray(set->list, 2 * set->room + 4, sizeof *list);
-
-        if (list == NULL) {
-            return QH_ENOMEM;
-        }
-        set->list = list;
-        set->room = 2 * set->room + 4;
+    if (!ARRAY_GROW(set->list, set->count)) {
+        return QH_ENOMEM;
     }
     added.copy = at = malloc(object->label.size + object->key_id.size + object->name.size + 1);
     if (at == NULL) {

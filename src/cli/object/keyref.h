@@ -75,7 +75,7 @@ enum keyref_kind { KEYREF_NOTHING, KEYREF_KEY, KEYREF_VERSION, KEYREF_NAME };
 
 struct keyref_set { /* all zero at first */
     struct keyref_object *list;
-    size_t count, room;
+    size_t count;
     /* The result of keyref_resolve(), beside the marks. */
     enum keyref_kind kind;
     bool contested; /* The text also fits a key or name that a use would not take. */

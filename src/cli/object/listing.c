@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/cryptoki.h"
 #include "base/text.h"
@@ -70,7 +71,7 @@ static void pack_state(const struct quadhsm_object *object, struct listing_row *
     struct keyref_object described;
 
     keyfind_describe(object, &described);
-    (void)attrlist_number_of(object, CKA_QUADHSM_STATE, &state);
+    (void)quadhsm_object_number(object, CKA_QUADHSM_STATE, &state);
     row->state = (uint8_t)state;
     row->disabled = attrlist_flag_of(object, CKA_QUADHSM_DISABLED);
     row->outside_dates = state == QUADHSM_ACTIVE && is_outside_dates(object);
@@ -88,21 +89,16 @@ static QH_RESULT add_name(struct listing *listing, const struct quadhsm_object *
                           const struct listing_row *row)
 {
     struct bytes text = attrlist_bytes_of(head, CKA_QUADHSM_NAME);
-    struct listing_name *name = listing->names;
+    struct listing_name *name;
 
-    /* The array doubles whenever its count is a power of two. */
-    if ((listing->name_count & (listing->name_count - 1)) == 0) {
-        name = reallocarray(name, 2 * listing->name_count + 1, sizeof *name);
-    }
-    if (name == NULL) {
+    if (!ARRAY_GROW(listing->names, listing->name_count)) {
         return QH_ENOMEM;
     }
-    listing->names = name;
-    name += listing->name_count++;
+    name = &listing->names[listing->name_count++];
     *name = (struct listing_name){.newest = row->version, .disabled = row->disabled};
     memcpy(name->name_hash, row->name_hash, sizeof name->name_hash);
     (void)snprintf(name->text, sizeof name->text, "%.*s", (int)text.size, (const char *)text.base);
-    (void)attrlist_number_of(head, CKA_QUADHSM_MIN_DECRYPT_VERSION, &name->least);
+    (void)quadhsm_object_number(head, CKA_QUADHSM_MIN_DECRYPT_VERSION, &name->least);
     return QH_OK;
 }
 
@@ -148,18 +144,10 @@ static void unpack(const struct listing_row *row, struct keyinfo *ret_info)
 
 QH_RESULT listing_add(struct listing *listing, struct quadhsm_object *const *objects, size_t count)
 {
-    if (listing->count + count > listing->room) {
-        size_t room = 2 * (listing->count + count);
-        struct listing_row **rows = reallocarray(listing->rows, room, sizeof(struct listing_row *));
 
-        if (rows == NULL) {
-            return QH_ENOMEM;
-        }
-        listing->rows = rows;
-        listing->room = room;
-    }
     for (size_t i = 0; i < count; i++) {
-        struct listing_row *row = pack(objects[i]);
+        struct listing_row *row =
+            ARRAY_GROW(listing->rows, listing->count) ? pack(objects[i]) : NULL;
 
         if (row == NULL) {
             return QH_ENOMEM;

@@ -12,7 +12,7 @@ struct listing_name;
 struct listing {   /* all zero at first, except @unfolded */
     bool unfolded; /* Each object of a name has a row, and not only its newest version. */
     struct listing_row **rows;
-    size_t count, room;
+    size_t count;
     struct listing_name *names;
     size_t name_count;
     bool has_states; /* There is a name object, or a key that is not simply active. */

@@ -6,11 +6,12 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/os/thread.h"
 #include "cli/core/ask.h"
-#include "cli/reach/unreached.h"
 #include "cli/object/trash_private.h"
+#include "cli/reach/unreached.h"
 #include "cli/term/progress.h"
 #include "client/api/client.h"
 #include "wire/kept.h"
@@ -59,14 +60,10 @@ static int ask(struct trash_asking *asking, struct cli_request request, const ch
 /* The query owns @response afterwards. */
 static int keep(struct trash_asking *asking, Quadhsm__Response *response)
 {
-    Quadhsm__Response **responses =
-        reallocarray(asking->responses, asking->response_count + 1, sizeof *responses);
-
-    if (responses == NULL) {
+    if (!ARRAY_GROW(asking->responses, asking->response_count)) {
         wire_message_free(&response->base);
         return output_fail(&asking->cli->output, QH_ENOMEM, NULL, "reading the answer");
     }
-    asking->responses = responses;
     asking->responses[asking->response_count++] = response;
     return EXIT_DONE;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/explain.h"
 #include "base/os/terminal.h"
@@ -454,15 +455,10 @@ void table_init(struct table *table, const char *const *heads)
 
 static void append_cell(struct table *table, enum output_style style, bool line, const char *text)
 {
-    if (table->count == table->room) {
-        size_t room = table->room > 0 ? 2 * table->room : 8 * (size_t)table->columns;
-        struct table_cell *cells = realloc(table->cells, room * sizeof(*cells));
+    bool grown = ARRAY_GROW(table->cells, table->count);
 
-        /* Without a few kilobytes of memory, the command cannot continue anyway. */
-        QH_ASSERT(cells != NULL);
-        table->cells = cells;
-        table->room = room;
-    }
+    /* Without a few kilobytes of memory, the command cannot continue anyway. */
+    QH_ASSERT(grown);
     table->cells[table->count].style = style;
     table->cells[table->count].line = line;
     output_safe(text, strlen(text), table->cells[table->count].text, TABLE_CELL_ROOM);
@@ -569,7 +565,6 @@ void table_close(struct table *table)
     free(table->cells);
     table->cells = NULL;
     table->count = 0;
-    table->room = 0;
 }
 
 /* ---- lists ---- */

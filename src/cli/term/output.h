@@ -109,7 +109,7 @@ struct table {
     unsigned columns;
     const char *heads[TABLE_COLUMNS_MAX]; /* a head that begins with '>' aligns right */
     struct table_cell *cells;
-    size_t count, room;
+    size_t count;
     size_t widths[TABLE_COLUMNS_MAX]; /* of the rows that were printed */
 };
 

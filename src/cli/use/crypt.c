@@ -48,7 +48,7 @@ static int crypt_rsa(struct usekey *key, struct data_in *in, struct data_out *ou
     size_t size = 0;
     int status = new_secret(key, (size_t)key->scheme.size_max + 1, &data);
 
-    (void)attrlist_number_of(key->object, CKA_QUADHSM_VERSION, &version);
+    (void)quadhsm_object_number(key->object, CKA_QUADHSM_VERSION, &version);
     (void)snprintf(invalid, sizeof(invalid),
                    "it is damaged, or was not encrypted for this key by %s; %sgive another --hash, "
                    "or encrypt with\n"
@@ -148,7 +148,7 @@ static int wrap_content_key(struct message *message)
     size_t size = 0;
     int status = new_secret(message->key, sizeof(envelope->wrapped), &wrapped);
 
-    (void)attrlist_number_of(message->key->object, CKA_VALUE_LEN, &wrapping_size);
+    (void)quadhsm_object_number(message->key->object, CKA_VALUE_LEN, &wrapping_size);
     if (status != EXIT_DONE) {
         return status;
     }

@@ -267,7 +267,7 @@ QH_RESULT scheme_choose(const struct scheme_wish *wish, struct scheme *ret_schem
     struct scheme best;
     enum hurdle hurdle;
 
-    (void)attrlist_number_of(wish->key, CKA_KEY_TYPE, &key_type);
+    (void)quadhsm_object_number(wish->key, CKA_KEY_TYPE, &key_type);
     best = (struct scheme){.key_type = (CK_KEY_TYPE)key_type};
     best.bits = bits_of(wish->key, best.key_type);
     hurdle = find_best(wish, &best);

@@ -501,7 +501,7 @@ static int fail_signature(const struct usekey *key)
     char detail[DETAIL_ROOM];
     uint64_t version = 0;
 
-    (void)attrlist_number_of(key->object, CKA_QUADHSM_VERSION, &version);
+    (void)quadhsm_object_number(key->object, CKA_QUADHSM_VERSION, &version);
     (void)snprintf(detail, sizeof(detail), "it is not this key's signature of this data (%s)%s%s",
                    key->algorithm,
                    key->scheme.hash == NULL ? ""

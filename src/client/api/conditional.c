@@ -8,14 +8,12 @@
 
 int conditional_destroy(struct quadhsm_token *token, const struct quadhsm_object *object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Destroy destroy = QUADHSM__DESTROY__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(DESTROY, destroy, &destroy);
 
     error_clear();
     destroy.id = message_bytes(object->id, sizeof object->id);
     destroy.if_revision = object->revision;
-    request.op_case = QUADHSM__REQUEST__OP_DESTROY;
-    request.destroy = &destroy;
     return error_public(token_call(token, &request, NULL));
 }
 
@@ -25,8 +23,8 @@ int conditional_replace(struct quadhsm_token *token, const struct quadhsm_object
                         const struct quadhsm_attribute *attributes, size_t count,
                         struct quadhsm_object **ret_object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Replace replace = QUADHSM__REPLACE__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(REPLACE, replace, &replace);
     Quadhsm__Generate generate = QUADHSM__GENERATE__INIT;
     Quadhsm__Mechanism how = message_mechanism(mechanism);
     struct message_template of_old, of_new;
@@ -50,8 +48,6 @@ int conditional_replace(struct quadhsm_token *token, const struct quadhsm_object
     replace.changes = of_old.list;
     replace.n_changes = of_old.count;
     replace.generate = &generate;
-    request.op_case = QUADHSM__REQUEST__OP_REPLACE;
-    request.replace = &replace;
     error = object_call(token, &request, 2, both);
     if (error == QUADHSM_OK) {
         quadhsm_object_free(both[0]);

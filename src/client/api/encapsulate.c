@@ -1,5 +1,4 @@
 /* Shared secrets of ML-KEM: encapsulate, decapsulate. */
-#include <sodium.h>
 #include <string.h>
 
 #include "client/api/functions.h"
@@ -65,8 +64,8 @@ int impl_quadhsm_encapsulate(struct quadhsm_token *token, const struct quadhsm_o
                              struct quadhsm_object **ret_object)
 {
     const struct encapsulated to = {ciphertext, room, ret_size, ret_object};
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Encapsulate message = QUADHSM__ENCAPSULATE__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(ENCAPSULATE, encapsulate, &message);
     Quadhsm__ObjectRef ref = message_object_ref(key);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
     struct message_template template;
@@ -85,8 +84,6 @@ int impl_quadhsm_encapsulate(struct quadhsm_token *token, const struct quadhsm_o
     message.mechanism = &how;
     message.template_ = template.list;
     message.n_template_ = template.count;
-    request.op_case = QUADHSM__REQUEST__OP_ENCAPSULATE;
-    request.encapsulate = &message;
     request.min_revision = key->revision;
     err = token_call(token, &request, &response);
     if (err == QH_OK) {
@@ -101,34 +98,19 @@ int impl_quadhsm_decapsulate(struct quadhsm_token *token, const struct quadhsm_o
                              size_t ciphertext_size, const struct quadhsm_attribute *attributes,
                              size_t count, struct quadhsm_object **ret_object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Decapsulate message = QUADHSM__DECAPSULATE__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(DECAPSULATE, decapsulate, &message);
     Quadhsm__ObjectRef ref = message_object_ref(key);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
-    struct message_template template;
-    struct client_ticket context;
-    enum qh_err err;
-    int error;
 
     error_clear();
     if (ciphertext_size > WRAPPED_SIZE_MAX) {
         return QUADHSM_ECIPHERTEXTSIZE;
     }
-    err = message_template(attributes, count, &template);
-    if (err != QH_OK) {
-        return error_public(err);
-    }
-    token_take_context(token, &context);
     message.key = &ref;
     message.mechanism = &how;
     message.ciphertext = message_bytes(ciphertext, ciphertext_size);
-    message.template_ = template.list;
-    message.n_template_ = template.count;
-    message.context_ticket = message_bytes(context.ticket, context.ticket_size);
-    request.op_case = QUADHSM__REQUEST__OP_DECAPSULATE;
-    request.decapsulate = &message;
     request.min_revision = key->revision;
-    error = object_call(token, &request, 1, ret_object);
-    sodium_memzero(&context, sizeof context);
-    return error;
+    return object_call_with(token, &request, OBJECT_FIELDS(message, &message.context_ticket),
+                            attributes, count, ret_object);
 }

@@ -35,8 +35,8 @@ int impl_quadhsm_hand_out(struct quadhsm_token *token, const uint8_t id[QUADHSM_
                           void *out, size_t room, size_t *ret_size,
                           struct quadhsm_object **ret_object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__HandOut message = QUADHSM__HAND_OUT__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(HAND_OUT, hand_out, &message);
     Quadhsm__ObjectRef key = QUADHSM__OBJECT_REF__INIT;
     Quadhsm__Response *response = NULL;
     enum qh_err err;
@@ -45,8 +45,6 @@ int impl_quadhsm_hand_out(struct quadhsm_token *token, const uint8_t id[QUADHSM_
     key.id = message_bytes(id, OBJECT_ID_SIZE);
     message.key = &key;
     message.room = room < UINT32_MAX ? (uint32_t)room : UINT32_MAX;
-    request.op_case = QUADHSM__REQUEST__OP_HAND_OUT;
-    request.hand_out = &message;
     request.min_revision = atomic_load(&token_handle(token)->objects_revision);
     err = latest_call_if_absent(token, &request, &response);
     if (err == QH_OK) {

@@ -43,8 +43,8 @@ static QH_RESULT check_login(struct quadhsm_token *token)
 static QH_RESULT find_name(struct quadhsm_token *token, const char *name,
                            Quadhsm__Response **ret_response)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Find find = QUADHSM__FIND__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(FIND, find, &find);
     struct message_template template;
     char label[KEY_NAME_LABEL_ROOM];
     enum qh_err err;
@@ -58,8 +58,6 @@ static QH_RESULT find_name(struct quadhsm_token *token, const char *name,
         3, &template);
     find.template_ = template.list;
     find.n_template_ = template.count;
-    request.op_case = QUADHSM__REQUEST__OP_FIND;
-    request.find = &find;
     return err == QH_OK ? latest_call_if_absent(token, &request, ret_response) : err;
 }
 

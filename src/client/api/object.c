@@ -1,9 +1,11 @@
 /* Finds, makes, changes and destroys objects. */
 #include "client/api/object.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "client/api/functions.h"
 #include "client/api/latest.h"
 #include "client/api/token.h"
@@ -73,27 +75,45 @@ int object_call_first(struct quadhsm_token *token, Quadhsm__Request *request,
     return call(token, request, 1, false, ret_object);
 }
 
+int object_call_with(struct quadhsm_token *token, Quadhsm__Request *request,
+                     struct object_fields fields, const struct quadhsm_attribute *attributes,
+                     size_t count, struct quadhsm_object **ret_object)
+{
+    struct message_template template;
+    struct client_ticket context;
+    enum qh_err err;
+    int error;
+
+    error_clear();
+    err = message_template(attributes, count, &template);
+    if (err != QH_OK) {
+        return error_public(err);
+    }
+    *fields.list = template.list;
+    *fields.count = template.count;
+    if (fields.context_ticket != NULL) {
+        token_take_context(token, &context);
+        *fields.context_ticket = message_bytes(context.ticket, context.ticket_size);
+    }
+    error = object_call(token, request, 1, ret_object);
+    *fields.list = NULL;
+    sodium_memzero(&context, sizeof context);
+    return error;
+}
+
 /* ---- finding ---- */
 
 struct found {
     struct quadhsm_object **list;
-    size_t count, room;
+    size_t count;
 };
 
 static QH_RESULT append(struct found *found, const Quadhsm__Object *message)
 {
-    struct quadhsm_object **list;
     enum qh_err err;
 
-    if (found->count == found->room) {
-        size_t room = found->room > 0 ? found->room * 2u : 16u;
-
-        list = reallocarray(found->list, room, sizeof *list);
-        if (list == NULL) {
-            return QH_ENOMEM;
-        }
-        found->list = list;
-        found->room = room;
+    if (!ARRAY_GROW(found->list, found->count)) {
+        return QH_ENOMEM;
     }
     err = message_to_object(message, &found->list[found->count]);
     if (err == QH_OK) {
@@ -118,8 +138,8 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
                            const struct quadhsm_place *after, size_t limit, struct found *found,
                            bool *ret_more)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Find find = QUADHSM__FIND__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(FIND, find, &find);
     Quadhsm__Response *response;
     enum qh_err err;
 
@@ -130,8 +150,6 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
         find.after = message_bytes(after->id, OBJECT_ID_SIZE);
         find.after_created = after->created;
     }
-    request.op_case = QUADHSM__REQUEST__OP_FIND;
-    request.find = &find;
     err = latest_call(token, &request, &response);
     if (err != QH_OK) {
         return err;
@@ -311,21 +329,11 @@ int impl_quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJE
 int impl_quadhsm_create(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
                         size_t count, struct quadhsm_object **ret_object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__CreateObject create = QUADHSM__CREATE_OBJECT__INIT;
-    struct message_template template;
-    enum qh_err err;
+    Quadhsm__CreateObject message = QUADHSM__CREATE_OBJECT__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(CREATE, create, &message);
 
-    error_clear();
-    err = message_template(attributes, count, &template);
-    if (err != QH_OK) {
-        return error_public(err);
-    }
-    create.template_ = template.list;
-    create.n_template_ = template.count;
-    request.op_case = QUADHSM__REQUEST__OP_CREATE;
-    request.create = &create;
-    return object_call(token, &request, 1, ret_object);
+    return object_call_with(token, &request, OBJECT_FIELDS(message, NULL), attributes, count,
+                            ret_object);
 }
 
 static int generate(struct quadhsm_token *token, const struct quadhsm_mechanism *mechanism,
@@ -333,8 +341,8 @@ static int generate(struct quadhsm_token *token, const struct quadhsm_mechanism 
                     struct message_template *private_template, size_t count,
                     struct quadhsm_object *ret_objects[])
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Generate message = QUADHSM__GENERATE__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(GENERATE, generate, &message);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
 
     message.mechanism = &how;
@@ -342,8 +350,6 @@ static int generate(struct quadhsm_token *token, const struct quadhsm_mechanism 
     message.n_template_ = public_template->count;
     message.private_template = private_template->list;
     message.n_private_template = private_template->count;
-    request.op_case = QUADHSM__REQUEST__OP_GENERATE;
-    request.generate = &message;
     return object_call(token, &request, count, ret_objects);
 }
 
@@ -395,55 +401,33 @@ int impl_quadhsm_set_attributes(struct quadhsm_token *token, const struct quadhs
                                 const struct quadhsm_attribute *attributes, size_t count,
                                 struct quadhsm_object **ret_object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__SetAttributes set = QUADHSM__SET_ATTRIBUTES__INIT;
+    Quadhsm__SetAttributes message = QUADHSM__SET_ATTRIBUTES__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(SET_ATTRIBUTES, set_attributes, &message);
     Quadhsm__ObjectRef ref = message_object_ref(object);
-    struct message_template template;
-    enum qh_err err;
 
-    error_clear();
-    err = message_template(attributes, count, &template);
-    if (err != QH_OK) {
-        return error_public(err);
-    }
-    set.ref = &ref;
-    set.template_ = template.list;
-    set.n_template_ = template.count;
-    request.op_case = QUADHSM__REQUEST__OP_SET_ATTRIBUTES;
-    request.set_attributes = &set;
-    return object_call(token, &request, 1, ret_object);
+    message.ref = &ref;
+    return object_call_with(token, &request, OBJECT_FIELDS(message, NULL), attributes, count,
+                            ret_object);
 }
 
 int impl_quadhsm_copy(struct quadhsm_token *token, const struct quadhsm_object *object,
                       const struct quadhsm_attribute *attributes, size_t count,
                       struct quadhsm_object **ret_object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__CopyObject copy = QUADHSM__COPY_OBJECT__INIT;
+    Quadhsm__CopyObject message = QUADHSM__COPY_OBJECT__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(COPY, copy, &message);
     Quadhsm__ObjectRef ref = message_object_ref(object);
-    struct message_template template;
-    enum qh_err err;
 
-    error_clear();
-    err = message_template(attributes, count, &template);
-    if (err != QH_OK) {
-        return error_public(err);
-    }
-    copy.ref = &ref;
-    copy.template_ = template.list;
-    copy.n_template_ = template.count;
-    request.op_case = QUADHSM__REQUEST__OP_COPY;
-    request.copy = &copy;
-    return object_call(token, &request, 1, ret_object);
+    message.ref = &ref;
+    return object_call_with(token, &request, OBJECT_FIELDS(message, NULL), attributes, count,
+                            ret_object);
 }
 
 int impl_quadhsm_destroy(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJECT_ID_SIZE])
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Destroy destroy = QUADHSM__DESTROY__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(DESTROY, destroy, &destroy);
 
     destroy.id = message_bytes(id, OBJECT_ID_SIZE);
-    request.op_case = QUADHSM__REQUEST__OP_DESTROY;
-    request.destroy = &destroy;
     return error_public(token_call(token, &request, NULL));
 }

@@ -14,4 +14,18 @@ int object_call(struct quadhsm_token *token, Quadhsm__Request *request, size_t c
 int object_call_first(struct quadhsm_token *token, Quadhsm__Request *request,
                       struct quadhsm_object **ret_object);
 
+/* The fields of a message that object_call_with() fills in. @context_ticket may be NULL. */
+struct object_fields {
+    Quadhsm__Attribute ***list;
+    size_t *count;
+    ProtobufCBinaryData *context_ticket;
+};
+#define OBJECT_FIELDS(message, ticket) \
+    ((struct object_fields){&(message).template_, &(message).n_template_, ticket})
+
+/* Send a change that has a template, and perhaps uses a key, and returns one object. */
+int object_call_with(struct quadhsm_token *token, Quadhsm__Request *request,
+                     struct object_fields fields, const struct quadhsm_attribute *attributes,
+                     size_t count, struct quadhsm_object **ret_object);
+
 #endif

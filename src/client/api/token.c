@@ -245,13 +245,11 @@ static QH_RESULT describe_all(const Quadhsm__SlotList *slots, struct token_parti
  * one. */
 bool token_has_approvals(const struct quadhsm_token *token)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__ClusterStatus status = QUADHSM__CLUSTER_STATUS__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(CLUSTER_STATUS, cluster_status, &status);
     Quadhsm__Response *response;
     bool has;
 
-    request.op_case = QUADHSM__REQUEST__OP_CLUSTER_STATUS;
-    request.cluster_status = &status;
     if (client_call(token->handle, &request, &response) != QH_OK) {
         return false;
     }
@@ -263,13 +261,11 @@ bool token_has_approvals(const struct quadhsm_token *token)
 
 int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, size_t *ret_count)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(SLOTS, slots, &slots);
     Quadhsm__Response *response;
     enum qh_err err;
 
-    request.op_case = QUADHSM__REQUEST__OP_SLOTS;
-    request.slots = &slots;
     err = client_call(handle, &request, &response);
     if (err != QH_OK) {
         return error_public(err);
@@ -362,8 +358,8 @@ static QH_RESULT ask_ticket(struct quadhsm_token *token, Quadhsm__Request *reque
 static QH_RESULT log_in(struct quadhsm_token *token, enum quadhsm_role role, const void *pin,
                         size_t pin_size, struct client_ticket *ret_ticket, uint64_t *ret_revision)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Login login = QUADHSM__LOGIN__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(LOGIN, login, &login);
 
     if (pin_size > PIN_SIZE_MAX) {
         return QH_EPINRANGE;
@@ -374,8 +370,6 @@ static QH_RESULT log_in(struct quadhsm_token *token, enum quadhsm_role role, con
     }
     login.role = (Quadhsm__Role)role;
     login.pin = message_bytes(pin, pin_size);
-    request.op_case = QUADHSM__REQUEST__OP_LOGIN;
-    request.login = &login;
     return ask_ticket(token, &request, ret_ticket, ret_revision);
 }
 
@@ -558,8 +552,8 @@ void token_put_context(const struct quadhsm_token *token, const struct client_ti
 int token_init_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *pin,
                    size_t pin_size, uint32_t overlap_s)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__RoleInit init = QUADHSM__ROLE_INIT__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(ROLE_INIT, role_init, &init);
 
     error_clear();
     if (!role_valid(role)) {
@@ -571,8 +565,6 @@ int token_init_pin(struct quadhsm_token *token, enum quadhsm_role role, const vo
     init.role = (Quadhsm__Role)role;
     init.pin = message_bytes(pin, pin_size);
     init.overlap_s = overlap_s;
-    request.op_case = QUADHSM__REQUEST__OP_ROLE_INIT;
-    request.role_init = &init;
     return error_public(token_call(token, &request, NULL));
 }
 
@@ -632,8 +624,8 @@ static QH_RESULT set_password(struct quadhsm_token *token, enum quadhsm_role rol
 int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const void *old_pin,
                   size_t old_size, const void *new_pin, size_t new_size, uint32_t overlap_s)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__RolePasswd passwd = QUADHSM__ROLE_PASSWD__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(ROLE_PASSWD, role_passwd, &passwd);
     enum qh_err err;
 
     error_clear();
@@ -647,8 +639,6 @@ int token_set_pin(struct quadhsm_token *token, enum quadhsm_role role, const voi
     passwd.old_pin = message_bytes(old_pin, old_size);
     passwd.new_pin = message_bytes(new_pin, new_size);
     passwd.overlap_s = overlap_s;
-    request.op_case = QUADHSM__REQUEST__OP_ROLE_PASSWD;
-    request.role_passwd = &passwd;
     err = token_call(token, &request, NULL);
     if (err == QH_OK && quadhsm_token_role(token) == role && new_size > 0) {
         log_in_again(token, role, "", new_pin, new_size);

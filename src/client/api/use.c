@@ -44,8 +44,8 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
                const struct quadhsm_mechanism *mechanism, const struct use_source *source,
                ProtobufCBinaryData signature, const struct output *output)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Use message = QUADHSM__USE__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(USE, use, &message);
     Quadhsm__ObjectRef ref = message_object_ref(key);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
     ProtobufCBinaryData data = message_bytes(source->base, source->size);
@@ -83,8 +83,6 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
         return error_public(err);
     }
     message.size_query = output != NULL && output->room == 0;
-    request.op_case = QUADHSM__REQUEST__OP_USE;
-    request.use = &message;
     /* Require only the revision of the key. Right after a leader dies, its followers may lack the
      * last acknowledged changes. */
     request.min_revision = key->revision;
@@ -160,8 +158,8 @@ int impl_quadhsm_decrypt(struct quadhsm_token *token, const struct quadhsm_objec
 
 int impl_quadhsm_random(struct quadhsm *handle, void *out, size_t size)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Random random = QUADHSM__RANDOM__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(RANDOM, random, &random);
     struct output output = {.base = out, .room = size};
     Quadhsm__Response *response;
     enum qh_err err;
@@ -171,8 +169,6 @@ int impl_quadhsm_random(struct quadhsm *handle, void *out, size_t size)
         return QUADHSM_EINVAL;
     }
     random.size = (uint32_t)size;
-    request.op_case = QUADHSM__REQUEST__OP_RANDOM;
-    request.random = &random;
     err = client_call(handle, &request, &response);
     if (err == QH_OK) {
         err = output_copy(output_of(response), &output);

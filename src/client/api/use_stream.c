@@ -86,8 +86,8 @@ static ProtobufCBinaryData read_part(const struct stream *call)
 /* *ret_again is set if the use can start over at another node. */
 static QH_RESULT send_part(struct stream *call, Quadhsm__Response **ret_response, bool *ret_again)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__UseLong message = QUADHSM__USE_LONG__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(USE_LONG, use_long, &message);
     Quadhsm__Use part = *call->use;
     bool first = call->node[0] == '\0';
     enum qh_err err;
@@ -102,8 +102,6 @@ static QH_RESULT send_part(struct stream *call, Quadhsm__Response **ret_response
     message.offset = call->offset;
     message.size = call->use->data.len;
     message.use = &part;
-    request.op_case = QUADHSM__REQUEST__OP_USE_LONG;
-    request.use_long = &message;
     err = first ? ask_any(call, &request, ret_response) : ask_node(call, &request, ret_response);
     *ret_again = !first && (kind_verdict(&request, err) != KIND_FINAL || err == QH_ETICKET ||
                             err == QH_ENOTFOUND);

@@ -13,8 +13,8 @@ int impl_quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *
                       const struct quadhsm_mechanism *mechanism, const struct quadhsm_object *key,
                       void *out, size_t room, size_t *ret_size)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Wrap message = QUADHSM__WRAP__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(WRAP, wrap, &message);
     Quadhsm__ObjectRef wrapping_ref = message_object_ref(wrapping), ref = message_object_ref(key);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
     struct output output = {.base = out, .room = room, .ret_size = ret_size};
@@ -32,8 +32,6 @@ int impl_quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *
         message.buffer_case = QUADHSM__WRAP__BUFFER_ROOM;
         message.room = (uint32_t)room;
     }
-    request.op_case = QUADHSM__REQUEST__OP_WRAP;
-    request.wrap = &message;
     request.min_revision = wrapping->revision > key->revision ? wrapping->revision : key->revision;
     err = token_call(token, &request, &response);
     sodium_memzero(&context, sizeof context);
@@ -49,36 +47,21 @@ int impl_quadhsm_unwrap(struct quadhsm_token *token, const struct quadhsm_object
                         size_t wrapped_size, const struct quadhsm_attribute *attributes,
                         size_t count, struct quadhsm_object **ret_object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Unwrap message = QUADHSM__UNWRAP__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(UNWRAP, unwrap, &message);
     Quadhsm__ObjectRef ref = message_object_ref(unwrapping);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
-    struct message_template template;
-    struct client_ticket context;
-    enum qh_err err;
-    int error;
 
     error_clear();
     if (wrapped_size > WRAPPED_SIZE_MAX) {
         return QUADHSM_EWRAPPEDSIZE;
     }
-    err = message_template(attributes, count, &template);
-    if (err != QH_OK) {
-        return error_public(err);
-    }
-    token_take_context(token, &context);
     message.unwrapping = &ref;
     message.mechanism = &how;
     message.wrapped = message_bytes(wrapped, wrapped_size);
-    message.template_ = template.list;
-    message.n_template_ = template.count;
-    message.context_ticket = message_bytes(context.ticket, context.ticket_size);
-    request.op_case = QUADHSM__REQUEST__OP_UNWRAP;
-    request.unwrap = &message;
     request.min_revision = unwrapping->revision;
-    error = object_call(token, &request, 1, ret_object);
-    sodium_memzero(&context, sizeof context);
-    return error;
+    return object_call_with(token, &request, OBJECT_FIELDS(message, &message.context_ticket),
+                            attributes, count, ret_object);
 }
 
 int impl_quadhsm_derive(struct quadhsm_token *token, const struct quadhsm_object *base,
@@ -86,34 +69,18 @@ int impl_quadhsm_derive(struct quadhsm_token *token, const struct quadhsm_object
                         const struct quadhsm_attribute *attributes, size_t count,
                         struct quadhsm_object **ret_object)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Derive message = QUADHSM__DERIVE__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(DERIVE, derive, &message);
     Quadhsm__ObjectRef ref = message_object_ref(base), salt;
     Quadhsm__Mechanism how = message_mechanism(mechanism);
-    struct message_template template;
-    struct client_ticket context;
-    enum qh_err err;
-    int error;
 
-    error_clear();
-    err = message_template(attributes, count, &template);
-    if (err != QH_OK) {
-        return error_public(err);
-    }
     if (mechanism->hkdf_salt_key != NULL) {
         salt = message_object_ref(mechanism->hkdf_salt_key);
         how.salt_key = &salt;
     }
-    token_take_context(token, &context);
     message.base_key = &ref;
     message.mechanism = &how;
-    message.template_ = template.list;
-    message.n_template_ = template.count;
-    message.context_ticket = message_bytes(context.ticket, context.ticket_size);
-    request.op_case = QUADHSM__REQUEST__OP_DERIVE;
-    request.derive = &message;
     request.min_revision = base->revision;
-    error = object_call(token, &request, 1, ret_object);
-    sodium_memzero(&context, sizeof context);
-    return error;
+    return object_call_with(token, &request, OBJECT_FIELDS(message, &message.context_ticket),
+                            attributes, count, ret_object);
 }

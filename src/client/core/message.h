@@ -10,6 +10,15 @@
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
 
+/* A request for one operation, as in MESSAGE_REQUEST(WRAP, wrap, &message). */
+#define MESSAGE_REQUEST(OPERATION, member, body)         \
+    __extension__({                                      \
+        Quadhsm__Request made = QUADHSM__REQUEST__INIT;  \
+        made.op_case = QUADHSM__REQUEST__OP_##OPERATION; \
+        made.member = (body);                            \
+        made;                                            \
+    })
+
 struct message_template {
     Quadhsm__Attribute attributes[ATTRIBUTES_MAX];
     Quadhsm__Attribute *list[ATTRIBUTES_MAX];

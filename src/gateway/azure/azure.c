@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/number.h"
+#include "base/text.h"
 #include "gateway/azure/azure_operations.h"
 #include "gateway/cloud/proxy_key.h"
 #include "gateway/core/identity.h"
@@ -58,7 +59,7 @@ static bool route(struct proxy_call *call, const char *target)
     }
     call->prefix = path;
     /* With info, a newer client asks which version the proxy has. */
-    if (call->operation->has_key ? !proxy_part_is(version, AZURE_API_VERSION) : version.size == 0) {
+    if (call->operation->has_key ? !text_equals(version, AZURE_API_VERSION) : version.size == 0) {
         return proxy_call_fail(call, PROXY_INVALID,
                                "the query must have " PARAMETER AZURE_API_VERSION);
     }

@@ -7,6 +7,7 @@
 #include <sys/queue.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "client/core/haste.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
@@ -53,15 +54,10 @@ struct bytes proxy_take_part(struct bytes *path)
     return part;
 }
 
-bool proxy_part_is(struct bytes part, const char *text)
-{
-    return bytes_compare(part, (struct bytes){(const uint8_t *)text, strlen(text)}) == 0;
-}
-
 const struct proxy_operation *proxy_operation(const struct proxy_operation *table,
                                               struct bytes part)
 {
-    while (table->name != NULL && !proxy_part_is(part, table->name)) {
+    while (table->name != NULL && !text_equals(part, table->name)) {
         table++;
     }
     return table->name != NULL ? table : NULL;
@@ -73,8 +69,7 @@ static bool prefix_fits(const struct proxy_call *call)
     struct bytes prefix = call->prefix;
 
     return prefix.size == 0 ||
-           (proxy_part_is(proxy_take_part(&prefix), call->login->who.partition) &&
-            prefix.size == 0);
+           (text_equals(proxy_take_part(&prefix), call->login->who.partition) && prefix.size == 0);
 }
 
 /* ---- answers ---- */

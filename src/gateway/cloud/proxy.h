@@ -29,7 +29,6 @@ struct proxy_cloud {
 /* Remove the last part of @path with the slash before it, and return the part. The part is empty
  * if @path has no slash. Thread: any. */
 struct bytes proxy_take_part(struct bytes *path);
-bool proxy_part_is(struct bytes part, const char *text);
 /* The operation named @part in a table that ends with a row without a name, or NULL. */
 const struct proxy_operation *proxy_operation(const struct proxy_operation *table,
                                               struct bytes part);

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "gateway/cloud/proxy_key.h"
 #include "gateway/core/identity.h"
 #include "gateway/xks/sigv4.h"
@@ -16,10 +17,9 @@ static bool route(struct proxy_call *call, const char *target)
 
     if (operation == NULL ||
         (operation->has_key && (!proxy_key_name(call, proxy_take_part(&path)) ||
-                                !proxy_part_is(proxy_take_part(&path), "keys"))) ||
-        !proxy_part_is(proxy_take_part(&path), "v1") ||
-        !proxy_part_is(proxy_take_part(&path), "xks") ||
-        !proxy_part_is(proxy_take_part(&path), "kms")) {
+                                !text_equals(proxy_take_part(&path), "keys"))) ||
+        !text_equals(proxy_take_part(&path), "v1") || !text_equals(proxy_take_part(&path), "xks") ||
+        !text_equals(proxy_take_part(&path), "kms")) {
         return proxy_call_fail(call, PROXY_PATH,
                                "the path must be /PARTITION/kms/xks/v1/ and then health, or "
                                "keys/NAME/ with metadata, encrypt or decrypt");

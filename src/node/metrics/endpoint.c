@@ -7,8 +7,6 @@
 #include <errno.h>
 #include <microhttpd.h>
 #include <poll.h>
-#include <pthread.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,6 +18,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/ip_socket.h"
+#include "base/os/thread.h"
 #include "base/os/wakeup.h"
 #include "base/resolver.h"
 #include "node/metrics/page.h"
@@ -41,7 +40,7 @@ struct endpoint {
     _Atomic(struct relay *) relay; /* set once, by endpoint_listen() */
     int wake;                      /* a wakeup */
     atomic_bool stopping;
-    pthread_t thread;
+    struct thread thread;
     struct show_slow slow;   /* only for the endpoint's thread */
     struct trend trend;      /* only for the endpoint's thread */
     uint64_t started_unix_s; /* node start; computed once, because the clock may be set */
@@ -343,18 +342,6 @@ static QH_RESULT start_daemons(struct endpoint *endpoint, int local)
     return endpoint->remote != NULL && (local < 0 || endpoint->local != NULL) ? QH_OK : QH_ENOMEM;
 }
 
-static QH_RESULT start_thread(struct endpoint *endpoint)
-{
-    sigset_t all, before;
-    int failed;
-
-    (void)sigfillset(&all); /* the main thread handles signals */
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    failed = pthread_create(&endpoint->thread, NULL, run, endpoint);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return failed == 0 ? QH_OK : QH_ESYSTEM;
-}
-
 /* Free the endpoint. Its thread must not be running. */
 static void release(struct endpoint *endpoint)
 {
@@ -394,7 +381,7 @@ QH_RESULT endpoint_new(const struct node *node, struct sampler *sampler,
         err = start_daemons(endpoint, listener);
     }
     if (err == QH_OK) {
-        err = start_thread(endpoint);
+        err = thread_start(run, endpoint, 0, &endpoint->thread);
     }
     if (err != QH_OK) {
         log_error("there are no metrics: %s; restart the node", err_message(err));
@@ -410,7 +397,7 @@ void endpoint_free(struct endpoint *endpoint)
     if (endpoint != NULL) {
         atomic_store(&endpoint->stopping, true);
         wakeup_signal(endpoint->wake);
-        (void)pthread_join(endpoint->thread, NULL);
+        thread_join(&endpoint->thread);
         release(endpoint);
     }
 }

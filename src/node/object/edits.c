@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/explain.h"
 #include "crypto/core/seal.h"
 #include "hsm/lifecycle.h"
@@ -109,14 +110,10 @@ QH_RESULT edits_open(const struct edits *edits, const struct object *object,
 /* Callers may still read the attributes. Locked memory is scarce, so the material goes now. */
 static QH_RESULT keep_outdated(struct edits *edits, struct object *object)
 {
-    struct object **list =
-        reallocarray(edits->outdated, edits->outdated_count + 1, sizeof(struct object *));
-
-    if (list == NULL) {
+    if (!ARRAY_GROW(edits->outdated, edits->outdated_count)) {
         return QH_ENOMEM;
     }
-    edits->outdated = list;
-    list[edits->outdated_count++] = object;
+    edits->outdated[edits->outdated_count++] = object;
     object_drop_material(object);
     return QH_OK;
 }

@@ -6,7 +6,6 @@
 #include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +16,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/ip_socket.h"
+#include "base/os/thread.h"
 #include "base/resolver.h"
 #include "node/port/conn.h"
 #include "node/port/connection_quota.h"
@@ -300,20 +300,6 @@ static QH_RESULT service_init(struct service *service, struct services *services
     return QH_OK;
 }
 
-/* The thread blocks all signals, because the main thread handles them. A write to a socket that the
- * peer has closed then returns an error instead of delivering SIGPIPE. */
-static QH_RESULT start_thread(struct service *service)
-{
-    sigset_t all, before;
-    int rv;
-
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    rv = pthread_create(&service->thread, NULL, service_main, service);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return rv == 0 ? QH_OK : QH_ESYSTEM;
-}
-
 /* ---- All threads. */
 
 static struct services *services_new(struct node *node)
@@ -366,7 +352,8 @@ QH_RESULT services_start(struct node *node, const struct tls_server_files *tls,
     for (unsigned i = 0; i < services->count && err == QH_OK; i++) {
         err = service_init(&services->threads[i], services);
         if (err == QH_OK) {
-            err = start_thread(&services->threads[i]);
+            err =
+                thread_start(service_main, &services->threads[i], 0, &services->threads[i].thread);
         }
         if (err == QH_OK) {
             services->started++;
@@ -393,7 +380,7 @@ void services_stop(struct services *services)
     for (unsigned i = 0; i < services->started; i++) {
         struct service *service = &services->threads[i];
 
-        (void)pthread_join(service->thread, NULL);
+        thread_join(&service->thread);
         (void)uv_loop_close(&service->loop);
         left += service->in_flight;
     }

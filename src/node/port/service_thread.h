@@ -5,13 +5,13 @@
 #define QH_NODE_SERVICE_THREAD_H
 
 #include <openssl/ssl.h>
-#include <pthread.h>
 #include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 #include <uv.h>
 
+#include "base/os/thread.h"
 #include "node/port/busy_poll.h"
 #include "node/request/inbox.h"
 #include "node/request/node.h"
@@ -26,7 +26,7 @@ struct connection_quota; /* port/connection_quota.h */
 struct service {
     struct services *services;
     struct node *node;
-    pthread_t thread;
+    struct thread thread;
     uv_loop_t loop;
     int listener;
     uv_poll_t listening;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/number.h"
 #include "crypto/core/seal.h"
 
@@ -31,7 +32,6 @@ QH_RESULT usage_list_read(const char *folder, struct usage_list *ret_list)
     struct usage_list list = {0};
     DIR *stream = opendir(folder);
     struct dirent *entry;
-    size_t room = 0;
 
     if (stream == NULL) {
         return err_from_errno(errno);
@@ -42,15 +42,10 @@ QH_RESULT usage_list_read(const char *folder, struct usage_list *ret_list)
         if (!read_name(entry->d_name, &number)) {
             continue;
         }
-        if (list.count == room) {
-            uint64_t *more = reallocarray(list.numbers, room += 256, sizeof *more);
-
-            if (more == NULL) {
-                free(list.numbers);
-                (void)closedir(stream);
-                return QH_ENOMEM;
-            }
-            list.numbers = more;
+        if (!ARRAY_GROW(list.numbers, list.count)) {
+            free(list.numbers);
+            (void)closedir(stream);
+            return QH_ENOMEM;
         }
         list.numbers[list.count++] = number;
     }

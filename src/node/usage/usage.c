@@ -1,13 +1,12 @@
 /* The usage log: decides which uses are recorded, and runs the writer thread. */
 #include "node/usage/usage.h"
 
-#include <pthread.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/os/thread.h"
 #include "hsm/directory.h"
 #include "node/request/node.h"
 #include "node/usage/event.h"
@@ -24,7 +23,7 @@ struct usage {
     struct usage_counts *counts;
     struct usage_queue *queue;
     struct usage_writer *writer;
-    pthread_t thread;
+    struct thread thread;
     struct pulse pulse;
     _Atomic bool sending_away; /* see usage_send_away() */
     _Atomic bool ending, ended, stopping;
@@ -395,18 +394,6 @@ static void *run(void *data)
 
 /* ---- start and stop ---- */
 
-static QH_RESULT start_thread(struct usage *usage)
-{
-    sigset_t all, before;
-    int failed;
-
-    (void)sigfillset(&all); /* only the main thread handles signals */
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    failed = pthread_create(&usage->thread, NULL, run, usage);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return failed == 0 ? QH_OK : QH_ESYSTEM;
-}
-
 static void release(struct usage *usage)
 {
     usage_writer_free(usage->writer);
@@ -432,7 +419,7 @@ QH_RESULT usage_start(struct node *node)
         err = usage_writer_new(node, usage->queue, &usage->pulse, &usage->refused, &usage->writer);
     }
     if (err == QH_OK) {
-        err = start_thread(usage);
+        err = thread_start(run, usage, 0, &usage->thread);
     }
     if (err != QH_OK) {
         release(usage);
@@ -455,7 +442,7 @@ void usage_free(struct node *node)
     node->usage = NULL;
     atomic_store(&usage->stopping, true);
     usage_end(usage);
-    (void)pthread_join(usage->thread, NULL);
+    thread_join(&usage->thread);
     /* The writer may have answered a request whose thread has not left usage_record() yet. */
     while (atomic_load(&usage->inside) > 0) {
         (void)sched_yield();

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -38,7 +39,7 @@ struct view_loading {
     enum qh_err err;
     /* Only for the control thread. */
     struct record_key *written; /* the objects that were written after @records was frozen */
-    size_t written_count, written_room;
+    size_t written_count;
     bool outdated; /* @written does not tell all changes */
 };
 
@@ -350,16 +351,9 @@ static void apply_object(struct view *view, struct view_state *state, const stru
 
 static void note_written(struct view_loading *loading, const uint8_t *partition, const uint8_t *id)
 {
-    if (loading->written_count == loading->written_room) {
-        size_t room = 2 * loading->written_room + STORE_WRITES_MAX;
-        struct record_key *written = reallocarray(loading->written, room, sizeof written[0]);
-
-        if (written == NULL) {
-            loading->outdated = true;
-            return;
-        }
-        loading->written = written;
-        loading->written_room = room;
+    if (!ARRAY_GROW(loading->written, loading->written_count)) {
+        loading->outdated = true;
+        return;
     }
     loading->written[loading->written_count++] = record_key_object(partition, id);
 }

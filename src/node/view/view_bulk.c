@@ -2,9 +2,9 @@
 #include "node/view/view_bulk.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
 
+#include "base/os/thread.h"
 #include "node/view/view_rcu.h"
 #include "store/record.h"
 
@@ -123,27 +123,14 @@ static QH_RESULT open_all(struct bulk *bulk, view_bulk_open open, void *data)
     return err;
 }
 
-static bool start_indexing(struct bulk *bulk, pthread_t *ret_thread)
-{
-    sigset_t all, before;
-    int rv;
-
-    /* Only the other threads handle signals. */
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    rv = pthread_create(ret_thread, NULL, run_indexing, bulk);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    return rv == 0;
-}
-
 static QH_RESULT load_slots(struct bulk *bulk, view_bulk_open open, void *data)
 {
-    pthread_t thread;
-    bool parallel = start_indexing(bulk, &thread);
+    struct thread thread;
+    bool parallel = thread_start(run_indexing, bulk, 0, &thread) == QH_OK;
     enum qh_err err = open_all(bulk, open, data);
 
     if (parallel) {
-        (void)pthread_join(thread, NULL);
+        thread_join(&thread);
     } else {
         index_all(bulk);
     }

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/tags.h"
 #include "node/view/view_private.h"
@@ -93,20 +94,13 @@ static const struct view_line *shortest_line(const struct view_index *index,
 
 struct found {
     const struct view_object **list;
-    unsigned count, room;
+    unsigned count;
 };
 
 static QH_RESULT add_found(struct found *found, const struct view_object *object)
 {
-    if (found->count == found->room) {
-        unsigned room = found->room == 0 ? 16 : found->room * 2;
-        const struct view_object **list = realloc(found->list, room * sizeof list[0]);
-
-        if (list == NULL) {
-            return QH_ENOMEM;
-        }
-        found->list = list;
-        found->room = room;
+    if (!ARRAY_GROW(found->list, found->count)) {
+        return QH_ENOMEM;
     }
     found->list[found->count++] = object;
     return QH_OK;

@@ -58,14 +58,9 @@ bool objects_flag(const struct quadhsm_object *object, uint64_t type, bool other
 
 uint64_t objects_number(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise)
 {
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-    struct bytes_reader reader;
+    uint64_t number;
 
-    if (attribute == NULL || attribute->size != 8) {
-        return otherwise;
-    }
-    bytes_reader_init(&reader, attribute->value, attribute->size);
-    return bytes_read_u64(&reader);
+    return quadhsm_object_number(object, type, &number) ? number : otherwise;
 }
 
 /* ---- lists ---- */

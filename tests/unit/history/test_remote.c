@@ -13,7 +13,7 @@ START_TEST(a_list_has_names_and_addresses_of_both_families)
     ck_assert(remote_parse("gw.example:1,10.0.0.1:5696,[::1]:65535", &remote));
     ck_assert_uint_eq(remote.count, 3);
     ck_assert_str_eq(remote.addresses[0].host, "gw.example");
-    ck_assert_str_eq(remote.addresses[1].port, "5696");
+    ck_assert_uint_eq(remote.addresses[1].port, 5696);
     ck_assert_str_eq(remote.addresses[2].host, "::1");
 }
 END_TEST
