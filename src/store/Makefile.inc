@@ -5,4 +5,5 @@ libqh_store_a_SOURCES = \
 	src/store/store_private.h \
 	src/store/store_snapshot.c \
 	src/store/tree.c src/store/tree.h \
+	src/store/tree_private.h \
 	src/store/txn.c src/store/txn.h

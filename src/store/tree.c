@@ -9,23 +9,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-
-#define TREE_RECORDS_MIN 15u
-#define TREE_RECORDS_MAX (2 * TREE_RECORDS_MIN + 1)
-#define TREE_DEPTH_MAX 16u /* 15^16 records do not fit into memory */
-
-struct tree_child {
-    struct tree_node *node;
-    uint64_t total; /* records in this subtree */
-};
-
-struct tree_node {
-    _Atomic uint32_t refs; /* references from parents and roots */
-    uint16_t count;
-    bool inner;
-    struct record *records[TREE_RECORDS_MAX];
-    struct tree_child children[]; /* TREE_RECORDS_MAX + 1 in an inner node, none in a leaf */
-};
+#include "store/tree_private.h"
 
 /* The record to remove. */
 enum tree_target { TREE_EQUAL, TREE_FIRST, TREE_LAST };
@@ -606,54 +590,5 @@ void tree_visit_all(const struct tree *tree, tree_visit_cb visit, void *data)
 {
     if (tree->root != NULL) {
         (void)visit_below(tree->root, NULL, visit, data);
-    }
-}
-
-struct tree_checker {
-    enum tree_order order;
-    unsigned leaf_depth; /* 0: no leaf seen yet; the root is at 1 */
-    const struct record *last;
-};
-
-static void check_record(struct tree_checker *checker, const struct record *record)
-{
-    QH_ASSERT(record->refs > 0);
-    QH_ASSERT(checker->last == NULL || compare_records(checker->order, checker->last, record) < 0);
-    checker->last = record;
-}
-
-static uint64_t check_below(struct tree_checker *checker, const struct tree_node *node,
-                            unsigned depth)
-{
-    uint64_t total = node->count;
-
-    QH_ASSERT(depth <= TREE_DEPTH_MAX);
-    QH_ASSERT(node->refs > 0);
-    QH_ASSERT(node->count >= (depth == 1 ? 1 : TREE_RECORDS_MIN));
-    QH_ASSERT(node->count <= TREE_RECORDS_MAX);
-    if (!node->inner) {
-        QH_ASSERT(checker->leaf_depth == 0 || checker->leaf_depth == depth);
-        checker->leaf_depth = depth;
-    }
-    for (unsigned i = 0; i <= node->count; i++) {
-        if (node->inner) {
-            uint64_t below = check_below(checker, node->children[i].node, depth + 1);
-
-            QH_ASSERT(below == node->children[i].total);
-            total += below;
-        }
-        if (i < node->count) {
-            check_record(checker, node->records[i]);
-        }
-    }
-    return total;
-}
-
-void tree_check(const struct tree *tree)
-{
-    struct tree_checker checker = {tree->order, 0, NULL};
-
-    if (tree->root != NULL) {
-        QH_ASSERT(check_below(&checker, tree->root, 1) == tree_count(tree));
     }
 }

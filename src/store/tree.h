@@ -76,7 +76,4 @@ void tree_visit(const struct tree *tree, struct tree_place place, tree_visit_cb 
 /* Visit all records in order, until @visit returns false. */
 void tree_visit_all(const struct tree *tree, tree_visit_cb visit, void *data);
 
-/* For tests: abort if an invariant of the tree is broken (fill of nodes, order, counts, depth). */
-void tree_check(const struct tree *tree);
-
 #endif

@@ -179,11 +179,6 @@ void cli_signer_close(struct cli_signer *signer)
     free(signer);
 }
 
-struct bytes cli_signer_public(const struct cli_signer *signer)
-{
-    return buffer_bytes(signer->public_key);
-}
-
 const struct secret *cli_signer_pin(const struct cli_signer *signer)
 {
     return signer->private_key != NULL ? signer->passphrase : signer->token.pin;

@@ -24,9 +24,6 @@ struct cli_signer;
 int cli_signer_open(struct cli *cli, const struct cli_signer_place *place,
                     struct cli_signer **ret_signer);
 void cli_signer_close(struct cli_signer *signer); /* NULL is allowed */
-/* The public key as SubjectPublicKeyInfo in DER. The same key always gives the same bytes. Valid
- * until cli_signer_close(). */
-struct bytes cli_signer_public(const struct cli_signer *signer);
 /* The passphrase or PIN that opened the key, or NULL. Valid until cli_signer_close(). */
 const struct secret *cli_signer_pin(const struct cli_signer *signer);
 /* Sign @text. A signature from a token is verified first. Returns an exit status, as above. */

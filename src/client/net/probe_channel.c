@@ -11,7 +11,7 @@ struct probe_channel {
     struct channel *channel; /* owns this structure */
     enum probe_channel_state state;
     uint64_t id; /* of the request */
-    bool submitted, sent;
+    bool submitted;
     Quadhsm__Response *response;
 };
 
@@ -64,7 +64,6 @@ static bool flush(struct probe_channel *probe)
 
 static void step_send(struct probe_channel *probe)
 {
-    probe->sent = true;
     if (flush(probe)) {
         probe->state = PROBE_CHANNEL_RECEIVING;
     }
@@ -141,7 +140,6 @@ void probe_channel_submit(struct probe_channel *probe, struct buffer frame, uint
     }
     probe->id = id;
     probe->submitted = true;
-    probe->sent = false;
     if (probe->state == PROBE_CHANNEL_IDLE) {
         probe->state = PROBE_CHANNEL_SENDING;
     }
@@ -193,9 +191,4 @@ const struct channel *probe_channel_channel(const struct probe_channel *probe)
 short probe_channel_events(const struct probe_channel *probe)
 {
     return probe->state == PROBE_CHANNEL_SENDING ? SOCKET_OUT : channel_events(probe->channel);
-}
-
-bool probe_channel_sent(const struct probe_channel *probe)
-{
-    return probe->sent;
 }

@@ -61,9 +61,6 @@ Quadhsm__Response *probe_channel_take(struct probe_channel *probe);
 /* Only in IDLE. Returns true if the node has not closed the connection. */
 bool probe_channel_usable(struct probe_channel *probe);
 
-/* Returns true if the node may have received the last request. */
-bool probe_channel_sent(const struct probe_channel *probe);
-
 /* Only in IDLE. Frees @probe and returns its channel, which the caller then owns. */
 struct channel *probe_channel_release(struct probe_channel *probe);
 

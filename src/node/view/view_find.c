@@ -220,7 +220,7 @@ QH_RESULT view_find(const struct view *view, const struct view_query *query,
     const struct view_object *match;
     const struct view_line *line = NULL;
     struct view_page page = {.list = NULL};
-    struct found found = {NULL, 0, 0};
+    struct found found = {NULL, 0};
     enum qh_err err = QH_OK;
 
     QH_ASSERT(query->limit > 0);

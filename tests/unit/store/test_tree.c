@@ -3,10 +3,69 @@
 #include "store/tree.h"
 
 #include "base/assert.h"
+#include "store/tree_private.h"
 #include "tests/unit/fixture/failing_heap.h"
 #include "tests/unit/fixture/store_fixture.h"
 
 #define NUMBERS 2000u /* three levels */
+
+static bool is_before(enum tree_order order, const struct record *left, const struct record *right)
+{
+    if (order == TREE_BY_EXPIRY && left->expires_at != right->expires_at) {
+        return left->expires_at < right->expires_at;
+    }
+    return bytes_compare(record_key(left), record_key(right)) < 0;
+}
+
+struct tree_checker {
+    enum tree_order order;
+    unsigned leaf_depth; /* 0: no leaf seen yet; the root is at 1 */
+    const struct record *last;
+};
+
+static void check_record(struct tree_checker *checker, const struct record *record)
+{
+    QH_ASSERT(record->refs > 0);
+    QH_ASSERT(checker->last == NULL || is_before(checker->order, checker->last, record));
+    checker->last = record;
+}
+
+static uint64_t check_below(struct tree_checker *checker, const struct tree_node *node,
+                            unsigned depth)
+{
+    uint64_t total = node->count;
+
+    QH_ASSERT(depth <= TREE_DEPTH_MAX);
+    QH_ASSERT(node->refs > 0);
+    QH_ASSERT(node->count >= (depth == 1 ? 1 : TREE_RECORDS_MIN));
+    QH_ASSERT(node->count <= TREE_RECORDS_MAX);
+    if (!node->inner) {
+        QH_ASSERT(checker->leaf_depth == 0 || checker->leaf_depth == depth);
+        checker->leaf_depth = depth;
+    }
+    for (unsigned i = 0; i <= node->count; i++) {
+        if (node->inner) {
+            uint64_t below = check_below(checker, node->children[i].node, depth + 1);
+
+            QH_ASSERT(below == node->children[i].total);
+            total += below;
+        }
+        if (i < node->count) {
+            check_record(checker, node->records[i]);
+        }
+    }
+    return total;
+}
+
+/* Abort if an invariant of the tree is broken (fill of nodes, order, counts, depth). */
+static void tree_check(const struct tree *tree)
+{
+    struct tree_checker checker = {tree->order, 0, NULL};
+
+    if (tree->root != NULL) {
+        QH_ASSERT(check_below(&checker, tree->root, 1) == tree_count(tree));
+    }
+}
 
 /* Keys are big-endian numbers, so that they sort numerically. */
 struct number {

@@ -74,19 +74,16 @@ static void check_signer(const struct cli_signer_place *where)
 {
     struct cli_signer *signer = NULL;
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
-    struct bytes public_key;
-    struct buffer again;
+    struct buffer public_key;
     size_t size = 0;
 
     ck_assert_msg(cli_signer_open(&cli, where, &signer) == EXIT_DONE, "%s", heard());
     ck_assert_msg(cli_signer_sign(&cli, signer, text, signature, &size) == EXIT_DONE, "%s",
                   heard());
-    public_key = cli_signer_public(signer);
-    ck_assert_int_eq(signer_verify(public_key, text, (struct bytes){signature, size}), QH_OK);
-    ck_assert_int_eq(cli_signer_read_public(&cli, where, &again), EXIT_DONE);
-    ck_assert_uint_eq(again.size, public_key.size);
-    ck_assert_mem_eq(again.base, public_key.base, again.size);
-    buffer_free(&again);
+    ck_assert_int_eq(cli_signer_read_public(&cli, where, &public_key), EXIT_DONE);
+    ck_assert_int_eq(signer_verify(buffer_bytes(public_key), text, (struct bytes){signature, size}),
+                     QH_OK);
+    buffer_free(&public_key);
     cli_signer_close(signer);
 }
 

@@ -291,10 +291,8 @@ START_TEST(a_node_that_dies_while_it_is_asked)
     peer_set_mode(peer, PEER_SLOW);
     open_to("");
     ck_assert_int_eq(drive(PROBE_CHANNEL_IDLE), PROBE_CHANNEL_IDLE);
-    ck_assert(!probe_channel_sent(connection));
     submit_random(1, 0);
     ck_assert_int_eq(drive(PROBE_CHANNEL_RECEIVING), PROBE_CHANNEL_RECEIVING);
-    ck_assert(probe_channel_sent(connection));
     peer_kill(peer);
     (void)drive(PROBE_CHANNEL_ANSWERED);
     expect_failure(QH_ECONN, "");
