@@ -13,6 +13,7 @@
 #include "base/version.h"
 #include "client/api/latest.h"
 #include "client/core/haste.h"
+#include "gateway/core/identity.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/logins.h"
 #include "gateway/core/stats.h"
@@ -130,15 +131,26 @@ static QH_RESULT open_handle(void)
     return QH_OK;
 }
 
+static const struct gateway_config_port *port_of(const struct gateway_protocol *protocol)
+{
+    return (const void *)((const char *)gateway.config + protocol->port);
+}
+
+static bool is_configured(const struct gateway_protocol *protocol)
+{
+    return protocol->port != 0 ? port_of(protocol)->listen.port != 0
+                               : protocol->configured(gateway.config);
+}
+
 static QH_RESULT check(const char *path)
 {
     enum qh_err err = open_handle();
     bool any = false;
 
     for (unsigned i = 0; protocols[i] != NULL && err == QH_OK; i++) {
-        if (protocols[i]->configured(gateway.config)) {
+        if (is_configured(protocols[i])) {
             any = true;
-            err = protocols[i]->check != NULL ? protocols[i]->check(gateway.config) : QH_OK;
+            err = protocols[i]->port != 0 ? identity_check(port_of(protocols[i])) : QH_OK;
         }
     }
     if (err == QH_OK && !any) {
@@ -170,7 +182,7 @@ static QH_RESULT serve(void)
         err = monitor_start(&gateway, states);
     }
     for (unsigned i = 0; protocols[i] != NULL && err == QH_OK; i++) {
-        if (protocols[i]->configured(gateway.config)) {
+        if (is_configured(protocols[i])) {
             err = protocols[i]->start(&gateway, &states[i]);
         }
     }

@@ -42,7 +42,7 @@ static struct {
     struct gateway *gateway;
     void *const *states;
     struct gateway_config_port config;
-    struct server *server; /* NULL: no port */
+    struct port *port; /* NULL: no port */
     struct work_pool *pool;
     struct check checks[2];
     bool stopping;
@@ -98,8 +98,8 @@ static void on_checked(struct work *work)
 
 void monitor_tick(uint64_t now_ms)
 {
-    if (monitor.server != NULL) {
-        port_tick(server_port(monitor.server), now_ms);
+    if (monitor.port != NULL) {
+        port_tick(monitor.port, now_ms);
     }
     for (struct check *check = monitor.checks; check < monitor.checks + 2; check++) {
         size_t asked = atomic_load(&check->asked);
@@ -277,5 +277,5 @@ QH_RESULT monitor_start(struct gateway *gateway, void *const *states)
     if (err != QH_OK || monitor.config.listen.port == 0) {
         return err;
     }
-    return server_open(gateway, &monitor.config, &hooks, &monitor.server);
+    return server_open(gateway, &monitor.config, &hooks, &monitor.port);
 }

@@ -11,7 +11,8 @@ enum {
     IP_SOCKET_SHARED = 2         /* other sockets of this user may have the same port */
 };
 
-/* Returns a socket that does not block, or -1 with errno. With a @backlog of 0 it only binds. */
+/* Returns a socket that does not block, or -1 with errno. With a @backlog of 0 it only binds.
+ * @address may also be that of a Unix socket. */
 int ip_socket_listen(const void *address, unsigned size, int backlog, unsigned flags);
 /* Returns the local port, or 0 after an error. */
 uint16_t ip_socket_port(int fd);

@@ -7,7 +7,6 @@
 #include "base/text.h"
 #include "gateway/azure/azure_operations.h"
 #include "gateway/cloud/proxy_key.h"
-#include "gateway/core/identity.h"
 
 #define PARAMETER "api-version="
 #define VERSION_MAX 999999999u
@@ -93,24 +92,13 @@ const struct proxy_cloud azure_cloud = {
 
 /* ---- the row of the protocol ---- */
 
-static bool configured(const struct gateway_config *config)
-{
-    return config->azure.port.listen.port != 0;
-}
-
-static enum qh_err check(const struct gateway_config *config)
-{
-    return identity_check(&config->azure.port);
-}
-
 static enum qh_err start(struct gateway *gateway, void **ret_state)
 {
     return proxy_start(gateway, &gateway->config->azure, &azure_cloud, ret_state);
 }
 
 const struct gateway_protocol azure_protocol = {.name = "azure",
-                                                .configured = configured,
-                                                .check = check,
+                                                .port = offsetof(struct gateway_config, azure.port),
                                                 .start = start,
                                                 .reload = proxy_reload,
                                                 .tick = proxy_tick,

@@ -20,7 +20,7 @@ struct proxy {
     struct gateway *gateway;
     const struct proxy_cloud *cloud;
     unsigned deadline_ms;
-    struct server *server;
+    struct port *port;
     LIST_HEAD(, request) waiting; /* for a login */
     uv_timer_t timer;             /* it runs while a request waits */
 };
@@ -353,7 +353,7 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
     if (err == QH_OK) {
         *proxy =
             (struct proxy){.gateway = gateway, .cloud = cloud, .deadline_ms = config->deadline_ms};
-        err = server_open(gateway, &config->port, &hooks, &proxy->server);
+        err = server_open(gateway, &config->port, &hooks, &proxy->port);
     }
     if (err != QH_OK) {
         free(proxy);
@@ -367,7 +367,7 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
 
 static struct port *port_of(const void *state)
 {
-    return server_port(((const struct proxy *)state)->server);
+    return ((const struct proxy *)state)->port;
 }
 
 void proxy_reload(void *state)
@@ -382,7 +382,7 @@ void proxy_tick(void *state, uint64_t now_ms)
 
 void proxy_stop(void *state)
 {
-    server_stop(((struct proxy *)state)->server);
+    port_stop(port_of(state));
 }
 
 unsigned proxy_connections(const void *state)

@@ -33,9 +33,10 @@ struct gateway {
  * and @tick may be NULL. The process ends after the stop, so nothing has to be freed. */
 struct gateway_protocol {
     const char *name; /* the section of the configuration, and the label of metrics */
+    /* The offset of its struct gateway_config_port, whose files --check reads. A protocol without
+     * a port has 0, and @configured instead. */
+    size_t port;
     bool (*configured)(const struct gateway_config *config);
-    /* For --check. Read the files that @start would read, and log what is wrong. */
-    enum qh_err (*check)(const struct gateway_config *config);
     /* Listen, or log why that fails. This must not need the cluster. */
     enum qh_err (*start)(struct gateway *gateway, void **ret_state);
     void (*reload)(void *state);                /* after SIGHUP */

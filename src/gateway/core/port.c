@@ -12,11 +12,12 @@
 #include "base/assert.h"
 #include "base/os/ip_socket.h"
 #include "gateway/core/identity.h"
-#include "gateway/core/share.h"
 #include "gateway/core/stats.h"
 #include "gateway/core/work.h"
 
 #define WATCH_MS 1000u
+#define LINGER_MS 2000u /* closing with unread input would reset the connection, and the answer */
+#define STOP_GRACE_MS 250u
 #define OTHER_FILES 512u /* descriptors for the connections to nodes, and for other ports */
 
 struct port {
@@ -29,6 +30,7 @@ struct port {
     unsigned count, count_max, strangers;
     TAILQ_HEAD(, port_link) links; /* the one that was quiet for longest first */
     struct share owners;           /* only counts */
+    struct port_shares shares;
     uint64_t watched_ms;
 };
 
@@ -119,7 +121,23 @@ ptrdiff_t port_write(struct port_link *link, const void *base, size_t size)
     return after_tls(link, SSL_write(link->tls, base, size < INT_MAX ? (int)size : INT_MAX));
 }
 
-void port_shut(struct port_link *link)
+bool port_flush(struct port_link *link, struct bytes output, size_t *written)
+{
+    while (*written < output.size) {
+        ptrdiff_t size = port_write(link, output.base + *written, output.size - *written);
+
+        if (size < 0) {
+            port_close(link, NULL);
+        }
+        if (size <= 0) {
+            return false;
+        }
+        *written += (size_t)size;
+    }
+    return true;
+}
+
+static void shut(struct port_link *link)
 {
     if (link->tls != NULL && !link->shut && SSL_is_init_finished(link->tls) == 1) {
         (void)SSL_shutdown(link->tls);
@@ -127,6 +145,53 @@ void port_shut(struct port_link *link)
     }
     link->shut = true;
     (void)shutdown(link->fd, SHUT_WR);
+}
+
+void port_allow(struct port_link *link, unsigned time_ms)
+{
+    link->deadline_ms = uv_now(link->port->gateway->loop) + time_ms;
+}
+
+void port_move(struct port_link *link, enum port_phase next)
+{
+    static const unsigned allowed[] = {[PORT_READING] = 1u << PORT_HANDLING,
+                                       [PORT_HANDLING] =
+                                           1u << PORT_READING_REST | 1u << PORT_ANSWERING,
+                                       [PORT_READING_REST] = 1u << PORT_HANDLING,
+                                       [PORT_ANSWERING] = 1u << PORT_READING | 1u << PORT_LINGERING,
+                                       [PORT_LINGERING] = 0};
+    const struct port_hooks *hooks = &link->port->hooks;
+
+    QH_ASSERT((allowed[link->phase] & 1u << next) != 0);
+    link->phase = next;
+    link->idle = next == PORT_READING || next == PORT_LINGERING;
+    port_allow(link, next == PORT_READING     ? hooks->idle_ms
+                     : next == PORT_LINGERING ? LINGER_MS
+                                              : hooks->message_ms);
+    if (next == PORT_LINGERING) {
+        shut(link);
+    }
+}
+
+void port_uncount(struct port_link *link)
+{
+    if (link->counted != NULL) {
+        share_give(link->counted, link->counted_for, 1);
+        link->counted = NULL;
+    }
+}
+
+QH_RESULT port_count(struct port_link *link, struct share *share, uint64_t caller)
+{
+    enum qh_err err;
+
+    port_uncount(link);
+    err = share_take(share, caller, 1);
+    if (err == QH_OK) {
+        link->counted = share;
+        link->counted_for = caller;
+    }
+    return err;
 }
 
 void port_assign(struct port_link *link, uint64_t caller)
@@ -150,7 +215,7 @@ void port_close(struct port_link *link, const char *reason)
 {
     struct port *port = link->port;
 
-    QH_ASSERT(!link->busy);
+    QH_ASSERT(link->phase != PORT_HANDLING);
     if (reason != NULL) {
         stats_dropped(port->gateway->stats, port->hooks.protocol, reason);
     }
@@ -159,7 +224,7 @@ void port_close(struct port_link *link, const char *reason)
     share_give(&port->owners, link->caller, 1);
     port->strangers -= !link->known;
     port->count--;
-    port_shut(link);
+    shut(link);
     SSL_free(link->tls);
     uv_close((uv_handle_t *)&link->poll, on_closed);
     (void)close(link->fd);
@@ -177,7 +242,7 @@ static bool make_room(struct port *port)
         uint64_t rank = share_held(&port->owners, link->caller);
 
         rank += of_strangers && !link->known ? port->count_max : 0;
-        if (!link->busy && rank > best) {
+        if (link->phase != PORT_HANDLING && rank > best) {
             best = rank;
             victim = link;
         }
@@ -336,6 +401,9 @@ QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *c
     port->hooks = *hooks;
     port->count_max = connections_possible(hooks->protocol, config->connections_max);
     port->owners.capacity = UINT32_MAX;
+    /* Together these stay below the connections, so a new connection can always replace one. */
+    port->shares.requests.capacity = port->shares.strangers.capacity = port->count_max / 2;
+    port->shares.memory.capacity = hooks->memory_max;
     port->poll.data = port;
     TAILQ_INIT(&port->links);
     (void)uv_poll_start(&port->poll, UV_READABLE, on_connection);
@@ -353,21 +421,33 @@ void *port_data(const struct port *port)
     return port->hooks.data;
 }
 
-unsigned port_connections(const struct port *port)
+unsigned port_connections(const void *state)
 {
-    return port->count;
+    return ((const struct port *)state)->count;
 }
 
-unsigned port_connections_max(const struct port *port)
+struct gateway *port_gateway(const struct port *port)
 {
-    return port->count_max;
+    return port->gateway;
 }
 
-void port_tick(struct port *port, uint64_t now_ms)
+struct port_shares *port_shares(struct port *port)
 {
+    return &port->shares;
+}
+
+bool port_is_stopping(const struct port *port)
+{
+    return port->listener < 0;
+}
+
+void port_tick(void *state, uint64_t now_ms)
+{
+    struct port *port = state;
+
     for (struct port_link *link = TAILQ_FIRST(&port->links), *next; link != NULL; link = next) {
         next = TAILQ_NEXT(link, in_port);
-        if (!link->busy && link->deadline_ms != 0 && now_ms >= link->deadline_ms) {
+        if (link->phase != PORT_HANDLING && now_ms >= link->deadline_ms) {
             port_close(link, link->idle ? NULL : "slow");
         }
     }
@@ -381,16 +461,19 @@ void port_tick(struct port *port, uint64_t now_ms)
     }
 }
 
-void port_reload(struct port *port)
+void port_reload(void *state)
 {
+    struct port *port = state;
+
     if (port->identity.context != NULL) {
         identity_reload(&port->identity);
     }
 }
 
-void port_stop(struct port *port, uint64_t grace_ms)
+void port_stop(void *state)
 {
-    uint64_t end_ms = uv_now(port->gateway->loop) + grace_ms;
+    struct port *port = state;
+    uint64_t end_ms = uv_now(port->gateway->loop) + STOP_GRACE_MS;
 
     uv_close((uv_handle_t *)&port->poll, NULL);
     (void)close(port->listener);

@@ -6,6 +6,15 @@
  * than a quarter of the connections, it is one of theirs. A stranger has not logged in on this
  * connection, and counts by its IPv4 address or its IPv6 /64.
  *
+ *      +--------------------------------+
+ *      v                                |
+ *   READING ----> HANDLING ----> ANSWERING ----> LINGERING
+ *                  |    ^
+ *                  v    |
+ *               READING_REST
+ *
+ * The protocol moves a connection through these phases. It can end in each except HANDLING.
+ *
  * Thread: the loop's. */
 #ifndef QH_GATEWAY_CORE_PORT_H
 #define QH_GATEWAY_CORE_PORT_H
@@ -14,21 +23,32 @@
 #include <sys/queue.h>
 
 #include "gateway/core/gateway.h"
+#include "gateway/core/share.h"
 
 #define PORT_ACCEPTS_MAX \
     8u /* in one turn of the loop, so that handshakes leave time for requests */
 
 struct port;
 
+enum port_phase { PORT_READING, PORT_HANDLING, PORT_READING_REST, PORT_ANSWERING, PORT_LINGERING };
+
+/* What the callers of a port divide among themselves. */
+struct port_shares {
+    struct share requests, strangers; /* in progress, after and before their login */
+    struct share memory;              /* bytes */
+};
+
 /* The first member of a protocol's own struct for a connection. */
 struct port_link {
-    uint64_t deadline_ms; /* of uv_now(); the protocol sets it; 0: none */
-    bool busy;            /* the protocol sets it while a request is in progress */
-    bool idle;            /* the protocol sets it if the deadline is nobody's fault */
-    uint64_t source;      /* the caller's number for the peer's address */
-    SSL *tls;             /* NULL without TLS */
+    enum port_phase phase;
+    struct share *counted; /* the share in which the request counts, or NULL */
+    uint64_t counted_for;  /* the caller for whom it counts, or last did */
+    bool idle;             /* the protocol sets it if the deadline is nobody's fault */
+    uint64_t source;       /* the caller's number for the peer's address */
+    SSL *tls;              /* NULL without TLS */
     struct port *port;
     /* The rest is private. */
+    uint64_t deadline_ms; /* of uv_now() */
     TAILQ_ENTRY(port_link) in_port;
     uv_poll_t poll;
     int fd, events;
@@ -40,6 +60,9 @@ struct port_hooks {
     const char *protocol; /* for logs and metrics */
     size_t link_size;     /* of the protocol's struct, which begins with zeros */
     unsigned greeting_ms; /* the first deadline */
+    unsigned idle_ms;     /* between two requests */
+    unsigned message_ms;  /* for the rest of a request, and for its answer */
+    uint64_t memory_max;
     void *data;
     void (*ready)(struct port_link *link);  /* the event that the link waits for has come */
     void (*closed)(struct port_link *link); /* release what the protocol's struct owns */
@@ -54,28 +77,41 @@ struct port_hooks {
 QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *config,
                     const struct port_hooks *hooks, struct port **ret_port);
 void *port_data(const struct port *port);
-unsigned port_connections(const struct port *port);
-unsigned port_connections_max(const struct port *port);
+struct gateway *port_gateway(const struct port *port);
+struct port_shares *port_shares(struct port *port);
+bool port_is_stopping(const struct port *port);
+
+/* The next four fit a struct gateway_protocol whose state is a port. */
+unsigned port_connections(const void *state);
 /* Close the links whose deadline has passed, and notice new certificates. */
-void port_tick(struct port *port, uint64_t now_ms);
-void port_reload(struct port *port);
-/* Stop listening. Idle links end after @grace_ms, because a request may be on its way. */
-void port_stop(struct port *port, uint64_t grace_ms);
+void port_tick(void *state, uint64_t now_ms);
+void port_reload(void *state);
+/* Stop listening. Idle links end a moment later, because a request may be on its way. */
+void port_stop(void *state);
+
+/* Enter a phase, which has its own deadline. PORT_LINGERING ends the output. Later reads give
+ * undecrypted bytes, which are only good for discarding. */
+void port_move(struct port_link *link, enum port_phase next);
+/* Move the deadline to @time_ms from now. */
+void port_allow(struct port_link *link, unsigned time_ms);
+/* Count the request in @share, and no longer in another. Errors: those of share_take(). */
+QH_RESULT port_count(struct port_link *link, struct share *share, uint64_t caller);
+void port_uncount(struct port_link *link);
 
 /* These return the number of bytes, 0 if the link now waits for its next event, or -1 if the
  * connection has ended. After 0, the next write must offer the same bytes. */
 ptrdiff_t port_read(struct port_link *link, void *base, size_t room);
 ptrdiff_t port_write(struct port_link *link, const void *base, size_t size);
+/* Write @output from *@written on. Returns false if the link now waits, or was closed. */
+bool port_flush(struct port_link *link, struct bytes output, size_t *written);
 /* Wait for input. With @more, or if TLS has buffered input, the link is ready in the next turn. */
 void port_await(struct port_link *link, bool more);
 /* Wait for nothing. */
 void port_pause(struct port_link *link);
-/* End the output. Later reads give undecrypted bytes, which are only good for discarding. */
-void port_shut(struct port_link *link);
 /* The link now belongs to this caller, who has logged in. */
 void port_assign(struct port_link *link, uint64_t caller);
-/* The link must not be busy. @reason is a static word for the metrics, or NULL for a normal end.
- * The memory goes in the next turn of the loop. */
+/* The link must not be in PORT_HANDLING. @reason is a static word for the metrics, or NULL for a
+ * normal end. The memory goes in the next turn of the loop. */
 void port_close(struct port_link *link, const char *reason);
 
 #endif

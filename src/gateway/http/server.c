@@ -1,13 +1,4 @@
-/* The state of an HTTP connection. See server.h.
- *
- *      +--------------------------------+
- *      v                                |
- *   READING ----> HANDLING ----> ANSWERING ----> LINGERING
- *                  |    ^
- *                  v    |
- *               READING_REST
- *
- * The connection can end in each state except HANDLING. */
+/* The state of an HTTP connection. See server.h. */
 #include "gateway/http/server.h"
 
 #include <sodium.h>
@@ -18,18 +9,12 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "gateway/core/share.h"
 #include "gateway/core/stats.h"
 
 #define READ_SIZE 16384u
-#define LINGER_MS 2000u /* closing with unread input would reset the connection, and the answer */
-#define STOP_GRACE_MS 250u
-
-enum phase { READING, HANDLING, READING_REST, ANSWERING, LINGERING };
 
 struct exchange {
     struct port_link link;
-    enum phase phase;
     struct message message;
     struct wipe_buffer ahead; /* input that came after the request */
     struct wipe_buffer output;
@@ -37,17 +22,12 @@ struct exchange {
     bool begun, last;
     uint64_t begun_ns;
     void *context;
-    /* What the request has taken from the server's shares. */
-    struct share *counted;
-    uint64_t caller, memory;
+    uint64_t memory; /* taken from the port's share */
 };
 
 struct server {
-    struct gateway *gateway;
     struct server_hooks hooks;
     struct port *port;
-    struct share requests, strangers, memory;
-    bool stopping;
 };
 
 static struct server *server_of(const struct exchange *exchange)
@@ -55,55 +35,12 @@ static struct server *server_of(const struct exchange *exchange)
     return port_data(exchange->link.port);
 }
 
-static void allow(struct exchange *exchange, unsigned time_ms)
-{
-    exchange->link.deadline_ms = uv_now(server_of(exchange)->gateway->loop) + time_ms;
-}
-
-static void move(struct exchange *exchange, enum phase next)
-{
-    static const unsigned allowed[] = {[READING] = 1u << HANDLING,
-                                       [HANDLING] = 1u << READING_REST | 1u << ANSWERING,
-                                       [READING_REST] = 1u << HANDLING,
-                                       [ANSWERING] = 1u << READING | 1u << LINGERING,
-                                       [LINGERING] = 0};
-
-    QH_ASSERT((allowed[exchange->phase] & 1u << next) != 0);
-    exchange->phase = next;
-    exchange->link.busy = next == HANDLING;
-    exchange->link.idle = next == READING || next == LINGERING;
-    allow(exchange, next == READING     ? SERVER_IDLE_MS
-                    : next == LINGERING ? LINGER_MS
-                                        : SERVER_BODY_MS);
-}
-
-static void uncount(struct exchange *exchange)
-{
-    if (exchange->counted != NULL) {
-        share_give(exchange->counted, exchange->caller, 1);
-        exchange->counted = NULL;
-    }
-}
-
-static QH_RESULT count(struct exchange *exchange, struct share *share, uint64_t caller)
-{
-    enum qh_err err;
-
-    uncount(exchange);
-    err = share_take(share, caller, 1);
-    if (err != QH_OK) {
-        return err;
-    }
-    exchange->counted = share;
-    exchange->caller = caller;
-    return QH_OK;
-}
-
 /* The memory of a body stands for that of its answer too, so it counts until the answer is sent. */
 static void end_request(struct exchange *exchange)
 {
-    uncount(exchange);
-    share_give(&server_of(exchange)->memory, exchange->caller, exchange->memory);
+    port_uncount(&exchange->link);
+    share_give(&port_shares(exchange->link.port)->memory, exchange->link.counted_for,
+               exchange->memory);
     exchange->memory = 0;
     message_clear(&exchange->message);
     wipe_clear(&exchange->output);
@@ -115,7 +52,7 @@ static void on_closed(struct port_link *link)
 {
     struct exchange *exchange = (struct exchange *)link;
 
-    if (exchange->phase == READING_REST) {
+    if (exchange->link.phase == PORT_READING_REST) {
         server_of(exchange)->hooks.lost(exchange->context);
     }
     end_request(exchange);
@@ -126,25 +63,15 @@ static void on_closed(struct port_link *link)
 
 static void write_answer(struct exchange *exchange)
 {
-    while (exchange->written < exchange->output.size) {
-        ptrdiff_t size = port_write(&exchange->link, exchange->output.base + exchange->written,
-                                    exchange->output.size - exchange->written);
+    const struct bytes output = {exchange->output.base, exchange->output.size};
 
-        if (size < 0) {
-            port_close(&exchange->link, NULL);
-        }
-        if (size <= 0) {
-            return;
-        }
-        exchange->written += (size_t)size;
+    if (!port_flush(&exchange->link, output, &exchange->written)) {
+        return;
     }
     end_request(exchange);
-    if (exchange->last || server_of(exchange)->stopping) {
-        move(exchange, LINGERING);
-        port_shut(&exchange->link);
-    } else {
-        move(exchange, READING);
-    }
+    port_move(&exchange->link, exchange->last || port_is_stopping(exchange->link.port)
+                                   ? PORT_LINGERING
+                                   : PORT_READING);
     port_await(&exchange->link, exchange->ahead.size > 0);
 }
 
@@ -156,13 +83,14 @@ void server_answer(struct exchange *exchange, const struct server_answer *answer
     char head[320];
     int length;
 
-    move(exchange, ANSWERING);
-    uncount(exchange);
+    port_move(&exchange->link, PORT_ANSWERING);
+    port_uncount(&exchange->link);
     if (answer->operation != NULL) {
-        stats_request(server->gateway->stats, server->hooks.protocol, answer->operation,
+        stats_request(port_gateway(server->port)->stats, server->hooks.protocol, answer->operation,
                       answer->status, clock_monotonic_ns() - exchange->begun_ns);
     }
-    exchange->last = message->state != MESSAGE_COMPLETE || !message->keep_alive || server->stopping;
+    exchange->last = message->state != MESSAGE_COMPLETE || !message->keep_alive ||
+                     port_is_stopping(server->port);
     length =
         snprintf(head, sizeof head,
                  "HTTP/1.1 %u %s\r\nCache-Control: no-store\r\nContent-Type: %s\r\n"
@@ -196,7 +124,7 @@ static bool begin_body(struct exchange *exchange)
     static const char go_on[] = "HTTP/1.1 100 Continue\r\n\r\n";
     const char *expect = message_header(&exchange->message, "Expect");
 
-    allow(exchange, SERVER_BODY_MS);
+    port_allow(&exchange->link, SERVER_BODY_MS);
     return expect == NULL || strcasecmp(expect, "100-continue") != 0 ||
            port_write(&exchange->link, go_on, sizeof go_on - 1) == sizeof go_on - 1;
 }
@@ -205,7 +133,8 @@ static void count_memory(struct exchange *exchange)
 {
     struct message *message = &exchange->message;
     uint64_t more = message->body.size - exchange->memory;
-    enum qh_err err = share_take(&server_of(exchange)->memory, exchange->caller, more);
+    enum qh_err err =
+        share_take(&port_shares(exchange->link.port)->memory, exchange->link.counted_for, more);
 
     if (err == QH_OK) {
         exchange->memory += more;
@@ -227,7 +156,7 @@ static bool take(struct exchange *exchange, struct bytes input)
     size_t used;
 
     if (!exchange->begun && exchange->link.idle) {
-        allow(exchange, SERVER_HEAD_MS);
+        port_allow(&exchange->link, SERVER_HEAD_MS);
     }
     exchange->link.idle = false;
     exchange->begun = true;
@@ -235,7 +164,7 @@ static bool take(struct exchange *exchange, struct bytes input)
     if (!had_head) {
         exchange->begun_ns = clock_monotonic_ns();
     }
-    if (exchange->phase == READING_REST) {
+    if (exchange->link.phase == PORT_READING_REST) {
         count_memory(exchange);
     }
     if (message->state == MESSAGE_COMPLETE && used < input.size) {
@@ -258,7 +187,8 @@ static void read_request(struct exchange *exchange)
     if (size > 0) {
         alive = take(exchange, (struct bytes){ahead.base, ahead.size});
     } else if ((size = port_read(&exchange->link, piece, sizeof piece)) > 0) {
-        alive = exchange->phase == LINGERING || take(exchange, (struct bytes){piece, (size_t)size});
+        alive = exchange->link.phase == PORT_LINGERING ||
+                take(exchange, (struct bytes){piece, (size_t)size});
         sodium_memzero(piece, (size_t)size);
     } else {
         alive = size == 0;
@@ -266,12 +196,13 @@ static void read_request(struct exchange *exchange)
     wipe_clear(&ahead);
     if (!alive) {
         port_close(&exchange->link, NULL);
-    } else if (exchange->phase == READING_REST && message->state >= MESSAGE_COMPLETE) {
-        move(exchange, HANDLING);
+    } else if (exchange->link.phase == PORT_READING_REST && message->state >= MESSAGE_COMPLETE) {
+        port_move(&exchange->link, PORT_HANDLING);
         hooks->body(exchange->context);
-    } else if (exchange->phase == READING && (message->state >= MESSAGE_COMPLETE ||
-                                              message->body.size > hooks->stranger_size_max)) {
-        move(exchange, HANDLING);
+    } else if (exchange->link.phase == PORT_READING &&
+               (message->state >= MESSAGE_COMPLETE ||
+                message->body.size > hooks->stranger_size_max)) {
+        port_move(&exchange->link, PORT_HANDLING);
         hooks->request(hooks->data, exchange);
     } else if (size > 0) {
         port_await(&exchange->link, false);
@@ -282,20 +213,20 @@ static void on_ready(struct port_link *link)
 {
     struct exchange *exchange = (struct exchange *)link;
 
-    switch (exchange->phase) {
-    case HANDLING:
+    switch (exchange->link.phase) {
+    case PORT_HANDLING:
         /* Most clients send nothing now, so the link is only paused if one does. */
         port_pause(link);
         break;
-    case ANSWERING:
+    case PORT_ANSWERING:
         write_answer(exchange);
         break;
-    case LINGERING:
+    case PORT_LINGERING:
         wipe_clear(&exchange->ahead);
         read_request(exchange);
         break;
-    case READING:
-    case READING_REST:
+    case PORT_READING:
+    case PORT_READING_REST:
         read_request(exchange);
         break;
     }
@@ -304,27 +235,28 @@ static void on_ready(struct port_link *link)
 QH_RESULT server_admit_stranger(struct exchange *exchange)
 {
     /* A request that logs in again keeps its place, and its memory keeps its owner. */
-    return exchange->counted != NULL
+    return exchange->link.counted != NULL
                ? QH_OK
-               : count(exchange, &server_of(exchange)->strangers, exchange->link.source);
+               : port_count(&exchange->link, &port_shares(exchange->link.port)->strangers,
+                            exchange->link.source);
 }
 
 QH_RESULT server_admit(struct exchange *exchange, uint64_t caller, void *context)
 {
-    struct share *requests = &server_of(exchange)->requests;
+    struct share *requests = &port_shares(exchange->link.port)->requests;
     enum qh_err err;
 
-    if (exchange->counted == requests) {
+    if (exchange->link.counted == requests) {
         return QH_OK;
     }
     port_assign(&exchange->link, caller);
-    err = count(exchange, requests, caller);
+    err = port_count(&exchange->link, requests, caller);
     if (err != QH_OK) {
         return err;
     }
     exchange->context = context;
     if (exchange->message.state == MESSAGE_BODY) {
-        move(exchange, READING_REST);
+        port_move(&exchange->link, PORT_READING_REST);
         port_await(&exchange->link, false);
     }
     return QH_OK;
@@ -343,13 +275,16 @@ const struct port_link *server_link(const struct exchange *exchange)
 /* ---- the server ---- */
 
 QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port *config,
-                      const struct server_hooks *hooks, struct server **ret_server)
+                      const struct server_hooks *hooks, struct port **ret_port)
 {
     struct server *server = calloc(1, sizeof *server);
     const struct port_hooks port_hooks = {
         .protocol = hooks->protocol,
         .link_size = sizeof(struct exchange),
         .greeting_ms = SERVER_HEAD_MS,
+        .idle_ms = SERVER_IDLE_MS,
+        .message_ms = SERVER_BODY_MS,
+        .memory_max = SERVER_MEMORY_MAX,
         .data = server,
         .ready = on_ready,
         .closed = on_closed,
@@ -363,26 +298,10 @@ QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port 
         free(server);
         return err;
     }
-    server->gateway = gateway;
     server->hooks = *hooks;
     if (hooks->stranger_size_max == 0) {
         server->hooks.stranger_size_max = SERVER_STRANGER_SIZE_MAX;
     }
-    /* Together these stay below the connections, so a new connection can always replace one. */
-    server->requests.capacity = port_connections_max(server->port) / 2;
-    server->strangers.capacity = port_connections_max(server->port) / 2;
-    server->memory.capacity = SERVER_MEMORY_MAX;
-    *ret_server = server;
+    *ret_port = server->port;
     return QH_OK;
-}
-
-struct port *server_port(const struct server *server)
-{
-    return server->port;
-}
-
-void server_stop(struct server *server)
-{
-    server->stopping = true;
-    port_stop(server->port, STOP_GRACE_MS);
 }

@@ -18,7 +18,6 @@
 #define SERVER_STRANGER_SIZE_MAX 16384u
 #define SERVER_MEMORY_MAX (64u << 20) /* bytes of all larger bodies */
 
-struct server;
 struct exchange; /* a request in progress, until server_answer() or the hook @lost */
 
 struct server_hooks {
@@ -41,12 +40,10 @@ struct server_answer {
     const char *operation; /* a static word for the metrics, or NULL not to be counted */
 };
 
-/* Errors: those of port_open(). Owns: the server lives as long as the process. */
+/* After port_stop(), each connection closes after its next answer.
+ * Errors: those of port_open(). Owns: the server lives as long as the process. */
 QH_RESULT server_open(struct gateway *gateway, const struct gateway_config_port *config,
-                      const struct server_hooks *hooks, struct server **ret_server);
-struct port *server_port(const struct server *server);
-/* Stop listening, and close each connection after its next answer. */
-void server_stop(struct server *server);
+                      const struct server_hooks *hooks, struct port **ret_port);
 
 const struct message *server_message(const struct exchange *exchange);
 const struct port_link *server_link(const struct exchange *exchange);

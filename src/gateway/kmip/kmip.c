@@ -1,24 +1,12 @@
-/* Takes each message of KMIP from its connection through the login and a worker to its response.
- *
- *      +--------------------------------+
- *      v                                |
- *   READING ----> HANDLING ----> ANSWERING ----> LINGERING
- *                  |    ^
- *                  v    |
- *               READING_REST
- *
- * The connection can end in each state except HANDLING. */
+/* Takes each message of KMIP from its connection through the login and a worker to its response. */
 #include "gateway/kmip/kmip.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
-#include "gateway/core/identity.h"
 #include "gateway/core/logins.h"
 #include "gateway/core/port.h"
-#include "gateway/core/share.h"
 #include "gateway/core/stats.h"
 #include "gateway/core/work.h"
 #include "gateway/kmip/envelope.h"
@@ -26,16 +14,11 @@
 #define NAME "kmip"
 #define NO_MEMORY "the gateway has no memory; try again"
 #define READ_SIZE 16384u
-#define LINGER_MS 2000u /* closing with unread input would reset the connection, and the answer */
-#define STOP_GRACE_MS 250u
 #define STACK_WIPE_SIZE 65536u /* bytes of a worker's stack that an operation can have used */
-
-enum phase { READING, HANDLING, READING_REST, ANSWERING, LINGERING };
 
 /* A worker owns @input, @envelope and @complete while the work is queued or runs. */
 struct connection {
     struct port_link link;
-    enum phase phase;
     struct wipe_buffer input;
     size_t size; /* of the whole request, once its head is read */
     struct envelope *envelope;
@@ -46,77 +29,17 @@ struct connection {
     struct login *login;
     bool fresh; /* the login was made for this request */
     bool complete;
-    /* What the request has taken from the server's shares. */
-    struct share *counted;
-    uint64_t counted_for, caller, memory;
-};
-
-struct server {
-    struct gateway *gateway;
-    struct port *port;
-    struct share requests, strangers, memory;
-    bool stopping;
+    uint64_t caller, memory; /* what the request has taken from the port's share, and for whom */
 };
 
 static void authenticate(struct connection *connection);
-
-static struct server *server_of(const struct connection *connection)
-{
-    return port_data(connection->link.port);
-}
 
 static struct bytes request_of(const struct connection *connection)
 {
     return (struct bytes){connection->input.base, connection->input.size};
 }
 
-static void allow(struct connection *connection, unsigned time_ms, bool idle)
-{
-    connection->link.deadline_ms = uv_now(server_of(connection)->gateway->loop) + time_ms;
-    connection->link.idle = idle;
-}
-
-static void move(struct connection *connection, enum phase next)
-{
-    static const unsigned allowed[] = {[READING] = 1u << HANDLING,
-                                       [HANDLING] = 1u << READING_REST | 1u << ANSWERING,
-                                       [READING_REST] = 1u << HANDLING,
-                                       [ANSWERING] = 1u << READING | 1u << LINGERING,
-                                       [LINGERING] = 0};
-
-    QH_ASSERT((allowed[connection->phase] & 1u << next) != 0);
-    connection->phase = next;
-    connection->link.busy = next == HANDLING;
-    allow(connection,
-          next == READING     ? KMIP_IDLE_MS
-          : next == LINGERING ? LINGER_MS
-                              : KMIP_MESSAGE_MS,
-          next == READING || next == LINGERING);
-}
-
 /* ---- shares ---- */
-
-static void uncount(struct connection *connection)
-{
-    if (connection->counted != NULL) {
-        share_give(connection->counted, connection->counted_for, 1);
-        connection->counted = NULL;
-    }
-}
-
-static QH_RESULT count(struct connection *connection, struct share *share, uint64_t caller)
-{
-    enum qh_err err;
-
-    uncount(connection);
-    err = share_take(share, caller, 1);
-    if (err != QH_OK) {
-        return err;
-    }
-    connection->counted = share;
-    connection->counted_for = caller;
-    return QH_OK;
-}
 
 /* Let the request hold @size bytes in all. */
 static QH_RESULT hold(struct connection *connection, size_t size)
@@ -126,7 +49,8 @@ static QH_RESULT hold(struct connection *connection, size_t size)
     if (size <= KMIP_STRANGER_SIZE_MAX || size <= connection->memory) {
         return QH_OK;
     }
-    err = share_take(&server_of(connection)->memory, connection->caller, size - connection->memory);
+    err = share_take(&port_shares(connection->link.port)->memory, connection->caller,
+                     size - connection->memory);
     connection->memory = err == QH_OK ? size : connection->memory;
     return err;
 }
@@ -145,9 +69,9 @@ static void end_request(struct port_link *link)
 {
     struct connection *connection = (struct connection *)link;
 
-    uncount(connection);
+    port_uncount(&connection->link);
     release_login(connection);
-    share_give(&server_of(connection)->memory, connection->caller, connection->memory);
+    share_give(&port_shares(connection->link.port)->memory, connection->caller, connection->memory);
     if (connection->envelope != NULL) {
         envelope_clear(connection->envelope);
         free(connection->envelope);
@@ -164,25 +88,16 @@ static void write_response(struct connection *connection)
 {
     const struct wipe_buffer *output = &connection->envelope->response.buffer;
     /* After a request that was not read to its end, the next one could not be found. */
-    bool last = connection->input.size != connection->size || server_of(connection)->stopping;
+    bool last =
+        connection->input.size != connection->size || port_is_stopping(connection->link.port);
 
-    while (connection->written < output->size) {
-        ptrdiff_t size = port_write(&connection->link, output->base + connection->written,
-                                    output->size - connection->written);
-
-        if (size < 0) {
-            port_close(&connection->link, NULL);
-        }
-        if (size <= 0) {
-            return;
-        }
-        connection->written += (size_t)size;
+    if (!port_flush(&connection->link, (struct bytes){output->base, output->size},
+                    &connection->written)) {
+        return;
     }
     end_request(&connection->link);
-    move(connection, last ? LINGERING : READING);
-    if (last) {
-        port_shut(&connection->link);
-    }
+    port_move(&connection->link, last ? PORT_LINGERING : PORT_READING);
+
     port_await(&connection->link, false);
 }
 
@@ -192,15 +107,15 @@ static void respond(struct connection *connection)
     uint64_t duration_ns = clock_monotonic_ns() - connection->begun_ns;
 
     for (unsigned i = 0; i < envelope->count; i++) {
-        stats_request(server_of(connection)->gateway->stats, NAME, envelope->results[i].operation,
-                      envelope->results[i].reason, duration_ns);
+        stats_request(port_gateway(connection->link.port)->stats, NAME,
+                      envelope->results[i].operation, envelope->results[i].reason, duration_ns);
     }
     if (envelope->fault.reason != FAULT_NONE) {
         log_debug("request refused: %s protocol=" NAME " user=%s", envelope->fault.message,
                   connection->login != NULL ? connection->login->who.user : "-");
     }
-    move(connection, ANSWERING);
-    uncount(connection);
+    port_move(&connection->link, PORT_ANSWERING);
+    port_uncount(&connection->link);
     release_login(connection);
     /* The batch may have changed something, so a refusal in place of its response would lie. */
     if (envelope->response.failed || hold(connection, envelope->response.buffer.size) != QH_OK) {
@@ -262,7 +177,7 @@ static void on_done(struct work *work)
 
 static void submit(struct connection *connection)
 {
-    const struct gateway *gateway = server_of(connection)->gateway;
+    const struct gateway *gateway = port_gateway(connection->link.port);
     bool changes = envelope_changes(request_of(connection));
 
     connection->work =
@@ -279,7 +194,8 @@ static void admit(struct connection *connection)
 
     port_assign(&connection->link, caller);
     connection->caller = connection->memory == 0 ? caller : connection->caller;
-    if ((err = count(connection, &server_of(connection)->requests, caller)) != QH_OK) {
+    if ((err = port_count(&connection->link, &port_shares(connection->link.port)->requests,
+                          caller)) != QH_OK) {
         refuse_share(connection, err,
                      "this user has its share of the requests in progress; send fewer at once");
     } else if ((err = hold(connection, connection->size)) != QH_OK) {
@@ -287,7 +203,7 @@ static void admit(struct connection *connection)
             connection, err,
             "this user has its share of 64 MiB for messages; send fewer large ones at once");
     } else if (connection->input.size < connection->size) {
-        move(connection, READING_REST);
+        port_move(&connection->link, PORT_READING_REST);
         port_await(&connection->link, false);
     } else {
         submit(connection);
@@ -312,20 +228,20 @@ static void on_login(struct logins_wait *wait, struct login *login, int err, con
 
 static void authenticate(struct connection *connection)
 {
-    struct server *server = server_of(connection);
     struct port_link *link = &connection->link;
+    struct logins *logins = port_gateway(link->port)->logins;
     enum qh_err err;
 
-    connection->login = logins_find_certificate(server->gateway->logins, link->tls);
+    connection->login = logins_find_certificate(logins, link->tls);
     if (connection->login != NULL) {
         admit(connection);
-    } else if ((err = count(connection, &server->strangers, link->source)) != QH_OK) {
+    } else if ((err = port_count(link, &port_shares(link->port)->strangers, link->source)) !=
+               QH_OK) {
         refuse_share(connection, err,
                      "this address has its share of the logins in progress; try again");
     } else {
         connection->wait.done = on_login;
-        err = logins_begin_certificate(server->gateway->logins, link->tls, link->source,
-                                       &connection->wait);
+        err = logins_begin_certificate(logins, link->tls, link->source, &connection->wait);
         if (err != QH_OK) {
             on_login(&connection->wait, NULL, (int)err, "");
         }
@@ -351,7 +267,7 @@ static size_t wanted(struct connection *connection)
     connection->size = connection->size <= ENVELOPE_REQUEST_SIZE_MAX - TTLV_HEAD_SIZE
                            ? connection->size + TTLV_HEAD_SIZE
                            : SIZE_MAX;
-    return connection->phase == READING && connection->size > KMIP_STRANGER_SIZE_MAX
+    return connection->link.phase == PORT_READING && connection->size > KMIP_STRANGER_SIZE_MAX
                ? KMIP_STRANGER_SIZE_MAX
                : connection->size;
 }
@@ -363,7 +279,7 @@ static void begin_request(struct connection *connection)
         port_close(&connection->link, "full");
         return;
     }
-    move(connection, HANDLING);
+    port_move(&connection->link, PORT_HANDLING);
     connection->begun_ns = clock_monotonic_ns();
     if (!is_request(connection)) {
         refuse(connection, FAULT_INVALID_MESSAGE,
@@ -385,7 +301,8 @@ static ptrdiff_t read_piece(struct connection *connection, size_t room)
     if (size <= 0) {
         return size;
     }
-    kept = connection->phase == LINGERING || wipe_append(&connection->input, piece, (size_t)size);
+    kept = connection->link.phase == PORT_LINGERING ||
+           wipe_append(&connection->input, piece, (size_t)size);
     sodium_memzero(piece, (size_t)size);
     return kept ? size : -1;
 }
@@ -404,19 +321,21 @@ static void read_request(struct connection *connection)
         return;
     }
     if (had_nothing && connection->input.size > 0) {
-        allow(connection, KMIP_MESSAGE_MS, false);
-    } else if (had_nothing && !connection->link.idle && !server_of(connection)->stopping &&
+        port_allow(&connection->link, KMIP_MESSAGE_MS);
+        connection->link.idle = false;
+    } else if (had_nothing && !connection->link.idle && !port_is_stopping(connection->link.port) &&
                SSL_is_init_finished(connection->link.tls) == 1) {
-        allow(connection, KMIP_IDLE_MS, true);
+        port_allow(&connection->link, KMIP_IDLE_MS);
+        connection->link.idle = true;
     }
     if (connection->input.size < wanted(connection)) {
         if (size > 0) {
             port_await(&connection->link, false);
         }
-    } else if (connection->phase == READING) {
+    } else if (connection->link.phase == PORT_READING) {
         begin_request(connection);
     } else {
-        move(connection, HANDLING);
+        port_move(&connection->link, PORT_HANDLING);
         submit(connection);
     }
 }
@@ -425,21 +344,21 @@ static void on_ready(struct port_link *link)
 {
     struct connection *connection = (struct connection *)link;
 
-    switch (connection->phase) {
-    case HANDLING:
+    switch (connection->link.phase) {
+    case PORT_HANDLING:
         /* Most clients send nothing now, so the link is only paused if one does. */
         port_pause(link);
         break;
-    case ANSWERING:
+    case PORT_ANSWERING:
         write_response(connection);
         break;
-    case LINGERING:
+    case PORT_LINGERING:
         if (read_piece(connection, READ_SIZE) < 0) {
             port_close(link, NULL);
         }
         break;
-    case READING:
-    case READING_REST:
+    case PORT_READING:
+    case PORT_READING_REST:
         read_request(connection);
         break;
     }
@@ -447,71 +366,28 @@ static void on_ready(struct port_link *link)
 
 /* ---- the row of the protocol ---- */
 
-static bool configured(const struct gateway_config *config)
-{
-    return config->kmip.listen.port != 0;
-}
-
-static enum qh_err check(const struct gateway_config *config)
-{
-    return identity_check(&config->kmip);
-}
-
 static enum qh_err start(struct gateway *gateway, void **ret_state)
 {
-    struct server *server = calloc(1, sizeof *server);
     const struct port_hooks hooks = {.protocol = NAME,
                                      .link_size = sizeof(struct connection),
                                      .greeting_ms = KMIP_GREETING_MS,
-                                     .data = server,
+                                     .idle_ms = KMIP_IDLE_MS,
+                                     .message_ms = KMIP_MESSAGE_MS,
+                                     .memory_max = KMIP_MEMORY_MAX,
                                      .ready = on_ready,
                                      .closed = end_request,
                                      .needs_certificate = true};
-    enum qh_err err = server != NULL
-                          ? port_open(gateway, &gateway->config->kmip, &hooks, &server->port)
-                          : QH_ENOMEM;
+    struct port *port = NULL;
+    enum qh_err err = port_open(gateway, &gateway->config->kmip, &hooks, &port);
 
-    if (err != QH_OK) {
-        free(server);
-        return err;
-    }
-    server->gateway = gateway;
-    /* Together these stay below the connections, so a new connection can always replace one. */
-    server->requests.capacity = port_connections_max(server->port) / 2;
-    server->strangers.capacity = port_connections_max(server->port) / 2;
-    server->memory.capacity = KMIP_MEMORY_MAX;
-    *ret_state = server;
-    return QH_OK;
-}
-
-static void reload(void *state)
-{
-    port_reload(((struct server *)state)->port);
-}
-
-static void tick(void *state, uint64_t now_ms)
-{
-    port_tick(((struct server *)state)->port, now_ms);
-}
-
-static void stop(void *state)
-{
-    struct server *server = state;
-
-    server->stopping = true;
-    port_stop(server->port, STOP_GRACE_MS);
-}
-
-static unsigned connections(const void *state)
-{
-    return port_connections(((const struct server *)state)->port);
+    *ret_state = port;
+    return err;
 }
 
 const struct gateway_protocol kmip_protocol = {.name = NAME,
-                                               .configured = configured,
-                                               .check = check,
+                                               .port = offsetof(struct gateway_config, kmip),
                                                .start = start,
-                                               .reload = reload,
-                                               .tick = tick,
-                                               .stop = stop,
-                                               .connections = connections};
+                                               .reload = port_reload,
+                                               .tick = port_tick,
+                                               .stop = port_stop,
+                                               .connections = port_connections};

@@ -4,7 +4,6 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "gateway/core/identity.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
 #include "gateway/http/health.h"
@@ -268,16 +267,6 @@ static void on_request(void *gateway, struct exchange *exchange)
 
 /* ---- the row of the protocol ---- */
 
-static bool configured(const struct gateway_config *config)
-{
-    return config->transit.listen.port != 0;
-}
-
-static enum qh_err check(const struct gateway_config *config)
-{
-    return identity_check(&config->transit);
-}
-
 static enum qh_err start(struct gateway *gateway, void **ret_state)
 {
     const struct server_hooks hooks = {.protocol = "transit",
@@ -285,40 +274,17 @@ static enum qh_err start(struct gateway *gateway, void **ret_state)
                                        .request = on_request,
                                        .body = submit,
                                        .lost = release};
-    struct server *server;
-    enum qh_err err = server_open(gateway, &gateway->config->transit, &hooks, &server);
+    struct port *port = NULL;
+    enum qh_err err = server_open(gateway, &gateway->config->transit, &hooks, &port);
 
-    if (err == QH_OK) {
-        *ret_state = server;
-    }
+    *ret_state = port;
     return err;
 }
 
-static void reload(void *server)
-{
-    port_reload(server_port(server));
-}
-
-static void tick(void *server, uint64_t now_ms)
-{
-    port_tick(server_port(server), now_ms);
-}
-
-static void stop(void *server)
-{
-    server_stop(server);
-}
-
-static unsigned connections(const void *server)
-{
-    return port_connections(server_port(server));
-}
-
 const struct gateway_protocol transit_protocol = {.name = "transit",
-                                                  .configured = configured,
-                                                  .check = check,
+                                                  .port = offsetof(struct gateway_config, transit),
                                                   .start = start,
-                                                  .reload = reload,
-                                                  .tick = tick,
-                                                  .stop = stop,
-                                                  .connections = connections};
+                                                  .reload = port_reload,
+                                                  .tick = port_tick,
+                                                  .stop = port_stop,
+                                                  .connections = port_connections};

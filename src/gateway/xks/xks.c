@@ -5,7 +5,6 @@
 
 #include "base/text.h"
 #include "gateway/cloud/proxy_key.h"
-#include "gateway/core/identity.h"
 #include "gateway/xks/sigv4.h"
 #include "gateway/xks/xks_operations.h"
 
@@ -56,24 +55,13 @@ const struct proxy_cloud xks_cloud = {
 
 /* ---- the row of the protocol ---- */
 
-static bool configured(const struct gateway_config *config)
-{
-    return config->xks.port.listen.port != 0;
-}
-
-static enum qh_err check(const struct gateway_config *config)
-{
-    return identity_check(&config->xks.port);
-}
-
 static enum qh_err start(struct gateway *gateway, void **ret_state)
 {
     return proxy_start(gateway, &gateway->config->xks, &xks_cloud, ret_state);
 }
 
 const struct gateway_protocol xks_protocol = {.name = "xks",
-                                              .configured = configured,
-                                              .check = check,
+                                              .port = offsetof(struct gateway_config, xks.port),
                                               .start = start,
                                               .reload = proxy_reload,
                                               .tick = proxy_tick,
