@@ -2,8 +2,8 @@
 # scripts/layers.txt has it.
 noinst_LIBRARIES += libqh-node.a
 libqh_node_a_SOURCES = \
+	src/node/descriptors.h \
 	src/node/dispatch.c src/node/dispatch.h \
-	src/node/handlers.c src/node/handlers.h \
 	src/node/harden.c src/node/harden.h \
 	src/node/syscalls.c src/node/syscalls.h \
 	src/node/resources.c src/node/resources.h \
@@ -13,22 +13,16 @@ libqh_node_a_SOURCES = \
 	src/node/access/handle_client.c \
 	src/node/access/handle_renew.c \
 	src/node/admin/admin.c src/node/admin/admin.h \
-	src/node/admin/handlers.h \
 	src/node/approval/asker.c src/node/approval/asker.h \
 	src/node/approval/expire.c src/node/approval/expire.h \
 	src/node/approval/gate.c src/node/approval/gate.h \
 	src/node/approval/judge.c src/node/approval/judge.h \
 	src/node/approval/legacy.c src/node/approval/legacy.h \
 	src/node/approval/need.c src/node/approval/need.h \
-	src/node/approval/phrase.c \
+	src/node/approval/phrase.c src/node/approval/phrase.h \
+	src/node/approval/phrase_object.c \
 	src/node/approval/record.c src/node/approval/record.h \
 	src/node/approval/sentence.c src/node/approval/sentence.h \
-	src/node/approval/sentence_access.c \
-	src/node/approval/sentence_cluster.c \
-	src/node/approval/sentence_credential.c \
-	src/node/approval/sentence_object.c \
-	src/node/approval/sentence_partition.c \
-	src/node/approval/sentence_private.h \
 	src/node/approval/text.c src/node/approval/text.h \
 	src/node/audit/blocks.c src/node/audit/blocks.h \
 	src/node/audit/details.c src/node/audit/details.h \
@@ -121,7 +115,6 @@ libqh_node_a_SOURCES = \
 	src/node/login/handle_reset.c \
 	src/node/login/handle_role.c \
 	src/node/login/handle_user.c src/node/login/handle_user.h \
-	src/node/login/handlers.h \
 	src/node/login/login.c src/node/login/login.h \
 	src/node/login/login_pending.c src/node/login/login_pending.h \
 	src/node/login/login_private.h \
@@ -136,7 +129,7 @@ libqh_node_a_SOURCES = \
 	src/node/member/handle_node_init.c \
 	src/node/member/handle_node_join.c \
 	src/node/member/handle_node_status.c \
-	src/node/member/handle_token.c \
+	src/node/member/handle_token.c src/node/member/handle_token.h \
 	src/node/member/join_attempt.c src/node/member/join_attempt.h \
 	src/node/member/introduce.c src/node/member/introduce.h \
 	src/node/member/join_client.c src/node/member/join_client.h \
@@ -152,7 +145,6 @@ libqh_node_a_SOURCES = \
 	src/node/object/handle_use.c \
 	src/node/object/handle_use_stream.c \
 	src/node/object/handle_wrap_derive.c \
-	src/node/object/handlers.h \
 	src/node/object/key_gate.c src/node/object/key_gate.h \
 	src/node/object/key_use.c src/node/object/key_use.h \
 	src/node/object/labels.c src/node/object/labels.h \
@@ -167,6 +159,7 @@ libqh_node_a_SOURCES = \
 	src/node/object/object_pack.c src/node/object/object_pack.h \
 	src/node/object/parts.c src/node/object/parts.h \
 	src/node/object/replaced.c src/node/object/replaced.h \
+	src/node/object/shapes.c src/node/object/shapes.h \
 	src/node/object/slot_list.c src/node/object/slot_list.h \
 	src/node/object/tag_names.c src/node/object/tag_names.h \
 	src/node/object/to_trash.c src/node/object/to_trash.h \
@@ -175,7 +168,6 @@ libqh_node_a_SOURCES = \
 	src/node/oversight/handle_approval.c \
 	src/node/oversight/handle_audit.c \
 	src/node/oversight/handle_monitor.c \
-	src/node/oversight/handle_usage.c \
 	src/node/partition/handle_partition.c \
 	src/node/partition/handle_partition_init.c \
 	src/node/partition/handle_rules.c \
@@ -195,6 +187,7 @@ libqh_node_a_SOURCES = \
 	src/node/recovery/force_new_cluster.c src/node/recovery/force_new_cluster.h \
 	src/node/recovery/restore.c src/node/recovery/restore.h \
 	src/node/request/caller.h \
+	src/node/request/descriptor.c src/node/request/descriptor.h \
 	src/node/request/inbox.c src/node/request/inbox.h \
 	src/node/request/node.h \
 	src/node/request/own_request.c src/node/request/own_request.h \
@@ -203,13 +196,6 @@ libqh_node_a_SOURCES = \
 	src/node/request/request_place.h \
 	src/node/request/request_result.c \
 	src/node/request/shape.c src/node/request/shape.h \
-	src/node/request/shape_access.c \
-	src/node/request/shape_credentials.c \
-	src/node/request/shape_nodes.c \
-	src/node/request/shape_objects.c \
-	src/node/request/shape_private.h \
-	src/node/request/shape_records.c \
-	src/node/request/shape_users.c \
 	src/node/request/streams.c src/node/request/streams.h \
 	src/node/request/successor.c src/node/request/successor.h \
 	src/node/request/used_keys.c src/node/request/used_keys.h \
@@ -226,7 +212,8 @@ libqh_node_a_SOURCES = \
 	src/node/unlock/handle_node_unlock.c \
 	src/node/unlock/handle_unlock_policy.c \
 	src/node/unlock/handle_unlock_share.c \
-	src/node/unlock/member_ask.c src/node/unlock/member_ask.h \
+	src/node/unlock/member_ask.c \
+	src/node/unlock/unlock.h \
 	src/node/usage/anchor.c src/node/usage/anchor.h \
 	src/node/usage/counts.c src/node/usage/counts.h \
 	src/node/usage/entry.h \
@@ -253,6 +240,13 @@ libqh_node_a_SOURCES = \
 	src/node/view/view_rcu.c src/node/view/view_rcu.h \
 	src/node/view/view_tags.c src/node/view/view_tags.h \
 	src/node/view/view_table.c src/node/view/view_table.h
+
+nodist_libqh_node_a_SOURCES = src/node/descriptors.c
+CLEANFILES += src/node/descriptors.c
+EXTRA_DIST += src/node/descriptors.awk
+src/node/descriptors.c: $(srcdir)/src/node/descriptors.awk proto/quadhsm.pb-c.h
+	$(AM_V_GEN)$(MKDIR_P) src/node && \
+	$(AWK) -f $(srcdir)/src/node/descriptors.awk proto/quadhsm.pb-c.h >$@.$$$$ && mv $@.$$$$ $@
 
 # What only the daemon needs, with its HTTP server.
 noinst_LIBRARIES += libqh-metrics.a

@@ -12,19 +12,10 @@
 #include "node/disk/quorum_contact.h"
 #include "node/control/wait.h"
 #include "node/login/ticket_judge.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "node/request/rates.h"
-#include "node/request/shape.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
-
-/* NULL: this node does not know the operation. */
-static request_handler handler_of(const struct request *request)
-{
-    unsigned op_case = request->message->op_case;
-
-    return op_case < DISPATCH_OPERATIONS ? request->node->handlers[op_case] : NULL;
-}
 
 static unsigned origin_bit(enum request_origin origin)
 {
@@ -272,7 +263,8 @@ static struct verdict check_partition(struct request *request, const struct oper
                                  "majority of the voters: try again later");
     }
     /* Only marked operations count, so officers can change a limit that an application exhausts. */
-    if (operation->rated && !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
+    if (descriptor_of(request)->rated &&
+        !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
         return refused(
             QH_EBUSY,
             explain_text(
@@ -350,6 +342,58 @@ static struct verdict authorize_local(struct request *request, const struct oper
 
 /* ---- Dispatching. */
 
+static void read_store(struct request *request)
+{
+    if (control_keyring(request->node->control) == NULL) {
+        request_answer(request, QH_ELOCKED, NULL);
+    } else {
+        request_answer_from_view(request, descriptor_of(request)->read_store);
+    }
+}
+
+static enum qh_err build_setting(struct request *request, const struct store *store,
+                                 struct change_list *list, const char **ret_detail)
+{
+    const struct keyring *keyring = view_keyring(request->node->view);
+    struct record_key key = record_key_settings();
+    struct store_record record;
+    ProtobufCMessage *settings = NULL;
+    enum qh_err err =
+        record_load(keyring, store, &key, &qhrec__settings__descriptor, &settings, &record);
+
+    if (err == QH_OK) {
+        err = descriptor_of(request)->setting(request, (Qhrec__Settings *)settings, ret_detail);
+    }
+    if (err == QH_OK) {
+        err = change_put_record(list, keyring, &key, &record, settings);
+    }
+    wire_message_free(settings);
+    return err;
+}
+
+void dispatch_handle(struct request *request)
+{
+    const struct descriptor *descriptor = descriptor_of(request);
+    const char *detail = NULL;
+    enum qh_err err = descriptor->admit != NULL ? descriptor->admit(request, &detail) : QH_OK;
+
+    if (err != QH_OK) {
+        request_answer(request, err, detail);
+    } else if (descriptor->handle != NULL) {
+        descriptor->handle(request);
+    } else if (descriptor->on_control != NULL) {
+        request_run_on(request, REQUEST_CONTROL, descriptor->on_control);
+    } else if (descriptor->on_slow != NULL) {
+        request_run_on(request, REQUEST_SLOW, descriptor->on_slow);
+    } else if (descriptor->read != NULL) {
+        request_answer_from_view(request, descriptor->read);
+    } else if (descriptor->read_store != NULL) {
+        request_run_on(request, REQUEST_CONTROL, read_store);
+    } else {
+        change_run(request, descriptor->build != NULL ? descriptor->build : build_setting);
+    }
+}
+
 static void run(struct request *request)
 {
     const struct operation *operation = operation_find(request->message->op_case);
@@ -369,7 +413,7 @@ static void run(struct request *request)
         request_answer(request, verdict.err, verdict.detail);
         return;
     }
-    handler_of(request)(request);
+    dispatch_handle(request);
 }
 
 /* Only an enrolled client or the control socket may make the control thread wait. */
@@ -410,18 +454,18 @@ void dispatch_begin(struct request *request)
     const Quadhsm__Request *message = request->message;
     const struct operation *operation = operation_find(request->message->op_case);
     const char *detail = NULL;
-    enum qh_err err = shape_check(message, &detail);
+    enum qh_err err = descriptor_check(request->node->descriptors, message, &detail);
 
     if (err != QH_OK) {
         request_answer(request, err, detail);
-    } else if (operation == NULL || handler_of(request) == NULL) {
+    } else if (operation == NULL) {
         request_answer(request, QH_EUNSUPPORTED, "this node does not know the operation");
     } else if ((operation->from & origin_bit(request->origin)) == 0) {
         request_answer(request, QH_EPERM,
                        "this operation is not available on this kind of connection");
     } else if (request->origin == REQUEST_FROM_CONTROL &&
                (operation->from & OPERATION_FROM_CONTROL) != 0) {
-        handler_of(request)(request);
+        dispatch_handle(request);
     } else if (!must_wait(request, operation)) {
         run(request);
     } else if (may_wait(request, operation)) {

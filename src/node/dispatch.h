@@ -8,10 +8,9 @@
 
 #include "node/request/request.h"
 
-#define DISPATCH_OPERATIONS \
-    256u /* the rows of node->handlers; above the number of each operation */
-
-/* Process the request until it is answered, with the handlers of request->node. */
+/* Process the request until it is answered, with the descriptors of request->node. */
 void dispatch_begin(struct request *request);
+/* Only the steps from the handler on. */
+void dispatch_handle(struct request *request);
 
 #endif

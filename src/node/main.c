@@ -12,12 +12,12 @@
 #include "base/log.h"
 #include "base/os/daemon.h"
 #include "base/version.h"
+#include "node/descriptors.h"
 #include "node/disk/async_io.h"
 #include "node/disk/boot.h"
 #include "node/disk/datacheck.h"
 #include "node/disk/tls_key_restore.h"
 #include "node/dispatch.h"
-#include "node/handlers.h"
 #include "node/harden.h"
 #include "node/life/thread.h"
 #include "node/life/watchdog.h"
@@ -292,7 +292,7 @@ static int run(struct node_config *config)
     node.config = config;
     node.started_ms = clock_monotonic_ms();
     randombytes_buf(&node.start, sizeof node.start);
-    node.handlers = handlers;
+    node.descriptors = descriptors;
     node.begin = dispatch_begin;
     node.gather = conn_gather;
     node.open_port = open_port;

@@ -58,14 +58,13 @@ struct operation {
     enum operation_access access;
     enum operation_pace pace;
     /* A change needs an approval if the policy guards one of its effects. A row with only @harmless
-     * never needs one. In a row with both, @harmless describes the harmless cases, and a judge in
-     * node/approval/judge.c recognizes them. A row with neither counts as having all effects. */
+     * never needs one. In a row with both, @harmless describes the harmless cases, and a judge
+     * (node/approval/judge.h) recognizes them. A row with neither counts as having all effects. */
     unsigned effects;               /* bits of enum effect: all that the operation can lead to */
     Quadhsm__ApprovalKind approval; /* the kind that its approval is listed under */
     const char *harmless;           /* why it leads to no effect, in full sentences */
     bool ticket_optional;           /* a ticket is checked if there is one, though none is needed */
     bool objects;                   /* it reads or changes the objects of the named partition */
-    bool rated;                     /* it counts against the partition's rule "operations" */
     bool monitors;                  /* clients that only monitor may ask for it */
     bool admin;                     /* the client must be enrolled as administrator */
     bool waits;                     /* it waits until the node has the request's min_revision */

@@ -2,7 +2,7 @@
 
 usage: texts.py TREE
 
-* QH_ELIMIT comes only from explain_limit(), or together with a text of explain_text(), and the text has a value.
+* QH_ELIMIT comes only from explain_limit(), from the limit of a field, or together with a text of explain_text(), and the text has a value.
 * A message that calls something "too long", "too many" or the like has a value.
 * doc/limits.md has each constant of such texts, and each of its values is that of the source.
 * The source has each message and each PKCS#11 error that doc/troubleshooting.md quotes.
@@ -42,13 +42,22 @@ NO_REFUSALS = ("too many wrong P", "too many wrong p", "too short or too long", 
                "one argument too many", "took too long", "too long for this key and hash", "too long to be known", "the maximum number of keys and other")
 UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30, "second": 1, "minute": 60, "hour": 3600, "day": 86400}
 STRING = r'"(?:[^"\\\n]|\\.)*"'
+# See src/node/request/shape.h.
+SHAPE_LIMIT = rf"\b(?:AT_MOST\(([^,()]+),|(?:ZERO_OR_)?BETWEEN\([^,()]+,[^,()]+,)\s*(\w+),\s*((?:\w+\s*)?{STRING})([^()]*)\)"
+
+
+def call_of(limit: re.Match[str]) -> str:
+    maximum, error, text, figures = limit.groups()
+    call = "explain_limit(NULL, " if error == "QH_ELIMIT" else "explain_text("
+    return f"; {call}{text}{f', {maximum}' if maximum and '%u' in text else figures});"
 
 
 @functools.cache
 def code_of(text: str) -> str:
-    """Without comments, and with adjacent strings joined."""
+    """Without comments, with adjacent strings joined, and with the limits of shapes as the calls that they lead to."""
     text = re.sub(rf"({STRING}|'(?:[^'\\\n]|\\.)')|/\*.*?\*/", lambda found: found[1] or " ", text, flags=re.S)
-    return re.sub(r'(?<!\\)"\s*\n\s*"', "", text)
+    text = re.sub(r'(?<!\\)"\s*\n\s*"', "", text.replace("\\\n", "\n"))
+    return re.sub(SHAPE_LIMIT, call_of, text) if "AT_MOST(" in text or "BETWEEN(" in text else text
 
 
 def sources(tree: Tree) -> Iterator[tuple[str, str]]:
@@ -150,6 +159,9 @@ PLANTED: list[tuple[Check, str, str, str]] = [
     (check_refusals, "src/node/x.c", "return QH_ELIMIT;", "without explain_limit()"),
     (check_refusals, "src/node/x.c", 'return explain_limit(NULL, "it is full");', "no value"),
     (check_refusals, "src/node/x.c", 'fail("the name is "\n"too long");', "no value"),
+    (check_refusals, "src/node/x.c", "FIELD(X, x, AT_MOST(X_MAX, QH_ELIMIT, NULL))", "without explain_limit()"),
+    (check_refusals, "src/node/x.c", 'FIELD(X, x, AT_MOST(X_MAX, QH_ELIMIT, "it is full"))', "no value"),
+    (check_limits, "src/node/x.c", '#define X_MAX 1u\nFIELD(X, x, AT_MOST(X_MAX, QH_ELIMIT, "%u"))', "lacks X_MAX"),
     (check_limits, "src/node/x.c", '#define X_MAX 1u\nreturn explain_limit(NULL, "%u", X_MAX);', "lacks X_MAX"),
     (check_limits, LIMITS, "| nodes | 17 | `NODES_MAX` |\n", "NODES_MAX is 64, not 17"),
     (check_limits, LIMITS, "| nodes | 16 | `NO_SUCH_MAX` |\n", "does not give NO_SUCH_MAX"),

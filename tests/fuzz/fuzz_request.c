@@ -4,7 +4,7 @@
 #include "base/key_name.h"
 #include "base/limits.h"
 #include "hsm/ticket.h"
-#include "node/request/shape.h"
+#include "node/descriptors.h"
 #include "store/txn.h"
 #include "tests/fuzz/fuzz.h"
 #include "wire/frame.h"
@@ -73,7 +73,7 @@ static void check_many(const Quadhsm__Request *request)
         item.op_case = QUADHSM__REQUEST__OP_USE;
         item.use = many->items[i]->use;
         QH_ASSERT(item.use != NULL);
-        if (shape_check(&item, &detail) == QH_OK) {
+        if (descriptor_check(descriptors, &item, &detail) == QH_OK) {
             check_use(item.use);
         }
     }
@@ -169,7 +169,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     request = (const Quadhsm__Request *)message;
-    if (shape_check(request, &detail) == QH_OK) {
+    if (descriptor_check(descriptors, request, &detail) == QH_OK) {
         QH_ASSERT(detail == NULL);
         QH_ASSERT(request->id != 0);
         QH_ASSERT(request->request_id.len == 0 || request->request_id.len == ONCE_ID_SIZE);

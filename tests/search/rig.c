@@ -12,8 +12,8 @@
 #include "node/audit/retention.h"
 #include "node/change/change.h"
 #include "node/control/control_private.h"
+#include "node/descriptors.h"
 #include "node/dispatch.h"
-#include "node/handlers.h"
 #include "node/jobs/sweep.h"
 #include "node/life/zeroize.h"
 #include "node/recovery/backup.h"
@@ -301,7 +301,7 @@ void rig_open(void)
                              .readiness = QUADHSM__READINESS__READINESS_READY,
                              .has_leader = true,
                              .generation = 1,
-                             .handlers = handlers,
+                             .descriptors = descriptors,
                              .begin = dispatch_begin};
     for (unsigned i = 0; i < REQUEST_PLACES; i++) {
         rig.node.post[i] = post;

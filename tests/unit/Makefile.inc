@@ -11,6 +11,9 @@ CLIENT_TEST_LIBS = libqh-test.la libqh-client.la $(HSM_LIBS) $(CHECK_LIBS) $(JAN
 CLI_TEST_LIBS = libqh-cli.a libqh-health.a $(CLIENT_TEST_LIBS)
 NODE_TEST_LIBS = libqh-test.la $(NODE_LIBS) $(CHECK_LIBS) $(JANSSON_LIBS)
 
+# The descriptors bring all of the node into a program, also the files with the functions that these
+# fixtures define. The linker takes the first definition, which is the fixture's.
+FIXTURE_FIRST = -Wl,--allow-multiple-definition
 ADMIN_FIXTURE_WRAPS = \
 	-Wl,--wrap=replica_store \
 	-Wl,--wrap=replica_propose \
@@ -590,7 +593,7 @@ tests_unit_node_unit_SOURCES = \
 	tests/unit/node/test_use_stream.c \
 	$(NODE_FIXTURE)
 tests_unit_node_unit_LDADD = libqh-emulated.a $(NODE_TEST_LIBS)
-tests_unit_node_unit_LDFLAGS = $(AM_LDFLAGS) $(EMULATED_WRAPS)
+tests_unit_node_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST) $(EMULATED_WRAPS)
 
 UNIT_TESTS += tests/unit/node/admin/unit
 tests_unit_node_admin_unit_SOURCES = \
@@ -611,7 +614,6 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_parts.c \
 	tests/unit/node/admin/test_two_records.c \
 	tests/unit/node/admin/test_witnesses.c \
-	tests/unit/node/admin/test_handlers.c \
 	tests/unit/node/admin/test_many_nodes.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)
@@ -727,6 +729,7 @@ tests_unit_node_metrics_unit_SOURCES = \
 	tests/unit/node/metrics/test_show_hardware.c \
 	tests/unit/node/metrics/test_trend.c \
 	$(NODE_FIXTURE)
+tests_unit_node_metrics_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST)
 tests_unit_node_metrics_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/object/unit
@@ -744,7 +747,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_tag_names.c \
 	tests/unit/fixture/handler_fixture.c
 tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
-tests_unit_node_object_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=shared_time_estimate_unix_ms
+tests_unit_node_object_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST) -Wl,--wrap=shared_time_estimate_unix_ms
 
 UNIT_TESTS += tests/unit/node/port/unit
 tests_unit_node_port_unit_SOURCES = \
@@ -758,11 +761,13 @@ tests_unit_node_port_unit_SOURCES = \
 	tests/unit/node/port/test_tls_server.c \
 	$(NODE_FIXTURE) \
 	src/node/port/conn_write.c
+tests_unit_node_port_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST)
 tests_unit_node_port_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_port_unit_CPPFLAGS = $(AM_CPPFLAGS) -DCONN_KEY_RECORDS=20u
 
 UNIT_TESTS += tests/unit/node/request/unit
 tests_unit_node_request_unit_SOURCES = \
+	tests/unit/node/request/test_descriptors.c \
 	tests/unit/node/request/test_inbox.c \
 	tests/unit/node/request/test_rates.c \
 	tests/unit/node/request/test_shape.c \
@@ -770,6 +775,7 @@ tests_unit_node_request_unit_SOURCES = \
 	tests/unit/node/request/test_streams.c \
 	tests/unit/node/request/test_workers.c \
 	$(NODE_FIXTURE)
+tests_unit_node_request_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST)
 tests_unit_node_request_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/usage/unit
@@ -779,6 +785,7 @@ tests_unit_node_usage_unit_SOURCES = \
 	tests/unit/node/usage/test_usage_items.c \
 	tests/unit/node/usage/test_usage_paths.c \
 	$(NODE_FIXTURE)
+tests_unit_node_usage_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST)
 tests_unit_node_usage_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/node/view/unit
@@ -790,7 +797,7 @@ tests_unit_node_view_unit_SOURCES = \
 	tests/unit/node/view/test_view_large.c \
 	tests/unit/node/view/test_view_threads.c \
 	$(NODE_FIXTURE)
-tests_unit_node_view_unit_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=cds_lfht_resize
+tests_unit_node_view_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST) -Wl,--wrap=cds_lfht_resize
 tests_unit_node_view_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/unit

@@ -2,12 +2,13 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/role.h"
 #include "hsm/formats.h"
 #include "node/access/access.h"
-#include "node/admin/admin.h"
-#include "node/admin/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/login/role_record.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 #define NO_ROLE (1u << HSM_ROLE_NONE)
@@ -177,14 +178,9 @@ static QH_RESULT answer(struct request *request, const struct directory_client *
 {
     const struct directory *directory = view_directory(request->node->view);
     Quadhsm__ClientInfoList *list =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENTS);
-    enum qh_err err;
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_CLIENTS, 2);
+    enum qh_err err = list != NULL ? add_info(directory, client, before, list) : QH_ENOMEM;
 
-    if (list == NULL) {
-        return QH_ENOMEM;
-    }
-    list->clients = wire_zalloc(2 * sizeof(Quadhsm__ClientInfo *));
-    err = list->clients != NULL ? add_info(directory, client, before, list) : QH_ENOMEM;
     return err == QH_OK ? add_info(directory, client, after, list) : err;
 }
 
@@ -409,7 +405,7 @@ static void look(struct request *request)
     request_answer(request, err, detail);
 }
 
-void handle_client_access(struct request *request)
+static void handle_client_access(struct request *request)
 {
     if (request->message->client_access->look) {
         look(request);
@@ -417,3 +413,85 @@ void handle_client_access(struct request *request)
         change_run(request, build_access);
     }
 }
+
+static void say_roles(struct draft *draft, unsigned roles)
+{
+    const char *between = "";
+
+    for (unsigned role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
+        if ((roles & (1u << role)) != 0) {
+            SAY(draft, "%s%s", between, role_word(role, "none"));
+            between = "+";
+        }
+    }
+    if (between[0] == '\0') {
+        SAY(draft, "none");
+    }
+}
+
+/* A client for all partitions has no names, and one entry of roles. */
+static unsigned roles_in(const Quadhsm__ClientInfo *client, const char *partition)
+{
+    for (size_t i = 0; i < client->n_partitions; i++) {
+        if (strcmp(client->partitions[i], partition) == 0) {
+            return client->roles[i];
+        }
+    }
+    return client->n_partitions == 0 ? client->roles[0] : 0;
+}
+
+/* The answer has the client before and after the change. */
+static void sentence_client_access(struct draft *draft)
+{
+    const Quadhsm__ClientAccess *access = draft->message->client_access;
+    const Quadhsm__ClientInfo *before = draft->request->response->clients->clients[0];
+    const Quadhsm__ClientInfo *after = draft->request->response->clients->clients[1];
+
+    SAY(draft, "change the roles of ");
+    phrase_client(draft, access->name);
+    SAY(draft, " in ");
+    phrase_partition_named(draft, access->partition);
+    SAY(draft, " from ");
+    say_roles(draft, roles_in(before, access->partition));
+    SAY(draft, " to ");
+    say_roles(draft, roles_in(after, access->partition));
+    if (before->n_partitions == 0 && after->n_partitions > 0) {
+        SAY(draft, ", and end its access to partitions that are made later");
+    }
+}
+
+/* A grant also takes access away if the client had every role, or every future partition. */
+static struct judgment judge_client_access(const struct trial *trial)
+{
+    const Quadhsm__ClientAccess *access = trial->message->client_access;
+    const struct directory_client *client =
+        directory_client_by_name(trial->directory, access->name);
+    const struct directory_partition *partition =
+        directory_partition_by_name(trial->directory, access->partition);
+    bool only_adds;
+
+    if (client == NULL || partition == NULL) {
+        return trial->worst;
+    }
+    only_adds = access->change == QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_GRANT &&
+                client->partition_count > 0 &&
+                directory_client_roles(client, partition->id) != DIRECTORY_ROLES;
+    return judge_harmless_if(trial, !client->admin || only_adds);
+}
+
+static bool has_roles_of_partitions(const void *message)
+{
+    return (((const Quadhsm__ClientAccess *)message)->roles & ~DIRECTORY_ROLES) == 0;
+}
+
+const struct descriptor descriptor_client_access = {
+    .shape =
+        SHAPE(SHAPE_RULE(has_roles_of_partitions, "a client has the roles po, co and cu"),
+              FIELD(ClientAccess, change,
+                    AT_MOST(QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY, QH_EINVAL,
+                            "this change is not known")),
+              FIELD(ClientAccess, name, LIMIT_FRAME), FIELD(ClientAccess, partition, LIMIT_FRAME)),
+    .handle = handle_client_access,
+    .judge = judge_client_access,
+    .sentence = {sentence_client_access, .fields = "name partition roles change look"},
+};

@@ -9,10 +9,11 @@
 #include "node/access/access.h"
 #include "node/admin/admin.h"
 #include "node/access/client_times.h"
-#include "node/admin/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/control/control.h"
 #include "node/login/role_record.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
@@ -152,7 +153,7 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
     return err == QH_OK ? role_record_touch_settings(view_keyring(view), store, list) : err;
 }
 
-void handle_client_enroll(struct request *request)
+static void handle_client_enroll(struct request *request)
 {
     const Quadhsm__ClientEnroll *enroll = enroll_of(request);
 
@@ -160,11 +161,6 @@ void handle_client_enroll(struct request *request)
         request_answer(request, QH_EINVAL,
                        "a client's name has 1 to 57 letters, digits, '-', '.' and '_', with a "
                        "letter or digit at both ends");
-    } else if (enroll->n_partitions > PARTITIONS_MAX) {
-        request_answer(
-            request,
-            explain_limit(NULL, "a client is enrolled for at most %u partitions", PARTITIONS_MAX),
-            NULL);
     } else if (is_monitor(request) && (enroll->admin || enroll->n_partitions > 0)) {
         request_answer(
             request, QH_EINVAL,
@@ -206,11 +202,6 @@ static enum qh_err build_revoke(struct request *request, const struct store *sto
     return role_record_touch_settings(view_keyring(view), store, list);
 }
 
-void handle_client_revoke(struct request *request)
-{
-    change_run(request, build_revoke);
-}
-
 /* ---- list ---- */
 
 static void fill_times(const struct directory_client *client, const struct client_times *times,
@@ -226,16 +217,12 @@ static void fill_times(const struct directory_client *client, const struct clien
 static QH_RESULT fill_clients(struct request *request, const struct client_times *times)
 {
     const struct directory *directory = view_directory(request->node->view);
-    Quadhsm__ClientInfoList *list =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_CLIENTS);
+    Quadhsm__ClientInfoList *list = request_result_list(
+        request->response, QUADHSM__RESPONSE__RESULT_CLIENTS, directory->client_count);
     uint64_t now_unix_s = node_unix_ms(request->node) / 1000;
     enum qh_err err = QH_OK;
 
     if (list == NULL) {
-        return QH_ENOMEM;
-    }
-    list->clients = wire_zalloc((directory->client_count + 1) * sizeof(Quadhsm__ClientInfo *));
-    if (list->clients == NULL) {
         return QH_ENOMEM;
     }
     for (unsigned i = 0; err == QH_OK && i < directory->client_count; i++) {
@@ -264,8 +251,111 @@ static void run_list(struct request *request)
     request_answer(request, err, err == QH_OK ? NULL : out_of_memory);
 }
 
-/* This runs on the control thread, because the view lacks the records with the last-seen times. */
-void handle_client_list(struct request *request)
+/* ---- the descriptors ---- */
+
+static void say_new_client(struct draft *draft, const char *noun,
+                           const Quadhsm__ClientEnroll *enroll)
 {
-    request_run_on(request, REQUEST_CONTROL, run_list);
+    SAY(draft, "enroll the %s ", noun);
+    approval_text_name(draft->text, enroll->name);
+    if (enroll->fixed_csr) {
+        SAY(draft, " with the certificate request that has the SHA-256 ");
+        approval_text_sha256(draft->text, wire_span(enroll->csr));
+    } else {
+        SAY(draft, " with any key that the asker chooses");
+    }
 }
+
+static void say_partitions(struct draft *draft, const Quadhsm__ClientEnroll *enroll)
+{
+    SAY(draft, enroll->n_partitions == 0 ? ", for all present and future partitions" : ", for ");
+    for (size_t i = 0; i < enroll->n_partitions; i++) {
+        phrase_clause(draft);
+        phrase_partition_named(draft, enroll->partitions[i]);
+    }
+}
+
+static void sentence_client_enroll(struct draft *draft)
+{
+    const Quadhsm__ClientEnroll *enroll = draft->message->client_enroll;
+
+    say_new_client(draft, enroll->admin ? "administrator's client" : "client", enroll);
+    say_partitions(draft, enroll);
+}
+
+/* The handler refuses an administrator. */
+static void sentence_gateway_enroll(struct draft *draft)
+{
+    say_new_client(draft, "gateway", draft->message->gateway_enroll);
+    say_partitions(draft, draft->message->gateway_enroll);
+}
+
+/* The handler refuses an administrator and partitions. */
+static void sentence_monitor_enroll(struct draft *draft)
+{
+    say_new_client(draft, "monitoring client", draft->message->monitor_enroll);
+    SAY(draft, ", for health and metrics only");
+}
+
+static struct judgment judge_client_enroll(const struct trial *trial)
+{
+    return judge_harmless_if(trial, !trial->message->client_enroll->admin ||
+                                        trial->request->origin != REQUEST_FROM_CLIENT);
+}
+
+static void sentence_client_revoke(struct draft *draft)
+{
+    SAY(draft, "revoke ");
+    phrase_client(draft, draft->message->client_revoke->name);
+    SAY(draft, " for good");
+}
+
+static struct judgment judge_client_revoke(const struct trial *trial)
+{
+    const struct directory_client *client =
+        directory_client_by_name(trial->directory, trial->message->client_revoke->name);
+
+    return judge_harmless_if(trial, client != NULL && !client->admin);
+}
+
+static const struct shape_row enroll_shape[] = {
+    FIELD(ClientEnroll, name, LIMIT_NAME),
+    FIELD(ClientEnroll, csr, LIMIT_CSR),
+    SHAPE_COUNT(
+        ClientEnroll, partitions,
+        AT_MOST(PARTITIONS_MAX, QH_ELIMIT, "a client is enrolled for at most %u partitions")),
+    SHAPE_EACH(ClientEnroll, partitions, LIMIT_NAME),
+    {.kind = SHAPE_KIND_END},
+};
+
+const struct descriptor descriptor_client_enroll = {
+    .shape = enroll_shape,
+    .handle = handle_client_enroll,
+    .judge = judge_client_enroll,
+    .sentence = {sentence_client_enroll, .fields = "name partitions admin fixed_csr",
+                 .varying = "csr"},
+};
+
+const struct descriptor descriptor_monitor_enroll = {
+    .shape = enroll_shape,
+    .handle = handle_client_enroll,
+    .sentence = {sentence_monitor_enroll, .fields = "name partitions admin fixed_csr",
+                 .varying = "csr"},
+};
+
+const struct descriptor descriptor_gateway_enroll = {
+    .shape = enroll_shape,
+    .handle = handle_client_enroll,
+    .sentence = {sentence_gateway_enroll, .fields = "name partitions admin fixed_csr",
+                 .varying = "csr"},
+};
+
+const struct descriptor descriptor_client_revoke = {
+    .shape = SHAPE(FIELD(ClientRevoke, name, LIMIT_NAME)),
+    .build = build_revoke,
+    .judge = judge_client_revoke,
+    .sentence = {sentence_client_revoke, .fields = "name"},
+};
+
+/* This runs on the control thread, because the view lacks the records with the last-seen times. */
+const struct descriptor descriptor_client_list = {.on_control = run_list};

@@ -9,10 +9,10 @@
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
 #include "node/member/witness_signature.h"
 #include "node/control/control.h"
 #include "node/login/login.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static uint64_t now_unix_s(const struct request *request)
@@ -278,11 +278,6 @@ static enum qh_err build_renew(struct request *request, const struct store *stor
     return renew_client(request, store, client, &asker, list, ret_detail);
 }
 
-void handle_client_renew(struct request *request)
-{
-    change_run(request, build_renew);
-}
-
 /* ---- by the security officer, on a node's control socket ---- */
 
 /* A client that acts for a user needs no PIN. With that client's certificate, one officer would get
@@ -359,7 +354,7 @@ static QH_RESULT begin_officer(struct request *request, const char **ret_detail)
 }
 
 /* The officer has logged in on this connection, or the request has the password. */
-void handle_client_reissue(struct request *request)
+static void handle_client_reissue(struct request *request)
 {
     const char *detail = NULL;
     enum qh_err err;
@@ -477,7 +472,30 @@ static void run_node_renew(struct request *request)
     request_answer(request, err, detail);
 }
 
-void handle_node_renew(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run_node_renew);
-}
+/* ---- the descriptors ---- */
+
+#define SHAPE_CSR(T)                                                                               \
+    FIELD(T, csr, BETWEEN(1, WIRE_FRAME_SIZE_MAX, QH_EINVAL, "the certificate request is empty")), \
+        FIELD(T, csr, LIMIT_CSR)
+
+const struct descriptor descriptor_client_renew = {
+    .shape = SHAPE(SHAPE_CSR(ClientRenew)),
+    .build = build_renew,
+};
+
+const struct descriptor descriptor_client_reissue = {
+    .shape = SHAPE(FIELD(ClientReissue, name, LIMIT_NAME),
+                   FIELD(ClientReissue, so_password,
+                         AT_MOST(PIN_SIZE_MAX, QH_EPINRANGE,
+                                 "the security officer's password has 8 to %u bytes")),
+                   SHAPE_CSR(ClientReissue), FIELD(ClientReissue, officer, LIMIT_FRAME)),
+    .handle = handle_client_reissue,
+};
+
+const struct descriptor descriptor_node_renew = {
+    .shape = SHAPE(FIELD(NodeRenew, node, LIMIT_NAME),
+                   FIELD(NodeRenew, certificate, LIMIT_PROOF(PKI_DER_SIZE_MAX)),
+                   FIELD(NodeRenew, signature, LIMIT_PROOF(SHAPE_SIGNATURE_SIZE_MAX)),
+                   SHAPE_CSR(NodeRenew)),
+    .on_control = run_node_renew,
+};

@@ -10,7 +10,6 @@
 #include "hsm/named.h"
 #include "node/control/control.h"
 #include "node/disk/boot_watch.h"
-#include "node/jobs/client_seen.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -125,12 +124,7 @@ QH_RESULT admin_open_cmk(const Quadhsm__JoinDone *done, const uint8_t *box_publi
 
 Quadhsm__KeptInfoList *admin_items_begin(struct request *request, size_t room)
 {
-    Quadhsm__KeptInfoList *list = request_result(request->response, QUADHSM__RESPONSE__RESULT_KEPT);
-
-    if (list != NULL) {
-        list->kept = wire_zalloc((room + 1) * sizeof(Quadhsm__KeptInfo *));
-    }
-    return list != NULL && list->kept != NULL ? list : NULL;
+    return request_result_list(request->response, QUADHSM__RESPONSE__RESULT_KEPT, room);
 }
 
 Quadhsm__KeptInfo *admin_items_add(Quadhsm__KeptInfoList *list, const uint8_t *partition)

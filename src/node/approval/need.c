@@ -4,10 +4,9 @@
 #include <stdlib.h>
 
 #include "base/cryptoki.h"
-#include "hsm/named.h"
+#include "node/approval/judge.h"
 #include "node/approval/legacy.h"
 #include "node/request/node.h"
-#include "node/view/view_origin.h"
 
 bool approval_wanted(const struct directory *directory, Quadhsm__ApprovalKind kind)
 {
@@ -29,15 +28,6 @@ static bool verifies(const Quadhsm__Request *message)
     }
     return message->op_case == QUADHSM__REQUEST__OP_USE &&
            message->use->kind == QUADHSM__USE_KIND__USE_VERIFY;
-}
-
-bool approval_guards(const struct request *request, const struct object *object)
-{
-    if (!object_was_token(object) && named_part(object) != KEY_NAME_HMAC) {
-        return object_flag(object, CKA_QUADHSM_APPROVAL);
-    }
-    return (view_origin_marks(request->node->view, request->message->partition.data, object) &
-            OBJECT_MARK_APPROVAL) != 0;
 }
 
 bool approval_use_needed(const struct request *request, const struct object *object)

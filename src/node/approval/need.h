@@ -14,9 +14,6 @@ bool approval_wanted(const struct directory *directory, Quadhsm__ApprovalKind ki
 /* What to do about a session object whose origin has the mark for approvals. */
 extern const char approval_session_refused[];
 
-/* Has this key of the request's partition, or one of its origins, the mark for approvals? Inside
- * view_enter(). */
-bool approval_guards(const struct request *request, const struct object *object);
 /* Does this request have to spend an approval before it uses the key? Inside view_enter(). */
 bool approval_use_needed(const struct request *request, const struct object *object);
 /* The same for a key of the store that is named by its id. Not inside view_enter(). */

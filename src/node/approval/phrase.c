@@ -1,11 +1,16 @@
 /* The phrases with which sentences name things. */
-#include "node/approval/sentence_private.h"
+#include "node/approval/phrase.h"
+
+#include <inttypes.h>
+#include <string.h>
 
 #include "base/cryptoki.h"
 #include "base/role.h"
+#include "hsm/join_token.h"
 #include "hsm/object_origin.h"
+#include "hsm/rules_text.h"
 #include "node/approval/asker.h"
-#include "node/approval/need.h"
+#include "node/approval/judge.h"
 #include "node/control/trash.h"
 #include "wire/frame.h"
 
@@ -188,4 +193,157 @@ void phrase_kept(struct draft *draft)
     SAY(draft, "; it can be undeleted for ");
     approval_text_duration(draft->text, trash_keep_s(draft->directory));
     SAY(draft, ", and is then gone for good");
+}
+
+/* ---- PINs and users ---- */
+
+static const uint8_t *partition_of(const struct draft *draft)
+{
+    static const uint8_t cluster[PARTITION_ID_SIZE];
+
+    return draft->message->partition.len == PARTITION_ID_SIZE ? draft->message->partition.data
+                                                              : cluster;
+}
+
+const char *phrase_secret_of(unsigned role)
+{
+    return hsm_role_is_of_cluster((enum hsm_role)role) ? "password" : "PIN";
+}
+
+static bool has_shared(const struct draft *draft, unsigned role)
+{
+    const struct directory_partition *partition =
+        directory_partition(draft->directory, partition_of(draft));
+
+    if (role == HSM_ROLE_SO) {
+        return draft->directory->so.verifier[0] != '\0';
+    }
+    return partition != NULL && role < HSM_ROLES && partition->roles[role].verifier[0] != '\0';
+}
+
+void phrase_new_shared(struct draft *draft, unsigned role, uint32_t overlap_s)
+{
+    bool replaces = has_shared(draft, role);
+
+    SAY(draft, replaces ? "replace the shared %s of " : "create a shared %s for ",
+        phrase_secret_of(role));
+    phrase_role(draft, role);
+    SAY(draft, ", with a value that the asker has chosen");
+    if (replaces && overlap_s > 0) {
+        SAY(draft, "; the old one stays valid for ");
+        approval_text_duration(draft->text, overlap_s);
+    } else if (replaces) {
+        SAY(draft, "; the old one ends at once");
+    }
+}
+
+const struct directory_user *phrase_user(struct draft *draft, unsigned role, const char *name)
+{
+    const struct directory_user *user =
+        directory_user_by_name(draft->directory, (enum hsm_role)role, partition_of(draft), name);
+
+    if (name[0] == '\0') {
+        SAY(draft, "the shared %s", phrase_secret_of(role));
+    } else if (user != NULL) {
+        phrase_thing(draft, "user", name, user->id);
+    } else {
+        phrase_unknown(draft);
+    }
+    SAY(draft, " of ");
+    phrase_role(draft, role);
+    return user;
+}
+
+void phrase_unlock(struct draft *draft, unsigned role, const char *name)
+{
+    SAY(draft, "unlock ");
+    (void)phrase_user(draft, role, name);
+    SAY(draft, ", and forget its failed logins");
+}
+
+/* ---- nodes and secrets ---- */
+
+const struct directory_node *phrase_node(struct draft *draft, const char *name)
+{
+    const struct directory_node *node = directory_node_by_name(draft->directory, name);
+
+    if (node == NULL) {
+        phrase_unknown(draft);
+        return NULL;
+    }
+    SAY(draft, "the %s node ", node_kind_label(node->kind));
+    approval_text_name(draft->text, name);
+    SAY(draft, " (raft id %" PRIu64 ")", node->raft_id);
+    return node;
+}
+
+void phrase_token(struct draft *draft, const char *name, enum node_kind kind, uint32_t lifetime_s)
+{
+    SAY(draft, "make a token with which ");
+    if (name[0] == '\0') {
+        SAY(draft, "any node");
+    } else {
+        SAY(draft, "a node named ");
+        approval_text_name(draft->text, name);
+    }
+    SAY(draft, " can join within ");
+    approval_text_duration(draft->text, lifetime_s > 0 ? lifetime_s : JOIN_TOKEN_LIFETIME_S);
+    if (!node_kind_votes(kind)) {
+        SAY(draft, " as a replica without a vote,");
+    }
+    SAY(draft, node_kind_has_master_key(kind) ? " and get the master key, which opens all keys"
+                                              : " as a witness, which votes and gets no keys");
+}
+
+void phrase_key_id(struct draft *draft, const uint8_t key[RECOVERY_PUBLIC_SIZE])
+{
+    uint8_t id[RECOVERY_ID_SIZE];
+    char text[RECOVERY_ID_ROOM];
+
+    recovery_id(key, id);
+    recovery_id_text(id, text);
+    SAY(draft, "%s", text);
+}
+
+/* ---- rules ---- */
+
+bool phrase_is_rule(const char *field)
+{
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (strcmp(rule->field, field) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void say_mechanisms(struct draft *draft, const struct rules *rules)
+{
+    char number[RULES_TEXT_MECHANISM_ROOM];
+
+    if (rules->mechanism_count == 0) {
+        SAY(draft, "any");
+    }
+    for (unsigned i = 0; i < rules->mechanism_count; i++) {
+        SAY(draft, "%s%s", i > 0 ? " " : "", rules_text_mechanism(rules->mechanisms[i], number));
+    }
+}
+
+void phrase_rule_value(struct draft *draft, const struct rule *rule, const struct rules *rules)
+{
+    uint32_t value = rule_value(rule, rules);
+
+    if (rule->kind == RULE_MECHANISMS) {
+        say_mechanisms(draft, rules);
+    } else if (rule->kind == RULE_SWITCH) {
+        SAY(draft, value != 0 ? "on" : "off");
+    } else if (rule->kind == RULE_CHOICE) {
+        SAY(draft, "%s", rule_choice_name(rule, value));
+    } else if (value == 0) {
+        SAY(draft, "no limit");
+    } else if (rule->kind == RULE_DURATION) {
+        approval_text_duration(draft->text, value);
+    } else {
+        SAY(draft, "%" PRIu32 "%s", value, rule->unit != NULL ? rule->unit : "");
+    }
 }

@@ -1,5 +1,5 @@
 /* Approvals in the store (records q/<id>): finds, counts, spends and proposes them. gate.h
- * uses them for changes, approval_use.h for uses of keys, and admin/handle_approval.c for the
+ * uses them for changes, approval_use.h for uses of keys, and oversight/handle_approval.c for the
  * requests of officers.
  *
  *   proposed --> signed by some --> complete --> spent, and gone

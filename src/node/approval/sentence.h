@@ -2,8 +2,8 @@
  *
  *   allows once: change the rules of the partition "apps" (id 5f...): fips from on to off
  *
- * Each operation that can need an approval has a row in the table of sentence.c. The sentence has
- * the names and ids of its objects, and old and new values. It has no secret.
+ * Each operation that can need an approval has a sentence in its descriptor. The sentence has the
+ * names and ids of its objects, and old and new values. It has no secret.
  *
  * The binding of the sentence is a keyed hash of the asker, the sentence, the request's fields and
  * a new PIN. A repeated request gets its sentence from the state of that time. An approval
@@ -17,7 +17,7 @@
 #include "crypto/core/seal.h"
 #include "hsm/object.h"
 #include "node/approval/text.h"
-#include "node/request/request.h"
+#include "node/request/descriptor.h"
 #include "store/store.h"
 
 struct sentence {
@@ -30,8 +30,8 @@ struct sentence {
 /* The sentence of a change that was just built, so that request->response has its answer. With
  * @whole_trash, a KeptRestore stands for all destroyed objects of its partition.
  *
- * Errors: with a detail, QH_EUNSUPPORTED (the operation has no row, or the request has a
- *         field that the row does not know), QH_ELIMIT (too long) and QH_EINVAL; QH_ENOMEM.
+ * Errors: with a detail, QH_EUNSUPPORTED (the operation has no sentence, or the request has a
+ *         field that the sentence does not know), QH_ELIMIT (too long) and QH_EINVAL; QH_ENOMEM.
  * Owns:   free(). */
 QH_RESULT sentence_of_request(const struct request *request, const struct store *store,
                               bool whole_trash, struct sentence **ret_sentence,
@@ -41,9 +41,7 @@ QH_RESULT sentence_of_request(const struct request *request, const struct store 
 QH_RESULT sentence_of_export(const struct request *request, const struct object *key,
                              const struct object *wrapping, struct sentence *sentence);
 
-/* Does the table have a row for this operation? */
-bool sentence_exists(unsigned op_case);
-/* Does that row know this field of the operation's message, or of the rules in it? */
-bool sentence_knows(unsigned op_case, const ProtobufCFieldDescriptor *field);
+/* Does @row know this field of the operation's message, or of the rules in it? */
+bool sentence_knows(const struct descriptor_sentence *row, const ProtobufCFieldDescriptor *field);
 
 #endif

@@ -219,13 +219,19 @@ void audit_request_details(const Quadhsm__Request *request,
                   operation_message(request), ret_text);
 }
 
-void audit_credential_details(const Quadhsm__Request *request, const Quadhsm__CredentialInfo *info,
-                              char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
+void audit_credential_details(const struct request *request, char *ret_text)
 {
-    bool adds = request->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_ADD;
+    const Quadhsm__Response *response = request->response;
+    const Quadhsm__CredentialInfo *info;
+    bool adds = request->message->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_ADD;
     char first[AUDIT_DETAILS_LENGTH_MAX + 1];
     struct text text = text_begin(first, sizeof first, "...");
 
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_CREDENTIALS ||
+        response->credentials->n_credentials != 1) {
+        return;
+    }
+    info = response->credentials->credentials[0];
     add_text(&text, adds ? "id=" : "user=");
     add_quoted(&text, adds ? info->id : info->user);
     if (info->fingerprint.len == FINGERPRINT_SIZE) {
@@ -234,7 +240,7 @@ void audit_credential_details(const Quadhsm__Request *request, const Quadhsm__Cr
         add_text(&text, ", sha256=");
         add_text(&text, sodium_bin2hex(hex, sizeof hex, info->fingerprint.data, FINGERPRINT_SIZE));
     }
-    write_details(first, operation_message(request), ret_text);
+    write_details(first, operation_message(request->message), ret_text);
 }
 
 void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
@@ -248,24 +254,12 @@ void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]
 
 #define VALUE_SIZE_MAX 64u /* bytes of a value that are shown */
 
+/* clang-format off */
+#define FLAG(type) {type, #type, AUDIT_FORM_FLAG}
+#define TEXT(type) {type, #type, AUDIT_FORM_TEXT}
+#define HEX(type) {type, #type, AUDIT_FORM_HEX}
+#define NUMBER(type) {type, #type, AUDIT_FORM_NUMBER}
 static const struct audit_attribute attributes[] = {
-#define FLAG(type)                   \
-    {                                \
-        type, #type, AUDIT_FORM_FLAG \
-    }
-#define TEXT(type)                   \
-    {                                \
-        type, #type, AUDIT_FORM_TEXT \
-    }
-#define HEX(type)                   \
-    {                               \
-        type, #type, AUDIT_FORM_HEX \
-    }
-#define NUMBER(type)                   \
-    {                                  \
-        type, #type, AUDIT_FORM_NUMBER \
-    }
-    /* clang-format off */
     FLAG(CKA_TOKEN), FLAG(CKA_PRIVATE), FLAG(CKA_MODIFIABLE), FLAG(CKA_COPYABLE),
     FLAG(CKA_DESTROYABLE), FLAG(CKA_TRUSTED), FLAG(CKA_SENSITIVE), FLAG(CKA_EXTRACTABLE),
     FLAG(CKA_WRAP_WITH_TRUSTED), FLAG(CKA_QUADHSM_APPROVAL), FLAG(CKA_ENCRYPT), FLAG(CKA_DECRYPT),
@@ -279,8 +273,8 @@ static const struct audit_attribute attributes[] = {
     TEXT(CKA_LABEL), TEXT(CKA_START_DATE), TEXT(CKA_END_DATE),
     HEX(CKA_ID), HEX(CKA_SUBJECT), HEX(CKA_ISSUER), HEX(CKA_SERIAL_NUMBER), HEX(CKA_CHECK_VALUE),
     HEX(CKA_PUBLIC_KEY_INFO), HEX(CKA_QUADHSM_TAGS),
-    /* clang-format on */
 };
+/* clang-format on */
 
 const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type)
 {

@@ -15,10 +15,9 @@ void audit_details(const ProtobufCMessage *message, char ret_text[AUDIT_DETAILS_
 /* The same for the operation of @request. The text says first if it had the recovery secret. */
 void audit_request_details(const Quadhsm__Request *request,
                            char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
-/* The same for a request that has added or removed the credential @info. The text also has the id,
- * the user and the fingerprint. */
-void audit_credential_details(const Quadhsm__Request *request, const Quadhsm__CredentialInfo *info,
-                              char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
+/* The same for a request that has added or removed the credential in its answer. The text also has
+ * the id, the user and the fingerprint. */
+void audit_credential_details(const struct request *request, char *ret_text);
 /* Quote one text from a user in the same way. */
 void audit_quoted(const char *value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
 

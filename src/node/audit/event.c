@@ -14,6 +14,7 @@
 #include "node/audit/recovery.h"
 #include "node/audit/retention.h"
 #include "node/control/change_list_private.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
@@ -145,17 +146,14 @@ static void add_asked(struct event *event, const struct request *request, Protob
 /* A change that waits for an approval has no result that names its objects. */
 static void add_waiting(struct event *event, const struct request *request)
 {
-    const Quadhsm__Request *message = request->message;
+    const struct descriptor_audit *audit = &descriptor_of(request)->audit;
+    ProtobufCBinaryData ids[DESCRIPTOR_OBJECTS_MAX] = {{0}};
 
-    if (message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES) {
-        add_asked(event, request, message->set_attributes->ref->id);
-    } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_NAME) {
-        add_asked(event, request, message->key_name->key);
-    } else if (message->op_case == QUADHSM__REQUEST__OP_ZEROIZE) {
-        add_asked(event, request, message->zeroize->key);
-        for (size_t i = 0; i < message->zeroize->n_pair; i++) {
-            add_asked(event, request, message->zeroize->pair[i]);
-        }
+    if (audit->objects != NULL) {
+        audit->objects(request->message, ids);
+    }
+    for (size_t i = 0; i < DESCRIPTOR_OBJECTS_MAX; i++) {
+        add_asked(event, request, ids[i]);
     }
 }
 
@@ -204,9 +202,7 @@ static void add_objects(struct event *event, const struct request *request)
     const Quadhsm__Response *response = request->response;
 
     event->message.objects = event->list;
-    if (request->message->op_case == QUADHSM__REQUEST__OP_DESTROY) {
-        add_asked(event, request, request->message->destroy->id);
-    } else if (response->error == QH_EAPPROVAL) {
+    if (response->error == QH_EAPPROVAL || descriptor_of(request)->audit.always) {
         add_waiting(event, request);
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_OBJECTS) {
         add_answered(event, response->objects->objects, response->objects->n_objects);
@@ -227,17 +223,15 @@ static void add_objects(struct event *event, const struct request *request)
 static void write_details(const struct request *request,
                           char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
-    const Quadhsm__Response *response = request->response;
+    const struct descriptor_audit *audit = &descriptor_of(request)->audit;
 
     if (request->details != NULL) {
         (void)snprintf(ret_text, AUDIT_DETAILS_LENGTH_MAX + 1, "%s", request->details);
     } else {
         audit_request_details(request->message, ret_text);
     }
-    if (response->error == QH_OK &&
-        response->result_case == QUADHSM__RESPONSE__RESULT_CREDENTIALS &&
-        response->credentials->n_credentials == 1) {
-        audit_credential_details(request->message, response->credentials->credentials[0], ret_text);
+    if (request->response->error == QH_OK && audit->details != NULL) {
+        audit->details(request, ret_text);
     }
 }
 
@@ -298,8 +292,8 @@ void audit_event_log(const struct request *request)
     const struct directory_partition *partition = NULL;
     char details[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
 
-    if (request->message->op_case == QUADHSM__REQUEST__OP_SET_ATTRIBUTES) {
-        details[0] = '\0'; /* they can have labels, which stay out of the log */
+    if (descriptor_of(request)->audit.unlogged) {
+        details[0] = '\0';
     } else {
         write_details(request, details);
     }

@@ -11,21 +11,15 @@ static QH_RESULT add_names(const struct node *node, Quadhsm__AuditBlock *end)
 {
     const struct directory *directory = view_directory(node->view);
 
-    end->members = wire_zalloc((directory->node_count + 1) * sizeof *end->members);
-    if (end->members == NULL) {
-        return QH_ENOMEM;
-    }
     for (unsigned i = 0; i < directory->node_count; i++) {
         if (!node_kind_serves(directory->nodes[i].kind) ||
             left_out_joined_earlier(node->control, directory->nodes[i].raft_id,
                                     atomic_load(&node->generation))) {
             continue;
         }
-        end->members[end->n_members] = wire_string(directory->nodes[i].name);
-        if (end->members[end->n_members] == NULL) {
+        if (!request_append_text(&end->members, &end->n_members, directory->nodes[i].name)) {
             return QH_ENOMEM;
         }
-        end->n_members++;
     }
     return QH_OK;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "node/approval/judge.h"
 #include "node/approval/legacy.h"
 #include "node/approval/record.h"
 #include "node/change/change.h"

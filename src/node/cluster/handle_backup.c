@@ -1,11 +1,14 @@
 /* Makes backups, records the last one, and changes their settings. */
-#include "hsm/last_backup.h"
-#include "node/admin/handlers.h"
+#include "crypto/recovery/recovery.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/control/control.h"
 #include "node/control/wait.h"
 #include "node/recovery/backup.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
+
+#define KEEP_S_MAX 31536000u /* a year */
 
 /* ---- making a backup ---- */
 
@@ -16,7 +19,7 @@ static void read_page(struct request *request)
 
 /* A backup contains everything that was committed when it began, unless the caller accepts this
  * node's local state. */
-void handle_backup_read(struct request *request)
+static void handle_backup_read(struct request *request)
 {
     const Quadhsm__BackupRead *read = request->message->backup_read;
     int readiness = atomic_load(&request->node->readiness);
@@ -58,11 +61,6 @@ static enum qh_err build_done(struct request *request, const struct store *store
                              &last.base);
 }
 
-void handle_backup_done(struct request *request)
-{
-    change_run(request, build_done);
-}
-
 /* ---- settings ---- */
 
 static QH_RESULT change_key(const Quadhsm__BackupSettings *message, Qhrec__Settings *settings,
@@ -81,41 +79,93 @@ static QH_RESULT change_key(const Quadhsm__BackupSettings *message, Qhrec__Setti
     return settings->backup_key.len == key.size ? QH_OK : QH_ENOMEM;
 }
 
-static enum qh_err build_settings(struct request *request, const struct store *store,
-                                  struct change_list *list, const char **ret_detail)
+static enum qh_err change_settings(struct request *request, Qhrec__Settings *settings,
+                                   const char **ret_detail)
 {
     const Quadhsm__BackupSettings *message = request->message->backup_settings;
-    const struct keyring *keyring = view_keyring(request->node->view);
     bool keeps = message->keep_case == QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
-    struct record_key key = record_key_settings();
-    struct store_record record;
-    ProtobufCMessage *loaded;
-    Qhrec__Settings *settings;
-    enum qh_err err;
 
     if (keeps && message->keep_s > 0 &&
         view_require(request->node->view, FEATURE_TRASH, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
-    err = record_load(keyring, store, &key, &qhrec__settings__descriptor, &loaded, &record);
-    if (err != QH_OK) {
-        return err;
-    }
-    settings = (Qhrec__Settings *)loaded;
-    if (message->key.len > 0) {
-        err = change_key(message, settings, ret_detail);
-    }
     if (keeps) {
         settings->keep_s = message->keep_s;
     }
-    if (err == QH_OK) {
-        err = change_put_record(list, keyring, &key, &record, loaded);
-    }
-    wire_message_free(loaded);
-    return err;
+    return message->key.len > 0 ? change_key(message, settings, ret_detail) : QH_OK;
 }
 
-void handle_backup_settings(struct request *request)
+/* ---- the descriptors ---- */
+
+static void say_keep(struct draft *draft, uint32_t keep_s)
 {
-    change_run(request, build_settings);
+    if (keep_s > 0) {
+        approval_text_duration(draft->text, keep_s);
+    } else {
+        SAY(draft, "no time at all");
+    }
 }
+
+static void sentence_backup_settings(struct draft *draft)
+{
+    const Quadhsm__BackupSettings *settings = draft->message->backup_settings;
+
+    if (settings->key.len > 0) {
+        phrase_clause(draft);
+        SAY(draft, "change the recovery secret, which opens all keys in new backups, from ");
+        if (draft->directory->has_backup_key) {
+            phrase_key_id(draft, draft->directory->backup_key);
+        } else {
+            SAY(draft, "none");
+        }
+        SAY(draft, " to ");
+        phrase_key_id(draft, settings->key.data);
+    }
+    if (settings->keep_case == QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S) {
+        phrase_clause(draft);
+        SAY(draft, "change how long deleted keys and partitions are kept from ");
+        say_keep(draft, draft->directory->keep_s);
+        SAY(draft, " to ");
+        say_keep(draft, settings->keep_s);
+    }
+    phrase_end_clauses(draft);
+}
+
+static struct judgment judge_backup_settings(const struct trial *trial)
+{
+    const Quadhsm__BackupSettings *settings = trial->message->backup_settings;
+    bool shortens = settings->keep_case == QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S &&
+                    settings->keep_s < trial->directory->keep_s;
+
+    if (settings->key.len > 0) {
+        return trial->worst;
+    }
+    return shortens ? judge_loses : judge_harmless;
+}
+
+static bool names_setting(const void *message)
+{
+    const Quadhsm__BackupSettings *settings = message;
+
+    return settings->key.len > 0 || settings->keep_case == QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
+}
+
+const struct descriptor descriptor_backup_read = {
+    .shape = SHAPE(FIELD(BackupRead, backup, EXACTLY(16, "a backup's id has %u bytes"))),
+    .handle = handle_backup_read,
+};
+
+const struct descriptor descriptor_backup_done = {.build = build_done};
+
+const struct descriptor descriptor_backup_settings = {
+    .shape = SHAPE(
+        FIELD(BackupSettings, key,
+              EMPTY_OR(RECOVERY_PUBLIC_SIZE, "the public half of a recovery secret has %u bytes")),
+        FIELD(BackupSettings, keep_s,
+              AT_MOST(KEEP_S_MAX, QH_ELIMIT,
+                      "what is deleted can be kept for at most a year (%u seconds)")),
+        SHAPE_RULE(names_setting, "the request names nothing to change")),
+    .setting = change_settings,
+    .judge = judge_backup_settings,
+    .sentence = {sentence_backup_settings, .fields = "key replace keep_s"},
+};

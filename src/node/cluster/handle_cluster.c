@@ -9,17 +9,14 @@
 #include "node/partition/partition_info.h"
 #include "node/admin/admin.h"
 #include "node/access/client_times.h"
-#include "node/admin/handlers.h"
 #include "node/member/node_state.h"
 #include "node/control/left_out.h"
 #include "node/control/witnesses.h"
 #include "node/control/trail.h"
 #include "node/disk/place.h"
-#include "node/jobs/membership.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
-
-static const char out_of_memory[] = "the node is out of memory";
 
 /* Returns an empty string if there is no address. A witness, for example, has no client port. */
 static char *make_address(const char *host, uint16_t port)
@@ -257,16 +254,17 @@ static void fill_ends(const struct request *request, const struct directory *dir
     }
 }
 
-static Quadhsm__Breach *make_breach(const struct invariants_rule *rule)
+static bool add_breach(Quadhsm__ClusterState *state, const struct invariants_rule *rule)
 {
-    Quadhsm__Breach *breach = wire_message_new(&quadhsm__breach__descriptor);
+    Quadhsm__Breach *breach =
+        request_append_message(&state->breaches, &state->n_breaches, &quadhsm__breach__descriptor);
 
     if (breach != NULL) {
         breach->invariant = wire_string(invariants_name(rule->invariant));
         breach->state = wire_string(rule->state);
         breach->remedy = wire_string(rule->remedy);
     }
-    return breach;
+    return breach != NULL;
 }
 
 static QH_RESULT fill_breaches(const struct request *request, const struct directory *directory,
@@ -285,20 +283,17 @@ static QH_RESULT fill_breaches(const struct request *request, const struct direc
     if (breaches == 0) {
         return err;
     }
-    state->breaches = wire_zalloc(BREACHES * sizeof(Quadhsm__Breach *));
-    for (unsigned i = 0; i < BREACHES && state->breaches != NULL; i++) {
+    for (unsigned i = 0; i < BREACHES; i++) {
         const struct invariants_rule *rule = invariants_rule((enum invariants_breach)i);
 
         if ((breaches & 1u << i) != 0 && (told & 1u << rule->invariant) == 0) {
             told |= 1u << rule->invariant;
-            state->breaches[state->n_breaches] = make_breach(rule);
-            if (state->breaches[state->n_breaches] == NULL) {
+            if (!add_breach(state, rule)) {
                 return QH_ENOMEM;
             }
-            state->n_breaches++;
         }
     }
-    return state->breaches != NULL ? QH_OK : QH_ENOMEM;
+    return QH_OK;
 }
 
 static void fill_backup(const struct node *node, Quadhsm__ClusterState *state)
@@ -370,16 +365,10 @@ static QH_RESULT fill_setup(const struct request *request, const struct director
 static QH_RESULT fill_placement(const struct directory *directory, Quadhsm__ClusterState *state)
 {
     state->repair_after_s = directory->repair_after_s;
-    state->preferred = wire_zalloc((directory->preferred_count + 1) * sizeof(char *));
-    if (state->preferred == NULL) {
-        return QH_ENOMEM;
-    }
     for (unsigned i = 0; i < directory->preferred_count; i++) {
-        state->preferred[i] = wire_string(directory->preferred[i]);
-        if (state->preferred[i] == NULL) {
+        if (!request_append_text(&state->preferred, &state->n_preferred, directory->preferred[i])) {
             return QH_ENOMEM;
         }
-        state->n_preferred++;
     }
     return QH_OK;
 }
@@ -435,10 +424,7 @@ static void run_cluster_status(struct request *request)
                        "run quadhsm node init or quadhsm node join on it");
         return;
     }
-    request_answer_from_view(request, fill_cluster, out_of_memory);
+    request_answer_from_view(request, fill_cluster);
 }
 
-void handle_cluster_status(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run_cluster_status);
-}
+const struct descriptor descriptor_cluster_status = {.on_control = run_cluster_status};

@@ -2,7 +2,7 @@
 #include "base/resolver.h"
 #include "hsm/shortlist.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static Quadhsm__Endpoint *make_endpoint(const struct directory_node *node)
@@ -100,7 +100,4 @@ static QH_RESULT fill_endpoints(struct request *request)
     return QH_OK;
 }
 
-void handle_endpoints(struct request *request)
-{
-    request_answer_from_view(request, fill_endpoints, "the node is out of memory");
-}
+const struct descriptor descriptor_endpoints = {.read = fill_endpoints};

@@ -1,10 +1,14 @@
 /* Changes the limits of the cluster. node/change/room.h and node/audit/retention.h enforce
  * them. */
+#include <inttypes.h>
+
 #include "hsm/formats.h"
-#include "node/admin/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
+#include "node/change/change.h"
 #include "node/change/room.h"
 #include "node/control/trail.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static QH_RESULT set_limits(const Quadhsm__ClusterLimits *limits, const struct directory *directory,
@@ -104,7 +108,63 @@ static enum qh_err build_limits(struct request *request, const struct store *sto
     return err;
 }
 
-void handle_cluster_limits(struct request *request)
+/* A @value of 0 leaves the limit unchanged. */
+static void say_limit(struct draft *draft, const char *what, uint64_t old, uint32_t value,
+                      const char *unit)
 {
-    change_run(request, build_limits);
+    if (value != 0) {
+        phrase_clause(draft);
+        SAY(draft, "%s from %" PRIu64 "%s to %" PRIu32 "%s", what, old, unit, value, unit);
+    }
 }
+
+static void sentence_cluster_limits(struct draft *draft)
+{
+    const Quadhsm__ClusterLimits *limits = draft->message->cluster_limits;
+    const struct directory *old = draft->directory;
+
+    SAY(draft, "change the limits of the cluster: ");
+    say_limit(draft, "partitions", old->partitions_max, limits->partitions_max, "");
+    say_limit(draft, "the size of the store", old->store_size_max >> 20, limits->store_max_mib,
+              " MiB");
+    say_limit(draft, "the events that the audit trail keeps", old->audit_events_max,
+              limits->audit_events, "");
+    say_limit(draft, "the older events of officers that the audit trail keeps",
+              old->audit_officer_events_max, limits->audit_officer_events, "");
+    if (limits->drop_unexported) {
+        phrase_clause(draft);
+        SAY(draft, "also drop events that were never exported");
+    }
+    phrase_end_clauses(draft);
+}
+
+static struct judgment judge_limits(const struct trial *trial)
+{
+    const Quadhsm__ClusterLimits *limits = trial->message->cluster_limits;
+    uint32_t events = limits->audit_events, officers = limits->audit_officer_events;
+
+    return judge_harmless_if(
+        trial, (events == 0 || events >= trial->directory->audit_events_max) &&
+                   (officers == 0 || officers >= trial->directory->audit_officer_events_max));
+}
+
+#define LIMIT_SIZE(max)                                                                          \
+    BETWEEN(0, max, QH_ELIMIT, "a cluster can have at most %u partitions and a store of %u MiB", \
+            PARTITIONS_MAX, STORE_SIZE_MAX_MIB)
+#define LIMIT_RETENTION                                                        \
+    ZERO_OR_BETWEEN(AUDIT_RETENTION_MIN, AUDIT_RETENTION_MAX, QH_ELIMIT,       \
+                    "a limit of the audit trail must be from %u to %u events", \
+                    AUDIT_RETENTION_MIN, AUDIT_RETENTION_MAX)
+
+const struct descriptor descriptor_cluster_limits = {
+    .shape = SHAPE(FIELD(ClusterLimits, partitions_max, LIMIT_SIZE(PARTITIONS_MAX)),
+                   FIELD(ClusterLimits, store_max_mib, LIMIT_SIZE(STORE_SIZE_MAX_MIB)),
+                   FIELD(ClusterLimits, audit_events, LIMIT_RETENTION),
+                   FIELD(ClusterLimits, audit_officer_events, LIMIT_RETENTION)),
+    .build = build_limits,
+    .judge = judge_limits,
+    .sentence =
+        {sentence_cluster_limits,
+         .fields =
+             "partitions_max store_max_mib audit_events audit_officer_events drop_unexported"},
+};

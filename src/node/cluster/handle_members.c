@@ -1,9 +1,11 @@
 /* Removes, replaces and drains nodes, and moves the leadership. */
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
+#include "node/approval/phrase.h"
 #include "node/control/votes.h"
 #include "node/jobs/membership.h"
 #include "node/login/role_record.h"
+#include "node/member/handle_token.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 /* ---- removing a node ---- */
@@ -46,11 +48,6 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
     return remove_node(request, store, node, list, ret_detail);
 }
 
-void handle_node_remove(struct request *request)
-{
-    change_run(request, build_remove);
-}
-
 /* ---- replacing a node ---- */
 
 /* The dead node is removed now, before the new node joins, because the smaller membership may need
@@ -80,13 +77,9 @@ static enum qh_err build_replace(struct request *request, const struct store *st
                         : err;
 }
 
-void handle_node_replace(struct request *request)
+static enum qh_err admit_replace(struct request *request, const char **ret_detail)
 {
-    if (!handle_token_lifetime_valid(request->message->node_replace->lifetime_s)) {
-        request_answer(request, QH_EINVAL, "a token lives for at most a day (86,400 seconds)");
-        return;
-    }
-    change_run(request, build_replace);
+    return handle_token_check_lifetime(request->message->node_replace->lifetime_s, ret_detail);
 }
 
 /* ---- draining a node ---- */
@@ -153,11 +146,6 @@ static enum qh_err build_drain(struct request *request, const struct store *stor
     return err == QH_OK ? role_record_touch_settings(keyring, store, list) : err;
 }
 
-void handle_node_drain(struct request *request)
-{
-    change_run(request, build_drain);
-}
-
 /* ---- moving leadership ---- */
 
 static void run_transfer(struct request *request)
@@ -205,7 +193,58 @@ static void run_transfer(struct request *request)
                    err != QH_OK ? "the membership is changing: try again in a moment" : NULL);
 }
 
-void handle_leader_transfer(struct request *request)
+/* ---- the descriptors ---- */
+
+static void sentence_node_remove(struct draft *draft)
 {
-    request_run_on(request, REQUEST_CONTROL, run_transfer);
+    SAY(draft, "remove ");
+    (void)phrase_node(draft, draft->message->node_remove->node);
+    SAY(draft, " from the cluster for good");
 }
+
+static void sentence_node_replace(struct draft *draft)
+{
+    const Quadhsm__NodeReplace *replace = draft->message->node_replace;
+    const struct directory_node *node;
+
+    SAY(draft, "remove ");
+    node = phrase_node(draft, replace->node);
+    if (node != NULL) {
+        SAY(draft, " from the cluster for good, and ");
+        phrase_token(draft, node->name, node_kind_joining(node->kind), replace->lifetime_s);
+    }
+}
+
+static void sentence_node_drain(struct draft *draft)
+{
+    const Quadhsm__NodeDrain *drain = draft->message->node_drain;
+
+    SAY(draft, drain->undo ? "end the drain of " : "drain ");
+    (void)phrase_node(draft, drain->node);
+    SAY(draft,
+        drain->undo ? ", so that it serves clients again" : ", so that it serves no clients");
+}
+
+const struct descriptor descriptor_node_remove = {
+    .shape = SHAPE(FIELD(NodeRemove, node, LIMIT_NAME)),
+    .build = build_remove,
+    .sentence = {sentence_node_remove, .fields = "node"},
+};
+
+const struct descriptor descriptor_node_replace = {
+    .shape = SHAPE(FIELD(NodeReplace, node, LIMIT_NAME)),
+    .admit = admit_replace,
+    .build = build_replace,
+    .sentence = {sentence_node_replace, .fields = "node lifetime_s"},
+};
+
+const struct descriptor descriptor_node_drain = {
+    .shape = SHAPE(FIELD(NodeDrain, node, LIMIT_NAME)),
+    .build = build_drain,
+    .sentence = {sentence_node_drain, .fields = "node undo"},
+};
+
+const struct descriptor descriptor_leader_transfer = {
+    .shape = SHAPE(FIELD(LeaderTransfer, node, LIMIT_NAME)),
+    .on_control = run_transfer,
+};

@@ -1,8 +1,12 @@
 /* Promotes and demotes nodes, and sets the preferred regions and the repair. These handlers only
  * change records. The leader's jobs then move the votes and the leadership. */
-#include "node/admin/handlers.h"
+#include <string.h>
+
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/control/votes.h"
 #include "node/login/role_record.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 /* ---- promoting and demoting ---- */
@@ -36,9 +40,12 @@ static QH_RESULT check_demotion(const struct control *control, const struct dire
 }
 
 /* The invariants keep the witnesses from a majority of the records. */
-static QH_RESULT build_vote(struct request *request, const struct store *store, const char *name,
-                            bool votes, struct change_list *list, const char **ret_detail)
+static enum qh_err build_vote(struct request *request, const struct store *store,
+                              struct change_list *list, const char **ret_detail)
 {
+    bool votes = request->message->op_case == QUADHSM__REQUEST__OP_NODE_PROMOTE;
+    const char *name =
+        (votes ? request->message->node_promote : request->message->node_demote)->node;
     const struct control *control = request->node->control;
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_node *node = directory_node_by_name(directory, name);
@@ -62,28 +69,6 @@ static QH_RESULT build_vote(struct request *request, const struct store *store, 
     }
     /* Of two concurrent changes of the voters, one is computed again. */
     return err == QH_OK ? role_record_touch_settings(control_keyring(control), store, list) : err;
-}
-
-static enum qh_err build_promote(struct request *request, const struct store *store,
-                                 struct change_list *list, const char **ret_detail)
-{
-    return build_vote(request, store, request->message->node_promote->node, true, list, ret_detail);
-}
-
-static enum qh_err build_demote(struct request *request, const struct store *store,
-                                struct change_list *list, const char **ret_detail)
-{
-    return build_vote(request, store, request->message->node_demote->node, false, list, ret_detail);
-}
-
-void handle_node_promote(struct request *request)
-{
-    change_run(request, build_promote);
-}
-
-void handle_node_demote(struct request *request)
-{
-    change_run(request, build_demote);
 }
 
 /* ---- the settings ---- */
@@ -134,12 +119,95 @@ static enum qh_err build_settings(struct request *request, const struct store *s
     return err;
 }
 
-void handle_cluster_prefer(struct request *request)
+/* ---- the descriptors ---- */
+
+static void sentence_node_promote(struct draft *draft)
 {
-    change_run(request, build_settings);
+    SAY(draft, "give a vote to ");
+    (void)phrase_node(draft, draft->message->node_promote->node);
 }
 
-void handle_cluster_repair(struct request *request)
+static void sentence_node_demote(struct draft *draft)
 {
-    change_run(request, build_settings);
+    SAY(draft, "take the vote from ");
+    (void)phrase_node(draft, draft->message->node_demote->node);
+    SAY(draft, ", so that no change waits for its disk");
 }
+
+static void sentence_cluster_prefer(struct draft *draft)
+{
+    const Quadhsm__ClusterPrefer *prefer = draft->message->cluster_prefer;
+
+    if (prefer->n_regions == 0) {
+        SAY(draft, "prefer no region for the leader");
+    }
+    for (size_t i = 0; i < prefer->n_regions; i++) {
+        SAY(draft, i == 0 ? "keep the leader in the region " : ", else in ");
+        approval_text_name(draft->text, prefer->regions[i]);
+    }
+}
+
+static void sentence_cluster_repair(struct draft *draft)
+{
+    uint32_t after_s = draft->message->cluster_repair->after_s;
+
+    if (after_s == 0) {
+        SAY(draft, "switch repair off, so that only officers move votes");
+        return;
+    }
+    SAY(draft, "let the leader move votes without further approvals: from a voter that has been "
+               "silent, or from a region that has had half of the votes, for ");
+    approval_text_duration(draft->text, after_s);
+}
+
+static struct judgment judge_repair(const struct trial *trial)
+{
+    return judge_harmless_if(trial, trial->message->cluster_repair->after_s == 0);
+}
+
+static bool names_each_once(const void *message)
+{
+    const Quadhsm__ClusterPrefer *prefer = message;
+
+    for (size_t i = 0; i < prefer->n_regions; i++) {
+        for (size_t j = 0; j < i; j++) {
+            if (strcmp(prefer->regions[i], prefer->regions[j]) == 0) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+const struct descriptor descriptor_node_promote = {
+    .shape = SHAPE(FIELD(NodeRole, node, LIMIT_NAME)),
+    .build = build_vote,
+    .sentence = {sentence_node_promote, .fields = "node"},
+};
+
+const struct descriptor descriptor_node_demote = {
+    .shape = SHAPE(FIELD(NodeRole, node, LIMIT_NAME)),
+    .build = build_vote,
+    .sentence = {sentence_node_demote, .fields = "node"},
+};
+
+const struct descriptor descriptor_cluster_prefer = {
+    .shape = SHAPE(SHAPE_COUNT(ClusterPrefer, regions,
+                               AT_MOST(PREFERRED_REGIONS_MAX, QH_ELIMIT,
+                                       "at most %u regions can be preferred, because no more "
+                                       "can have a voter: name fewer")),
+                   SHAPE_EACH(ClusterPrefer, regions, LIMIT_NAME),
+                   SHAPE_RULE(names_each_once, "a region is named twice: name each once")),
+    .build = build_settings,
+    .sentence = {sentence_cluster_prefer, .fields = "regions"},
+};
+
+const struct descriptor descriptor_cluster_repair = {
+    .shape = SHAPE(FIELD(ClusterRepair, after_s,
+                         ZERO_OR_BETWEEN(REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S, QH_ELIMIT,
+                                         "the time before a repair must be from %us to %ud",
+                                         REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S / 86400u))),
+    .build = build_settings,
+    .judge = judge_repair,
+    .sentence = {sentence_cluster_repair, .fields = "after_s"},
+};

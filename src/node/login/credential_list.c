@@ -3,43 +3,21 @@
 
 #include <string.h>
 
-#include "node/login/handlers.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 QH_RESULT credential_list_gateways(const struct directory *directory,
                                    const struct directory_user *user, char ***names, size_t *count)
 {
-    if (user->gateway_count == 0) {
-        return QH_OK;
-    }
-    *names = wire_zalloc(user->gateway_count * sizeof(char *));
-    if (*names == NULL) {
-        return QH_ENOMEM;
-    }
     for (unsigned i = 0; i < user->gateway_count; i++) {
         const struct directory_client *client =
             directory_credential_client(directory, user->gateways[i]);
-        char *name = client != NULL ? wire_string(client->name) : NULL;
 
-        if (name != NULL) {
-            (*names)[(*count)++] = name;
-        } else if (client != NULL) {
+        if (client != NULL && !request_append_text(names, count, client->name)) {
             return QH_ENOMEM;
         }
     }
     return QH_OK;
-}
-
-static Quadhsm__CredentialInfoList *begin_list(struct request *request, size_t room)
-{
-    Quadhsm__CredentialInfoList *list =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_CREDENTIALS);
-
-    if (list != NULL) {
-        list->credentials = wire_zalloc((room + 1) * sizeof(Quadhsm__CredentialInfo *));
-    }
-    return list != NULL && list->credentials != NULL ? list : NULL;
 }
 
 /* The hash of a token and the secret of an access key stay in the cluster. */
@@ -99,7 +77,8 @@ static QH_RESULT add_info(const struct request *request, struct directory_creden
 
 QH_RESULT credential_list_answer(struct request *request, struct directory_credential_match match)
 {
-    Quadhsm__CredentialInfoList *list = begin_list(request, 1);
+    Quadhsm__CredentialInfoList *list =
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_CREDENTIALS, 1);
 
     return list != NULL ? add_info(request, match, list) : QH_ENOMEM;
 }
@@ -109,7 +88,8 @@ static QH_RESULT fill(struct request *request)
     const struct directory *directory = view_directory(request->node->view);
     const char *name = request->message->credential_list->user;
     Quadhsm__CredentialInfoList *list =
-        begin_list(request, (size_t)directory->user_count * USER_CREDENTIALS_MAX);
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_CREDENTIALS,
+                            (size_t)directory->user_count * USER_CREDENTIALS_MAX);
     enum qh_err err = list != NULL ? QH_OK : QH_ENOMEM;
 
     for (unsigned i = 0; err == QH_OK && i < directory->user_count; i++) {
@@ -127,7 +107,7 @@ static QH_RESULT fill(struct request *request)
     return err;
 }
 
-void handle_credential_list(struct request *request)
-{
-    request_answer_from_view(request, fill, NULL);
-}
+const struct descriptor descriptor_credential_list = {
+    .shape = SHAPE(FIELD(CredentialList, user, LIMIT_NAME)),
+    .read = fill,
+};

@@ -7,11 +7,14 @@
 #include "base/explain.h"
 #include "crypto/pki/caller_chain.h"
 #include "hsm/bearer.h"
+#include "hsm/directory_credential.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
+#include "node/audit/details.h"
 #include "node/login/credential_list.h"
 #include "node/login/handle_user.h"
-#include "node/login/handlers.h"
 #include "node/login/role_record.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static const char no_such_credential[] =
@@ -137,11 +140,6 @@ static enum qh_err build_program(struct request *request, const struct store *st
     fields.gateways = lists.gateways;
     fields.n_gateways = lists.gateway_count;
     return handle_user_put_new(request, store, role, &fields, "", list, ret_detail);
-}
-
-void handle_program_set(struct request *request)
-{
-    change_run(request, build_program);
 }
 
 /* ---- a new credential ---- */
@@ -367,11 +365,6 @@ static enum qh_err build_add(struct request *request, const struct store *store,
                : err;
 }
 
-void handle_credential_add(struct request *request)
-{
-    change_run(request, build_add);
-}
-
 /* ---- remove ---- */
 
 static enum qh_err build_remove(struct request *request, const struct store *store,
@@ -406,7 +399,220 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
     return err == QH_OK ? credential_list_answer(request, match) : err;
 }
 
-void handle_credential_remove(struct request *request)
+/* ---- the descriptors ---- */
+
+static void say_gateways(struct draft *draft, const struct directory_user *user)
 {
-    change_run(request, build_remove);
+    const char *between = "";
+
+    for (unsigned i = 0; i < user->gateway_count; i++) {
+        const struct directory_client *client =
+            directory_credential_client(draft->directory, user->gateways[i]);
+
+        if (client != NULL) {
+            SAY(draft, "%s", between);
+            phrase_client(draft, client->name);
+            between = " and ";
+        }
+    }
+    SAY(draft, "%s", between[0] == '\0' ? "none" : "");
 }
+
+static void sentence_program_set(struct draft *draft)
+{
+    const Quadhsm__ProgramSet *set = draft->message->program_set;
+    const struct directory_user *user;
+
+    if (set->change) {
+        SAY(draft, "change the gateways that may act for ");
+        user = phrase_user(draft, set->role, set->name);
+        if (user == NULL) {
+            return;
+        }
+        SAY(draft, " from ");
+        say_gateways(draft, user);
+        SAY(draft, " to ");
+    } else {
+        SAY(draft, "add the user ");
+        approval_text_name(draft->text, set->name);
+        SAY(draft, " to ");
+        phrase_role(draft, set->role);
+        SAY(draft, ", with no password and no key; the gateways that may act for it: ");
+    }
+    for (size_t i = 0; i < set->n_gateways; i++) {
+        SAY(draft, "%s", i > 0 ? " and " : "");
+        phrase_client(draft, set->gateways[i]);
+    }
+    SAY(draft, "%s", set->n_gateways == 0 ? "none" : "");
+}
+
+/* A gateway can act as a user who has a certificate, and it sees the tokens that pass. */
+static struct judgment judge_program_set(const struct trial *trial)
+{
+    const Quadhsm__ProgramSet *set = trial->message->program_set;
+    const struct directory_user *user = directory_user_by_name(
+        trial->directory, (enum hsm_role)set->role, trial->message->partition.data, set->name);
+
+    for (size_t i = 0; user != NULL && user->credential_count > 0 && i < set->n_gateways; i++) {
+        const struct directory_client *client =
+            directory_client_by_name(trial->directory, set->gateways[i]);
+
+        if (client == NULL || !directory_credential_is_gateway(user, client)) {
+            return judge_by_objects(trial);
+        }
+    }
+    return judge_harmless;
+}
+
+static void say_credential(struct draft *draft, const Quadhsm__CredentialAdd *add)
+{
+    if (add->kind == DIRECTORY_CREDENTIAL_KIND(TOKEN)) {
+        SAY(draft, "a token that the asker chooses");
+    } else if (add->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY)) {
+        SAY(draft, "an access key whose secret the asker chooses");
+    } else if (add->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
+        phrase_client(draft, add->client);
+        SAY(draft, ", without a password,");
+    } else {
+        if (add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
+            SAY(draft, "each certificate with the common name ");
+            approval_text_name(draft->text, add->common_name);
+            SAY(draft, " from the authority of ");
+        }
+        SAY(draft, "the certificate that has the SHA-256 ");
+        approval_text_sha256(draft->text, wire_span(add->certificate));
+    }
+}
+
+static void sentence_credential_add(struct draft *draft)
+{
+    const Quadhsm__CredentialAdd *add = draft->message->credential_add;
+    const struct directory_user *user;
+
+    SAY(draft, "let ");
+    say_credential(draft, add);
+    SAY(draft, " log in as ");
+    user = phrase_user(draft, add->role, add->user);
+    if (add->lifetime_s > 0) {
+        SAY(draft, ", for ");
+        approval_text_duration(draft->text, add->lifetime_s);
+    } else {
+        SAY(draft, ", until it is removed");
+    }
+    if (user != NULL && add->kind != DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
+        SAY(draft, "; the gateways that may act for the user: ");
+        say_gateways(draft, user);
+    }
+    if (add->replaces[0] != '\0') {
+        SAY(draft, "; the credential ");
+        approval_text_name(draft->text, add->replaces);
+        SAY(draft, add->overlap_s > 0 ? " stays valid for " : " ends at once");
+    }
+    if (add->overlap_s > 0) {
+        approval_text_duration(draft->text, add->overlap_s);
+    }
+}
+
+static void sentence_credential_remove(struct draft *draft)
+{
+    const char *id = draft->message->credential_remove->id;
+    const struct directory_user *user =
+        directory_credential_named(draft->directory, draft->message->partition.data, id).user;
+
+    if (user == NULL) {
+        phrase_unknown(draft);
+        return;
+    }
+    SAY(draft, "remove the credential ");
+    approval_text_name(draft->text, id);
+    SAY(draft, " of ");
+    (void)phrase_user(draft, user->role, user->name);
+    SAY(draft, " for good");
+}
+
+/* Each kind has its own fields and no others, so that officers see all that a request contains. */
+static bool has_fields_of_kind(const void *message)
+{
+    const Quadhsm__CredentialAdd *add = message;
+    bool token = add->kind == DIRECTORY_CREDENTIAL_KIND(TOKEN);
+    bool certificate = add->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE);
+    bool authority = add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY);
+    bool client = add->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT);
+    bool access_key = add->kind == DIRECTORY_CREDENTIAL_KIND(ACCESS_KEY);
+
+    return (token || certificate || authority || client || access_key) &&
+           (token        ? bearer_is_token(wire_span(add->token))
+            : access_key ? access_key_is_secret(wire_span(add->token))
+                         : add->token.len == 0) &&
+           (certificate || authority) == (add->certificate.len > 0) &&
+           authority == (add->common_name[0] != '\0') && client == (add->client[0] != '\0');
+}
+
+static bool overlaps_another(const void *message)
+{
+    const Quadhsm__CredentialAdd *add = message;
+
+    return add->overlap_s == 0 || add->replaces[0] != '\0';
+}
+
+static enum qh_err check_authority(const Quadhsm__Request *message, const char **ret_detail)
+{
+    if (message->credential_add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
+        message->credential_add->certificate.len > CREDENTIAL_AUTHORITY_SIZE_MAX) {
+        return explain_limit(ret_detail,
+                             "the certificate of an authority has at most %u bytes: add the "
+                             "program's own certificate instead",
+                             CREDENTIAL_AUTHORITY_SIZE_MAX);
+    }
+    return QH_OK;
+}
+
+#define LIMIT_PROGRAM_ROLE                                             \
+    BETWEEN(QUADHSM__ROLE__ROLE_CO, QUADHSM__ROLE__ROLE_CU, QH_EINVAL, \
+            "only users of co and cu have gateways and credentials")
+#define LIMIT_OVERLAP                                                                             \
+    BETWEEN(                                                                                      \
+        0, QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S, QH_ELIMIT,                                  \
+        "an overlap lasts at most %u days: add the new credential, and remove the old one later", \
+        QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S / 86400u)
+
+const struct descriptor descriptor_program_set = {
+    .shape = SHAPE(FIELD(ProgramSet, role, LIMIT_PROGRAM_ROLE), FIELD(ProgramSet, name, LIMIT_NAME),
+                   SHAPE_COUNT(ProgramSet, gateways,
+                               AT_MOST(USER_GATEWAYS_MAX, QH_ELIMIT,
+                                       "a user has at most %u gateways: name fewer")),
+                   SHAPE_EACH(ProgramSet, gateways, LIMIT_NAME)),
+    .build = build_program,
+    .judge = judge_program_set,
+    .sentence = {sentence_program_set, .fields = "name role gateways change"},
+};
+
+const struct descriptor descriptor_credential_add = {
+    .shape = SHAPE(
+        FIELD(CredentialAdd, role, LIMIT_PROGRAM_ROLE), FIELD(CredentialAdd, user, LIMIT_NAME),
+        SHAPE_RULE(has_fields_of_kind, "a credential is a token, a certificate, an authority "
+                                       "with a common name, a client, or an access key"),
+        FIELD(CredentialAdd, token, LIMIT_FRAME),
+        SHAPE_RULE(overlaps_another, "an overlap needs a credential to replace"),
+        FIELD(CredentialAdd, overlap_s, LIMIT_OVERLAP), SHAPE_CHECK(check_authority),
+        FIELD(CredentialAdd, certificate,
+              AT_MOST(PKI_DER_SIZE_MAX, QH_ELIMIT, "a certificate has at most %u bytes")),
+        FIELD(CredentialAdd, common_name,
+              AT_MOST(CREDENTIAL_COMMON_NAME_SIZE_MAX, QH_ELIMIT,
+                      "a common name has at most %u bytes")),
+        FIELD(CredentialAdd, client, LIMIT_NAME), FIELD(CredentialAdd, replaces, LIMIT_NAME)),
+    .build = build_add,
+    .judge = judge_by_objects,
+    .sentence = {sentence_credential_add,
+                 .fields =
+                     "user role kind certificate common_name client lifetime_s replaces overlap_s",
+                 .varying = "token"},
+    .audit.details = audit_credential_details,
+};
+
+const struct descriptor descriptor_credential_remove = {
+    .shape = SHAPE(FIELD(CredentialRemove, id, LIMIT_NAME)),
+    .build = build_remove,
+    .sentence = {sentence_credential_remove, .fields = "id"},
+    .audit.details = audit_credential_details,
+};

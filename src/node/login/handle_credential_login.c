@@ -13,8 +13,7 @@
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
 #include "node/control/wait.h"
-#include "node/login/handlers.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 #define CATCH_UP_MS 500u
@@ -333,6 +332,8 @@ static QH_RESULT log_in(struct request *request, const char **ret_detail)
     return err;
 }
 
+static void handle_credential_login(struct request *request);
+
 static void caught_up(struct request *request)
 {
     uint64_t began_ms = request->began_ns / 1000000u;
@@ -373,7 +374,7 @@ static void run(struct request *request)
 }
 
 /* Certificates go to a worker, because they take too long for the service thread. */
-void handle_credential_login(struct request *request)
+static void handle_credential_login(struct request *request)
 {
     if (request->message->credential_login->n_chain > 0) {
         request_run_on(request, REQUEST_WORKER, run);
@@ -381,3 +382,29 @@ void handle_credential_login(struct request *request)
         run(request);
     }
 }
+
+static bool has_one_credential(const void *message)
+{
+    const Quadhsm__CredentialLogin *login = message;
+    bool access_key = login->access_key_id.len > 0, user = login->user[0] != '\0';
+
+    return (login->token.len > 0) + (login->n_chain > 0) + user + access_key == 1 &&
+           access_key == (login->region.len > 0) && user == (login->partition[0] != '\0');
+}
+
+/* A credential that is too large is as wrong as any other. */
+#define LIMIT_CREDENTIAL(max) AT_MOST(max, QH_EPIN, "no credential is as large")
+
+const struct descriptor descriptor_credential_login = {
+    .shape =
+        SHAPE(SHAPE_RULE(has_one_credential, "a login has a token, certificates, a partition and a "
+                                             "user, or an access key and a region"),
+              FIELD(CredentialLogin, token, LIMIT_CREDENTIAL(CREDENTIAL_TEXT_SIZE_MAX)),
+              SHAPE_COUNT(CredentialLogin, chain, LIMIT_CREDENTIAL(CREDENTIAL_CERTIFICATES_MAX)),
+              SHAPE_EACH(CredentialLogin, chain, LIMIT_CREDENTIAL(PKI_DER_SIZE_MAX)),
+              FIELD(CredentialLogin, partition, LIMIT_CREDENTIAL(SHAPE_TEXT_LENGTH_MAX)),
+              FIELD(CredentialLogin, user, LIMIT_CREDENTIAL(SHAPE_TEXT_LENGTH_MAX)),
+              FIELD(CredentialLogin, access_key_id, LIMIT_FRAME),
+              FIELD(CredentialLogin, region, LIMIT_CREDENTIAL(ACCESS_KEY_REGION_LENGTH_MAX))),
+    .handle = handle_credential_login,
+};

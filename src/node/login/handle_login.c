@@ -1,13 +1,13 @@
 /* Lists slots, and logs users in. */
 #include <string.h>
 
+#include "crypto/core/signer.h"
 #include "node/control/control.h"
 #include "node/login/challenge.h"
-#include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
 #include "node/object/slot_list.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/detail.h"
 #include "wire/frame.h"
 
@@ -32,11 +32,6 @@ static QH_RESULT fill_slots(struct request *request)
     Quadhsm__SlotList *list = request_result(request->response, QUADHSM__RESPONSE__RESULT_SLOTS);
 
     return list != NULL ? slot_list_fill(request, list) : QH_ENOMEM;
-}
-
-void handle_slots(struct request *request)
-{
-    request_answer_from_view(request, fill_slots, out_of_memory);
 }
 
 /* ---- login ---- */
@@ -219,7 +214,7 @@ static QH_RESULT build_on_login(struct request *request, uint8_t ret_user[USER_I
     return err;
 }
 
-void handle_login(struct request *request)
+static void handle_login(struct request *request)
 {
     Quadhsm__Login *message = request->message->login;
     uint8_t user[USER_ID_SIZE] = {0};
@@ -249,7 +244,7 @@ void handle_login(struct request *request)
 
 /* ---- logins of named users ---- */
 
-void handle_user_challenge(struct request *request)
+static void handle_user_challenge(struct request *request)
 {
     Quadhsm__Output *output;
     enum qh_err err = request_output(request, CHALLENGE_SIZE, &output);
@@ -284,15 +279,40 @@ static QH_RESULT begin_user(struct request *request, const char **ret_detail)
     return err == QH_OK ? login_begin_key(request, role, user, ret_detail) : err;
 }
 
-void handle_user_login(struct request *request)
+static void handle_user_login(struct request *request)
 {
-    const char *detail = NULL;
-    enum qh_err err = begin_user(request, &detail);
-
-    if (err != QH_OK) {
-        request_answer(request, err, detail);
-        return;
-    }
     login_accept_old(request);
     login_submit(request, verify);
 }
+
+/* ---- the descriptors ---- */
+
+/* Auditors and monitors share no password, so they can only renew a ticket. */
+static enum qh_err check_renews(const Quadhsm__Request *message, const char **ret_detail)
+{
+    bool renews = message->ticket.len > 0 && message->login->pin.len == 0;
+
+    return renews || message->login->role <= QUADHSM__ROLE__ROLE_CU
+               ? QH_OK
+               : shape_fail(QH_EINVAL, "this role is not known", ret_detail);
+}
+
+const struct descriptor descriptor_slots = {.read = fill_slots};
+
+const struct descriptor descriptor_login = {
+    .shape = SHAPE(FIELD(Login, role, LIMIT_ROLE(MONITOR)), SHAPE_CHECK(check_renews),
+                   FIELD(Login, pin, LIMIT_PIN)),
+    .handle = handle_login,
+};
+
+const struct descriptor descriptor_user_challenge = {.handle = handle_user_challenge};
+
+const struct descriptor descriptor_user_login = {
+    .shape =
+        SHAPE(FIELD(UserLogin, password, LIMIT_PIN),
+              FIELD(UserLogin, signature, AT_MOST(SIGNER_SIGNATURE_SIZE_MAX, QH_ESIGNATURE, NULL)),
+              FIELD(UserLogin, role, LIMIT_ROLE(MONITOR)), FIELD(UserLogin, name, LIMIT_USER_NAME),
+              FIELD(UserLogin, challenge, LIMIT_FRAME)),
+    .admit = begin_user,
+    .handle = handle_user_login,
+};

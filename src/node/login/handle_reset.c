@@ -4,11 +4,12 @@
 #include <stdlib.h>
 
 #include "base/log.h"
+#include "crypto/recovery/recovery.h"
+#include "node/approval/phrase.h"
 #include "node/change/duties.h"
-#include "node/login/handlers.h"
 #include "node/login/login.h"
 #include "node/login/user_list.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 
 struct reset {
     struct secret *recovery;
@@ -73,21 +74,32 @@ static void make_verifier(struct request *request)
     }
 }
 
-void handle_password_reset(struct request *request)
+static enum qh_err admit_reset(struct request *request, const char **ret_detail)
 {
     Quadhsm__PasswordReset *message = request->message->password_reset;
     struct reset *reset = request_state_new(request, sizeof *reset, reset_free);
     enum qh_err err = reset != NULL ? change_begin_local(request) : QH_ENOMEM;
 
+    (void)ret_detail;
     if (err == QH_OK) {
         err = login_take_pin(&message->recovery, &reset->recovery);
     }
-    if (err == QH_OK) {
-        err = login_take_pin(&message->new_password, &reset->password);
-    }
-    if (err != QH_OK) {
-        request_answer(request, err, NULL);
-    } else {
-        request_run_on(request, REQUEST_SLOW, make_verifier);
-    }
+    return err == QH_OK ? login_take_pin(&message->new_password, &reset->password) : err;
 }
+
+static void sentence_password_reset(struct draft *draft)
+{
+    SAY(draft, "use the recovery secret to ");
+    phrase_new_shared(draft, HSM_ROLE_SO, 0);
+}
+
+const struct descriptor descriptor_password_reset = {
+    .shape = SHAPE(FIELD(PasswordReset, recovery,
+                         EXACTLY(RECOVERY_SECRET_SIZE, "a recovery secret has %u bytes")),
+                   FIELD(PasswordReset, new_password,
+                         BETWEEN(PASSWORD_SIZE_MIN, PIN_SIZE_MAX, QH_EPINRANGE,
+                                 "the security officer's password has 8 to 255 bytes"))),
+    .admit = admit_reset,
+    .on_slow = make_verifier,
+    .sentence = {sentence_password_reset, .fields = "recovery new_password"},
+};

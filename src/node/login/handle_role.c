@@ -2,9 +2,10 @@
 #include <stdlib.h>
 
 #include "base/explain.h"
-#include "node/login/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/login/login.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 
 static const char pin_range[] = "a PIN has 4 to 255 bytes";
 static const char password_range[] = "the security officer's password has 8 to 255 bytes";
@@ -134,18 +135,6 @@ static QH_RESULT begin_init(struct request *request, const char **ret_detail)
     return login_take_pin(&message->pin, &init->pin);
 }
 
-void handle_role_init(struct request *request)
-{
-    const char *detail = NULL;
-    enum qh_err err = begin_init(request, &detail);
-
-    if (err != QH_OK) {
-        request_answer(request, err, detail);
-    } else {
-        request_run_on(request, REQUEST_SLOW, make_verifier);
-    }
-}
-
 /* ---- passwd ---- */
 
 static bool ends_overlap(const Quadhsm__RolePasswd *message)
@@ -154,19 +143,18 @@ static bool ends_overlap(const Quadhsm__RolePasswd *message)
            message->new_pin.len == 0;
 }
 
-void handle_role_passwd(struct request *request)
+static enum qh_err admit_passwd(struct request *request, const char **ret_detail)
 {
     Quadhsm__RolePasswd *message = request->message->role_passwd;
     enum hsm_role role = (enum hsm_role)message->role;
     bool ends = ends_overlap(message);
-    const char *detail = NULL;
-    enum qh_err err = ends ? QH_OK : check_range(role, &message->new_pin, &detail);
+    enum qh_err err = ends ? QH_OK : check_range(role, &message->new_pin, ret_detail);
 
     if (err == QH_OK && !ends) {
-        err = check_overlap(request, message->overlap_s, &detail);
+        err = check_overlap(request, message->overlap_s, ret_detail);
     }
     if (err == QH_OK) {
-        err = login_begin(request, role, &message->old_pin, &detail);
+        err = login_begin(request, role, &message->old_pin, ret_detail);
     }
     if (err == QH_OK && !ends) {
         struct login *login = request->state;
@@ -174,11 +162,7 @@ void handle_role_passwd(struct request *request)
         login->overlap_s = message->overlap_s;
         err = login_take_pin(&message->new_pin, &login->new_pin);
     }
-    if (err != QH_OK) {
-        request_answer(request, err, detail);
-    } else {
-        request_run_on(request, REQUEST_SLOW, login_change_pin);
-    }
+    return err;
 }
 
 /* ---- unlock ---- */
@@ -192,7 +176,7 @@ static enum qh_err build_unlock(struct request *request, const struct store *sto
     return QH_OK;
 }
 
-void handle_role_unlock(struct request *request)
+static void handle_role_unlock(struct request *request)
 {
     enum hsm_role role = (enum hsm_role)request->message->role_unlock->role;
     bool officer = request->ticket.role == HSM_ROLE_SO;
@@ -207,3 +191,49 @@ void handle_role_unlock(struct request *request)
         change_run(request, build_unlock);
     }
 }
+
+/* ---- the descriptors ---- */
+
+static void sentence_role_init(struct draft *draft)
+{
+    phrase_new_shared(draft, draft->message->role_init->role, draft->message->role_init->overlap_s);
+}
+
+static void sentence_role_passwd(struct draft *draft)
+{
+    const Quadhsm__RolePasswd *passwd = draft->message->role_passwd;
+
+    if (passwd->new_pin.len > 0) {
+        phrase_new_shared(draft, passwd->role, passwd->overlap_s);
+        return;
+    }
+    SAY(draft, "end the previous shared %s of ", phrase_secret_of(passwd->role));
+    phrase_role(draft, passwd->role);
+}
+
+static void sentence_role_unlock(struct draft *draft)
+{
+    phrase_unlock(draft, draft->message->role_unlock->role, "");
+}
+
+const struct descriptor descriptor_role_init = {
+    .shape = SHAPE(FIELD(RoleInit, role, LIMIT_ROLE(CU)), FIELD(RoleInit, pin, LIMIT_NEW_PIN)),
+    .admit = begin_init,
+    .on_slow = make_verifier,
+    .judge = judge_by_objects,
+    .sentence = {sentence_role_init, .fields = "role pin overlap_s"},
+};
+
+const struct descriptor descriptor_role_passwd = {
+    .shape = SHAPE(FIELD(RolePasswd, role, LIMIT_ROLE(CU)), FIELD(RolePasswd, old_pin, LIMIT_PIN),
+                   FIELD(RolePasswd, new_pin, LIMIT_NEW_PIN)),
+    .admit = admit_passwd,
+    .on_slow = login_change_pin,
+    .sentence = {sentence_role_passwd, .fields = "role old_pin new_pin overlap_s"},
+};
+
+const struct descriptor descriptor_role_unlock = {
+    .shape = SHAPE(FIELD(RoleUnlock, role, LIMIT_ROLE(CU))),
+    .handle = handle_role_unlock,
+    .sentence = {sentence_role_unlock, .fields = "role"},
+};

@@ -9,10 +9,11 @@
 #include "base/role.h"
 #include "crypto/core/signer.h"
 #include "crypto/pki/pki.h"
-#include "node/login/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/login/login.h"
 #include "node/login/user_list.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static const char name_rule[] =
@@ -295,7 +296,7 @@ static QH_RESULT check_set(const struct request *request, const char **ret_detai
     return err == QH_OK ? view_require(request->node->view, FEATURE_USERS, ret_detail) : err;
 }
 
-void handle_user_set(struct request *request)
+static void handle_user_set(struct request *request)
 {
     Quadhsm__UserSet *message = request->message->user_set;
     const char *detail = NULL;
@@ -393,23 +394,18 @@ static enum qh_err build_remove(struct request *request, const struct store *sto
                         : remove_shared(request, store, role, list, ret_detail);
 }
 
-void handle_user_remove(struct request *request)
+static enum qh_err admit_remove(struct request *request, const char **ret_detail)
 {
     const Quadhsm__UserRemove *message = request->message->user_remove;
     enum hsm_role role = (enum hsm_role)message->role;
-    const char *detail = NULL;
-    enum qh_err err = may_manage(request, role, &detail);
+    enum qh_err err = may_manage(request, role, ret_detail);
 
     if (err == QH_OK && message->name[0] == '\0' &&
         (role == HSM_ROLE_AUDITOR || role == HSM_ROLE_MONITOR)) {
-        detail = "all users of this role have a name";
+        *ret_detail = "all users of this role have a name";
         err = QH_EINVAL;
     }
-    if (err != QH_OK) {
-        request_answer(request, err, detail);
-        return;
-    }
-    change_run(request, build_remove);
+    return err;
 }
 
 /* ---- unlock ---- */
@@ -430,44 +426,181 @@ static enum qh_err build_unlock(struct request *request, const struct store *sto
     return QH_OK;
 }
 
-void handle_user_unlock(struct request *request)
+static enum qh_err admit_unlock(struct request *request, const char **ret_detail)
 {
     enum hsm_role role = (enum hsm_role)request->message->user_unlock->role;
-    const char *detail = NULL;
-    enum qh_err err = may_manage(request, role, &detail);
+    enum qh_err err = may_manage(request, role, ret_detail);
 
-    if (err != QH_OK) {
-        request_answer(request, err, detail);
-    } else if (role == HSM_ROLE_SO) {
-        request_answer(request, QH_EINVAL,
-                       "a security officer cannot be unlocked: wait a minute, then log in again");
-    } else {
-        change_run(request, build_unlock);
+    if (err == QH_OK && role == HSM_ROLE_SO) {
+        *ret_detail = "a security officer cannot be unlocked: wait a minute, then log in again";
+        return QH_EINVAL;
     }
+    return err;
 }
 
 /* ---- passwd, by the user ---- */
 
-void handle_user_passwd(struct request *request)
+static enum qh_err admit_passwd(struct request *request, const char **ret_detail)
 {
     Quadhsm__UserPasswd *message = request->message->user_passwd;
     enum hsm_role role = (enum hsm_role)message->role;
     uint8_t user[USER_ID_SIZE];
-    const char *detail = NULL;
-    enum qh_err err = check_password(role, message->new_password.len, &detail);
+    enum qh_err err = check_password(role, message->new_password.len, ret_detail);
 
     if (err == QH_OK) {
-        err = login_find_user(request, role, message->name, user, &detail);
+        err = login_find_user(request, role, message->name, user, ret_detail);
     }
     if (err == QH_OK) {
-        err = login_begin_user(request, role, user, &message->old_password, &detail);
+        err = login_begin_user(request, role, user, &message->old_password, ret_detail);
     }
-    if (err == QH_OK) {
-        err = login_take_pin(&message->new_password, &((struct login *)request->state)->new_pin);
+    return err == QH_OK
+               ? login_take_pin(&message->new_password, &((struct login *)request->state)->new_pin)
+               : err;
+}
+
+/* ---- the descriptors ---- */
+
+/* The form is that of `quadhsm user list`. */
+static void say_public_key(struct draft *draft, struct bytes key)
+{
+    uint8_t hash[crypto_hash_sha256_BYTES];
+    char base64[sodium_base64_ENCODED_LEN(sizeof hash, sodium_base64_VARIANT_ORIGINAL_NO_PADDING)];
+
+    if (key.size == 0) {
+        SAY(draft, "none");
+        return;
     }
-    if (err != QH_OK) {
-        request_answer(request, err, detail);
-    } else {
-        request_run_on(request, REQUEST_SLOW, login_change_pin);
+    (void)crypto_hash_sha256(hash, key.base, key.size);
+    SAY(draft, "SHA256:%s",
+        sodium_bin2base64(base64, sizeof base64, hash, sizeof hash,
+                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING));
+}
+
+/* If two users had the same key, one person could act as both. */
+static void say_new_key(struct draft *draft, struct bytes key)
+{
+    say_public_key(draft, key);
+    for (unsigned i = 0; i < draft->directory->user_count; i++) {
+        const struct directory_user *user = &draft->directory->users[i];
+
+        if (bytes_compare((struct bytes){user->public_key, user->public_key_size}, key) == 0) {
+            SAY(draft, ", which is already the key of ");
+            phrase_thing(draft, "user", user->name, user->id);
+        }
     }
 }
+
+static void say_new_user(struct draft *draft, const Quadhsm__UserSet *set)
+{
+    SAY(draft, "add the user ");
+    approval_text_name(draft->text, set->name);
+    SAY(draft, " to ");
+    phrase_role(draft, set->role);
+    SAY(draft, set->password.len > 0 ? ", with a password that the asker has chosen and "
+                                     : ", with no password and ");
+    if (set->public_key.len == 0) {
+        SAY(draft, "no key");
+        return;
+    }
+    SAY(draft, "the key ");
+    say_new_key(draft, wire_span(set->public_key));
+    if (set->role == QUADHSM__ROLE__ROLE_SO) {
+        SAY(draft, ", which can sign approvals");
+    }
+}
+
+static void sentence_user_set(struct draft *draft)
+{
+    const Quadhsm__UserSet *set = draft->message->user_set;
+    const struct directory_user *user;
+
+    if (!set->change) {
+        say_new_user(draft, set);
+        return;
+    }
+    SAY(draft, "change ");
+    user = phrase_user(draft, set->role, set->name);
+    SAY(draft, ": ");
+    if (user != NULL && set->password.len > 0) {
+        phrase_clause(draft);
+        SAY(draft, "the password from %s to one that the asker has chosen",
+            user->auth.verifier[0] != '\0' ? "the present one" : "none");
+    }
+    if (user != NULL && set->public_key.len > 0) {
+        phrase_clause(draft);
+        SAY(draft, "the key from ");
+        say_public_key(draft, (struct bytes){user->public_key, user->public_key_size});
+        SAY(draft, " to ");
+        say_new_key(draft, wire_span(set->public_key));
+    }
+}
+
+static struct judgment judge_user_set(const struct trial *trial)
+{
+    enum hsm_role role = (enum hsm_role)trial->message->user_set->role;
+
+    if (hsm_role_is_of_cluster(role)) {
+        return judge_harmless_if(trial, role == HSM_ROLE_AUDITOR || role == HSM_ROLE_MONITOR);
+    }
+    return judge_by_objects(trial);
+}
+
+static void sentence_user_remove(struct draft *draft)
+{
+    SAY(draft, "remove ");
+    (void)phrase_user(draft, draft->message->user_remove->role, draft->message->user_remove->name);
+    SAY(draft, " for good");
+}
+
+static struct judgment judge_user_remove(const struct trial *trial)
+{
+    return judge_harmless_if(trial, trial->message->user_remove->role != QUADHSM__ROLE__ROLE_SO);
+}
+
+static void sentence_user_unlock(struct draft *draft)
+{
+    phrase_unlock(draft, draft->message->user_unlock->role, draft->message->user_unlock->name);
+}
+
+static void sentence_user_passwd(struct draft *draft)
+{
+    SAY(draft, "replace the password of ");
+    (void)phrase_user(draft, draft->message->user_passwd->role, draft->message->user_passwd->name);
+    SAY(draft, ", with a value that the asker has chosen");
+}
+
+#define SHAPE_USER(T) FIELD(T, role, LIMIT_ROLE(MONITOR)), FIELD(T, name, LIMIT_USER_NAME)
+
+const struct descriptor descriptor_user_set = {
+    .shape =
+        SHAPE(FIELD(UserSet, password, LIMIT_NEW_PIN),
+              FIELD(UserSet, public_key,
+                    AT_MOST(PUBLIC_KEY_SIZE_MAX, QH_ELIMIT, "a public key has at most %u bytes")),
+              SHAPE_USER(UserSet)),
+    .handle = handle_user_set,
+    .judge = judge_user_set,
+    .sentence = {sentence_user_set, .fields = "name role password public_key change"},
+};
+
+const struct descriptor descriptor_user_remove = {
+    .shape = SHAPE(SHAPE_USER(UserRemove)),
+    .admit = admit_remove,
+    .build = build_remove,
+    .judge = judge_user_remove,
+    .sentence = {sentence_user_remove, .fields = "name role"},
+};
+
+const struct descriptor descriptor_user_unlock = {
+    .shape = SHAPE(SHAPE_USER(UserUnlock)),
+    .admit = admit_unlock,
+    .build = build_unlock,
+    .sentence = {sentence_user_unlock, .fields = "name role"},
+};
+
+const struct descriptor descriptor_user_passwd = {
+    .shape = SHAPE(FIELD(UserPasswd, old_password, LIMIT_NEW_PIN),
+                   FIELD(UserPasswd, new_password, LIMIT_NEW_PIN), SHAPE_USER(UserPasswd)),
+    .admit = admit_passwd,
+    .on_slow = login_change_pin,
+    .sentence = {sentence_user_passwd, .fields = "name role old_password new_password"},
+};

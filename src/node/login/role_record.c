@@ -91,22 +91,12 @@ void role_record_compare(const struct role_record *record, struct change_list *l
 /* Append a role to the partition's list. Returns NULL if memory runs out. */
 static Qhrec__RoleAuth *add_auth(Qhrec__Partition *partition, enum hsm_role role)
 {
-    Qhrec__RoleAuth **roles = wire_zalloc((partition->n_roles + 1) * sizeof(Qhrec__RoleAuth *));
-    Qhrec__RoleAuth *auth = wire_message_new(&qhrec__role_auth__descriptor);
+    Qhrec__RoleAuth *auth = request_append_message(&partition->roles, &partition->n_roles,
+                                                   &qhrec__role_auth__descriptor);
 
-    if (roles == NULL || auth == NULL) {
-        wire_allocator.free(wire_allocator.allocator_data, roles);
-        wire_allocator.free(wire_allocator.allocator_data, auth);
-        return NULL;
+    if (auth != NULL) {
+        auth->role = (uint32_t)role;
     }
-    auth->role = (uint32_t)role;
-    for (size_t i = 0; i < partition->n_roles; i++) {
-        roles[i] = partition->roles[i];
-    }
-    roles[partition->n_roles] = auth;
-    wire_allocator.free(wire_allocator.allocator_data, partition->roles);
-    partition->roles = roles;
-    partition->n_roles++;
     return auth;
 }
 

@@ -6,20 +6,8 @@
 
 #include "base/clock.h"
 #include "node/login/credential_list.h"
-#include "node/login/handlers.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
-
-static Quadhsm__UserInfoList *begin_list(struct request *request, size_t room)
-{
-    Quadhsm__UserInfoList *list =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_USERS);
-
-    if (list != NULL) {
-        list->users = wire_zalloc(room * sizeof(Quadhsm__UserInfo *));
-    }
-    return list != NULL && list->users != NULL ? list : NULL;
-}
 
 /* Append an entry without a name to @list. Returns NULL if memory runs out. */
 static Quadhsm__UserInfo *add_info(Quadhsm__UserInfoList *list, enum hsm_role role,
@@ -54,7 +42,8 @@ QH_RESULT user_list_answer_set(struct request *request, const struct directory_u
     const Quadhsm__UserSet *message = request->message->user_set;
     const ProtobufCBinaryData *id = &request->message->partition;
     struct bytes key = {message->public_key.data, message->public_key.len};
-    Quadhsm__UserInfoList *list = begin_list(request, 1);
+    Quadhsm__UserInfoList *list =
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_USERS, 1);
     Quadhsm__UserInfo *info =
         list == NULL ? NULL
                      : add_info(list, (enum hsm_role)message->role,
@@ -74,7 +63,8 @@ QH_RESULT user_list_answer_set(struct request *request, const struct directory_u
 
 QH_RESULT user_list_answer_shared(struct request *request, enum hsm_role role, bool has_password)
 {
-    Quadhsm__UserInfoList *list = begin_list(request, 1);
+    Quadhsm__UserInfoList *list =
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_USERS, 1);
     Quadhsm__UserInfo *info = list != NULL ? add_info(list, role, NULL) : NULL;
 
     if (info == NULL) {
@@ -197,7 +187,8 @@ static QH_RESULT fill(struct request *request)
     const struct directory_partition *partition =
         id->len > 0 ? directory_partition(directory, id->data) : NULL;
     Quadhsm__UserInfoList *list =
-        begin_list(request, directory->user_count + HSM_ROLES * (directory->partition_count + 1u));
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_USERS,
+                            directory->user_count + HSM_ROLES * (directory->partition_count + 1u));
     enum qh_err err = QH_OK;
 
     if (list == NULL) {
@@ -214,7 +205,4 @@ static QH_RESULT fill(struct request *request)
     return err;
 }
 
-void handle_user_list(struct request *request)
-{
-    request_answer_from_view(request, fill, NULL);
-}
+const struct descriptor descriptor_user_list = {.read = fill};

@@ -17,7 +17,7 @@
 #include "hsm/record.h"
 #include "node/admin/admin.h"
 #include "node/member/candidates.h"
-#include "node/admin/handlers.h"
+#include "node/member/handle_token.h"
 #include "node/member/introduce.h"
 #include "node/member/join_attempt.h"
 #include "node/member/witness_signature.h"
@@ -26,6 +26,7 @@
 #include "node/control/votes.h"
 #include "node/jobs/member_key.h"
 #include "node/login/role_record.h"
+#include "node/request/descriptor.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -373,15 +374,10 @@ static QH_RESULT hash_question(Quadhsm__Join *join, uint8_t ret_hash[FINGERPRINT
 }
 
 /* A joiner has no certificate yet, so the hash of its request serves as its fingerprint. */
-void handle_join(struct request *request)
+static enum qh_err admit_join(struct request *request, const char **ret_detail)
 {
-    enum qh_err err = hash_question(request->message->join, request->fingerprint);
-
-    if (err == QH_OK) {
-        change_run(request, build_join);
-    } else {
-        request_answer(request, err, NULL);
-    }
+    (void)ret_detail;
+    return hash_question(request->message->join, request->fingerprint);
 }
 
 /* ---- a node at a new address ---- */
@@ -487,7 +483,34 @@ static void run_announce(struct request *request)
     }
 }
 
-void handle_announce(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run_announce);
-}
+/* ---- the descriptors ---- */
+
+#define WRONG_SIZE "token, proof or key have the wrong size"
+#define LIMIT_ADDRESS(max)                                                                    \
+    BETWEEN(0, max, QH_EINVAL,                                                                \
+            "a name or an address is out of range: it has at most %u characters, and a port " \
+            "is at most 65535",                                                               \
+            SHAPE_TEXT_LENGTH_MAX)
+#define SHAPE_ADDRESSES(T)                                           \
+    FIELD(T, node, LIMIT_ADDRESS(SHAPE_TEXT_LENGTH_MAX)),            \
+        FIELD(T, peer_host, LIMIT_ADDRESS(SHAPE_TEXT_LENGTH_MAX)),   \
+        FIELD(T, peer_port, LIMIT_ADDRESS(UINT16_MAX)),              \
+        FIELD(T, client_host, LIMIT_ADDRESS(SHAPE_TEXT_LENGTH_MAX)), \
+        FIELD(T, client_port, LIMIT_ADDRESS(UINT16_MAX))
+
+const struct descriptor descriptor_join = {
+    .shape = SHAPE(FIELD(Join, token_id, EXACTLY(16, WRONG_SIZE)),
+                   FIELD(Join, proof, EXACTLY(32, WRONG_SIZE)),
+                   FIELD(Join, key_box_pk, EMPTY_OR(32, WRONG_SIZE)), SHAPE_ADDRESSES(Join),
+                   FIELD(Join, region, LIMIT_ADDRESS(SHAPE_TEXT_LENGTH_MAX)),
+                   FIELD(Join, csr, LIMIT_CSR), FIELD(Join, attempt, LIMIT_FRAME)),
+    .admit = admit_join,
+    .build = build_join,
+};
+
+const struct descriptor descriptor_announce = {
+    .shape = SHAPE(SHAPE_ADDRESSES(Announce), FIELD(Announce, proof, LIMIT_PROOF(32)),
+                   FIELD(Announce, certificate, LIMIT_PROOF(PKI_DER_SIZE_MAX)),
+                   FIELD(Announce, signature, LIMIT_PROOF(SHAPE_SIGNATURE_SIZE_MAX))),
+    .on_control = run_announce,
+};

@@ -12,7 +12,6 @@
 #include "hsm/formats.h"
 #include "hsm/record.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
 #include "node/change/change.h"
 #include "node/disk/async_io.h"
 #include "node/disk/boot.h"
@@ -22,6 +21,7 @@
 #include "node/jobs/names.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 #define INIT_MS 60000u /* limit for a whole init, even on a slow disk */
@@ -396,22 +396,19 @@ static void found(struct request *request)
     change_run(request, build_founding);
 }
 
-void handle_node_init(struct request *request)
+static enum qh_err admit_init(struct request *request, const char **ret_detail)
 {
     struct control *control = request->node->control;
     Quadhsm__NodeInit *init = request->message->node_init;
-    const char *detail = NULL;
     struct init_state *state;
-    enum qh_err err = check_init(request->node, init, &detail);
+    enum qh_err err = check_init(request->node, init, ret_detail);
 
     if (err != QH_OK) {
-        request_answer(request, err, detail);
-        return;
+        return err;
     }
     state = request_state_new(request, sizeof *state, free_init);
     if (state == NULL) {
-        request_answer(request, QH_ENOMEM, NULL);
-        return;
+        return QH_ENOMEM;
     }
     state->control = control;
     err = login_take_pin(&init->so_password, &state->password);
@@ -422,11 +419,21 @@ void handle_node_init(struct request *request)
         err = login_take_pin(&init->ca_key, &state->ca_key);
     }
     if (err != QH_OK) {
-        request_answer(request, err, "the limit of locked memory may be too low (ulimit -l)");
-        return;
+        *ret_detail = "the limit of locked memory may be too low (ulimit -l)";
+        return err;
     }
     control_begin_booting(control, state);
     request->deadline_ms = clock_monotonic_ms() + INIT_MS;
     request_progress(request, "making the cluster's keys");
-    request_run_on(request, REQUEST_SLOW, prepare_init);
+    return QH_OK;
 }
+
+const struct descriptor descriptor_node_init = {
+    .shape =
+        SHAPE(FIELD(NodeInit, cluster_name, LIMIT_NAME), FIELD(NodeInit, admin_name, LIMIT_NAME),
+              FIELD(NodeInit, admin_csr, LIMIT_CSR), FIELD(NodeInit, so_password, LIMIT_NEW_PIN),
+              FIELD(NodeInit, passphrase, LIMIT_NEW_PIN),
+              FIELD(NodeInit, ca_certificate, LIMIT_FRAME), FIELD(NodeInit, ca_key, LIMIT_FRAME)),
+    .admit = admit_init,
+    .on_slow = prepare_init,
+};

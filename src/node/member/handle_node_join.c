@@ -13,7 +13,6 @@
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
 #include "node/member/join_attempt.h"
 #include "node/member/join_client.h"
 #include "node/member/node_state.h"
@@ -27,6 +26,7 @@
 #include "node/jobs/watch.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -509,7 +509,7 @@ static QH_RESULT begin_join(struct request *request, struct join_state *state,
     return err;
 }
 
-void handle_node_join(struct request *request)
+static void handle_node_join(struct request *request)
 {
     struct join_state *state;
     const char *detail = NULL;
@@ -541,3 +541,11 @@ void handle_node_join(struct request *request)
     request_progress(request, "asking a member of the cluster");
     request_run_on(request, REQUEST_SLOW, prepare_join);
 }
+
+const struct descriptor descriptor_node_join = {
+    .shape = SHAPE(FIELD(NodeJoin, token,
+                         AT_MOST(SHAPE_TOKEN_LENGTH_MAX, QH_EINVAL,
+                                 "the token is too long: it has at most %u characters")),
+                   FIELD(NodeJoin, passphrase, LIMIT_NEW_PIN)),
+    .handle = handle_node_join,
+};

@@ -9,7 +9,6 @@
 #include "crypto/core/seal.h"
 #include "node/admin/admin.h"
 #include "node/member/candidates.h"
-#include "node/admin/handlers.h"
 #include "node/member/introduce.h"
 #include "node/member/member_query.h"
 #include "node/member/node_state.h"
@@ -17,6 +16,7 @@
 #include "node/control/observe.h"
 #include "node/disk/quorum_contact.h"
 #include "node/jobs/announce.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -43,17 +43,13 @@ char *node_state_address(const char *host, uint16_t port)
 static bool name_members(const struct replica_status *status,
                          const struct condition_members *members, char ***names, size_t *count)
 {
-    *names = wire_zalloc(NODES_MAX * sizeof **names);
-    for (unsigned i = 0; i < status->peer_count && *names != NULL; i++) {
-        if (condition_has_member(members, status->peers[i].id)) {
-            (*names)[*count] = wire_string(status->peers[i].name);
-            if ((*names)[*count] == NULL) {
-                return false;
-            }
-            ++*count;
+    for (unsigned i = 0; i < status->peer_count; i++) {
+        if (condition_has_member(members, status->peers[i].id) &&
+            !request_append_text(names, count, status->peers[i].name)) {
+            return false;
         }
     }
-    return *names != NULL;
+    return true;
 }
 
 Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status,
@@ -203,11 +199,6 @@ static void run_node_status(struct request *request)
     }
     node_state_fill(request->node, state);
     request_answer(request, QH_OK, NULL);
-}
-
-void handle_node_status(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run_node_status);
 }
 
 /* ---- telling the others ---- */
@@ -382,7 +373,8 @@ static void run_node_announce(struct request *request)
     request_run_on(request, REQUEST_PRIMES, run_tell);
 }
 
-void handle_node_announce(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run_node_announce);
-}
+/* ---- the descriptors ---- */
+
+const struct descriptor descriptor_node_status = {.on_control = run_node_status};
+
+const struct descriptor descriptor_node_announce = {.on_control = run_node_announce};

@@ -1,4 +1,6 @@
 /* Makes and checks the tokens that new nodes join with. */
+#include "node/member/handle_token.h"
+
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,9 +11,10 @@
 #include "hsm/join_token.h"
 #include "hsm/ticket.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
+#include "node/approval/phrase.h"
 #include "node/control/votes.h"
 #include "node/control/witnesses.h"
+#include "node/request/descriptor.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -193,9 +196,12 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
     return err;
 }
 
-bool handle_token_lifetime_valid(uint32_t lifetime_s)
+QH_RESULT handle_token_check_lifetime(uint32_t lifetime_s, const char **ret_detail)
 {
-    return lifetime_s <= TOKEN_LIFETIME_MAX_S;
+    return lifetime_s <= TOKEN_LIFETIME_MAX_S
+               ? QH_OK
+               : shape_fail(QH_EINVAL, "a token lives for at most a day (86,400 seconds)",
+                            ret_detail);
 }
 
 QH_RESULT handle_token_check_room(const struct directory *directory, enum node_kind kind,
@@ -228,16 +234,35 @@ static enum qh_err build_token(struct request *request, const struct store *stor
                             create->lifetime_s, list, ret_detail);
 }
 
-void handle_token_create(struct request *request)
+static enum qh_err admit_token(struct request *request, const char **ret_detail)
 {
     const Quadhsm__TokenCreate *create = request->message->token_create;
+    enum qh_err err = handle_token_check_lifetime(create->lifetime_s, ret_detail);
 
-    if (!handle_token_lifetime_valid(create->lifetime_s)) {
-        request_answer(request, QH_EINVAL, "a token lives for at most a day (86,400 seconds)");
-    } else if (create->node[0] != '\0' && !identity_name_valid(create->node)) {
-        request_answer(request, QH_EINVAL,
-                       "no node can have this name: give the value of node: in its configuration");
-    } else {
-        change_run(request, build_token);
+    if (err == QH_OK && create->node[0] != '\0' && !identity_name_valid(create->node)) {
+        *ret_detail = "no node can have this name: give the value of node: in its configuration";
+        return QH_EINVAL;
     }
+    return err;
 }
+
+static void sentence_token_create(struct draft *draft)
+{
+    const Quadhsm__TokenCreate *create = draft->message->token_create;
+
+    phrase_token(draft, create->node, wire_kind(&create->base), create->lifetime_s);
+}
+
+static bool is_of_one_kind(const void *message)
+{
+    return node_kind_joining(wire_kind(message)) == wire_kind(message);
+}
+
+const struct descriptor descriptor_token_create = {
+    .shape =
+        SHAPE(SHAPE_RULE(is_of_one_kind, "a token is for a witness or for a replica, not for both"),
+              FIELD(TokenCreate, node, LIMIT_FRAME)),
+    .admit = admit_token,
+    .build = build_token,
+    .sentence = {sentence_token_create, .fields = "witness replica lifetime_s node"},
+};

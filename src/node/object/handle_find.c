@@ -10,10 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/object/handlers.h"
 #include "node/object/object_context.h"
 #include "node/object/object_pack.h"
-#include "node/request/node.h"
+#include "node/object/shapes.h"
 #include "node/request/used_keys.h"
 #include "node/view/view_origin.h"
 
@@ -208,7 +207,7 @@ static QH_RESULT find_begin(struct request *request)
     return QH_OK;
 }
 
-void handle_find(struct request *request)
+static void handle_find(struct request *request)
 {
     enum qh_err err = find_begin(request);
 
@@ -218,3 +217,13 @@ void handle_find(struct request *request)
         find_on(request, &inline_slice);
     }
 }
+
+const struct descriptor descriptor_find = {
+    .shape =
+        SHAPE(FIELD(Find, after, LIMIT_OBJECT_ID_OR_NONE),
+              FIELD(Find, limit,
+                    AT_MOST(SHAPE_FIND_LIMIT_MAX, QH_ELIMIT, "an answer has at most %u objects")),
+              SHAPE_TEMPLATE(Find, template_)),
+    .rated = true,
+    .handle = handle_find,
+};

@@ -1,10 +1,10 @@
 /* Hands out the value of a key that was made for it. The usage log has each such answer before the
  * client does (usage/usage.h). */
+#include "node/approval/phrase.h"
 #include "node/change/approval_use.h"
-#include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/object_context.h"
-#include "node/request/node.h"
+#include "node/object/shapes.h"
 #include "wire/frame.h"
 
 /* Call this inside view_enter(). */
@@ -38,7 +38,7 @@ static QH_RESULT put_answer(struct request *request, const struct object_context
 
 /* An approval of uses does not cover this, because the value outlasts it. Officers approve each
  * time that a marked key leaves, like an export. */
-void handle_hand_out(struct request *request)
+static void handle_hand_out(struct request *request)
 {
     struct approval_export *export = NULL;
     struct object_context context;
@@ -68,3 +68,26 @@ void handle_hand_out(struct request *request)
         request_answer(request, err, NULL);
     }
 }
+
+/* The hash of a public key does not depend on where the key is stored. Applications choose a new IV
+ * for each call, so the parameters of the mechanism are free. */
+static void sentence_hand_out(struct draft *draft)
+{
+    SAY(draft, "hand out ");
+    phrase_by_unique_id(draft, draft->key);
+    phrase_place(draft);
+    SAY(draft, " in the clear, to the client that asks, which can then keep it");
+}
+
+static bool is_token_key(const void *message)
+{
+    return ((const Quadhsm__HandOut *)message)->key->session.len == 0;
+}
+
+const struct descriptor descriptor_hand_out = {
+    .shape = SHAPE(SHAPE_REF(HandOut, key),
+                   SHAPE_RULE(is_token_key, "only token keys are handed out: give an id")),
+    .rated = true,
+    .handle = handle_hand_out,
+    .sentence = {sentence_hand_out, .varying = "key room"},
+};

@@ -6,13 +6,15 @@
 #include "crypto/key/curve.h"
 #include "hsm/lifecycle.h"
 #include "hsm/rules_judge.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/change/change.h"
-#include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/new_objects.h"
 #include "node/object/object_context.h"
-#include "node/request/node.h"
+#include "node/object/shapes.h"
+#include "wire/frame.h"
 
 /* ---- create ---- */
 
@@ -45,7 +47,7 @@ static bool names(Quadhsm__Attribute **list, size_t count, CK_ATTRIBUTE_TYPE typ
     return false;
 }
 
-void handle_create(struct request *request)
+static void handle_create(struct request *request)
 {
     const Quadhsm__CreateObject *create = request->message->create;
 
@@ -207,7 +209,7 @@ static bool is_heavy(const Quadhsm__Generate *generate, const struct mech_info *
     return info->cost == MECH_HEAVY;
 }
 
-void handle_generate(struct request *request)
+static void handle_generate(struct request *request)
 {
     const Quadhsm__Mechanism *mechanism = request->message->generate->mechanism;
     const struct mech_info *info = mechanism != NULL ? mech_find(mechanism->type) : NULL;
@@ -234,7 +236,7 @@ void handle_generate(struct request *request)
 /* ---- replace ---- */
 
 /* new_objects_finish() changes the old key. */
-void handle_replace(struct request *request)
+static void handle_replace(struct request *request)
 {
     const Quadhsm__Replace *replace = request->message->replace;
     const Quadhsm__Generate *wanted = replace->generate;
@@ -291,7 +293,7 @@ static QH_RESULT copy(struct request *request)
     return err;
 }
 
-void handle_copy(struct request *request)
+static void handle_copy(struct request *request)
 {
     enum qh_err err = object_context_check_ref(request->message->copy->ref);
 
@@ -302,3 +304,80 @@ void handle_copy(struct request *request)
     }
     new_objects_finish(request, err);
 }
+
+/* ---- the descriptors ---- */
+
+static void sentence_copy(struct draft *draft)
+{
+    const Quadhsm__CopyObject *copy = draft->message->copy;
+
+    SAY(draft, "copy ");
+    phrase_stored(draft, copy->ref->id);
+    SAY(draft, ", and change in the copy");
+    phrase_template(draft, phrase_find(draft, copy->ref->id), copy->template_, copy->n_template_);
+}
+
+static bool changes_attribute(const Quadhsm__CopyObject *copy, const struct object *source)
+{
+    for (size_t i = 0; i < copy->n_template_; i++) {
+        const struct attribute *old = object_attribute(source, copy->template_[i]->type);
+
+        if (old == NULL || bytes_compare(old->value, wire_span(copy->template_[i]->value)) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A copy with other attributes is as good as a changed key. The handler refuses a session object
+ * of a marked key. */
+static struct judgment judge_copy(const struct trial *trial)
+{
+    const Quadhsm__CopyObject *copy = trial->message->copy;
+    const struct view_object *source;
+
+    if (copy->ref->id.len != OBJECT_ID_SIZE) {
+        return judge_harmless;
+    }
+    source =
+        view_object(trial->request->node->view, trial->message->partition.data, copy->ref->id.data);
+    return judge_harmless_if(trial, (source != NULL && !changes_attribute(copy, source->object)) ||
+                                        !judge_is_marked(trial, copy->ref->id.data));
+}
+
+#define NO_REPLACEMENT "a replacement has the id of a key, and describes a new one"
+
+static const struct shape_row generate_shape[] = {
+    SHAPE_MECHANISM(Generate),
+    SHAPE_TEMPLATE(Generate, template_),
+    SHAPE_TEMPLATE(Generate, private_template),
+    {.kind = SHAPE_KIND_END},
+};
+
+const struct descriptor descriptor_create = {
+    .shape = SHAPE(SHAPE_TEMPLATE(CreateObject, template_)),
+    .rated = true,
+    .handle = handle_create,
+};
+
+const struct descriptor descriptor_generate = {
+    .shape = generate_shape,
+    .rated = true,
+    .handle = handle_generate,
+};
+
+const struct descriptor descriptor_replace = {
+    .shape = SHAPE(FIELD(Replace, id, EXACTLY(OBJECT_ID_SIZE, NO_REPLACEMENT)),
+                   SHAPE_GIVEN(Replace, generate, NO_REPLACEMENT), SHAPE_TEMPLATE(Replace, changes),
+                   SHAPE_MESSAGE(Replace, generate, generate_shape)),
+    .rated = true,
+    .handle = handle_replace,
+};
+
+const struct descriptor descriptor_copy = {
+    .shape = SHAPE(SHAPE_REF(CopyObject, ref), SHAPE_TEMPLATE(CopyObject, template_)),
+    .rated = true,
+    .handle = handle_copy,
+    .judge = judge_copy,
+    .sentence = {sentence_copy, .fields = "ref template"},
+};

@@ -1,15 +1,19 @@
 /* Gives stored keys a name, and rotates names. */
+#include <inttypes.h>
+#include <string.h>
 
+#include "base/key_name.h"
 #include "base/text.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named_next.h"
 #include "hsm/named_return.h"
 #include "hsm/rules_judge.h"
-#include "node/object/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/object/labels.h"
 #include "node/object/new_objects.h"
 #include "node/object/versions.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
 
@@ -80,11 +84,6 @@ static enum qh_err build_name(struct request *request, const struct store *store
     object_free(key);
     object_free(public);
     return err;
-}
-
-void handle_key_name(struct request *request)
-{
-    change_run(request, build_name);
 }
 
 /* ---- KeyRotate ---- */
@@ -327,7 +326,7 @@ static void begin_rotate(struct request *request)
     request_run_on(request, is_slow(request) ? REQUEST_PRIMES : REQUEST_WORKER, run_rotate);
 }
 
-void handle_key_rotate(struct request *request)
+static void handle_key_rotate(struct request *request)
 {
     const char *detail = NULL;
     enum qh_err err = request->node->view != NULL
@@ -341,7 +340,7 @@ void handle_key_rotate(struct request *request)
     }
 }
 
-void handle_key_rotate_due(struct request *request)
+static void handle_key_rotate_due(struct request *request)
 {
     enum qh_err err = change_begin_local(request);
 
@@ -351,3 +350,102 @@ void handle_key_rotate_due(struct request *request)
         handle_key_rotate(request);
     }
 }
+
+/* ---- the descriptors ---- */
+
+static void sentence_key_name(struct draft *draft)
+{
+    const Quadhsm__KeyName *naming = draft->message->key_name;
+
+    SAY(draft, "make ");
+    phrase_stored(draft, naming->key);
+    if (naming->public_key.len > 0) {
+        SAY(draft, ", with ");
+        phrase_object(draft, phrase_find(draft, naming->public_key), naming->public_key.data);
+        SAY(draft, ",");
+    }
+    SAY(draft, " version 1 of the name ");
+    approval_text_name(draft->text, naming->name);
+}
+
+static struct judgment judge_key_name(const struct trial *trial)
+{
+    return judge_harmless_if(trial, !judge_is_marked(trial, trial->message->key_name->key.data));
+}
+
+static void sentence_key_rotate(struct draft *draft)
+{
+    const Quadhsm__KeyRotate *rotate = draft->message->key_rotate;
+    const struct view *view = draft->request->node->view;
+    const struct directory_partition *partition =
+        directory_partition(draft->directory, draft->message->partition.data);
+    const struct view_object *head =
+        partition != NULL
+            ? view_named_head(view, partition,
+                              (struct bytes){(const uint8_t *)rotate->name, strlen(rotate->name)})
+            : NULL;
+    const struct view_object *last =
+        head != NULL ? view_named_last(view, partition, head->object) : NULL;
+
+    SAY(draft, "rotate the name ");
+    approval_text_name(draft->text, rotate->name);
+    phrase_place(draft);
+    if (last != NULL) {
+        SAY(draft, ": a new key takes over from version %" PRIu64 ", ",
+            named_version(last->object));
+        phrase_object(draft, last->object, last->id);
+    }
+    if (rotate->if_revision != 0) {
+        SAY(draft, ", only if the name still has revision %" PRIu64, rotate->if_revision);
+    }
+}
+
+static struct judgment judge_key_rotate(const struct trial *trial)
+{
+    const char *name = trial->message->key_rotate->name;
+    const struct view_object *head =
+        view_named_head(trial->request->node->view,
+                        directory_partition(trial->directory, trial->message->partition.data),
+                        (struct bytes){(const uint8_t *)name, strlen(name)});
+
+    return judge_harmless_if(trial, head != NULL && !judge_is_name_marked(trial, head));
+}
+
+static void audit_key_name(const Quadhsm__Request *message, ProtobufCBinaryData ret_ids[])
+{
+    ret_ids[0] = message->key_name->key;
+}
+
+static enum qh_err check_spelling(const Quadhsm__Request *message, const char **ret_detail)
+{
+    const char *name = message->op_case == QUADHSM__REQUEST__OP_KEY_NAME
+                           ? message->key_name->name
+                           : message->key_rotate->name;
+
+    return key_name_valid((struct bytes){(const uint8_t *)name, strlen(name)})
+               ? QH_OK
+               : shape_fail(QH_EINVAL, key_name_rule, ret_detail);
+}
+
+const struct descriptor descriptor_key_name = {
+    .shape = SHAPE(FIELD(KeyName, key, LIMIT_OBJECT_ID),
+                   FIELD(KeyName, public_key, LIMIT_OBJECT_ID_OR_NONE), SHAPE_CHECK(check_spelling),
+                   FIELD(KeyName, name, LIMIT_FRAME)),
+    .build = build_name,
+    .judge = judge_key_name,
+    .sentence = {sentence_key_name, .fields = "name key public_key"},
+    .audit.objects = audit_key_name,
+};
+
+const struct descriptor descriptor_key_rotate = {
+    .shape = SHAPE(SHAPE_CHECK(check_spelling), FIELD(KeyRotate, name, LIMIT_FRAME)),
+    .rated = true,
+    .handle = handle_key_rotate,
+    .judge = judge_key_rotate,
+    .sentence = {sentence_key_rotate, .fields = "name if_revision"},
+};
+
+const struct descriptor descriptor_key_rotate_due = {
+    .shape = SHAPE(SHAPE_CHECK(check_spelling), FIELD(KeyRotate, name, LIMIT_FRAME)),
+    .handle = handle_key_rotate_due,
+};

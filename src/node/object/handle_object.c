@@ -3,17 +3,21 @@
 
 #include <string.h>
 
+#include "base/cryptoki.h"
 #include "base/explain.h"
+#include "base/key_name.h"
 #include "crypto/core/seal.h"
 #include "hsm/lifecycle.h"
 #include "hsm/record.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/audit/details.h"
-#include "node/object/handlers.h"
 #include "node/object/labels.h"
 #include "node/object/parts.h"
+#include "node/object/shapes.h"
 #include "node/object/tag_names.h"
 #include "node/object/to_trash.h"
-#include "node/request/node.h"
+#include "node/view/view_named.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
 
@@ -58,7 +62,7 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
 }
 
 /* The partition officer may create public objects, and may therefore also destroy them. */
-void handle_destroy(struct request *request)
+static void handle_destroy(struct request *request)
 {
     enum qh_err err =
         object_context_is_officer(request) ? QH_OK : object_context_may_change(request, true, true);
@@ -362,7 +366,7 @@ static QH_RESULT set_session(struct request *request)
     return err;
 }
 
-void handle_set_attributes(struct request *request)
+static void handle_set_attributes(struct request *request)
 {
     const Quadhsm__ObjectRef *ref = request->message->set_attributes->ref;
     enum qh_err err = object_context_check_ref(ref);
@@ -379,3 +383,133 @@ void handle_set_attributes(struct request *request)
     }
     object_context_answer(request, err);
 }
+
+/* ---- the descriptors ---- */
+
+static void sentence_destroy(struct draft *draft)
+{
+    SAY(draft, "destroy ");
+    phrase_stored(draft, draft->message->destroy->id);
+    phrase_kept(draft);
+}
+
+/* Officers guard a marked key, and also decide about its end. */
+static struct judgment judge_destroy(const struct trial *trial)
+{
+    return judge_harmless_if(trial, !judge_is_marked(trial, trial->message->destroy->id.data));
+}
+
+static void sentence_set_attributes(struct draft *draft)
+{
+    const Quadhsm__SetAttributes *set = draft->message->set_attributes;
+    const struct object *object = phrase_find(draft, set->ref->id);
+    const struct view_object *key =
+        object != NULL
+            ? view_named_key_of(draft->request->node->view, draft->message->partition.data, object)
+            : NULL;
+
+    SAY(draft, "change ");
+    phrase_stored(draft, set->ref->id);
+    if (key != NULL) {
+        SAY(draft, ", which shares its state and its mark with ");
+        phrase_object(draft, key->object, key->id);
+    }
+    phrase_template(draft, object, set->template_, set->n_template_);
+}
+
+/* A key that is deactivated or compromised never signs or encrypts again. A public key is no loss,
+ * because anybody can make it again. Neither is a key that is handed out, because programs fetch it
+ * in every state. */
+static bool ends_key(const Quadhsm__SetAttributes *set, const struct view_object *stored)
+{
+    for (size_t i = 0; i < set->n_template_; i++) {
+        if (set->template_[i]->type == CKA_QUADHSM_STATE &&
+            object_number_of(wire_span(set->template_[i]->value)) >= LIFECYCLE_DEACTIVATED) {
+            return stored == NULL || (stored->object->object_class != CKO_PUBLIC_KEY &&
+                                      !object_flag(stored->object, CKA_QUADHSM_HAND_OUT) &&
+                                      lifecycle_state(stored->object) < LIFECYCLE_DEACTIVATED);
+        }
+    }
+    return false;
+}
+
+/* The part @which of the version of @part, if the change passes on to that part. */
+static const struct view_object *find_sharer(const struct trial *trial, const struct object *part,
+                                             enum key_name_part which)
+{
+    const Quadhsm__SetAttributes *set = trial->message->set_attributes;
+    const struct view_object *other =
+        named_part(part) != KEY_NAME_PARTS
+            ? view_named_part(trial->request->node->view, trial->message->partition.data,
+                              named_beside(part, which))
+            : NULL;
+    struct amendment amendment = {.object = other != NULL ? other->object : NULL};
+
+    for (size_t i = 0; other != NULL && i < set->n_template_; i++) {
+        const Quadhsm__Attribute *change = set->template_[i];
+
+        lifecycle_share(&amendment, &(struct attribute){change->type, wire_span(change->value)},
+                        false);
+    }
+    return amendment.count > 0 ? other : NULL;
+}
+
+/* A destroyed key takes the state of its public half when it comes back. */
+static bool ends_destroyed_key(const struct trial *trial, const struct object *part)
+{
+    return named_part(part) == KEY_NAME_PUBLIC && lifecycle_state(part) < LIFECYCLE_DEACTIVATED &&
+           view_named_key_of(trial->request->node->view, trial->message->partition.data, part) ==
+               NULL &&
+           ends_key(trial->message->set_attributes, NULL);
+}
+
+/* Other attributes would let an approved use do something else than the officers expect. */
+static struct judgment judge_set_attributes(const struct trial *trial)
+{
+    const Quadhsm__SetAttributes *set = trial->message->set_attributes;
+    const struct view_object *stored =
+        view_object(trial->request->node->view, trial->message->partition.data, set->ref->id.data);
+    bool marked = stored != NULL && named_is_head(stored->object)
+                      ? judge_is_name_marked(trial, stored)
+                      : judge_is_marked(trial, set->ref->id.data);
+    bool ends =
+        ends_key(set, stored) || (stored != NULL && ends_destroyed_key(trial, stored->object));
+
+    for (enum key_name_part part = KEY_NAME_KEY; stored != NULL && part < KEY_NAME_PARTS; part++) {
+        const struct view_object *sharer = find_sharer(trial, stored->object, part);
+
+        marked = marked || (sharer != NULL && judge_is_marked(trial, sharer->id));
+        ends = ends || (sharer != NULL && ends_key(set, sharer));
+    }
+    if (marked) {
+        return trial->worst;
+    }
+    return ends ? judge_loses : judge_harmless;
+}
+
+static void audit_destroy(const Quadhsm__Request *message, ProtobufCBinaryData ret_ids[])
+{
+    ret_ids[0] = message->destroy->id;
+}
+
+static void audit_set_attributes(const Quadhsm__Request *message, ProtobufCBinaryData ret_ids[])
+{
+    ret_ids[0] = message->set_attributes->ref->id;
+}
+
+const struct descriptor descriptor_destroy = {
+    .shape = SHAPE(FIELD(Destroy, id, LIMIT_OBJECT_ID)),
+    .handle = handle_destroy,
+    .judge = judge_destroy,
+    .sentence = {sentence_destroy, .fields = "id", .varying = "if_revision"},
+    .audit = {audit_destroy, .always = true},
+};
+
+const struct descriptor descriptor_set_attributes = {
+    .shape = SHAPE(SHAPE_REF(SetAttributes, ref), SHAPE_TEMPLATE(SetAttributes, template_)),
+    .rated = true,
+    .handle = handle_set_attributes,
+    .judge = judge_set_attributes,
+    .sentence = {sentence_set_attributes, .fields = "ref template"},
+    .audit = {audit_set_attributes, .unlogged = true},
+};

@@ -8,15 +8,14 @@
 #include "hsm/revision_proof.h"
 #include "node/change/approval_use.h"
 #include "node/disk/quorum_contact.h"
-#include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/object_context.h"
+#include "node/object/shapes.h"
 #include "node/object/slot_list.h"
 #include "node/object/use_batch.h"
 #include "node/object/use_kind.h"
 #include "node/object/use_name.h"
-#include "node/request/node.h"
 #include "node/request/rates.h"
 #include "node/request/workers.h"
 #include "wire/frame.h"
@@ -102,7 +101,7 @@ static void give_slots(const struct request *request, Quadhsm__Pong *pong)
     }
 }
 
-void handle_ping(struct request *request)
+static void handle_ping(struct request *request)
 {
     struct node *node = request->node;
     Quadhsm__Pong *pong = request_result(request->response, QUADHSM__RESPONSE__RESULT_PONG);
@@ -128,7 +127,7 @@ void handle_ping(struct request *request)
 
 /* ---- Random. */
 
-void handle_random(struct request *request)
+static void handle_random(struct request *request)
 {
     size_t size = request->message->random->size;
     Quadhsm__Output *output;
@@ -281,7 +280,7 @@ static void run_use(struct request *request)
     }
 }
 
-void handle_use(struct request *request)
+static void handle_use(struct request *request)
 {
     const Quadhsm__Use *use = request->message->use;
     const struct mech_info *info = mech_find(use->mechanism->type);
@@ -304,3 +303,19 @@ void handle_use(struct request *request)
         run_use(request);
     }
 }
+
+/* ---- the descriptors ---- */
+
+const struct descriptor descriptor_ping = {
+    .shape = SHAPE(FIELD(Ping, receipt, LIMIT_FRAME)),
+    .handle = handle_ping,
+};
+
+const struct descriptor descriptor_random = {
+    .shape = SHAPE(FIELD(Random, size,
+                         BETWEEN(1, RANDOM_SIZE_MAX, QH_ELIMIT,
+                                 "one request gives 1 to %u random bytes", RANDOM_SIZE_MAX))),
+    .handle = handle_random,
+};
+
+const struct descriptor descriptor_use = {.shape = shapes_use, .rated = true, .handle = handle_use};

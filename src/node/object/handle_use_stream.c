@@ -12,11 +12,10 @@
 #include "base/explain.h"
 #include "crypto/stream/stream.h"
 #include "node/approval/need.h"
-#include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
+#include "node/object/shapes.h"
 #include "node/object/use_kind.h"
-#include "node/request/node.h"
 #include "node/request/streams.h"
 #include "wire/frame.h"
 
@@ -221,7 +220,7 @@ static void run_use_stream(struct request *request)
     }
 }
 
-void handle_use_stream(struct request *request)
+static void handle_use_stream(struct request *request)
 {
     if (mech_find(request->message->use_long->use->mechanism->type) == NULL) {
         request_answer(request, QH_EMECHANISM, NULL);
@@ -229,3 +228,25 @@ void handle_use_stream(struct request *request)
         request_run_on(request, REQUEST_WORKER, run_use_stream);
     }
 }
+
+#define NO_USE "a part belongs to a use, which has an id of 16 bytes"
+
+/* Every part except the last has the maximum size, so the offset of a part determines its size. */
+static bool fits_offset(const void *message)
+{
+    const Quadhsm__UseLong *part = message;
+    uint64_t left = part->size - part->offset;
+
+    return part->pass <= 1 && part->offset % USE_DATA_SIZE_MAX == 0 && part->offset <= part->size &&
+           part->use->data.len == (left < USE_DATA_SIZE_MAX ? left : USE_DATA_SIZE_MAX) &&
+           (left > 0 || part->size == 0);
+}
+
+const struct descriptor descriptor_use_long = {
+    .shape = SHAPE(
+        FIELD(UseLong, id, EXACTLY(STREAM_ID_SIZE, NO_USE)), SHAPE_GIVEN(UseLong, use, NO_USE),
+        SHAPE_RULE(fits_offset, "each part has 1 MiB of the data, and the last one the rest"),
+        SHAPE_MESSAGE(UseLong, use, shapes_use)),
+    .rated = true,
+    .handle = handle_use_stream,
+};

@@ -19,16 +19,17 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-#include "base/assert.h"
+#include "base/cryptoki.h"
 #include "hsm/object_inherit.h"
+#include "hsm/rules_text.h"
+#include "node/approval/phrase.h"
 #include "node/change/approval_use.h"
-#include "node/object/handlers.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/new_objects.h"
 #include "node/object/object_answer.h"
 #include "node/object/object_context.h"
-#include "node/request/node.h"
+#include "node/object/shapes.h"
 #include "node/view/view_origin.h"
 #include "wire/frame.h"
 
@@ -176,12 +177,6 @@ static void run_wrap(struct request *request)
         free(approvals.export);
         request_answer(request, err, explain_wrap(request, err));
     }
-}
-
-/* Wrapping needs no worker, because operations with public RSA keys are fast. */
-void handle_wrap(struct request *request)
-{
-    run_wrap(request);
 }
 
 /* ---- common steps for new keys ---- */
@@ -356,7 +351,7 @@ static bool names_class(const Quadhsm__Unwrap *message, CK_OBJECT_CLASS object_c
     return false;
 }
 
-void handle_unwrap(struct request *request)
+static void handle_unwrap(struct request *request)
 {
     const Quadhsm__Unwrap *message = request->message->unwrap;
     const struct mech_info *info = mech_find(message->mechanism->type);
@@ -560,7 +555,7 @@ static void run_derive(struct request *request)
     }
 }
 
-void handle_derive(struct request *request)
+static void handle_derive(struct request *request)
 {
     const Quadhsm__Derive *message = request->message->derive;
     const struct mech_info *info = mech_find(message->mechanism->type);
@@ -675,7 +670,7 @@ static void run_share(struct request *request)
 }
 
 /* Neither encapsulation nor decapsulation needs a worker, because ML-KEM is fast. */
-void handle_decapsulate(struct request *request)
+static void handle_decapsulate(struct request *request)
 {
     struct sharing sharing = sharing_of(request);
     enum qh_err err = may_make(request, sharing.template, sharing.count);
@@ -689,7 +684,7 @@ void handle_decapsulate(struct request *request)
     }
 }
 
-void handle_encapsulate(struct request *request)
+static void handle_encapsulate(struct request *request)
 {
     struct sharing sharing = sharing_of(request);
     enum qh_err err = may_make(request, sharing.template, sharing.count);
@@ -700,3 +695,66 @@ void handle_encapsulate(struct request *request)
         run_share(request);
     }
 }
+
+/* ---- the descriptors ---- */
+
+static void sentence_wrap(struct draft *draft)
+{
+    const struct attribute *info = object_attribute(draft->wrapping, CKA_PUBLIC_KEY_INFO);
+    char number[RULES_TEXT_MECHANISM_ROOM];
+
+    SAY(draft, "export ");
+    phrase_by_unique_id(draft, draft->key);
+    phrase_place(draft);
+    if (draft->wrapping->object_class == CKO_PUBLIC_KEY && info != NULL) {
+        SAY(draft, ", wrapped for the public key with the SHA-256 ");
+        approval_text_sha256(draft->text, info->value);
+    } else {
+        SAY(draft, ", wrapped by ");
+        phrase_by_unique_id(draft, draft->wrapping);
+    }
+    SAY(draft, ", with %s and any parameters",
+        rules_text_mechanism(draft->message->wrap->mechanism->type, number));
+}
+
+/* Wrapping needs no worker, because operations with public RSA keys are fast. */
+const struct descriptor descriptor_wrap = {
+    .shape = SHAPE(SHAPE_REF(Wrap, wrapping), SHAPE_REF(Wrap, key), SHAPE_MECHANISM(Wrap),
+                   SHAPE_CONTEXT_TICKET(Wrap)),
+    .rated = true,
+    .handle = run_wrap,
+    .sentence = {sentence_wrap, .varying = "wrapping key mechanism context_ticket room"},
+};
+
+const struct descriptor descriptor_unwrap = {
+    .shape = SHAPE(
+        SHAPE_REF(Unwrap, unwrapping), SHAPE_MECHANISM(Unwrap),
+        FIELD(Unwrap, wrapped,
+              AT_MOST(WRAPPED_SIZE_MAX, QH_EWRAPPEDSIZE, "a wrapped key has at most %u bytes")),
+        SHAPE_TEMPLATE(Unwrap, template_), SHAPE_CONTEXT_TICKET(Unwrap)),
+    .rated = true,
+    .handle = handle_unwrap,
+};
+
+const struct descriptor descriptor_derive = {
+    .shape = SHAPE(SHAPE_REF(Derive, base_key), SHAPE_MECHANISM(Derive),
+                   SHAPE_TEMPLATE(Derive, template_), SHAPE_CONTEXT_TICKET(Derive)),
+    .rated = true,
+    .handle = handle_derive,
+};
+
+const struct descriptor descriptor_encapsulate = {
+    .shape = SHAPE(SHAPE_REF(Encapsulate, key), SHAPE_MECHANISM(Encapsulate),
+                   SHAPE_TEMPLATE(Encapsulate, template_)),
+    .rated = true,
+    .handle = handle_encapsulate,
+};
+
+const struct descriptor descriptor_decapsulate = {
+    .shape =
+        SHAPE(SHAPE_REF(Decapsulate, key), SHAPE_MECHANISM(Decapsulate),
+              FIELD(Decapsulate, ciphertext, AT_MOST(WRAPPED_SIZE_MAX, QH_ECIPHERTEXTSIZE, NULL)),
+              SHAPE_TEMPLATE(Decapsulate, template_), SHAPE_CONTEXT_TICKET(Decapsulate)),
+    .rated = true,
+    .handle = handle_decapsulate,
+};

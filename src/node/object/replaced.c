@@ -7,6 +7,7 @@
 #include "hsm/named.h"
 #include "hsm/record.h"
 #include "hsm/rules_judge.h"
+#include "node/approval/judge.h"
 #include "node/approval/need.h"
 #include "node/object/tag_names.h"
 #include "node/request/node.h"

@@ -4,7 +4,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "node/object/handlers.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 /* The thread that owns an item's request also owns its struct item and its result. */
@@ -86,10 +86,9 @@ static void submit(struct request *whole, const Quadhsm__UseItem *given, struct 
 static QH_RESULT make_results(struct request *whole, struct many *many)
 {
     Quadhsm__UseResults *list =
-        request_result(whole->response, QUADHSM__RESPONSE__RESULT_USE_RESULTS);
+        request_result_list(whole->response, QUADHSM__RESPONSE__RESULT_USE_RESULTS, many->count);
 
-    if (list == NULL ||
-        (list->results = wire_zalloc(many->count * sizeof(Quadhsm__UseResult *))) == NULL) {
+    if (list == NULL) {
         return QH_ENOMEM;
     }
     while (list->n_results < many->count) {
@@ -104,7 +103,7 @@ static QH_RESULT make_results(struct request *whole, struct many *many)
     return QH_OK;
 }
 
-void handle_use_many(struct request *request)
+static void handle_use_many(struct request *request)
 {
     const Quadhsm__UseMany *message = request->message->use_many;
     size_t count = message->n_items;
@@ -124,3 +123,14 @@ void handle_use_many(struct request *request)
     }
     stop_running(request);
 }
+
+/* The fields of each item are checked when it runs, so that a bad one does not fail the others. */
+const struct descriptor descriptor_use_many = {
+    .shape = SHAPE(
+        SHAPE_COUNT(UseMany, items,
+                    BETWEEN(1, USE_ITEMS_MAX, QH_ELIMIT, "a request has 1 to %u uses of keys",
+                            USE_ITEMS_MAX)),
+        SHAPE_EACH_MESSAGE(UseMany, items,
+                           SHAPE(SHAPE_GIVEN(UseItem, use, "each item needs a use of a key")))),
+    .handle = handle_use_many,
+};

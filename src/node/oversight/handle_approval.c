@@ -1,4 +1,6 @@
 /* Handles approvals: the policy, the list, officers' signatures, and requests to use keys. */
+#include <ctype.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -6,11 +8,13 @@
 #include "crypto/audit/approval.h"
 #include "crypto/core/signer.h"
 #include "hsm/formats.h"
-#include "node/admin/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/approval/record.h"
 #include "node/change/approval_use.h"
+#include "node/change/change.h"
 #include "node/control/control.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/effect.h"
 #include "wire/frame.h"
 
@@ -58,25 +62,15 @@ static QH_RESULT add_names(const Quadhsm__Approval *approval, const struct direc
     struct approval_officers officers;
 
     approval_record_signed(directory, approval, &officers);
-    info->officers = wire_zalloc((officers.count + 1) * sizeof(char *));
-    info->refused = wire_zalloc((approval->n_votes + 1) * sizeof(char *));
-    if (info->officers == NULL || info->refused == NULL) {
-        return QH_ENOMEM;
-    }
     for (unsigned i = 0; i < officers.count; i++) {
-        info->officers[i] = wire_string(officers.list[i]->name);
-        if (info->officers[i] == NULL) {
+        if (!request_append_text(&info->officers, &info->n_officers, officers.list[i]->name)) {
             return QH_ENOMEM;
         }
-        info->n_officers++;
     }
     for (size_t i = 0; i < approval->n_votes; i++) {
-        if (approval->votes[i]->refuse) {
-            info->refused[info->n_refused] = wire_string(approval->votes[i]->name);
-            if (info->refused[info->n_refused] == NULL) {
-                return QH_ENOMEM;
-            }
-            info->n_refused++;
+        if (approval->votes[i]->refuse &&
+            !request_append_text(&info->refused, &info->n_refused, approval->votes[i]->name)) {
+            return QH_ENOMEM;
         }
     }
     return QH_OK;
@@ -151,20 +145,6 @@ static QH_RESULT fill_list(struct request *request)
                                                                                  : listing.err;
 }
 
-static void run_list(struct request *request)
-{
-    if (control_keyring(request->node->control) == NULL) {
-        request_answer(request, QH_ELOCKED, NULL);
-    } else {
-        request_answer_from_view(request, fill_list, NULL);
-    }
-}
-
-void handle_approval_list(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run_list);
-}
-
 /* ---- policy ---- */
 
 /* A policy that needs all officers cannot be met or changed once one of them loses a key. */
@@ -197,16 +177,11 @@ static QH_RESULT check_policy(const struct directory *directory,
     return QH_OK;
 }
 
-static enum qh_err build_policy(struct request *request, const struct store *store,
-                                struct change_list *list, const char **ret_detail)
+static enum qh_err change_policy(struct request *request, Qhrec__Settings *settings,
+                                 const char **ret_detail)
 {
     const Quadhsm__ApprovalPolicy *policy = request->message->approval_policy;
-    const struct keyring *keyring = view_keyring(request->node->view);
-    struct record_key key = record_key_settings();
     Quadhsm__ApprovalInfoList *answer;
-    struct store_record record;
-    ProtobufCMessage *message;
-    Qhrec__Settings *settings;
     enum qh_err err = check_policy(directory_of(request), policy, ret_detail);
 
     if (err != QH_OK) {
@@ -216,22 +191,10 @@ static enum qh_err build_policy(struct request *request, const struct store *sto
     if (answer == NULL) {
         return QH_ENOMEM;
     }
-    err = record_load(keyring, store, &key, &qhrec__settings__descriptor, &message, &record);
-    if (err != QH_OK) {
-        return err;
-    }
-    settings = (Qhrec__Settings *)message;
     settings->approvals_needed = policy->needed;
     settings->approval_kinds = policy->needed > 0 ? policy->kinds | OFFICERS : 0;
     tell_policy(settings->approvals_needed, settings->approval_kinds, answer->policy);
-    err = change_put_record(list, keyring, &key, &record, message);
-    wire_message_free(message);
-    return err;
-}
-
-void handle_approval_policy(struct request *request)
-{
-    change_run(request, build_policy);
+    return QH_OK;
 }
 
 /* ---- signatures ---- */
@@ -243,7 +206,6 @@ static const char not_there[] = "there is no such approval: it was used or cance
 static Quadhsm__ApprovalVote *vote_of(Quadhsm__Approval *approval,
                                       const struct directory_user *officer)
 {
-    Quadhsm__ApprovalVote **votes;
     Quadhsm__ApprovalVote *vote;
 
     for (size_t i = 0; i < approval->n_votes; i++) {
@@ -253,19 +215,11 @@ static Quadhsm__ApprovalVote *vote_of(Quadhsm__Approval *approval,
             return vote;
         }
     }
-    votes = wire_zalloc((approval->n_votes + 1) * sizeof *votes);
-    vote = wire_message_new(&quadhsm__approval_vote__descriptor);
-    if (votes == NULL || vote == NULL) {
-        wire_allocator.free(wire_allocator.allocator_data, votes);
-        wire_allocator.free(wire_allocator.allocator_data, vote);
+    vote = request_append_message(&approval->votes, &approval->n_votes,
+                                  &quadhsm__approval_vote__descriptor);
+    if (vote == NULL) {
         return NULL;
     }
-    if (approval->n_votes > 0) {
-        memcpy(votes, approval->votes, approval->n_votes * sizeof *votes);
-        wire_allocator.free(wire_allocator.allocator_data, approval->votes);
-    }
-    votes[approval->n_votes++] = vote;
-    approval->votes = votes;
     vote->user = wire_bytes((struct bytes){officer->id, USER_ID_SIZE});
     vote->name = wire_string(officer->name);
     return vote->user.data != NULL && vote->name != NULL ? vote : NULL;
@@ -411,7 +365,7 @@ static enum qh_err build_sign(struct request *request, const struct store *store
     return err;
 }
 
-void handle_approval_sign(struct request *request)
+static void handle_approval_sign(struct request *request)
 {
     if (request->message->approval_sign->cancel && request->ticket.role != HSM_ROLE_SO) {
         request_answer(request, QH_ENOLOGIN,
@@ -458,7 +412,7 @@ static enum qh_err build_ask(struct request *request, const struct store *store,
     return err;
 }
 
-void handle_approval_ask(struct request *request)
+static void handle_approval_ask(struct request *request)
 {
     const Quadhsm__ApprovalAsk *ask = request->message->approval_ask;
 
@@ -470,3 +424,124 @@ void handle_approval_ask(struct request *request)
     }
     change_run(request, build_ask);
 }
+
+/* ---- the descriptors ---- */
+
+/* The kinds have the names of `quadhsm approval policy --for`: APPROVAL_DELETE is "delete". */
+static void say_policy(struct draft *draft, unsigned needed, unsigned kinds)
+{
+    const ProtobufCEnumDescriptor *type = &quadhsm__approval_kind__descriptor;
+    const char *between = "";
+
+    if (needed == 0) {
+        SAY(draft, "off");
+        return;
+    }
+    SAY(draft, "%u signature%s needed (for ", needed, needed == 1 ? "" : "s");
+    for (unsigned i = 0; i < type->n_values; i++) {
+        if ((kinds & (1u << type->values[i].value)) == 0) {
+            continue;
+        }
+        SAY(draft, "%s", between);
+        for (const char *at = strchr(type->values[i].name, '_') + 1; *at != '\0'; at++) {
+            SAY(draft, "%c", tolower((unsigned char)*at));
+        }
+        between = ", ";
+    }
+    SAY(draft, ")");
+}
+
+/* The answer has the policy with the kinds that the request implies. */
+static void sentence_approval_policy(struct draft *draft)
+{
+    const Quadhsm__ApprovalPolicy *after = draft->request->response->approvals->policy;
+
+    SAY(draft, "change the policy on approvals from ");
+    say_policy(draft, draft->directory->approvals_needed,
+               effect_kinds_in_force(draft->directory->approval_kinds));
+    SAY(draft, " to ");
+    say_policy(draft, after->needed, after->kinds);
+    if (after->needed == 0) {
+        SAY(draft, ", so that one security officer can do everything alone");
+    } else if (draft->message->approval_policy->all) {
+        SAY(draft, ", even if that needs all officers and none can be replaced");
+    }
+}
+
+/* A cancellation ignores the fields of a signature, and a signature needs no approval. */
+static void sentence_approval_sign(struct draft *draft)
+{
+    if (!draft->message->approval_sign->cancel) {
+        phrase_unknown(draft);
+    }
+    SAY(draft, "cancel the approval ");
+    approval_text_hex(draft->text, wire_span(draft->message->approval_sign->id));
+    SAY(draft, " with the signatures that it has");
+}
+
+/* An officer who could cancel every proposal of the others could never be removed. */
+static struct judgment judge_approval_sign(const struct trial *trial)
+{
+    const Quadhsm__ApprovalSign *sign = trial->message->approval_sign;
+    const struct directory_user *asker = NULL;
+    struct approval_record record;
+
+    if (!sign->cancel) {
+        return judge_harmless;
+    }
+    if (approval_record_load(trial->request, trial->store, wire_span(sign->id), &record) != QH_OK) {
+        return trial->worst;
+    }
+    if (record.message->officer.len == USER_ID_SIZE) {
+        asker = directory_user(trial->directory, record.message->officer.data);
+    }
+    approval_record_close(&record);
+    return judge_harmless_if(trial,
+                             asker == NULL || asker->role != HSM_ROLE_SO ||
+                                 memcmp(asker->id, trial->request->ticket.user, USER_ID_SIZE) == 0);
+}
+
+static void sentence_approval_ask(struct draft *draft)
+{
+    const Quadhsm__ApprovalAsk *ask = draft->message->approval_ask;
+
+    SAY(draft, "%" PRIu32 " use%s of ", ask->uses, ask->uses == 1 ? "" : "s");
+    phrase_stored(draft, ask->key);
+    SAY(draft, " for any data, within ");
+    approval_text_duration(draft->text, ask->within_s);
+    SAY(draft, " of the last signature, by ");
+    if (ask->client[0] != '\0') {
+        phrase_client(draft, ask->client);
+    } else {
+        SAY(draft, "any client that may use the partition");
+    }
+}
+
+const struct descriptor descriptor_approval_policy = {
+    .setting = change_policy,
+    .sentence = {sentence_approval_policy, .fields = "needed kinds all"},
+};
+
+const struct descriptor descriptor_approval_list = {
+    .shape = SHAPE(FIELD(ApprovalList, id, EMPTY_OR(16, "an approval's id has %u bytes"))),
+    .read_store = fill_list,
+};
+
+const struct descriptor descriptor_approval_sign = {
+    .shape = SHAPE(FIELD(ApprovalSign, id, EXACTLY(16, "an approval's id has %u bytes")),
+                   FIELD(ApprovalSign, officer,
+                         AT_MOST(USER_NAME_LENGTH_MAX, QH_EINVAL,
+                                 "the officer's name is too long: it has at most %u characters")),
+                   FIELD(ApprovalSign, signature,
+                         AT_MOST(SIGNER_SIGNATURE_SIZE_MAX, QH_ESIGNATURESIZE, NULL))),
+    .handle = handle_approval_sign,
+    .judge = judge_approval_sign,
+    .sentence = {sentence_approval_sign, .fields = "id officer signature refuse cancel"},
+};
+
+const struct descriptor descriptor_approval_ask = {
+    .shape =
+        SHAPE(FIELD(ApprovalAsk, key, LIMIT_OBJECT_ID), FIELD(ApprovalAsk, client, LIMIT_FRAME)),
+    .handle = handle_approval_ask,
+    .sentence = {sentence_approval_ask, .fields = "key uses within_s client"},
+};

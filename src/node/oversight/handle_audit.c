@@ -1,36 +1,22 @@
-/* Reads the audit trail, and records how far it was exported. */
+/* Reads the audit trail and the usage log, and records how far the trail was exported. */
 #include <inttypes.h>
 #include <stdio.h>
 
 #include "hsm/formats.h"
-#include "node/admin/handlers.h"
 #include "node/audit/blocks.h"
 #include "node/audit/details.h"
 #include "node/audit/keeper.h"
 #include "node/audit/members.h"
-#include "node/change/change.h"
 #include "node/control/control.h"
 #include "node/control/trail.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
+#include "node/usage/page.h"
 
-static void run_read(struct request *request)
+static enum qh_err fill_page(struct request *request)
 {
-    enum qh_err err = QH_ELOCKED;
+    enum qh_err err = audit_blocks_read(request, control_store(request->node->control));
 
-    if (control_keyring(request->node->control) != NULL) {
-        view_enter();
-        err = audit_blocks_read(request, control_store(request->node->control));
-        if (err == QH_OK) {
-            err = audit_members_add(request);
-        }
-        view_leave();
-    }
-    request_answer(request, err, NULL);
-}
-
-void handle_audit_read(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run_read);
+    return err == QH_OK ? audit_members_add(request) : err;
 }
 
 /* An export is the first step out of a full chain of security officers, so it must be recorded
@@ -77,7 +63,14 @@ static enum qh_err build_exported(struct request *request, const struct store *s
                         : err;
 }
 
-void handle_audit_exported(struct request *request)
+const struct descriptor descriptor_audit_read = {.read_store = fill_page};
+
+const struct descriptor descriptor_audit_exported = {.build = build_exported};
+
+static void read_uses(struct request *request)
 {
-    change_run(request, build_exported);
+    request_answer(request, usage_page_read(request), NULL);
 }
+
+/* Reading is slow and logins wait for the same worker, so the size of a page is limited. */
+const struct descriptor descriptor_uses_read = {.on_slow = read_uses};

@@ -1,33 +1,22 @@
 /* Switches the monitor role on and off. */
-#include "node/admin/handlers.h"
-#include "node/request/node.h"
-#include "wire/frame.h"
+#include "node/approval/phrase.h"
+#include "node/request/descriptor.h"
 
-static enum qh_err build_monitor(struct request *request, const struct store *store,
-                                 struct change_list *list, const char **ret_detail)
+static enum qh_err switch_monitor(struct request *request, Qhrec__Settings *settings,
+                                  const char **ret_detail)
 {
-    const struct view *view = request->node->view;
-    struct record_key key = record_key_settings();
-    struct store_record record;
-    ProtobufCMessage *message;
-    enum qh_err err;
-
-    err = view_require(view, FEATURE_MONITOR_SWITCH, ret_detail);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = record_load(view_keyring(view), store, &key, &qhrec__settings__descriptor, &message,
-                      &record);
-    if (err != QH_OK) {
-        return err;
-    }
-    ((Qhrec__Settings *)message)->monitor_off = request->message->monitor_set->off;
-    err = change_put_record(list, view_keyring(view), &key, &record, message);
-    wire_message_free(message);
-    return err;
+    settings->monitor_off = request->message->monitor_set->off;
+    return view_require(request->node->view, FEATURE_MONITOR_SWITCH, ret_detail);
 }
 
-void handle_monitor_set(struct request *request)
+static void sentence_monitor_set(struct draft *draft)
 {
-    change_run(request, build_monitor);
+    SAY(draft, "switch the monitor role from %s to %s",
+        draft->directory->monitor_off ? "off" : "on",
+        draft->message->monitor_set->off ? "off" : "on");
 }
+
+const struct descriptor descriptor_monitor_set = {
+    .setting = switch_monitor,
+    .sentence = {sentence_monitor_set, .fields = "off"},
+};

@@ -10,13 +10,15 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "hsm/rules.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/partition/partition_info.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
 #include "node/login/role_record.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static const char out_of_memory[] = "the node is out of memory: ask another one";
@@ -94,7 +96,7 @@ static enum qh_err build_create(struct request *request, const struct store *sto
     return err;
 }
 
-void handle_partition_create(struct request *request)
+static void handle_partition_create(struct request *request)
 {
     if (!admin_name_valid(request->message->partition_create->name)) {
         request_answer(request, QH_EINVAL, admin_name_rule);
@@ -195,11 +197,6 @@ static enum qh_err build_delete(struct request *request, const struct store *sto
     return err;
 }
 
-void handle_partition_delete(struct request *request)
-{
-    change_run(request, build_delete);
-}
-
 /* ---- list ---- */
 
 static QH_RESULT fill_partitions(struct request *request)
@@ -223,7 +220,7 @@ static QH_RESULT fill_partitions(struct request *request)
     return err;
 }
 
-void handle_partition_list(struct request *request)
+static void handle_partition_list(struct request *request)
 {
     const char *detail = NULL;
     enum qh_err err;
@@ -236,3 +233,68 @@ void handle_partition_list(struct request *request)
     }
     request_answer(request, err, detail);
 }
+
+/* ---- the descriptors ---- */
+
+static void sentence_partition_create(struct draft *draft)
+{
+    const Quadhsm__PartitionCreate *create = draft->message->partition_create;
+    struct rules rules = {0};
+    uint32_t value;
+
+    if (!rules_read(&create->base, &rules)) {
+        phrase_unknown(draft);
+    }
+    SAY(draft, "create the partition ");
+    approval_text_name(draft->text, create->name);
+    SAY(draft, create->claimable ? ", which any of its clients can claim, with " : " with ");
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (rule_get(rule, &create->base, &value)) {
+            phrase_clause(draft);
+            SAY(draft, "%s ", rule->option);
+            phrase_rule_value(draft, rule, &rules);
+        }
+    }
+}
+
+static void sentence_partition_delete(struct draft *draft)
+{
+    const Quadhsm__PartitionDelete *message = draft->message->partition_delete;
+
+    SAY(draft, "delete ");
+    phrase_partition_named(draft, message->name);
+    SAY(draft, message->force ? " with all its keys and other objects" : " if it is empty");
+    phrase_kept(draft);
+}
+
+static struct judgment judge_partition_delete(const struct trial *trial)
+{
+    const struct directory_partition *partition =
+        directory_partition_by_name(trial->directory, trial->message->partition_delete->name);
+
+    return partition != NULL ? judge_loss(trial, record_prefix_objects(partition->id))
+                             : trial->worst;
+}
+
+static enum qh_err check_rules(const Quadhsm__Request *message, const char **ret_detail)
+{
+    return rules_check(&message->partition_create->base, ret_detail);
+}
+
+const struct descriptor descriptor_partition_create = {
+    .shape = SHAPE(FIELD(PartitionCreate, name, LIMIT_NAME), SHAPE_CHECK(check_rules)),
+    .handle = handle_partition_create,
+    .sentence = {sentence_partition_create, .fields = "name claimable", .in_table = phrase_is_rule},
+};
+
+const struct descriptor descriptor_partition_delete = {
+    .shape = SHAPE(FIELD(PartitionDelete, name, LIMIT_NAME)),
+    .build = build_delete,
+    .judge = judge_partition_delete,
+    .sentence = {sentence_partition_delete, .fields = "name force"},
+};
+
+const struct descriptor descriptor_partition_list = {
+    .shape = SHAPE(FIELD(PartitionList, name, LIMIT_NAME)),
+    .handle = handle_partition_list,
+};

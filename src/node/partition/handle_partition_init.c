@@ -10,12 +10,13 @@
 #include <string.h>
 
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/control/trash.h"
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
-#include "node/request/node.h"
 #include "node/partition/wipe.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static QH_RESULT set_name(const struct request *request, const struct store *store,
@@ -231,7 +232,7 @@ static void run_by_user(struct request *request)
 
 /* ---- the request ---- */
 
-void handle_partition_init(struct request *request)
+static void handle_partition_init(struct request *request)
 {
     Quadhsm__PartitionInit *message = request->message->partition_init;
     const char *detail = NULL;
@@ -257,3 +258,37 @@ void handle_partition_init(struct request *request)
         request_run_on(request, REQUEST_SLOW, check_pin);
     }
 }
+
+static void sentence_partition_init(struct draft *draft)
+{
+    const char *label = draft->message->partition_init->label;
+    const struct directory_partition *partition =
+        directory_partition(draft->directory, draft->message->partition.data);
+
+    SAY(draft, "initialize ");
+    phrase_partition(draft, draft->message->partition.data);
+    SAY(draft, ": destroy each of its keys and other objects");
+    phrase_kept(draft);
+    SAY(draft, "; remove the PINs and users of co and cu");
+    if (partition != NULL && partition->claimable) {
+        SAY(draft, "; give po a first PIN that the asker has chosen");
+    }
+    if (partition != NULL && label[0] != '\0' && strcmp(label, partition->name) != 0) {
+        SAY(draft, "; rename it to ");
+        approval_text_name(draft->text, label);
+    }
+}
+
+static struct judgment judge_partition_init(const struct trial *trial)
+{
+    return judge_is_empty(trial)
+               ? judge_harmless
+               : judge_loss(trial, record_prefix_objects(trial->message->partition.data));
+}
+
+const struct descriptor descriptor_partition_init = {
+    .shape = SHAPE(FIELD(PartitionInit, label, LIMIT_NAME), FIELD(PartitionInit, pin, LIMIT_PIN)),
+    .handle = handle_partition_init,
+    .judge = judge_partition_init,
+    .sentence = {sentence_partition_init, .fields = "pin label"},
+};

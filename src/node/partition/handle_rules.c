@@ -3,13 +3,18 @@
  * officers for that (approval/judge.h). The partition officer lifts the rule that binds the
  * security officer (change/duties.h). */
 #include <stdio.h>
+#include <string.h>
 
-#include "node/admin/handlers.h"
+#include "hsm/rules.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
+#include "node/control/change_list_private.h"
 #include "node/partition/partition_info.h"
 #include "node/change/change.h"
 #include "node/login/role_record.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
+#include "wire/operation.h"
 
 static const char no_partition[] = "there is no such partition any more";
 
@@ -152,11 +157,6 @@ static enum qh_err build_policy(struct request *request, const struct store *sto
     return build(request, store, partition, 0, list, ret_detail);
 }
 
-void handle_partition_policy(struct request *request)
-{
-    change_run(request, build_policy);
-}
-
 /* ---- partition_rules ---- */
 
 static enum qh_err build_rules(struct request *request, const struct store *store,
@@ -185,7 +185,7 @@ static bool only_reads(const Quadhsm__PartitionRules *message)
     return message->rules == NULL;
 }
 
-void handle_partition_rules(struct request *request)
+static void handle_partition_rules(struct request *request)
 {
     const struct directory_partition *partition;
     enum qh_err err;
@@ -201,3 +201,125 @@ void handle_partition_rules(struct request *request)
     view_leave();
     request_answer(request, err, err == QH_ENOTFOUND ? no_partition : NULL);
 }
+
+/* ---- the descriptors ---- */
+
+static const struct judgment loosens = {EFFECT_LEAVE | EFFECT_TRAIL,
+                                        QUADHSM__APPROVAL_KIND__APPROVAL_LOOSEN};
+static const struct judgment takes_control = {EFFECT_CONTROL,
+                                              QUADHSM__APPROVAL_KIND__APPROVAL_OFFICERS};
+
+static bool differs(const struct rule *rule, const struct rules *before, const struct rules *after)
+{
+    return rule_value(rule, before) != rule_value(rule, after) ||
+           (rule->kind == RULE_MECHANISMS &&
+            memcmp(before->mechanisms, after->mechanisms,
+                   before->mechanism_count * sizeof before->mechanisms[0]) != 0);
+}
+
+/* The answer has the partition with its new rules. */
+static void say_new_rules(struct draft *draft, const struct directory_partition *partition)
+{
+    struct rules after = {0};
+
+    if (partition == NULL ||
+        !rules_read(&draft->request->response->partitions->partitions[0]->base, &after)) {
+        phrase_unknown(draft);
+        return;
+    }
+    SAY(draft, "change the rules of ");
+    phrase_partition(draft, partition->id);
+    SAY(draft, ": ");
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (differs(rule, &partition->rules, &after)) {
+            phrase_clause(draft);
+            SAY(draft, "%s from ", rule->option);
+            phrase_rule_value(draft, rule, &partition->rules);
+            SAY(draft, " to ");
+            phrase_rule_value(draft, rule, &after);
+        }
+    }
+    phrase_end_clauses(draft);
+}
+
+static void sentence_partition_rules(struct draft *draft)
+{
+    say_new_rules(draft, directory_partition(draft->directory, draft->message->partition.data));
+}
+
+static void sentence_partition_policy(struct draft *draft)
+{
+    say_new_rules(draft, directory_partition_by_name(draft->directory,
+                                                     draft->message->partition_policy->name));
+}
+
+static bool read_rules(const struct trial *trial, struct bytes key, struct bytes value,
+                       struct rules *ret_rules)
+{
+    ProtobufCMessage *message = NULL;
+    bool understood = record_open(view_keyring(trial->request->node->view), key, value,
+                                  &qhrec__partition__descriptor, &message) == QH_OK &&
+                      rules_read(message, ret_rules);
+
+    wire_message_free(message);
+    return understood;
+}
+
+/* Without a rule that binds the security officer, that officer could take the partition over. */
+static struct judgment judge_loosening(const struct rules *before, const struct rules *after)
+{
+    for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
+        if (rule->binds_so && rule_is_loosened(rule, before, after)) {
+            return takes_control;
+        }
+    }
+    return rules_loosened(before, after) != NULL ? loosens : judge_harmless;
+}
+
+/* Compare the rules in the record that the change writes with those in the store. */
+static struct judgment judge_rules(const struct trial *trial)
+{
+    for (unsigned i = 0; i < trial->list->count; i++) {
+        const struct change_item *item = &trial->list->items[i];
+        struct bytes key = buffer_bytes(item->key);
+        struct rules before = {0}, after = {0};
+        struct store_record old;
+
+        if (item->step == CHANGE_PUT && key.base[0] == 'p' && store_get(trial->store, key, &old) &&
+            read_rules(trial, key, old.value, &before) &&
+            read_rules(trial, key, buffer_bytes(item->value), &after)) {
+            return judge_loosening(&before, &after);
+        }
+    }
+    return trial->worst;
+}
+
+static bool has_revision(const void *message)
+{
+    const Quadhsm__PartitionRules *change = message;
+
+    return change->rules == NULL || change->revision != 0;
+}
+
+static enum qh_err check_rules(const Quadhsm__Request *message, const char **ret_detail)
+{
+    return rules_check(operation_message(message), ret_detail);
+}
+
+const struct descriptor descriptor_partition_policy = {
+    .shape = SHAPE(FIELD(PartitionPolicy, name, LIMIT_NAME), SHAPE_CHECK(check_rules)),
+    .build = build_policy,
+    .judge = judge_rules,
+    .sentence = {sentence_partition_policy, .fields = "name keep_export",
+                 .in_table = phrase_is_rule},
+};
+
+const struct descriptor descriptor_partition_rules = {
+    .shape = SHAPE(SHAPE_RULE(has_revision,
+                              "rules need the revision of the partition that they were made from"),
+                   SHAPE_CHECK(check_rules)),
+    .handle = handle_partition_rules,
+    .judge = judge_rules,
+    .sentence = {sentence_partition_rules, .fields = "rules", .varying = "revision",
+                 .in_table = phrase_is_rule},
+};

@@ -11,14 +11,15 @@ _Static_assert((int)OBJECT_EXPORT_WRAPPED == (int)QUADHSM__EXPORT__EXPORT_WRAPPE
 _Static_assert((int)OBJECT_EXPORT_NEVER == (int)QUADHSM__EXPORT__EXPORT_NEVER, "export");
 _Static_assert((int)OBJECT_EXPORT_CLEAR == (int)QUADHSM__EXPORT__EXPORT_CLEAR, "export");
 
-static Quadhsm__RoleInfo *make_role(const struct directory *directory,
-                                    const struct directory_partition *partition, enum hsm_role role)
+static bool add_role(Quadhsm__PartitionInfo *answer, const struct directory *directory,
+                     const struct directory_partition *partition, enum hsm_role role)
 {
     const struct directory_role *auth = &partition->roles[role];
-    Quadhsm__RoleInfo *info = wire_message_new(&quadhsm__role_info__descriptor);
+    Quadhsm__RoleInfo *info =
+        request_append_message(&answer->roles, &answer->n_roles, &quadhsm__role_info__descriptor);
 
     if (info == NULL) {
-        return NULL;
+        return false;
     }
     info->role = (Quadhsm__Role)role;
     info->ready =
@@ -29,38 +30,18 @@ static Quadhsm__RoleInfo *make_role(const struct directory *directory,
     info->overlap_until_unix_ms = ticket_overlap_lasts(auth->old_until_unix_ms, clock_unix_ms())
                                       ? auth->old_until_unix_ms
                                       : 0;
-    return info;
-}
-
-static QH_RESULT fill_roles(const struct directory *directory,
-                            const struct directory_partition *partition,
-                            Quadhsm__PartitionInfo *info)
-{
-    info->roles = wire_zalloc(HSM_ROLES * sizeof(Quadhsm__RoleInfo *));
-    if (info->roles == NULL) {
-        return QH_ENOMEM;
-    }
-    for (enum hsm_role role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
-        info->roles[info->n_roles] = make_role(directory, partition, role);
-        if (info->roles[info->n_roles] == NULL) {
-            return QH_ENOMEM;
-        }
-        info->n_roles++;
-    }
-    return QH_OK;
+    return true;
 }
 
 Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t room)
 {
     Quadhsm__PartitionInfoList *list =
-        request_result(request->response, QUADHSM__RESPONSE__RESULT_PARTITIONS);
+        request_result_list(request->response, QUADHSM__RESPONSE__RESULT_PARTITIONS, room);
 
-    if (list == NULL) {
-        return NULL;
+    if (list != NULL) {
+        list->partitions_max = view_directory(request->node->view)->partitions_max;
     }
-    list->partitions_max = view_directory(request->node->view)->partitions_max;
-    list->partitions = wire_zalloc((room + 1) * sizeof(Quadhsm__PartitionInfo *));
-    return list->partitions != NULL ? list : NULL;
+    return list;
 }
 
 void partition_info_count(Quadhsm__PartitionInfo *info, const struct view *view,
@@ -91,5 +72,10 @@ QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct view
         !rules_write(&partition->rules, &info->base)) {
         return QH_ENOMEM;
     }
-    return fill_roles(view_directory(view), partition, info);
+    for (enum hsm_role role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
+        if (!add_role(info, view_directory(view), partition, role)) {
+            return QH_ENOMEM;
+        }
+    }
+    return QH_OK;
 }

@@ -52,8 +52,8 @@ struct node {
     bool (*post[REQUEST_PLACES])(struct request *request, enum request_place place);
 
     /* The fields below are set by main before any thread starts. */
-    /* The handler of each operation, by Request.op_case; see dispatch.h. */
-    void (*const *handlers)(struct request *request);
+    /* The descriptor of each operation, by Request.op_case; see descriptor.h. */
+    const struct descriptor *const *descriptors;
     /* Process a new request until it is answered: dispatch_begin(). */
     void (*begin)(struct request *request);
     /* Record the use of a key before its answer is delivered. Returns true if the record delivers

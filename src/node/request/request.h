@@ -132,13 +132,20 @@ QH_RESULT request_reset_response(struct request *request);
 /* Begin an answer: an empty message of the type that @result has in the protocol, put into
  * @response, which owns it. Returns the message, or NULL without memory. */
 void *request_result(Quadhsm__Response *response, Quadhsm__Response__ResultCase result);
+/* The same for a result whose first list gets room for @room items. */
+void *request_result_list(Quadhsm__Response *response, Quadhsm__Response__ResultCase result,
+                          size_t room);
+/* Append a copy of @text, or a new message, to a short list of a message. @list is the address of
+ * the list's field. Without memory these return false and NULL. */
+bool request_append_text(char ***list, size_t *count, const char *text);
+void *request_append_message(void *list, size_t *count, const ProtobufCMessageDescriptor *type);
 /* Make the answer an Output with room for @room bytes. The caller sets their number.
  * Errors: QH_ENOMEM. */
 QH_RESULT request_output(struct request *request, size_t room, Quadhsm__Output **ret_output);
 
-/* Call @fill inside view_enter(), and end the request with its result. @detail is for an error. */
-void request_answer_from_view(struct request *request, enum qh_err (*fill)(struct request *request),
-                              const char *detail);
+/* Call @fill inside view_enter(), and end the request with its result. */
+void request_answer_from_view(struct request *request,
+                              enum qh_err (*fill)(struct request *request));
 
 /* Make request->state of @size zero bytes, in place of any earlier state. NULL without memory. */
 void *request_state_new(struct request *request, size_t size, void (*state_free)(void *state));

@@ -1,90 +1,90 @@
-/* Checks the fields that all requests have, and finds the check of the operation. */
+/* Walks the rows of a shape. */
 #include "node/request/shape.h"
 
 #include <string.h>
 
 #include "base/explain.h"
-#include "crypto/recovery/recovery.h"
-#include "hsm/ticket.h"
-#include "node/request/shape_private.h"
-#include "store/txn.h"
 
-/* The uses of keys come first, because they are the most frequent. */
-static enum qh_err (*const parts[])(const Quadhsm__Request *message, const char **ret_detail) = {
-    shape_check_objects, shape_check_users,   shape_check_access,
-    shape_check_nodes,   shape_check_records, shape_check_credentials};
+_Static_assert(offsetof(ProtobufCBinaryData, len) == 0, "SHAPE_KIND_SIZE reads the first member");
 
-bool shape_text_valid(const char *text)
+static QH_RESULT refuse(const struct shape_limit *limit, const char **ret_detail)
 {
-    return strnlen(text, SHAPE_TEXT_LENGTH_MAX + 1) <= SHAPE_TEXT_LENGTH_MAX;
+    const unsigned *figures = limit->figures;
+
+    if (limit->text != NULL) {
+        /* The formats are constants, and tests/unit/node/request/test_descriptors.c checks them. */
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wformat-nonliteral"
+        *ret_detail =
+            explain_text(limit->text, figures[0], figures[1], figures[2], figures[3], figures[4]);
+#pragma GCC diagnostic pop
+    }
+    return limit->err;
 }
 
-QH_RESULT shape_check_name(const char *name, const char **ret_detail)
+static inline const void *pointer_at(const uint8_t *member)
 {
-    return shape_text_valid(name)
+    const void *pointer;
+
+    memcpy(&pointer, member, sizeof pointer);
+    return pointer;
+}
+
+static inline QH_RESULT check_member(const struct shape_row *row, const uint8_t *member,
+                                     const Quadhsm__Request *request, const char **ret_detail)
+{
+    const struct shape_limit *limit = row->limit;
+    uint32_t number;
+    size_t value;
+
+    if (row->kind == SHAPE_KIND_SIZE) {
+        memcpy(&value, member, sizeof value);
+    } else if (row->kind == SHAPE_KIND_NUMBER) {
+        memcpy(&number, member, sizeof number);
+        value = number;
+    } else if (row->kind == SHAPE_KIND_STRING) {
+        value = strnlen(pointer_at(member), limit->max + 1);
+    } else if (row->kind == SHAPE_KIND_GIVEN) {
+        value = pointer_at(member) != NULL;
+    } else if (row->kind == SHAPE_KIND_RULE) {
+        value = row->rule(member); /* its offset is 0 */
+    } else if (row->kind == SHAPE_KIND_CHECK) {
+        return row->check(request, ret_detail);
+    } else {
+        return shape_check(row->rows, pointer_at(member), request, ret_detail);
+    }
+    return (value >= limit->min && value <= limit->max) || (value == 0 && limit->or_zero)
                ? QH_OK
-               : shape_fail(QH_EINVAL,
-                            explain_text("the name is too long: it has at most %u characters",
-                                         SHAPE_TEXT_LENGTH_MAX),
-                            ret_detail);
+               : refuse(limit, ret_detail);
 }
 
-QH_RESULT shape_check_pin(ProtobufCBinaryData pin)
+static QH_RESULT check_items(const struct shape_row *row, const uint8_t *message,
+                             const Quadhsm__Request *request, const char **ret_detail)
 {
-    return pin.len > PIN_SIZE_MAX ? QH_EPINRANGE : QH_OK;
+    const uint8_t *items = pointer_at(message + row->offset);
+    size_t size = row->kind == SHAPE_KIND_SIZE ? sizeof(ProtobufCBinaryData) : sizeof(void *);
+    enum qh_err err = QH_OK;
+    size_t count;
+
+    memcpy(&count, message + row->count_offset, sizeof count);
+    for (size_t i = 0; i < count && err == QH_OK; i++) {
+        err = check_member(row, items + i * size, request, ret_detail);
+    }
+    return err;
 }
 
-static bool is_reference(ProtobufCBinaryData text)
+QH_RESULT shape_check(const struct shape_row *rows, const void *message,
+                      const Quadhsm__Request *request, const char **ret_detail)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        if (i == REFERENCE_SIZE_MAX || text.data[i] < ' ' || text.data[i] > '~') {
-            return false;
-        }
-    }
-    return true;
-}
+    enum qh_err err = QH_OK;
 
-static QH_RESULT check_header(const Quadhsm__Request *message, const char **ret_detail)
-{
-    if (message->id == 0) {
-        return shape_fail(QH_EINVAL, "a request needs an id above 0", ret_detail);
+    if (rows == NULL || message == NULL) {
+        return QH_OK;
     }
-    if (!shape_id_valid_or_empty(message->request_id, ONCE_ID_SIZE)) {
-        return shape_fail(QH_EINVAL, "a request id has 16 bytes", ret_detail);
+    for (const struct shape_row *row = rows; row->kind != SHAPE_KIND_END && err == QH_OK; row++) {
+        err = row->count_offset == 0
+                  ? check_member(row, (const uint8_t *)message + row->offset, request, ret_detail)
+                  : check_items(row, message, request, ret_detail);
     }
-    if (!shape_id_valid_or_empty(message->partition, PARTITION_ID_SIZE)) {
-        return shape_fail(QH_EINVAL, "a partition's id has 16 bytes", ret_detail);
-    }
-    if (message->ticket.len > TICKET_SIZE_MAX) {
-        return QH_ETICKET;
-    }
-    if (!shape_id_valid_or_empty(message->recovery, RECOVERY_SECRET_SIZE)) {
-        return shape_fail(QH_EINVAL, "a recovery secret has 32 bytes", ret_detail);
-    }
-    if (!is_reference(message->reference)) {
-        return shape_fail(QH_EINVAL,
-                          explain_text("a reference has at most %u characters of printable ASCII",
-                                       REFERENCE_SIZE_MAX),
-                          ret_detail);
-    }
-    if ((unsigned)message->level > QUADHSM__LEVEL__LEVEL_LINEARIZABLE) {
-        return shape_fail(QH_EINVAL, "this level of reading is not known", ret_detail);
-    }
-    return QH_OK;
-}
-
-QH_RESULT shape_check(const Quadhsm__Request *message, const char **ret_detail)
-{
-    enum qh_err err = check_header(message, ret_detail);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
-        err = parts[i](message, ret_detail);
-        if (err != QH_EUNSUPPORTED) {
-            return err;
-        }
-    }
-    return shape_fail(QH_EUNSUPPORTED, "this node does not know the operation", ret_detail);
+    return err;
 }

@@ -6,12 +6,12 @@
 #include "hsm/named.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
+#include "node/approval/phrase.h"
+#include "node/request/descriptor.h"
 #include "node/trash/bring_back.h"
-#include "node/admin/handlers.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
 #include "node/login/role_record.h"
-#include "node/request/node.h"
 #include "wire/frame.h"
 
 struct restoring { /* the state of one restore request; inside view_enter() */
@@ -382,7 +382,111 @@ static enum qh_err build_record_restore(struct request *request, const struct st
     return err;
 }
 
-void handle_record_restore(struct request *request)
+static void handle_record_restore(struct request *request)
 {
     change_run_contended(request, build_record_restore);
 }
+
+/* All records must belong to one partition: p/<partition> or o/<partition>/<object>. The handler
+ * has checked that users belong to the partition before them. */
+static bool is_of_one_partition(const Quadhsm__RecordRestore *restore)
+{
+    const uint8_t *first = restore->n_records > 0 ? restore->records[0]->key.data : NULL;
+
+    for (size_t i = 0; i < restore->n_records; i++) {
+        const uint8_t *key = restore->records[i]->key.data;
+
+        if ((key[0] != 'w' || first[0] != 'p') &&
+            memcmp(key + 2, first + 2, PARTITION_ID_SIZE) != 0) {
+            return false;
+        }
+    }
+    return first != NULL;
+}
+
+static bool has_only_objects(const Quadhsm__RecordRestore *restore)
+{
+    for (size_t i = 0; i < restore->n_records; i++) {
+        if (restore->records[i]->key.data[0] != 'o') {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void say_wanted(struct draft *draft, const Quadhsm__RecordRestore *restore)
+{
+    SAY(draft, "the objects with ");
+    if (restore->label[0] != '\0') {
+        SAY(draft, formats_allow(draft->directory, FEATURE_LIFECYCLE) ? "the label or name "
+                                                                      : "the label ");
+        approval_text_name(draft->text, restore->label);
+    }
+    for (size_t i = 0; i < restore->n_ids; i++) {
+        SAY(draft, i > 0 || restore->label[0] != '\0' ? " or the id " : "the id ");
+        approval_text_hex(draft->text, wire_span(restore->ids[i]));
+    }
+}
+
+/* The sentence is the same for all requests of one restore, although the first one may bring the
+ * partition back. It leaves the records out, because the cluster itself has sealed them. */
+static void sentence_record_restore(struct draft *draft)
+{
+    const Quadhsm__RecordRestore *restore = draft->message->record_restore;
+    bool whole = restore->label[0] == '\0' && restore->n_ids == 0;
+    const uint8_t *id;
+
+    if (!whole && !has_only_objects(restore)) {
+        draft->err = QH_EINVAL;
+        draft->detail = "an approval for keys does not restore their partition or its users: "
+                        "restore the partition without naming a key";
+        return;
+    }
+    if (!is_of_one_partition(restore)) {
+        draft->err = QH_EINVAL;
+        draft->detail =
+            "an approval is for the records of one partition: restore one partition at a time";
+        return;
+    }
+    id = restore->records[0]->key.data + 2;
+    SAY(draft, "restore from any backup of this cluster, where they are missing, ");
+    if (!whole) {
+        say_wanted(draft, restore);
+        SAY(draft, " in ");
+    }
+    if (directory_partition(draft->directory, id) != NULL) {
+        phrase_partition(draft, id);
+    } else {
+        phrase_partition_sealed(draft, id, wire_span(restore->records[0]->value));
+    }
+    if (whole) {
+        SAY(draft, " with the PINs and rules of that time, its users, and all its objects");
+    }
+    SAY(draft, "; a key can lack marks and restrictions that it got after the backup");
+}
+
+#define LIMIT_LIST(max)                                                                            \
+    BETWEEN(0, max, QH_ELIMIT,                                                                     \
+            "one request restores at most %u records, and names at most %u ids", STORE_WRITES_MAX, \
+            SHAPE_FIND_LIMIT_MAX)
+#define LIMIT_RECORD(min, max)                                                         \
+    BETWEEN(min, max, QH_ELIMIT, "a record has at most %u bytes, and its key 1 to %u", \
+            STORE_VALUE_SIZE_MAX, STORE_KEY_SIZE_MAX)
+
+static const struct shape_row record_shape[] = {
+    FIELD(BackupRecord, key, LIMIT_RECORD(1, STORE_KEY_SIZE_MAX)),
+    FIELD(BackupRecord, value, LIMIT_RECORD(0, STORE_VALUE_SIZE_MAX)),
+    {.kind = SHAPE_KIND_END},
+};
+
+const struct descriptor descriptor_record_restore = {
+    .shape = SHAPE(SHAPE_COUNT(RecordRestore, records, LIMIT_LIST(STORE_WRITES_MAX)),
+                   SHAPE_COUNT(RecordRestore, ids, LIMIT_LIST(SHAPE_FIND_LIMIT_MAX)),
+                   SHAPE_EACH_MESSAGE(RecordRestore, records, record_shape),
+                   SHAPE_EACH(RecordRestore, ids,
+                              AT_MOST(ATTRIBUTE_SIZE_MAX, QH_ELIMIT, "an id has at most %u bytes")),
+                   FIELD(RecordRestore, label,
+                         AT_MOST(ATTRIBUTE_SIZE_MAX, QH_ELIMIT, "a label has at most %u bytes"))),
+    .handle = handle_record_restore,
+    .sentence = {sentence_record_restore, .fields = "ids label", .varying = "records"},
+};

@@ -6,13 +6,13 @@
 #include "hsm/named.h"
 #include "hsm/named_return.h"
 #include "node/admin/admin.h"
+#include "node/approval/phrase.h"
+#include "node/request/descriptor.h"
 #include "node/trash/bring_back.h"
-#include "node/admin/handlers.h"
 #include "node/change/room.h"
 #include "node/control/control.h"
 #include "node/control/trash.h"
 #include "node/login/role_record.h"
-#include "node/request/node.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
 #include "wire/kept.h"
@@ -177,20 +177,6 @@ static QH_RESULT fill_list(struct request *request)
         return QH_OK;
     }
     return list_trash(request, &listing);
-}
-
-static void run_list(struct request *request)
-{
-    if (control_keyring(request->node->control) == NULL) {
-        request_answer(request, QH_ELOCKED, NULL);
-    } else {
-        request_answer_from_view(request, fill_list, NULL);
-    }
-}
-
-void handle_trash_list(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run_list);
 }
 
 /* ---- restore ---- */
@@ -457,7 +443,7 @@ static enum qh_err build_restore(struct request *request, const struct store *st
     return err;
 }
 
-void handle_trash_restore(struct request *request)
+static void handle_trash_restore(struct request *request)
 {
     const Quadhsm__KeptRestore *restore = request->message->kept_restore;
 
@@ -470,3 +456,84 @@ void handle_trash_restore(struct request *request)
         change_run_contended(request, build_restore);
     }
 }
+
+/* ---- the descriptors ---- */
+
+/* Something can be in the trash more than once, so the end of its period is a part of its name. */
+static void say_item(struct draft *draft, const Quadhsm__KeptItem *item)
+{
+    const ProtobufCBinaryData *partition = &draft->message->partition;
+    struct record_key key =
+        partition->len > 0
+            ? record_key_destroyed(item->until_unix_s, partition->data, item->id.data)
+            : record_key_deleted(item->until_unix_s, item->id.data);
+    struct store_record record = {.value = {NULL, 0}};
+
+    /* The handler may have stopped before this item. */
+    if (!store_get(draft->store, record_key_bytes(&key), &record)) {
+        draft->err = QH_ENOTFOUND;
+        draft->detail = "it cannot be restored: the period for which it was kept may be over";
+        return;
+    }
+    phrase_clause(draft);
+    if (partition->len > 0) {
+        phrase_sealed(draft, item->id.data, record.value);
+    } else {
+        phrase_partition_sealed(draft, item->id.data, record.value);
+        SAY(draft, " with all its keys and other objects");
+    }
+    SAY(draft, ", kept until ");
+    approval_text_time(draft->text, item->until_unix_s);
+}
+
+static void sentence_kept_restore(struct draft *draft)
+{
+    const Quadhsm__KeptRestore *restore = draft->message->kept_restore;
+
+    SAY(draft, restore->discard ? "purge for good, from the trash" : "restore from the trash");
+    if (draft->message->partition.len > 0) {
+        SAY(draft, " of ");
+        phrase_partition(draft, draft->message->partition.data);
+    }
+    SAY(draft, ": ");
+    if (draft->whole_trash) {
+        SAY(draft, "all objects that were destroyed before this approval was asked for");
+        return;
+    }
+    for (size_t i = 0; i < restore->n_items; i++) {
+        say_item(draft, restore->items[i]);
+    }
+    if (restore->rename[0] != '\0' && !restore->discard && draft->message->partition.len == 0) {
+        SAY(draft, ", under the new name ");
+        approval_text_name(draft->text, restore->rename);
+    }
+}
+
+#define WRONG_COUNT "one partition or 1 to 20 keys are restored at a time"
+
+static enum qh_err check_one_partition(const Quadhsm__Request *message, const char **ret_detail)
+{
+    return message->partition.len > 0 || message->kept_restore->n_items == 1
+               ? QH_OK
+               : shape_fail(QH_EINVAL, WRONG_COUNT, ret_detail);
+}
+
+const struct descriptor descriptor_kept_list = {
+    .shape = SHAPE(FIELD(KeptList, after, AT_MOST(STORE_KEY_SIZE_MAX, QH_EINVAL, NULL))),
+    .rated = true,
+    .read_store = fill_list,
+};
+
+const struct descriptor descriptor_kept_restore = {
+    .shape =
+        SHAPE(SHAPE_COUNT(KeptRestore, items, BETWEEN(1, TRASH_ITEMS_MAX, QH_EINVAL, WRONG_COUNT)),
+              SHAPE_CHECK(check_one_partition),
+              SHAPE_EACH_MESSAGE(
+                  KeptRestore, items,
+                  SHAPE(FIELD(KeptItem, id, EXACTLY(OBJECT_ID_SIZE, "an id has %u bytes")))),
+              FIELD(KeptRestore, rename,
+                    AT_MOST(PARTITION_NAME_LENGTH_MAX, QH_EINVAL,
+                            "a partition's name has 1 to %u bytes"))),
+    .handle = handle_trash_restore,
+    .sentence = {sentence_kept_restore, .fields = "discard rename", .varying = "items"},
+};

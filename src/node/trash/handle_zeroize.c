@@ -11,13 +11,14 @@
 #include "hsm/named_return.h"
 #include "hsm/object.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
+#include "node/approval/judge.h"
+#include "node/approval/phrase.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
 #include "node/control/trash_index.h"
 #include "node/life/zeroize.h"
 #include "node/object/parts.h"
-#include "node/request/node.h"
+#include "node/request/descriptor.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
 
@@ -252,7 +253,7 @@ static enum qh_err build_cluster(struct request *request, const struct store *st
 
 /* ---- the requests ---- */
 
-void handle_zeroize(struct request *request)
+static void handle_zeroize(struct request *request)
 {
     const Quadhsm__Zeroize *zeroize = request->message->zeroize;
     bool in_partition = request->message->partition.len > 0;
@@ -274,7 +275,7 @@ void handle_zeroize(struct request *request)
 }
 
 /* This runs on the control thread. Any caller that can open the control socket is authorized. */
-void handle_node_zeroize(struct request *request)
+static void handle_node_zeroize(struct request *request)
 {
     const struct control *control = request->node->control;
 
@@ -287,3 +288,139 @@ void handle_node_zeroize(struct request *request)
     }
     zeroize_node(request);
 }
+
+/* ---- the descriptors ---- */
+
+struct search {
+    const uint8_t *partition, *object;
+    struct bytes value;
+};
+
+static bool visit_destroyed(void *data, const struct store_record *record)
+{
+    struct search *search = data;
+    struct record_trash trash;
+
+    if (record_key_is_trash(record->key, &trash) && trash.object != NULL &&
+        memcmp(trash.partition, search->partition, PARTITION_ID_SIZE) == 0 &&
+        memcmp(trash.object, search->object, OBJECT_ID_SIZE) == 0) {
+        search->value = record->value;
+    }
+    return search->value.size == 0;
+}
+
+/* The object may be in the trash, or in a restored partition that the view has not loaded yet. */
+static void say_zeroized(struct draft *draft, ProtobufCBinaryData id)
+{
+    struct search search = {.partition = draft->message->partition.data, .object = id.data};
+    struct record_key key = record_key_object(search.partition, id.data);
+    struct record_key prefix = record_prefix("k");
+    struct store_record record;
+
+    if (store_get(draft->store, record_key_bytes(&key), &record)) {
+        search.value = record.value;
+    } else {
+        store_scan(draft->store, record_key_bytes(&prefix), (struct bytes){NULL, 0},
+                   visit_destroyed, &search);
+    }
+    phrase_sealed(draft, id.data, search.value);
+}
+
+static void sentence_zeroize(struct draft *draft)
+{
+    const Quadhsm__Zeroize *zeroize = draft->message->zeroize;
+
+    SAY(draft, "zeroize ");
+    if (draft->message->partition.len > 0) {
+        say_zeroized(draft, zeroize->n_pair > 0 ? zeroize->pair[0] : zeroize->key);
+        if (zeroize->n_pair > 0) {
+            SAY(draft, " and ");
+            say_zeroized(draft, zeroize->pair[1]);
+        }
+        phrase_place(draft);
+    } else if (zeroize->cluster) {
+        SAY(draft, "the whole cluster with all its partitions and keys");
+    } else {
+        phrase_partition(draft, zeroize->key.data);
+        SAY(draft, " with all its keys and other objects");
+    }
+    SAY(draft, ", for good");
+}
+
+/* Zeroizing also takes the records that the object has in the trash. */
+static bool zeroizes_marked(const struct trial *trial, const uint8_t *id)
+{
+    const uint8_t *partition = trial->message->partition.data;
+    struct trash_index trash;
+    struct store_record record;
+    bool marked =
+        trash_index_open(&trash, trial->store, partition) != QH_OK || judge_is_marked(trial, id);
+    size_t position = 0;
+
+    while (!marked && trash_index_next(&trash, id, &position, &record)) {
+        marked = judge_is_sealed_marked(trial, partition, id, record.value);
+    }
+    trash_index_close(&trash);
+    return marked;
+}
+
+static struct judgment judge_zeroize(const struct trial *trial)
+{
+    const Quadhsm__Zeroize *zeroize = trial->message->zeroize;
+    struct judgment verdict;
+
+    if (trial->message->partition.len > 0) {
+        bool marked = zeroize->n_pair > 0 ? zeroizes_marked(trial, zeroize->pair[0].data) ||
+                                                zeroizes_marked(trial, zeroize->pair[1].data)
+                                          : zeroizes_marked(trial, zeroize->key.data);
+
+        return marked ? judge_loses_marked : judge_loses;
+    }
+    if (!zeroize->cluster) {
+        return judge_loss(trial, record_prefix_objects(zeroize->key.data));
+    }
+    verdict = judge_loss(trial, record_prefix("o"));
+    verdict.effects |= EFFECT_TRAIL;
+    return verdict;
+}
+
+static void audit_zeroize(const Quadhsm__Request *message, ProtobufCBinaryData ret_ids[])
+{
+    ret_ids[0] = message->zeroize->key;
+    for (size_t i = 0; i < message->zeroize->n_pair; i++) {
+        ret_ids[i] = message->zeroize->pair[i];
+    }
+}
+
+#define WRONG_PAIR "name two different keys and their partition"
+
+static enum qh_err check_target(const Quadhsm__Request *message, const char **ret_detail)
+{
+    const Quadhsm__Zeroize *zeroize = message->zeroize;
+    bool has_partition = message->partition.len > 0, has_key = zeroize->key.len > 0;
+
+    if (zeroize->n_pair > 0) {
+        return has_partition && !has_key && !zeroize->cluster &&
+                       memcmp(zeroize->pair[0].data, zeroize->pair[1].data, OBJECT_ID_SIZE) != 0
+                   ? QH_OK
+                   : shape_fail(QH_EINVAL, WRONG_PAIR, ret_detail);
+    }
+    if (zeroize->cluster ? has_key || has_partition : !has_key) {
+        *ret_detail = "name a key and its partition, a partition alone, or the cluster";
+        return QH_EINVAL;
+    }
+    return QH_OK;
+}
+
+const struct descriptor descriptor_zeroize = {
+    .shape = SHAPE(
+        SHAPE_COUNT(Zeroize, pair, EMPTY_OR(DESCRIPTOR_OBJECTS_MAX, WRONG_PAIR)),
+        SHAPE_EACH(Zeroize, pair, EXACTLY(OBJECT_ID_SIZE, WRONG_PAIR)), SHAPE_CHECK(check_target),
+        FIELD(Zeroize, key, EMPTY_OR(OBJECT_ID_SIZE, "the id of a key or partition has %u bytes"))),
+    .handle = handle_zeroize,
+    .judge = judge_zeroize,
+    .sentence = {sentence_zeroize, .fields = "key pair cluster"},
+    .audit.objects = audit_zeroize,
+};
+
+const struct descriptor descriptor_node_zeroize = {.handle = handle_node_zeroize};

@@ -6,11 +6,12 @@
 
 #include "base/log.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
 #include "node/member/witness_signature.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
 #include "node/jobs/member_key.h"
+#include "node/request/descriptor.h"
+#include "node/unlock/unlock.h"
 #include "wire/frame.h"
 
 QH_RESULT handle_node_key_hash(const Quadhsm__NodeKey *ask, const uint8_t exporter[32],
@@ -121,7 +122,14 @@ static void run(struct request *request)
     request_answer(request, err, detail);
 }
 
-void handle_node_key(struct request *request)
-{
-    request_run_on(request, REQUEST_CONTROL, run);
-}
+#define LIMIT_COMPLETE(min, max) \
+    BETWEEN(min, max, QH_EINVAL, \
+            "the request for the key is incomplete: use a node of the same version")
+
+const struct descriptor descriptor_node_key = {
+    .shape = SHAPE(FIELD(NodeKey, key_box_pk, LIMIT_COMPLETE(32, 32)),
+                   FIELD(NodeKey, node, LIMIT_COMPLETE(0, NODE_NAME_LENGTH_MAX)),
+                   FIELD(NodeKey, certificate, LIMIT_COMPLETE(1, WIRE_FRAME_SIZE_MAX)),
+                   FIELD(NodeKey, signature, LIMIT_COMPLETE(1, WIRE_FRAME_SIZE_MAX))),
+    .on_control = run,
+};

@@ -3,13 +3,15 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "node/admin/handlers.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
 #include "node/disk/rekey.h"
 #include "node/jobs/member_key.h"
 #include "node/login/login.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
+
+#define FILE_LENGTH_MAX 4000u /* characters; PATH_MAX less room for a suffix */
 
 struct rekey_state {
     struct control *control;
@@ -160,7 +162,7 @@ static QH_RESULT fill_state(const struct request *request, struct rekey_state *s
     return err;
 }
 
-void handle_node_rekey(struct request *request)
+static void handle_node_rekey(struct request *request)
 {
     const char *detail = NULL;
     struct rekey_state *state;
@@ -188,3 +190,22 @@ void handle_node_rekey(struct request *request)
         request_run_on(request, REQUEST_SLOW, seal_anew);
     }
 }
+
+#define WRONG_PATH "a key file needs an absolute path"
+
+static bool is_absolute(const void *message)
+{
+    const Quadhsm__NodeRekey *rekey = message;
+
+    return rekey->file[0] == '\0' || rekey->file[0] == '/';
+}
+
+const struct descriptor descriptor_node_rekey = {
+    .shape = SHAPE(FIELD(NodeRekey, method,
+                         AT_MOST(QUADHSM__UNLOCK_METHOD__UNLOCK_MEMBER, QH_EINVAL,
+                                 "this method is not known")),
+                   SHAPE_RULE(is_absolute, WRONG_PATH),
+                   FIELD(NodeRekey, file, AT_MOST(FILE_LENGTH_MAX, QH_EINVAL, WRONG_PATH)),
+                   FIELD(NodeRekey, passphrase, LIMIT_NEW_PIN)),
+    .handle = handle_node_rekey,
+};

@@ -2,12 +2,12 @@
 #include <stdlib.h>
 
 #include "base/log.h"
-#include "node/admin/handlers.h"
-#include "node/unlock/member_ask.h"
+#include "node/request/descriptor.h"
 #include "node/audit/event.h"
 #include "node/disk/boot.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
+#include "node/unlock/unlock.h"
 
 struct unlock_state {
     struct control *control;
@@ -84,7 +84,7 @@ QH_RESULT handle_node_unlock_check(const struct node *node, const char **ret_det
     return QH_OK;
 }
 
-void handle_node_unlock(struct request *request)
+static void handle_node_unlock(struct request *request)
 {
     struct control *control = request->node->control;
     ProtobufCBinaryData *passphrase = &request->message->node_unlock->passphrase;
@@ -119,3 +119,8 @@ void handle_node_unlock(struct request *request)
     control_begin_booting(control, state);
     request_run_on(request, REQUEST_SLOW, open_with_passphrase);
 }
+
+const struct descriptor descriptor_node_unlock = {
+    .shape = SHAPE(FIELD(NodeUnlock, passphrase, LIMIT_NEW_PIN)),
+    .handle = handle_node_unlock,
+};

@@ -1,10 +1,15 @@
 /* Changes how restarted nodes get the cluster's key: from officers with shares, and from running
  * members. */
 
+#include <inttypes.h>
+
 #include "crypto/recovery/recovery.h"
-#include "node/admin/handlers.h"
+#include "crypto/recovery/shamir.h"
+#include "node/approval/phrase.h"
+#include "node/change/change.h"
 #include "node/control/control.h"
 #include "node/jobs/unlock_shares.h"
+#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 /* The stored policy, which a change edits in place. */
@@ -175,7 +180,7 @@ static void show_policy(struct request *request)
     request_answer(request, err, NULL);
 }
 
-void handle_unlock_policy(struct request *request)
+static void handle_unlock_policy(struct request *request)
 {
     const Quadhsm__UnlockPolicy *message = request->message->unlock_policy;
 
@@ -186,3 +191,82 @@ void handle_unlock_policy(struct request *request)
         request_run_on(request, REQUEST_CONTROL, show_policy);
     }
 }
+
+static void say_shares(struct draft *draft, ProtobufCBinaryData key, uint32_t needed,
+                       uint32_t shares)
+{
+    if (key.len != RECOVERY_PUBLIC_SIZE) {
+        SAY(draft, "none");
+        return;
+    }
+    SAY(draft, "the set ");
+    phrase_key_id(draft, key.data);
+    SAY(draft, " (%" PRIu32 " of %" PRIu32 ")", needed, shares);
+}
+
+static void say_old_shares(struct draft *draft)
+{
+    struct record_key key = record_key_unlock();
+    ProtobufCMessage *message;
+    const Quadhsm__UnlockShares *old;
+    enum qh_err err = record_load(view_keyring(draft->request->node->view), draft->store, &key,
+                                  &quadhsm__unlock_shares__descriptor, &message, NULL);
+
+    if (err != QH_OK) {
+        SAY(draft, "none");
+        draft->err = err == QH_ENOTFOUND ? draft->err : err;
+        return;
+    }
+    old = (const Quadhsm__UnlockShares *)message;
+    say_shares(draft, old->share_key, old->needed, old->shares);
+    wire_message_free(message);
+}
+
+static void sentence_unlock_policy(struct draft *draft)
+{
+    const Quadhsm__UnlockPolicy *policy = draft->message->unlock_policy;
+
+    if (policy->share_key.len > 0 || policy->drop_shares) {
+        phrase_clause(draft);
+        SAY(draft, "change the shares that open the master key from ");
+        say_old_shares(draft);
+        SAY(draft, " to ");
+        say_shares(draft, policy->share_key, policy->needed, policy->shares);
+    }
+    if (policy->members != QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_KEEP) {
+        phrase_clause(draft);
+        SAY(draft, "switch the unlocking of restarted nodes by running members from %s to %s",
+            draft->directory->unlock_by_member ? "on" : "off",
+            policy->members == QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_ALLOW ? "on" : "off");
+    }
+    phrase_end_clauses(draft);
+}
+
+static enum qh_err check_shares(const Quadhsm__Request *message, const char **ret_detail)
+{
+    const Quadhsm__UnlockPolicy *policy = message->unlock_policy;
+
+    if (policy->share_key.len == 0) {
+        return QH_OK;
+    }
+    if (policy->drop_shares) {
+        return shape_fail(QH_EINVAL, "shares are either made or dropped", ret_detail);
+    }
+    if (policy->needed < SHAMIR_NEEDED_MIN || policy->needed > policy->shares ||
+        policy->shares > SHAMIR_SHARES_MAX) {
+        return shape_fail(QH_EINVAL, "2 to 32 shares, of which at least 2 are needed", ret_detail);
+    }
+    return QH_OK;
+}
+
+const struct descriptor descriptor_unlock_policy = {
+    .shape = SHAPE(FIELD(UnlockPolicy, members,
+                         AT_MOST(QUADHSM__UNLOCK_POLICY__MEMBERS__MEMBERS_DENY, QH_EINVAL,
+                                 "this rule for members is not known")),
+                   FIELD(UnlockPolicy, share_key,
+                         EMPTY_OR(RECOVERY_PUBLIC_SIZE, "the public key of shares has %u bytes")),
+                   SHAPE_CHECK(check_shares)),
+    .handle = handle_unlock_policy,
+    .sentence = {sentence_unlock_policy,
+                 .fields = "share_key needed shares drop_shares members replace"},
+};

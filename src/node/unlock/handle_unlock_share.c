@@ -4,11 +4,13 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/admin/handlers.h"
+#include "crypto/recovery/shamir.h"
 #include "node/audit/event.h"
 #include "node/disk/boot.h"
 #include "node/jobs/unlock_shares.h"
 #include "node/life/thread.h"
+#include "node/request/descriptor.h"
+#include "node/unlock/unlock.h"
 #include "wire/frame.h"
 
 struct share_state {
@@ -93,7 +95,7 @@ static void use_key(struct request *request, struct secret *cmk)
     request_run_on(request, REQUEST_SLOW, check_key);
 }
 
-void handle_node_unlock_share(struct request *request)
+static void handle_node_unlock_share(struct request *request)
 {
     const ProtobufCBinaryData *share = &request->message->node_unlock_share->share;
     struct control *control = request->node->control;
@@ -116,3 +118,9 @@ void handle_node_unlock_share(struct request *request)
         use_key(request, cmk);
     }
 }
+
+const struct descriptor descriptor_node_unlock_share = {
+    .shape = SHAPE(FIELD(NodeUnlockShare, share,
+                         AT_MOST(SHAMIR_SHARE_SIZE, QH_EINVAL, "a share has %u bytes"))),
+    .handle = handle_node_unlock_share,
+};

@@ -1,17 +1,14 @@
 /* Asks the members for the cluster's key, on behalf of a locked node. */
-#include "node/unlock/member_ask.h"
-
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/log.h"
 #include "node/admin/admin.h"
-#include "node/admin/handlers.h"
 #include "node/member/member_query.h"
 #include "node/disk/boot.h"
 #include "node/life/thread.h"
+#include "node/unlock/unlock.h"
 #include "wire/frame.h"
 
 struct asking { /* request->state */

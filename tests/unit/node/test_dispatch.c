@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "node/dispatch.h"
 #include "node/login/ticket_judge.h"
+#include "node/request/descriptor.h"
 #include "tests/unit/fixture/node_fixture.h"
 #include "tests/unit/node/dispatch_operations.h"
 #include "wire/operation.h"
@@ -106,13 +107,13 @@ START_TEST(every_operation_of_the_protocol_has_a_row_and_a_shape)
 }
 END_TEST
 
-START_TEST(an_operation_without_a_handler_is_unsupported)
+START_TEST(an_operation_without_a_descriptor_is_unsupported)
 {
-    static const request_handler none[DISPATCH_OPERATIONS];
+    static const struct descriptor *const none[DESCRIPTORS_MAX];
     unsigned ping = index_of(QUADHSM__REQUEST__OP_PING);
 
     ck_assert_int_eq(ask(ping, (struct side){0}), QH_OK);
-    fixture.node.handlers = none;
+    fixture.node.descriptors = none;
     ck_assert_int_eq(ask(ping, (struct side){0}), QH_EUNSUPPORTED);
 }
 END_TEST
@@ -564,7 +565,7 @@ static Suite *make_suite(void)
     TCase *group = add_case(suite, "sides");
 
     tcase_add_test(group, every_operation_of_the_protocol_has_a_row_and_a_shape);
-    tcase_add_test(group, an_operation_without_a_handler_is_unsupported);
+    tcase_add_test(group, an_operation_without_a_descriptor_is_unsupported);
     tcase_add_test(group, the_control_socket_gets_its_own_operations_alone);
     tcase_add_test(group, a_joiner_joins_or_announces_itself_and_nothing_else);
     tcase_add_test(group, a_client_never_gets_what_is_for_the_control_socket_or_joiners);

@@ -6,7 +6,6 @@
 
 #include "base/log.h"
 #include "node/control/trash_index.h"
-#include "node/handlers.h"
 #include "node/view/view_named.h"
 
 #define OP(name, partition, descriptor) \
@@ -45,7 +44,7 @@ static void handle(struct request *request)
         memcpy(request->ticket.partition, fixture_partition(3)->id, PARTITION_ID_SIZE);
         request->ticket.epoch = fixture_partition(3)->roles[request->ticket.role].epoch;
     }
-    handlers[request->message->op_case](request);
+    dispatch_handle(request);
 }
 
 static enum qh_err ask_as(Quadhsm__Request *message, uint8_t client, enum hsm_role role)

@@ -37,7 +37,7 @@ static enum qh_err set_rule(enum hsm_role role, int value, uint32_t objects_max)
         rules->duties_case = QUADHSM__RULES__DUTIES_SO_RESET;
         rules->so_reset = (Quadhsm__SoReset)value;
     }
-    return ask(message, role, handle_partition_rules);
+    return ask(message, role, dispatch_handle);
 }
 
 static enum qh_err set_settings(const struct secret *secret, uint32_t keep_s)
@@ -53,7 +53,7 @@ static enum qh_err set_settings(const struct secret *secret, uint32_t keep_s)
     settings->replace = true;
     settings->keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
     settings->keep_s = keep_s;
-    return ask(message, HSM_ROLE_SO, handle_backup_settings);
+    return ask(message, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err set_user(enum hsm_role by, enum hsm_role role, const char *name, bool change)
@@ -66,7 +66,7 @@ static enum qh_err set_user(enum hsm_role by, enum hsm_role role, const char *na
     message->user_set->role = (Quadhsm__Role)role;
     message->user_set->password = wire_bytes(hsm_text("a password"));
     message->user_set->change = change;
-    return ask(message, by, handle_user_set);
+    return ask(message, by, dispatch_handle);
 }
 
 static enum qh_err remove_officer(const char *name)
@@ -77,7 +77,7 @@ static enum qh_err remove_officer(const char *name)
     message->user_remove = wire_message_new(&quadhsm__user_remove__descriptor);
     message->user_remove->name = wire_string(name);
     message->user_remove->role = QUADHSM__ROLE__ROLE_PO;
-    return ask(message, HSM_ROLE_SO, handle_user_remove);
+    return ask(message, HSM_ROLE_SO, dispatch_handle);
 }
 
 static void delete_partition(void)
@@ -87,7 +87,7 @@ static void delete_partition(void)
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_DELETE;
     message->partition_delete = wire_message_new(&quadhsm__partition_delete__descriptor);
     message->partition_delete->name = wire_string("first");
-    ck_assert_int_eq(ask(message, HSM_ROLE_SO, handle_partition_delete), QH_OK);
+    ck_assert_int_eq(ask(message, HSM_ROLE_SO, dispatch_handle), QH_OK);
 }
 
 static bool take_time(void *data, const struct store_record *record)
@@ -112,7 +112,7 @@ static enum qh_err undelete_partition(bool purge)
     message->kept_restore->items = wire_zalloc(sizeof(Quadhsm__KeptItem *));
     message->kept_restore->items[message->kept_restore->n_items++] = item;
     message->kept_restore->discard = purge;
-    return ask(message, HSM_ROLE_SO, handle_trash_restore);
+    return ask(message, HSM_ROLE_SO, dispatch_handle);
 }
 
 /* ---- old records ---- */
@@ -150,14 +150,14 @@ static enum qh_err restore_records(size_t count)
     }
     message->op_case = QUADHSM__REQUEST__OP_RECORD_RESTORE;
     message->record_restore = restore;
-    return ask(message, HSM_ROLE_SO, handle_record_restore);
+    return ask(message, HSM_ROLE_SO, dispatch_handle);
 }
 
 /* ---- the ways ---- */
 
 static enum qh_err set_pin(void)
 {
-    return ask(fixture_role_init(HSM_ROLE_PO, "another pin"), HSM_ROLE_SO, handle_role_init);
+    return ask(fixture_role_init(HSM_ROLE_PO, "another pin"), HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err add_user(void)

@@ -36,8 +36,7 @@ static Quadhsm__Request *ask(Quadhsm__ClientAccessChange change, const char *cli
 static enum qh_err change(Quadhsm__ClientAccessChange change, const char *client,
                           const char *partition, uint32_t roles)
 {
-    return fixture_ask(ask(change, client, partition, roles), ADMIN, HSM_ROLE_SO,
-                       handle_client_access);
+    return fixture_ask(ask(change, client, partition, roles), ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static const struct directory_client *client(uint8_t fill)
@@ -110,15 +109,21 @@ END_TEST
 
 START_TEST(slots_say_whom_the_user_logs_in_as)
 {
-    ck_assert_int_eq(fixture_ask(fixture_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(
+        fixture_ask(fixture_bare(QUADHSM__REQUEST__OP_SLOTS), USER, HSM_ROLE_NONE, dispatch_handle),
+        QH_OK);
     ck_assert_int_eq(fixture.answer->slots->slots[0]->user_role, QUADHSM__ROLE__ROLE_CO);
     ck_assert_uint_eq(fixture.answer->slots->slots[0]->roles, DIRECTORY_ROLES);
     ck_assert_int_eq(change(GRANT, "user", "first", CU), QH_OK);
-    ck_assert_int_eq(fixture_ask(fixture_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(
+        fixture_ask(fixture_bare(QUADHSM__REQUEST__OP_SLOTS), USER, HSM_ROLE_NONE, dispatch_handle),
+        QH_OK);
     ck_assert_int_eq(fixture.answer->slots->slots[0]->user_role, QUADHSM__ROLE__ROLE_CU);
     ck_assert_uint_eq(fixture.answer->slots->slots[0]->roles, CU);
     ck_assert_int_eq(change(GRANT, "user", "first", CO), QH_OK);
-    ck_assert_int_eq(fixture_ask(fixture_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(
+        fixture_ask(fixture_bare(QUADHSM__REQUEST__OP_SLOTS), USER, HSM_ROLE_NONE, dispatch_handle),
+        QH_OK);
     ck_assert_int_eq(fixture.answer->slots->slots[0]->user_role, QUADHSM__ROLE__ROLE_CO);
 }
 END_TEST
@@ -137,7 +142,9 @@ START_TEST(a_client_that_is_denied_its_last_partition_has_none)
     /* A build that does not know roles reads only the list of partitions. */
     ck_assert_uint_eq(client(USER)->partition_count, 1);
     ck_assert_int_eq(memcmp(client(USER)->partitions[0], access_nowhere, PARTITION_ID_SIZE), 0);
-    ck_assert_int_eq(fixture_ask(fixture_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(
+        fixture_ask(fixture_bare(QUADHSM__REQUEST__OP_SLOTS), USER, HSM_ROLE_NONE, dispatch_handle),
+        QH_OK);
     ck_assert_uint_eq(fixture.answer->slots->n_slots, 0);
     ck_assert_int_eq(change(GRANT, "user", "first", CO), QH_OK);
     ck_assert_uint_eq(roles(USER, 3), CO);
@@ -151,7 +158,7 @@ START_TEST(looking_changes_nothing)
     uint64_t revision = store_revision(fixture.store);
 
     message->client_access->look = true;
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_client_access), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert_uint_eq(fixture.answer->clients->clients[0]->n_partitions, 1);
     ck_assert_uint_eq(fixture.answer->clients->clients[1]->roles[0], 1);
     ck_assert_uint_eq(roles(USER, 3), DIRECTORY_ROLES);

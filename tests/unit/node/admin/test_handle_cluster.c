@@ -78,7 +78,7 @@ static enum qh_err ask_remove(const char *name)
     message->node_remove = wire_zalloc(sizeof *message->node_remove);
     quadhsm__node_remove__init(message->node_remove);
     message->node_remove->node = wire_string(name);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_node_remove);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err ask_replace(const char *name)
@@ -89,7 +89,7 @@ static enum qh_err ask_replace(const char *name)
     message->node_replace = wire_zalloc(sizeof *message->node_replace);
     quadhsm__node_replace__init(message->node_replace);
     message->node_replace->node = wire_string(name);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_node_replace);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err ask_drain(const char *name, bool undo)
@@ -101,7 +101,7 @@ static enum qh_err ask_drain(const char *name, bool undo)
     quadhsm__node_drain__init(message->node_drain);
     message->node_drain->node = wire_string(name);
     message->node_drain->undo = undo;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_node_drain);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err ask_transfer(const char *name)
@@ -112,7 +112,7 @@ static enum qh_err ask_transfer(const char *name)
     message->leader_transfer = wire_zalloc(sizeof *message->leader_transfer);
     quadhsm__leader_transfer__init(message->leader_transfer);
     message->leader_transfer->node = wire_string(name);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_leader_transfer);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 START_TEST(a_removed_node_leaves_its_name_and_never_its_raft_id)

@@ -94,7 +94,7 @@ static enum qh_err ask(Quadhsm__Request *message, const uint8_t *id)
     if (id != NULL) {
         memcpy(message->request_id.data, id, ONCE_ID_SIZE);
     }
-    return fixture_ask(message, 0, HSM_ROLE_NONE, handle_join);
+    return fixture_ask(message, 0, HSM_ROLE_NONE, dispatch_handle);
 }
 
 START_TEST(who_knows_the_token_becomes_a_node_once)
@@ -290,7 +290,7 @@ START_TEST(the_request_id_of_another_request_gives_nothing)
 
     memcpy(message->request_id.data, id, ONCE_ID_SIZE);
     fixture.origin = REQUEST_FROM_CLIENT;
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     fixture.origin = REQUEST_FROM_JOINER;
     ck_assert_int_eq(secret_new(JOIN_TOKEN_SECRET_SIZE, &guess), QH_OK);
     ck_assert_int_eq(ask(join_message(guess, "eu-1"), id), QH_EPERM);
@@ -349,7 +349,7 @@ static Quadhsm__Request *proved(Quadhsm__Request *message)
 
 static enum qh_err announce(Quadhsm__Request *message)
 {
-    return fixture_ask(message, 0, HSM_ROLE_NONE, handle_announce);
+    return fixture_ask(message, 0, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static const struct directory_node *joined(void)

@@ -9,7 +9,7 @@ static enum qh_err create_partition(const char *name)
     message->partition_create = wire_zalloc(sizeof *message->partition_create);
     quadhsm__partition_create__init(message->partition_create);
     message->partition_create->name = wire_string(name);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static unsigned partition_count(void)
@@ -25,7 +25,7 @@ static enum qh_err limit_partitions(uint32_t partitions_max)
     message->cluster_limits = wire_zalloc(sizeof *message->cluster_limits);
     quadhsm__cluster_limits__init(message->cluster_limits);
     message->cluster_limits->partitions_max = partitions_max;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_cluster_limits);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 START_TEST(the_limit_of_partitions_is_raised_up_to_the_highest_one)

@@ -20,7 +20,7 @@ static Quadhsm__Request *partition_message(const char *name)
 
 static enum qh_err create_partition(const char *name)
 {
-    return fixture_ask(partition_message(name), ADMIN, HSM_ROLE_SO, handle_partition_create);
+    return fixture_ask(partition_message(name), ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err set_policy(const char *name, Quadhsm__Export export)
@@ -32,7 +32,7 @@ static enum qh_err set_policy(const char *name, Quadhsm__Export export)
     quadhsm__partition_policy__init(message->partition_policy);
     message->partition_policy->name = wire_string(name);
     message->partition_policy->export = export;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err delete_partition(const char *name, bool force)
@@ -44,7 +44,7 @@ static enum qh_err delete_partition(const char *name, bool force)
     quadhsm__partition_delete__init(message->partition_delete);
     message->partition_delete->name = wire_string(name);
     message->partition_delete->force = force;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err list_partitions(const char *name)
@@ -55,7 +55,7 @@ static enum qh_err list_partitions(const char *name)
     message->partition_list = wire_zalloc(sizeof *message->partition_list);
     quadhsm__partition_list__init(message->partition_list);
     message->partition_list->name = wire_string(name);
-    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_partition_list);
+    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static enum qh_err enroll_client(const char *name, const char *partition, bool admin)
@@ -79,7 +79,7 @@ static enum qh_err enroll_client(const char *name, const char *partition, bool a
     }
     secret_free(key);
     buffer_free(&csr);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_client_enroll);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err revoke_client(const char *name)
@@ -90,7 +90,7 @@ static enum qh_err revoke_client(const char *name)
     message->client_revoke = wire_zalloc(sizeof *message->client_revoke);
     quadhsm__client_revoke__init(message->client_revoke);
     message->client_revoke->name = wire_string(name);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_client_revoke);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static Quadhsm__Request *token_message(bool witness, uint32_t lifetime_s)
@@ -107,7 +107,7 @@ static Quadhsm__Request *token_message(bool witness, uint32_t lifetime_s)
 
 static enum qh_err make_token(bool witness, uint32_t lifetime_s)
 {
-    return fixture_ask(token_message(witness, lifetime_s), ADMIN, HSM_ROLE_SO, handle_token_create);
+    return fixture_ask(token_message(witness, lifetime_s), ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static void put_object(uint8_t fill)
@@ -205,7 +205,7 @@ START_TEST(a_second_copy_is_answered_when_the_node_stops)
         Quadhsm__Request *message = partition_message("apps");
 
         memcpy(message->request_id.data, id, sizeof id);
-        fixture_begin(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
+        fixture_begin(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
     }
     job_tick_all(&fixture.control, clock_monotonic_ms());
     ck_assert_uint_eq(fixture.answered, before);
@@ -227,7 +227,7 @@ static unsigned worked;
 static void work(struct request *request)
 {
     worked++;
-    handle_partition_create(request);
+    dispatch_handle(request);
 }
 
 static void precheck(struct request *request)
@@ -381,7 +381,7 @@ static enum qh_err limit_staleness(const char *name, uint32_t max_staleness_s)
     policy->keep_export = true;
     policy->staleness_case = QUADHSM__PARTITION_POLICY__STALENESS_MAX_STALENESS_S;
     policy->max_staleness_s = max_staleness_s;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 START_TEST(a_limit_is_set_and_taken_away_and_changes_nothing_else)
@@ -414,7 +414,7 @@ static enum qh_err allow_legacy(const char *name, bool legacy)
     policy->keep_export = true;
     policy->weak_case = QUADHSM__PARTITION_POLICY__WEAK_LEGACY;
     policy->legacy = legacy;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 START_TEST(old_keys_are_allowed_and_not_any_more)
@@ -451,7 +451,7 @@ START_TEST(a_new_partition_may_have_a_limit)
     Quadhsm__Request *message = partition_message("apps");
 
     message->partition_create->max_staleness_s = 60;
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert_uint_eq(fixture.answer->partitions->partitions[0]->max_staleness_s, 60);
     ck_assert_uint_eq(directory_partition_by_name(view_directory(fixture.node.view), "apps")
                           ->rules.max_staleness_s,
@@ -512,7 +512,7 @@ START_TEST(a_new_partition_may_have_a_policy_and_wait_to_be_claimed)
     message->partition_create->claimable = true;
     message->partition_create->export = QUADHSM__EXPORT__EXPORT_CLEAR;
     message->partition_create->legacy = true;
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert(fixture.answer->partitions->partitions[0]->claimable);
     made = directory_partition_by_name(view_directory(fixture.node.view), "apps");
     ck_assert(made->claimable);
@@ -556,7 +556,7 @@ START_TEST(what_cannot_be_enrolled_is_told)
     quadhsm__client_enroll__init(message->client_enroll);
     message->client_enroll->name = wire_string("web");
     message->client_enroll->csr = wire_bytes(hsm_text("no request"));
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_client_enroll), QH_EMALFORMED);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_EMALFORMED);
     ck_assert_str_ne(fixture.answer->detail, "");
     ck_assert_uint_eq(count("a/"), 2);
 }
@@ -575,7 +575,8 @@ END_TEST
 
 START_TEST(clients_are_listed)
 {
-    ck_assert_int_eq(fixture_ask(fixture_message(0), ADMIN, HSM_ROLE_NONE, handle_client_list),
+    ck_assert_int_eq(fixture_ask(fixture_bare(QUADHSM__REQUEST__OP_CLIENT_LIST), ADMIN,
+                                 HSM_ROLE_NONE, dispatch_handle),
                      QH_OK);
     ck_assert_uint_eq(fixture.answer->clients->n_clients, 2);
     for (unsigned i = 0; i < 2; i++) {
@@ -687,7 +688,7 @@ static void ask_for_token(uint8_t client, const uint8_t id[ONCE_ID_SIZE], char r
     Quadhsm__Request *message = token_message(false, 0);
 
     memcpy(message->request_id.data, id, ONCE_ID_SIZE);
-    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_SO, handle_token_create), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_TOKEN);
     (void)snprintf(ret_text, 1024, "%s", fixture.answer->token->text);
 }
@@ -731,13 +732,13 @@ START_TEST(an_answer_is_kept_for_the_same_operation_and_partition)
     ask_for_token(ADMIN, id, text);
     message = fixture_role_init(HSM_ROLE_PO, "1234");
     memcpy(message->request_id.data, id, ONCE_ID_SIZE);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT__NOT_SET);
     ck_assert_uint_eq(fixture_partition(3)->roles[HSM_ROLE_PO].epoch, 1);
     message = fixture_role_init(HSM_ROLE_PO, "1234");
     memcpy(message->request_id.data, id, ONCE_ID_SIZE);
     memset(message->partition.data, 5, PARTITION_ID_SIZE);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_role_init), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert_uint_eq(fixture_partition(5)->roles[HSM_ROLE_PO].epoch, 1);
 }
 END_TEST

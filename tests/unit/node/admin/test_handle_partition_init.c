@@ -21,7 +21,7 @@ static Quadhsm__Request *init_message(const char *pin, const char *label)
 
 static enum qh_err init_as(uint8_t client, const char *pin, const char *label)
 {
-    return fixture_ask(init_message(pin, label), client, HSM_ROLE_NONE, handle_partition_init);
+    return fixture_ask(init_message(pin, label), client, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static enum qh_err init(const char *pin, const char *label)
@@ -35,7 +35,7 @@ static enum qh_err init_again(uint8_t number, const char *pin)
     Quadhsm__Request *message = init_message(pin, "");
 
     memset(message->request_id.data, number, message->request_id.len);
-    return fixture_ask(message, USER, HSM_ROLE_NONE, handle_partition_init);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static void put_object(unsigned number, bool destroyable)
@@ -238,11 +238,11 @@ START_TEST(what_was_cut_short_can_be_finished_and_is_not_used_before)
     ck_assert_uint_eq(objects(), 150);
     ck_assert_uint_eq(marker_size(), 16);
     ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co's pin"), QH_ENOPIN);
-    ck_assert_int_eq(fixture_ask(fixture_role_init(HSM_ROLE_CO, "new pin"), ADMIN, HSM_ROLE_PO,
-                                 handle_role_init),
-                     QH_EREFUSED);
+    ck_assert_int_eq(
+        fixture_ask(fixture_role_init(HSM_ROLE_CO, "new pin"), ADMIN, HSM_ROLE_PO, dispatch_handle),
+        QH_EREFUSED);
     ck_assert_int_eq(fixture_ask(fixture_role_init(HSM_ROLE_PO, "po's new"), ADMIN, HSM_ROLE_SO,
-                                 handle_role_init),
+                                 dispatch_handle),
                      QH_OK);
     ck_assert_int_eq(init("po's new", ""), QH_OK);
     ck_assert_uint_eq(objects(), 0);

@@ -72,7 +72,7 @@ static uint8_t presented[FINGERPRINT_SIZE]; /* the certificate of the connection
 static void renew_as(struct request *request)
 {
     memcpy(request->fingerprint, presented, sizeof presented);
-    handle_client_renew(request);
+    dispatch_handle(request);
 }
 
 static enum qh_err ask_renew(const struct buffer *request)
@@ -168,7 +168,7 @@ static enum qh_err ask_reissue(const char *name, const char *password)
     message->op_case = QUADHSM__REQUEST__OP_CLIENT_REISSUE;
     message->client_reissue = reissue;
     fixture.origin = REQUEST_FROM_CONTROL;
-    err = fixture_ask(message, 0, HSM_ROLE_NONE, handle_client_reissue);
+    err = fixture_ask(message, 0, HSM_ROLE_NONE, dispatch_handle);
     fixture.origin = REQUEST_FROM_CLIENT;
     return err;
 }
@@ -395,7 +395,7 @@ static enum qh_err ask_node_renew(uint64_t raft_id, bool damage)
     message->op_case = QUADHSM__REQUEST__OP_NODE_RENEW;
     message->node_renew = renew;
     fixture.origin = REQUEST_FROM_JOINER;
-    err = fixture_ask(message, 0, HSM_ROLE_NONE, handle_node_renew);
+    err = fixture_ask(message, 0, HSM_ROLE_NONE, dispatch_handle);
     fixture.origin = REQUEST_FROM_CLIENT;
     if (err == QH_OK) {
         ck_assert(pki_cert_fits(issued(), buffer_bytes(request)));

@@ -1,6 +1,6 @@
 /* Tests changes of a partition's rules: which roles may make them, and which changes need
  * approval. */
-#include "node/request/shape.h"
+#include "node/descriptors.h"
 #include "tests/unit/fixture/admin_fixture.h"
 #include "wire/effect.h"
 
@@ -48,7 +48,7 @@ static Quadhsm__Request *rules_message_of(const struct rules *rules)
 static enum qh_err set_rules(enum hsm_role role, const struct rules *rules)
 {
     return fixture_ask(rules_message_of(rules), role == HSM_ROLE_SO ? ADMIN : USER, role,
-                       handle_partition_rules);
+                       dispatch_handle);
 }
 
 static const struct rules strict = {.fips = true, .objects_max = 10};
@@ -75,8 +75,7 @@ START_TEST(rules_made_from_an_old_state_are_refused)
     Quadhsm__Request *message = rules_message_of(&strict);
 
     ck_assert_int_eq(set_rules(HSM_ROLE_SO, &stricter), QH_OK);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_rules),
-                     QH_ECONFLICT);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_ECONFLICT);
     ck_assert(has_nested_rules(&stricter));
 }
 END_TEST
@@ -122,7 +121,7 @@ static enum qh_err set_policy(Quadhsm__Export export)
     quadhsm__partition_policy__init(message->partition_policy);
     message->partition_policy->name = wire_string("first");
     message->partition_policy->export = export;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err ask_guarded_policy(Quadhsm__Export export)
@@ -151,7 +150,7 @@ static enum qh_err set_export(Quadhsm__Leaving export)
 
     message->partition_rules->leaving_case = QUADHSM__PARTITION_RULES__LEAVING_EXPORT;
     message->partition_rules->export = export;
-    return fixture_ask(message, USER, HSM_ROLE_PO, handle_partition_rules);
+    return fixture_ask(message, USER, HSM_ROLE_PO, dispatch_handle);
 }
 
 START_TEST(export_is_tightened_with_the_rules)
@@ -176,7 +175,7 @@ END_TEST
 static enum qh_err shape_of(Quadhsm__Request *message)
 {
     const char *detail = NULL;
-    enum qh_err err = shape_check(message, &detail);
+    enum qh_err err = descriptor_check(descriptors, message, &detail);
 
     ck_assert((err == QH_OK) == (detail == NULL));
     wire_message_free(&message->base);

@@ -35,7 +35,7 @@ static enum qh_err set_up(const uint8_t *key, bool replace, uint32_t keep_s)
         settings->keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
         settings->keep_s = keep_s;
     }
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_backup_settings);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err delete_partition(const char *name)
@@ -47,7 +47,7 @@ static enum qh_err delete_partition(const char *name)
     quadhsm__partition_delete__init(message->partition_delete);
     message->partition_delete->name = wire_string(name);
     message->partition_delete->force = true;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static const Quadhsm__KeptInfoList *list_kept(uint8_t client)
@@ -57,7 +57,7 @@ static const Quadhsm__KeptInfoList *list_kept(uint8_t client)
     message->op_case = QUADHSM__REQUEST__OP_KEPT_LIST;
     message->kept_list = wire_zalloc(sizeof *message->kept_list);
     quadhsm__kept_list__init(message->kept_list);
-    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_NONE, handle_trash_list), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     return fixture.answer->kept;
 }
 
@@ -101,7 +101,7 @@ static enum qh_err restore(uint8_t partition, const char *rename, bool discard)
     restore->n_items = 1;
     restore->rename = wire_string(rename);
     restore->discard = discard;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_trash_restore);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 /* ---- the cluster ---- */
@@ -182,7 +182,7 @@ static bool is_shown_as_returning(void)
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_LIST;
     message->partition_list = wire_message_new(&quadhsm__partition_list__descriptor);
     message->partition_list->name = wire_string("first");
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_partition_list), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     return fixture.answer->partitions->partitions[0]->returning;
 }
 
@@ -274,7 +274,7 @@ static enum qh_err read_page(uint8_t backup, uint32_t page, uint8_t client)
     quadhsm__backup_read__init(message->backup_read);
     message->backup_read->backup = wire_bytes((struct bytes){id, sizeof id});
     message->backup_read->page = page;
-    err = fixture_ask(message, client, HSM_ROLE_NONE, handle_backup_read);
+    err = fixture_ask(message, client, HSM_ROLE_NONE, dispatch_handle);
     if (err == QH_OK) {
         ck_assert_uint_le(file_size + fixture.answer->backup->data.len, FILE_ROOM);
         memcpy(file + file_size, fixture.answer->backup->data.data,
@@ -403,7 +403,7 @@ static enum qh_err put_all_back(const struct record_key *keys, const struct byte
     }
     message->op_case = QUADHSM__REQUEST__OP_RECORD_RESTORE;
     message->record_restore = restore;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_record_restore);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err put_back(const struct record_key *key, struct bytes value)
@@ -615,7 +615,7 @@ static enum qh_err bring_back(bool from_trash)
         message->kept_restore = wire_message_new(&quadhsm__kept_restore__descriptor);
         message->kept_restore->items = wire_zalloc(sizeof(Quadhsm__KeptItem *));
         message->kept_restore->items[message->kept_restore->n_items++] = item;
-        err = fixture_ask(message, USER, HSM_ROLE_PO, handle_trash_restore);
+        err = fixture_ask(message, USER, HSM_ROLE_PO, dispatch_handle);
     } else {
         err = put_back(&key, buffer_bytes(value));
     }

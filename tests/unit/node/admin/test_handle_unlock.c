@@ -8,6 +8,7 @@
 #include "node/member/witness_signature.h"
 #include "node/jobs/member_key.h"
 #include "node/jobs/unlock_shares.h"
+#include "node/unlock/unlock.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
 #define RAFT_ID 7u
@@ -122,7 +123,7 @@ static Quadhsm__Request *begin_policy(void)
 
 static enum qh_err ask_policy(Quadhsm__Request *message)
 {
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_unlock_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err give_shares(bool replace)
@@ -302,7 +303,7 @@ static enum qh_err ask_key(uint64_t raft_id, const struct secret *sign_with)
     message->op_case = QUADHSM__REQUEST__OP_NODE_KEY;
     message->node_key = ask;
     fixture.origin = REQUEST_FROM_JOINER;
-    err = fixture_ask(message, 0, HSM_ROLE_NONE, handle_node_key);
+    err = fixture_ask(message, 0, HSM_ROLE_NONE, dispatch_handle);
     fixture.origin = REQUEST_FROM_CLIENT;
     ck_assert_int_eq(fixture.answer->result_case == QUADHSM__RESPONSE__RESULT_JOIN &&
                          fixture.answer->join->sealed_cmk.len > 0,

@@ -124,7 +124,7 @@ static Quadhsm__Request *make_zeroize(uint8_t partition, uint8_t key, bool clust
 
 static enum qh_err zeroize_key(uint8_t key, enum hsm_role role)
 {
-    return fixture_ask(make_zeroize(3, key, false), ADMIN, role, handle_zeroize);
+    return fixture_ask(make_zeroize(3, key, false), ADMIN, role, dispatch_handle);
 }
 
 START_TEST(a_key_goes_with_its_copy_in_the_trash)
@@ -169,11 +169,11 @@ START_TEST(keys_are_for_the_partitions_roles_and_the_rest_for_the_officer)
 {
     put_object(7, data_object, 4, false);
     ck_assert_int_eq(zeroize_key(7, HSM_ROLE_SO), QH_EPERM);
-    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_PO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_PO, dispatch_handle),
                      QH_EPERM);
-    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), USER, HSM_ROLE_SO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), USER, HSM_ROLE_SO, dispatch_handle),
                      QH_EPERM);
-    ck_assert_int_eq(fixture_ask(make_zeroize(0, 0, true), ADMIN, HSM_ROLE_CO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 0, true), ADMIN, HSM_ROLE_CO, dispatch_handle),
                      QH_EPERM);
     ck_assert_uint_eq(count_prefix("o"), 1);
     ck_assert_uint_eq(count_prefix("p"), 2);
@@ -183,13 +183,13 @@ END_TEST
 
 START_TEST(a_partition_goes_and_bypasses_the_trash)
 {
-    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, dispatch_handle),
                      QH_OK);
     ck_assert_ptr_null(fixture_partition(3));
     ck_assert_ptr_nonnull(fixture_partition(5));
     ck_assert_uint_eq(count_prefix("d"), 0);
     ck_assert(has_record(replica_compact_key()));
-    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 3, false), ADMIN, HSM_ROLE_SO, dispatch_handle),
                      QH_ENOTFOUND);
 }
 END_TEST
@@ -198,7 +198,7 @@ START_TEST(the_clusters_order_is_signed)
 {
     struct store_record record;
 
-    ck_assert_int_eq(fixture_ask(make_zeroize(0, 0, true), ADMIN, HSM_ROLE_SO, handle_zeroize),
+    ck_assert_int_eq(fixture_ask(make_zeroize(0, 0, true), ADMIN, HSM_ROLE_SO, dispatch_handle),
                      QH_OK);
     ck_assert(store_get(fixture.store, zeroize_order_key(), &record));
     ck_assert_uint_eq(record.value.size, sizeof order);
@@ -226,7 +226,7 @@ START_TEST(a_node_wants_to_be_sure)
         message->node_zeroize = wire_zalloc(sizeof *message->node_zeroize);
         quadhsm__node_zeroize__init(message->node_zeroize);
         message->node_zeroize->confirmed = confirmed != 0;
-        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_node_zeroize),
+        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle),
                          confirmed ? QH_OK : QH_EREFUSED);
         ck_assert_uint_eq(ended, confirmed);
     }

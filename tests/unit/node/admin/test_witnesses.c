@@ -73,7 +73,7 @@ static enum qh_err ask_remove(const char *name)
     message->op_case = QUADHSM__REQUEST__OP_NODE_REMOVE;
     message->node_remove = wire_message_new(&quadhsm__node_remove__descriptor);
     message->node_remove->node = wire_string(name);
-    return ask(message, handle_node_remove);
+    return ask(message, dispatch_handle);
 }
 
 static enum qh_err ask_replace(const char *name)
@@ -84,7 +84,7 @@ static enum qh_err ask_replace(const char *name)
     message->op_case = QUADHSM__REQUEST__OP_NODE_REPLACE;
     message->node_replace = wire_message_new(&quadhsm__node_replace__descriptor);
     message->node_replace->node = wire_string(name);
-    return ask(message, handle_node_replace);
+    return ask(message, dispatch_handle);
 }
 
 static enum qh_err ask_token(bool witness)
@@ -94,7 +94,7 @@ static enum qh_err ask_token(bool witness)
     message->op_case = QUADHSM__REQUEST__OP_TOKEN_CREATE;
     message->token_create = wire_message_new(&quadhsm__token_create__descriptor);
     message->token_create->witness = witness;
-    return ask(message, handle_token_create);
+    return ask(message, dispatch_handle);
 }
 
 static bool are_majority(void)

@@ -12,7 +12,6 @@
 #include "crypto/pki/pki.h"
 #include "node/approval/judge.h"
 #include "node/approval/record.h"
-#include "node/handlers.h"
 
 struct asking asking;
 
@@ -333,7 +332,7 @@ static void handle(struct request *request)
     if (credential != NULL) {
         request->ticket.epoch = credential->epoch;
     }
-    handlers[request->message->op_case](request);
+    dispatch_handle(request);
 }
 
 enum qh_err asking_send(Quadhsm__Request *message)
@@ -443,5 +442,5 @@ void asking_sign(void)
     message->approval_sign->id = wire_bytes(wire_span(approval->id));
     message->approval_sign->signature = wire_bytes((struct bytes){signature, size});
     wire_message_free(&approval->base);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_approval_sign), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_OK);
 }

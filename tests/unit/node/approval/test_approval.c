@@ -11,7 +11,6 @@
 #include "node/approval/expire.h"
 #include "node/approval/gate.h"
 #include "node/approval/record.h"
-#include "node/object/handlers.h"
 #include "node/view/keycache.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
@@ -107,7 +106,7 @@ static enum qh_err set_policy(unsigned needed, unsigned kinds, bool all)
     policy->needed = needed;
     policy->kinds = kinds;
     policy->all = all;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_approval_policy);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static Quadhsm__Request *delete_message(const char *name, bool force)
@@ -123,7 +122,7 @@ static Quadhsm__Request *delete_message(const char *name, bool force)
 }
 
 static enum qh_err delete (const char *name, bool force) {
-    return fixture_ask(delete_message(name, force), ADMIN, HSM_ROLE_SO, handle_partition_delete);
+    return fixture_ask(delete_message(name, force), ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static const Quadhsm__ApprovalInfoList *list(void)
@@ -133,7 +132,7 @@ static const Quadhsm__ApprovalInfoList *list(void)
     message->op_case = QUADHSM__REQUEST__OP_APPROVAL_LIST;
     message->approval_list = wire_zalloc(sizeof *message->approval_list);
     quadhsm__approval_list__init(message->approval_list);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_approval_list), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     return fixture.answer->approvals;
 }
 
@@ -157,7 +156,7 @@ static enum qh_err answer(unsigned number, unsigned key, bool refuse)
     sign->officer = wire_string(names[number]);
     sign->signature = wire_bytes((struct bytes){signature, size});
     sign->refuse = refuse;
-    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_approval_sign);
+    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static enum qh_err sign(unsigned number)
@@ -175,7 +174,7 @@ static enum qh_err cancel(enum hsm_role role)
     quadhsm__approval_sign__init(message->approval_sign);
     message->approval_sign->id = wire_bytes((struct bytes){info->id.data, info->id.len});
     message->approval_sign->cancel = true;
-    return fixture_ask(message, ADMIN, role, handle_approval_sign);
+    return fixture_ask(message, ADMIN, role, dispatch_handle);
 }
 
 /* The newest event of @operation. Owns: wire_message_free(). */
@@ -506,7 +505,7 @@ static Quadhsm__Request *use_message(uint8_t data)
 
 static enum qh_err use_key(void)
 {
-    return fixture_ask(use_message(1), USER, HSM_ROLE_CO, handle_use);
+    return fixture_ask(use_message(1), USER, HSM_ROLE_CO, dispatch_handle);
 }
 
 static enum qh_err ask_for(unsigned uses, unsigned within_s)
@@ -519,7 +518,7 @@ static enum qh_err ask_for(unsigned uses, unsigned within_s)
     message->approval_ask->key = wire_bytes((struct bytes){key_id, sizeof key_id});
     message->approval_ask->uses = uses;
     message->approval_ask->within_s = within_s;
-    return fixture_ask(message, USER, HSM_ROLE_CO, handle_approval_ask);
+    return fixture_ask(message, USER, HSM_ROLE_CO, dispatch_handle);
 }
 
 START_TEST(usage_are_taken_away_one_by_one)
@@ -567,17 +566,17 @@ START_TEST(a_request_that_comes_again_takes_nothing_more)
     for (unsigned i = 0; i < 5; i++) {
         message = use_message(1);
         memcpy(message->request_id.data, id, sizeof id);
-        ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_OK);
+        ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, dispatch_handle), QH_OK);
         ck_assert_uint_eq(fixture.answer->output->data.len, 16);
     }
     ck_assert_uint_eq(list()->approvals[0]->uses_left, 1);
     /* The same request id does not approve other data. */
     message = use_message(2);
     memcpy(message->request_id.data, id, sizeof id);
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, dispatch_handle), QH_OK);
     message = use_message(3);
     memcpy(message->request_id.data, id, sizeof id);
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_EAPPROVAL);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, dispatch_handle), QH_EAPPROVAL);
 }
 END_TEST
 
@@ -591,7 +590,7 @@ START_TEST(what_the_key_does_not_do_takes_nothing)
     ck_assert_int_eq(sign(0), QH_OK);
     message = use_message(1);
     message->use->mechanism->type = CKM_RSA_PKCS;
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_EKEYTYPE);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, dispatch_handle), QH_EKEYTYPE);
     fixture.no_majority = true;
     ck_assert_int_eq(use_key(), QH_ENOQUORUM);
     fixture.no_majority = false;
@@ -647,7 +646,7 @@ static enum qh_err wrap_key(uint32_t room)
     message->wrap->mechanism->type = CKM_AES_KEY_WRAP;
     message->wrap->buffer_case = QUADHSM__WRAP__BUFFER_ROOM;
     message->wrap->room = room;
-    return ask_as_co(message, handle_wrap);
+    return ask_as_co(message, dispatch_handle);
 }
 
 START_TEST(the_size_of_an_export_spends_no_approval)
@@ -677,7 +676,7 @@ START_TEST(the_size_of_a_use_spends_no_approval)
     ck_assert_int_eq(sign(0), QH_OK);
     message = use_message(1);
     message->use->size_query = true;
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, handle_use), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_CO, dispatch_handle), QH_OK);
     ck_assert_uint_ge(fixture.answer->output->size, 16);
     ck_assert_uint_eq(fixture.answer->output->data.len, 0);
     ck_assert_int_eq(use_key(), QH_OK);
@@ -695,7 +694,7 @@ static enum qh_err mark_key(void)
     set->template_[set->n_template_++] = wire_message_new(&quadhsm__attribute__descriptor);
     set->template_[0]->type = CKA_QUADHSM_APPROVAL;
     set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)"\1", 1});
-    return ask_as_co(message, handle_set_attributes);
+    return ask_as_co(message, dispatch_handle);
 }
 
 static void assert_event_names(const char *operation, const uint8_t *first, const uint8_t *second)
@@ -720,7 +719,7 @@ START_TEST(an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own)
     put_key_with(CKA_SENSITIVE);
     memcpy(origin, key_id, sizeof origin);
     message->copy->ref = key_ref();
-    ck_assert_int_eq(ask_as_co(message, handle_copy), QH_OK);
+    ck_assert_int_eq(ask_as_co(message, dispatch_handle), QH_OK);
     memcpy(copy, fixture.answer->objects->objects[0]->ref->id.data, sizeof copy);
     assert_event_names("copy", copy, origin);
     ck_assert_int_eq(set_policy(1, 0, false), QH_OK);
@@ -743,7 +742,7 @@ static enum qh_err empty_partition(const char *pin)
     message->partition_init = wire_zalloc(sizeof *message->partition_init);
     quadhsm__partition_init__init(message->partition_init);
     message->partition_init->pin = wire_bytes((struct bytes){(const uint8_t *)pin, strlen(pin)});
-    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_partition_init);
+    return fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle);
 }
 
 START_TEST(a_partition_with_objects_is_not_emptied_by_its_officer_alone)

@@ -4,7 +4,6 @@
 
 #include "node/approval/legacy.h"
 #include "node/approval/record.h"
-#include "node/request/shape.h"
 #include "tests/unit/node/approval/asking.h"
 
 static void approve(const char *words)
@@ -45,7 +44,7 @@ static void come_with_a_new_certificate(struct request *request)
 {
     request->fingerprint[0] ^= 1;
     memset(request->ticket.user, BEN, USER_ID_SIZE);
-    handle_token_create(request);
+    dispatch_handle(request);
 }
 
 START_TEST(a_client_keeps_its_approval_with_a_new_certificate)

@@ -7,7 +7,6 @@
 #include "node/control/change_list_private.h"
 #include "node/control/trash.h"
 #include "node/jobs/sweep.h"
-#include "node/object/handlers.h"
 #include "tests/unit/fixture/admin_fixture.h"
 #include "wire/operation.h"
 
@@ -97,7 +96,7 @@ START_TEST(a_row_with_harmless_cases_has_a_judge)
 
         if (operation != NULL && operation->approval != KIND(USE) &&
             operation->approval != KIND(EXPORT)) {
-            bool has_judge = approval_judge_exists(op_case);
+            bool has_judge = descriptors[op_case]->judge != NULL;
 
             ck_assert_msg(has_judge || operation->effects == 0 || operation->harmless == NULL,
                           "%s needs a judge", operation->name);
@@ -288,7 +287,7 @@ START_TEST(a_key_that_is_made_meanwhile_stops_a_new_pin)
 {
     fixture.before_proposal = put_plain_key;
     ck_assert_int_eq(
-        fixture_ask(fixture_role_init(HSM_ROLE_PO, "1234"), ADMIN, HSM_ROLE_SO, handle_role_init),
+        fixture_ask(fixture_role_init(HSM_ROLE_PO, "1234"), ADMIN, HSM_ROLE_SO, dispatch_handle),
         QH_EAPPROVAL);
     ck_assert_str_eq(fixture_partition(3)->roles[HSM_ROLE_PO].verifier, "");
 }
@@ -392,7 +391,7 @@ static void put_proposal(uint8_t fill, uint8_t asker)
 static void sign_as_user(struct request *request)
 {
     memset(request->ticket.user, acting, USER_ID_SIZE);
-    handle_approval_sign(request);
+    dispatch_handle(request);
 }
 
 static enum qh_err cancel(uint8_t user, uint8_t proposal)
@@ -441,7 +440,7 @@ END_TEST
 static void delete_as_user(struct request *request)
 {
     memset(request->ticket.user, acting, USER_ID_SIZE);
-    handle_partition_delete(request);
+    dispatch_handle(request);
 }
 
 static enum qh_err ask_to_delete(uint8_t user, const char *name)
@@ -480,7 +479,7 @@ static enum qh_err keep(uint32_t keep_s)
     message->backup_settings = wire_message_new(&quadhsm__backup_settings__descriptor);
     message->backup_settings->keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S;
     message->backup_settings->keep_s = keep_s;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_backup_settings);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static uint32_t kept_s(void)
@@ -518,7 +517,7 @@ static uint64_t count_destroyed(void)
 static void destroy_in_first(struct request *request)
 {
     memcpy(request->ticket.partition, first, sizeof first);
-    handle_destroy(request);
+    dispatch_handle(request);
 }
 
 START_TEST(a_key_is_kept_although_the_node_learns_late_of_the_policy)

@@ -2,7 +2,6 @@
 #include "base/log.h"
 #include "crypto/key/key.h"
 #include "hsm/object.h"
-#include "node/object/handlers.h"
 #include "tests/unit/fixture/admin_fixture.h"
 #include "wire/effect.h"
 
@@ -122,7 +121,7 @@ static enum qh_err set_attribute(CK_ATTRIBUTE_TYPE type, const char *value)
     set->template_[set->n_template_++] = wire_message_new(&quadhsm__attribute__descriptor);
     set->template_[0]->type = type;
     set->template_[0]->value = wire_bytes((struct bytes){(const uint8_t *)value, size});
-    return ask_as_co(message, handle_set_attributes);
+    return ask_as_co(message, dispatch_handle);
 }
 
 static enum qh_err mark_key(void)
@@ -182,9 +181,9 @@ START_TEST(a_key_from_a_backup_before_its_mark_comes_back_marked)
     ck_assert_int_eq(mark_key(), QH_OK);
     fixture_write_policy(0, 0);
     destroy->destroy->id = wire_bytes((struct bytes){key_id, sizeof key_id});
-    ck_assert_int_eq(ask_as_co(destroy, handle_destroy), QH_OK);
+    ck_assert_int_eq(ask_as_co(destroy, dispatch_handle), QH_OK);
 
-    ck_assert_int_eq(fixture_ask(restore, ADMIN, HSM_ROLE_SO, handle_record_restore), QH_OK);
+    ck_assert_int_eq(fixture_ask(restore, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
     ck_assert_int_eq(object_open(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
                                  fixture_partition(3)->id, key_id, record.value, true, &object),
@@ -207,7 +206,7 @@ START_TEST(a_change_that_waits_for_an_approval_names_its_key)
     for (unsigned i = 0; i < 2; i++) {
         Quadhsm__AuditEvent *event;
 
-        ck_assert_int_eq(i == 0 ? ask_as_co(zeroize, handle_zeroize)
+        ck_assert_int_eq(i == 0 ? ask_as_co(zeroize, dispatch_handle)
                                 : set_attribute(CKA_DERIVE, "\1"),
                          QH_EAPPROVAL);
         event = last_event();

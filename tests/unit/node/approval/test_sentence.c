@@ -6,7 +6,7 @@
 
 #include "crypto/recovery/recovery.h"
 #include "node/approval/record.h"
-#include "node/request/shape.h"
+#include "node/descriptors.h"
 #include "tests/unit/node/approval/asking.h"
 #include "wire/operation.h"
 
@@ -34,7 +34,12 @@ static void says(Quadhsm__Request *message, const char *wanted)
     ck_assert_msg(*at == '\0', "\n   got %s\nwanted %s", sentence, wanted);
 }
 
-/* ---- the table ---- */
+/* ---- the descriptors ---- */
+
+static bool sentence_exists(unsigned op_case)
+{
+    return descriptors[op_case] != NULL && descriptors[op_case]->sentence.write != NULL;
+}
 
 /* The handlers of uses spend the approvals that ApprovalAsk has asked for. */
 START_TEST(each_operation_that_can_need_an_approval_has_a_sentence)
@@ -62,12 +67,13 @@ START_TEST(each_sentence_knows_all_fields_of_its_request)
             bool of_answers = type == &quadhsm__approval_policy__descriptor &&
                               strstr("officers implied", type->fields[j].name) != NULL;
 
-            ck_assert_msg(sentence_knows(op->id, &type->fields[j]) != of_answers, "%s.%s", op->name,
-                          type->fields[j].name);
+            ck_assert_msg(sentence_knows(&descriptors[op->id]->sentence, &type->fields[j]) !=
+                              of_answers,
+                          "%s.%s", op->name, type->fields[j].name);
         }
     }
     for (unsigned i = 0; i < quadhsm__rules__descriptor.n_fields; i++) {
-        ck_assert(sentence_knows(QUADHSM__REQUEST__OP_PARTITION_RULES,
+        ck_assert(sentence_knows(&descriptors[QUADHSM__REQUEST__OP_PARTITION_RULES]->sentence,
                                  &quadhsm__rules__descriptor.fields[i]));
     }
 }
@@ -311,7 +317,8 @@ START_TEST(a_pair_is_two_different_keys_of_a_partition)
         Quadhsm__Request *message = asking_message(requests[i]);
         const char *detail;
 
-        ck_assert_int_eq(shape_check(message, &detail), i == 0 ? QH_OK : QH_EINVAL);
+        ck_assert_int_eq(descriptor_check(descriptors, message, &detail),
+                         i == 0 ? QH_OK : QH_EINVAL);
         wire_message_free(&message->base);
     }
 }

@@ -46,7 +46,7 @@ static enum qh_err create(const char *name)
     quadhsm__partition_create__init(message->partition_create);
     message->partition_create->name = wire_string(name);
     message->partition_create->export = QUADHSM__EXPORT__EXPORT_NEVER;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 /* Closes blocks, as the leader does in the background. */
@@ -76,7 +76,7 @@ static const Quadhsm__AuditPage *read_page(uint64_t after)
     quadhsm__audit_read__init(message->audit_read);
     message->audit_read->after = after;
     message->audit_read->jumps = !released_command;
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_audit_read), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     return fixture.answer->audit;
 }
 
@@ -281,7 +281,7 @@ static const Quadhsm__AuditPage *make_trail(void)
         message->partition_delete = wire_zalloc(sizeof *message->partition_delete);
         quadhsm__partition_delete__init(message->partition_delete);
         message->partition_delete->name = wire_string("third");
-        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_delete), QH_OK);
+        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     }
     close_blocks();
     page = read_page(0);

@@ -7,7 +7,7 @@
 #include "node/audit/keeper.h"
 #include "node/audit/retention.h"
 #include "node/control/trail.h"
-#include "node/request/shape.h"
+#include "node/descriptors.h"
 #include "tests/unit/fixture/admin_fixture.h"
 #include "tests/unit/fixture/change_fixture.h"
 #include "wire/effect.h"
@@ -115,7 +115,7 @@ static Quadhsm__Request *limits_message(uint32_t events, uint32_t officer_events
 static enum qh_err set_limits(uint32_t events, uint32_t officer_events, bool drop)
 {
     return fixture_ask(limits_message(events, officer_events, drop), ADMIN, HSM_ROLE_SO,
-                       handle_cluster_limits);
+                       dispatch_handle);
 }
 
 static enum qh_err tell_exported_as(enum hsm_role role, uint64_t last_event)
@@ -125,7 +125,7 @@ static enum qh_err tell_exported_as(enum hsm_role role, uint64_t last_event)
     message->op_case = QUADHSM__REQUEST__OP_AUDIT_EXPORTED;
     message->audit_exported = wire_message_new(&quadhsm__audit_exported__descriptor);
     message->audit_exported->last_event = last_event;
-    return fixture_ask(message, ADMIN, role, handle_audit_exported);
+    return fixture_ask(message, ADMIN, role, dispatch_handle);
 }
 
 static enum qh_err tell_exported(uint64_t last_event)
@@ -140,7 +140,7 @@ static enum qh_err create(const char *name)
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_CREATE;
     message->partition_create = wire_message_new(&quadhsm__partition_create__descriptor);
     message->partition_create->name = wire_string(name);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_partition_create);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 /* ---- the file ---- */
@@ -181,7 +181,7 @@ static enum qh_err read_page(void)
     message->op_case = QUADHSM__REQUEST__OP_AUDIT_READ;
     message->audit_read = wire_zalloc(sizeof *message->audit_read);
     *message->audit_read = file.read;
-    err = fixture_ask(message, ADMIN, HSM_ROLE_AUDITOR, handle_audit_read);
+    err = fixture_ask(message, ADMIN, HSM_ROLE_AUDITOR, dispatch_handle);
     if (err != QH_OK) {
         return err;
     }
@@ -453,7 +453,7 @@ START_TEST(limits_outside_their_bounds_are_refused)
         Quadhsm__Request *message = limits_message(i % 2 ? events : 0, i % 2 ? 0 : events, false);
         const char *detail;
 
-        ck_assert_int_eq(shape_check(message, &detail), rows[i / 2].err);
+        ck_assert_int_eq(descriptor_check(descriptors, message, &detail), rows[i / 2].err);
         wire_message_free(&message->base);
     }
 }

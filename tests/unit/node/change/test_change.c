@@ -8,11 +8,12 @@
 #include "base/os/thread.h"
 #include "node/change/turns.h"
 #include "node/control/control_private.h"
+#include "node/descriptors.h"
 #include "tests/unit/fixture/hsm_fixture.h"
 
 static struct node_config config = {.request_timeout_ms = 600000};
 static struct control control;
-static struct node node;
+static struct node node = {.descriptors = descriptors};
 static struct store *store;
 static const struct record_key victim = {.base = "z/victim", .size = 8};
 static bool caught_up;

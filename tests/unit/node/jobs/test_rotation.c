@@ -1,7 +1,6 @@
 /* Tests that the operation behind scheduled rotations does only what the schedule says. */
 #include "hsm/formats.h"
 #include "hsm/named.h"
-#include "node/object/handlers.h"
 #include "node/view/view_named.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
@@ -36,7 +35,7 @@ static void generate_logged_in(struct request *request)
 
     memcpy(request->ticket.partition, partition->id, PARTITION_ID_SIZE);
     request->ticket.epoch = partition->roles[HSM_ROLE_CO].epoch;
-    handle_generate(request);
+    dispatch_handle(request);
 }
 
 static void make_name(uint64_t every_s)
@@ -91,7 +90,7 @@ static enum qh_err rotate_due(const char *which, uint64_t revision)
     message->key_rotate_due->name = wire_string(which);
     message->key_rotate_due->if_revision = revision;
     fixture.origin = REQUEST_FROM_CONTROL;
-    return fixture_ask(message, 0, HSM_ROLE_NONE, handle_key_rotate_due);
+    return fixture_ask(message, 0, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static void let_pass(unsigned seconds)

@@ -146,8 +146,7 @@ static enum qh_err ask_vote(const char *name, bool votes)
     message->op_case = votes ? QUADHSM__REQUEST__OP_NODE_PROMOTE : QUADHSM__REQUEST__OP_NODE_DEMOTE;
     message->node_promote = wire_message_new(&quadhsm__node_role__descriptor);
     message->node_promote->node = wire_string(name);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO,
-                       votes ? handle_node_promote : handle_node_demote);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, votes ? dispatch_handle : dispatch_handle);
 }
 
 static enum qh_err ask_repair(uint32_t after_s)
@@ -157,7 +156,7 @@ static enum qh_err ask_repair(uint32_t after_s)
     message->op_case = QUADHSM__REQUEST__OP_CLUSTER_REPAIR;
     message->cluster_repair = wire_message_new(&quadhsm__cluster_repair__descriptor);
     message->cluster_repair->after_s = after_s;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_cluster_repair);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err ask_prefer(const char *region)
@@ -168,7 +167,7 @@ static enum qh_err ask_prefer(const char *region)
     message->cluster_prefer = wire_message_new(&quadhsm__cluster_prefer__descriptor);
     message->cluster_prefer->regions = wire_zalloc(sizeof(char *));
     message->cluster_prefer->regions[message->cluster_prefer->n_regions++] = wire_string(region);
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_cluster_prefer);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static void make_repairing(const char *layout)
@@ -230,7 +229,7 @@ START_TEST(the_last_place_for_a_voter_is_given_once)
         message->op_case = QUADHSM__REQUEST__OP_TOKEN_CREATE;
         message->token_create = wire_message_new(&quadhsm__token_create__descriptor);
         message->token_create->replica = replica;
-        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_token_create),
+        ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle),
                          replica ? QH_OK : QH_ELIMIT);
     }
 }

@@ -15,9 +15,10 @@
 
 #include "base/log.h"
 #include "hsm/join_token.h"
-#include "node/admin/handlers.h"
 #include "node/control/wait.h"
+#include "node/descriptors.h"
 #include "node/disk/boot.h"
+#include "node/dispatch.h"
 #include "node/request/own_request.h"
 #include "tests/lib/test.h"
 #include "wire/frame.h"
@@ -25,7 +26,7 @@
 static char dir[256];
 static char data[300], socket_path[300];
 static struct node_config config;
-static struct node node;
+static struct node node = {.descriptors = descriptors};
 static uv_loop_t loop;
 static unsigned answered, ran;
 static enum qh_err answer;
@@ -107,7 +108,7 @@ static enum qh_err init(void)
     init->so_password = wire_bytes((struct bytes){(const uint8_t *)"password", 8});
     request->message->op_case = QUADHSM__REQUEST__OP_NODE_INIT;
     request->message->node_init = init;
-    handle_node_init(request);
+    dispatch_handle(request);
     return answer;
 }
 
@@ -136,7 +137,7 @@ static enum qh_err join(void)
     join_token_close(&token);
     request->message->op_case = QUADHSM__REQUEST__OP_NODE_JOIN;
     request->message->node_join = join;
-    handle_node_join(request);
+    dispatch_handle(request);
     return answer;
 }
 

@@ -91,7 +91,7 @@ END_TEST
 
 START_TEST(a_wrong_pin_is_counted_before_it_is_answered)
 {
-    fixture_begin(fixture_login(HSM_ROLE_CO, "wrong"), USER, HSM_ROLE_NONE, handle_login);
+    fixture_begin(fixture_login(HSM_ROLE_CO, "wrong"), USER, HSM_ROLE_NONE, dispatch_handle);
     ck_assert_uint_eq(fixture.answered, 1); /* only the answer of the setup */
     fixture_apply();
     ck_assert_uint_eq(fixture.answered, 2);
@@ -107,7 +107,7 @@ START_TEST(a_wrong_pin_is_counted_though_the_client_gives_no_time_for_it)
     Quadhsm__Request *message = fixture_login(HSM_ROLE_CO, "wrong");
 
     message->timeout_ms = 1; /* expires before the PIN is checked */
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_EPIN);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_EPIN);
     ck_assert_uint_eq(logins(HSM_ROLE_CO)->failed, 1);
 }
 END_TEST
@@ -150,7 +150,7 @@ START_TEST(a_retry_is_the_same_try)
 
     for (unsigned i = 0; i < 4; i++) {
         ck_assert_int_eq(fixture_ask(with_id(fixture_login(HSM_ROLE_CO, "wrong"), id), USER,
-                                     HSM_ROLE_NONE, handle_login),
+                                     HSM_ROLE_NONE, dispatch_handle),
                          QH_EPIN);
     }
     ck_assert_uint_eq(logins(HSM_ROLE_CO)->failed, 1);
@@ -162,13 +162,13 @@ START_TEST(another_pin_under_the_same_request_id_is_another_try)
     static const uint8_t id[ONCE_ID_SIZE] = {42};
 
     ck_assert_int_eq(fixture_ask(with_id(fixture_login(HSM_ROLE_CO, "1111"), id), USER,
-                                 HSM_ROLE_NONE, handle_login),
+                                 HSM_ROLE_NONE, dispatch_handle),
                      QH_EPIN);
     ck_assert_int_eq(fixture_ask(with_id(fixture_login(HSM_ROLE_CO, "2222"), id), USER,
-                                 HSM_ROLE_NONE, handle_login),
+                                 HSM_ROLE_NONE, dispatch_handle),
                      QH_EPIN);
     ck_assert_int_eq(fixture_ask(with_id(fixture_login(HSM_ROLE_CO, "3333"), id), USER,
-                                 HSM_ROLE_NONE, handle_login),
+                                 HSM_ROLE_NONE, dispatch_handle),
                      QH_EPINLOCKED);
     ck_assert_uint_eq(logins(HSM_ROLE_CO)->failed, 3);
 }
@@ -177,10 +177,10 @@ END_TEST
 START_TEST(many_tries_at_once_are_no_more_than_there_are)
 {
     for (unsigned i = 0; i < 3; i++) {
-        fixture_begin(fixture_login(HSM_ROLE_CO, "wrong"), USER, HSM_ROLE_NONE, handle_login);
+        fixture_begin(fixture_login(HSM_ROLE_CO, "wrong"), USER, HSM_ROLE_NONE, dispatch_handle);
     }
     ck_assert_uint_eq(fixture.answered, 1);
-    fixture_begin(fixture_login(HSM_ROLE_CO, "co-pin"), USER, HSM_ROLE_NONE, handle_login);
+    fixture_begin(fixture_login(HSM_ROLE_CO, "co-pin"), USER, HSM_ROLE_NONE, dispatch_handle);
     ck_assert_uint_eq(fixture.answered, 2); /* at once, without a check */
     ck_assert_uint_eq(fixture.answer->error, QH_EBUSY);
     fixture_apply();
@@ -238,16 +238,16 @@ START_TEST(what_is_missing_or_not_allowed_is_told)
     Quadhsm__Request *message = fixture_login(HSM_ROLE_CO, "co-pin");
 
     message->request_id.len = 0;
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_EINVAL);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_EINVAL);
     message = fixture_login(HSM_ROLE_CO, "co-pin");
     message->partition.len = 0;
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_EINVAL);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_EINVAL);
     message = fixture_login(HSM_ROLE_CO, "co-pin");
     memset(message->partition.data, 5, PARTITION_ID_SIZE); /* not the client's */
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_ENOTFOUND);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_ENOTFOUND);
     message = fixture_login(HSM_ROLE_CO, "co-pin");
     memset(message->partition.data, 5, PARTITION_ID_SIZE);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_login), QH_ENOPIN);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_ENOPIN);
     ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_SO, "whatever"), QH_EPERM);
     ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, ""), QH_EPIN);
     ck_assert_uint_eq(logins(HSM_ROLE_CO)->failed, 0);
@@ -264,7 +264,7 @@ START_TEST(with_the_ticket_of_the_login_it_is_for_one_operation)
     message = fixture_login(HSM_ROLE_CO, "co-pin");
     message->ticket = wire_bytes(
         (struct bytes){fixture.answer->login->ticket.data, fixture.answer->login->ticket.len});
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     ck_assert_int_eq(open_ticket(&ticket), QH_OK);
     ck_assert(ticket.context);
     ck_assert_uint_eq(fixture.answer->login->lifetime_ms, LOGIN_CONTEXT_MS);
@@ -272,7 +272,7 @@ START_TEST(with_the_ticket_of_the_login_it_is_for_one_operation)
     message = fixture_login(HSM_ROLE_CO, "co-pin");
     message->ticket = wire_bytes(
         (struct bytes){fixture.answer->login->ticket.data, fixture.answer->login->ticket.len});
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_ETICKET);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_ETICKET);
 }
 END_TEST
 
@@ -345,7 +345,7 @@ static enum qh_err renew_with(enum hsm_role role, ProtobufCBinaryData ticket, ui
     message->ticket = ticket;
     message->login->lifetime_s = lifetime_s;
     message->login->unless_locked = unless_locked;
-    return fixture_ask(message, role == HSM_ROLE_SO ? ADMIN : USER, HSM_ROLE_NONE, handle_login);
+    return fixture_ask(message, role == HSM_ROLE_SO ? ADMIN : USER, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static enum qh_err renew(enum hsm_role role, ProtobufCBinaryData ticket)
@@ -428,14 +428,14 @@ START_TEST(renewal_gives_nothing_that_was_not_had)
     ck_assert_ptr_null(fixture.answer->login);
     message = fixture_login(HSM_ROLE_CU, "");
     message->ticket = seal_ticket(USER, HSM_ROLE_CO, 3, false, later_ms);
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_EPIN);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_EPIN);
     message = fixture_login(HSM_ROLE_SO, "");
     message->ticket = seal_ticket(ADMIN, HSM_ROLE_CO, 3, false, later_ms);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_login), QH_EPIN);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_EPIN);
     message = fixture_login(HSM_ROLE_CO, "");
     memset(message->partition.data, 5, PARTITION_ID_SIZE);
     message->ticket = seal_ticket(ADMIN, HSM_ROLE_CO, 3, false, later_ms);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_login), QH_ENOPIN);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_ENOPIN);
     ck_assert_ptr_null(fixture.answer->login);
     /* Try an operation's ticket, an expired ticket, and another client's ticket. */
     ck_assert_int_eq(renew(HSM_ROLE_CO, seal_ticket(USER, HSM_ROLE_CO, 3, true, later_ms)),
@@ -492,7 +492,9 @@ END_TEST
 START_TEST(slots_show_what_the_client_may_use_and_its_tries)
 {
     ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "wrong"), QH_EPIN);
-    ck_assert_int_eq(fixture_ask(fixture_message(0), USER, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(
+        fixture_ask(fixture_bare(QUADHSM__REQUEST__OP_SLOTS), USER, HSM_ROLE_NONE, dispatch_handle),
+        QH_OK);
     ck_assert_uint_eq(fixture.answer->slots->n_slots, 1);
     ck_assert_str_eq(fixture.answer->slots->slots[0]->name, "first");
     ck_assert(fixture.answer->slots->slots[0]->co_ready);
@@ -500,7 +502,9 @@ START_TEST(slots_show_what_the_client_may_use_and_its_tries)
     ck_assert_uint_eq(fixture.answer->slots->slots[0]->co_tries_left, 2);
     ck_assert_uint_eq(fixture.answer->slots->slots[0]->po_tries_left, 3);
     ck_assert(!fixture.answer->slots->slots[0]->po_ready);
-    ck_assert_int_eq(fixture_ask(fixture_message(0), ADMIN, HSM_ROLE_NONE, handle_slots), QH_OK);
+    ck_assert_int_eq(fixture_ask(fixture_bare(QUADHSM__REQUEST__OP_SLOTS), ADMIN, HSM_ROLE_NONE,
+                                 dispatch_handle),
+                     QH_OK);
     ck_assert_uint_eq(fixture.answer->slots->n_slots, 2);
     ck_assert(!fixture.answer->slots->slots[1]->co_ready);
 }
@@ -530,9 +534,9 @@ START_TEST(a_changed_pin_ends_all_tickets)
     ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_OK);
     before = fixture.answer;
     fixture.answer = NULL;
-    ck_assert_int_eq(fixture_ask(passwd(HSM_ROLE_CO, "co-pin", "new-pin"), USER, HSM_ROLE_NONE,
-                                 handle_role_passwd),
-                     QH_OK);
+    ck_assert_int_eq(
+        fixture_ask(passwd(HSM_ROLE_CO, "co-pin", "new-pin"), USER, HSM_ROLE_NONE, dispatch_handle),
+        QH_OK);
     wire_message_free(&fixture.answer->base);
     fixture.answer = before;
     ck_assert_int_eq(open_ticket(&ticket), QH_ETICKET);
@@ -545,12 +549,12 @@ START_TEST(a_wrong_old_pin_is_counted_as_at_login)
 {
     for (unsigned i = 0; i < 2; i++) {
         ck_assert_int_eq(fixture_ask(passwd(HSM_ROLE_CO, "wrong", "new-pin"), USER, HSM_ROLE_NONE,
-                                     handle_role_passwd),
+                                     dispatch_handle),
                          QH_EPIN);
     }
-    ck_assert_int_eq(fixture_ask(passwd(HSM_ROLE_CO, "wrong", "new-pin"), USER, HSM_ROLE_NONE,
-                                 handle_role_passwd),
-                     QH_EPINLOCKED);
+    ck_assert_int_eq(
+        fixture_ask(passwd(HSM_ROLE_CO, "wrong", "new-pin"), USER, HSM_ROLE_NONE, dispatch_handle),
+        QH_EPINLOCKED);
     ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "co-pin"), QH_EPINLOCKED);
 }
 END_TEST
@@ -561,7 +565,7 @@ START_TEST(a_retried_change_of_the_pin_is_answered_as_the_first)
 
     for (unsigned i = 0; i < 2; i++) {
         ck_assert_int_eq(fixture_ask(with_id(passwd(HSM_ROLE_CO, "co-pin", "new-pin"), id), USER,
-                                     HSM_ROLE_NONE, handle_role_passwd),
+                                     HSM_ROLE_NONE, dispatch_handle),
                          QH_OK);
     }
     ck_assert_uint_eq(logins(HSM_ROLE_CO)->failed, 0);
@@ -575,20 +579,20 @@ START_TEST(pins_have_a_range)
     memset(long_pin, 'x', sizeof long_pin);
     long_pin[PIN_SIZE_MAX + 1] = '\0';
     ck_assert_int_eq(
-        fixture_ask(fixture_role_init(HSM_ROLE_CO, "123"), ADMIN, HSM_ROLE_PO, handle_role_init),
+        fixture_ask(fixture_role_init(HSM_ROLE_CO, "123"), ADMIN, HSM_ROLE_PO, dispatch_handle),
         QH_EPINRANGE);
     ck_assert_int_eq(
-        fixture_ask(fixture_role_init(HSM_ROLE_CO, long_pin), ADMIN, HSM_ROLE_PO, handle_role_init),
+        fixture_ask(fixture_role_init(HSM_ROLE_CO, long_pin), ADMIN, HSM_ROLE_PO, dispatch_handle),
         QH_EPINRANGE);
     long_pin[PIN_SIZE_MAX] = '\0';
     ck_assert_int_eq(
-        fixture_ask(fixture_role_init(HSM_ROLE_CO, long_pin), ADMIN, HSM_ROLE_PO, handle_role_init),
+        fixture_ask(fixture_role_init(HSM_ROLE_CO, long_pin), ADMIN, HSM_ROLE_PO, dispatch_handle),
         QH_OK);
     ck_assert_int_eq(
-        fixture_ask(fixture_role_init(HSM_ROLE_CO, "1234"), ADMIN, HSM_ROLE_PO, handle_role_init),
+        fixture_ask(fixture_role_init(HSM_ROLE_CO, "1234"), ADMIN, HSM_ROLE_PO, dispatch_handle),
         QH_OK);
     ck_assert_int_eq(fixture_ask(passwd(HSM_ROLE_SO, "whatever", "1234567"), ADMIN, HSM_ROLE_NONE,
-                                 handle_role_passwd),
+                                 dispatch_handle),
                      QH_EPINRANGE);
 }
 END_TEST
@@ -596,13 +600,13 @@ END_TEST
 START_TEST(who_stands_above_a_role_sets_its_pin)
 {
     ck_assert_int_eq(
-        fixture_ask(fixture_role_init(HSM_ROLE_PO, "1234"), USER, HSM_ROLE_PO, handle_role_init),
+        fixture_ask(fixture_role_init(HSM_ROLE_PO, "1234"), USER, HSM_ROLE_PO, dispatch_handle),
         QH_EPERM);
     ck_assert_int_eq(
-        fixture_ask(fixture_role_init(HSM_ROLE_CO, "1234"), ADMIN, HSM_ROLE_SO, handle_role_init),
+        fixture_ask(fixture_role_init(HSM_ROLE_CO, "1234"), ADMIN, HSM_ROLE_SO, dispatch_handle),
         QH_EPERM);
     ck_assert_int_eq(fixture_ask(fixture_role_init(HSM_ROLE_SO, "12345678"), ADMIN, HSM_ROLE_SO,
-                                 handle_role_init),
+                                 dispatch_handle),
                      QH_EPERM);
     ck_assert_str_ne(fixture.answer->detail, "");
 }
@@ -616,7 +620,7 @@ START_TEST(a_new_pin_unlocks_and_an_epoch_is_never_used_twice)
         (void)fixture_log_in(USER, HSM_ROLE_CO, "wrong");
     }
     ck_assert_int_eq(
-        fixture_ask(fixture_role_init(HSM_ROLE_CO, "other"), ADMIN, HSM_ROLE_PO, handle_role_init),
+        fixture_ask(fixture_role_init(HSM_ROLE_CO, "other"), ADMIN, HSM_ROLE_PO, dispatch_handle),
         QH_OK);
     ck_assert_int_eq(fixture_log_in(USER, HSM_ROLE_CO, "other"), QH_OK);
     ck_assert_uint_eq(fixture_partition(3)->roles[HSM_ROLE_CO].epoch, epoch + 1);
@@ -631,7 +635,7 @@ static enum qh_err unlock(enum hsm_role role, enum hsm_role by)
     message->role_unlock = wire_zalloc(sizeof *message->role_unlock);
     quadhsm__role_unlock__init(message->role_unlock);
     message->role_unlock->role = (Quadhsm__Role)role;
-    return fixture_ask(message, ADMIN, by, handle_role_unlock);
+    return fixture_ask(message, ADMIN, by, dispatch_handle);
 }
 
 START_TEST(a_role_is_unlocked_by_who_stands_above_it)

@@ -38,7 +38,7 @@ static enum qh_err passwd(const char *old, const char *new, uint32_t overlap_s)
     passwd->overlap_s = overlap_s;
     message->op_case = QUADHSM__REQUEST__OP_ROLE_PASSWD;
     message->role_passwd = passwd;
-    return fixture_ask(message, USER, HSM_ROLE_NONE, handle_role_passwd);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static enum qh_err init(const char *pin, uint32_t overlap_s)
@@ -46,7 +46,7 @@ static enum qh_err init(const char *pin, uint32_t overlap_s)
     Quadhsm__Request *message = fixture_role_init(HSM_ROLE_CO, pin);
 
     message->role_init->overlap_s = overlap_s;
-    return fixture_ask(message, ADMIN, HSM_ROLE_PO, handle_role_init);
+    return fixture_ask(message, ADMIN, HSM_ROLE_PO, dispatch_handle);
 }
 
 static void let_pass(uint64_t seconds)
@@ -103,7 +103,7 @@ static enum qh_err renew(struct kept *kept)
 
     message->ticket = wire_bytes((struct bytes){kept->sealed, kept->size});
     message->ticket_left_ms = TICKET_LIFETIME_MS;
-    err = fixture_ask(message, USER, HSM_ROLE_NONE, handle_login);
+    err = fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle);
     if (err == QH_OK) {
         kept->size = fixture.answer->login->ticket.len;
         memcpy(kept->sealed, fixture.answer->login->ticket.data, kept->size);
@@ -272,7 +272,7 @@ static enum qh_err set_recovery(const struct secret *recovery)
     settings->key = wire_bytes((struct bytes){public, sizeof public});
     message->op_case = QUADHSM__REQUEST__OP_BACKUP_SETTINGS;
     message->backup_settings = settings;
-    return fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_backup_settings);
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
 }
 
 static enum qh_err reset(const struct secret *recovery, const char *password)
@@ -285,7 +285,7 @@ static enum qh_err reset(const struct secret *recovery, const char *password)
     reset->new_password = pin_of(password);
     message->op_case = QUADHSM__REQUEST__OP_PASSWORD_RESET;
     message->password_reset = reset;
-    return fixture_ask(message, 0, HSM_ROLE_NONE, handle_password_reset);
+    return fixture_ask(message, 0, HSM_ROLE_NONE, dispatch_handle);
 }
 
 START_TEST(the_recovery_secret_replaces_the_officers_password)

@@ -49,7 +49,7 @@ static Quadhsm__Request *user_set(enum hsm_role role, const char *name, const ch
 static enum qh_err add(enum hsm_role above, enum hsm_role role, const char *name,
                        const char *password)
 {
-    return fixture_ask(user_set(role, name, password), ADMIN, above, handle_user_set);
+    return fixture_ask(user_set(role, name, password), ADMIN, above, dispatch_handle);
 }
 
 static enum qh_err change(enum hsm_role above, enum hsm_role role, const char *name,
@@ -58,7 +58,7 @@ static enum qh_err change(enum hsm_role above, enum hsm_role role, const char *n
     Quadhsm__Request *message = user_set(role, name, password);
 
     message->user_set->change = true;
-    return fixture_ask(message, ADMIN, above, handle_user_set);
+    return fixture_ask(message, ADMIN, above, dispatch_handle);
 }
 
 static enum qh_err remove_user(enum hsm_role above, enum hsm_role role, const char *name)
@@ -70,7 +70,7 @@ static enum qh_err remove_user(enum hsm_role above, enum hsm_role role, const ch
     quadhsm__user_remove__init(message->user_remove);
     message->user_remove->role = (Quadhsm__Role)role;
     message->user_remove->name = wire_string(name);
-    return fixture_ask(message, ADMIN, above, handle_user_remove);
+    return fixture_ask(message, ADMIN, above, dispatch_handle);
 }
 
 static enum qh_err unlock(enum hsm_role above, enum hsm_role role, const char *name)
@@ -82,7 +82,7 @@ static enum qh_err unlock(enum hsm_role above, enum hsm_role role, const char *n
     quadhsm__user_unlock__init(message->user_unlock);
     message->user_unlock->role = (Quadhsm__Role)role;
     message->user_unlock->name = wire_string(name);
-    return fixture_ask(message, ADMIN, above, handle_user_unlock);
+    return fixture_ask(message, ADMIN, above, dispatch_handle);
 }
 
 static enum qh_err passwd(enum hsm_role role, const char *name, const char *old, const char *new)
@@ -96,7 +96,7 @@ static enum qh_err passwd(enum hsm_role role, const char *name, const char *old,
     message->user_passwd->name = wire_string(name);
     message->user_passwd->old_password = bytes_of(old);
     message->user_passwd->new_password = bytes_of(new);
-    return fixture_ask(message, USER, HSM_ROLE_NONE, handle_user_passwd);
+    return fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static Quadhsm__Request *user_login(enum hsm_role role, const char *name, const char *password)
@@ -115,7 +115,7 @@ static Quadhsm__Request *user_login(enum hsm_role role, const char *name, const 
 static enum qh_err log_in(uint8_t client, enum hsm_role role, const char *name,
                           const char *password)
 {
-    return fixture_ask(user_login(role, name, password), client, HSM_ROLE_NONE, handle_user_login);
+    return fixture_ask(user_login(role, name, password), client, HSM_ROLE_NONE, dispatch_handle);
 }
 
 /* ---- tickets ---- */
@@ -242,17 +242,17 @@ START_TEST(a_ticket_is_renewed_and_proves_one_operation)
     ck_assert_int_eq(log_in(USER, HSM_ROLE_CO, "ann", "ann-1234"), QH_OK);
     message = fixture_login(HSM_ROLE_CO, "");
     message->ticket = taken();
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(USER, sealed, &ticket), QH_OK);
     ck_assert(!sodium_is_zero(ticket.user, sizeof ticket.user));
     /* The role's password does not authenticate her. */
     message = fixture_login(HSM_ROLE_CO, "co-pin");
     message->ticket = wire_bytes((struct bytes){sealed.data, sealed.len});
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_EPIN);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_EPIN);
     message = fixture_login(HSM_ROLE_CO, "ann-1234");
     message->ticket = sealed;
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(USER, sealed, &ticket), QH_OK);
     ck_assert(ticket.context);
@@ -342,7 +342,7 @@ START_TEST(what_is_missing_or_wrong_is_told)
 
     wire_allocator.free(wire_allocator.allocator_data, message->partition.data);
     message->partition = (ProtobufCBinaryData){0, NULL};
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_PO, handle_user_set), QH_EINVAL);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_PO, dispatch_handle), QH_EINVAL);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann smith", "ann-1234"), QH_EINVAL);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "", "ann-1234"), QH_EINVAL);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "cu", "ann-1234"), QH_EINVAL);
@@ -354,7 +354,7 @@ START_TEST(what_is_missing_or_wrong_is_told)
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_AUDITOR, ""), QH_EINVAL);
     message = user_set(HSM_ROLE_CO, "ann", "");
     message->user_set->public_key = bytes_of("this is no key");
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_PO, handle_user_set), QH_EMALFORMED);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_PO, dispatch_handle), QH_EMALFORMED);
     ck_assert_str_ne(fixture.answer->detail, "");
     fixture_write_format(3);
     ck_assert_int_eq(add(HSM_ROLE_PO, HSM_ROLE_CO, "ann", "ann-1234"), QH_EUNSUPPORTED);
@@ -387,7 +387,7 @@ static void add_with_key(const char *name, const struct secret *key)
     ck_assert_int_eq(signer_public(key, &public), QH_OK);
     message->user_set->public_key = wire_bytes(buffer_bytes(public));
     buffer_free(&public);
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, handle_user_set), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert(!fixture.answer->users->users[0]->has_password);
 }
 
@@ -408,7 +408,7 @@ static Quadhsm__Request *signed_login(const struct secret *key, uint8_t client,
     message->op_case = QUADHSM__REQUEST__OP_USER_CHALLENGE;
     message->user_challenge = wire_zalloc(sizeof *message->user_challenge);
     quadhsm__user_challenge__init(message->user_challenge);
-    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_NONE, handle_user_challenge), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, client, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     memset(fingerprint, (uint8_t)~client, sizeof fingerprint);
     what.challenge =
         (struct bytes){fixture.answer->output->data.data, fixture.answer->output->data.len};
@@ -424,7 +424,7 @@ static Quadhsm__Request *signed_login(const struct secret *key, uint8_t client,
 
 static enum qh_err log_in_with(const struct secret *key)
 {
-    return fixture_ask(signed_login(key, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login);
+    return fixture_ask(signed_login(key, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, dispatch_handle);
 }
 
 START_TEST(wrong_signatures_do_not_keep_an_officer_from_logging_in)
@@ -455,15 +455,14 @@ START_TEST(a_user_logs_in_with_a_key)
     add_with_key("ann", key);
     ck_assert_int_eq(log_in(ADMIN, HSM_ROLE_SO, "ann", "whatever"), QH_ENOPIN);
     ck_assert_int_eq(
-        fixture_ask(signed_login(key, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login),
-        QH_OK);
+        fixture_ask(signed_login(key, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(ADMIN, sealed, &ticket), QH_OK);
     ck_assert_int_eq(
-        fixture_ask(signed_login(other, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login),
+        fixture_ask(signed_login(other, ADMIN, "ann"), ADMIN, HSM_ROLE_NONE, dispatch_handle),
         QH_ESIGNATURE);
     ck_assert_int_eq(
-        fixture_ask(signed_login(key, ADMIN, "bob"), ADMIN, HSM_ROLE_NONE, handle_user_login),
+        fixture_ask(signed_login(key, ADMIN, "bob"), ADMIN, HSM_ROLE_NONE, dispatch_handle),
         QH_ESIGNATURE);
     ck_assert_int_eq(add(HSM_ROLE_SO, HSM_ROLE_SO, "bob", "bob-12345"), QH_OK);
     ck_assert_int_eq(remove_user(HSM_ROLE_SO, HSM_ROLE_SO, "ann"), QH_OK);
@@ -481,14 +480,14 @@ START_TEST(a_challenge_is_for_one_client_and_a_short_time)
 
     add_with_key("ann", key);
     ck_assert_int_eq(
-        fixture_ask(signed_login(key, USER, "ann"), ADMIN, HSM_ROLE_NONE, handle_user_login),
+        fixture_ask(signed_login(key, USER, "ann"), ADMIN, HSM_ROLE_NONE, dispatch_handle),
         QH_EINVAL);
     message = signed_login(key, ADMIN, "ann");
     message->user_login->challenge.data[0] ^= 1; /* its time */
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_user_login), QH_EINVAL);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_EINVAL);
     message = signed_login(key, ADMIN, "ann");
     message->user_login->challenge.len = 0;
-    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, handle_user_login), QH_EINVAL);
+    ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_NONE, dispatch_handle), QH_EINVAL);
     secret_free(key);
 }
 END_TEST
@@ -503,7 +502,7 @@ static enum qh_err log_in_from(const struct secret *key, enum request_origin sig
     fixture.origin = signed_at;
     message = signed_login(key, signed_on, "ann");
     fixture.origin = sent_to;
-    err = fixture_ask(message, sent_on, HSM_ROLE_NONE, handle_user_login);
+    err = fixture_ask(message, sent_on, HSM_ROLE_NONE, dispatch_handle);
     fixture.origin = REQUEST_FROM_CLIENT;
     return err;
 }
@@ -534,7 +533,7 @@ static const Quadhsm__UserInfoList *list(uint8_t client, enum hsm_role role, uin
     message->op_case = QUADHSM__REQUEST__OP_USER_LIST;
     message->user_list = wire_zalloc(sizeof *message->user_list);
     quadhsm__user_list__init(message->user_list);
-    ck_assert_int_eq(fixture_ask(message, client, role, handle_user_list), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, client, role, dispatch_handle), QH_OK);
     return fixture.answer->users;
 }
 
@@ -606,7 +605,7 @@ START_TEST(a_login_lasts_as_long_as_the_rules_allow)
     ck_assert_int_eq(judge(USER, sealed, &first), QH_OK);
     message = fixture_login(HSM_ROLE_CO, "");
     message->ticket = sealed;
-    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, handle_login), QH_OK);
+    ck_assert_int_eq(fixture_ask(message, USER, HSM_ROLE_NONE, dispatch_handle), QH_OK);
     sealed = taken();
     ck_assert_int_eq(judge(USER, sealed, &second), QH_OK);
     ck_assert_uint_le(second.expires_unix_ms, first.expires_unix_ms);
@@ -653,7 +652,7 @@ static enum qh_err init_with_login(uint8_t client)
     message->op_case = QUADHSM__REQUEST__OP_PARTITION_INIT;
     message->partition_init = wire_zalloc(sizeof *message->partition_init);
     quadhsm__partition_init__init(message->partition_init);
-    return fixture_ask(message, client, HSM_ROLE_NONE, handle_partition_init);
+    return fixture_ask(message, client, HSM_ROLE_NONE, dispatch_handle);
 }
 
 START_TEST(only_a_named_officer_initializes_a_partition_without_a_pin)

@@ -36,7 +36,7 @@ static void setup(void)
 
 static void begin(unsigned client, const char *pin)
 {
-    fixture_begin(fixture_login(HSM_ROLE_CO, pin), (uint8_t)client, HSM_ROLE_NONE, handle_login);
+    fixture_begin(fixture_login(HSM_ROLE_CO, pin), (uint8_t)client, HSM_ROLE_NONE, dispatch_handle);
 }
 
 static enum qh_err run_slow(void)
@@ -136,7 +136,7 @@ START_TEST(a_miss_for_one_role_does_not_delay_another_role)
 {
     fixture_init_role(HSM_ROLE_CU, "cu-pin");
     warm_up();
-    fixture_begin(fixture_login(HSM_ROLE_CU, "1111"), USER, HSM_ROLE_NONE, handle_login);
+    fixture_begin(fixture_login(HSM_ROLE_CU, "1111"), USER, HSM_ROLE_NONE, dispatch_handle);
     begin(USER, PIN);
     ck_assert_uint_eq(fixture.answered, 1);
     ck_assert_int_eq(fixture.answer->error, QH_OK);
@@ -151,7 +151,7 @@ START_TEST(a_guess_that_has_missed_the_cache_cannot_be_withdrawn)
 
     warm_up();
     message->timeout_ms = 1;
-    fixture_begin(message, USER, HSM_ROLE_NONE, handle_login);
+    fixture_begin(message, USER, HSM_ROLE_NONE, dispatch_handle);
     ck_assert(fixture.waiting->must_run);
     fixture.waiting->deadline_ms = 0;
     ck_assert_int_eq(run_slow(), QH_EPIN);

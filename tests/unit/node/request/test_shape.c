@@ -1,11 +1,11 @@
 /* Tests the shapes of requests on both sides of each limit. */
-#include "node/request/shape.h"
 
 #include <string.h>
 
 #include "base/limits.h"
 #include "crypto/pki/pki.h"
 #include "hsm/ticket.h"
+#include "node/descriptors.h"
 #include "tests/lib/test.h"
 
 static uint8_t bytes[USE_DATA_SIZE_MAX + 1];
@@ -15,7 +15,7 @@ static int check(const Quadhsm__Request *request)
 {
     const char *detail = NULL;
 
-    return (int)shape_check(request, &detail);
+    return (int)descriptor_check(descriptors, request, &detail);
 }
 
 static ProtobufCBinaryData of(size_t size)

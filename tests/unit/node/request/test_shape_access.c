@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "node/request/shape_private.h"
+#include "node/descriptors.h"
 #include "tests/lib/test.h"
 
 static enum qh_err check_access(uint32_t roles, int change)
@@ -12,12 +12,13 @@ static enum qh_err check_access(uint32_t roles, int change)
     const char *detail = NULL;
 
     quadhsm__request__init(&request);
+    request.id = 1;
     quadhsm__client_access__init(&access);
     access.roles = roles;
     access.change = (Quadhsm__ClientAccessChange)change;
     request.op_case = QUADHSM__REQUEST__OP_CLIENT_ACCESS;
     request.client_access = &access;
-    return shape_check_access(&request, &detail);
+    return descriptor_check(descriptors, &request, &detail);
 }
 
 START_TEST(a_client_has_the_roles_of_partitions_only)
@@ -41,13 +42,14 @@ static enum qh_err check_rekey(int method, const char *file, size_t passphrase_s
     const char *detail = NULL;
 
     quadhsm__request__init(&request);
+    request.id = 1;
     quadhsm__node_rekey__init(&rekey);
     rekey.method = (Quadhsm__UnlockMethod)method;
     rekey.file = (char *)(uintptr_t)file;
     rekey.passphrase = (ProtobufCBinaryData){passphrase_size, passphrase};
     request.op_case = QUADHSM__REQUEST__OP_NODE_REKEY;
     request.node_rekey = &rekey;
-    return shape_check_access(&request, &detail);
+    return descriptor_check(descriptors, &request, &detail);
 }
 
 START_TEST(a_key_file_has_a_whole_path)

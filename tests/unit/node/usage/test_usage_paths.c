@@ -1,6 +1,5 @@
 /* Tests that each path on which a result leaves a node has an event that names the stored key. */
 #include "node/dispatch.h"
-#include "node/object/handlers.h"
 #include "node/request/used_keys.h"
 #include "tests/unit/fixture/usage_fixture.h"
 
@@ -224,18 +223,14 @@ static void copy_to(Quadhsm__ObjectRef *ref, uint8_t room[2048])
 /* Begin with the real handlers of objects. */
 static void begin_paths(void)
 {
-    static request_handler handlers[DISPATCH_OPERATIONS];
-
     fixture_begin();
-    memcpy(handlers, fixture.node.handlers, sizeof handlers);
-    handlers[QUADHSM__REQUEST__OP_WRAP] = handle_wrap;
-    handlers[QUADHSM__REQUEST__OP_HAND_OUT] = handle_hand_out;
-    handlers[QUADHSM__REQUEST__OP_UNWRAP] = handle_unwrap;
-    handlers[QUADHSM__REQUEST__OP_DERIVE] = handle_derive;
-    handlers[QUADHSM__REQUEST__OP_COPY] = handle_copy;
-    handlers[QUADHSM__REQUEST__OP_SET_ATTRIBUTES] = handle_set_attributes;
-    handlers[QUADHSM__REQUEST__OP_FIND] = handle_find;
-    fixture.node.handlers = handlers;
+    fixture_use_real(QUADHSM__REQUEST__OP_WRAP);
+    fixture_use_real(QUADHSM__REQUEST__OP_HAND_OUT);
+    fixture_use_real(QUADHSM__REQUEST__OP_UNWRAP);
+    fixture_use_real(QUADHSM__REQUEST__OP_DERIVE);
+    fixture_use_real(QUADHSM__REQUEST__OP_COPY);
+    fixture_use_real(QUADHSM__REQUEST__OP_SET_ATTRIBUTES);
+    fixture_use_real(QUADHSM__REQUEST__OP_FIND);
     start();
     use_begin(&path.use);
     put_key("other", path.use.id);

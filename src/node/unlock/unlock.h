@@ -1,0 +1,26 @@
+/* What the ways to unlock a node share. node/jobs/member_key.h says which nodes get the cluster's
+ * key from a running member. */
+#ifndef QH_NODE_UNLOCK_H
+#define QH_NODE_UNLOCK_H
+
+#include "node/request/node.h"
+#include "node/request/request.h"
+
+/* Can the node be unlocked now? Errors: QH_EUNINITIALIZED, QH_EINVAL (a witness), QH_EEXIST.
+ * Thread: control. */
+QH_RESULT handle_node_unlock_check(const struct node *node, const char **ret_detail);
+
+/* Ask the members one after the other until one gives the key, unlock this node, and answer the
+ * request. The answer can be QH_ECONN (no member answers), QH_ELOCKED (no member has the key),
+ * QH_EREFUSED or QH_EPERM (the owner does not allow it, or this node is no longer a member), or
+ * QH_EPIN (the key is not that of this node's cluster). Thread: control. */
+void member_ask_run(struct request *request);
+
+/* The reason that a removed node gets. That node recognises the text, so it must not change. */
+#define HANDLE_NODE_KEY_REMOVED "the cluster has removed this node"
+/* Hash what the signature of a NodeKey covers. @exporter is the connection's. Errors: QH_ENOMEM.
+ * Thread: any. */
+QH_RESULT handle_node_key_hash(const Quadhsm__NodeKey *ask, const uint8_t exporter[32],
+                               uint8_t ret_hash[FINGERPRINT_SIZE]);
+
+#endif
