@@ -454,15 +454,16 @@ void dispatch_begin(struct request *request)
     const Quadhsm__Request *message = request->message;
     const struct operation *operation = operation_find(request->message->op_case);
     const char *detail = NULL;
-    enum qh_err err = descriptor_check(request->node->descriptors, message, &detail);
+    enum qh_err err =
+        operation != NULL && (operation->from & origin_bit(request->origin)) == 0
+            ? shape_fail(QH_EPERM, "this operation is not available on this kind of connection",
+                         &detail)
+            : descriptor_check(request->node->descriptors, message, &detail);
 
     if (err != QH_OK) {
         request_answer(request, err, detail);
     } else if (operation == NULL) {
         request_answer(request, QH_EUNSUPPORTED, "this node does not know the operation");
-    } else if ((operation->from & origin_bit(request->origin)) == 0) {
-        request_answer(request, QH_EPERM,
-                       "this operation is not available on this kind of connection");
     } else if (request->origin == REQUEST_FROM_CONTROL &&
                (operation->from & OPERATION_FROM_CONTROL) != 0) {
         dispatch_handle(request);

@@ -758,6 +758,7 @@ tests_unit_node_port_unit_SOURCES = \
 	tests/unit/node/port/test_pong.c \
 	tests/unit/node/port/test_rekey.c \
 	tests/unit/node/port/test_service.c \
+	tests/unit/node/port/test_stranger.c \
 	tests/unit/node/port/test_tls_server.c \
 	$(NODE_FIXTURE) \
 	src/node/port/conn_write.c

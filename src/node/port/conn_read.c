@@ -6,8 +6,10 @@
 #include "node/port/conn_private.h"
 #include "node/request/successor.h"
 #include "wire/frame.h"
+#include "wire/operation.h"
 
 #define CONN_ROUNDS_MAX 8u /* records at a time, before other connections get a turn */
+#define REQUEST_ID_TAG 1u  /* of Request.id */
 
 /* Send an error as the last answer and end the connection, because a frame is malformed or too
  * large. */
@@ -60,6 +62,38 @@ static void refuse_over_quota(struct conn *conn, const Quadhsm__Request *message
     conn_end(conn);
 }
 
+/* A stranger has no certificate, so only the operations of joiners are parsed for it. To a message
+ * without fields, the parser hands all fields as unread bytes. Returns true if it has answered. */
+static bool refuse_stranger(struct conn *conn, struct bytes body)
+{
+    static const ProtobufCMessageDescriptor opaque = {.magic = PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+                                                      .sizeof_message = sizeof(ProtobufCMessage)};
+    ProtobufCMessage *outer = NULL;
+    enum qh_err err = wire_unpack_whole(&opaque, body, &outer);
+    bool foreign = false;
+    uint64_t id = 0;
+
+    if (err != QH_OK) {
+        refuse(conn, err, "the frame holds no request");
+        return true;
+    }
+    for (unsigned i = 0; i < outer->n_unknown_fields; i++) {
+        const ProtobufCMessageUnknownField *field = &outer->unknown_fields[i];
+        const struct operation *operation = operation_find(field->tag);
+
+        foreign = foreign || (operation != NULL && (operation->from & OPERATION_FROM_JOINER) == 0);
+        for (size_t at = field->len; field->tag == REQUEST_ID_TAG && at > 0; at--) {
+            id = id << 7 | (field->data[at - 1] & 0x7fu); /* a varint */
+        }
+    }
+    wire_message_free(outer);
+    if (foreign) {
+        conn_put_error(conn, id, QH_EPERM,
+                       "this operation is not available on this kind of connection");
+    }
+    return foreign;
+}
+
 static void take_frame(struct conn *conn, struct bytes body)
 {
     ProtobufCMessage *message = NULL;
@@ -109,6 +143,7 @@ static size_t take_frames(struct conn *conn, struct bytes input)
 
     while (conn->state == CONN_OPEN && input.size - taken >= FRAME_HEADER_SIZE) {
         const uint8_t *header = input.base + taken;
+        struct bytes body;
         size_t size;
 
         if (conn_full(conn)) {
@@ -123,7 +158,10 @@ static size_t take_frames(struct conn *conn, struct bytes input)
             break;
         }
         taken += FRAME_HEADER_SIZE + size;
-        take_frame(conn, (struct bytes){header + FRAME_HEADER_SIZE, size});
+        body = (struct bytes){header + FRAME_HEADER_SIZE, size};
+        if (!conn->join || !refuse_stranger(conn, body)) {
+            take_frame(conn, body);
+        }
     }
     return taken;
 }

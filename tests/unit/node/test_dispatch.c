@@ -164,6 +164,25 @@ START_TEST(a_joiner_joins_or_announces_itself_and_nothing_else)
 }
 END_TEST
 
+static int send_malformed(Quadhsm__Request__OpCase op, enum request_origin origin)
+{
+    Quadhsm__Request *message = operation_message_new(index_of(op));
+
+    message->partition = wire_bytes((struct bytes){(const uint8_t *)"short", 5});
+    return send_message(message, origin);
+}
+
+START_TEST(the_origin_is_checked_before_the_shape_and_the_shape_before_the_rights)
+{
+    ck_assert_int_eq(send_malformed(QUADHSM__REQUEST__OP_DESTROY, REQUEST_FROM_JOINER), QH_EPERM);
+    ck_assert_int_eq(send_malformed(QUADHSM__REQUEST__OP_DESTROY, REQUEST_FROM_CONTROL), QH_EPERM);
+    ck_assert_int_eq(send_malformed(QUADHSM__REQUEST__OP_JOIN, REQUEST_FROM_CLIENT), QH_EPERM);
+    ck_assert_int_eq(send_malformed(QUADHSM__REQUEST__OP_JOIN, REQUEST_FROM_JOINER), QH_EINVAL);
+    ck_assert_int_eq(send_malformed(QUADHSM__REQUEST__OP_NODE_REMOVE, REQUEST_FROM_CLIENT),
+                     QH_EINVAL);
+}
+END_TEST
+
 START_TEST(a_client_never_gets_what_is_for_the_control_socket_or_joiners)
 {
     static const Quadhsm__Request__OpCase others[] = {
@@ -568,6 +587,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, an_operation_without_a_descriptor_is_unsupported);
     tcase_add_test(group, the_control_socket_gets_its_own_operations_alone);
     tcase_add_test(group, a_joiner_joins_or_announces_itself_and_nothing_else);
+    tcase_add_test(group, the_origin_is_checked_before_the_shape_and_the_shape_before_the_rights);
     tcase_add_test(group, a_client_never_gets_what_is_for_the_control_socket_or_joiners);
     group = add_case(suite, "roles");
     tcase_add_test(group, a_client_that_is_no_administrator_administers_nothing);
