@@ -238,7 +238,8 @@ static struct verdict check_staleness(struct request *request,
 }
 
 static struct verdict check_partition(struct request *request, const struct operation *operation,
-                                      const struct directory_client *client)
+                                      const struct directory_client *client,
+                                      const struct directory_partition **ret_partition)
 {
     const struct directory *directory = view_directory(request->node->view);
     const ProtobufCBinaryData *id = &request->message->partition;
@@ -257,26 +258,34 @@ static struct verdict check_partition(struct request *request, const struct oper
         return refused(QH_ENOTFOUND, "there is no such partition for this client");
     }
     request->has_partition = true;
+    *ret_partition = partition;
     /* A key that seems to be missing would be made again, or left out of a change. */
     if (operation->objects && partition->returning) {
         return refused(QH_EBUSY, "the partition's keys are still being restored, which needs a "
                                  "majority of the voters: try again later");
     }
-    /* Only marked operations count, so officers can change a limit that an application exhausts. */
-    if (descriptor_of(request)->rated &&
-        !rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
-        return refused(
-            QH_EBUSY,
-            explain_text(
-                "the partition's rules allow no more operations in this second; the limit is %u: "
-                "the security officer raises it with quadhsm partition rules %s --operations N",
-                (unsigned)partition->rules.operations_max, partition->name));
-    }
     return check_staleness(request, partition);
+}
+
+/* Only marked operations count, so officers can change a limit that an application exhausts. */
+static struct verdict check_rate(const struct request *request,
+                                 const struct directory_partition *partition)
+{
+    if (!descriptor_of(request)->rated ||
+        rates_allow(&partition->rules, partition->id, clock_monotonic_ms())) {
+        return allowed();
+    }
+    return refused(
+        QH_EBUSY,
+        explain_text(
+            "the partition's rules allow no more operations in this second; the limit is %u: the "
+            "security officer raises it with quadhsm partition rules %s --operations N",
+            (unsigned)partition->rules.operations_max, partition->name));
 }
 
 static struct verdict authorize(struct request *request, const struct operation *operation)
 {
+    const struct directory_partition *partition = NULL;
     const struct directory_client *client = NULL;
     struct verdict verdict = check_node(request->node);
 
@@ -304,12 +313,12 @@ static struct verdict authorize(struct request *request, const struct operation 
         verdict = refused(QH_EPERM, "only for clients that are enrolled as administrators");
     }
     if (verdict.err == QH_OK) {
-        verdict = check_partition(request, operation, client);
+        verdict = check_partition(request, operation, client, &partition);
     }
     if (verdict.err == QH_OK && (operation->roles != 0 || operation->ticket_optional)) {
         verdict = check_ticket(request, operation);
     }
-    return verdict;
+    return verdict.err == QH_OK && partition != NULL ? check_rate(request, partition) : verdict;
 }
 
 /* A drained or stale node sends clients away, but still serves its control socket. */

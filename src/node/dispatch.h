@@ -1,8 +1,6 @@
-/* Takes a request to its handler. It checks whether the request is well-formed and whether the
- * client may send it, and waits for a revision if necessary. wire/operation.h has these rules for
- * each operation.
- *
- * Thread: that of the request's caller. */
+/* Takes each request through the same steps: origin, shape, rights, rate, and then its handler,
+ * which passes the approval and the record. wire/operation.h and request/descriptor.h have the
+ * rules for each operation. Thread: that of the request's caller. */
 #ifndef QH_NODE_DISPATCH_H
 #define QH_NODE_DISPATCH_H
 

@@ -525,6 +525,27 @@ START_TEST(no_object_is_served_until_all_of_a_restored_partition_are_back)
 }
 END_TEST
 
+START_TEST(a_request_without_the_right_does_not_count_against_the_rate)
+{
+    const struct side cu = {.role = HSM_ROLE_CU, .partition = true};
+    const struct side co = {.role = HSM_ROLE_CO, .partition = true};
+    unsigned rotate = index_of(QUADHSM__REQUEST__OP_KEY_ROTATE);
+    int error;
+
+    fixture_set_pins();
+    fixture_limit_operations(1);
+    for (unsigned i = 0; i < 10; i++) {
+        ck_assert_int_eq(ask(rotate, cu), QH_EPERM);
+    }
+    ck_assert_int_eq(ask(rotate, co), QH_OK);
+    do {
+        error = ask(rotate, co); /* a new second may have begun */
+    } while (error == QH_OK);
+    ck_assert_int_eq(error, QH_EBUSY);
+    ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_DESTROY), co), QH_OK);
+}
+END_TEST
+
 START_TEST(a_node_without_any_quorum_contact_is_beyond_every_limit)
 {
     fixture_limit_staleness(UINT32_MAX);
@@ -609,6 +630,7 @@ static Suite *make_suite(void)
     group = add_case(suite, "staleness");
     tcase_add_test(group, without_a_limit_a_partition_is_served_for_ever);
     tcase_add_test(group, beyond_its_limit_nothing_of_a_partition_is_served);
+    tcase_add_test(group, a_request_without_the_right_does_not_count_against_the_rate);
     tcase_add_test(group, a_node_without_any_quorum_contact_is_beyond_every_limit);
     tcase_add_test(group, a_refusal_says_for_how_long_what_is_allowed_and_what_to_do);
     tcase_add_test(group, what_names_no_partition_is_served_all_the_same);
