@@ -211,7 +211,6 @@ libqh_node_a_SOURCES = \
 	src/node/unlock/handle_node_rekey.c \
 	src/node/unlock/handle_node_unlock.c \
 	src/node/unlock/handle_unlock_policy.c \
-	src/node/unlock/handle_unlock_share.c \
 	src/node/unlock/member_ask.c \
 	src/node/unlock/unlock.h \
 	src/node/usage/anchor.c src/node/usage/anchor.h \

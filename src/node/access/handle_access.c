@@ -8,7 +8,6 @@
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/login/role_record.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 #define NO_ROLE (1u << HSM_ROLE_NONE)

@@ -13,11 +13,8 @@
 #include "node/approval/phrase.h"
 #include "node/control/control.h"
 #include "node/login/role_record.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
-
-static const char out_of_memory[] = "the node is out of memory: ask another one";
 
 /* ---- enroll ---- */
 
@@ -234,21 +231,18 @@ static QH_RESULT fill_clients(struct request *request, const struct client_times
     return err;
 }
 
-static void run_list(struct request *request)
+static enum qh_err fill_list(struct request *request)
 {
-    const struct control *control = request->node->control;
+    const struct view *view = request->node->view;
     struct client_times *times = NULL;
-    enum qh_err err;
+    enum qh_err err = client_times_load(view_keyring(view), control_store(request->node->control),
+                                        view_directory(view), &times);
 
-    view_enter();
-    err = client_times_load(view_keyring(request->node->view), control_store(control),
-                            view_directory(request->node->view), &times);
     if (err == QH_OK) {
         err = fill_clients(request, times);
     }
-    view_leave();
     free(times);
-    request_answer(request, err, err == QH_OK ? NULL : out_of_memory);
+    return err;
 }
 
 /* ---- the descriptors ---- */
@@ -358,4 +352,4 @@ const struct descriptor descriptor_client_revoke = {
 };
 
 /* This runs on the control thread, because the view lacks the records with the last-seen times. */
-const struct descriptor descriptor_client_list = {.on_control = run_list};
+const struct descriptor descriptor_client_list = {.read_store = fill_list};

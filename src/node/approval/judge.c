@@ -6,7 +6,6 @@
 #include "hsm/record.h"
 #include "node/control/change_list.h"
 #include "node/control/trash.h"
-#include "node/request/descriptor.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
 #include "wire/operation.h"

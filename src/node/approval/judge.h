@@ -9,8 +9,7 @@
 #define QH_NODE_APPROVAL_JUDGE_H
 
 #include "node/control/change_list.h"
-#include "node/request/node.h"
-#include "node/request/request.h"
+#include "node/request/descriptor.h"
 #include "wire/effect.h"
 
 /* Other changes wait while a judge searches for a marked key. It therefore assumes one among more

@@ -6,8 +6,7 @@
 #include "crypto/recovery/recovery.h"
 #include "hsm/object.h"
 #include "node/approval/text.h"
-#include "node/request/node.h"
-#include "node/request/request.h"
+#include "node/request/descriptor.h"
 #include "store/store.h"
 
 struct draft {

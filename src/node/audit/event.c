@@ -50,14 +50,6 @@ static ProtobufCBinaryData cut(ProtobufCBinaryData value, size_t size_max)
     return value;
 }
 
-static uint64_t number_of(ProtobufCBinaryData value)
-{
-    struct bytes_reader reader;
-
-    bytes_reader_init(&reader, value.data, value.len);
-    return bytes_read_u64(&reader);
-}
-
 /* Add the objects of the response, which were created or changed. Session objects are skipped,
  * because they do not belong to the cluster. */
 static void add_answered(struct event *event, Quadhsm__Object *const *list, size_t count)
@@ -74,7 +66,7 @@ static void add_answered(struct event *event, Quadhsm__Object *const *list, size
             } else if (attribute->type == CKA_LABEL) {
                 object->label = cut(attribute->value, AUDIT_LABEL_SIZE_MAX);
             } else if (attribute->type == CKA_CLASS) {
-                object->object_class = number_of(attribute->value);
+                object->object_class = object_number_of(wire_span(attribute->value));
             }
         }
     }

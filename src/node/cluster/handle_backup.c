@@ -5,7 +5,6 @@
 #include "node/control/control.h"
 #include "node/control/wait.h"
 #include "node/recovery/backup.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 #define KEEP_S_MAX 31536000u /* a year */

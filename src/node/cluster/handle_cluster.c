@@ -125,11 +125,7 @@ static Quadhsm__PartitionInfo *make_partition(const struct view *view,
     if (info == NULL) {
         return NULL;
     }
-    info->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
-    info->name = wire_string(partition->name);
-    info->serial = wire_string(partition->serial);
-    partition_info_count(info, view, partition);
-    info->revision = partition->mod_revision;
+    partition_info_fill(info, view, partition);
     info->max_staleness_s = partition->rules.max_staleness_s;
     return info;
 }

@@ -8,7 +8,6 @@
 #include "node/change/change.h"
 #include "node/change/room.h"
 #include "node/control/trail.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static QH_RESULT set_limits(const Quadhsm__ClusterLimits *limits, const struct directory *directory,

@@ -5,7 +5,6 @@
 #include "node/jobs/membership.h"
 #include "node/login/role_record.h"
 #include "node/member/handle_token.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 /* ---- removing a node ---- */

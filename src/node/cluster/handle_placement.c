@@ -6,7 +6,6 @@
 #include "node/approval/phrase.h"
 #include "node/control/votes.h"
 #include "node/login/role_record.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 /* ---- promoting and demoting ---- */
@@ -73,50 +72,35 @@ static enum qh_err build_vote(struct request *request, const struct store *store
 
 /* ---- the settings ---- */
 
-static QH_RESULT check_regions(const struct directory *directory,
-                               const Quadhsm__ClusterPrefer *prefer, const char **ret_detail)
+static enum qh_err change_prefer(struct request *request, Qhrec__Settings *settings,
+                                 const char **ret_detail)
 {
-    for (size_t i = 0; i < prefer->n_regions; i++) {
+    const Quadhsm__ClusterPrefer *prefer = request->message->cluster_prefer;
+    const struct directory *directory = view_directory(request->node->view);
+    enum qh_err err = view_require(request->node->view, FEATURE_PLACEMENT, ret_detail);
+
+    while (settings->n_preferred > 0) {
+        wire_allocator.free(wire_allocator.allocator_data,
+                            settings->preferred[--settings->n_preferred]);
+    }
+    for (size_t i = 0; err == QH_OK && i < prefer->n_regions; i++) {
         if (votes_region(directory, prefer->regions[i]) == directory->node_count) {
             *ret_detail = "no node is in one of these regions: see quadhsm node list";
-            return QH_ENOTFOUND;
+            err = QH_ENOTFOUND;
+        } else if (!request_append_text(&settings->preferred, &settings->n_preferred,
+                                        prefer->regions[i])) {
+            err = QH_ENOMEM;
         }
     }
-    return QH_OK;
+    return err;
 }
 
-/* Serves both requests. The copy of the settings borrows the regions from the request. */
-static enum qh_err build_settings(struct request *request, const struct store *store,
-                                  struct change_list *list, const char **ret_detail)
+/* 0 switches the repair off. */
+static enum qh_err change_repair(struct request *request, Qhrec__Settings *settings,
+                                 const char **ret_detail)
 {
-    const Quadhsm__Request *message = request->message;
-    const struct view *view = request->node->view;
-    struct record_key key = record_key_settings();
-    enum qh_err err = view_require(view, FEATURE_PLACEMENT, ret_detail);
-    struct store_record record;
-    Qhrec__Settings settings;
-    ProtobufCMessage *old;
-
-    if (err == QH_OK) {
-        err = record_load(view_keyring(view), store, &key, &qhrec__settings__descriptor, &old,
-                          &record);
-    }
-    if (err != QH_OK) {
-        return err;
-    }
-    settings = *(Qhrec__Settings *)old;
-    if (message->op_case == QUADHSM__REQUEST__OP_CLUSTER_PREFER) {
-        settings.n_preferred = message->cluster_prefer->n_regions;
-        settings.preferred = message->cluster_prefer->regions;
-        err = check_regions(view_directory(view), message->cluster_prefer, ret_detail);
-    } else {
-        settings.repair_after_s = message->cluster_repair->after_s;
-    }
-    if (err == QH_OK) {
-        err = change_put_record(list, view_keyring(view), &key, &record, &settings.base);
-    }
-    wire_message_free(old);
-    return err;
+    settings->repair_after_s = request->message->cluster_repair->after_s;
+    return view_require(request->node->view, FEATURE_PLACEMENT, ret_detail);
 }
 
 /* ---- the descriptors ---- */
@@ -198,7 +182,7 @@ const struct descriptor descriptor_cluster_prefer = {
                                        "can have a voter: name fewer")),
                    SHAPE_EACH(ClusterPrefer, regions, LIMIT_NAME),
                    SHAPE_RULE(names_each_once, "a region is named twice: name each once")),
-    .build = build_settings,
+    .setting = change_prefer,
     .sentence = {sentence_cluster_prefer, .fields = "regions"},
 };
 
@@ -207,7 +191,7 @@ const struct descriptor descriptor_cluster_repair = {
                          ZERO_OR_BETWEEN(REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S, QH_ELIMIT,
                                          "the time before a repair must be from %us to %ud",
                                          REPAIR_AFTER_MIN_S, REPAIR_AFTER_MAX_S / 86400u))),
-    .build = build_settings,
+    .setting = change_repair,
     .judge = judge_repair,
     .sentence = {sentence_cluster_repair, .fields = "after_s"},
 };

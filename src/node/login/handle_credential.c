@@ -14,7 +14,6 @@
 #include "node/login/credential_list.h"
 #include "node/login/handle_user.h"
 #include "node/login/role_record.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static const char no_such_credential[] =

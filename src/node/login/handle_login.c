@@ -244,21 +244,18 @@ static void handle_login(struct request *request)
 
 /* ---- logins of named users ---- */
 
-static void handle_user_challenge(struct request *request)
+static enum qh_err fill_challenge(struct request *request)
 {
     Quadhsm__Output *output;
-    enum qh_err err = request_output(request, CHALLENGE_SIZE, &output);
+    enum qh_err err = view_keyring(request->node->view) != NULL
+                          ? request_output(request, CHALLENGE_SIZE, &output)
+                          : QH_ELOCKED;
 
     if (err == QH_OK) {
-        view_enter();
-        err = view_keyring(request->node->view) != NULL ? QH_OK : QH_ELOCKED;
-        if (err == QH_OK) {
-            challenge_make(request, output->data.data);
-            output->data.len = CHALLENGE_SIZE;
-        }
-        view_leave();
+        challenge_make(request, output->data.data);
+        output->data.len = CHALLENGE_SIZE;
     }
-    request_answer(request, err, NULL);
+    return err;
 }
 
 /* A user logs in with a password, or with a signature of the challenge. */
@@ -305,7 +302,7 @@ const struct descriptor descriptor_login = {
     .handle = handle_login,
 };
 
-const struct descriptor descriptor_user_challenge = {.handle = handle_user_challenge};
+const struct descriptor descriptor_user_challenge = {.read = fill_challenge};
 
 const struct descriptor descriptor_user_login = {
     .shape =

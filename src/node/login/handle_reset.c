@@ -9,7 +9,6 @@
 #include "node/change/duties.h"
 #include "node/login/login.h"
 #include "node/login/user_list.h"
-#include "node/request/descriptor.h"
 
 struct reset {
     struct secret *recovery;

@@ -5,7 +5,6 @@
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/login/login.h"
-#include "node/request/descriptor.h"
 
 static const char pin_range[] = "a PIN has 4 to 255 bytes";
 static const char password_range[] = "the security officer's password has 8 to 255 bytes";

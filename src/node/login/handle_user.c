@@ -13,7 +13,6 @@
 #include "node/approval/phrase.h"
 #include "node/login/login.h"
 #include "node/login/user_list.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static const char name_rule[] =

@@ -14,7 +14,6 @@
 #include "node/approval/phrase.h"
 #include "node/control/votes.h"
 #include "node/control/witnesses.h"
-#include "node/request/descriptor.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 #include "wire/kind.h"

@@ -13,7 +13,6 @@
 #include "node/object/labels.h"
 #include "node/object/new_objects.h"
 #include "node/object/versions.h"
-#include "node/request/descriptor.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"
 
@@ -340,15 +339,10 @@ static void handle_key_rotate(struct request *request)
     }
 }
 
-static void handle_key_rotate_due(struct request *request)
+static enum qh_err admit_due(struct request *request, const char **ret_detail)
 {
-    enum qh_err err = change_begin_local(request);
-
-    if (err != QH_OK) {
-        request_answer(request, err, NULL);
-    } else {
-        handle_key_rotate(request);
-    }
+    (void)ret_detail;
+    return change_begin_local(request);
 }
 
 /* ---- the descriptors ---- */
@@ -447,5 +441,6 @@ const struct descriptor descriptor_key_rotate = {
 
 const struct descriptor descriptor_key_rotate_due = {
     .shape = SHAPE(SHAPE_CHECK(check_spelling), FIELD(KeyRotate, name, LIMIT_FRAME)),
-    .handle = handle_key_rotate_due,
+    .admit = admit_due,
+    .handle = handle_key_rotate,
 };

@@ -14,7 +14,6 @@
 #include "node/change/approval_use.h"
 #include "node/change/change.h"
 #include "node/control/control.h"
-#include "node/request/descriptor.h"
 #include "wire/effect.h"
 #include "wire/frame.h"
 

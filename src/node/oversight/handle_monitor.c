@@ -1,6 +1,5 @@
 /* Switches the monitor role on and off. */
 #include "node/approval/phrase.h"
-#include "node/request/descriptor.h"
 
 static enum qh_err switch_monitor(struct request *request, Qhrec__Settings *settings,
                                   const char **ret_detail)

@@ -18,7 +18,6 @@
 #include "node/change/room.h"
 #include "node/control/trash.h"
 #include "node/login/role_record.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static const char out_of_memory[] = "the node is out of memory: ask another one";

@@ -16,7 +16,6 @@
 #include "node/login/login.h"
 #include "node/login/ticket_judge.h"
 #include "node/partition/wipe.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 static QH_RESULT set_name(const struct request *request, const struct store *store,

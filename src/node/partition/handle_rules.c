@@ -12,7 +12,6 @@
 #include "node/partition/partition_info.h"
 #include "node/change/change.h"
 #include "node/login/role_record.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 

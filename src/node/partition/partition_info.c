@@ -44,9 +44,13 @@ Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t
     return list;
 }
 
-void partition_info_count(Quadhsm__PartitionInfo *info, const struct view *view,
-                          const struct directory_partition *partition)
+void partition_info_fill(Quadhsm__PartitionInfo *info, const struct view *view,
+                         const struct directory_partition *partition)
 {
+    info->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
+    info->name = wire_string(partition->name);
+    info->serial = wire_string(partition->serial);
+    info->revision = partition->mod_revision;
     info->object_count = view_object_count(view, partition->id);
     info->keys_case = QUADHSM__PARTITION_INFO__KEYS_KEY_COUNT;
     info->key_count = view_key_count(view, partition->id);
@@ -62,11 +66,7 @@ QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct view
         return QH_ENOMEM;
     }
     list->partitions[list->n_partitions++] = info;
-    info->partition = wire_bytes((struct bytes){partition->id, PARTITION_ID_SIZE});
-    info->name = wire_string(partition->name);
-    info->serial = wire_string(partition->serial);
-    partition_info_count(info, view, partition);
-    info->revision = partition->mod_revision;
+    partition_info_fill(info, view, partition);
     info->claimable = partition->claimable && info->object_count == 0;
     if (info->partition.data == NULL || info->name == NULL || info->serial == NULL ||
         !rules_write(&partition->rules, &info->base)) {

@@ -11,8 +11,8 @@ Quadhsm__PartitionInfoList *partition_info_begin(struct request *request, size_t
 /* Errors: QH_ENOMEM. */
 QH_RESULT partition_info_add(Quadhsm__PartitionInfoList *list, const struct view *view,
                              const struct directory_partition *partition);
-/* Set the counts of objects and keys, and whether more are on their way. */
-void partition_info_count(Quadhsm__PartitionInfo *info, const struct view *view,
-                          const struct directory_partition *partition);
+/* Set the id, the names, the revision and the numbers of objects. Without memory some stay NULL. */
+void partition_info_fill(Quadhsm__PartitionInfo *info, const struct view *view,
+                         const struct directory_partition *partition);
 
 #endif

@@ -7,7 +7,6 @@
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "node/approval/phrase.h"
-#include "node/request/descriptor.h"
 #include "node/trash/bring_back.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"

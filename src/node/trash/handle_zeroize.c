@@ -18,7 +18,6 @@
 #include "node/control/trash_index.h"
 #include "node/life/zeroize.h"
 #include "node/object/parts.h"
-#include "node/request/descriptor.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
 

@@ -9,7 +9,6 @@
 #include "node/change/change.h"
 #include "node/control/control.h"
 #include "node/jobs/unlock_shares.h"
-#include "node/request/descriptor.h"
 #include "wire/frame.h"
 
 /* The stored policy, which a change edits in place. */

@@ -1,14 +1,9 @@
-/* What the ways to unlock a node share. node/jobs/member_key.h says which nodes get the cluster's
- * key from a running member. */
+/* Unlocks a node with the cluster's key from a running member. member_ask.c asks, and
+ * handle_node_key.c answers. node/jobs/member_key.h says which nodes get the key. */
 #ifndef QH_NODE_UNLOCK_H
 #define QH_NODE_UNLOCK_H
 
-#include "node/request/node.h"
 #include "node/request/request.h"
-
-/* Can the node be unlocked now? Errors: QH_EUNINITIALIZED, QH_EINVAL (a witness), QH_EEXIST.
- * Thread: control. */
-QH_RESULT handle_node_unlock_check(const struct node *node, const char **ret_detail);
 
 /* Ask the members one after the other until one gives the key, unlock this node, and answer the
  * request. The answer can be QH_ECONN (no member answers), QH_ELOCKED (no member has the key),
