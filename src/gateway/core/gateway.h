@@ -29,7 +29,7 @@ struct gateway {
     bool serves;  /* a node has served one of the partitions at the last check */
 };
 
-/* A row of the table in protocols.c. All functions run on the loop's thread. Only @check, @reload
+/* A row of the table in protocols.c. All functions run on the loop's thread. Only @reload
  * and @tick may be NULL. The process ends after the stop, so nothing has to be freed. */
 struct gateway_protocol {
     const char *name; /* the section of the configuration, and the label of metrics */
