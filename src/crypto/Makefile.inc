@@ -41,7 +41,6 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/mech/masks.h \
 	src/crypto/mech/mech.c src/crypto/mech/mech.h \
 	src/crypto/mech/mech_private.h \
-	src/crypto/mech/name.c src/crypto/mech/name.h \
 	src/crypto/mech/pkcs1.c src/crypto/mech/pkcs1.h \
 	src/crypto/mech/pq.c \
 	src/crypto/mech/rsa.c \

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
-#include "crypto/mech/name.h"
+#include "crypto/mech/mech.h"
 #include "hsm/rule.h"
 
 static void add_rule(struct text *text, const struct rule *rule, uint32_t value)

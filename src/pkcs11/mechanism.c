@@ -286,38 +286,6 @@ CKR_RESULT mechanism_fits(const struct mechanism *mechanism, CK_FLAGS use,
 
 /* ---- splitting ---- */
 
-/* DER of DigestInfo up to the hash (RFC 8017, 9.2, note 1). */
-static const uint8_t info_sha1[] = {0x30, 0x21, 0x30, 0x09, 0x06, 0x05, 0x2b, 0x0e,
-                                    0x03, 0x02, 0x1a, 0x05, 0x00, 0x04, 0x14};
-/* NIST's hashes differ only in the last byte of the OBJECT IDENTIFIER, and in their size. */
-#define INFO_NIST(id, size)                                                                    \
-    {                                                                                          \
-        0x30, 0x11 + (size), 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, \
-            0x02, id, 0x05, 0x00, 0x04, size                                                   \
-    }
-static const struct {
-    CK_MECHANISM_TYPE hash;
-    uint8_t info[19];
-} infos[] = {
-    {CKM_SHA256, INFO_NIST(1, 32)},   {CKM_SHA384, INFO_NIST(2, 48)},
-    {CKM_SHA512, INFO_NIST(3, 64)},   {CKM_SHA224, INFO_NIST(4, 28)},
-    {CKM_SHA3_224, INFO_NIST(7, 28)}, {CKM_SHA3_256, INFO_NIST(8, 32)},
-    {CKM_SHA3_384, INFO_NIST(9, 48)}, {CKM_SHA3_512, INFO_NIST(10, 64)},
-};
-
-struct bytes mechanism_digest_info(CK_MECHANISM_TYPE hash)
-{
-    if (hash == CKM_SHA_1) {
-        return (struct bytes){info_sha1, sizeof info_sha1};
-    }
-    for (size_t i = 0; i < sizeof infos / sizeof infos[0]; i++) {
-        if (infos[i].hash == hash) {
-            return (struct bytes){infos[i].info, sizeof infos[i].info};
-        }
-    }
-    return (struct bytes){NULL, 0};
-}
-
 bool mechanism_split(const struct mechanism *mechanism, struct quadhsm_mechanism *ret_plain)
 {
     if (mechanism->info->digest == CK_UNAVAILABLE_INFORMATION) {

@@ -49,8 +49,6 @@ bool mechanism_allowed(const struct quadhsm_object *key, CK_MECHANISM_TYPE type)
  * is the DigestInfo. Returns false if there is none, as for HMAC, EdDSA and mechanisms that do not
  * hash. */
 bool mechanism_split(const struct mechanism *mechanism, struct quadhsm_mechanism *ret_plain);
-/* The bytes before the hash in a DigestInfo. Empty if @hash has none. */
-struct bytes mechanism_digest_info(CK_MECHANISM_TYPE hash);
 
 /* Sizes in bytes, from the known attributes of the key; 0 if unknown. */
 size_t mechanism_modulus_size(const struct quadhsm_object *key);

@@ -444,11 +444,7 @@ static CKR_RESULT finish_hash(struct operation *operation)
     enum qh_err err;
 
     if (operation->plain.type == CKM_RSA_PKCS) {
-        struct bytes info = mechanism_digest_info(operation->mechanism.info->digest);
-
-        QH_ASSERT(info.size > 0);
-        memcpy(to, info.base, info.size);
-        to += info.size;
+        to += mech_digest_info(operation->mechanism.info->digest, to);
     }
     err = mech_digest_final(operation->digest, to, &size);
     if (err == QH_OK) {

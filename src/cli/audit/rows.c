@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "crypto/mech/name.h"
+#include "crypto/mech/mech.h"
 
 /* Events of the cluster's trail have a revision, uses of keys have none. */
 static bool is_use(const Quadhsm__AuditEvent *event)

@@ -11,7 +11,7 @@
 #include "cli/keyfile/keyfile.h"
 #include "cli/object/find.h"
 #include "cli/object/transfer.h"
-#include "crypto/mech/name.h"
+#include "crypto/mech/mech.h"
 
 const struct option_spec keyexport_options[] = {
     OPT_FLAG("wrapped", "export the key itself, always wrapped by --wrapping-key"),

@@ -15,26 +15,12 @@ struct transfer {
     struct key *key; /* the public half */
 };
 
-static uint64_t mgf_of(uint64_t hash)
-{
-    switch (hash) {
-    case CKM_SHA_1:
-        return CKG_MGF1_SHA1;
-    case CKM_SHA224:
-        return CKG_MGF1_SHA224;
-    case CKM_SHA384:
-        return CKG_MGF1_SHA384;
-    case CKM_SHA512:
-        return CKG_MGF1_SHA512;
-    default:
-        return CKG_MGF1_SHA256;
-    }
-}
-
 struct quadhsm_mechanism transfer_mechanism(uint64_t hash)
 {
-    return (struct quadhsm_mechanism){
-        .type = CKM_RSA_AES_KEY_WRAP, .hash = hash, .mgf = mgf_of(hash), .key_bits = AES_BITS};
+    return (struct quadhsm_mechanism){.type = CKM_RSA_AES_KEY_WRAP,
+                                      .hash = hash,
+                                      .mgf = quadhsm_mechanism_oaep(hash).mgf,
+                                      .key_bits = AES_BITS};
 }
 
 /* The role co cannot read the rules. A node refuses a size before it computes anything. */

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/duration.h"
 #include "base/number.h"
-#include "crypto/mech/name.h"
+#include "crypto/mech/mech.h"
 #include "hsm/rules_text.h"
 
 #define NAME_ROOM 64u

@@ -10,7 +10,7 @@
 #include "base/os/stream.h"
 
 #include "base/text.h"
-#include "crypto/mech/name.h"
+#include "crypto/mech/mech.h"
 
 #define SEVERAL_SHOWN_MAX 8u /* keys that an error lists */
 #define DETAIL_ROOM 2048u

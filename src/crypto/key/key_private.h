@@ -73,6 +73,7 @@ struct key_hash {
     CK_RSA_PKCS_MGF_TYPE mgf;
     const char *name; /* OpenSSL's */
     size_t size;      /* bytes of a hash */
+    uint8_t arc;      /* the last one of its OID below NIST's 2.16.840.1.101.3.4.2; 0: SHA-1 */
 };
 /* NULL if there is none. */
 const struct key_hash *key_hash_find(CK_MECHANISM_TYPE type);

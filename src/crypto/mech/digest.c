@@ -1,6 +1,7 @@
 /* Computes multi-part digests. */
 #include <openssl/evp.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/assert.h"
 #include "crypto/core/library.h"
@@ -12,28 +13,25 @@ struct mech_digest {
     size_t size; /* bytes of the result */
 };
 
-uint8_t mech_nist_number(CK_MECHANISM_TYPE hash)
+/* A SEQUENCE of the algorithm and an OCTET STRING. NIST's hashes differ only in the last arc of
+ * their OID, and in their size. */
+size_t mech_digest_info(CK_MECHANISM_TYPE type, uint8_t ret_info[MECH_DIGEST_INFO_SIZE_MAX])
 {
-    switch (hash) {
-    case CKM_SHA256:
-        return 1;
-    case CKM_SHA384:
-        return 2;
-    case CKM_SHA512:
-        return 3;
-    case CKM_SHA224:
-        return 4;
-    case CKM_SHA3_224:
-        return 7;
-    case CKM_SHA3_256:
-        return 8;
-    case CKM_SHA3_384:
-        return 9;
-    case CKM_SHA3_512:
-        return 10;
-    default:
-        return 0;
+    static const uint8_t sha1[] = {0x30, 0x21, 0x30, 0x09, 0x06, 0x05, 0x2b, 0x0e,
+                                   0x03, 0x02, 0x1a, 0x05, 0x00, 0x04, 0x14};
+    static const uint8_t nist[] = {0x30, 0x11, 0x30, 0x0d, 0x06, 0x09, 0x60, 0x86, 0x48, 0x01,
+                                   0x65, 0x03, 0x04, 0x02, 0x00, 0x05, 0x00, 0x04, 0x00};
+    const struct key_hash *hash = key_hash_find(type);
+
+    if (hash == NULL || hash->arc == 0) {
+        memcpy(ret_info, sha1, sizeof sha1);
+        return hash != NULL ? sizeof sha1 : 0;
     }
+    memcpy(ret_info, nist, sizeof nist);
+    ret_info[1] = (uint8_t)(sizeof nist - 2 + hash->size);
+    ret_info[sizeof nist - 5] = hash->arc; /* before NULL and the head of the OCTET STRING */
+    ret_info[sizeof nist - 1] = (uint8_t)hash->size;
+    return sizeof nist;
 }
 
 size_t mech_digest_size(CK_MECHANISM_TYPE type)

@@ -91,6 +91,10 @@ struct mech_info {
 /* All mechanisms, sorted by type. */
 const struct mech_info *mech_table(unsigned *ret_count);
 const struct mech_info *mech_find(CK_MECHANISM_TYPE type); /* NULL if unknown */
+const char *mech_name(CK_MECHANISM_TYPE type);             /* NULL if unknown */
+/* Read a name, with or without "CKM_" and in upper or lower case, or a number of PKCS#11, such as
+ * 0x1087 or 4231. Returns false if the mechanism is unknown. */
+bool mech_by_name(const char *text, CK_MECHANISM_TYPE *ret_type);
 /* Does the mechanism take keys of this type? Some take more than info->key_type: HMAC also takes
  * keys for its hash, ECDH also Montgomery curves, and HKDF also CKK_HKDF. SP 800-108 and the simple
  * derivations take all secret keys except triple DES. */
@@ -205,5 +209,8 @@ QH_RESULT mech_digest_final(struct mech_digest *digest, uint8_t ret_hash[MECH_DI
 QH_RESULT mech_digest_copy(const struct mech_digest *digest, struct mech_digest **ret_copy);
 void mech_digest_free(struct mech_digest *digest);
 size_t mech_digest_size(CK_MECHANISM_TYPE type); /* 0: not a digest */
+/* Write the bytes before the hash in a DigestInfo (RFC 8017, 9.2). Returns their number, or 0. */
+#define MECH_DIGEST_INFO_SIZE_MAX 19u
+size_t mech_digest_info(CK_MECHANISM_TYPE type, uint8_t ret_info[MECH_DIGEST_INFO_SIZE_MAX]);
 
 #endif

@@ -51,9 +51,6 @@ enum qh_err mech_rsa_decrypt_or(const struct mech_call *call, struct secret **re
 /* How many bytes of CBC's last block are data, or @size if the padding is wrong. This takes the
  * same time for all blocks. @size is a power of two. */
 size_t mech_block_unpad(const uint8_t *block, unsigned size);
-/* The last arc of 2.16.840.1.101.3.4.2, NIST's object identifiers of hashes. 0: not one of them,
- * such as SHA-1. */
-uint8_t mech_nist_number(CK_MECHANISM_TYPE hash);
 
 /* Inline, because it runs for each signature. */
 static inline bool mech_hashes_first(const struct mech_info *info)

@@ -68,7 +68,8 @@ static enum qh_err write_hashed(const struct mech_call *call, uint8_t room[MESSA
     const struct xof *xof = xof_of(call->info->type);
     CK_MECHANISM_TYPE hash =
         mech_hashes_first(call->info) ? call->info->digest : call->params->hash;
-    uint8_t number = xof != NULL ? xof->number : mech_nist_number(hash);
+    const struct key_hash *fixed = key_hash_find(hash);
+    uint8_t number = xof != NULL ? xof->number : fixed != NULL ? fixed->arc : 0;
     struct bytes context = call->params->context;
     size_t at = 2 + context.size;
 

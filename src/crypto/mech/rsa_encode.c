@@ -7,43 +7,13 @@
 #include "base/assert.h"
 #include "crypto/mech/masks.h"
 
-/* In PKCS#1 v1.5, a DigestInfo prefix precedes the hash: a SEQUENCE of its algorithm and an OCTET
- * STRING. */
-#define NAME_SIZE_MAX 19u
-#define NIST_ARC 14u /* index of the byte that tells NIST's hashes apart */
-
-/* Write the prefix and return its size, or 0 if the hash has no OID. */
-static size_t name_hash(const struct key_hash *hash, uint8_t ret_name[NAME_SIZE_MAX])
-{
-    static const uint8_t sha1[] = {0x30, 0x21, 0x30, 0x09, 0x06, 0x05, 0x2b, 0x0e,
-                                   0x03, 0x02, 0x1a, 0x05, 0x00, 0x04, 0x14};
-    static const uint8_t nist[NAME_SIZE_MAX] = {0x30, 0,    0x30, 0x0d, 0x06, 0x09, 0x60,
-                                                0x86, 0x48, 1,    0x65, 3,    4,    2,
-                                                0,    0x05, 0x00, 0x04, 0};
-
-    if (hash->type == CKM_SHA_1) {
-        memcpy(ret_name, sha1, sizeof sha1);
-        return sizeof sha1;
-    }
-    memcpy(ret_name, nist, sizeof nist);
-    ret_name[1] = (uint8_t)(sizeof nist - 2 + hash->size);
-    ret_name[NIST_ARC] = mech_nist_number(hash->type);
-    ret_name[sizeof nist - 1] = (uint8_t)hash->size;
-    return ret_name[NIST_ARC] != 0 ? sizeof nist : 0;
-}
-
 static enum qh_err encode_pkcs1(const struct mech_call *call, const struct mech_rsa_plan *plan,
                                 uint8_t *ret_number)
 {
-    uint8_t name[NAME_SIZE_MAX];
-    size_t size = call->key->size, name_size = 0, data_size = call->data.size;
+    uint8_t name[MECH_DIGEST_INFO_SIZE_MAX];
+    size_t size = call->key->size, data_size = call->data.size;
+    size_t name_size = plan->hash != NULL ? mech_digest_info(plan->hash->type, name) : 0;
 
-    if (plan->hash != NULL) {
-        name_size = name_hash(plan->hash, name);
-        if (name_size == 0) {
-            return QH_EKEYTYPE;
-        }
-    }
     QH_ASSERT(MECH_PKCS1_OVERHEAD + name_size + data_size <= size);
     memset(ret_number, 0xff, size);
     ret_number[0] = 0;

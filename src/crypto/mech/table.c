@@ -1,6 +1,7 @@
 /* Lists every mechanism, with all that the rest of the tree asks about it. The comments name the
  * standards by which FIPS 140-3 approves it; fips.c explains "IG". */
 #include <stdlib.h>
+#include <strings.h>
 
 #include "crypto/mech/mech.h"
 
@@ -228,4 +229,39 @@ const struct mech_info *mech_find(CK_MECHANISM_TYPE type)
         }
     }
     return NULL;
+}
+
+const char *mech_name(CK_MECHANISM_TYPE type)
+{
+    const struct mech_info *info = mech_find(type);
+
+    return info != NULL ? info->name : NULL;
+}
+
+/* Parse a decimal number, or a hexadecimal number after 0x. */
+static bool read_number(const char *text, CK_MECHANISM_TYPE *ret_type)
+{
+    char *end = NULL;
+
+    if (text[0] < '0' || text[0] > '9') {
+        return false;
+    }
+    *ret_type = strtoul(text, &end, text[0] == '0' && (text[1] | 0x20) == 'x' ? 16 : 10);
+    return *end == '\0';
+}
+
+bool mech_by_name(const char *text, CK_MECHANISM_TYPE *ret_type)
+{
+    CK_MECHANISM_TYPE number = 0;
+    bool is_number = read_number(text, &number);
+
+    for (const struct mech_info *info = table; info < table + TABLE_COUNT; info++) {
+        if (is_number ? info->type == number
+                      : strcasecmp(text, info->name) == 0 ||
+                            strcasecmp(text, info->name + sizeof "CKM_" - 1) == 0) {
+            *ret_type = info->type;
+            return true;
+        }
+    }
+    return false;
 }

@@ -530,7 +530,8 @@ START_TEST(mechanisms_that_hash_first_have_a_plain_one)
         ck_assert_uint_eq(open_with(pairs[i].type, NULL, 0, CKF_SIGN, &mechanism), CKR_OK);
         ck_assert(mechanism_split(&mechanism, &plain));
         ck_assert_uint_eq(plain.type, pairs[i].plain);
-        ck_assert_uint_gt(mechanism_digest_info(mechanism.info->digest).size, 0);
+        ck_assert_uint_gt(
+            mech_digest_info(mechanism.info->digest, (uint8_t[MECH_DIGEST_INFO_SIZE_MAX]){0}), 0);
         mechanism_close(&mechanism);
     }
 }
@@ -548,7 +549,7 @@ START_TEST(others_have_none)
         ck_assert(!mechanism_split(&mechanism, &plain));
         mechanism_close(&mechanism);
     }
-    ck_assert_uint_eq(mechanism_digest_info(CKM_RSA_PKCS).size, 0);
+    ck_assert_uint_eq(mech_digest_info(CKM_RSA_PKCS, (uint8_t[MECH_DIGEST_INFO_SIZE_MAX]){0}), 0);
 }
 END_TEST
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/partition/rules.h"
-#include "crypto/mech/name.h"
+#include "crypto/mech/mech.h"
 #include "tests/lib/test.h"
 
 static const struct command command = {

@@ -1,5 +1,5 @@
 /* Tests that mechanisms have names and can be found by name. */
-#include "crypto/mech/name.h"
+#include "crypto/mech/mech.h"
 
 #include "tests/lib/test.h"
 
