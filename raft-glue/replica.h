@@ -282,5 +282,7 @@ QH_RESULT replica_admit_leader(struct replica *replica, uint64_t id,
 
 /* Put the members whose host names this node cannot resolve into its condition. */
 void replica_set_unresolved(struct replica *replica, const struct condition_members *members);
+/* Set these fields of this node's condition. */
+void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results);
 
 #endif

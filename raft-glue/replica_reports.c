@@ -222,6 +222,12 @@ void replica_set_unresolved(struct replica *replica, const struct condition_memb
     replica->condition.unresolved = *members;
 }
 
+void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results)
+{
+    replica->condition.failed_tests = failed_tests;
+    replica->condition.wrong_results = wrong_results;
+}
+
 bool replica_reports_history_damaged(const struct replica *replica)
 {
     return replica->differs || replica->guard.contradicted_by != 0;

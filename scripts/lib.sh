@@ -39,7 +39,7 @@ build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmi
     libnghttp2-dev)
 debian_packages=(build-essential debhelper dpkg-dev lintian)
 # For the parts of scripts/test; scripts/testing/parts.sh says which part needs which.
-runner_packages=(ccache python3)
+runner_packages=(ccache python3 valgrind) # the build of the tests needs the headers of valgrind
 unit_packages=(softhsm2)
 check_packages=(clang-format groff-base man-db mandoc zsh fish procps python3)
 lint_packages=(clang-tidy clang-tools shellcheck mypy)

@@ -263,6 +263,16 @@ groups:
           summary: The disk of node {{ $labels.member }} has stalled
           action: Check the device of the node's data directory and the kernel's log there. Replace the node if the disk is lost.
 
+      - alert: QuadhsmComputesWrongly
+        expr: max by (cluster, member, finding) (quadhsm:finding{finding=~"wrong_results|self_test"})
+        for: 10s
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Node {{ $labels.member }} has
+            {{ if eq $labels.finding "self_test" }}failed a self-test{{ else }}computed wrong results{{ end }}
+          action: Run "quadhsm node status" there. Check its OpenSSL and its hardware, and replace a machine that computes wrongly.
+
       - alert: QuadhsmDiskLow
         expr: max by (cluster, member) (quadhsm:finding{finding="disk_full"} or quadhsm_member_disk_low == 1)
         for: 10s

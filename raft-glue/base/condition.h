@@ -31,6 +31,8 @@ struct replica_condition {
     /* The members to which the network has lately forgotten its connections. condition_encode()
      * leaves this list out, because it is optional in a report. */
     struct condition_members forgotten;
+    /* These are optional too: a set of families (base/family.h), and a count since its start. */
+    uint32_t failed_tests, wrong_results;
 };
 
 bool condition_has_member(const struct condition_members *members, uint64_t id);

@@ -25,6 +25,11 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
         condition_encode_members(&report->condition.forgotten, writer);
         bytes_write_u64(writer, report->confirmed);
     }
+    if (report->condition_known &&
+        (report->condition.failed_tests != 0 || report->condition.wrong_results != 0)) {
+        bytes_write_u32(writer, report->condition.failed_tests);
+        bytes_write_u32(writer, report->condition.wrong_results);
+    }
 }
 
 bool report_decode(struct bytes body, struct report *ret_report)
@@ -47,6 +52,10 @@ bool report_decode(struct bytes body, struct report *ret_report)
         return false;
     }
     report.confirmed = reader.left >= sizeof report.confirmed ? bytes_read_u64(&reader) : 0;
+    if (reader.left >= 2 * sizeof(uint32_t)) {
+        report.condition.failed_tests = bytes_read_u32(&reader);
+        report.condition.wrong_results = bytes_read_u32(&reader);
+    }
     *ret_report = report;
     return true;
 }

@@ -80,8 +80,8 @@ row outages long idle in_gcc cluster,host \
     'failing lines, recoveries and restores under two gateways and their clients; needs root' tests/chaos/run-outages.sh
 row year long idle in_gcc cluster \
     'generated years of commands, clock jumps and losses' 'tests/year/*'
-row monitoring long idle in_gcc cluster,host,monitoring \
-    'metrics, alerts and the status page' 'tests/monitoring/*'
+row monitoring long idle in_gcc cluster,host,monitoring,released \
+    'metrics, alerts, the status page and a failed self-test' 'tests/monitoring/*'
 row wan all idle in_gcc cluster,released \
     'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
 row chaos all wait in_gcc cluster,host \

@@ -27,6 +27,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/key/rsa.c src/crypto/key/rsa.h \
 	src/crypto/mech/aes.c \
 	src/crypto/mech/ccm.c \
+	src/crypto/mech/check.c src/crypto/mech/check.h \
 	src/crypto/mech/check_value.c \
 	src/crypto/mech/derive.c \
 	src/crypto/mech/derive_simple.c \
@@ -86,6 +87,7 @@ libqh_batch_a_SOURCES = \
 	src/crypto/batch/p256.c src/crypto/batch/p256.h \
 	src/crypto/batch/rsa.c src/crypto/batch/rsa.h \
 	src/crypto/batch/rsa_cache.c src/crypto/batch/rsa_cache.h \
+	src/crypto/batch/self_test.c src/crypto/batch/self_test.h \
 	src/crypto/lanes/kernel.c src/crypto/lanes/kernel.h \
 	src/crypto/lanes/rsa8.c src/crypto/lanes/rsa8.h \
 	src/crypto/lanes/rsa8_moduli.h \

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/family.h"
 #include "health/roster.h"
 
 bool facts_answered(const struct facts_node *node)
@@ -233,4 +234,19 @@ void facts_placement(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
                        regions.length > 0 ? regions.text : "no region",
                        repairs ? "replaces a voter after " : "is off", after);
     }
+}
+
+void facts_families(uint32_t families, char ret_text[FACTS_TEXT_ROOM])
+{
+    struct roster names = {0};
+
+    for (enum family family = 0; family < FAMILY_COUNT; family++) {
+        if ((families & FAMILY_BIT(family)) != 0) {
+            roster_add(&names, "%s", family_name(family));
+        }
+    }
+    if (families >> FAMILY_COUNT != 0) {
+        roster_add(&names, "families of a newer build");
+    }
+    (void)snprintf(ret_text, FACTS_TEXT_ROOM, "%s", names.text);
 }

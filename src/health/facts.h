@@ -36,7 +36,9 @@ struct facts_condition {
     unsigned catch_up_percent;
     uint32_t catch_up_left_s; /* 0: no estimate */
     uint64_t unresolved;      /* the nodes whose host names it cannot resolve */
-    uint64_t forgotten; /* the nodes to which the network has lately forgotten its connections */
+    uint64_t forgotten;    /* the nodes to which the network has lately forgotten its connections */
+    uint32_t failed_tests; /* a set of families (base/family.h) */
+    uint32_t wrong_results; /* that its processor has computed since the node started */
 };
 
 struct facts_node {
@@ -172,6 +174,9 @@ void facts_stop(struct facts *facts, unsigned index);
 
 /* "alpha, beta" for a set of nodes, or "alpha, beta and 12 more". */
 void facts_names(const struct facts *facts, uint64_t nodes, char ret_text[FACTS_TEXT_ROOM]);
+
+/* "aes, rsa" for a set of families (base/family.h). */
+void facts_families(uint32_t families, char ret_text[FACTS_TEXT_ROOM]);
 
 /* "version 0.1.0", or "versions: alpha 0.1.0, beta 0.2.0". If these nodes do not fit, "versions:
  * 0.1.0 on 46 nodes, 0.2.0 on beta". The text is empty if no version is known. Returns true if the

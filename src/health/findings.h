@@ -42,6 +42,8 @@
     X(DISK_STALLED, "disk_stalled", true)         \
     X(DISK_FULL, "disk_full", true)               \
     X(STORE_FULL, "store_full", true)             \
+    X(SELF_TEST, "self_test", true)               \
+    X(WRONG_RESULTS, "wrong_results", true)       \
     X(FORGOTTEN, "forgotten", false)              \
     X(FORWARDED, "forwarded", false)              \
     X(RESERVE, "reserve", false)                  \
@@ -66,8 +68,8 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also fourteen for each node, one for each partition, and 32 for the whole cluster. */
-#define FINDINGS_MAX (FINDINGS_LINKS_MAX + 14u * NODES_MAX + PARTITIONS_MAX + 32u)
+/* Also sixteen for each node, one for each partition, and 32 for the whole cluster. */
+#define FINDINGS_MAX (FINDINGS_LINKS_MAX + 16u * NODES_MAX + PARTITIONS_MAX + 32u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

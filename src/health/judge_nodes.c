@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/duration.h"
+#include "base/family.h"
 #include "health/judge.h"
 
 #define CHECK_DISK "check the device of its data directory and the kernel's log there"
@@ -291,6 +292,34 @@ static void judge_forgotten(const struct facts *facts, int index, struct finding
     }
 }
 
+static void judge_soundness(const struct facts_node *node, int index, struct findings *findings)
+{
+    uint32_t failed = node->condition.failed_tests, wrong = node->condition.wrong_results;
+    char names[FACTS_TEXT_ROOM];
+    struct finding *finding;
+
+    if (failed != 0) {
+        facts_families(failed, names);
+        finding = findings_add(findings, FINDING_SELF_TEST, FINDING_WARNING, index,
+                               "%s has failed the self-test of %s, and %s", node->name, names,
+                               failed == FAMILY_BIT(FAMILY_BATCHES)
+                                   ? "uses OpenSSL instead"
+                                   : "refuses such mechanisms and partitions with the rule fips");
+        findings_advise(finding,
+                        "check the OpenSSL package and the hardware there, and restart the node");
+        findings_brief(finding, "%s has failed a self-test", node->name);
+    }
+    if (wrong > 0) {
+        finding = findings_add(findings, FINDING_WRONG_RESULTS, FINDING_CRITICAL, index,
+                               "the processor or the memory of %s has given %" PRIu32
+                               " wrong result%s, which it withheld",
+                               node->name, wrong, wrong == 1 ? "" : "s");
+        findings_advise(finding, "move the node to another machine with `quadhsm node replace %s`",
+                        node->name);
+        findings_brief(finding, "%s computes wrongly", node->name);
+    }
+}
+
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings)
 {
@@ -315,6 +344,7 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
         findings_brief(finding, "%s cannot resolve names", node->name);
     }
     judge_forgotten(facts, index, findings);
+    judge_soundness(node, index, findings);
 }
 
 /* ---- log and disk ---- */

@@ -118,6 +118,8 @@ QH_RESULT object_create(struct attributes template, bool officer, struct object 
 QH_RESULT object_generate(const struct mech_params *mechanism, struct attributes template,
                           struct attributes private_template, struct object **ret_object,
                           struct object **ret_private);
+/* mech_check_pair() for the halves of a new pair, in either order. */
+QH_RESULT object_test_pair(const struct object *one, const struct object *other);
 
 /* C_SetAttributeValue, C_CopyObject: a changed copy. Errors: QH_EREADONLY, QH_ETEMPLATE,
  * QH_EATTRIBUTE, QH_EATTRVALUE, QH_ELIMIT (also ORIGINS_MAX), QH_ENOMEM. */

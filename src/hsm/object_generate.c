@@ -6,6 +6,7 @@
 #include "crypto/key/id.h"
 #include "crypto/key/pq.h"
 #include "crypto/key/pq_set.h"
+#include "crypto/mech/check.h"
 
 static const struct generator {
     CK_MECHANISM_TYPE mechanism;
@@ -238,4 +239,14 @@ QH_RESULT object_generate(const struct mech_params *mechanism, struct attributes
         return QH_ETEMPLATE;
     }
     return generate_one(generator, template, ret_object);
+}
+
+QH_RESULT object_test_pair(const struct object *one, const struct object *other)
+{
+    const struct secret *private = (one->object_class == CKO_PRIVATE_KEY ? one : other)->material;
+    const struct secret *public = (one->object_class == CKO_PRIVATE_KEY ? other : one)->material;
+
+    return mech_check_pair(one->key_type,
+                           (struct bytes){secret_view(private), secret_size(private)},
+                           (struct bytes){secret_view(public), secret_size(public)});
 }

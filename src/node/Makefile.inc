@@ -97,6 +97,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/prefer.c src/node/jobs/prefer.h \
 	src/node/jobs/repair.c src/node/jobs/repair.h \
 	src/node/jobs/rotation.c src/node/jobs/rotation.h \
+	src/node/jobs/soundness.c src/node/jobs/soundness.h \
 	src/node/jobs/sweep.c src/node/jobs/sweep.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \
 	src/node/jobs/voters.c src/node/jobs/voters.h \

@@ -11,6 +11,7 @@
 #include "node/change/change.h"
 #include "node/disk/quorum_contact.h"
 #include "node/control/wait.h"
+#include "node/jobs/soundness.h"
 #include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
 #include "node/request/rates.h"
@@ -244,6 +245,7 @@ static struct verdict check_partition(struct request *request, const struct oper
     const struct directory *directory = view_directory(request->node->view);
     const ProtobufCBinaryData *id = &request->message->partition;
     const struct directory_partition *partition;
+    const char *why = NULL;
 
     if (operation->partition == OPERATION_PARTITION_IGNORED ||
         (operation->partition == OPERATION_PARTITION_MAY && id->len == 0)) {
@@ -259,6 +261,9 @@ static struct verdict check_partition(struct request *request, const struct oper
     }
     request->has_partition = true;
     *ret_partition = partition;
+    if (operation->objects && soundness_judge_partition(&partition->rules, &why) != QH_OK) {
+        return refused(QH_ESYSTEM, why);
+    }
     /* A key that seems to be missing would be made again, or left out of a change. */
     if (operation->objects && partition->returning) {
         return refused(QH_EBUSY, "the partition's keys are still being restored, which needs a "

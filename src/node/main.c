@@ -19,6 +19,7 @@
 #include "node/disk/tls_key_restore.h"
 #include "node/dispatch.h"
 #include "node/harden.h"
+#include "node/jobs/soundness.h"
 #include "node/life/thread.h"
 #include "node/life/watchdog.h"
 #include "node/login/pincache.h"
@@ -300,6 +301,9 @@ static int run(struct node_config *config)
     err = check_kernel();
     if (err == QH_OK) {
         err = prepare(config);
+    }
+    if (err == QH_OK && node_kind_serves(config->kind)) {
+        soundness_start(use_batch_used(config));
     }
     if (err == QH_OK) {
         err = view_new(&node.view);

@@ -182,6 +182,9 @@ JUDGED = [
     ("a stalled disk, which also stops the node's metrics", "DiskStalled",
      {**unread("b"), **finding("a", "disk_stalled", "beta"), **finding("a", "behind", "beta"),
       'quadhsm_member_behind_entries{instance="a",member="beta"}': "20000"}, "The disk of node beta has stalled"),
+    ("a faulty processor", "ComputesWrongly", {**finding("a", "wrong_results", "beta"), **finding("b", "wrong_results", "beta")},
+     "Node beta has computed wrong results"),
+    ("a failed self-test", "ComputesWrongly", finding("a", "self_test", "beta"), "Node beta has failed a self-test"),
     ("a node that catches up", "MemberCatchingUp",
      {**finding("a", "catching_up", "gamma"), **finding("a", "behind", "gamma"),
       'quadhsm_member_behind_entries{instance="a",member="gamma"}': "20000",
@@ -285,7 +288,8 @@ def with_summary(test, rule, summary):
 
 # The labels that say where the fault is.
 LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "member", "peer"),
-          "MemberNotReady": ("finding", "member"), "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",),
+          "MemberNotReady": ("finding", "member"), "ComputesWrongly": ("finding", "member"),
+          "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",),
           **{name: ("member",) for name in ("DiskStalled", "DiskLow", "MemberCatchingUp", "MemberBehind", "NodeLocked")}}
 
 

@@ -2,6 +2,7 @@
 # scenario shows.
 SECURITY = \
 	tests/security/run-client.sh \
+	tests/security/run-constant-time.sh \
 	tests/security/run-events.sh \
 	tests/security/run-former.sh \
 	tests/security/run-network.sh \
@@ -20,6 +21,10 @@ check_PROGRAMS += tests/security/qh-roles
 tests_security_qh_roles_SOURCES = tests/security/roles.c tests/security/rights_fill.c tests/security/rights_fill.h \
 	$(RIGHTS)
 tests_security_qh_roles_LDADD = $(COMMAND_LIBS)
+
+check_PROGRAMS += tests/security/qh-constant-time
+tests_security_qh_constant_time_SOURCES = tests/security/constant_time.c
+tests_security_qh_constant_time_LDADD = $(HSM_LIBS)
 
 # doc/roles.md is up to date.
 UNIT_TESTS += tests/security/test_rights

@@ -306,13 +306,22 @@ endif
 
 UNIT_TESTS += tests/unit/crypto/batch/unit
 tests_unit_crypto_batch_unit_SOURCES = \
+	tests/unit/crypto/batch/test_check.c \
 	tests/unit/crypto/batch/test_kernel.c \
 	tests/unit/crypto/batch/test_mech_batch.c \
 	tests/unit/crypto/batch/test_mech_p256.c \
 	tests/unit/crypto/batch/test_p256x8.c \
-	tests/unit/crypto/batch/test_rsa8.c
+	tests/unit/crypto/batch/test_rsa8.c \
+	tests/unit/crypto/batch/test_self_test.c
 tests_unit_crypto_batch_unit_LDADD = $(KERNEL_COPIES) libqh-emulated.a $(CLIENT_TEST_LIBS)
-tests_unit_crypto_batch_unit_LDFLAGS = $(AM_LDFLAGS) $(EMULATED_WRAPS)
+tests_unit_crypto_batch_unit_LDFLAGS = $(AM_LDFLAGS) $(EMULATED_WRAPS) \
+	-Wl,--wrap=EVP_PKEY_decrypt \
+	-Wl,--wrap=EVP_PKEY_sign \
+	-Wl,--wrap=mech_decrypt \
+	-Wl,--wrap=mech_derive \
+	-Wl,--wrap=mech_digest_update \
+	-Wl,--wrap=mech_sign \
+	-Wl,--wrap=mech_verify
 
 # The choice of a kernel without and with optimisation, whatever CFLAGS says.
 KERNEL_COPIES = kernel-O0.o kernel-O1.o
@@ -744,10 +753,12 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_key_gate.c \
 	tests/unit/node/object/test_origin.c \
 	tests/unit/node/object/test_rules_objects.c \
+	tests/unit/node/object/test_soundness.c \
 	tests/unit/node/object/test_tag_names.c \
 	tests/unit/fixture/handler_fixture.c
 tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
-tests_unit_node_object_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST) -Wl,--wrap=shared_time_estimate_unix_ms
+tests_unit_node_object_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST) -Wl,--wrap=shared_time_estimate_unix_ms \
+	-Wl,--wrap=mech_check_pair -Wl,--wrap=self_test_run
 
 UNIT_TESTS += tests/unit/node/port/unit
 tests_unit_node_port_unit_SOURCES = \

@@ -14,6 +14,7 @@
 #include "cli/core/pemfile.h"
 #include "cli/status/faults.h"
 #include "health/digest.h"
+#include "health/facts.h"
 #include "wire/kind.h"
 
 #define CLUSTER_ID_SIZE 16u
@@ -46,6 +47,8 @@ static const char *rsa_batches_name(Quadhsm__RsaBatches batches)
         return "off";
     case QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED:
         return "unsupported";
+    case QUADHSM__RSA_BATCHES__RSA_BATCHES_FAILED:
+        return "failed";
     default:
         return NULL;
     }
@@ -58,6 +61,8 @@ static const char *rsa_batches_text(Quadhsm__RsaBatches batches)
         return "up to 8 waiting operations at a time";
     case QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF:
         return "one operation at a time, because threads.rsa_batches is false";
+    case QUADHSM__RSA_BATCHES__RSA_BATCHES_FAILED:
+        return "one operation at a time, because a self-test or a result was wrong";
     default:
         return "one operation at a time, because the processor or the build has no fast vector "
                "code";
@@ -96,6 +101,19 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         (int)state->drained, "forged_by", cli_json_text(state->forged_by), "differs",
         (int)state->differs, "rsa_batches", rsa_batches_name(state->rsa_batches), "peer_groups",
         links_json(state), "left_out", (int)state->left_out);
+}
+
+static void add_self_test(struct table *table, const Quadhsm__NodeState *state)
+{
+    char names[FACTS_TEXT_ROOM];
+
+    if (state->failed_tests != 0) {
+        facts_families(state->failed_tests, names);
+        table_pair(table, "self-test", STYLE_WARN, "failed: %s", names);
+    } else if (state->passed_tests != 0) {
+        table_pair(table, "self-test", STYLE_PLAIN, "%u families passed in %" PRIu32 " ms",
+                   facts_count(state->passed_tests), state->tests_ms);
+    }
 }
 
 static void print_quorum_contact(const struct cli *cli, const Quadhsm__NodeState *state)
@@ -245,6 +263,7 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     if (rsa_batches_name(state->rsa_batches) != NULL) {
         table_pair(&table, "batches", STYLE_PLAIN, "%s", rsa_batches_text(state->rsa_batches));
     }
+    add_self_test(&table, state);
     table_pair(&table, "version", STYLE_PLAIN, "%s, up %" PRIu64 " s", state->version,
                state->uptime_ms / 1000);
     table_print(&table, &cli->output, 0, false);

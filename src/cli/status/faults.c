@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "base/family.h"
 #include "cli/core/cli.h"
 #include "cli/status/fill.h"
 
@@ -49,6 +50,18 @@ static json_t *names_json(const struct facts *facts, uint64_t nodes)
     return list;
 }
 
+static json_t *families_json(uint32_t families)
+{
+    json_t *list = json_array();
+
+    for (enum family family = 0; family < FAMILY_COUNT; family++) {
+        if ((families & FAMILY_BIT(family)) != 0) {
+            (void)json_array_append_new(list, json_string(family_name(family)));
+        }
+    }
+    return list;
+}
+
 json_t *faults_condition_json(const struct facts *facts, const struct facts_node *node)
 {
     const struct facts_condition *condition = &node->condition;
@@ -57,13 +70,15 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
         return json_null();
     }
     return json_pack(
-        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o}", "disk_wait_ms",
+        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I}", "disk_wait_ms",
         cli_json_nonzero(condition->disk_wait_ms), "catching_up", (int)condition->catching_up,
         "catch_up_percent",
         condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
         "catch_up_left_s", cli_json_nonzero(condition->catch_up_left_s), "unheard",
         names_json(facts, node->unheard), "unresolved", names_json(facts, condition->unresolved),
-        "forgotten", names_json(facts, condition->forgotten));
+        "forgotten", names_json(facts, condition->forgotten), "failed_tests",
+        families_json(condition->failed_tests), "wrong_results",
+        (json_int_t)condition->wrong_results);
 }
 
 /* ---- one node ---- */
@@ -114,6 +129,7 @@ static const struct own *judge_own(const Quadhsm__NodeState *state)
         add_names(&own.facts, condition->forgotten, condition->n_forgotten);
         fill_condition(condition, &own.facts, 0);
     }
+    own.facts.nodes[0].condition.failed_tests = state->failed_tests; /* also before it joins */
     add_stalled_peers(&own.facts, state);
     verdict_judge_node(&own.facts, 0, state->no_quorum, &own.findings);
     return &own;
@@ -134,6 +150,13 @@ json_t *faults_add_node_json(const Quadhsm__NodeState *state, json_t *object)
 
     (void)json_object_set_new(object, "condition",
                               faults_condition_json(&own->facts, &own->facts.nodes[0]));
+    (void)json_object_set_new(object, "self_test",
+                              state->passed_tests == 0 && state->failed_tests == 0
+                                  ? json_null()
+                                  : json_pack("{s:o, s:o, s:I}", "passed",
+                                              families_json(state->passed_tests), "failed",
+                                              families_json(state->failed_tests), "duration_ms",
+                                              (json_int_t)state->tests_ms));
     (void)json_object_set_new(object, "findings", faults_json(&own->facts, &own->findings));
     return object;
 }

@@ -131,6 +131,8 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
         .catching_up = from->catching_up,
         .catch_up_percent = from->catch_up_percent,
         .catch_up_left_s = from->catch_up_left_s,
+        .failed_tests = from->failed_tests,
+        .wrong_results = from->wrong_results,
         .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
         .forgotten = find_all(facts, from->forgotten, from->n_forgotten),
     };

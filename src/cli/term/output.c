@@ -233,7 +233,7 @@ const char *output_hint(enum qh_err err)
 }
 
 /* QH_ESYSTEM stands for all errors of the system that have no code of their own. Its hint about
- * locked memory is wrong if the detail names one that mlock() does not return. */
+ * locked memory is wrong if the detail names one that mlock() does not return, or a self-test. */
 static const char *hint_for(enum qh_err err, const char *detail)
 {
     for (int number = 1; err == QH_ESYSTEM && number <= EHWPOISON; number++) {
@@ -242,7 +242,7 @@ static const char *hint_for(enum qh_err err, const char *detail)
             return "";
         }
     }
-    return output_hint(err);
+    return strstr(detail, "self-test") != NULL ? "" : output_hint(err);
 }
 
 /* A detail from the cluster replaces the generic hint, except for errors such as failed

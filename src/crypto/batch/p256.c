@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
+#include "crypto/mech/check.h"
 #include "crypto/mech/ec.h"
 #include "crypto/mech/mech_private.h"
 
@@ -155,7 +156,7 @@ bool mech_p256_add(struct mech_p256 *batch, struct key *key, const struct mech_p
 
 /* ---- the signatures ---- */
 
-/* Sign one entry with OpenSSL instead. */
+/* Sign one entry with OpenSSL instead, and check that signature too. */
 static enum qh_err sign_alone(const struct entry *entry)
 {
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_pkey(library_context(), entry->pkey, NULL);
@@ -164,7 +165,8 @@ static enum qh_err sign_alone(const struct entry *entry)
     enum qh_err err = QH_OK;
 
     if (ctx == NULL || EVP_PKEY_sign_init(ctx) != 1 ||
-        EVP_PKEY_sign(ctx, der, &size, entry->hash, SIZE) != 1 ||
+        EVP_PKEY_sign(ctx, der, &size, entry->hash, SIZE) != 1 || EVP_PKEY_verify_init(ctx) != 1 ||
+        EVP_PKEY_verify(ctx, der, size, entry->hash, SIZE) != 1 ||
         mech_ec_from_der((struct bytes){der, size}, SIZE, entry->job.out) != QH_OK) {
         err = material_error(QH_ESYSTEM);
     }
@@ -200,6 +202,10 @@ unsigned mech_p256_run(struct mech_p256 *batch)
 
         if ((good >> i & 1) == 0) {
             err = sign_alone(entry);
+        }
+        /* Without a locked stack nothing was computed, and the processor is not to blame. */
+        if ((good >> i & 1) == 0 && (good != 0 || p256x8_begin() == QH_OK)) {
+            mech_check_count_wrong();
             wrong++;
         }
         EVP_PKEY_free(entry->pkey);

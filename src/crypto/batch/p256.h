@@ -28,7 +28,8 @@ bool mech_p256_add(struct mech_p256 *batch, struct key *key, const struct mech_p
                    const struct mech_batch_job *job);
 bool mech_p256_is_full(const struct mech_p256 *batch);
 /* Make all signatures and call the function of each job. Returns how many signatures failed their
- * check and were made again with OpenSSL: 0 unless the processor is faulty. */
+ * check and were made again with OpenSSL: 0 unless the processor is faulty.
+ * mech_check_wrong_results() also counts these. */
 unsigned mech_p256_run(struct mech_p256 *batch);
 
 #endif

@@ -13,6 +13,7 @@
 #include "crypto/batch/rsa_cache.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
+#include "crypto/mech/check.h"
 #include "crypto/mech/rsa_encode.h"
 
 #define NUMBER_SIZE_MAX 512u /* bytes of the largest modulus */
@@ -196,24 +197,29 @@ bool mech_batch_pays(const struct key *key, unsigned count)
 
 /* ---- the operations ---- */
 
-/* Compute one entry with OpenSSL instead. */
+/* Compute one entry with OpenSSL instead, and check that result too. Errors: QH_ESIGNATURE (it is
+ * wrong), QH_ENOMEM, QH_ESYSTEM. */
 static enum qh_err raise_alone(const struct entry *entry)
 {
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_pkey(library_context(), entry->pkey, NULL);
+    uint8_t *root = entry->room + entry->size; /* the place of the message is still free */
     size_t size = entry->size;
-    enum qh_err err = QH_OK;
+    enum qh_err err;
 
     if (ctx == NULL || EVP_PKEY_decrypt_init(ctx) != 1 ||
         EVP_PKEY_CTX_set_rsa_padding(ctx, RSA_NO_PADDING) != 1 ||
-        EVP_PKEY_decrypt(ctx, entry->room, &size, entry->room, entry->size) != 1) {
+        EVP_PKEY_decrypt(ctx, root, &size, entry->room, entry->size) != 1) {
         err = material_error(QH_ESYSTEM);
+    } else {
+        err = mech_check_root(entry->pkey, root, entry->room, entry->size);
     }
+    memcpy(entry->room, root, entry->size);
     EVP_PKEY_CTX_free(ctx);
     return err;
 }
 
 /* Compute all remaining entries of the same size as the first. Returns the number of wrong
- * results. */
+ * results that are the fault of the processor. */
 static unsigned raise_alike(struct mech_batch *batch, bool raised[MECH_BATCH_MAX],
                             enum qh_err errors[MECH_BATCH_MAX])
 {
@@ -235,8 +241,11 @@ static unsigned raise_alike(struct mech_batch *batch, bool raised[MECH_BATCH_MAX
     good = count > 0 ? rsa8_run(jobs, count) : 0;
     for (unsigned i = 0; i < count; i++) {
         if ((good >> i & 1) == 0) {
-            errors[places[i]] = raise_alone(&batch->entries[places[i]]);
-            wrong++;
+            const struct entry *entry = &batch->entries[places[i]];
+            enum qh_err cause = mech_check_blame(entry->pkey), err = raise_alone(entry);
+
+            errors[places[i]] = err == QH_ESIGNATURE ? cause : err;
+            wrong += cause == QH_ESYSTEM;
         }
     }
     return wrong;

@@ -39,8 +39,9 @@ bool mech_batch_add(struct mech_batch *batch, struct key *key, const struct mech
                     const struct mech_batch_job *job);
 /* Is a batch of @count operations with keys like @key faster than mech_sign() for each? */
 bool mech_batch_pays(const struct key *key, unsigned count);
-/* Run all operations and call each @done. Returns how many results failed their check and were
- * computed again with OpenSSL: 0 unless the processor is faulty. */
+/* Run all operations and call each @done. A result that fails its check is computed again with
+ * OpenSSL, and checked again. Returns how many failed although their key is sound: 0 unless the
+ * processor is faulty. mech_check_wrong_results() also counts these. */
 unsigned mech_batch_run(struct mech_batch *batch);
 
 #endif

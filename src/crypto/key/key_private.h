@@ -44,7 +44,8 @@ struct key {
     EVP_PKEY *pkey;            /* or NULL */
     struct secret *secret;     /* of secret keys */
     struct key_op ops[KEY_OPS_MAX];
-    unsigned oldest; /* index in @ops */
+    unsigned checked; /* right results of an RSA private key; see mech/rsa.c */
+    unsigned oldest;  /* index in @ops */
     EVP_MD *hashes[KEY_HASHES_MAX];
     EVP_MD_CTX *hash_ctx;
     /* The prepared form in the cache of batch/rsa_cache.h, or NULL. key_free() passes it to

@@ -108,6 +108,14 @@ static void store(uint64_t *number, const vector *vectors, unsigned lane, int co
     }
 }
 
+/* Overwrite the stack that the caller's last call has used. */
+static __attribute__((noinline)) void wipe_stack(void)
+{
+    uint8_t remains[RSA8_STACK_SIZE(RSA8_BITS)];
+
+    OPENSSL_cleanse(remains, sizeof remains);
+}
+
 /* ---- blinding ---- */
 
 /* Make a new blinding for each lane with one inversion. First compute 1/(r0 r1 ...). Then, from the
@@ -141,9 +149,10 @@ static bool fill_blindings(struct numbers *numbers, const BIGNUM *n, BN_CTX *ctx
     return done;
 }
 
-static bool renew(void *data, const BIGNUM *n, BN_CTX *ctx)
+/* This is not inlined, so that its frame is in the part that renew() wipes. */
+static __attribute__((noinline)) bool make_blindings(struct numbers *numbers, const BIGNUM *n,
+                                                     BN_CTX *ctx)
 {
-    struct numbers *numbers = data;
     const uint64_t *same[LANES], *factor[LANES];
     uint64_t factors[LANES][WHOLE];
     struct moduli moduli;
@@ -166,7 +175,15 @@ static bool renew(void *data, const BIGNUM *n, BN_CTX *ctx)
         }
         numbers->uses_left = BLINDING_USES * LANES;
     }
-    OPENSSL_cleanse(factors, sizeof factors);
+    return done;
+}
+
+static bool renew(void *numbers, const BIGNUM *n, BN_CTX *ctx)
+{
+    bool done = make_blindings(numbers, n, ctx);
+
+    wipe_stack();
+    wipe_registers();
     return done;
 }
 
@@ -333,14 +350,6 @@ static __attribute__((noinline)) unsigned compute(const struct rsa8_job *jobs, u
         }
     }
     return good & ((1u << count) - 1);
-}
-
-/* Overwrite the stack that compute() and the functions below it have used. */
-static __attribute__((noinline)) void wipe_stack(void)
-{
-    uint8_t remains[RSA8_STACK_SIZE(RSA8_BITS)];
-
-    OPENSSL_cleanse(remains, sizeof remains);
 }
 
 static unsigned run(const struct rsa8_job *jobs, unsigned count)

@@ -123,7 +123,7 @@ size_t mech_output_size(const struct key *key, const struct mech_params *params,
  * QH_EDATASIZE, QH_EDATA (raw RSA). decrypt: QH_ECIPHERTEXT, QH_ECIPHERTEXTSIZE; wrong padding of
  * RSA PKCS#1 v1.5 gives a substitute message and no error (rejection.h). GCM's output is ciphertext
  * || tag. CTR: QH_EDATASIZE in both directions if the counter, the last counter_bits of the block,
- * would overflow. */
+ * would overflow. An RSA private key gives QH_ECORRUPT if a prime of it is not prime (check.h). */
 QH_RESULT mech_sign(struct key *key, const struct mech_params *params, struct bytes data,
                     uint8_t *out, size_t room, size_t *ret_size);
 QH_RESULT mech_verify(struct key *key, const struct mech_params *params, struct bytes data,

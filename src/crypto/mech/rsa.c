@@ -11,6 +11,7 @@
 
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
+#include "crypto/mech/check.h"
 #include "crypto/mech/mech_private.h"
 #include "crypto/mech/pkcs1.h"
 #include "crypto/mech/rejection.h"
@@ -119,6 +120,39 @@ static struct mech_call as_raw(const struct mech_call *call, struct mech_params 
     return raw;
 }
 
+static enum qh_err verify_sized(const struct mech_call *call, struct bytes signature);
+
+static enum qh_err check_once(const struct mech_call *call, const uint8_t *result)
+{
+    struct mech_call verifying = *call;
+
+    verifying.use = KEY_VERIFY;
+    return call->use == KEY_SIGN
+               ? verify_sized(&verifying, (struct bytes){result, call->key->size})
+               : mech_check_root(call->key->pkey, result, call->data.base, call->key->size);
+}
+
+/* Check a signature or a raw decryption, and wipe it if it is wrong. OpenSSL checks each result,
+ * but returns its second attempt unchecked, which is wrong as well if the key is bad. The first
+ * results of an open key show this, so the later ones cost nothing more. */
+static enum qh_err check_result(const struct mech_call *call, uint8_t *result)
+{
+    struct key *key = call->key;
+    enum qh_err err = key->checked < MECH_CHECK_ROUNDS ? check_once(call, result) : QH_OK;
+
+    /* OpenSSL also calls a signature wrong if it lacks memory for a moment. */
+    if (err == QH_ESIGNATURE) {
+        key->checked = 0;
+        err = check_once(call, result);
+    }
+    if (err == QH_OK) {
+        key->checked += key->checked < MECH_CHECK_ROUNDS;
+        return QH_OK;
+    }
+    sodium_memzero(result, key->size);
+    return err == QH_ESIGNATURE ? mech_check_blame(key->pkey) : err;
+}
+
 /* Sign or encrypt. The result is as long as the modulus. */
 static enum qh_err make_sized(const struct mech_call *call, uint8_t *out, size_t room,
                               size_t *ret_size)
@@ -153,8 +187,11 @@ static enum qh_err make_sized(const struct mech_call *call, uint8_t *out, size_t
         /* Raw RSA fails if the input is not below the modulus. */
         return material_error(plan.id.type == CKM_RSA_X_509 ? QH_EDATA : QH_ESYSTEM);
     }
-    *ret_size = size;
-    return QH_OK;
+    err = call->use == KEY_SIGN ? check_result(call, out) : QH_OK;
+    if (err == QH_OK) {
+        *ret_size = size;
+    }
+    return err;
 }
 
 /* The substitute's MAC shares a cache entry with the decryption context, so that neither evicts the
@@ -208,6 +245,10 @@ static enum qh_err open_pkcs1(const struct mech_call *call, bool may_be_empty,
     }
     if (EVP_PKEY_decrypt(ctx, secret_bytes(room), &size, call->data.base, call->data.size) != 1) {
         return material_error(QH_ECIPHERTEXT);
+    }
+    err = check_result(call, secret_bytes(room));
+    if (err != QH_OK) {
+        return err;
     }
     *ret_size = mech_rsa_unpad_or(secret_bytes(room), size, may_be_empty);
     *ret_room = room;
@@ -268,7 +309,10 @@ static enum qh_err decrypt(const struct mech_call *call, uint8_t *out, size_t ro
         err = material_error(QH_ECIPHERTEXT);
     } else if (size > room) {
         err = QH_EROOM;
-    } else {
+    } else if (plan.id.type == CKM_RSA_X_509) { /* a wrong result never has OAEP's padding */
+        err = check_result(call, plain);
+    }
+    if (err == QH_OK) {
         memcpy(out, plain, size);
         *ret_size = size;
     }

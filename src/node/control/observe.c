@@ -82,6 +82,8 @@ static void add_condition(const struct replica_status *status, const struct repl
         .catching_up = from->catching_up,
         .catch_up_percent = from->catch_up_percent,
         .catch_up_left_s = from->catch_up_left_s,
+        .failed_tests = from->failed_tests,
+        .wrong_results = from->wrong_results,
         .unresolved = find_all(status, &from->unresolved),
         .forgotten = find_all(status, &from->forgotten),
     };

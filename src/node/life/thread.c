@@ -36,6 +36,7 @@
 #include "node/jobs/prefer.h"
 #include "node/jobs/repair.h"
 #include "node/jobs/rotation.h"
+#include "node/jobs/soundness.h"
 #include "node/jobs/sweep.h"
 #include "node/jobs/unlock_shares.h"
 #include "node/jobs/watch.h"
@@ -59,6 +60,7 @@ static const struct job_type *const jobs[] = {
     &adopt_job,          &client_seen_job, /* after the certificates, whose check makes it write */
     &left_out_job,       &zeroize_job,         &repair_job,
     &prefer_job,         &rotation_job,        &sweep_expired_job,
+    &soundness_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

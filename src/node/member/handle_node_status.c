@@ -8,6 +8,7 @@
 #include "crypto/lanes/rsa8.h"
 #include "crypto/core/seal.h"
 #include "node/admin/admin.h"
+#include "node/jobs/soundness.h"
 #include "node/member/candidates.h"
 #include "node/member/introduce.h"
 #include "node/member/member_query.h"
@@ -66,6 +67,8 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
     to->catching_up = from->catching_up;
     to->catch_up_percent = from->catch_up_percent;
     to->catch_up_left_s = from->catch_up_left_s;
+    to->failed_tests = from->failed_tests;
+    to->wrong_results = from->wrong_results;
     if (!name_members(status, &from->unheard, &to->unheard, &to->n_unheard) ||
         !name_members(status, &from->unresolved, &to->unresolved, &to->n_unresolved) ||
         !name_members(status, &from->forgotten, &to->forgotten, &to->n_forgotten)) {
@@ -159,8 +162,9 @@ static Quadhsm__RsaBatches rsa_batches(const struct node_config *config)
 {
     return !node_kind_serves(config->kind) ? QUADHSM__RSA_BATCHES__RSA_BATCHES_UNKNOWN
            : !config->rsa_batches          ? QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF
-           : rsa8_available()              ? QUADHSM__RSA_BATCHES__RSA_BATCHES_USED
-                                           : QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED;
+           : !rsa8_available()             ? QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED
+           : soundness_forbids_batches()   ? QUADHSM__RSA_BATCHES__RSA_BATCHES_FAILED
+                                           : QUADHSM__RSA_BATCHES__RSA_BATCHES_USED;
 }
 
 void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
@@ -172,6 +176,9 @@ void node_state_fill(const struct node *node, Quadhsm__NodeState *state)
     state->region = wire_string(config->region);
     wire_kind_set(&state->base, config->kind);
     state->rsa_batches = rsa_batches(config);
+    state->passed_tests = soundness_tests().passed;
+    state->failed_tests = soundness_tests().failed;
+    state->tests_ms = soundness_tests_ms();
     state->unlock = wire_string(!node_kind_has_master_key(config->kind)      ? "none"
                                 : config->unlock == CONFIG_UNLOCK_PASSPHRASE ? "passphrase"
                                 : config->unlock == CONFIG_UNLOCK_MEMBER     ? "member"

@@ -5,11 +5,14 @@
 
 #include "base/clock.h"
 #include "base/version.h"
+#include "crypto/mech/check.h"
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/disk/tls_cert.h"
 #include "node/control/observe.h"
+#include "node/jobs/soundness.h"
 #include "node/metrics/show.h"
+#include "node/object/use_batch.h"
 #include "proto/quadhsm.pb-c.h"
 
 /* A client certificate that expired more than a month ago no longer causes an alert. */
@@ -99,6 +102,26 @@ static void show_age(const struct show *show)
                     taken_ms != 0 ? (double)age_ms / 1000 : (double)INFINITY);
 }
 
+static void show_soundness(const struct show *show)
+{
+    struct self_test tests = soundness_tests();
+
+    promtext_family(show->text, "quadhsm_self_test_failed", PROMTEXT_GAUGE,
+                    "1 if the family of mechanisms failed its test when the node started.");
+    for (enum family family = 0; family < FAMILY_COUNT; family++) {
+        if (((tests.passed | tests.failed) & FAMILY_BIT(family)) != 0) {
+            promtext_value(show->text, (tests.failed & FAMILY_BIT(family)) != 0, "family",
+                           family_name(family), NULL);
+        }
+    }
+    promtext_single(show->text, "quadhsm_wrong_results_total", PROMTEXT_COUNTER,
+                    "Results that the processor computed wrongly, and that the node withheld.",
+                    mech_check_wrong_results());
+    promtext_single(show->text, "quadhsm_batches_used", PROMTEXT_GAUGE,
+                    "1 if the node computes RSA in batches with its own vector code.",
+                    use_batch_used(show->node->config));
+}
+
 void show_node(const struct show *show)
 {
     const struct node_config *config = show->node->config;
@@ -113,6 +136,7 @@ void show_node(const struct show *show)
     promtext_value(show->text, 1, "node", config->node, "region", config->region, "role",
                    node_kind_name(observe_own_kind(show->node, show->sample->status.id)), NULL);
     show_state(show);
+    show_soundness(show);
     show_age(show);
 }
 

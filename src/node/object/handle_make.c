@@ -9,6 +9,7 @@
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/change/change.h"
+#include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/new_objects.h"
@@ -63,7 +64,8 @@ static void handle_create(struct request *request)
 
 /* ---- generate ---- */
 
-static enum qh_err generate(const Quadhsm__Generate *generate, struct new_objects *new_objects)
+static enum qh_err generate(const struct request *request, const Quadhsm__Generate *generate,
+                            struct new_objects *new_objects)
 {
     struct mech_params mechanism = mech_message_params(generate->mechanism);
     struct attribute room[ATTRIBUTES_MAX], private_room[ATTRIBUTES_MAX];
@@ -81,6 +83,7 @@ static enum qh_err generate(const Quadhsm__Generate *generate, struct new_object
     }
     if (err == QH_OK) {
         new_objects->count = new_objects->objects[1] != NULL ? 2 : 1;
+        err = new_objects_test(request, new_objects, mechanism.type);
     }
     return err;
 }
@@ -90,15 +93,16 @@ static void run_generate(struct request *request)
     struct new_objects *new_objects = new_objects_new(request);
 
     new_objects_finish(request, new_objects != NULL
-                                    ? generate(request->message->generate, new_objects)
+                                    ? generate(request, request->message->generate, new_objects)
                                     : QH_ENOMEM);
 }
 
 static void run_slow(struct request *request)
 {
     struct new_objects *new_objects = new_objects_new(request);
-    enum qh_err err =
-        new_objects != NULL ? generate(request->message->generate, new_objects) : QH_ENOMEM;
+    enum qh_err err = new_objects != NULL
+                          ? generate(request, request->message->generate, new_objects)
+                          : QH_ENOMEM;
 
     request_end_work(request);
     new_objects_finish(request, err);
@@ -153,6 +157,9 @@ static QH_RESULT judge(const struct request *request, const char **ret_why)
     struct object_context context;
     enum qh_err err = object_context_open(request, &context);
 
+    if (err == QH_OK) {
+        err = soundness_judge_mechanism(info->type, ret_why);
+    }
     return err == QH_OK ? rules_judge_generate(&context.partition->rules, info->type,
                                                info->flags & (CKF_GENERATE | CKF_GENERATE_KEY_PAIR),
                                                modulus_bits(generate), ret_why)
@@ -252,7 +259,7 @@ static void handle_replace(struct request *request)
         return;
     }
     new_objects = new_objects_new(request);
-    err = new_objects != NULL ? generate(wanted, new_objects) : QH_ENOMEM;
+    err = new_objects != NULL ? generate(request, wanted, new_objects) : QH_ENOMEM;
     if (err == QH_OK) {
         err = lifecycle_link(&new_objects->objects[0], CKA_QUADHSM_REPLACES, replace->id.data);
     }

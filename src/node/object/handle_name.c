@@ -274,6 +274,7 @@ static void run_rotate(struct request *request)
     struct new_objects *made = new_objects_new(request);
     struct model model = {NULL, NULL};
     const char *detail = NULL;
+    CK_MECHANISM_TYPE type = 0;
     enum qh_err err = QH_ENOMEM;
 
     if (made != NULL) {
@@ -284,11 +285,17 @@ static void run_rotate(struct request *request)
     if (err == QH_OK) {
         err = named_next_generate(model.key, model.public, &made->objects[0], &made->objects[1]);
     }
+    if (err == QH_OK) {
+        made->count = made->objects[1] != NULL ? 2 : 1;
+        err = named_next_mechanism(model.key, &type, &detail);
+    }
+    if (err == QH_OK) {
+        err = new_objects_test(request, made, type);
+    }
     object_free(model.key);
     object_free(model.public);
     request_end_work(request);
     if (err == QH_OK) {
-        made->count = made->objects[1] != NULL ? 2 : 1;
         change_run_contended(request, build_rotate);
     } else if (err == QH_ENOTFOUND) {
         change_run(request, build_missing);

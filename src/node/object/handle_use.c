@@ -8,6 +8,7 @@
 #include "hsm/revision_proof.h"
 #include "node/change/approval_use.h"
 #include "node/disk/quorum_contact.h"
+#include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/object_context.h"
@@ -189,6 +190,7 @@ static void produce(struct request *request, struct opened *opened,
     Quadhsm__Output *output = NULL;
     struct key *key = opened->key;
     size_t room = output_room(use, key, params);
+    const char *why = NULL;
     enum qh_err err = begin_output(request, opened, room, &output);
 
     if (err == QH_OK && use_batch_add(request, key, params, output, room)) {
@@ -206,7 +208,8 @@ static void produce(struct request *request, struct opened *opened,
             err = mech_decrypt(key, params, data, output->data.data, room, &output->data.len);
         }
     }
-    request_answer(request, err, NULL);
+    err = soundness_blame(err, &why);
+    request_answer(request, err, why);
 }
 
 static QH_RESULT open_key(struct request *request, struct mech_params *params,

@@ -12,6 +12,7 @@
 #include "base/explain.h"
 #include "crypto/stream/stream.h"
 #include "node/approval/need.h"
+#include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/shapes.h"
@@ -155,6 +156,7 @@ static const char *explain(const struct part *part, enum qh_err err)
 /* @use is NULL for the first part. */
 static void run_part(struct part *part, struct stream *use)
 {
+    const char *why;
     struct request *request = part->request;
     Quadhsm__UsePart *answer = NULL;
     enum qh_err err = open_key(part, use == NULL);
@@ -185,7 +187,9 @@ static void run_part(struct part *part, struct stream *use)
     } else if (use != NULL) {
         streams_end(request->node->streams, use);
     }
-    request_answer(request, err, explain(part, err));
+    why = explain(part, err);
+    err = part->key != NULL ? soundness_blame(err, &why) : err;
+    request_answer(request, err, why);
 }
 
 static void answer_unknown(struct request *request)

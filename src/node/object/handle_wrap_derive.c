@@ -24,6 +24,7 @@
 #include "hsm/rules_text.h"
 #include "node/approval/phrase.h"
 #include "node/change/approval_use.h"
+#include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/new_objects.h"
@@ -311,12 +312,17 @@ static enum qh_err check_unwrap(struct request *request, const char **ret_detail
 static QH_RESULT unwrap(struct request *request, struct new_objects *new_objects)
 {
     SECRET_SCOPED struct secret *plain = NULL;
+    const char *why = NULL;
     struct source source;
     enum qh_err err = open_unwrapping(request, &source);
 
     if (err == QH_OK) {
         err = mech_unwrap(source.key, &source.params, wire_span(request->message->unwrap->wrapped),
                           &plain);
+        err = soundness_blame(err, &why);
+    }
+    if (why != NULL) {
+        object_context_explain(request, why);
     }
     if (err == QH_OK) {
         err = object_unwrap(trim(view_of(plain), &source.params, source.merged.all),

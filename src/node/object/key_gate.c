@@ -7,6 +7,7 @@
 #include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
 #include "node/change/approval_use.h"
+#include "node/jobs/soundness.h"
 #include "node/request/node.h"
 #include "node/request/rates.h"
 #include "node/view/view_named.h"
@@ -127,8 +128,11 @@ static QH_RESULT check_mechanism(const struct question *question)
     /* Only a Use has all of its data. */
     struct bytes data = message->op_case == QUADHSM__REQUEST__OP_USE ? wire_span(message->use->data)
                                                                      : (struct bytes){NULL, 0};
-    enum qh_err err;
+    enum qh_err err = soundness_judge_mechanism(wish->params->type, question->why);
 
+    if (err != QH_OK) {
+        return err;
+    }
     if (approval_use_needed(question->request, question->key)) {
         return QH_EAPPROVAL;
     }

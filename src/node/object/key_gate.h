@@ -22,7 +22,8 @@ struct key_wish {
 };
 
 /* Errors: QH_ENOLOGIN, QH_EKEYUSE, QH_EAPPROVAL, QH_EPOLICY, QH_EUNEXTRACTABLE, QH_EBUSY (only with
- * is_further), and those of object_may() and rules_judge_use(). Most set *ret_why. */
+ * is_further), and those of soundness_judge_mechanism(), object_may() and rules_judge_use(). Most
+ * set *ret_why. */
 QH_RESULT key_gate(const struct request *request, const struct directory_partition *partition,
                    const struct object *key, const struct key_wish *wish, const char **ret_why);
 

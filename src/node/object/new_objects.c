@@ -5,11 +5,13 @@
 
 #include "base/assert.h"
 #include "crypto/key/pq_set.h"
+#include "crypto/mech/check.h"
 #include "hsm/formats.h"
 #include "hsm/lifecycle.h"
 #include "hsm/record.h"
 #include "hsm/rules_judge.h"
 #include "node/change/room.h"
+#include "node/jobs/soundness.h"
 #include "node/object/replaced.h"
 #include "node/object/tag_names.h"
 #include "node/object/versions.h"
@@ -31,6 +33,38 @@ struct new_objects *new_objects_new(struct request *request)
 {
     QH_ASSERT(request->state == NULL);
     return request_state_new(request, sizeof(struct new_objects), free_new_objects);
+}
+
+QH_RESULT new_objects_test(const struct request *request, const struct new_objects *new_objects,
+                           CK_MECHANISM_TYPE type)
+{
+    struct object_context context;
+    const char *why = NULL;
+    bool is_fips = false;
+    enum qh_err err;
+
+    view_enter();
+    err = object_context_open(request, &context);
+    if (err == QH_OK) {
+        is_fips = context.partition->rules.fips;
+        err = soundness_judge_partition(&context.partition->rules, &why);
+    }
+    view_leave();
+    if (err == QH_OK) {
+        err = soundness_judge_mechanism(type, &why);
+    }
+    if (err == QH_OK && is_fips && new_objects->count == 2) {
+        err = object_test_pair(new_objects->objects[0], new_objects->objects[1]);
+    }
+    if (err == QH_ESIGNATURE) {
+        mech_check_count_wrong();
+        why = "the new key pair has failed its pairwise test, and was dropped: ask another node, "
+              "and run quadhsm node status on this one";
+    }
+    if (why != NULL) {
+        object_context_explain(request, why);
+    }
+    return why != NULL ? QH_ESYSTEM : err;
 }
 
 static const char needs_openssl[] =

@@ -38,4 +38,10 @@ QH_RESULT new_objects_check(const struct request *request, const struct object_c
  * rules_judge_made()), or if older nodes of the cluster could not use them (QH_EUNSUPPORTED). */
 void new_objects_finish(struct request *request, enum qh_err err);
 
+/* Check objects that the mechanism @type has just generated: this node must have passed its
+ * self-test, and under the rule fips a pair must pass a pairwise test. This enters the view.
+ * Errors: QH_ESYSTEM, with the reason in the response; those of object_context_open(). */
+QH_RESULT new_objects_test(const struct request *request, const struct new_objects *new_objects,
+                           CK_MECHANISM_TYPE type);
+
 #endif

@@ -6,6 +6,7 @@
 #include "crypto/batch/p256.h"
 #include "crypto/batch/rsa.h"
 #include "crypto/batch/rsa_cache.h"
+#include "node/jobs/soundness.h"
 #include "node/request/workers.h"
 #include "node/view/keycache.h"
 
@@ -22,7 +23,8 @@ static _Thread_local struct {
 
 bool use_batch_used(const struct node_config *config)
 {
-    return config->rsa_batches && node_kind_serves(config->kind) && rsa8_available();
+    return config->rsa_batches && node_kind_serves(config->kind) && rsa8_available() &&
+           !soundness_forbids_batches();
 }
 
 static unsigned keys_max(unsigned cached)
@@ -35,8 +37,9 @@ uint64_t use_batch_locked_size(const struct node_config *config, unsigned cached
     uint64_t worker_size = MECH_BATCH_LOCKED_SIZE + keys_max(cached) * KEY_READY_SIZE_MAX;
     uint64_t service_size = p256x8_available() ? MECH_P256_LOCKED_SIZE : 0;
 
+    /* The self-test also locks the stack for P-256. */
     return use_batch_used(config)
-               ? config->worker_threads * worker_size + config->service_threads * service_size
+               ? config->worker_threads * worker_size + (config->service_threads + 1) * service_size
                : 0;
 }
 
@@ -50,15 +53,6 @@ static void log_failure(const char *what, enum qh_err err)
     log_warning("%s are computed one by one: %s; if memory cannot be locked, raise LimitMEMLOCK in "
                 "the systemd unit (elsewhere memlock in limits.conf)",
                 what, err_message(err));
-}
-
-static void log_wrong(const char *what, unsigned count)
-{
-    if (count > 0) {
-        log_error("the processor computed %s wrongly: results=%u; they were withheld and computed "
-                  "again; replace the machine, or set threads.rsa_batches: false",
-                  what, count);
-    }
 }
 
 /* ---- RSA, on workers ---- */
@@ -76,16 +70,13 @@ static void open_batch(void)
 /* The answers of a batch are also posted together. */
 static void run_batch(const struct node *node)
 {
-    unsigned wrong;
-
     if (node->gather != NULL) {
         node->gather(true);
     }
-    wrong = mech_batch_run(mine.batch);
+    (void)mech_batch_run(mine.batch);
     if (node->gather != NULL) {
         node->gather(false);
     }
-    log_wrong("RSA", wrong);
 }
 
 void use_batch_gather(const struct node *node, unsigned count)
@@ -114,7 +105,7 @@ static void run_signatures(const struct node *node)
 
     (void)node;
     if (signatures.batch != NULL) {
-        log_wrong("P-256 signatures", mech_p256_run(signatures.batch));
+        (void)mech_p256_run(signatures.batch);
         return;
     }
     err = mech_p256_new(&signatures.batch);
@@ -154,9 +145,11 @@ static bool add_signature(const struct request *request, struct key *key,
 static void on_done(void *caller, enum qh_err err, size_t size)
 {
     struct request *request = caller;
+    const char *why = NULL;
 
     request->response->output->data.len = size;
-    request_answer(request, err, NULL);
+    err = soundness_blame(err, &why);
+    request_answer(request, err, why);
 }
 
 bool use_batch_add(struct request *request, struct key *key, const struct mech_params *params,

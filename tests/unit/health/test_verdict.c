@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/family.h"
 #include "health/digest.h"
 #include "tests/lib/test.h"
 
@@ -124,6 +125,15 @@ static void add_fault(const char *fault)
     case 'G':
         node->condition.forgotten = FACTS_BIT(0) | FACTS_BIT(2);
         break;
+    case 'T':
+        node->condition.failed_tests = FAMILY_BIT(FAMILY_AES) | FAMILY_BIT(FAMILY_RSA);
+        break;
+    case 'W':
+        node->condition.failed_tests = FAMILY_BIT(FAMILY_BATCHES);
+        break;
+    case 'X':
+        node->condition.wrong_results = 3;
+        break;
     case 'L':
         node->state = FACTS_LOCKED;
         break;
@@ -215,6 +225,13 @@ static const struct row {
      "b cannot resolve the host name of a, c"},
     {"hhh", "Gb", "abc", "healthy: 3 of 3 voters, can lose 1 more",
      "the network forgot the connections from b to a, c in the last minutes"},
+    {"hhh", "Tb", "abc", "degraded: 3 of 3 voters, b has failed a self-test, can lose 1 more",
+     "b has failed the self-test of aes, rsa, and refuses such mechanisms and partitions with the "
+     "rule fips"},
+    {"hhh", "Wb", "abc", "degraded: 3 of 3 voters, b has failed a self-test, can lose 1 more",
+     "b has failed the self-test of batches, and uses OpenSSL instead"},
+    {"hhh", "Xb", "abc", "degraded: 3 of 3 voters, b computes wrongly, can lose 1 more",
+     "the processor or the memory of b has given 3 wrong results, which it withheld"},
     {"hhw", "Lb", "abc", "degraded: 3 of 3 voters, b locked, " NONE, "b is locked"},
     {"hhw", "Rb", "abc", "degraded: 3 of 3 voters, b drained, " NONE, "b is drained"},
     {"hhh", "Hb", "b", "degraded: 2 of 3 voters, b hangs, " NONE,
@@ -447,8 +464,11 @@ START_TEST(the_largest_cluster_with_the_most_faults_has_room)
         node->hangs = node->disk_full = node->history_damaged = node->unresolved_here = true;
         node->behind_known = true;
         node->entries_behind = node->certificate_ends_unix_s = 1000;
-        node->condition =
-            (struct facts_condition){.disk_wait_ms = 1, .unresolved = UINT64_MAX, .forgotten = 1};
+        node->condition = (struct facts_condition){.disk_wait_ms = 1,
+                                                   .unresolved = UINT64_MAX,
+                                                   .forgotten = 1,
+                                                   .failed_tests = UINT32_MAX,
+                                                   .wrong_results = 1};
         for (unsigned k = i + 1; k < NODES_MAX; k++) {
             world.cut[i][k] = i > 0 || k < voters[_i] - 1;
         }

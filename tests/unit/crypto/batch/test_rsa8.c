@@ -286,6 +286,33 @@ START_TEST(nothing_of_a_key_stays_on_the_stack)
 }
 END_TEST
 
+START_TEST(no_blinding_factor_stays_on_the_stack)
+{
+    static uint64_t before[RSA8_NUMBERS_SIZE_MAX / sizeof(uint64_t)];
+    const uint64_t *numbers;
+    unsigned digits = 0, found = 0;
+    size_t size;
+
+    if (has_large_frames()) {
+        return;
+    }
+    make_keys(2048);
+    numbers = rsa8_key_numbers(keys[0]);
+    size = rsa8_key_size(keys[0])->numbers_size;
+    memcpy(before, numbers, size);
+    ck_assert(rsa8_key_renew(keys[0]));
+    for (size_t i = 0; i < size / sizeof(uint64_t); i++) {
+        if (numbers[i] != before[i] && numbers[i] > UINT16_MAX) {
+            digits++;
+            found += count_on_stack(numbers[i]) > 0;
+        }
+    }
+    ck_assert_uint_gt(digits, 500);
+    ck_assert_uint_lt(found, 4); /* This loop may spill the digit that it looks for. */
+    free_keys();
+}
+END_TEST
+
 #ifdef __x86_64__
 /* Run @job, and copy the lower 256 bits of each vector register directly afterwards. */
 static __attribute__((noinline)) void run_and_copy(const struct rsa8_job *job, uint8_t *registers)
@@ -369,6 +396,7 @@ TEST_MAIN()
         if (!kernels_are_emulated()) {
             tcase_add_test(tcase, blinding_is_renewed_before_it_is_worn);
             tcase_add_test(tcase, nothing_of_a_key_stays_on_the_stack);
+            tcase_add_test(tcase, no_blinding_factor_stays_on_the_stack);
 #ifdef __x86_64__
             tcase_add_test(tcase, nothing_stays_in_the_vector_registers);
 #endif

@@ -1,6 +1,7 @@
 /* Tests the encoding of a member's condition. */
 #include "raft-glue/base/condition.h"
 
+#include "raft-glue/base/report.h"
 #include "tests/lib/test.h"
 
 #define AT_PERCENT 5u
@@ -84,6 +85,27 @@ START_TEST(a_value_above_its_limit_is_refused)
 }
 END_TEST
 
+START_TEST(failed_tests_and_wrong_results_end_a_report_and_are_optional)
+{
+    struct report report = {.condition_known = true, .confirmed = 9}, read;
+    uint8_t bytes[REPORT_SIZE_MAX];
+    struct bytes_writer writer;
+
+    report.condition = (struct replica_condition){.unheard.count = NODES_MAX,
+                                                  .unresolved.count = NODES_MAX,
+                                                  .forgotten.count = NODES_MAX,
+                                                  .failed_tests = 5,
+                                                  .wrong_results = 7};
+    bytes_writer_init(&writer, bytes, sizeof bytes);
+    report_encode(&report, &writer);
+    ck_assert_uint_eq(writer.size, sizeof bytes);
+    ck_assert(report_decode((struct bytes){bytes, sizeof bytes}, &read));
+    ck_assert(read.condition.failed_tests == 5 && read.condition.wrong_results == 7);
+    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - 8}, &read));
+    ck_assert(read.confirmed == 9 && read.condition.failed_tests == 0);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("condition");
@@ -93,6 +115,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_truncated_condition_is_refused);
     tcase_add_test(tcase, a_truncated_list_is_refused);
     tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
+    tcase_add_test(tcase, failed_tests_and_wrong_results_end_a_report_and_are_optional);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
