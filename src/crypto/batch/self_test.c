@@ -342,7 +342,7 @@ static bool raises(const struct key *key, unsigned count)
     right = right && rsa8_run(jobs, count) == (1u << count) - 1 &&
             mech_check_root(key->pkey, outputs[0], input, key->size) == QH_OK;
     for (unsigned i = 1; right && i < count; i++) {
-        right = memcmp(outputs[i], outputs[0], key->size) == 0;
+        right = sodium_memcmp(outputs[i], outputs[0], key->size) == 0;
     }
     rsa8_key_free(numbers);
     return right;
