@@ -177,8 +177,8 @@ static void answer_metrics(struct exchange *exchange)
 
 static void check_partition(struct work *work)
 {
-    int err = serving_check(monitor.gateway->handle, ((struct question *)work)->partition,
-                            &(atomic_size_t){0});
+    atomic_size_t first = 0;
+    int err = serving_check(monitor.gateway->handle, ((struct question *)work)->partition, &first);
 
     for (; work != NULL; work = work->with) {
         ((struct question *)work)->err = err;
