@@ -50,6 +50,20 @@ static bool is_quiet(const struct call *call, const struct health *health, uint6
                          (uint64_t)health->round_trip_ms;
 }
 
+/* A node that is cut off makes no change, whatever its revision. Another one may have a leader
+ * whose disks were rolled back. */
+static bool cannot_make(const struct call *call, const struct health *health)
+{
+    const struct endpoints *endpoints = &call->handle->endpoints;
+
+    for (size_t i = 0; call->once && i < endpoints->count; i++) {
+        if (health_is_outdone(health, &endpoints->list[i]->health)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A node that has the revision counts only while it answers, and has not refused this call. */
 static bool offers(const struct call *call, const struct endpoint *endpoint, uint64_t now_ms)
 {
@@ -62,7 +76,7 @@ static bool offers(const struct call *call, const struct endpoint *endpoint, uin
     }
     return health->revision < call->min_revision ||
            (health->state == HEALTH_UP && endpoint->declined_ms < call->begun_ms &&
-            !is_quiet(call, health, now_ms));
+            !is_quiet(call, health, now_ms) && !cannot_make(call, health));
 }
 
 /* Returns the node that offers the newest data, or NULL. */

@@ -98,6 +98,20 @@ START_TEST(a_node_that_refuses_the_call_does_not_offer_its_revision)
 }
 END_TEST
 
+START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
+{
+    peer_set_leaderless(peers[0], CALL_STRANDED_MS);
+    peer_set_revision(peers[0], SEEN);
+    peer_set_revision(peers[1], OLD);
+    open_ready(2);
+    handle_saw_revision(handle, SEEN);
+    peer_set_answer(peers[1], refuses_newer);
+    peer_set_error(peers[0], QH_ENOQUORUM, NULL);
+    ck_assert_int_eq(call_destroy(), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "beta");
+}
+END_TEST
+
 static uint32_t lacks_the_key(unsigned asked, const Quadhsm__Request *request,
                               Quadhsm__Response *response)
 {
@@ -199,6 +213,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_behind_a_lossy_line_that_has_failed_does_not_offer_its_revision);
     tcase_add_test(tcase, a_use_does_not_ask_a_node_that_is_cut_off_to_catch_up);
     tcase_add_test(tcase, in_a_gateway_a_refusal_for_staleness_is_final_if_no_other_node_is_left);
+    tcase_add_test(tcase, a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change);
     tcase_add_loop_test(tcase, otherwise_a_call_outlasts_a_refusal_for_staleness, 0, 2);
     tcase_add_test(tcase, a_request_that_waits_for_the_revision_is_repeated);
     tcase_add_test(tcase, a_node_that_refuses_the_call_does_not_offer_its_revision);
