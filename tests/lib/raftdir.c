@@ -3,6 +3,7 @@
 
 #include <raft.h>
 #include <sodium.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -204,10 +205,34 @@ static void start(const char *dir, const struct raftdir_plan *plan)
     }
 }
 
-/* A run is busy until every due snapshot is written, which keeps runs repeatable. */
-static bool is_busy(const struct raftdir_plan *plan)
+/* libraft closes a full segment on a pool thread. A segment that is only prepared has all zeros. */
+static bool closes_segment(const char *dir)
 {
-    return raft.snapshot.put.data != NULL ||
+    char pattern[300];
+    unsigned written = 0;
+    glob_t found;
+
+    (void)snprintf(pattern, sizeof pattern, "%s/raft/open-*", dir);
+    if (glob(pattern, 0, NULL, &found) != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        FILE *file = fopen(found.gl_pathv[i], "rb");
+
+        if (file != NULL) {
+            written += fgetc(file) > 0;
+            (void)fclose(file);
+        }
+    }
+    globfree(&found);
+    return written > 1;
+}
+
+/* A run is busy until every due snapshot is written and every full segment is closed, which keeps
+ * runs repeatable. */
+static bool is_busy(const char *dir, const struct raftdir_plan *plan)
+{
+    return raft.snapshot.put.data != NULL || closes_segment(dir) ||
            (plan->threshold != 0 &&
             raft_last_applied(&raft) - raft.log.snapshot.last_index >= plan->threshold);
 }
@@ -223,7 +248,7 @@ static void child(const char *dir, const struct raftdir_plan *plan, int result_f
     heap_install();
     start(dir, plan);
     hash_log(&result);
-    while (applied < plan->entries || is_busy(plan)) {
+    while (applied < plan->entries || is_busy(dir, plan)) {
         if (++rounds > PATIENCE_ROUNDS) {
             _exit(EXIT_BAD_RUN);
         }
