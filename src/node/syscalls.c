@@ -13,7 +13,7 @@
 #include <sys/syscall.h>
 
 const unsigned syscalls_denied[] = {
-/* Other programs. A filter cannot read the flags of clone3(), and glibc then uses clone(). */
+/* Other programs. A filter cannot read the flags of clone3, and glibc then uses clone. */
 #ifdef SYS_fork
     SYS_fork, SYS_vfork,
 #endif

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-/* The numbers of the denied calls. clone() is also denied, unless it makes a thread. */
+/* The numbers of the denied calls. clone is also denied, unless it makes a thread. */
 extern const unsigned syscalls_denied[];
 extern const size_t syscalls_denied_count;
 

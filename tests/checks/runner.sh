@@ -9,7 +9,8 @@ set -u
 . "$(dirname "$0")/../lib/scenario.sh"
 need ccache pkill python3
 tree=$work/tree
-unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CI "${!QH_@}" "${!SIM_@}" "${!SEARCH_@}" "${!FUZZ_@}" "${!TORTURE_@}" CHAOS_ROUNDS YEAR_SEEDS
+unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CI "${!QH_@}" "${!SIM_@}" "${!SEARCH_@}" "${!FUZZ_@}" "${!TORTURE_@}" CHAOS_ROUNDS \
+    OUTAGE_ROUNDS YEAR_SEEDS
 export QH_CACHE=$work/cache
 
 tree_make() {
