@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "crypto/avx512/p256x8_private.h"
 #include "crypto/lanes/rsa8.h"
+#include "crypto/mech/check.h"
 #include "node/object/use_batch.h"
 #include "node/request/workers.h"
 #include "tests/emulated/kernels.h"
@@ -473,7 +474,7 @@ static void check_signatures(struct fixture_client *client, unsigned count, unsi
 
 /* A fault in the table reveals which signatures came from a batch. The thread batches all requests
  * that it read together, eight at a time. After the fault, OpenSSL computes the signatures for the
- * client. */
+ * client, and the node makes no more batches. */
 START_TEST(p256_signatures_that_arrive_together_are_made_together)
 {
     const unsigned count = 12, wrong = 4;
@@ -491,17 +492,13 @@ START_TEST(p256_signatures_that_arrive_together_are_made_together)
     check_signatures(&client, 1, count);
     send_signatures(&client, count, wrong);
     check_signatures(&client, count, wrong);
-    ck_assert(!fixture_logged("wrongly"));
+    ck_assert_uint_eq(mech_check_wrong_results(), 0);
     flip_table();
     send_signatures(&client, count, wrong);
     check_signatures(&client, count, wrong);
     flip_table();
-    if (_i == 0) {
-        ck_assert(fixture_until_logged("P-256 signatures wrongly: results=8"));
-        ck_assert(fixture_until_logged("P-256 signatures wrongly: results=3"));
-    } else {
-        ck_assert(!fixture_logged("wrongly"));
-    }
+    ck_assert_uint_eq(mech_check_wrong_results(), _i == 0 ? 8 : 0);
+    ck_assert(!use_batch_used(&fixture.config));
     fixture_hang_up(&client);
 }
 END_TEST
