@@ -70,7 +70,10 @@ static QH_RESULT ask_briefly(enum qh_err (*ask)(void *data), void *data)
 
     if (atomic_fetch_add(&outage->waiters, 1) < LATEST_WAITERS_MAX ||
         clock_monotonic_ms() >= atomic_load(&outage->until_ms)) {
-        haste_set((struct haste){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms()});
+        struct haste brief = usual;
+
+        brief.end_ms = latest_end_ms();
+        haste_set(brief);
         err = ask(data);
         haste_set(usual);
         if (err == QH_ENOQUORUM || err == QH_ETIMEOUT) {
@@ -103,6 +106,7 @@ static enum qh_err ask_majority(void *data)
     enum qh_err err;
 
     question->request->level = QUADHSM__LEVEL__LEVEL_LINEARIZABLE;
+    question->request->min_revision = 0; /* the first call may have left one that is lost */
     err = token_call(question->token, question->request, &question->response);
     question->request->level = level;
     return err;

@@ -12,20 +12,22 @@
 
 #define PASSES 3u
 
-static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request,
+static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request, bool impatient,
                               Quadhsm__Response **ret_response)
 {
+    uint64_t revision = 0;
     enum qh_err err;
 
     request->level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
-    haste_set((struct haste){.end_ms = latest_end_ms(), .any_revision = true});
+    haste_set(
+        (struct haste){.end_ms = latest_end_ms(), .revision = &revision, .impatient = impatient});
     err = client_call(handle, request, ret_response);
     haste_set((struct haste){0});
     return err;
 }
 
 /* A node judges the client and the partition before it misses the login. */
-static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *slot)
+static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *slot, bool impatient)
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
@@ -35,7 +37,7 @@ static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *sl
     request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
     request.user_list = &list;
     request.partition = slot->partition;
-    err = call_briefly(handle, &request, &response);
+    err = call_briefly(handle, &request, impatient, &response);
     if (err == QH_OK) {
         wire_message_free(&response->base);
     }
@@ -54,6 +56,7 @@ static QH_RESULT check_any(struct quadhsm *handle, const Quadhsm__SlotList *slot
 {
     const size_t last = atomic_load(asked);
     enum qh_err err = QH_ENOTFOUND;
+    bool has_waited = false; /* for nodes that are down or busy for a moment; once is enough */
 
     error_set_detail("this client may use no such partition: see quadhsm client list");
     for (size_t i = 0; i < PASSES * slots->n_slots && err != QH_OK; i++) {
@@ -62,7 +65,8 @@ static QH_RESULT check_any(struct quadhsm *handle, const Quadhsm__SlotList *slot
         if (pass_of(slots, index, last) == i / slots->n_slots &&
             (name == NULL || strcmp(slots->slots[index]->name, name) == 0)) {
             atomic_store(asked, index);
-            err = check_partition(handle, slots->slots[index]);
+            err = check_partition(handle, slots->slots[index], has_waited);
+            has_waited = true;
         }
     }
     return err;
@@ -92,7 +96,7 @@ int serving_check(struct quadhsm *handle, const char *name, atomic_size_t *asked
     }
     request.op_case = QUADHSM__REQUEST__OP_SLOTS;
     request.slots = &slots;
-    err = call_briefly(handle, &request, &response);
+    err = call_briefly(handle, &request, false, &response);
     if (err == QH_OK) {
         err = response->result_case == QUADHSM__RESPONSE__RESULT_SLOTS
                   ? check_any(handle, response->slots, name, asked)

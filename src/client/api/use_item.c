@@ -10,6 +10,7 @@
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
+#include "client/core/haste.h"
 #include "client/core/message.h"
 #include "client/core/output.h"
 #include "client/core/use_receipt.h"
@@ -109,8 +110,10 @@ QH_RESULT use_item_fill(const struct quadhsm_item *item, struct use_item *ret_me
 /* A use by name follows this handle's own rotations and settings, but waits for no other change. */
 uint64_t use_item_revision(const struct quadhsm_token *token, const struct quadhsm_item *item)
 {
-    return item->key != NULL ? item->key->revision
-                             : atomic_load(&token_handle(token)->objects_revision);
+    if (item->key != NULL) {
+        return item->key->revision;
+    }
+    return haste_of_thread().uses_too ? 0 : atomic_load(&token_handle(token)->objects_revision);
 }
 
 QH_RESULT use_item_take(const Quadhsm__Output *output, struct quadhsm_item *item)

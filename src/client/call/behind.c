@@ -21,12 +21,16 @@ void call_require(struct call *call)
 {
     struct quadhsm *handle = call->handle;
     const Quadhsm__Request *request = call->request;
+    const uint64_t *job_revision = haste_of_thread().revision;
 
     call->level = request->level;
     call->seen_revision = atomic_load(&handle->revision);
     call->may_go_back = call->level == QUADHSM__LEVEL__LEVEL_SESSION && !kind_uses_keys(request) &&
-                        !haste_of_thread().any_revision;
+                        job_revision == NULL;
     call->min_revision = call->may_go_back ? call->seen_revision : request->min_revision;
+    if (job_revision != NULL && *job_revision > call->min_revision) {
+        call->min_revision = *job_revision;
+    }
     /* A key or a login from before a recovery may have a revision that the cluster has lost. */
     if (call->min_revision > call->seen_revision &&
         call->min_revision <= atomic_load(&handle->lost_revision)) {
@@ -70,7 +74,7 @@ static bool offers(const struct call *call, const struct endpoint *endpoint, uin
     const struct health *health = &endpoint->health;
     enum quadhsm_readiness readiness = health_readiness(health);
 
-    if ((readiness != QUADHSM_READY && readiness != QUADHSM_STARTING) ||
+    if ((readiness != QUADHSM_READY && readiness != QUADHSM_STARTING) || health->strayed ||
         endpoints_is_superseded(&call->handle->endpoints, endpoint)) {
         return false;
     }
@@ -180,13 +184,27 @@ bool call_is_stranded(const struct call *call, const struct attempt *attempt)
     for (size_t i = 0; stranded && i < endpoints->count; i++) {
         const struct health *other = &endpoints->list[i]->health;
 
-        stranded = (attempt->lowered ? other->state == HEALTH_DOWN : is_long_gone(other)) ||
+        stranded = endpoints->list[i] == attempt->endpoint || is_long_gone(other) ||
                    (health_is_cut_off(other) &&
                     (attempt->lowered ? other->revision <= asked->revision
                                       : endpoints->list[i]->declined_ms >= call->begun_ms));
     }
     handle_unlock(call->handle);
     return stranded;
+}
+
+bool call_is_refused_by_all(const struct call *call)
+{
+    const struct endpoints *endpoints = &call->handle->endpoints;
+    bool refused = haste_of_thread().impatient;
+
+    handle_lock(call->handle);
+    for (size_t i = 0; refused && i < endpoints->count; i++) {
+        refused = endpoints->list[i]->health.state == HEALTH_DOWN ||
+                  endpoints->list[i]->declined_ms >= call->begun_ms;
+    }
+    handle_unlock(call->handle);
+    return refused;
 }
 
 /* Returns true if the node has refused the request although it needed no other node for it. */
@@ -226,23 +244,39 @@ static bool is_of_majority(const struct call *call, const struct attempt *attemp
            (response->error == QH_OK || response->error == QH_ENOTFOUND);
 }
 
+/* The cluster has lost changes. A node without a leader that still has them is not ahead. */
+static void restart(struct quadhsm *handle, uint64_t revision)
+{
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        struct health *health = &handle->endpoints.list[i]->health;
+
+        health->strayed = health->strayed || (!health->has_leader && health->revision > revision);
+    }
+    handle_restart_at(handle, revision);
+}
+
 void call_take_revision(struct call *call, const struct attempt *attempt,
                         const Quadhsm__Response *response, bool final, uint64_t now_ms)
 {
     struct quadhsm *handle = call->handle;
+    uint64_t *job_revision = haste_of_thread().revision;
 
-    if (health_is_superseded(&attempt->endpoint->health, handle->generation)) {
-        return; /* the revisions of two generations cannot be compared */
-    }
-    if (response->revision < earlier(call->seen_revision, atomic_load(&handle->revision)) &&
-        is_of_majority(call, attempt, response)) {
-        handle_restart_at(handle, response->revision);
-        return;
-    }
-    handle_saw_revision(handle, response->revision);
     if (!final && has_declined(attempt, response)) {
         attempt->endpoint->declined_ms = now_ms;
     }
+    if (attempt->endpoint->health.strayed ||
+        health_is_superseded(&attempt->endpoint->health, handle->generation)) {
+        return; /* the revisions of two histories cannot be compared */
+    }
+    if (final && job_revision != NULL && response->revision > *job_revision) {
+        *job_revision = response->revision;
+    }
+    if (response->revision < earlier(call->seen_revision, atomic_load(&handle->revision)) &&
+        is_of_majority(call, attempt, response)) {
+        restart(handle, response->revision);
+        return;
+    }
+    handle_saw_revision(handle, response->revision);
     if (final && attempt->lowered && response->revision < call->wanted_revision &&
         !handle->went_back) {
         handle->went_back = true;

@@ -163,6 +163,8 @@ void call_look_behind(struct call *call, uint64_t now_ms);
 /* The node of @attempt is too far behind to tell whether something exists. Returns true if no other
  * node can know more, and no election is likely to change that. */
 bool call_is_stranded(const struct call *call, const struct attempt *attempt);
+/* Returns true if the thread is impatient (haste.h), and no node is left that could answer. */
+bool call_is_refused_by_all(const struct call *call);
 /* Note the revision of an answer, and log if the handle went back.
  * Thread: with the handle's lock. */
 void call_take_revision(struct call *call, const struct attempt *attempt,

@@ -259,8 +259,8 @@ void call_take_answer(struct call *call, size_t index)
         wire_message_free(&response->base);
         if (refusal_agreed(&call->refusal, err)) {
             call_end(call, QH_ETICKET);
-        } else if (stranded) {
-            call_end(call, QH_ESTALE);
+        } else if (stranded || call_is_refused_by_all(call)) {
+            call_end(call, err);
         }
     } else if (err != QH_OK) {
         error_set_detail("%s", response->detail);

@@ -87,7 +87,7 @@ void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
 
 void handle_saw_pong(struct quadhsm *handle, const struct endpoint *endpoint)
 {
-    if (endpoint->health.readiness == QUADHSM_READY &&
+    if (endpoint->health.readiness == QUADHSM_READY && !endpoint->health.strayed &&
         !endpoints_is_superseded(&handle->endpoints, endpoint)) {
         note_offer(handle, endpoint->health.revision);
     }

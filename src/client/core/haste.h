@@ -16,7 +16,11 @@ struct haste {
     /* Uses and reads fail at this time of clock_monotonic_ms(), also reads that need a majority.
      * The deadline then only says how early further nodes are asked. */
     uint64_t end_ms;
-    bool any_revision; /* A read may get older data than the handle has seen. */
+    /* If not NULL, reads need only this revision, and not all that the handle has seen. Each answer
+     * raises it, so that the calls of one job never go back. */
+    uint64_t *revision;
+    bool uses_too;  /* Uses by name do not need the handle's own changes, but only @revision. */
+    bool impatient; /* A call ends when each node that is not down has refused it. */
 };
 
 void haste_set(struct haste wanted);

@@ -52,6 +52,7 @@ void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
     health->readiness = pong->readiness;
     health->queue_ms = HEALTH_QUEUED_COST_MS * (double)pong->queued / (double)workers;
     health->has_leader = pong->has_leader;
+    health->strayed = health->strayed && !pong->has_leader;
     health->leaderless_ms = pong->has_leader ? 0 : pong->leader_age_ms;
     health->pong_ms = now_ms;
     if (pong->generation != health->generation) {

@@ -144,6 +144,7 @@ static void run(struct work *work)
     struct request *request = (struct request *)work;
     const struct message *message = server_message(request->exchange);
     struct proxy_call *call = &request->call;
+    uint64_t revision = 0;
 
     (void)jsonmem_was_short();
     /* The cloud has given up on a late request, so its work would only delay the next ones. */
@@ -157,8 +158,9 @@ static void run(struct work *work)
          * majority still confirms what they do not find. */
         haste_set((struct haste){.deadline_ms = request->proxy->deadline_ms / 2,
                                  .end_ms = request->end_ms,
-                                 .any_revision = true});
+                                 .revision = &revision});
         call->operation->run(call);
+        haste_set((struct haste){0});
         quadhsm_set_reference(NULL);
     }
     if (jsonmem_was_short()) {

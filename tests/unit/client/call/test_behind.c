@@ -109,6 +109,43 @@ START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
     peer_set_error(peers[0], QH_ENOQUORUM, NULL);
     ck_assert_int_eq(call_destroy(), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "beta");
+    ck_assert_uint_eq(quadhsm_revision(handle), OLD);
+
+    /* Alpha may serve while beta is away, but its history is lost. */
+    peer_set_error(peers[0], 0, NULL);
+    peer_kill(peers[1]);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_eq(quadhsm_revision(handle), OLD);
+    peer_set_leaderless(peers[0], 0);
+    WAIT_UNTIL(call_random() == QH_OK && quadhsm_revision(handle) == SEEN);
+}
+END_TEST
+
+START_TEST(the_reads_of_a_job_need_only_what_the_job_has_seen)
+{
+    uint64_t revision = 0;
+
+    peer_set_revision(peers[0], OLD);
+    open_ready(1);
+    handle_saw_revision(handle, SEEN);
+    haste_set((struct haste){.revision = &revision});
+    ck_assert_int_eq(call_use(0), QH_OK);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_eq(peer_last(peers[0]).min_revision, OLD);
+    haste_set((struct haste){0});
+}
+END_TEST
+
+START_TEST(an_impatient_call_ends_when_the_only_node_has_refused)
+{
+    unsigned before;
+
+    open_ready(1);
+    peer_set_error(peers[0], QH_EBUSY, NULL);
+    before = peer_requests(peers[0]);
+    haste_set((struct haste){.impatient = true});
+    ck_assert_int_eq(call_random(), QH_EBUSY);
+    ck_assert_uint_eq(peer_requests(peers[0]), before + 1);
 }
 END_TEST
 
@@ -117,6 +154,23 @@ static uint32_t lacks_the_key(unsigned asked, const Quadhsm__Request *request,
 {
     return refuses_newer(asked, request, response) == QH_OK ? QH_ENOTFOUND : QH_ESTALE;
 }
+
+START_TEST(a_call_waits_for_a_key_while_the_node_that_has_it_restarts)
+{
+    unsigned before;
+
+    peer_set_revision(peers[0], OLD);
+    peer_set_leaderless(peers[0], CALL_STRANDED_MS);
+    open_ready(2);
+    peer_set_answer(peers[0], lacks_the_key);
+    peer_kill(peers[1]);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 1000), QUADHSM_OK);
+    (void)call_use(SEEN); /* finds beta down */
+    before = peer_requests(peers[0]);
+    ck_assert_int_ne(call_use(SEEN), QH_OK);
+    ck_assert_uint_gt(peer_requests(peers[0]), before + 2);
+}
+END_TEST
 
 /* The first turn is at the limit, and the second is below it. */
 START_TEST(a_call_does_not_wait_for_a_key_at_a_node_that_is_long_cut_off)
@@ -214,6 +268,9 @@ TEST_MAIN()
     tcase_add_test(tcase, a_use_does_not_ask_a_node_that_is_cut_off_to_catch_up);
     tcase_add_test(tcase, in_a_gateway_a_refusal_for_staleness_is_final_if_no_other_node_is_left);
     tcase_add_test(tcase, a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change);
+    tcase_add_test(tcase, the_reads_of_a_job_need_only_what_the_job_has_seen);
+    tcase_add_test(tcase, an_impatient_call_ends_when_the_only_node_has_refused);
+    tcase_add_test(tcase, a_call_waits_for_a_key_while_the_node_that_has_it_restarts);
     tcase_add_loop_test(tcase, otherwise_a_call_outlasts_a_refusal_for_staleness, 0, 2);
     tcase_add_test(tcase, a_request_that_waits_for_the_revision_is_repeated);
     tcase_add_test(tcase, a_node_that_refuses_the_call_does_not_offer_its_revision);
