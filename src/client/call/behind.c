@@ -221,6 +221,16 @@ static bool has_declined(const struct attempt *attempt, const Quadhsm__Response 
     }
 }
 
+static const struct operation *operation_of(const struct call *call)
+{
+    return operation_find((unsigned)call->request->op_case);
+}
+
+static bool is_change(const struct call *call)
+{
+    return operation_of(call)->access == OPERATION_CHANGES;
+}
+
 /* A node makes a session object by itself. */
 static bool has_session_object(const Quadhsm__Response *response)
 {
@@ -234,25 +244,24 @@ static bool has_session_object(const Quadhsm__Response *response)
 static bool is_of_majority(const struct call *call, const struct attempt *attempt,
                            const Quadhsm__Response *response)
 {
-    const struct operation *operation = operation_find((unsigned)call->request->op_case);
-
-    if (operation->access == OPERATION_CHANGES) {
-        return response->error == QH_OK && attempt->lowered &&
-               attempt->endpoint->health.has_leader && !has_session_object(response);
+    if (is_change(call)) {
+        return response->error == QH_OK && attempt->endpoint->health.has_leader &&
+               !has_session_object(response);
     }
-    return operation->waits && call->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE &&
+    return operation_of(call)->waits && call->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE &&
            (response->error == QH_OK || response->error == QH_ENOTFOUND);
 }
 
-/* The cluster has lost changes. A node without a leader that still has them is not ahead. */
-static void restart(struct quadhsm *handle, uint64_t revision)
+/* A majority has @revision. A node that is cut off and has more has changes that the cluster has
+ * lost. */
+static void mark_strayed(struct quadhsm *handle, uint64_t revision)
 {
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         struct health *health = &handle->endpoints.list[i]->health;
 
-        health->strayed = health->strayed || (!health->has_leader && health->revision > revision);
+        health->strayed =
+            health->strayed || (health_is_cut_off(health) && health->revision > revision);
     }
-    handle_restart_at(handle, revision);
 }
 
 void call_take_revision(struct call *call, const struct attempt *attempt,
@@ -271,10 +280,14 @@ void call_take_revision(struct call *call, const struct attempt *attempt,
     if (final && job_revision != NULL && response->revision > *job_revision) {
         *job_revision = response->revision;
     }
-    if (response->revision < earlier(call->seen_revision, atomic_load(&handle->revision)) &&
-        is_of_majority(call, attempt, response)) {
-        restart(handle, response->revision);
-        return;
+    if (is_of_majority(call, attempt, response)) {
+        mark_strayed(handle, response->revision);
+        /* A change that asked for the handle's revision has found it. */
+        if ((attempt->lowered || !is_change(call)) &&
+            response->revision < earlier(call->seen_revision, atomic_load(&handle->revision))) {
+            handle_restart_at(handle, response->revision);
+            return;
+        }
     }
     handle_saw_revision(handle, response->revision);
     if (final && attempt->lowered && response->revision < call->wanted_revision &&

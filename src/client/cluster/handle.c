@@ -298,14 +298,15 @@ void handle_candidates(const struct quadhsm *handle, bool change,
 
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         const struct endpoint *endpoint = handle->endpoints.list[i];
+        bool outdone = ranking_is_outdone(&handle->endpoints, endpoint);
 
         ret_candidates[i] = (struct choice_candidate){
-            .class = choice_classify(&endpoint->health, change,
-                                     ranking_is_outdone(&handle->endpoints, endpoint), now_ms),
+            .class = choice_classify(&endpoint->health, change, outdone, now_ms),
             .near = region[0] == '\0' || strcmp(region, endpoint->region) == 0,
             .expected_ms = health_expected_ms(&endpoint->health),
             .in_flight = endpoint->in_flight,
             .excluded = endpoints_is_alias(&handle->endpoints, endpoint) ||
+                        (outdone && endpoint->health.strayed) ||
                         health_is_superseded(&endpoint->health, generation),
         };
         if (ret_candidates[i].class == CHOICE_READY &&

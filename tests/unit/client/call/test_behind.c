@@ -111,8 +111,17 @@ START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
     ck_assert_str_eq(quadhsm_last_node(), "beta");
     ck_assert_uint_eq(quadhsm_revision(handle), OLD);
 
-    /* Alpha may serve while beta is away, but its history is lost. */
+    /* Alpha is nearer, but serves only while beta is away, because its history is lost. */
     peer_set_error(peers[0], 0, NULL);
+    handle_lock(handle);
+    for (size_t i = 0; i < handle->endpoints.count; i++) {
+        struct health *health = &handle->endpoints.list[i]->health;
+
+        health->lagging = health->revision == OLD;
+    }
+    handle_unlock(handle);
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_str_eq(quadhsm_last_node(), "beta");
     peer_kill(peers[1]);
     ck_assert_int_eq(call_random(), QH_OK);
     ck_assert_uint_eq(quadhsm_revision(handle), OLD);
