@@ -87,8 +87,8 @@ static const char *find_unlimited(const ProtobufCMessageDescriptor *type,
     for (const struct shape_row *row = rows; row != NULL && row->kind != SHAPE_KIND_END; row++) {
         check_row(row, type);
     }
-    for (const ProtobufCFieldDescriptor *field = type->fields;
-         field < type->fields + type->n_fields; field++) {
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &type->fields[i];
         bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
         bool is_message = field->type == PROTOBUF_C_TYPE_MESSAGE;
         bool has_size =
