@@ -64,7 +64,14 @@ check "the cluster is healthy" soon is_healthy
 
 check "a node is restarted" "$chaos" fault "$plan" restart delta
 check "the cluster is healthy after the restart" soon is_healthy
-check "a region is lost and comes back" "$chaos" fault "$plan" kill west --for 1s
+# The status counts a link for some seconds after its last message, also if it has not come back after the restart yet.
+kill_west() {
+    "$chaos" fault "$plan" kill west --for 1s >"$work/west" 2>&1
+    echo $? >"$work/west.status"
+    cat "$work/west" && not grep '^refused: .*link from' "$work/west"
+}
+run soon kill_west
+check "a region is lost and comes back" test "$(cat "$work/west.status")" = 0
 check "the cluster is healthy with the region" soon is_healthy
 # Just after an election the new leader may not have heard from all voters yet.
 refuses_all() {
