@@ -107,8 +107,9 @@ static QH_RESULT hash_fields(const Quadhsm__Request *request, const char *varyin
         return QH_ENOMEM;
     }
     memcpy(copy, message, type->sizeof_message);
-    for (const ProtobufCFieldDescriptor *field = type->fields;
-         field < type->fields + type->n_fields; field++) {
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &type->fields[i];
+
         if (!has_word(varying, field->name)) {
             continue;
         }
