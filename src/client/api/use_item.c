@@ -113,7 +113,7 @@ uint64_t use_item_revision(const struct quadhsm_token *token, const struct quadh
     if (item->key != NULL) {
         return item->key->revision;
     }
-    return haste_of_thread().uses_too ? 0 : atomic_load(&token_handle(token)->objects_revision);
+    return haste_of_thread().is_job ? 0 : atomic_load(&token_handle(token)->objects_revision);
 }
 
 QH_RESULT use_item_take(const Quadhsm__Output *output, struct quadhsm_item *item)

@@ -23,6 +23,7 @@ struct attempt {
     struct exchange *exchange; /* its request on the channel; part of the call */
     uint64_t begun_ns;
     uint64_t late_at_ms;
+    bool strayed;          /* as in struct health, when the attempt began */
     uint64_t min_revision; /* the call's, when the attempt began */
     uint64_t unsent_ms;    /* when it began, or was last seen waiting for its channel to open */
     size_t size;           /* of its request, and of the largest response seen on its channel */

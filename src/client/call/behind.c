@@ -74,7 +74,7 @@ static bool offers(const struct call *call, const struct endpoint *endpoint, uin
     const struct health *health = &endpoint->health;
     enum quadhsm_readiness readiness = health_readiness(health);
 
-    if ((readiness != QUADHSM_READY && readiness != QUADHSM_STARTING) || health->strayed ||
+    if ((readiness != QUADHSM_READY && readiness != QUADHSM_STARTING) ||
         endpoints_is_superseded(&call->handle->endpoints, endpoint)) {
         return false;
     }
@@ -196,11 +196,16 @@ bool call_is_stranded(const struct call *call, const struct attempt *attempt)
 bool call_is_refused_by_all(const struct call *call)
 {
     const struct endpoints *endpoints = &call->handle->endpoints;
-    bool refused = haste_of_thread().impatient;
+    struct choice_candidate candidates[ENDPOINTS_MAX];
+    bool refused = true;
 
+    if (!haste_of_thread().impatient) {
+        return false;
+    }
     handle_lock(call->handle);
+    handle_candidates(call->handle, false, candidates);
     for (size_t i = 0; refused && i < endpoints->count; i++) {
-        refused = endpoints->list[i]->health.state == HEALTH_DOWN ||
+        refused = candidates[i].excluded || endpoints->list[i]->health.state == HEALTH_DOWN ||
                   endpoints->list[i]->declined_ms >= call->begun_ms;
     }
     handle_unlock(call->handle);
@@ -259,8 +264,10 @@ static void mark_strayed(struct quadhsm *handle, uint64_t revision)
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         struct health *health = &handle->endpoints.list[i]->health;
 
-        health->strayed =
-            health->strayed || (health_is_cut_off(health) && health->revision > revision);
+        if (health_is_cut_off(health) && health->revision > revision) {
+            health->strayed = true;
+            health->revision = 0;
+        }
     }
 }
 
@@ -268,17 +275,17 @@ void call_take_revision(struct call *call, const struct attempt *attempt,
                         const Quadhsm__Response *response, bool final, uint64_t now_ms)
 {
     struct quadhsm *handle = call->handle;
-    uint64_t *job_revision = haste_of_thread().revision;
+    const struct haste haste = haste_of_thread();
+    uint64_t revision = attempt->endpoint->health.strayed ? 0 : response->revision;
 
     if (!final && has_declined(attempt, response)) {
         attempt->endpoint->declined_ms = now_ms;
     }
-    if (attempt->endpoint->health.strayed ||
-        health_is_superseded(&attempt->endpoint->health, handle->generation)) {
-        return; /* the revisions of two histories cannot be compared */
+    if (health_is_superseded(&attempt->endpoint->health, handle->generation)) {
+        return; /* the revisions of two generations cannot be compared */
     }
-    if (final && job_revision != NULL && response->revision > *job_revision) {
-        *job_revision = response->revision;
+    if (final && haste.is_job && revision > *haste.revision) {
+        *haste.revision = revision;
     }
     if (is_of_majority(call, attempt, response)) {
         mark_strayed(handle, response->revision);
@@ -289,13 +296,12 @@ void call_take_revision(struct call *call, const struct attempt *attempt,
             return;
         }
     }
-    handle_saw_revision(handle, response->revision);
-    if (final && attempt->lowered && response->revision < call->wanted_revision &&
-        !handle->went_back) {
+    handle_saw_revision(handle, revision);
+    if (final && attempt->lowered && revision < call->wanted_revision && !handle->went_back) {
         handle->went_back = true;
         notice_warning("no node offers revision %" PRIu64 ", which this process has seen, so it "
                        "went back to revision %" PRIu64 " of node %s, and may miss recent "
                        "changes; run `quadhsm cluster status`",
-                       call->wanted_revision, response->revision, attempt->endpoint->seen);
+                       call->wanted_revision, revision, attempt->endpoint->seen);
     }
 }

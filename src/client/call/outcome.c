@@ -208,6 +208,11 @@ static enum qh_err read_error(const struct call *call, const struct attempt *att
     enum qh_err err = (enum qh_err)response->error;
     bool unknown = err == QH_ENOTFOUND || (err == QH_ETICKET && response->detail[0] == '\0');
 
+    /* The node has compared the revision with one of another history. A use was lowered instead. */
+    if (attempt->strayed && attempt->min_revision > 0 && !call->once &&
+        !kind_uses_keys(call->request)) {
+        return QH_ESTALE;
+    }
     if (err == QH_OK && call->request->op_case == QUADHSM__REQUEST__OP_USE_MANY) {
         return portion_judge(call->request, attempt->lowered, response);
     }

@@ -87,7 +87,7 @@ void handle_saw_revision(struct quadhsm *handle, uint64_t revision)
 
 void handle_saw_pong(struct quadhsm *handle, const struct endpoint *endpoint)
 {
-    if (endpoint->health.readiness == QUADHSM_READY && !endpoint->health.strayed &&
+    if (endpoint->health.readiness == QUADHSM_READY &&
         !endpoints_is_superseded(&handle->endpoints, endpoint)) {
         note_offer(handle, endpoint->health.revision);
     }
@@ -298,15 +298,14 @@ void handle_candidates(const struct quadhsm *handle, bool change,
 
     for (size_t i = 0; i < handle->endpoints.count; i++) {
         const struct endpoint *endpoint = handle->endpoints.list[i];
-        bool outdone = ranking_is_outdone(&handle->endpoints, endpoint);
 
         ret_candidates[i] = (struct choice_candidate){
-            .class = choice_classify(&endpoint->health, change, outdone, now_ms),
+            .class = choice_classify(&endpoint->health, change,
+                                     ranking_is_outdone(&handle->endpoints, endpoint), now_ms),
             .near = region[0] == '\0' || strcmp(region, endpoint->region) == 0,
             .expected_ms = health_expected_ms(&endpoint->health),
             .in_flight = endpoint->in_flight,
             .excluded = endpoints_is_alias(&handle->endpoints, endpoint) ||
-                        (outdone && endpoint->health.strayed) ||
                         health_is_superseded(&endpoint->health, generation),
         };
         if (ret_candidates[i].class == CHOICE_READY &&

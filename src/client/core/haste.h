@@ -16,10 +16,10 @@ struct haste {
     /* Uses and reads fail at this time of clock_monotonic_ms(), also reads that need a majority.
      * The deadline then only says how early further nodes are asked. */
     uint64_t end_ms;
-    /* If not NULL, reads need only this revision, and not all that the handle has seen. Each answer
-     * raises it, so that the calls of one job never go back. */
+    /* If not NULL, reads need only this revision, and not all that the handle has seen. */
     uint64_t *revision;
-    bool uses_too;  /* Uses by name do not need the handle's own changes, but only @revision. */
+    /* So do uses by name. Each answer raises @revision, so that the calls never go back. */
+    bool is_job;
     bool impatient; /* A call ends when each node that is not down has refused it. */
 };
 

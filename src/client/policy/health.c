@@ -61,7 +61,7 @@ void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
     /* After a restart or a recovery, the node may be at a lower revision. */
     if (pong->generation != health->generation || pong->start != health->start ||
         pong->revision > health->revision) {
-        health->revision = pong->revision;
+        health->revision = health->strayed ? 0 : pong->revision;
     }
     health->generation = pong->generation;
     health->start = pong->start;
@@ -142,13 +142,13 @@ void health_refused(struct health *health, enum quadhsm_readiness readiness, uin
 
 void health_behind(struct health *health, uint64_t revision)
 {
-    health->revision = revision;
+    health->revision = health->strayed ? 0 : revision;
 }
 
 void health_answered(struct health *health, uint64_t revision, uint64_t now_ms)
 {
     health->served_ms = now_ms;
-    if (revision > health->revision) {
+    if (revision > health->revision && !health->strayed) {
         health->revision = revision;
     }
     if (health->state == HEALTH_SUSPECT) {

@@ -54,7 +54,7 @@ struct health {
     double queue_ms;      /* expected wait for a worker */
     bool has_leader;      /* false: it cannot commit changes now */
     uint64_t revision;    /* of its store; the highest since it started */
-    bool strayed;         /* @revision is of a history that the cluster has lost */
+    bool strayed;         /* it has a history that the cluster has lost, so @revision stays 0 */
     uint64_t generation;
     uint64_t start;    /* identifies its process */
     unsigned failures; /* in a row */

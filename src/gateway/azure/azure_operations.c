@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/version.h"
-#include "client/core/haste.h"
 #include "gateway/cloud/proxy_key.h"
 
 static bool read_context(struct proxy_call *call)
@@ -61,10 +60,9 @@ static bool is_fit(struct proxy_call *call, const struct quadhsm_object *key)
 
 /* The key is judged after its use, because the answer has its id, and a read by id needs no search.
  * The result stays in the gateway if the key is not fit. The read needs data as new as the use had,
- * and the deadline allows no two trips to a far node. So the nearest node does both. */
+ * so the use goes only to a node that can answer twice in time. */
 static void transform(struct proxy_call *call, enum quadhsm_use_kind kind)
 {
-    struct haste haste = haste_of_thread();
     struct quadhsm_mechanism mechanism;
     struct quadhsm_object *key;
     struct quadhsm_used used;
@@ -74,8 +72,7 @@ static void transform(struct proxy_call *call, enum quadhsm_use_kind kind)
     if (!read_context(call) || !read_algorithm(call, &mechanism)) {
         return;
     }
-    haste.uses_too = true;
-    haste_set(haste);
+    proxy_key_stay();
     value = proxy_call_bytes(call, "value", true);
     out = proxy_call_room(call, value.size + PROXY_KEY_GROWTH_MAX);
     if (!proxy_key_use(call, kind, call->version, &mechanism, value, out, &used)) {

@@ -6,6 +6,20 @@
 
 #include "base/key_name.h"
 #include "client/api/latest.h"
+#include "client/core/haste.h"
+
+#define SLACK_SHARE 5u /* of the time of a call, which stays for the work between two calls */
+
+void proxy_key_stay(void)
+{
+    struct haste haste = haste_of_thread();
+
+    if (haste.revision != NULL && !haste.is_job) {
+        haste.is_job = true;
+        haste.deadline_ms -= haste.deadline_ms / SLACK_SHARE;
+        haste_set(haste);
+    }
+}
 
 bool proxy_key_name(struct proxy_call *call, struct bytes part)
 {
@@ -95,6 +109,7 @@ bool proxy_key_find(struct proxy_call *call, uint32_t version, struct proxy_key 
     if (call->fault != PROXY_NO_FAULT) {
         return false;
     }
+    proxy_key_stay();
     err = find(call, version, ret_key);
     if (err == QUADHSM_ENOTFOUND && quadhsm_error_detail()[0] == '\0') {
         (void)proxy_call_fail(call, PROXY_NO_KEY, "%s lacks this version; see quadhsm key versions",

@@ -31,4 +31,8 @@ bool proxy_key_use(struct proxy_call *call, enum quadhsm_use_kind kind, uint32_t
                    const struct quadhsm_mechanism *mechanism, struct bytes data, uint8_t *out,
                    struct quadhsm_used *ret_used);
 
+/* From now on no call of the request gets older data than the one before, and a node is asked only
+ * if it can answer twice in time. */
+void proxy_key_stay(void);
+
 #endif

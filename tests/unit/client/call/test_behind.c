@@ -100,6 +100,8 @@ END_TEST
 
 START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
 {
+    uint64_t since_ms;
+
     peer_set_leaderless(peers[0], CALL_STRANDED_MS);
     peer_set_revision(peers[0], SEEN);
     peer_set_revision(peers[1], OLD);
@@ -113,17 +115,12 @@ START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
 
     /* Alpha is nearer, but serves only while beta is away, because its history is lost. */
     peer_set_error(peers[0], 0, NULL);
-    handle_lock(handle);
-    for (size_t i = 0; i < handle->endpoints.count; i++) {
-        struct health *health = &handle->endpoints.list[i]->health;
-
-        health->lagging = health->revision == OLD;
-    }
-    handle_unlock(handle);
     ck_assert_int_eq(call_random(), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "beta");
     peer_kill(peers[1]);
+    since_ms = clock_monotonic_ms();
     ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, CALL_BEHIND_MS);
     ck_assert_uint_eq(quadhsm_revision(handle), OLD);
     peer_set_leaderless(peers[0], 0);
     WAIT_UNTIL(call_random() == QH_OK && quadhsm_revision(handle) == SEEN);
@@ -137,7 +134,7 @@ START_TEST(the_reads_of_a_job_need_only_what_the_job_has_seen)
     peer_set_revision(peers[0], OLD);
     open_ready(1);
     handle_saw_revision(handle, SEEN);
-    haste_set((struct haste){.revision = &revision});
+    haste_set((struct haste){.revision = &revision, .is_job = true});
     ck_assert_int_eq(call_use(0), QH_OK);
     ck_assert_int_eq(call_random(), QH_OK);
     ck_assert_uint_eq(peer_last(peers[0]).min_revision, OLD);
