@@ -13,6 +13,10 @@ faults = files.pop("faults")
 calls = [{**call, "start": call["start"] / 1e6, "end": call["end"] / 1e6, "file": name}
          for name, lines in files.items() for call in lines if "end" in call]
 losses = [fault for fault in faults if fault["fault"] in ("recover", "restore")]
+# A node cannot catch up between two of its faults that follow each other at once, so the second began with the first.
+for earlier, later in zip(faults, faults[1:]):
+    follows = later["target"] == earlier["target"] and later["time"] < earlier["end"] + 1
+    later["since"] = earlier.get("since", earlier["time"]) if follows else later["time"]
 
 
 def meets(call: dict[str, float], fault: dict[str, float]) -> bool:
@@ -24,7 +28,7 @@ created = {call["key"]: call["end"] for call in calls if call["op"] == "create" 
 destroyed = dict(sorted(((call["key"], call["start"]) for call in calls if call["op"] == "destroy"), reverse=True))  # the first
 failed = [call for call in calls if call["op"] == "sign" and call["result"] not in ("ok", "absent") and call["key"] in created
           and destroyed.get(call["key"], float("inf")) > call["end"] and not any(meets(call, fault) for fault in losses)
-          and all(created[call["key"]] + CATCH_UP_S < fault["time"] for fault in faults if meets(call, fault))]
+          and all(created[call["key"]] + CATCH_UP_S < fault.get("since", fault["time"]) for fault in faults if meets(call, fault))]
 for use in failed:
     print(use)
 sys.exit(1 if failed else 0)
