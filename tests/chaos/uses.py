@@ -28,7 +28,8 @@ created = {call["key"]: call["end"] for call in calls if call["op"] == "create" 
 destroyed = dict(sorted(((call["key"], call["start"]) for call in calls if call["op"] == "destroy"), reverse=True))  # the first
 failed = [call for call in calls if call["op"] == "sign" and call["result"] not in ("ok", "absent") and call["key"] in created
           and destroyed.get(call["key"], float("inf")) > call["end"] and not any(meets(call, fault) for fault in losses)
-          and all(created[call["key"]] + CATCH_UP_S < fault.get("since", fault["time"]) for fault in faults if meets(call, fault))]
+          and all(created[call["key"]] + CATCH_UP_S < fault.get("since", fault["time"])
+                  for fault in faults if meets(call, fault))]
 for use in failed:
     print(use)
 sys.exit(1 if failed else 0)
