@@ -222,6 +222,7 @@ static bool read_node(const struct store_record *record, const Qhrec__Node *mess
     node->client_port = (uint16_t)message->client_port;
     node->format = message->format > 0 ? message->format : 1;
     node->abilities = message->abilities;
+    node->has_pin = directory_copy_bytes(node->pin, sizeof node->pin, message->pin);
     node->certificate_ends_unix_s = message->certificate_ends_unix_s;
     return true;
 }

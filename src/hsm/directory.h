@@ -101,6 +101,8 @@ struct directory_node {
     unsigned format;                  /* the newest format version that it reads (formats.h) */
     uint64_t certificate_ends_unix_s; /* 0: not known */
     unsigned abilities;               /* bits 1 << Ability (quadhsm.proto) */
+    bool has_pin;
+    uint8_t pin[FINGERPRINT_SIZE]; /* of its TLS key; formats_pin() says whether it is in force */
 };
 
 struct directory_removed {

@@ -80,6 +80,8 @@ static const struct {
     [FEATURE_ACCESS_KEYS] = {11, UPGRADE_BEFORE("users can have access keys")},
     /* An older node computes the id of a version, and would not find the key. */
     [FEATURE_VERSION_IDS] = {12, UPGRADE_BEFORE("a version can come back under another name")},
+    /* An older node would not prove that it has the master key, and needs its old spare. */
+    [FEATURE_PINS] = {12, NULL},
 };
 
 unsigned formats_version(enum feature feature)
@@ -101,6 +103,14 @@ QH_RESULT formats_require(const struct directory *directory, enum feature featur
     }
     *ret_detail = features[feature].refusal;
     return QH_EUNSUPPORTED;
+}
+
+const uint8_t *formats_pin(const struct directory *directory, uint64_t raft_id)
+{
+    const struct directory_node *node = directory_node(directory, raft_id);
+
+    return node != NULL && node->has_pin && formats_allow(directory, FEATURE_PINS) ? node->pin
+                                                                                   : NULL;
 }
 
 unsigned formats_current(void)

@@ -57,6 +57,7 @@ enum feature {
     FEATURE_TAG_NAMES,         /* unique tags, and keys that replace others */
     FEATURE_ACCESS_KEYS,       /* credentials for SigV4 */
     FEATURE_VERSION_IDS,       /* versions of keys with random ids */
+    FEATURE_PINS,              /* a node is known by its TLS key, which no master key opens */
     FEATURE_COUNT
 };
 
@@ -70,6 +71,10 @@ bool formats_allow(const struct directory *directory, enum feature feature);
  * Errors: QH_EUNSUPPORTED; *ret_detail then tells the user what to do. */
 QH_RESULT formats_require(const struct directory *directory, enum feature feature,
                           const char **ret_detail);
+
+/* The pin that the node @raft_id must show. Returns NULL if the node has no record or no pin, and
+ * before FEATURE_PINS. */
+const uint8_t *formats_pin(const struct directory *directory, uint64_t raft_id);
 
 /* The newest version that this build reads. */
 unsigned formats_current(void);

@@ -3,6 +3,7 @@
 #ifndef QH_CRYPTO_PKI_PARSE_H
 #define QH_CRYPTO_PKI_PARSE_H
 
+#include <openssl/sha.h>
 #include <openssl/x509.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -23,6 +24,17 @@ static inline bool pki_common_name(const X509_NAME *subject, char *ret_name, siz
     return length > 0 && (size_t)length < room &&
            snprintf(ret_name, room, "%.*s", length, (const char *)ASN1_STRING_get0_data(value)) ==
                length;
+}
+
+/* See pki_cert_pin(). Returns false without memory. */
+static inline bool pki_pin(const X509 *certificate, unsigned char ret_pin[SHA256_DIGEST_LENGTH])
+{
+    unsigned char *der = NULL;
+    int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der);
+    bool done = size > 0 && EVP_Digest(der, (size_t)size, ret_pin, NULL, EVP_sha256(), NULL) == 1;
+
+    OPENSSL_free(der);
+    return done;
 }
 
 /* A pem_password_cb that fails on an encrypted key instead of prompting on the terminal. */

@@ -12,6 +12,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "crypto/pki/parse.h"
 #include "crypto/pki/pki_private.h"
 
 #define PKI_SERIAL_SIZE 16u
@@ -437,6 +438,16 @@ QH_RESULT pki_cert_life(struct bytes cert, struct pki_life *ret_life)
         (struct pki_life){unix_s(X509_get0_notBefore(parsed)), unix_s(X509_get0_notAfter(parsed))};
     X509_free(parsed);
     return QH_OK;
+}
+
+QH_RESULT pki_cert_pin(struct bytes cert, uint8_t ret_pin[FINGERPRINT_SIZE])
+{
+    X509 *parsed = pki_cert_from_der(cert);
+    bool done = parsed != NULL && pki_pin(parsed, ret_pin);
+
+    X509_free(parsed);
+    ERR_clear_error();
+    return done ? QH_OK : QH_EMALFORMED;
 }
 
 bool pki_cert_fits(struct bytes cert, struct bytes csr)

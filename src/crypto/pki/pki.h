@@ -88,6 +88,10 @@ bool pki_cert_fits(struct bytes cert, struct bytes csr);
 /* SHA-256 of the DER. */
 QH_RESULT pki_fingerprint(struct bytes cert, uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
 
+/* The pin of a certificate: SHA-256 of its SubjectPublicKeyInfo. A renewal keeps the pin.
+ * Errors: QH_EMALFORMED. */
+QH_RESULT pki_cert_pin(struct bytes cert, uint8_t ret_pin[FINGERPRINT_SIZE]);
+
 /* PEM for files: "CERTIFICATE" or "PRIVATE KEY". The text ends with a newline and a zero byte,
  * which ret_pem->size does not count. The text of a key is in secret memory. */
 QH_RESULT pki_cert_to_pem(struct bytes cert, struct buffer *ret_pem);
