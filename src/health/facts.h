@@ -101,6 +101,19 @@ struct facts_trail {
     bool held;
 };
 
+/* The keys that still encrypt, although they are near the limit of AES-GCM with random IVs. */
+#define FACTS_GCM_LIMIT (UINT64_C(1) << 32) /* encryptions with one key; SP 800-38D, 8.3 */
+#define FACTS_WORN_MAX 8u /* Further keys are told when these no longer encrypt. */
+struct facts_worn {
+    unsigned count;
+    struct facts_worn_key {
+        char partition[PARTITION_NAME_LENGTH_MAX + 1];
+        uint8_t id[OBJECT_ID_SIZE];
+        uint64_t encryptions;
+        bool named; /* It is a version of a name. */
+    } keys[FACTS_WORN_MAX];
+};
+
 struct facts {
     char cluster[64];
     uint64_t generation, term, revision, last_index, record_count, data_size;
@@ -120,6 +133,7 @@ struct facts {
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or it is not known */
     int64_t backup_age_s;   /* by the clock of the node that gave the facts */
     struct facts_trail trail;
+    struct facts_worn worn;
     uint32_t repair_after_s; /* A replica replaces a voter that is silent for so long. 0: never */
     unsigned preferred_count;
     char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */

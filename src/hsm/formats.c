@@ -82,6 +82,8 @@ static const struct {
     [FEATURE_VERSION_IDS] = {12, UPGRADE_BEFORE("a version can come back under another name")},
     /* An older node would not prove that it has the master key, and needs its old spare. */
     [FEATURE_PINS] = {12, NULL},
+    /* An older leader would never remove these records. */
+    [FEATURE_WEAR] = {12, NULL},
 };
 
 unsigned formats_version(enum feature feature)

@@ -58,6 +58,7 @@ enum feature {
     FEATURE_ACCESS_KEYS,       /* credentials for SigV4 */
     FEATURE_VERSION_IDS,       /* versions of keys with random ids */
     FEATURE_PINS,              /* a node is known by its TLS key, which no master key opens */
+    FEATURE_WEAR,              /* records of how often keys have encrypted */
     FEATURE_COUNT
 };
 
