@@ -30,9 +30,11 @@ libqh_client_la_SOURCES = \
 	src/client/call/call.c src/client/call/call.h \
 	src/client/call/confirm.c src/client/call/confirm.h \
 	src/client/call/call_private.h \
+	src/client/call/give_up.c \
 	src/client/call/outcome.c \
 	src/client/call/overdue.c \
 	src/client/call/queue.c \
+	src/client/call/revision.c \
 	src/client/call/wait.c \
 	src/client/cluster/endpoints.c src/client/cluster/endpoints.h \
 	src/client/cluster/endpoints_file.c \

@@ -33,8 +33,15 @@ secret_is_stored() { # ACCESS-KEY FILE...
     grep -rqaF -- "$(cut -d: -f2 "$1.access")" "${@:2}"
 }
 
+reads() {
+    curl -fsS "http://$host:7603/metrics" "http://$host:7604/metrics" |
+        awk '/^quadhsm_operations_total.operation="(read|find)"/ { sum += $2 } END { print sum; exit !sum }'
+}
+
 cd "$work" || exit 1
-run cluster_pair
+node_config alpha east hsm metrics: "  local: $host:7603"
+node_config beta east hsm metrics: "  local: $host:7604"
+run cluster_make alpha beta
 run partition_make apps
 run gateway_make "${sections[@]}"
 run openssl rand -out known.bin 32
@@ -67,6 +74,9 @@ check "XKS agrees with another AES-GCM, and refuses what was changed" steps xks_
 check "wrong signatures reach no key and leave no login" steps xks_signatures
 check "bad requests to XKS get the errors of the specification" steps xks_bad_input
 check "Azure's four algorithms agree with another implementation" steps azure_ciphers
+before=$(reads)
+run steps wraps known-v1
+check "a wrap and an unwrap need no second request for the key" prints "^$before$" reads
 check "Azure gets no key that wraps the cluster's keys, and bad requests get errors" steps azure_bad_input
 check "the trail has the user and AWS's id of the request" \
     wait_for 5 prints '"reference": *"by-botocore"' officer audit list --by-user aws --json

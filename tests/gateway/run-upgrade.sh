@@ -9,7 +9,7 @@ released_find f284199a || skip "$released"
 declare -A build=([old]=$released [new]=$bin [both]=$released:$bin)
 export top_builddir
 
-data() { python3 "$top_srcdir/tests/gateway/upgrade.py" "$1" "${build[$2]}" "${@:3}"; } # make|open BUILD FILE...
+data() { python3 "$top_srcdir/tests/gateway/upgrade.py" "$1" "${build[$2]}" "${@:3}"; } # make|open|refuse BUILD FILE...
 healthy() { prints '"health": *"healthy"' "$quadhsm" cluster status --json; }
 id_of() { key show "$1" | awk '$1 == "object" { print $2 }' | grep .; }
 
@@ -106,6 +106,9 @@ cp kmip kmip-released
 run nodes_catch_up alpha beta
 quadhsm=${build[new]}/quadhsm
 check "the new clients open everything at old nodes" data open new data twice kmip
+run key generate --type aes:128 --name short
+run nodes_catch_up alpha beta
+check "and the new gateway gives Azure no unfit key" data refuse new short
 run key generate --type aes:256 --name again
 run key destroy again --yes
 run key generate --type aes:256 --name again

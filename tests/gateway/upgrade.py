@@ -2,6 +2,7 @@
 
     upgrade.py make BUILD FILE...            adds data of the newest version to each file
     upgrade.py open BUILD:BUILD FILE...      opens all data of each file, with each build
+    upgrade.py refuse BUILD NAME...          checks that Azure does not get these keys
 
 A file is called like its name, up to a hyphen. NAME has AES keys with HMAC keys, and NAME_signer has pairs on P-256.
 The file "kmip" has keys that KMIP makes. FILE=NAME opens the data with a key that has come back under this name.
@@ -16,7 +17,7 @@ from typing import Any
 from doors import Azure, Gateway, Kmip, Kubernetes, Transit, Xks
 from kmip_steps import ACTIVE, AES, creation
 from kmip_wire import attribute, field
-from native import Command, Library, Mech, Module, read
+from native import Command, Library, Mech, Module, Refused, read
 from wire import b64
 
 STEP, BUILDS = sys.argv[1:3]
@@ -81,6 +82,19 @@ def open_kmip(made: list[dict[str, Any]]) -> None:
     assert kmip.ask("Locate", attribute("Name", "disk"))["UniqueIdentifier"].value == made[-1]["uuid"]
 
 
+def refuse_unfit(name: str) -> None:
+    """An old node does not describe the key that it has used."""
+    gateway = Gateway(build, name)
+    try:
+        Azure().ask(name, 1, "wrapkey", TEXT)
+    except Refused as refusal:
+        assert refusal.code == "OperationNotSupported", refusal
+    else:
+        raise AssertionError(f"Azure has wrapped with {name}")
+    finally:
+        gateway.stop()
+
+
 def serve(path: str, other_name: str) -> None:
     name = other_name or path.split("-")[0]
     made = pickle.loads(read(path)) if STEP == "open" or os.path.exists(path) else []
@@ -102,4 +116,7 @@ for build in BUILDS.split(":"):
     command, module = Command(build), Module(build, library)
     for argument in sys.argv[3:]:
         print(f"{argument} with the clients of {build}", flush=True)
-        serve(*argument.partition("=")[::2])
+        if STEP == "refuse":
+            refuse_unfit(argument)
+        else:
+            serve(*argument.partition("=")[::2])

@@ -15,12 +15,11 @@
 static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request, bool impatient,
                               Quadhsm__Response **ret_response)
 {
-    uint64_t revision = 0;
     enum qh_err err;
 
     request->level = QUADHSM__LEVEL__LEVEL_SESSION; /* the handle's level may need a majority */
     haste_set(
-        (struct haste){.end_ms = latest_end_ms(), .revision = &revision, .impatient = impatient});
+        (struct haste){.end_ms = latest_end_ms(), .any_revision = true, .impatient = impatient});
     err = client_call(handle, request, ret_response);
     haste_set((struct haste){0});
     return err;

@@ -10,7 +10,6 @@
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
-#include "client/core/haste.h"
 #include "client/core/message.h"
 #include "client/core/output.h"
 #include "client/core/use_receipt.h"
@@ -110,10 +109,8 @@ QH_RESULT use_item_fill(const struct quadhsm_item *item, struct use_item *ret_me
 /* A use by name follows this handle's own rotations and settings, but waits for no other change. */
 uint64_t use_item_revision(const struct quadhsm_token *token, const struct quadhsm_item *item)
 {
-    if (item->key != NULL) {
-        return item->key->revision;
-    }
-    return haste_of_thread().is_job ? 0 : atomic_load(&token_handle(token)->objects_revision);
+    return item->key != NULL ? item->key->revision
+                             : atomic_load(&token_handle(token)->objects_revision);
 }
 
 QH_RESULT use_item_take(const Quadhsm__Output *output, struct quadhsm_item *item)
@@ -134,8 +131,16 @@ QH_RESULT use_item_take(const Quadhsm__Output *output, struct quadhsm_item *item
     return QH_OK;
 }
 
-int impl_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use *use, void *out,
-                          size_t room, struct quadhsm_used *ret_used)
+static struct use_item_key key_of(const Quadhsm__Output *output)
+{
+    if (output == NULL || output->version == NULL) {
+        return (struct use_item_key){0};
+    }
+    return (struct use_item_key){.bits = output->version->bits, .wraps = output->version->wraps};
+}
+
+int use_item_call(struct quadhsm_token *token, const struct quadhsm_use *use, void *out,
+                  size_t room, struct quadhsm_used *ret_used, struct use_item_key *ret_key)
 {
     struct quadhsm_item item = {.use = *use, .out = out, .room = room};
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
@@ -168,9 +173,18 @@ int impl_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use 
     if (err == QH_OK) {
         use_receipt_keep(response);
         *ret_used = item.used;
+        *ret_key = key_of(output_of(response));
     } else if (err == QH_EROOM) {
         ret_used->size = item.used.size;
     }
     wire_message_free(&response->base);
     return error_public(err);
+}
+
+int impl_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use *use, void *out,
+                          size_t room, struct quadhsm_used *ret_used)
+{
+    struct use_item_key key;
+
+    return use_item_call(token, use, out, room, ret_used, &key);
 }

@@ -2,6 +2,8 @@
 #ifndef QH_CLIENT_API_USE_ITEM_H
 #define QH_CLIENT_API_USE_ITEM_H
 
+#include <stdbool.h>
+
 #include "base/err.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
@@ -24,5 +26,14 @@ uint64_t use_item_revision(const struct quadhsm_token *token, const struct quadh
 /* Copy a node's output, which may be NULL, to item->out and item->used.
  * Errors: QH_EMALFORMED, QH_EROOM (item->used.size is the size that is needed). */
 QH_RESULT use_item_take(const Quadhsm__Output *output, struct quadhsm_item *item);
+
+/* An AES or RSA key as it was when it encrypted or decrypted. */
+struct use_item_key {
+    unsigned bits; /* 0: another key or use, or the node is too old to tell */
+    bool wraps;    /* it has CKA_WRAP or CKA_UNWRAP */
+};
+/* quadhsm_use_name(), which also describes the key. */
+int use_item_call(struct quadhsm_token *token, const struct quadhsm_use *use, void *out,
+                  size_t room, struct quadhsm_used *ret_used, struct use_item_key *ret_key);
 
 #endif

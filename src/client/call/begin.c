@@ -10,7 +10,6 @@
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
 #include "client/core/error.h"
-#include "client/core/haste.h"
 #include "client/policy/classify.h"
 #include "wire/frame.h"
 
@@ -111,10 +110,6 @@ static uint64_t behind_by_ms(const struct call *call, const struct choice_candid
     const struct endpoints *endpoints = &call->handle->endpoints;
     uint64_t at_ms = call->deadline_ms - (call->deadline_ms - call->begun_ms) / BEHIND_SHARE;
 
-    /* The next call of a job must go to the same node, and a line may just have become slower. */
-    if (haste_of_thread().is_job && call->begun_ms + call->limit_ms < at_ms) {
-        at_ms = call->begun_ms + call->limit_ms;
-    }
     for (size_t i = 0; i < endpoints->count; i++) {
         const struct endpoint *other = endpoints->list[i];
 

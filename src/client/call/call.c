@@ -527,6 +527,7 @@ static void call_open(struct call *call, struct quadhsm *handle, const char *onl
         .given_level = request->level,
         .traced_ns = notice_traces() ? clock_monotonic_ns() : 0,
         .once = kind_is_once(request),
+        .changes = kind_changes(request),
         .limit_ms = atomic_load(&handle->timeout_ms),
         .margin_ms = CALL_ANSWER_MARGIN_MS,
         .begun_ms = clock_monotonic_ms(),

@@ -87,7 +87,8 @@ struct call {
     Quadhsm__Level given_level;
     uint8_t id[ONCE_ID_SIZE]; /* the request id, if the caller has given none */
     enum hedge_kind kind;
-    bool once; /* nodes execute it once for each request id (kind_is_once()) */
+    bool once;    /* nodes execute it once for each request id (kind_is_once()) */
+    bool changes; /* kind_changes() */
     Quadhsm__Level level;
     uint64_t seen_revision;   /* the handle's, when the call began */
     uint64_t wanted_revision; /* the node should have it */
@@ -160,11 +161,17 @@ void call_require(struct call *call);
 void call_go_back(struct call *call, uint64_t now_ms);
 /* The same when behind_at_ms has come. This repeats the attempts that wait for too new data. */
 void call_look_behind(struct call *call, uint64_t now_ms);
+
+/* ---- give_up.c ---- */
+
 /* The node of @attempt is too far behind to tell whether something exists. Returns true if no other
  * node can know more, and no election is likely to change that. */
 bool call_is_stranded(const struct call *call, const struct attempt *attempt);
 /* Returns true if the thread is impatient (haste.h), and no node is left that could answer. */
 bool call_is_refused_by_all(const struct call *call);
+
+/* ---- revision.c ---- */
+
 /* Note the revision of an answer, and log if the handle went back.
  * Thread: with the handle's lock. */
 void call_take_revision(struct call *call, const struct attempt *attempt,

@@ -16,11 +16,8 @@ struct haste {
     /* Uses and reads fail at this time of clock_monotonic_ms(), also reads that need a majority.
      * The deadline then only says how early further nodes are asked. */
     uint64_t end_ms;
-    /* If not NULL, reads need only this revision, and not all that the handle has seen. */
-    uint64_t *revision;
-    /* So do uses by name. Each answer raises @revision, so that the calls never go back. */
-    bool is_job;
-    bool impatient; /* A call ends when each node that is not down has refused it. */
+    bool any_revision; /* Reads do not need all that the handle has seen. */
+    bool impatient;    /* A call ends when each node that is not down has refused it. */
 };
 
 void haste_set(struct haste wanted);

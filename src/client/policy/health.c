@@ -195,6 +195,11 @@ unsigned health_connect_ms(const struct health *health)
                             : HEALTH_FIRST_MS;
 }
 
+uint64_t health_heard_ms(const struct health *health)
+{
+    return health->served_ms > health->pong_ms ? health->served_ms : health->pong_ms;
+}
+
 bool health_is_cut_off(const struct health *health)
 {
     return health->leaderless_ms >= HEALTH_ELECTION_MS;

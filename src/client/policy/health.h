@@ -111,6 +111,8 @@ double health_expected_ms(const struct health *health);
 unsigned health_ping_ms(const struct health *health);
 /* How long to wait for a new connection, and for other requests of a probe. */
 unsigned health_connect_ms(const struct health *health);
+/* When the node last answered a call or a ping, or 0. */
+uint64_t health_heard_ms(const struct health *health);
 /* Returns true if the node has been without a leader for longer than an election takes. */
 bool health_is_cut_off(const struct health *health);
 /* Returns true if calls should prefer @other, because the node is cut off and @other is not. */

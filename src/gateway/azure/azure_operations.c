@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/version.h"
+#include "client/core/haste.h"
 #include "gateway/cloud/proxy_key.h"
 
 static bool read_context(struct proxy_call *call)
@@ -39,18 +40,14 @@ static bool read_algorithm(struct proxy_call *call, struct quadhsm_mechanism *re
 
 /* The cluster wraps its own keys with the same algorithms. If a key could do both, unwrapkey would
  * open an exported key. */
-static bool is_fit(struct proxy_call *call, const struct quadhsm_object *key)
+static bool is_fit(struct proxy_call *call, bool aes, struct use_item_key key)
 {
-    uint64_t type;
-    unsigned bits = proxy_key_bits(key, &type);
-
-    if (type == QUADHSM_CKK_AES ? bits != 256 : bits != 2048 && bits != 3072 && bits != 4096) {
+    if (aes ? key.bits != 256 : key.bits != 2048 && key.bits != 3072 && key.bits != 4096) {
         return proxy_call_fail(call, PROXY_KEY_USAGE,
                                "Azure takes only aes:256, rsa:2048, rsa:3072 and rsa:4096; make "
                                "such a key");
     }
-    if (quadhsm_object_flag(key, QUADHSM_CKA_WRAP) ||
-        quadhsm_object_flag(key, QUADHSM_CKA_UNWRAP)) {
+    if (key.wraps) {
         return proxy_call_fail(call, PROXY_KEY_USAGE,
                                "this key may wrap or unwrap keys of the cluster; give Azure a key "
                                "that only encrypts and decrypts");
@@ -58,21 +55,46 @@ static bool is_fit(struct proxy_call *call, const struct quadhsm_object *key)
     return true;
 }
 
-/* The key is judged after its use, because the answer has its id, and a read by id needs no search.
- * The result stays in the gateway if the key is not fit. The read needs data as new as the use had,
- * so the use goes only to a node that can answer twice in time. */
+static bool object_is_fit(struct proxy_call *call, const struct quadhsm_object *object)
+{
+    uint64_t type;
+    const struct use_item_key key = {.bits = proxy_key_bits(object, &type),
+                                     .wraps = quadhsm_object_flag(object, QUADHSM_CKA_WRAP) ||
+                                              quadhsm_object_flag(object, QUADHSM_CKA_UNWRAP)};
+
+    return is_fit(call, type == QUADHSM_CKK_AES, key);
+}
+
+/* A node of an older release does not describe the key in its answer. The read must then have data
+ * as new as the use had. */
+static bool read_is_fit(struct proxy_call *call, const struct quadhsm_used *used)
+{
+    struct haste haste = haste_of_thread();
+    struct quadhsm_object *object;
+    bool fit;
+
+    haste.any_revision = false;
+    haste_set(haste);
+    if (!proxy_call_check(call, quadhsm_read(call->login->token, used->id, &object))) {
+        return false;
+    }
+    fit = object_is_fit(call, object);
+    quadhsm_object_free(object);
+    return fit;
+}
+
+/* The node describes the key as it was in the use, so one request is enough. The result stays in
+ * the gateway if the key is not fit. */
 static void transform(struct proxy_call *call, enum quadhsm_use_kind kind)
 {
     struct quadhsm_mechanism mechanism;
-    struct quadhsm_object *key;
-    struct quadhsm_used used;
+    struct proxy_used used;
     struct bytes value;
     uint8_t *out;
 
     if (!read_context(call) || !read_algorithm(call, &mechanism)) {
         return;
     }
-    proxy_key_stay();
     value = proxy_call_bytes(call, "value", true);
     out = proxy_call_room(call, value.size + PROXY_KEY_GROWTH_MAX);
     if (!proxy_key_use(call, kind, call->version, &mechanism, value, out, &used)) {
@@ -81,11 +103,9 @@ static void transform(struct proxy_call *call, enum quadhsm_use_kind kind)
         }
         return;
     }
-    if (proxy_call_check(call, quadhsm_read(call->login->token, used.id, &key))) {
-        if (is_fit(call, key)) {
-            proxy_call_put(call, "value", (struct bytes){out, used.size}, true);
-        }
-        quadhsm_object_free(key);
+    if (used.key.bits != 0 ? is_fit(call, mechanism.type != QUADHSM_CKM_RSA_PKCS_OAEP, used.key)
+                           : read_is_fit(call, &used.result)) {
+        proxy_call_put(call, "value", (struct bytes){out, used.result.size}, true);
     }
 }
 
@@ -138,7 +158,7 @@ static void run_metadata(struct proxy_call *call)
     if (key.disabled) {
         (void)proxy_call_fail(call, PROXY_KEY_STATE, "%s is disabled; see quadhsm key enable",
                               call->key);
-    } else if (is_fit(call, key.object)) {
+    } else if (object_is_fit(call, key.object)) {
         describe(call, key.object);
     }
     quadhsm_object_free(key.object);

@@ -144,7 +144,6 @@ static void run(struct work *work)
     struct request *request = (struct request *)work;
     const struct message *message = server_message(request->exchange);
     struct proxy_call *call = &request->call;
-    uint64_t revision = 0;
 
     (void)jsonmem_was_short();
     /* The cloud has given up on a late request, so its work would only delay the next ones. */
@@ -158,7 +157,7 @@ static void run(struct work *work)
          * majority still confirms what they do not find. */
         haste_set((struct haste){.deadline_ms = request->proxy->deadline_ms / 2,
                                  .end_ms = request->end_ms,
-                                 .revision = &revision});
+                                 .any_revision = true});
         call->operation->run(call);
         haste_set((struct haste){0});
         quadhsm_set_reference(NULL);

@@ -6,20 +6,6 @@
 
 #include "base/key_name.h"
 #include "client/api/latest.h"
-#include "client/core/haste.h"
-
-#define SLACK_SHARE 5u /* of the time of a call, which stays for the work between two calls */
-
-void proxy_key_stay(void)
-{
-    struct haste haste = haste_of_thread();
-
-    if (haste.revision != NULL && !haste.is_job) {
-        haste.is_job = true;
-        haste.deadline_ms -= haste.deadline_ms / SLACK_SHARE;
-        haste_set(haste);
-    }
-}
 
 bool proxy_key_name(struct proxy_call *call, struct bytes part)
 {
@@ -109,7 +95,6 @@ bool proxy_key_find(struct proxy_call *call, uint32_t version, struct proxy_key 
     if (call->fault != PROXY_NO_FAULT) {
         return false;
     }
-    proxy_key_stay();
     err = find(call, version, ret_key);
     if (err == QUADHSM_ENOTFOUND && quadhsm_error_detail()[0] == '\0') {
         (void)proxy_call_fail(call, PROXY_NO_KEY, "%s lacks this version; see quadhsm key versions",
@@ -153,7 +138,7 @@ static void refine(struct proxy_call *call, enum quadhsm_use_kind kind, uint32_t
 
 bool proxy_key_use(struct proxy_call *call, enum quadhsm_use_kind kind, uint32_t version,
                    const struct quadhsm_mechanism *mechanism, struct bytes data, uint8_t *out,
-                   struct quadhsm_used *ret_used)
+                   struct proxy_used *ret_used)
 {
     const struct quadhsm_use use = {.kind = kind,
                                     .name = call->key,
@@ -165,8 +150,9 @@ bool proxy_key_use(struct proxy_call *call, enum quadhsm_use_kind kind, uint32_t
     if (call->fault != PROXY_NO_FAULT) {
         return false;
     }
-    if (proxy_call_check(call, quadhsm_use_name(call->login->token, &use, out,
-                                                data.size + PROXY_KEY_GROWTH_MAX, ret_used))) {
+    if (proxy_call_check(call, use_item_call(call->login->token, &use, out,
+                                             data.size + PROXY_KEY_GROWTH_MAX, &ret_used->result,
+                                             &ret_used->key))) {
         return true;
     }
     if (call->err == QUADHSM_EKEYUSE) {

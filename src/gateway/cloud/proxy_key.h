@@ -2,6 +2,7 @@
 #ifndef QH_GATEWAY_CLOUD_PROXY_KEY_H
 #define QH_GATEWAY_CLOUD_PROXY_KEY_H
 
+#include "client/api/use_item.h"
 #include "gateway/cloud/proxy_call.h"
 
 #define PROXY_KEY_GROWTH_MAX 1024u /* bytes by which an output can exceed its input */
@@ -11,6 +12,11 @@ struct proxy_key {
     struct quadhsm_object *object; /* the secret or private key */
     bool disabled;                 /* the version, or its whole name */
     bool active;
+};
+
+struct proxy_used {
+    struct quadhsm_used result;
+    struct use_item_key key;
 };
 
 /* Set the call's key from a part of the path. Returns false if the part cannot be a name. */
@@ -29,10 +35,6 @@ unsigned proxy_key_bits(const struct quadhsm_object *key, uint64_t *ret_type);
  * PROXY_KEY_GROWTH_MAX. A call that has already failed does nothing. */
 bool proxy_key_use(struct proxy_call *call, enum quadhsm_use_kind kind, uint32_t version,
                    const struct quadhsm_mechanism *mechanism, struct bytes data, uint8_t *out,
-                   struct quadhsm_used *ret_used);
-
-/* From now on no call of the request gets older data than the one before, and a node is asked only
- * if it can answer twice in time. */
-void proxy_key_stay(void);
+                   struct proxy_used *ret_used);
 
 #endif

@@ -84,17 +84,20 @@ static bool seal(struct proxy_call *call, struct bytes plaintext, struct sealed 
     sealed->version = hint >> 32 == hash >> 32 ? (uint32_t)hint : 1;
     for (unsigned i = 0; i < GUESSES_MAX; i++) {
         struct quadhsm_mechanism mechanism = mechanism_for(sealed);
-        struct quadhsm_used used;
+        struct proxy_used used;
 
         if (!proxy_key_use(call, QUADHSM_ENCRYPT, 0, &mechanism, plaintext, sealed->base, &used)) {
             return false;
         }
-        if (used.version == sealed->version) {
-            return used.size == sealed->size ||
+        if (used.result.version == sealed->version) {
+            return used.result.size == sealed->size ||
                    proxy_call_fail(call, PROXY_INTERNAL, "the ciphertext has a wrong size");
         }
-        sealed->version = used.version;
-        atomic_store(&hints[hash % HINTS], hash >> 32 << 32 | used.version);
+        sealed->version = used.result.version;
+        /* A later use has less time, and may reach only a near node that lacks the rotation. */
+        if (i == 0) {
+            atomic_store(&hints[hash % HINTS], hash >> 32 << 32 | used.result.version);
+        }
     }
     return proxy_call_fail(call, PROXY_UNAVAILABLE, "the key's version keeps changing; try again");
 }
@@ -103,13 +106,13 @@ static bool unseal(struct proxy_call *call, struct sealed *sealed, struct bytes 
 {
     struct quadhsm_mechanism mechanism = mechanism_for(sealed);
     uint8_t *out = proxy_call_room(call, sealed->size + PROXY_KEY_GROWTH_MAX);
-    struct quadhsm_used used;
+    struct proxy_used used;
 
     if (!proxy_key_use(call, QUADHSM_DECRYPT, sealed->version, &mechanism,
                        (struct bytes){sealed->base, sealed->size}, out, &used)) {
         return false;
     }
-    *ret_plaintext = (struct bytes){out, used.size};
+    *ret_plaintext = (struct bytes){out, used.result.size};
     return true;
 }
 

@@ -102,6 +102,16 @@ QH_RESULT use_name_resolve(struct request *request, const char **ret_detail)
     return err;
 }
 
+static void describe_cipher(const struct object *key, Quadhsm__VersionUsed *version)
+{
+    if (key->key_type == CKK_AES) {
+        version->bits = 8u * (uint32_t)object_ulong(key, CKA_VALUE_LEN, 0);
+    } else if (key->key_type == CKK_RSA) {
+        version->bits = 8u * (uint32_t)object_bytes(key, CKA_MODULUS).size;
+    }
+    version->wraps = object_flag(key, CKA_WRAP) || object_flag(key, CKA_UNWRAP);
+}
+
 QH_RESULT use_name_describe(const Quadhsm__Use *use, const struct object *key,
                             Quadhsm__VersionUsed **ret_version)
 {
@@ -112,6 +122,10 @@ QH_RESULT use_name_describe(const Quadhsm__Use *use, const struct object *key,
     }
     version->version = (uint32_t)named_version(key);
     version->created_unix_s = object_ulong(key, CKA_QUADHSM_CREATED_AT, 0);
+    if (use->kind == QUADHSM__USE_KIND__USE_ENCRYPT ||
+        use->kind == QUADHSM__USE_KIND__USE_DECRYPT) {
+        describe_cipher(key, version);
+    }
     version->id = wire_bytes(wire_span(use->ref->id));
     if (version->id.len == 0) {
         wire_message_free(&version->base);

@@ -127,17 +127,14 @@ START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
 }
 END_TEST
 
-START_TEST(the_reads_of_a_job_need_only_what_the_job_has_seen)
+START_TEST(a_thread_can_do_without_what_the_handle_has_seen)
 {
-    uint64_t revision = 0;
-
     peer_set_revision(peers[0], OLD);
     open_ready(1);
     handle_saw_revision(handle, SEEN);
-    haste_set((struct haste){.revision = &revision, .is_job = true});
-    ck_assert_int_eq(call_use(0), QH_OK);
+    haste_set((struct haste){.any_revision = true});
     ck_assert_int_eq(call_random(), QH_OK);
-    ck_assert_uint_eq(peer_last(peers[0]).min_revision, OLD);
+    ck_assert_uint_eq(peer_last(peers[0]).min_revision, 0);
     haste_set((struct haste){0});
 }
 END_TEST
@@ -274,7 +271,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_use_does_not_ask_a_node_that_is_cut_off_to_catch_up);
     tcase_add_test(tcase, in_a_gateway_a_refusal_for_staleness_is_final_if_no_other_node_is_left);
     tcase_add_test(tcase, a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change);
-    tcase_add_test(tcase, the_reads_of_a_job_need_only_what_the_job_has_seen);
+    tcase_add_test(tcase, a_thread_can_do_without_what_the_handle_has_seen);
     tcase_add_test(tcase, an_impatient_call_ends_when_the_only_node_has_refused);
     tcase_add_test(tcase, a_call_waits_for_a_key_while_the_node_that_has_it_restarts);
     tcase_add_loop_test(tcase, otherwise_a_call_outlasts_a_refusal_for_staleness, 0, 2);
