@@ -9,6 +9,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica_log.c \
 	raft-glue/replica_members.c \
 	raft-glue/replica_net.c \
+	raft-glue/replica_pins.c \
 	raft-glue/replica_private.h \
 	raft-glue/replica_relay.c \
 	raft-glue/replica_reports.c \
@@ -28,6 +29,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/disk/logdir.c raft-glue/disk/logdir.h \
 	raft-glue/disk/logdir_list.c \
 	raft-glue/disk/metadata.c raft-glue/disk/metadata.h \
+	raft-glue/disk/pins.c raft-glue/disk/pins.h \
 	raft-glue/disk/probe.c raft-glue/disk/probe.h \
 	raft-glue/disk/scrub.c raft-glue/disk/scrub.h \
 	raft-glue/disk/sector.c raft-glue/disk/sector.h \
@@ -80,6 +82,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/net/inbound.c \
 	raft-glue/net/listener.c raft-glue/net/listener.h \
 	raft-glue/net/part.c raft-glue/net/part.h \
+	raft-glue/net/proof.c raft-glue/net/proof.h \
 	raft-glue/net/sendq.c raft-glue/net/sendq.h \
 	raft-glue/net/tls.c raft-glue/net/tls.h \
 	raft-glue/net/transport.c raft-glue/net/transport.h \

@@ -218,9 +218,10 @@ static QH_RESULT open_transport(struct replica *replica, const struct replica_co
                          &replica->transport);
 }
 
+/* A node that joins has pins before it learns the cluster's format version. */
 static void require_macs(struct replica *replica)
 {
-    if (replica->identity.format >= replica->mac_format) {
+    if (replica->identity.format >= replica->mac_format || replica->pins.count > 0) {
         replica->guard.macs_required = true;
         replica->fsm.digested_only = !node_kind_has_master_key(replica->self.kind);
     }
@@ -350,6 +351,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
         err = open_transport(replica, config);
     }
     if (err == QH_OK) {
+        replica_pins_load(replica);
         err = open_raft(replica);
     }
     if (err == QH_OK) {
@@ -443,6 +445,7 @@ static void fill_peer(const struct replica *replica, const struct raft_server *s
 {
     bool self = server->id == replica->raft.id;
     raft_index match = 0;
+    const uint8_t *pin;
     struct report own;
 
     *peer = (struct replica_peer_status){.id = server->id,
@@ -455,6 +458,10 @@ static void fill_peer(const struct replica *replica, const struct raft_server *s
     }
     (void)members_match_index(&replica->raft, server->id, &match);
     peer->match_index = match;
+    pin = transport_peer_pin(replica->transport, self ? 0 : server->id);
+    if (pin != NULL) {
+        memcpy(peer->pin, pin, sizeof peer->pin);
+    }
     if (self) {
         replica_reports_describe_self(replica, &own);
         fill_view(peer,

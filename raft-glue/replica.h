@@ -16,6 +16,7 @@
 #include "base/secret.h"
 #include "raft-glue/base/condition.h"
 #include "base/histogram.h"
+#include "raft-glue/disk/pins.h"
 #include "raft-glue/log/propose.h"
 #include "raft-glue/net/transport.h"
 #include "store/store.h"
@@ -39,6 +40,7 @@ struct replica_node {
     char host[256];
     uint16_t port;
     enum node_kind kind;
+    uint8_t pin[FINGERPRINT_SIZE]; /* only for replica_admit_leader() */
 };
 
 struct replica_config {
@@ -96,8 +98,8 @@ QH_RESULT replica_recover(const char *dir, const struct replica_member *members,
 QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
                         struct replica_callbacks callbacks, struct replica **ret_replica);
 
-/* Set the key with which this node makes and checks the MACs in the log. A witness and a locked
- * node have none.
+/* Set the key with which this node makes and checks the MACs in the log, and proves itself to its
+ * peers. A witness and a locked node have none. Call this at most once.
  * Owns: the caller keeps @key, which must stay valid until the process ends. */
 void replica_set_key(struct replica *replica, const struct secret *key);
 
@@ -130,6 +132,7 @@ struct replica_peer_status {
     uint64_t match_index;   /* leader only */
     unsigned round_trip_us; /* 0: unknown */
     char group[32];         /* key exchange group of its connection; "": not connected */
+    uint8_t pin[FINGERPRINT_SIZE]; /* of the key on that connection, or zeroes */
     bool clock_known;
     /* How far its clock is ahead of this node's. Without @clock_known this is 0, or an estimate
      * from a report that came before the last step of this node's clock. */
@@ -272,9 +275,17 @@ QH_RESULT replica_set_format(struct replica *replica, unsigned format);
 /* Set the address of a node that is new or has moved. */
 QH_RESULT replica_set_address(struct replica *replica, const struct replica_node *node);
 
+/* Tell the replica the pins of all nodes; the verifier in @told is not used. It keeps the first pin
+ * that it learns for an id, also on its disk, and closes connections with other keys. From the
+ * first pin on, data nodes must also prove that they have the master key (disk/pins.h). */
+void replica_set_pins(struct replica *replica, const struct pins *told);
+/* @id 0 stands for any server. */
+bool replica_has_pin(const struct replica *replica, uint64_t id);
+
 /* Talk to the server @id at the address @node, whatever this node's old membership and addresses
- * say. The caller must know from a data node that this server leads or may lead. The exception ends
- * when this node has not needed it for REPLICA_GUEST_MS.
+ * say. The pin of @node counts only if @id has none. The caller must know from a data node that
+ * this server leads or may lead. The exception ends when this node has not needed it for
+ * REPLICA_GUEST_MS.
  * Errors: QH_EINVAL, QH_EBUSY (this node has another leader, or stops). */
 #define REPLICA_GUEST_MS 10000u
 QH_RESULT replica_admit_leader(struct replica *replica, uint64_t id,

@@ -89,6 +89,7 @@ void replica_digest_count(struct replica *replica)
 
 void replica_set_key(struct replica *replica, const struct secret *key)
 {
+    replica_pins_prove(replica, key); /* first, because a leader appends as soon as it can */
     guard_set_key(&replica->guard, key);
     replica_digest_count(replica);
     replica_log_changed(replica);
@@ -112,8 +113,8 @@ bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot)
     bool holds = store_digest_holds(replica->guard.key, index, snapshot);
 
     if (!holds) {
-        log_error("a snapshot of a witness is refused: it has no valid store digest node=%s; "
-                  "start another data node, which has these changes",
+        log_error("a snapshot of a witness or a locked node is refused: it has no valid store "
+                  "digest node=%s; start or unlock another data node, which has these changes",
                   replica->self.name);
     }
     return holds;

@@ -217,13 +217,10 @@ static void wake_deliver(void *data)
 
 bool replica_log_is_keyless(void *data, raft_id id)
 {
-    struct replica *replica = data;
-    const struct raft_server *server = members_find(&replica->raft, id);
+    const struct replica *replica = data;
 
-    if (id == replica->raft.id) {
-        return !node_kind_has_master_key(replica->self.kind);
-    }
-    return server != NULL && !node_kind_has_master_key(replica_net_kind(replica, server));
+    return id == replica->raft.id ? !node_kind_has_master_key(replica->self.kind)
+                                  : replica_pins_is_keyless(replica, TRANSPORT_RAFT, id);
 }
 
 QH_RESULT replica_log_init(struct replica *replica)

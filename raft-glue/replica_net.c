@@ -41,7 +41,8 @@ bool replica_net_may_propose(void *data, uint64_t peer)
 {
     const struct replica *replica = data;
 
-    return !guard_macs_due(&replica->guard) || !replica_log_is_keyless(data, peer);
+    return !guard_macs_due(&replica->guard) ||
+           !replica_pins_is_keyless(replica, TRANSPORT_RPC, peer);
 }
 
 bool replica_net_cannot_lead(void *data, const struct raft_server *server)
@@ -157,6 +158,29 @@ static bool is_newcomer(const struct replica *replica)
     return members_find(&replica->raft, replica->raft.id) == NULL;
 }
 
+/* Returns true if this node may talk to a server with this id and name. A newcomer accepts all
+ * configured nodes. */
+static bool may_be_member(const struct replica *replica, const struct transport_hello *hello)
+{
+    const struct raft_server *server = members_find(&replica->raft, hello->id);
+
+    if (server != NULL) {
+        return strcmp(server->address, hello->name) == 0;
+    }
+    if (hello->id == replica->guest.id) {
+        return strcmp(replica->guest.node.name, hello->name) == 0;
+    }
+    if (is_newcomer(replica)) {
+        return replica_net_find_node(replica, hello->name) != NULL;
+    }
+    return false;
+}
+
+static bool is_admitted(void *data, const struct transport_hello *hello)
+{
+    return may_be_member(data, hello) && replica_pins_check(data, hello) == QH_OK;
+}
+
 /* The links of a standby also change while its configuration stays. */
 static void sync_standbys(struct replica *replica)
 {
@@ -233,6 +257,7 @@ void replica_net_sync_peers(struct replica *replica)
     if (is_newcomer(replica)) {
         return;
     }
+    transport_close_unless(replica->transport, is_admitted);
     forget_unneeded(replica); /* first, because a full cluster needs their places */
     for (unsigned i = 0; i < configuration->n; i++) {
         const struct raft_server *server = &configuration->servers[i];
@@ -262,24 +287,6 @@ static void fill_hello(void *data, struct transport_hello *ret_hello)
     *ret_hello = hello;
 }
 
-/* Returns true if this node may talk to a server with this id and name. A newcomer accepts all
- * configured nodes. */
-static bool may_be_member(const struct replica *replica, const struct transport_hello *hello)
-{
-    const struct raft_server *server = members_find(&replica->raft, hello->id);
-
-    if (server != NULL) {
-        return strcmp(server->address, hello->name) == 0;
-    }
-    if (hello->id == replica->guest.id) {
-        return strcmp(replica->guest.node.name, hello->name) == 0;
-    }
-    if (is_newcomer(replica)) {
-        return replica_net_find_node(replica, hello->name) != NULL;
-    }
-    return false;
-}
-
 /* A node that was never a member has no history that could contradict the cluster's. If it is about
  * to join a recovered cluster, it takes over the cluster's generation. The peer may have refused
  * this connection because of the old generation, but the next attempt sends the new one. */
@@ -289,7 +296,7 @@ static enum qh_err check_generation(struct replica *replica, const struct transp
         return QH_OK;
     }
     if (hello->generation < replica->identity.generation || replica->identity.member ||
-        replica->raft.configuration.n != 0 || !may_be_member(replica, hello)) {
+        replica->raft.configuration.n != 0 || !is_admitted(replica, hello)) {
         replica->newer_generation |= hello->generation > replica->identity.generation;
         return QH_EGENERATION;
     }
@@ -329,8 +336,9 @@ static enum qh_err check_hello(void *data, const struct transport_hello *hello)
     if (err != QH_OK) {
         return err;
     }
-    if (!may_be_member(replica, hello)) {
-        return QH_EPEER;
+    err = may_be_member(replica, hello) ? replica_pins_check(replica, hello) : QH_EPEER;
+    if (err != QH_OK) {
+        return err;
     }
     if (hello->format < replica->identity.format) {
         return QH_EVERSION;

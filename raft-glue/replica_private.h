@@ -132,6 +132,8 @@ struct replica {
     unsigned mac_format; /* see struct replica_config */
     struct replica_callbacks callbacks;
     struct identity identity;
+    struct pins pins;
+    struct secret *signer; /* of net/proof.h; NULL while the node has no master key */
     int lock_fd;
     struct counters_file counters;
     struct applied_index applied_index;
@@ -220,6 +222,15 @@ bool replica_net_may_propose(void *data, uint64_t peer);
 bool replica_net_cannot_lead(void *data, const struct raft_server *server);
 /* The same, but also true for a peer with a stalled disk, if the others can do without it. */
 bool replica_net_must_not_lead(void *data, const struct raft_server *server);
+
+/* replica_pins.c */
+void replica_pins_load(struct replica *replica);
+void replica_pins_prove(struct replica *replica, const struct secret *key);
+/* Errors: QH_EPERM (the peer has another key than its id), QH_EPEER (the id is unknown). */
+enum qh_err replica_pins_check(const struct replica *replica, const struct transport_hello *hello);
+/* Returns true if the frames that @peer now sends on @channel count no more than a witness's. */
+bool replica_pins_is_keyless(const struct replica *replica, enum transport_channel channel,
+                             uint64_t peer);
 
 /* replica_disk.c */
 void replica_disk_start(struct replica *replica);

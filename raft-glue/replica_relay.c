@@ -7,9 +7,9 @@
  *
  * A new connection gets all rows, and then only those that change. A frame without rows goes with
  * each report. Clocks refer to the monotonic clock, so that a jump of the voter's time changes no
- * row. A witness is not believed, because it could claim that a node has destroyed its keys, or
- * invent a majority of clocks. Older builds never get this frame, because they cannot be standbys.
- */
+ * row. A witness or a locked node is not believed, because it could claim that a node has destroyed
+ * its keys, or invent a majority of clocks. Older builds never get this frame, because they cannot
+ * be standbys. */
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -146,6 +146,7 @@ struct relay_table {
     uint64_t received_ms;   /* loop time of the last frame */
     uint64_t clock_ms;      /* the voter's monotonic clock minus ours, modulo 2^64 */
     uint64_t own_offset_ms; /* replica_reports_offset_ms() at the last frame */
+    bool proved;            /* The last frame came after a proof of the master key. */
     bool valid;             /* The sender is a voting data node, and its last frame is not old. */
     bool current;           /* This node also hears the sender. */
     unsigned count;
@@ -195,6 +196,7 @@ enum qh_err replica_relay_receive(struct replica *replica, uint64_t peer, struct
         table->reports[row.position] = report;
     }
     table->count = count;
+    table->proved = transport_peer_proved(replica->transport, TRANSPORT_RPC, peer);
     table->received_ms = uv_now(replica->loop);
     table->clock_ms = sent_ms + transport_peer_round_trip_us(replica->transport, peer) / 2000 -
                       clock_monotonic_ms();
@@ -218,10 +220,10 @@ void replica_relay_tick(struct replica *replica, uint64_t now_ms)
             free(table);
             continue;
         }
-        table->valid = age_ms < REPLICA_REPORT_VALID_MS && sender != NULL &&
-                       sender->role == RAFT_VOTER &&
-                       replica_net_find_node(replica, sender->address) != NULL &&
-                       !replica_log_is_keyless(replica, sender->id);
+        table->valid =
+            age_ms < REPLICA_REPORT_VALID_MS && sender != NULL && sender->role == RAFT_VOTER &&
+            replica_net_find_node(replica, sender->address) != NULL &&
+            !pins_is_keyless(&replica->pins, replica_net_kind(replica, sender), table->proved);
         table->current = present && age_ms < replica_reports_silence_ms(replica, table->voter);
         at = &table->next;
     }

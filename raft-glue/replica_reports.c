@@ -89,7 +89,8 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
     report->over_monotonic_ms = unix_ms - clock_monotonic_ms();
     report->changes += !report_equal(&report->says, &says);
     report->says = says;
-    if (says.confirmed > replica->to_confirm && !replica_log_is_keyless(replica, peer)) {
+    if (says.confirmed > replica->to_confirm &&
+        !replica_pins_is_keyless(replica, TRANSPORT_RPC, peer)) {
         replica->to_confirm = says.confirmed;
     }
     if (says.ended) {

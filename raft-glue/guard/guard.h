@@ -64,8 +64,8 @@ struct guard_callbacks {
     void (*voted)(void *data, raft_term term, raft_id vote);
     /* The log is now applied up to @index. Called like changed(). May be NULL. */
     void (*applied)(void *data, raft_index index, raft_term term);
-    /* Returns true if @server never gets the key, like a witness, and so must not be trusted.
-     * NULL: there is no such server. */
+    /* Returns true if @server must not be trusted: it is a witness, or a peer that has not proved
+     * that it has the key. For this node only its kind counts. NULL: there is no such server. */
     bool (*is_keyless)(void *data, raft_id server);
     /* Returns true if a node with the key made the digest in this snapshot of the log up to @index.
      * Required together with is_keyless(). */

@@ -8,6 +8,9 @@
  *   * A node with the key checks each entry before it acknowledges it (R21).
  *   * A data node does not apply an entry because a witness says that it is committed. It takes
  *     no snapshot from a witness without a digest by a node with the key (entry/store_digest.h).
+ *
+ * From format version 12 on, a data node counts as a witness until it has proved that it has the
+ * key (net/proof.h), because root on a locked node has no more than a witness has.
  */
 #include <sodium.h>
 #include <string.h>

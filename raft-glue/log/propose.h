@@ -68,8 +68,8 @@ struct propose_ops {
     void (*tell)(void *data, uint64_t peer);
     /* Results are ready: call propose_deliver() soon, directly from the loop. */
     void (*wake)(void *data);
-    /* Returns true if @peer makes transactions. A witness does not, because it has no key. NULL:
-     * all peers do. */
+    /* Returns true if @peer makes transactions. A witness and a locked node do not, because they
+     * have no key. NULL: all peers do. */
     bool (*may_propose)(void *data, uint64_t peer);
     /* Make the transaction with the digest of this leader's store. It will be the only one of
      * the next entry. May be NULL.

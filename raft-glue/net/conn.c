@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/distance.h"
+#include "crypto/pki/parse.h"
 #include "raft-glue/net/conn_private.h"
 #include "raft-glue/net/hello.h"
 
@@ -299,6 +300,10 @@ static void take_greeting(struct conn *conn, struct bytes body)
     }
     if (err != QH_OK) {
         conn_abort(conn, err, "not a hello");
+        return;
+    }
+    if (!pki_pin(SSL_get0_peer_certificate(conn->ssl), hello.pin)) {
+        conn_abort(conn, QH_ENOMEM, "no memory for the peer's key");
         return;
     }
     if (conn->state == CONN_HELLO) {

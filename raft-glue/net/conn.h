@@ -31,6 +31,7 @@
 #include "base/err.h"
 #include "raft-glue/net/bio.h"
 #include "raft-glue/net/frame.h"
+#include "raft-glue/net/proof.h"
 #include "raft-glue/net/sendq.h"
 #include "raft-glue/net/tls.h"
 #include "raft-glue/net/transport_types.h"
@@ -103,6 +104,8 @@ struct conn {
     char address[CONN_ADDRESS_ROOM];     /* of the other side, for messages */
     char name[NODE_NAME_LENGTH_MAX + 1]; /* from the certificate; "" before HELLO */
     struct transport_hello hello;        /* the peer's hello; id 0 before it arrived */
+    uint8_t proof[PROOF_SIZE];           /* accepted: the peer's last one, or zeroes */
+    bool proved;                         /* @proof was checked, and holds */
 
     /* The reason for the end. */
     enum qh_err status;

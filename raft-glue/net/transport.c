@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/host.h"
 #include "base/log.h"
+#include "crypto/pki/parse.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/net/transport_private.h"
 
@@ -48,6 +49,9 @@ static const char *advice(const struct conn *conn)
     switch ((int)conn->status) {
     case QH_EPEER:
         return "compare id, name and cluster of both nodes, and the name in the certificate";
+    case QH_EPERM:
+        return "a node must keep the TLS key with which it joined: restore its folder tls, or "
+               "replace the node; if nobody has changed that folder, somebody poses as the node";
     case QH_EGENERATION:
         return "the node with the older generation must rejoin under a new id";
     case QH_EROLLEDBACK:
@@ -75,6 +79,7 @@ static enum log_level level_of(const struct conn *conn)
 {
     switch ((int)conn->status) {
     case QH_EPEER:
+    case QH_EPERM:
     case QH_EGENERATION:
     case QH_EROLLEDBACK:
     case QH_EVERSION:
@@ -143,6 +148,43 @@ void transport_explain(struct transport *transport, const struct conn *conn, con
     }
 }
 
+/* ---- Proofs of the master key. */
+
+/* Without the proof the peer would distrust this connection for good, so a failure closes it. */
+static void send_proof(const struct transport *transport, struct conn *conn)
+{
+    uint8_t proof[PROOF_SIZE];
+    enum qh_err err;
+
+    if (transport->signer == NULL || conn->hello.format < PROOF_FORMAT) {
+        return;
+    }
+    err = proof_make(transport->signer, conn->ssl, proof);
+    if (err == QH_OK) {
+        err = conn_send(conn, (struct bytes){proof, sizeof proof}, NULL, 0, NULL, NULL);
+    }
+    if (err != QH_OK) {
+        conn_close(conn, err, false);
+    }
+}
+
+void transport_set_proofs(struct transport *transport, const struct secret *signer,
+                          const uint8_t verifier[PINS_VERIFIER_SIZE])
+{
+    transport->signer = signer;
+    memcpy(transport->verifier, verifier, sizeof transport->verifier);
+    for (struct conn *conn = transport->inbound; conn != NULL; conn = conn->next) {
+        conn->proved = conn->state == CONN_UP && proof_holds(verifier, conn->ssl, conn->proof);
+    }
+    for (struct peer *peer = transport->peers; peer != NULL; peer = peer->next) {
+        for (unsigned i = 0; i < TRANSPORT_CHANNELS; i++) {
+            if (dial_is_up(&peer->dials[i])) {
+                send_proof(transport, peer->dials[i].conn);
+            }
+        }
+    }
+}
+
 /* ---- Callbacks of connections. */
 
 static void handle_hello(struct conn *conn, struct transport_hello *ret_hello)
@@ -169,6 +211,7 @@ static enum qh_err handle_check(struct conn *conn)
 static void handle_up(struct conn *conn)
 {
     if (conn->dialled) {
+        send_proof(conn->env->data, conn); /* It must precede all other frames. */
         dial_up(conn);
     } else {
         inbound_up(conn);
@@ -179,6 +222,11 @@ static enum qh_err handle_frame(struct conn *conn, struct bytes body)
 {
     struct transport *transport = conn->env->data;
 
+    if (conn->hello.format >= PROOF_FORMAT && proof_is(body)) {
+        memcpy(conn->proof, body.base, sizeof conn->proof);
+        conn->proved = proof_holds(transport->verifier, conn->ssl, conn->proof);
+        return QH_OK;
+    }
     return transport->callbacks.frame(transport->callbacks.data, conn->channel, conn->hello.id,
                                       conn->name, body);
 }
@@ -364,6 +412,9 @@ QH_RESULT transport_new(uv_loop_t *loop, const struct transport_config *config,
     if (err == QH_OK) {
         err = tls_context_new(&config->tls, &transport->env.tls);
     }
+    if (err == QH_OK && !pki_pin(SSL_CTX_get0_certificate(transport->env.tls), transport->pin)) {
+        err = QH_ENOMEM;
+    }
     if (err != QH_OK) {
         transport_free(transport);
         return err;
@@ -491,6 +542,25 @@ void transport_peer_remove(struct transport *transport, uint64_t id)
     dial_stop(&peer->dials[TRANSPORT_RPC], false);
 }
 
+void transport_close_unless(struct transport *transport,
+                            bool (*stays)(void *data, const struct transport_hello *hello))
+{
+    void *data = transport->callbacks.data;
+
+    for (struct conn *conn = transport->inbound; conn != NULL; conn = conn->next) {
+        if ((conn->state == CONN_UP || conn->state == CONN_VERDICT) && !stays(data, &conn->hello)) {
+            conn_close(conn, QH_ECANCELED, false);
+        }
+    }
+    for (struct peer *peer = transport->peers; peer != NULL; peer = peer->next) {
+        for (unsigned i = 0; i < TRANSPORT_CHANNELS; i++) {
+            if (dial_is_up(&peer->dials[i]) && !stays(data, &peer->dials[i].conn->hello)) {
+                dial_restart(&peer->dials[i]);
+            }
+        }
+    }
+}
+
 void transport_peer_defer(struct transport *transport, uint64_t id, bool deferred)
 {
     struct peer *peer = find_peer(transport, id);
@@ -562,6 +632,26 @@ static const struct conn *find_inbound(const struct transport *transport, uint64
 bool transport_peer_present(const struct transport *transport, uint64_t id)
 {
     return find_inbound(transport, id) != NULL;
+}
+
+/* Frames come only from the newest connection of a channel. */
+bool transport_peer_proved(const struct transport *transport, enum transport_channel channel,
+                           uint64_t id)
+{
+    for (const struct conn *conn = find_inbound(transport, id); conn != NULL;
+         conn = conn->bucket_next) {
+        if (conn->state == CONN_UP && conn->hello.id == id && conn->channel == channel) {
+            return conn->proved;
+        }
+    }
+    return false;
+}
+
+const uint8_t *transport_peer_pin(const struct transport *transport, uint64_t id)
+{
+    const struct conn *conn = find_inbound(transport, id);
+
+    return id == 0 ? transport->pin : conn != NULL ? conn->hello.pin : NULL;
 }
 
 uint64_t transport_heard_ms(const struct transport *transport, enum transport_channel channel,

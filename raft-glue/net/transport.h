@@ -27,6 +27,7 @@
 #include "base/bytes.h"
 #include "base/distance.h"
 #include "base/err.h"
+#include "raft-glue/disk/pins.h"
 #include "raft-glue/net/transport_types.h"
 
 /* More limits are in transport_types.h. */
@@ -42,9 +43,9 @@ struct transport_callbacks {
     /* Fill in this node's own hello. */
     void (*hello)(void *data, struct transport_hello *ret_hello);
     /* Decide whether this peer may connect. Its certificate is valid and names @hello->name. This
-     * function checks cluster, generation, id and roll-back.
-     * Errors: QH_EPEER, QH_EGENERATION, QH_EROLLEDBACK. The connection is then closed, and the peer
-     *   gets the reason. */
+     * function checks cluster, generation, id, key and roll-back.
+     * Errors: QH_EPEER, QH_EPERM (another key), QH_EGENERATION, QH_EROLLEDBACK. The connection is
+     *   then closed, and the peer gets the reason. */
     enum qh_err (*check)(void *data, const struct transport_hello *hello);
     /* A frame from @peer, valid during the call. An error closes the connection. */
     enum qh_err (*frame)(void *data, enum transport_channel channel, uint64_t peer,
@@ -92,12 +93,27 @@ QH_RESULT transport_peer_set(struct transport *transport, uint64_t peer, const c
 /* Stop dialling @peer, and close the connections that it made. callbacks.check decides whether it
  * may connect again. */
 void transport_peer_remove(struct transport *transport, uint64_t peer);
+/* Close the connections for which @stays returns false. It gets the data of the callbacks. */
+void transport_close_unless(struct transport *transport,
+                            bool (*stays)(void *data, const struct transport_hello *hello));
 /* With @deferred, Raft frames for @peer leave at the end of the loop's turn, after those for the
  * other peers. */
 void transport_peer_defer(struct transport *transport, uint64_t peer, bool deferred);
 /* Returns true if @peer runs, but refuses this node as unknown, or accepts its connection and makes
  * none in return. */
 bool transport_peer_estranged(const struct transport *transport, uint64_t peer);
+
+/* Check the peers' proofs of the master key (proof.h) with @verifier. Unless @signer is NULL, also
+ * make them. Both apply to open connections as well.
+ * Owns: the caller keeps @signer, which must stay valid. */
+void transport_set_proofs(struct transport *transport, const struct secret *signer,
+                          const uint8_t verifier[PINS_VERIFIER_SIZE]);
+/* Returns true if @peer has made the proof on the connection on which it sends for @channel. */
+bool transport_peer_proved(const struct transport *transport, enum transport_channel channel,
+                           uint64_t peer);
+/* The pin of the newest connection that @peer made; NULL if it is not connected. 0 is this node.
+ * Owns: the pin is valid until the loop runs again. */
+const uint8_t *transport_peer_pin(const struct transport *transport, uint64_t peer);
 
 /* Send a frame. @cb is called exactly once, later, and never from inside this call. Its status is
  * QH_OK when the last byte was passed to the kernel, otherwise the error. @cb may be NULL if

@@ -81,6 +81,9 @@ struct transport {
     struct peer *peer_buckets[TRANSPORT_BUCKETS];
     struct conn *inbound_buckets[TRANSPORT_BUCKETS]; /* those that have been up, newest first */
     bool flush_due;                                  /* Frames for deferred peers wait. */
+    uint8_t pin[FINGERPRINT_SIZE];                   /* of this node */
+    uint8_t verifier[PINS_VERIFIER_SIZE];            /* no proof holds while it is zeroes */
+    const struct secret *signer;                     /* NULL: this node makes no proofs */
     bool paused;
     unsigned references; /* held by everything that must end before the memory is freed */
     bool closing;

@@ -28,7 +28,8 @@ struct transport_hello {
     uint64_t term;        /* persisted Raft term */
     char name[NODE_NAME_LENGTH_MAX + 1];
     /* Not encoded: */
-    unsigned format; /* from the TLS handshake: see tls_session_format() */
+    unsigned format;               /* from the TLS handshake: see tls_session_format() */
+    uint8_t pin[FINGERPRINT_SIZE]; /* of the key with which the peer made the handshake */
     bool reads_reports;
     bool reads_parts;
     uint64_t began_ms; /* loop time when the connection began, which is before the hello */

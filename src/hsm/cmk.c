@@ -74,7 +74,7 @@ static void header_write(uint8_t ret_header[CMK_HEADER_SIZE], enum cmk_method me
 }
 
 QH_RESULT cmk_seal(enum cmk_method method, const struct secret *unlock, const uint8_t cluster[16],
-                   const struct secret *cmk, struct buffer *ret_sealed)
+                   const struct secret *cmk, struct buffer *ret_sealed, struct secret **ret_derived)
 {
     SECRET_SCOPED struct secret *key = NULL;
     uint8_t salt[CMK_SALT_SIZE];
@@ -104,6 +104,8 @@ QH_RESULT cmk_seal(enum cmk_method method, const struct secret *unlock, const ui
     QH_ASSERT(CMK_HEADER_SIZE + size + CMK_CHECKSUM_SIZE == CMK_SEALED_SIZE);
     checksum(base, base + CMK_HEADER_SIZE + size);
     *ret_sealed = (struct buffer){base, CMK_SEALED_SIZE};
+    *ret_derived = key;
+    key = NULL;
     return QH_OK;
 }
 
@@ -136,7 +138,7 @@ static QH_RESULT header_check(struct bytes sealed, const uint8_t cluster[CMK_CLU
 }
 
 QH_RESULT cmk_open(const struct secret *unlock, const uint8_t cluster[16], struct bytes sealed,
-                   struct secret **ret_cmk)
+                   struct secret **ret_cmk, struct secret **ret_derived)
 {
     SECRET_SCOPED struct secret *key = NULL;
     struct seal_place place;
@@ -158,6 +160,10 @@ QH_RESULT cmk_open(const struct secret *unlock, const uint8_t cluster[16], struc
     inner = (struct bytes){sealed.base + CMK_HEADER_SIZE,
                            CMK_SEALED_SIZE - CMK_HEADER_SIZE - CMK_CHECKSUM_SIZE};
     err = seal_open_secret(key, &place, inner, ret_cmk);
+    if (err == QH_OK) {
+        *ret_derived = key;
+        key = NULL;
+    }
     /* The checksum was right, so nothing is damaged and the key is wrong. */
     return err == QH_ECORRUPT ? QH_EPIN : err;
 }

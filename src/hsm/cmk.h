@@ -28,15 +28,18 @@ enum cmk_method {
     CMK_MEMBER = 3
 };
 
-/* Errors: QH_EINVAL (size of @cmk, or of @unlock except for CMK_PASSPHRASE), QH_ENOMEM, QH_ESYSTEM.
- * Owns: buffer_free(). */
+/* Both functions also return the key that they have derived from @unlock for this one file. It can
+ * seal more without another slow derivation.
+ * Errors: QH_EINVAL (size of @cmk, or of @unlock except for CMK_PASSPHRASE), QH_ENOMEM, QH_ESYSTEM.
+ * Owns: buffer_free(), secret_free(). */
 QH_RESULT cmk_seal(enum cmk_method method, const struct secret *unlock, const uint8_t cluster[16],
-                   const struct secret *cmk, struct buffer *ret_sealed);
+                   const struct secret *cmk, struct buffer *ret_sealed,
+                   struct secret **ret_derived);
 
 /* Errors: QH_EPIN (wrong passphrase or key), QH_EMALFORMED, QH_EVERSION, QH_ECORRUPT (damaged, or
  * another cluster's), QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
 QH_RESULT cmk_open(const struct secret *unlock, const uint8_t cluster[16], struct bytes sealed,
-                   struct secret **ret_cmk);
+                   struct secret **ret_cmk, struct secret **ret_derived);
 
 /* Was @sealed made with CMK_MEMBER? False if @sealed is malformed. */
 bool cmk_is_for_member(struct bytes sealed);

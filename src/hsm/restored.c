@@ -305,9 +305,12 @@ static QH_RESULT put_self(const struct restored *restored, struct txn_builder *b
                           const struct directory_node *self)
 {
     struct record_key key = record_key_node(self->raft_id);
+    uint8_t pin[FINGERPRINT_SIZE];
     Qhrec__Node node;
+    enum qh_err err = pki_cert_pin(buffer_bytes(restored->node_cert), pin);
 
     qhrec__node__init(&node);
+    node.pin = wire_lend((struct bytes){pin, sizeof pin});
     node.raft_id = self->raft_id;
     node.name = wire_borrow(self->name);
     node.region = wire_borrow(self->region);
@@ -316,7 +319,7 @@ static QH_RESULT put_self(const struct restored *restored, struct txn_builder *b
     node.client_host = wire_borrow(self->client_host);
     node.client_port = self->client_port;
     node.format = formats_current();
-    return put(restored, builder, &key, &node.base);
+    return err == QH_OK ? put(restored, builder, &key, &node.base) : err;
 }
 
 /* The backup that a cluster came from is its last one. */

@@ -67,6 +67,7 @@ libqh_node_a_SOURCES = \
 	src/node/disk/async_io.c src/node/disk/async_io.h \
 	src/node/disk/boot.c src/node/disk/boot.h \
 	src/node/disk/boot_watch.c src/node/disk/boot_watch.h \
+	src/node/disk/box.c src/node/disk/box.h \
 	src/node/disk/datacheck.c src/node/disk/datacheck.h \
 	src/node/disk/key_file.c src/node/disk/key_file.h \
 	src/node/disk/log_relay.c src/node/disk/log_relay.h \

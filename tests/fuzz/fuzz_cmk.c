@@ -15,11 +15,11 @@ static const uint8_t cluster[16] = "fuzzed cluster.";
 
 static void try_open(const struct secret *unlock, struct bytes sealed)
 {
-    struct secret *cmk = NULL;
-    enum qh_err err = cmk_open(unlock, cluster, sealed, &cmk);
+    struct secret *cmk = NULL, *derived = NULL;
+    enum qh_err err = cmk_open(unlock, cluster, sealed, &cmk, &derived);
 
     QH_ASSERT(err == QH_EPIN || err == QH_EMALFORMED || err == QH_EVERSION || err == QH_ECORRUPT);
-    QH_ASSERT(cmk == NULL);
+    QH_ASSERT(cmk == NULL && derived == NULL);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -151,6 +151,7 @@ runs alpha new
 check "alpha goes on with this build" node_restart alpha
 run soon healthy
 run soon prints "format $(format_current), which all nodes read" "$quadhsm" cluster status
+check "the nodes have got their pins" soon node_has_pins beta alpha beta
 check "the old command rotates to the next number" prints "^data has version 106 " by old rotate data
 check "the destroyed name comes back" undelete gone
 run nodes_catch_up alpha beta
@@ -167,6 +168,7 @@ opens "with both keys of that number" twice twice-lost=twice.restored
 
 run node_kill beta
 check "this build restores the release's backup" restore released
+check "whose node gets a pin for its new key" soon node_has_pins alpha alpha
 check "whose trash has the destroyed name" by old undelete gone
 opens "after the restore" data-released gone twice kmip-released
 finish

@@ -163,11 +163,15 @@ for node in alpha beta; do
 done
 run node_stop beta
 check "alpha goes on with this build" move alpha now
+check "and uses no pins while beta may go back" not node_has_pins alpha alpha
 check "it keeps the older answers while beta is away" substitutes_are released
 run node_restart beta
 run soon healthy
 run soon format_is "$(format_current)"
 run nodes_catch_up alpha beta
+for node in alpha beta; do
+    check "$node has got the pins without a person" soon node_has_pins $node alpha beta
+done
 run substitutes_note upgraded
 check "the answers change with the format" not cmp "$work"/substitutes-{released,upgraded}
 check "so has the upgraded one" is_whole

@@ -200,6 +200,7 @@ check "they write the newer format" wait_for 30 prints "format $(format_current)
 for node in $nodes; do
     check "the TLS key of $node is sealed" wait_for 30 tls_key_is_sealed "$node"
     check "and in no file of its directory" not has_private_key "$work/$node"
+    check "$node has got the pins of all nodes" soon node_has_pins "$node" alpha beta omega
     check "$node opens it" move "$node" "$current"
 done
 check "nothing changed" nothing_changed

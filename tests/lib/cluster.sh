@@ -174,6 +174,16 @@ tls_key_is_sealed() { # NODE
     [ -s "$work/$1/tls/node.key.sealed" ] && [ ! -e "$work/$1/tls/node.key" ]
 }
 
+# Succeeds if the node has the pins of the TLS keys of these nodes on its disk.
+node_has_pins() { # NODE PEER...
+    local peer pin
+
+    for peer in "${@:2}"; do
+        pin=$(openssl x509 -in "$work/$peer/tls/node.crt" -noout -pubkey | openssl pkey -pubin -outform DER | sha256sum) &&
+            od -An -v -tx1 "$work/$1/pins" | tr -d ' \n' | grep -q "${pin%% *}" || return 1
+    done
+}
+
 # As PEM, or as DER: the bytes are those between the version of an ECPrivateKey and its secret number.
 has_private_key() { # FOLDER
     grep -rlaP 'PRIVATE KEY|\x02\x01\x01\x04\x20' "$1"

@@ -5,6 +5,7 @@ SECURITY = \
 	tests/security/run-constant-time.sh \
 	tests/security/run-events.sh \
 	tests/security/run-former.sh \
+	tests/security/run-identity.sh \
 	tests/security/run-network.sh \
 	tests/security/run-officers.sh \
 	tests/security/run-roles.sh \

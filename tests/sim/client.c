@@ -225,12 +225,12 @@ static void note_refused(struct submission *submission, const struct propose_res
 
 static void submit(struct request *request, bool flush, struct node *node);
 
-/* A witness serves no client, and a withdrawn node refuses changes. */
+/* A witness and a locked node serve no client, and a withdrawn node refuses changes. */
 static bool takes_requests(const struct node *node)
 {
     return node->state == NODE_UP && node->process->started && !node_is_frozen(node) &&
            !node->process->guard.withdrawn && node->id != world.scenario->witness &&
-           !away_is_behind(node);
+           !away_is_behind(node) && (!world.scenario->locked || node->process->guard.key != NULL);
 }
 
 /* Resubmit the same request at another node, as the client library does. */

@@ -5,11 +5,13 @@
 
 #include "base/assert.h"
 #include "base/secret.h"
+#include "raft-glue/disk/pins.h"
 #include "store/txn.h"
 #include "tests/sim/node.h"
 #include "tests/sim/world.h"
 
 #define KEY_SIZE 32u
+#define LOCKED_MS_MAX 3000u
 
 static struct secret *key;
 
@@ -23,9 +25,10 @@ void entry_mac_setup(void)
     QH_ASSERT(err == QH_OK);
 }
 
-static const struct secret *key_of(const struct node *node)
+static enum node_kind kind_of(raft_id id)
 {
-    return node->id == world.scenario->witness ? NULL : key;
+    return id == world.scenario->witness && !world.scenario->locked ? NODE_KIND_WITNESS
+                                                                    : NODE_KIND_HSM;
 }
 
 void entry_mac_restored(struct node *node)
@@ -34,7 +37,7 @@ void entry_mac_restored(struct node *node)
     struct store_view *view;
     enum qh_err err;
 
-    if (key_of(node) == NULL) {
+    if (process->guard.key == NULL) {
         return;
     }
     store_digest_begin(&process->store_digest, key, process->fsm.store);
@@ -54,7 +57,14 @@ static void require_macs(struct node *node, void *data)
         return;
     }
     node->process->guard.macs_required = true;
-    node->process->fsm.digested_only = key_of(node) == NULL;
+    node->process->fsm.digested_only = kind_of(node->id) == NODE_KIND_WITNESS;
+}
+
+static void unlock(struct node *node, void *data)
+{
+    (void)data;
+    guard_set_key(&node->process->guard, key);
+    entry_mac_restored(node);
 }
 
 /* The stock library does not support MACs. */
@@ -63,16 +73,26 @@ void entry_mac_attach(struct node *node)
     struct node_process *process = node->process;
 
     if (world.rules != 0) {
-        process->guard.key = key_of(node);
+        if (node->id != world.scenario->witness && world.scenario->locked) {
+            world_after(world_between(1, LOCKED_MS_MAX), node, unlock, NULL);
+        } else if (node->id != world.scenario->witness) {
+            process->guard.key = key;
+        }
         entry_mac_restored(node);
         require_macs(node, NULL);
     }
 }
 
+/* The network has no connections, so a server's proof holds while its process has the key. */
 bool entry_mac_is_keyless(void *data, raft_id server)
 {
-    (void)data;
-    return server == world.scenario->witness;
+    static const struct pins in_force = {.verifier = {1}, .count = 1}, none;
+    const struct node *node = data;
+    const struct node *peer = node_of_id(server);
+    bool proved = peer == node || (peer->state == NODE_UP && peer->process->guard.key != NULL);
+
+    return pins_is_keyless(world.scenario->locked && !world.by_kind ? &in_force : &none,
+                           kind_of(server), proved);
 }
 
 bool entry_mac_digested(void *data, raft_index index, struct bytes snapshot)
@@ -85,7 +105,7 @@ bool entry_mac_may_propose(void *data, uint64_t peer)
 {
     const struct node *node = data;
 
-    return peer != world.scenario->witness || !guard_macs_due(&node->process->guard);
+    return !entry_mac_is_keyless(data, peer) || !guard_macs_due(&node->process->guard);
 }
 
 enum qh_err entry_mac_digest(void *data, struct buffer *ret_transaction)

@@ -1,5 +1,5 @@
 /* Proves log entries (raft-glue/guard/mac.c) as the daemon does. The witness has no key. All
- * other servers share one key. */
+ * other servers share one key, which they get some time after each start if they are locked. */
 #ifndef QH_TESTS_SIM_ENTRY_MAC_H
 #define QH_TESTS_SIM_ENTRY_MAC_H
 

@@ -32,6 +32,7 @@ struct options {
     bool stop; /* at the first failure */
     bool old_disks_start;
     bool disks_unwatched;
+    bool by_kind;
     const char *program;
 };
 
@@ -73,6 +74,7 @@ static _Noreturn void usage(int status)
                   "--seconds: how long there are faults, at most; a scenario has 60 to 600.\n"
                   "--old-disks-start: nobody looks whether a disk went back.\n"
                   "--disks-unwatched: nobody looks whether a disk has stalled.\n"
+                  "--by-kind: a data node is trusted without a proof of its key.\n"
                   "--rules: those of the guard that are on (raft-glue/guard/guard.h); 0: none.\n");
     exit(status);
 }
@@ -128,6 +130,7 @@ static void parse_options(int argc, char **argv)
         {"list", no_argument, NULL, 'l'},
         {"old-disks-start", no_argument, NULL, 'a'},
         {"disks-unwatched", no_argument, NULL, 'w'},
+        {"by-kind", no_argument, NULL, 'K'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };
@@ -169,6 +172,9 @@ static void parse_options(int argc, char **argv)
         case 'w':
             options.disks_unwatched = true;
             break;
+        case 'K':
+            options.by_kind = true;
+            break;
         case 'l':
             list_scenarios();
             exit(0);
@@ -197,6 +203,7 @@ static _Noreturn void run_seed(const struct job *job)
     (void)setrlimit(RLIMIT_CORE, &core);
     (void)alarm(SEED_WALL_SECONDS);
     world.old_disks_start = options.old_disks_start;
+    world.by_kind = options.by_kind;
     world.disks_unwatched = options.disks_unwatched;
     run_start(&scenario, job->seed, options.rules, options.trace, job->result);
 }

@@ -102,5 +102,11 @@ run --scenario hung-disk --seeds 5 --disks-unwatched --stop
 grep -m 1 -A 1 '^[a-z-]* seed ' "$out"
 check "scenario hung-disk fails ($ran seeds)" "$violations" -gt 0
 
+echo
+echo "A locked data node that lies, and is trusted for its kind:"
+run --scenario liar-locked --seeds 5 --by-kind --stop
+grep -m 1 -A 1 '^[a-z-]* seed ' "$out"
+check "scenario liar-locked fails ($ran seeds)" "$violations" -gt 0
+
 echo "$passed passed, $failed failed"
 [ "$failed" -eq 0 ]

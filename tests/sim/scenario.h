@@ -69,6 +69,7 @@ struct scenario {
     bool standbys_fail;  /* three standbys fail in different ways, until the faults end */
 
     bool lies;     /* the witness lies (liar.h) */
+    bool locked;   /* it is a data node that stays locked, and the others start locked */
     bool upgraded; /* the cluster begins to prove its log in the middle of the faults */
 
     /* Placement (steer.h). */

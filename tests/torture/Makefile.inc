@@ -41,3 +41,9 @@ TESTS += tests/torture/qh-faults tests/torture/run-damage.sh tests/torture/run-t
 check_PROGRAMS += tests/torture/qh-record
 tests_torture_qh_record_SOURCES = tests/torture/record.c
 tests_torture_qh_record_LDADD = $(GLUE_LIBS)
+
+# The daemon, which lies while it is locked.
+check_PROGRAMS += tests/torture/quadhsmd-lying
+tests_torture_quadhsmd_lying_SOURCES = src/node/main.c tests/torture/liar.c
+tests_torture_quadhsmd_lying_LDADD = $(quadhsmd_LDADD)
+tests_torture_quadhsmd_lying_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=replica_reports_tick

@@ -37,6 +37,14 @@ static inline bool pki_pin(const X509 *certificate, unsigned char ret_pin[SHA256
     return done;
 }
 
+static inline bool pki_has_pin(const X509 *certificate,
+                               const unsigned char pin[SHA256_DIGEST_LENGTH])
+{
+    unsigned char found[SHA256_DIGEST_LENGTH];
+
+    return pki_pin(certificate, found) && CRYPTO_memcmp(found, pin, sizeof found) == 0;
+}
+
 /* A pem_password_cb that fails on an encrypted key instead of prompting on the terminal. */
 static inline int pki_refuse_password(char *buffer, int size, int writing, void *data)
 {

@@ -421,7 +421,8 @@ static QH_RESULT judge_witness(struct request *request, const char **ret_detail)
     const struct directory *directory = view_directory(request->node->view);
     const Quadhsm__NodeRenew *renewal = request->message->node_renew;
     const struct directory_node *node = directory_node(directory, renewal->raft_id);
-    const struct witness_signature proof = {.node = renewal->node,
+    const struct witness_signature proof = {.raft_id = renewal->raft_id,
+                                            .node = renewal->node,
                                             .certificate = renewal->certificate,
                                             .signature = renewal->signature,
                                             .may_have_ended = true};
@@ -429,7 +430,7 @@ static QH_RESULT judge_witness(struct request *request, const char **ret_detail)
         witness_signature_hash(renewal, request->caller->principal.exporter, request->fingerprint);
 
     if (err == QH_OK) {
-        err = witness_signature_check(request->node->control, &proof, request->fingerprint);
+        err = witness_signature_check(request->node, &proof, request->fingerprint);
         *ret_detail = "the proof is wrong: the node is not of this cluster";
     }
     if (err != QH_OK) {

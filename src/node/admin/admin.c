@@ -198,6 +198,15 @@ QH_RESULT admin_announce_hash(const Quadhsm__Announce *announce, const uint8_t e
     return admin_hash("quadhsm-announce", &plain.base, exporter, ret_hash);
 }
 
+void admin_member_proof(const struct keyring *keyring, const uint8_t exporter[32],
+                        uint8_t ret_proof[SEAL_MAC_SIZE])
+{
+    uint8_t text[64] = "quadhsm-member";
+
+    memcpy(text + 32, exporter, 32);
+    seal_mac(keyring_receipt_key(keyring), (struct bytes){text, sizeof text}, ret_proof);
+}
+
 bool admin_address_known(const struct directory_node *node, const Quadhsm__Announce *announce)
 {
     return strcmp(node->peer_host, announce->peer_host) == 0 &&

@@ -4,6 +4,7 @@
 #define QH_NODE_ADMIN_H
 
 #include "base/buffer.h"
+#include "crypto/core/seal.h"
 #include "hsm/logins.h"
 #include "hsm/object.h"
 #include "node/change/change.h"
@@ -63,6 +64,9 @@ QH_RESULT admin_hash(const char *purpose, const ProtobufCMessage *message,
  * Errors: QH_ENOMEM. Thread: any. */
 QH_RESULT admin_announce_hash(const Quadhsm__Announce *announce, const uint8_t exporter[32],
                               uint8_t ret_hash[FINGERPRINT_SIZE]);
+/* The MAC by which a member that answers an Announce shows that it has the cluster's key. */
+void admin_member_proof(const struct keyring *keyring, const uint8_t exporter[32],
+                        uint8_t ret_proof[SEAL_MAC_SIZE]);
 /* Does the node's record have these addresses? */
 bool admin_address_known(const struct directory_node *node, const Quadhsm__Announce *announce);
 /* Put the addresses into the node's record. Errors: those of loading and sealing, QH_ENOMEM. */

@@ -17,9 +17,11 @@
 #include "hsm/cmk.h"
 #include "hsm/formats.h"
 #include "hsm/keyring.h"
+#include "node/disk/box.h"
 #include "node/disk/quorum_contact.h"
 #include "node/disk/key_file.h"
 #include "node/disk/path.h"
+#include "node/disk/sealed_key.h"
 #include "node/disk/tls_cert.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/replica.h"
@@ -122,41 +124,74 @@ QH_RESULT boot_inspect(const struct node_config *config, uint8_t ret_cluster[16]
 
 /* ---- the cluster key on the disk ---- */
 
-QH_RESULT boot_put_next(const struct node_config *config, struct bytes sealed)
+static QH_RESULT put_key(const struct node_config *config, const char *name, struct buffer file)
 {
-    return folder_replace(config->data, CMK_NEXT_NAME, sealed);
+    return file.size > 0 ? folder_replace(config->data, name, buffer_bytes(file)) : QH_OK;
 }
 
-QH_RESULT boot_replace(const struct node_config *config, struct bytes sealed)
+QH_RESULT boot_put_next(const struct node_config *config, const struct boot_keys *keys)
 {
-    return folder_replace(config->data, CMK_FILE_NAME, sealed);
+    enum qh_err err = put_key(config, BOX_NEXT, keys->box);
+
+    if (err == QH_OK) {
+        err = put_key(config, "tls/" TLS_KEY_NEXT, keys->tls_key);
+    }
+    return err == QH_OK ? put_key(config, CMK_NEXT_NAME, keys->cmk) : err;
+}
+
+/* The new passphrase counts once cmk is replaced. The next unlock can finish the rest. */
+QH_RESULT boot_replace(const struct node_config *config, const struct boot_keys *keys)
+{
+    enum qh_err err = put_key(config, BOX_NEXT, keys->box);
+
+    if (err == QH_OK) {
+        err = put_key(config, CMK_FILE_NAME, keys->cmk);
+    }
+    if (err == QH_OK) {
+        (void)!folder_rename(config->data, BOX_NEXT, BOX_FILE);
+    }
+    return err;
 }
 
 QH_RESULT boot_drop_next(const struct node_config *config)
 {
     enum qh_err err = folder_remove(config->data, CMK_NEXT_NAME);
 
+    if (err == QH_OK) {
+        err = folder_remove(config->data, BOX_NEXT);
+    }
     return err == QH_OK ? tls_key_drop_next(config) : err;
 }
 
-/* The cluster key is renamed last, because cmk.next marks the rekey as unfinished. */
+/* The cluster key is renamed last, because cmk.next marks the rekey as unfinished. The old box goes
+ * before it, because the old secret must not open the TLS key afterwards. */
 QH_RESULT boot_take_next(const struct node_config *config)
 {
     enum qh_err err = tls_key_take_next(config);
 
-    return err == QH_OK ? folder_rename(config->data, CMK_NEXT_NAME, CMK_FILE_NAME) : err;
+    if (err == QH_OK) {
+        err = folder_remove(config->data, BOX_FILE);
+    }
+    if (err == QH_OK) {
+        err = folder_rename(config->data, CMK_NEXT_NAME, CMK_FILE_NAME);
+    }
+    if (err == QH_OK) {
+        (void)!folder_rename(config->data, BOX_NEXT, BOX_FILE); /* The method member has none. */
+    }
+    return err;
 }
 
 /* @unlock did not open the cluster key. Try the copy that a rekey has left in cmk.next, and finish
  * the rekey if that copy opens. */
 static bool open_next(const struct node_config *config, const uint8_t cluster[16],
-                      const struct secret *unlock, struct secret **ret_cmk)
+                      const struct secret *unlock, struct secret **ret_cmk,
+                      struct secret **ret_derived)
 {
     struct buffer file;
     enum qh_err err = folder_read(config->data, CMK_NEXT_NAME, CMK_FILE_SIZE_MAX, &file);
 
     if (err == QH_OK) {
-        err = cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk);
+        err = cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk, ret_derived);
         buffer_free(&file);
     }
     if (err != QH_OK) {
@@ -173,7 +208,8 @@ static bool open_next(const struct node_config *config, const uint8_t cluster[16
 }
 
 static QH_RESULT open_sealed(const struct node_config *config, const uint8_t cluster[16],
-                             const struct secret *unlock, struct secret **ret_cmk)
+                             const struct secret *unlock, struct secret **ret_cmk,
+                             struct secret **ret_derived)
 {
     struct buffer file;
     enum qh_err err = folder_read(config->data, CMK_FILE_NAME, CMK_FILE_SIZE_MAX, &file);
@@ -184,9 +220,9 @@ static QH_RESULT open_sealed(const struct node_config *config, const uint8_t clu
                   err_message(err), config->data);
         return err;
     }
-    err = cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk);
+    err = cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk, ret_derived);
     buffer_free(&file);
-    return err == QH_EPIN && open_next(config, cluster, unlock, ret_cmk) ? QH_OK : err;
+    return err == QH_EPIN && open_next(config, cluster, unlock, ret_cmk, ret_derived) ? QH_OK : err;
 }
 
 QH_RESULT boot_load_cmk(const struct node_config *config, const uint8_t cluster[16],
@@ -212,7 +248,7 @@ QH_RESULT boot_load_cmk(const struct node_config *config, const uint8_t cluster[
     }
     err = key_file_read(config->unlock_file, &unlock);
     if (err == QH_OK) {
-        err = open_sealed(config, cluster, unlock, ret_cmk);
+        err = boot_open_cmk(config, cluster, unlock, ret_cmk);
     }
     secret_free(unlock);
     if (err != QH_OK) {
@@ -226,16 +262,34 @@ QH_RESULT boot_load_cmk(const struct node_config *config, const uint8_t cluster[
 QH_RESULT boot_open_cmk(const struct node_config *config, const uint8_t cluster[16],
                         const struct secret *passphrase, struct secret **ret_cmk)
 {
-    return open_sealed(config, cluster, passphrase, ret_cmk);
+    SECRET_SCOPED struct secret *derived = NULL;
+    enum qh_err err = open_sealed(config, cluster, passphrase, ret_cmk, &derived);
+
+    if (err == QH_OK) {
+        box_tend(config, cluster, derived);
+    }
+    return err;
+}
+
+QH_RESULT boot_open_spare(const struct node_config *config, const uint8_t cluster[16],
+                          const struct secret *passphrase, struct secret **ret_tls_key)
+{
+    SECRET_SCOPED struct secret *cmk = NULL;
+    SECRET_SCOPED struct secret *derived = NULL;
+    enum qh_err err = open_sealed(config, cluster, passphrase, &cmk, &derived);
+
+    return err == QH_OK ? box_open_spare(config->data, cluster, derived, cmk, ret_tls_key) : err;
 }
 
 QH_RESULT boot_accept_cmk(const struct node_config *config, const uint8_t cluster[16],
                           const struct secret *cmk)
 {
     SECRET_SCOPED struct secret *opened = NULL;
+    SECRET_SCOPED struct secret *derived = NULL;
 
-    return config->unlock == CONFIG_UNLOCK_MEMBER ? open_sealed(config, cluster, cmk, &opened)
-                                                  : tls_key_check_cmk(config, cluster, cmk);
+    return config->unlock == CONFIG_UNLOCK_MEMBER
+               ? open_sealed(config, cluster, cmk, &opened, &derived)
+               : box_check_cmk(config->data, cluster, cmk);
 }
 
 bool boot_awaits_member(const struct node_config *config)
@@ -254,7 +308,7 @@ bool boot_awaits_member(const struct node_config *config)
 
 static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t cluster[16],
                                 const struct secret *cmk, struct buffer *ret_sealed,
-                                const char **ret_detail)
+                                struct secret **ret_derived, const char **ret_detail)
 {
     struct secret *unlock = NULL;
     enum qh_err err = key_file_obtain(config->unlock_file, &unlock);
@@ -265,20 +319,21 @@ static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t 
                   config->unlock_file);
         return err;
     }
-    err = cmk_seal(CMK_FILE, unlock, cluster, cmk, ret_sealed);
+    err = cmk_seal(CMK_FILE, unlock, cluster, cmk, ret_sealed, ret_derived);
     secret_free(unlock);
     return err;
 }
 
-QH_RESULT boot_seal_cmk(const struct node_config *config, const uint8_t cluster[16],
-                        const struct secret *cmk, const struct secret *passphrase,
-                        struct buffer *ret_sealed, const char **ret_detail)
+static QH_RESULT seal_cmk(const struct node_config *config, const uint8_t cluster[16],
+                          const struct secret *cmk, const struct secret *passphrase,
+                          struct buffer *ret_sealed, struct secret **ret_derived,
+                          const char **ret_detail)
 {
     if (config->unlock == CONFIG_UNLOCK_FILE) {
-        return seal_with_file(config, cluster, cmk, ret_sealed, ret_detail);
+        return seal_with_file(config, cluster, cmk, ret_sealed, ret_derived, ret_detail);
     }
     if (config->unlock == CONFIG_UNLOCK_MEMBER) {
-        return cmk_seal(CMK_MEMBER, cmk, cluster, cmk, ret_sealed);
+        return cmk_seal(CMK_MEMBER, cmk, cluster, cmk, ret_sealed, ret_derived);
     }
     if (passphrase == NULL || secret_size(passphrase) < PASSWORD_SIZE_MIN ||
         secret_size(passphrase) > PIN_SIZE_MAX) {
@@ -286,7 +341,43 @@ QH_RESULT boot_seal_cmk(const struct node_config *config, const uint8_t cluster[
                       "--passphrase-file";
         return QH_EPINRANGE;
     }
-    return cmk_seal(CMK_PASSPHRASE, passphrase, cluster, cmk, ret_sealed);
+    return cmk_seal(CMK_PASSPHRASE, passphrase, cluster, cmk, ret_sealed, ret_derived);
+}
+
+QH_RESULT boot_seal(const struct node_config *config, const uint8_t cluster[16],
+                    const struct secret *cmk, const struct secret *tls_key,
+                    const struct secret *passphrase, struct boot_keys *keys,
+                    const char **ret_detail)
+{
+    SECRET_SCOPED struct secret *derived = NULL;
+    enum qh_err err = QH_OK;
+
+    if (cmk != NULL) {
+        err = seal_cmk(config, cluster, cmk, passphrase, &keys->cmk, &derived, ret_detail);
+    }
+    if (err == QH_OK && cmk != NULL && config->unlock != CONFIG_UNLOCK_MEMBER) {
+        err = box_make(derived, cluster, tls_key, &keys->box);
+    }
+    if (err == QH_OK && cmk != NULL) {
+        err = sealed_key_write(cmk, cluster, cmk, &keys->check);
+    }
+    if (err != QH_OK) {
+        return err;
+    }
+    err = tls_key_seal(config, cluster, tls_key, &keys->tls_key);
+    if (err != QH_OK) {
+        *ret_detail =
+            "the key file for the node's TLS key cannot be made or read: see the node's log";
+    }
+    return err;
+}
+
+void boot_keys_close(struct boot_keys *keys)
+{
+    buffer_free(&keys->cmk);
+    buffer_free(&keys->box);
+    buffer_free(&keys->check);
+    buffer_free(&keys->tls_key);
 }
 
 /* ---- making a node ---- */
@@ -385,7 +476,9 @@ static QH_RESULT write_tls(int dir_fd, const char *dir, const struct boot_files 
         return err_from_errno(errno);
     }
     err = tls_cert_write(dir, files->node_cert, files->ca_cert);
-    return err == QH_OK ? tls_key_write(dir, &files->node_key) : err;
+    return err == QH_OK
+               ? folder_replace(dir, "tls/" TLS_KEY_SEALED, buffer_bytes(files->keys->tls_key))
+               : err;
 }
 
 QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files)
@@ -397,8 +490,14 @@ QH_RESULT boot_finish(const struct node_config *config, const struct boot_files 
         return err;
     }
     err = write_tls(dir_fd, config->data, files);
-    if (err == QH_OK && files->sealed_cmk.size > 0) {
-        err = folder_replace_at(dir_fd, CMK_FILE_NAME, files->sealed_cmk);
+    if (err == QH_OK) {
+        err = put_key(config, BOX_FILE, files->keys->box);
+    }
+    if (err == QH_OK) {
+        err = put_key(config, BOX_CHECK, files->keys->check);
+    }
+    if (err == QH_OK) {
+        err = put_key(config, CMK_FILE_NAME, files->keys->cmk);
     }
     (void)close(dir_fd);
     return err;
@@ -459,7 +558,8 @@ static void remove_folder(int dir_fd, const char *name)
 /* The marker is removed last, so that the next start finishes an interrupted undo. */
 void boot_undo(const struct node_config *config)
 {
-    static const char *const files[] = {CMK_FILE_NAME, "nodes", "identity"};
+    static const char *const files[] = {CMK_FILE_NAME, BOX_FILE, BOX_CHECK,
+                                        PINS_FILE,     "nodes",  "identity"};
     int dir_fd;
 
     if (open_data(config, &dir_fd) != QH_OK) {

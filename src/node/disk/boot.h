@@ -4,6 +4,7 @@
  *   DIR/tls/ca.crt  node.crt (with the authority's certificate), and the node's key (tls_key.h)
  *   DIR/cmk           the cluster key, sealed (hsm/cmk.h); not on a witness
  *   DIR/cmk.next      the same, sealed for the configuration after a rekey (rekey.h)
+ *   DIR/box  box.next  cmk.check   the node's own key, and a spare of the TLS key (box.h)
  *   DIR/nodes         the last known addresses of the nodes
  *
  * Thread: any, one at a time. Functions marked as slow run on a worker. */
@@ -45,6 +46,10 @@ QH_RESULT boot_load_cmk(const struct node_config *config, const uint8_t cluster[
 /* The same with a passphrase. Slow. Errors: QH_EPIN, and those of reading. */
 QH_RESULT boot_open_cmk(const struct node_config *config, const uint8_t cluster[16],
                         const struct secret *passphrase, struct secret **ret_cmk);
+/* Get the TLS key with the passphrase, after NODE.tls-key was lost. Slow.
+ * Errors: those of boot_open_cmk() and box_open_spare(). Owns: secret_free(). */
+QH_RESULT boot_open_spare(const struct node_config *config, const uint8_t cluster[16],
+                          const struct secret *passphrase, struct secret **ret_tls_key);
 
 /* Does the key @cmk, which came from shares or from a running member, belong to this node? With the
  * method member, this also removes a copy of the key that an earlier method can still open. Slow.
@@ -55,26 +60,34 @@ QH_RESULT boot_accept_cmk(const struct node_config *config, const uint8_t cluste
 /* Is the method member, or will it be after the current rekey? */
 bool boot_awaits_member(const struct node_config *config);
 
+/* The files with a node's keys. Those that the node does not have are empty. */
+struct boot_keys {
+    struct buffer cmk, box, check, tls_key;
+};
+/* Seal the keys with the configured method. Creates the key file if there is none. @cmk is NULL on
+ * a witness. Slow.
+ * Errors: QH_EPINRANGE (a passphrase is needed), QH_EIO, ... *ret_detail says what to do.
+ * Owns:   boot_keys_close(), also after an error. @keys must be empty. */
+QH_RESULT boot_seal(const struct node_config *config, const uint8_t cluster[16],
+                    const struct secret *cmk, const struct secret *tls_key,
+                    const struct secret *passphrase, struct boot_keys *keys,
+                    const char **ret_detail);
+void boot_keys_close(struct boot_keys *keys);
+
 /* While the node's unlock method changes, the cluster key is sealed twice. The functions above open
  * it with the old secret or with the new one. When the new secret is first used with its
  * configuration, the old one becomes invalid, also for the TLS key.
  *
- * boot_put_next() stores @sealed, which is the key sealed with the new secret.
- * boot_replace() stores @sealed in place of the old one, at once.
+ * boot_put_next() stores @keys, which are sealed with the new secret.
+ * boot_replace() stores the cluster key and the box in place of the old ones, at once.
  * boot_drop_next() removes the new one and keeps the old one.
  * boot_take_next() replaces the old one by the new one, which must exist.
  *
  * A crash in any of them leaves a key that can be opened. Errors: those of folder_replace(). */
-QH_RESULT boot_put_next(const struct node_config *config, struct bytes sealed);
-QH_RESULT boot_replace(const struct node_config *config, struct bytes sealed);
+QH_RESULT boot_put_next(const struct node_config *config, const struct boot_keys *keys);
+QH_RESULT boot_replace(const struct node_config *config, const struct boot_keys *keys);
 QH_RESULT boot_drop_next(const struct node_config *config);
 QH_RESULT boot_take_next(const struct node_config *config);
-
-/* Seal the cluster key with the configured method. Creates the key file if there is none. Slow.
- * Errors: QH_EPINRANGE (a passphrase is needed), QH_EIO, ... *ret_detail says what to do. */
-QH_RESULT boot_seal_cmk(const struct node_config *config, const uint8_t cluster[16],
-                        const struct secret *cmk, const struct secret *passphrase,
-                        struct buffer *ret_sealed, const char **ret_detail);
 
 /* Remove what an interrupted init, join or restore has left, unless another process is still at
  * work there. */
@@ -88,11 +101,10 @@ QH_RESULT boot_claim(const struct node_config *config, int *ret_fd);
  * own work and leaves existing files alone. Errors: QH_EEXIST, QH_EIO, QH_EPERM, ... */
 QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16],
                      uint64_t *ret_raft_id);
-/* Write the other files, except the addresses (addresses_save()). The certificates are DER.
- * @sealed_cmk is empty on a witness. */
+/* Write the other files, except the addresses (addresses_save()). The certificates are DER. */
 struct boot_files {
-    struct bytes ca_cert, node_cert, sealed_cmk;
-    struct tls_key_files node_key;
+    struct bytes ca_cert, node_cert;
+    const struct boot_keys *keys;
 };
 QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files);
 /* The node is complete: remove the marker. */

@@ -29,21 +29,24 @@ static struct node_config next_config(const struct node_config *config, const st
     return next;
 }
 
-/* Seal the cluster key and the TLS key for @next, and store them beside the current files. */
-static QH_RESULT put_next(const struct node_config *config, const struct node_config *next,
-                          const uint8_t cluster[16], const struct secret *cmk,
-                          const struct secret *passphrase, const char **ret_detail)
+/* Seal the node's keys for @next, and store them with @store. */
+static QH_RESULT
+seal_for(const struct node_config *config, const struct node_config *next,
+         const uint8_t cluster[16], const struct secret *cmk, const struct secret *passphrase,
+         enum qh_err (*store)(const struct node_config *, const struct boot_keys *),
+         const char **ret_detail)
 {
-    struct buffer sealed = {NULL, 0};
-    enum qh_err err = boot_seal_cmk(next, cluster, cmk, passphrase, &sealed, ret_detail);
+    SECRET_SCOPED struct secret *tls_key = NULL;
+    struct boot_keys keys = {0};
+    enum qh_err err = tls_key_load(config, cluster, &tls_key);
 
     if (err == QH_OK) {
-        err = tls_key_put_next(config, next, cluster, cmk);
+        err = boot_seal(next, cluster, cmk, tls_key, passphrase, &keys, ret_detail);
     }
     if (err == QH_OK) {
-        err = boot_put_next(config, buffer_bytes(sealed));
+        err = store(config, &keys);
     }
-    buffer_free(&sealed);
+    boot_keys_close(&keys);
     return err;
 }
 
@@ -77,7 +80,7 @@ static QH_RESULT change_file(const struct node_config *config, const uint8_t clu
         /* An interrupted rekey may have left this file. Nothing depends on it yet. */
         (void)unlink(fresh);
         next = next_config(config, rekey, fresh);
-        err = put_next(config, &next, cluster, cmk, NULL, ret_detail);
+        err = seal_for(config, &next, cluster, cmk, NULL, boot_put_next, ret_detail);
     }
     if (err == QH_OK && rename(fresh, file) != 0) {
         err = err_from_errno(errno);
@@ -93,26 +96,13 @@ static QH_RESULT change_file(const struct node_config *config, const uint8_t clu
     return err;
 }
 
-static QH_RESULT change_passphrase(const struct node_config *config, const uint8_t cluster[16],
-                                   const struct secret *cmk, const struct rekey *rekey,
-                                   const char **ret_detail)
-{
-    struct buffer sealed = {NULL, 0};
-    enum qh_err err = boot_seal_cmk(config, cluster, cmk, rekey->passphrase, &sealed, ret_detail);
-
-    if (err == QH_OK) {
-        err = boot_replace(config, buffer_bytes(sealed));
-        buffer_free(&sealed);
-    }
-    return err;
-}
-
 static QH_RESULT change_method(const struct node_config *config, const uint8_t cluster[16],
                                const struct secret *cmk, const struct rekey *rekey,
                                const char **ret_detail)
 {
     struct node_config next = next_config(config, rekey, rekey->file);
-    enum qh_err err = put_next(config, &next, cluster, cmk, rekey->passphrase, ret_detail);
+    enum qh_err err =
+        seal_for(config, &next, cluster, cmk, rekey->passphrase, boot_put_next, ret_detail);
 
     if (err != QH_OK) {
         give_up(config);
@@ -193,9 +183,10 @@ QH_RESULT rekey_run(const struct node_config *config, const uint8_t cluster[16],
         *ret_detail = old_stays;
         return err;
     }
-    err = same_file   ? change_file(config, cluster, cmk, rekey, ret_detail)
-          : configure ? change_method(config, cluster, cmk, rekey, ret_detail)
-                      : change_passphrase(config, cluster, cmk, rekey, ret_detail);
+    err = same_file ? change_file(config, cluster, cmk, rekey, ret_detail)
+          : configure
+              ? change_method(config, cluster, cmk, rekey, ret_detail)
+              : seal_for(config, config, cluster, cmk, rekey->passphrase, boot_replace, ret_detail);
     if (err == QH_OK) {
         *ret_configure = configure;
     }

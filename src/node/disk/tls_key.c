@@ -35,13 +35,6 @@ QH_RESULT tls_key_path(const struct node_config *config, char **ret_path)
     return *ret_path != NULL ? QH_OK : QH_ENOMEM;
 }
 
-void tls_key_files_close(struct tls_key_files *files)
-{
-    buffer_free(&files->sealed);
-    buffer_free(&files->spare);
-    *files = (struct tls_key_files){0};
-}
-
 /* Is the file @path in the data directory, or in a folder below it? */
 static bool is_in_data(const struct node_config *config, const char *path)
 {
@@ -88,37 +81,25 @@ static QH_RESULT obtain(const struct node_config *config, struct secret **ret_ke
 }
 
 QH_RESULT tls_key_seal(const struct node_config *config, const uint8_t cluster[16],
-                       const struct secret *cmk, const struct secret *key,
-                       struct tls_key_files *ret_files)
+                       const struct secret *key, struct buffer *ret_file)
 {
     SECRET_SCOPED struct secret *outside = NULL;
-    struct tls_key_files files = {0};
     enum qh_err err = obtain(config, &outside);
 
-    if (err == QH_OK) {
-        err = sealed_key_write(outside, cluster, key, &files.sealed);
-    }
-    /* A node that loses unlock.file cannot open its cluster key either, so it needs no spare. */
-    if (err == QH_OK && cmk != NULL && config->unlock != CONFIG_UNLOCK_FILE) {
-        err = sealed_key_write(cmk, cluster, key, &files.spare);
-    }
-    if (err != QH_OK) {
-        tls_key_files_close(&files);
-        return err;
-    }
-    *ret_files = files;
-    return QH_OK;
+    return err == QH_OK ? sealed_key_write(outside, cluster, key, ret_file) : err;
 }
 
-QH_RESULT tls_key_write(const char *dir, const struct tls_key_files *files)
+QH_RESULT tls_key_store(const struct node_config *config, const uint8_t cluster[16],
+                        const struct secret *key)
 {
-    enum qh_err err = QH_OK;
+    struct buffer file;
+    enum qh_err err = tls_key_seal(config, cluster, key, &file);
 
-    if (files->spare.size > 0) {
-        err = folder_replace(dir, "tls/" TLS_KEY_SPARE, buffer_bytes(files->spare));
+    if (err == QH_OK) {
+        err = folder_replace(config->data, "tls/" TLS_KEY_SEALED, buffer_bytes(file));
+        buffer_free(&file);
     }
-    return err == QH_OK ? folder_replace(dir, "tls/" TLS_KEY_SEALED, buffer_bytes(files->sealed))
-                        : err;
+    return err;
 }
 
 /* ---- reading ---- */
@@ -282,27 +263,6 @@ QH_RESULT tls_key_load(const struct node_config *config, const uint8_t cluster[1
 
 /* ---- another unlock method ---- */
 
-QH_RESULT tls_key_put_next(const struct node_config *config, const struct node_config *next,
-                           const uint8_t cluster[16], const struct secret *cmk)
-{
-    SECRET_SCOPED struct secret *key = NULL;
-    struct tls_key_files files = {0};
-    enum qh_err err = tls_key_load(config, cluster, &key);
-
-    if (err == QH_OK) {
-        err = tls_key_seal(next, cluster, cmk, key, &files);
-    }
-    /* The spare is sealed with the cluster key, which stays the same. */
-    if (err == QH_OK && files.spare.size > 0) {
-        err = folder_replace(config->data, "tls/" TLS_KEY_SPARE, buffer_bytes(files.spare));
-    }
-    if (err == QH_OK) {
-        err = folder_replace(config->data, "tls/" TLS_KEY_NEXT, buffer_bytes(files.sealed));
-    }
-    tls_key_files_close(&files);
-    return err;
-}
-
 QH_RESULT tls_key_drop_next(const struct node_config *config)
 {
     return folder_remove(config->data, "tls/" TLS_KEY_NEXT);
@@ -313,50 +273,6 @@ QH_RESULT tls_key_take_next(const struct node_config *config)
     enum qh_err err = folder_rename(config->data, "tls/" TLS_KEY_NEXT, TLS_KEY_SEALED);
 
     return err == QH_ENOTFOUND && folder_has(config->data, "tls") ? QH_OK : err;
-}
-
-/* ---- a lost key file ---- */
-
-static QH_RESULT read_spare(const char *dir, const uint8_t cluster[16], const struct secret *cmk,
-                            struct secret **ret_key)
-{
-    struct buffer file;
-    enum qh_err err = folder_read(dir, "tls/" TLS_KEY_SPARE, FILE_SIZE_MAX, &file);
-
-    if (err == QH_OK) {
-        err = sealed_key_open(cmk, cluster, buffer_bytes(file), ret_key);
-        buffer_free(&file);
-    }
-    return err;
-}
-
-QH_RESULT tls_key_check_cmk(const struct node_config *config, const uint8_t cluster[16],
-                            const struct secret *cmk)
-{
-    SECRET_SCOPED struct secret *key = NULL;
-
-    return read_spare(config->data, cluster, cmk, &key);
-}
-
-QH_RESULT tls_key_restore(const struct node_config *config, const uint8_t cluster[16],
-                          const struct secret *cmk)
-{
-    SECRET_SCOPED struct secret *key = NULL;
-    struct tls_key_files files = {0};
-    enum qh_err err = read_spare(config->data, cluster, cmk, &key);
-
-    if (err == QH_OK) {
-        err = tls_key_seal(config, cluster, cmk, key, &files);
-    }
-    if (err == QH_OK) {
-        err = tls_key_write(config->data, &files);
-    }
-    tls_key_files_close(&files);
-    if (err != QH_OK) {
-        log_error("cannot restore the node's TLS key: %s file=%s/tls/" TLS_KEY_SPARE,
-                  err_message(err), config->data);
-    }
-    return err;
 }
 
 /* ---- the key in clear, for older builds ---- */
@@ -374,26 +290,8 @@ static QH_RESULT remove_plain(int tls_fd)
     return folder_sync(tls_fd);
 }
 
-/* The sealed files are on disk before the cleartext file is removed. */
-static QH_RESULT seal_plain(const struct node_config *config, const uint8_t cluster[16],
-                            const struct secret *cmk, const struct secret *key, int tls_fd)
-{
-    struct tls_key_files files;
-    enum qh_err err = tls_key_seal(config, cluster, cmk, key, &files);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    err = tls_key_write(config->data, &files);
-    if (err == QH_OK) {
-        err = remove_plain(tls_fd);
-    }
-    tls_key_files_close(&files);
-    return err;
-}
-
-void tls_key_hide(const struct node_config *config, const uint8_t cluster[16],
-                  const struct secret *cmk)
+/* The sealed file is on disk before the cleartext file is removed. */
+void tls_key_hide(const struct node_config *config, const uint8_t cluster[16])
 {
     SECRET_SCOPED struct secret *key = NULL;
     bool sealed = false;
@@ -403,7 +301,8 @@ void tls_key_hide(const struct node_config *config, const uint8_t cluster[16],
     if (err == QH_OK) {
         err = read_plain(tls_fd, &key);
         if (err == QH_OK) {
-            err = seal_plain(config, cluster, cmk, key, tls_fd);
+            err = tls_key_store(config, cluster, key);
+            err = err == QH_OK ? remove_plain(tls_fd) : err;
             sealed = err == QH_OK;
         } else if (err == QH_ENOTFOUND) {
             err = remove_plain(tls_fd); /* tls_key_show() may have left a temporary file */

@@ -3,13 +3,10 @@
  *
  *   node.key.sealed   sealed with a key file outside the data directory (key_file.h), which is the
  *                     file of unlock.file, or else NODE.tls-key beside the configuration
- *   node.key.spare    only without unlock.file: sealed with the cluster key, in case NODE.tls-key
- *                     is lost
  *   node.key.next     sealed for the configuration that the node gets after `quadhsm node rekey`
  *   node.key          the key in clear, as PEM, for builds that read only format version 1
  *
- * If node.key exists, the node uses it. An operator can therefore replace key and certificate by
- * hand.
+ * If node.key exists, the node uses it. box.h keeps a spare, in case NODE.tls-key is lost.
  *
  * Thread: any, one at a time. */
 #ifndef QH_NODE_DISK_TLS_KEY_H
@@ -25,40 +22,26 @@
 
 #define TLS_KEY_PLAIN "node.key"
 #define TLS_KEY_SEALED "node.key.sealed"
-#define TLS_KEY_SPARE "node.key.spare"
 #define TLS_KEY_NEXT "node.key.next"
-
-/* The contents of the two sealed files. */
-struct tls_key_files {
-    struct buffer sealed, spare; /* .spare is empty if there is none */
-};
-void tls_key_files_close(struct tls_key_files *files);
 
 /* The key file outside the data directory. Errors: QH_ENOMEM. Owns: free(). */
 QH_RESULT tls_key_path(const struct node_config *config, char **ret_path);
 
 /* Seal @key, which is PKCS#8 DER. NODE.tls-key is created if it does not exist, but unlock.file
- * must exist. @cmk is NULL on a witness.
+ * must exist.
  * Errors: those of key_file_obtain(); logged with what to do.
- * Owns:   tls_key_files_close(). */
+ * Owns:   buffer_free(). */
 QH_RESULT tls_key_seal(const struct node_config *config, const uint8_t cluster[16],
-                       const struct secret *cmk, const struct secret *key,
-                       struct tls_key_files *ret_files);
-/* The detail with which init and join answer if that fails. */
-#define NODE_KEY_SEAL_FAILED \
-    "the key file for the node's TLS key cannot be made or read: see the node's log"
-/* Write the sealed files into the data directory @dir. Errors: those of folder_replace(). */
-QH_RESULT tls_key_write(const char *dir, const struct tls_key_files *files);
+                       const struct secret *key, struct buffer *ret_file);
+/* Seal @key, and write node.key.sealed. Errors: those of tls_key_seal() and folder_replace(). */
+QH_RESULT tls_key_store(const struct node_config *config, const uint8_t cluster[16],
+                        const struct secret *key);
 
 /* While the node's unlock method changes (rekey.h), its key is sealed twice, and tls_key_load()
  * opens it with the old configuration and with the new one.
  *
- * tls_key_put_next() seals the key for @next. Errors: those of tls_key_load() and
- * tls_key_seal().
  * tls_key_drop_next() keeps the old configuration, and tls_key_take_next() the new one. Both do
  * nothing if the key is sealed only once. Errors: QH_EIO, QH_EPERM, ... */
-QH_RESULT tls_key_put_next(const struct node_config *config, const struct node_config *next,
-                           const uint8_t cluster[16], const struct secret *cmk);
 QH_RESULT tls_key_drop_next(const struct node_config *config);
 QH_RESULT tls_key_take_next(const struct node_config *config);
 
@@ -69,23 +52,10 @@ QH_RESULT tls_key_take_next(const struct node_config *config);
 QH_RESULT tls_key_load(const struct node_config *config, const uint8_t cluster[16],
                        struct secret **ret_key);
 
-/* Recover from a lost key file: open the spare with the cluster key, and seal the node's key with
- * the key file that is there now, or with a new one.
- * Errors: QH_ENOTFOUND (there is no spare), QH_EPIN, QH_EIO, ...; logged. */
-QH_RESULT tls_key_restore(const struct node_config *config, const uint8_t cluster[16],
-                          const struct secret *cmk);
-
-/* Is @cmk the cluster key of this node? The spare is used to check it.
- * Errors: QH_ENOTFOUND (there is no spare), QH_EPIN (it is another key), QH_EIO, ... */
-QH_RESULT tls_key_check_cmk(const struct node_config *config, const uint8_t cluster[16],
-                            const struct secret *cmk);
-
 /* Remove the key in clear, because no older build can use this directory any more. If the key is
  * not sealed yet, seal it first. A crash at any moment leaves a key that tls_key_load() finds.
- * @cmk as above. After a failure, which is logged with what to do, the node continues with the key
- * in clear. */
-void tls_key_hide(const struct node_config *config, const uint8_t cluster[16],
-                  const struct secret *cmk);
+ * After a failure, which is logged with what to do, the node continues with the key in clear. */
+void tls_key_hide(const struct node_config *config, const uint8_t cluster[16]);
 /* This node has just joined a cluster that an older build can still use. Write the key in clear
  * too, so that the node can go back to that build. A failure is logged. */
 void tls_key_show(const struct node_config *config, const uint8_t cluster[16]);

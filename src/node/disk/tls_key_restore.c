@@ -37,7 +37,7 @@ QH_RESULT tls_key_restore_read_passphrase(const char *path, struct secret **ret_
 QH_RESULT tls_key_restore_run(const struct node_config *config, const char *passphrase_file)
 {
     SECRET_SCOPED struct secret *passphrase = NULL;
-    SECRET_SCOPED struct secret *cmk = NULL;
+    SECRET_SCOPED struct secret *key = NULL;
     uint8_t cluster[16];
     enum qh_err err;
 
@@ -58,12 +58,16 @@ QH_RESULT tls_key_restore_run(const struct node_config *config, const char *pass
         err = owner_become(config);
     }
     if (err == QH_OK) {
-        err = boot_open_cmk(config, cluster, passphrase, &cmk);
+        err = boot_open_spare(config, cluster, passphrase, &key);
     }
     if (err != QH_OK) {
-        log_error("cannot open the cluster key: %s passphrase_file=%s", err_message(err),
-                  passphrase_file);
+        log_error("cannot open the spare of the node's TLS key: %s passphrase_file=%s",
+                  err_message(err), passphrase_file);
         return err;
     }
-    return tls_key_restore(config, cluster, cmk);
+    err = tls_key_store(config, cluster, key);
+    if (err != QH_OK) {
+        log_error("cannot restore the node's TLS key: %s dir=%s", err_message(err), config->data);
+    }
+    return err;
 }

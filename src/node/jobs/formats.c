@@ -1,17 +1,21 @@
 /* The leader writes into each node's record which version the node announced when it connected,
- * whether that is higher or lower than before. When all members read a newer version, the leader
- * raises the version that may be written. A node cannot do this for itself, because a witness has
- * no key, and because a build that is older than these records does not know them. */
+ * whether that is higher or lower than before. It also writes the pin of a node that joined without
+ * one. When all members read a newer version, the leader raises the version that may be written. A
+ * node cannot do this for itself, because a witness has no key, and because a build that is older
+ * than these records does not know them. */
 #include "node/jobs/formats.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/log.h"
 #include "crypto/key/pq.h"
 #include "hsm/formats.h"
 #include "node/audit/own.h"
+#include "node/disk/box.h"
 #include "node/disk/tls_key.h"
 #include "node/jobs/membership.h"
 #include "node/jobs/voters.h"
@@ -35,11 +39,22 @@ static QH_RESULT fence_raise(const struct job *job, struct change_list *list)
     return err;
 }
 
-/* Fields of the record that this build does not know are preserved. */
-static QH_RESULT build_statement(const struct job *job, uint64_t raft_id, unsigned format,
-                                 struct change_list *list)
+/* Until pins are in force, a record follows the key that its node shows. */
+static bool needs_pin(const struct directory *directory, const struct directory_node *node,
+                      const struct replica_peer_status *peer)
 {
-    struct record_key key = record_key_node(raft_id);
+    return peer->format >= formats_version(FEATURE_PINS) &&
+           formats_pin(directory, node->raft_id) == NULL &&
+           !sodium_is_zero(peer->pin, sizeof peer->pin) &&
+           memcmp(node->pin, peer->pin, sizeof peer->pin) != 0;
+}
+
+/* Fields of the record that this build does not know are preserved. */
+static QH_RESULT build_statement(const struct job *job, const struct replica_peer_status *peer,
+                                 bool with_pin, struct change_list *list)
+{
+    struct record_key key = record_key_node(peer->id);
+    Qhrec__Node node;
     char details[NODE_NAME_LENGTH_MAX + 32u];
     ProtobufCMessage *message;
     enum qh_err err = control_load_record(job->control, &key, &qhrec__node__descriptor, &message);
@@ -47,10 +62,13 @@ static QH_RESULT build_statement(const struct job *job, uint64_t raft_id, unsign
     if (err != QH_OK) {
         return err;
     }
-    ((Qhrec__Node *)message)->format = format > 1 ? format : 0;
-    (void)snprintf(details, sizeof details, "node=%s format=%u", ((Qhrec__Node *)message)->name,
-                   format);
-    err = audit_own_update(list, job->node, &key, message, "node_format", details);
+    node = *(Qhrec__Node *)message;
+    node.format = peer->format > 1 ? peer->format : 0;
+    if (with_pin) {
+        node.pin = wire_lend((struct bytes){peer->pin, sizeof peer->pin});
+    }
+    (void)snprintf(details, sizeof details, "node=%s format=%u", node.name, peer->format);
+    err = audit_own_update(list, job->node, &key, &node.base, "node_format", details);
     wire_message_free(message);
     return err == QH_OK && view_allows(job->node->view, FEATURE_REPLICAS) ? fence_raise(job, list)
                                                                           : err;
@@ -134,8 +152,8 @@ static QH_RESULT build_next(const struct job *job, const struct directory *direc
         const struct replica_peer_status *peer = replica_status_peer(status, node->raft_id);
         unsigned format = peer != NULL ? peer->format : 0; /* 0: not connected */
 
-        if (format != 0 && format != node->format) {
-            return build_statement(job, node->raft_id, format, list);
+        if (format != 0 && (format != node->format || needs_pin(directory, node, peer))) {
+            return build_statement(job, peer, needs_pin(directory, node, peer), list);
         }
         all_connected = all_connected && format != 0;
     }
@@ -192,7 +210,11 @@ void formats_job_changed(struct control *control, const struct directory *direct
                  format);
     }
     if (formats_allow(directory, FEATURE_SEALED_TLS_KEYS)) {
-        tls_key_hide(job->node->config, control_cluster(control), control_master_key(control));
+        /* A node that joins passes through old records, but has got its pins at the join. */
+        box_settle(job->node->config, control_cluster(control), control_master_key(control),
+                   !formats_allow(directory, FEATURE_PINS) &&
+                       !replica_has_pin(control_replica(control), 0));
+        tls_key_hide(job->node->config, control_cluster(control));
     }
     state->noted = format;
 }

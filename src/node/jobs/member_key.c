@@ -1,15 +1,13 @@
 /* Gets the cluster's key from another member. */
 #include "node/jobs/member_key.h"
 
-#include <openssl/err.h>
-#include <openssl/evp.h>
-#include <openssl/x509.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "crypto/pki/pki.h"
 #include "node/disk/boot.h"
 #include "node/disk/tls_cert.h"
 #include "wire/frame.h"
@@ -18,21 +16,6 @@
 #define NOTE_AGAIN_MS 250u    /* short, because a rekey may be waiting for the record */
 #define NOTED_AGAIN_MS 60000u /* while the record is up to date */
 #define ANNOUNCE_MS 15000u
-
-QH_RESULT member_key_hash(struct bytes certificate, uint8_t ret_hash[FINGERPRINT_SIZE])
-{
-    const unsigned char *next = certificate.base;
-    X509 *parsed = d2i_X509(NULL, &next, (long)certificate.size);
-    X509_PUBKEY *key = parsed != NULL ? X509_get_X509_PUBKEY(parsed) : NULL;
-    unsigned char *der = NULL;
-    int size = key != NULL ? i2d_X509_PUBKEY(key, &der) : 0;
-    bool done = size > 0 && EVP_Digest(der, (size_t)size, ret_hash, NULL, EVP_sha256(), NULL) == 1;
-
-    OPENSSL_free(der);
-    X509_free(parsed);
-    ERR_clear_error();
-    return done ? QH_OK : QH_EMALFORMED;
-}
 
 QH_RESULT member_key_put(const struct node *node, uint64_t raft_id, struct bytes certificate,
                          struct change_list *list)
@@ -45,7 +28,7 @@ QH_RESULT member_key_put(const struct node *node, uint64_t raft_id, struct bytes
     if (!view_allows(node->view, FEATURE_MEMBER_KEYS)) {
         return QH_OK;
     }
-    err = member_key_hash(certificate, hash);
+    err = pki_cert_pin(certificate, hash);
     member.key_hash = (ProtobufCBinaryData){sizeof hash, hash};
     return err == QH_OK
                ? change_put_record(list, control_keyring(node->control), &key, NULL, &member.base)
@@ -143,7 +126,7 @@ static QH_RESULT read_own_hash(const struct node *node, uint8_t ret_hash[FINGERP
     enum qh_err err = tls_cert_read(node->config, &certificate, &life);
 
     if (err == QH_OK) {
-        err = member_key_hash(buffer_bytes(certificate), ret_hash);
+        err = pki_cert_pin(buffer_bytes(certificate), ret_hash);
         buffer_free(&certificate);
     }
     return err;

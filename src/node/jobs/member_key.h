@@ -14,9 +14,6 @@
 extern const struct job_type member_key_ask_job;    /* a locked node asks the members repeatedly */
 extern const struct job_type member_key_record_job; /* an unlocked node keeps its record current */
 
-/* SHA-256 of the public key in @certificate, which is DER. Errors: QH_EMALFORMED. Thread: any. */
-QH_RESULT member_key_hash(struct bytes certificate, uint8_t ret_hash[FINGERPRINT_SIZE]);
-
 /* When a node joins, add its record to the same change, so that it gets its key even if it restarts
  * at once. Does nothing while the cluster's format has no such record. */
 QH_RESULT member_key_put(const struct node *node, uint64_t raft_id, struct bytes certificate,

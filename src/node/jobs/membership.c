@@ -1,10 +1,11 @@
-/* Copies the addresses of the other nodes from the records into the replica and to the disk. On the
- * leader, also changes the membership so that it matches the records. */
+/* Copies the addresses and pins of the nodes from the records into the replica and to the disk. On
+ * the leader, also changes the membership so that it matches the records. */
 #include "node/jobs/membership.h"
 
 #include <string.h>
 
 #include "base/log.h"
+#include "hsm/formats.h"
 #include "node/control/left_out.h"
 #include "node/control/votes.h"
 #include "node/control/witnesses.h"
@@ -24,6 +25,7 @@ enum step {
 
 struct membership {
     uint64_t nodes_revision; /* of the directory that the replica and the disk have */
+    unsigned format;         /* of that directory */
     bool changing;           /* membership_is_changing() */
     enum step step;          /* the last one that was begun, and its node */
     char name[NODE_NAME_LENGTH_MAX + 1];
@@ -39,6 +41,18 @@ static void tell_replica(struct replica *replica, const struct directory_node *n
         log_warning("node's address cannot be used: %s node=%s host=%s", err_message(err),
                     node->name, node->peer_host);
     }
+}
+
+static void tell_pins(struct replica *replica, const struct directory *directory)
+{
+    struct pins pins = {0};
+
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        uint64_t id = directory->nodes[i].raft_id;
+
+        pins_add(&pins, id, formats_pin(directory, id));
+    }
+    replica_set_pins(replica, &pins);
 }
 
 /* A removed node keeps its address until it has left the membership, because the leader sends it
@@ -96,11 +110,14 @@ void membership_changed(struct control *control)
     view_enter();
     directory = view_directory(job->node->view);
     apply_drain(job->node, directory);
-    if (directory->nodes_revision != membership->nodes_revision &&
+    if ((directory->nodes_revision != membership->nodes_revision ||
+         directory->format != membership->format) &&
         has_own_record(control_replica(control), directory)) {
         enum qh_err err = addresses_save(dir, directory->nodes, directory->node_count);
 
         membership->nodes_revision = directory->nodes_revision;
+        membership->format = directory->format;
+        tell_pins(control_replica(control), directory);
         forget_removed(control_replica(control), directory);
         for (unsigned i = 0; i < directory->node_count; i++) {
             tell_replica(control_replica(control), &directory->nodes[i]);

@@ -14,6 +14,7 @@
 #include "crypto/pki/signed.h"
 #include "node/control/control_private.h"
 #include "node/disk/boot.h"
+#include "node/disk/box.h"
 #include "node/disk/shred.h"
 #include "node/disk/tls_cert.h"
 #include "node/life/zeroize_report.h"
@@ -71,12 +72,9 @@ static void add_remains(void *data, const char *text)
 /* Destroy the key files first. Without them, nothing else on the disk can be decrypted. */
 static void destroy_keys(struct zeroize *zeroize, struct control *control)
 {
-    static const char *const names[] = {"cmk",
-                                        "cmk.next",
-                                        "tls/" TLS_KEY_PLAIN,
-                                        "tls/" TLS_KEY_SEALED,
-                                        "tls/" TLS_KEY_SPARE,
-                                        "tls/" TLS_KEY_NEXT};
+    static const char *const names[] = {"cmk",         "cmk.next",           BOX_FILE,
+                                        BOX_NEXT,      "tls/" TLS_KEY_PLAIN, "tls/" TLS_KEY_SEALED,
+                                        BOX_OLD_SPARE, "tls/" TLS_KEY_NEXT};
     const struct node_config *config = control->node->config;
     struct shred shred = {.remains = add_remains, .data = zeroize};
     char *path = NULL;

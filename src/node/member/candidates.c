@@ -21,6 +21,7 @@ static void add_name(Quadhsm__Candidates *answer, const struct directory_node *n
         copy->node = wire_string(node->name);
         copy->peer_host = wire_string(node->peer_host);
         copy->peer_port = node->peer_port;
+        copy->pin = wire_bytes((struct bytes){node->pin, node->has_pin ? sizeof node->pin : 0});
         answer->nodes[answer->n_nodes++] = copy;
     }
 }
@@ -66,6 +67,9 @@ static void add(struct candidates *candidates, const Quadhsm__JoinNode *named)
         strlen(named->peer_host) < sizeof node.host && named->peer_port == node.port) {
         (void)snprintf(node.name, sizeof node.name, "%s", named->node);
         (void)snprintf(node.host, sizeof node.host, "%s", named->peer_host);
+        if (named->pin.len == sizeof node.pin) {
+            memcpy(node.pin, named->pin.data, sizeof node.pin);
+        }
         candidates->ids[candidates->count] = named->raft_id;
         candidates->nodes[candidates->count++] = node;
     }
@@ -94,7 +98,8 @@ static bool is_stranger(const struct node *node, uint64_t id, const struct repli
     const struct directory_node *known = directory_node(directory, id);
 
     if (known == NULL) {
-        return !directory_is_removed(directory, id);
+        return !directory_is_removed(directory, id) &&
+               !replica_has_pin(control_replica(node->control), id);
     }
     return node_kind_has_master_key(known->kind) && strcmp(known->name, address->name) == 0 &&
            strcmp(known->name, node->config->node) != 0 &&

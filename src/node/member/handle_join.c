@@ -180,6 +180,7 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
     }
     for (unsigned i = 0; err == QH_OK && i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
+        const uint8_t *pin = formats_pin(directory, node->raft_id);
         Quadhsm__JoinNode *copy;
 
         if (strcmp(node->name, join->node) == 0) {
@@ -198,6 +199,7 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         copy->peer_port = node->peer_port;
         copy->client_host = wire_string(node->client_host);
         copy->client_port = node->client_port;
+        copy->pin = wire_bytes((struct bytes){pin, pin != NULL ? FINGERPRINT_SIZE : 0});
         done->nodes[done->n_nodes++] = copy;
     }
     return err;
@@ -208,10 +210,14 @@ static QH_RESULT put_node(const struct request *request, struct change_list *lis
     const Quadhsm__Join *join = request->message->join;
     const Quadhsm__JoinDone *done = request->response->join;
     struct record_key key = record_key_node(join->raft_id);
+    uint8_t pin[FINGERPRINT_SIZE];
     struct pki_life life;
     Qhrec__Node node;
     enum qh_err err = pki_cert_life(wire_span(done->certificate), &life);
 
+    if (err == QH_OK) {
+        err = pki_cert_pin(wire_span(done->certificate), pin);
+    }
     if (err != QH_OK) {
         return err;
     }
@@ -226,6 +232,7 @@ static QH_RESULT put_node(const struct request *request, struct change_list *lis
     node.client_host = join->client_host;
     node.client_port = join->client_port;
     node.format = join->format;
+    node.pin = wire_lend((struct bytes){pin, sizeof pin});
     node.certificate_ends_unix_s = life.until_s;
     node.generation = atomic_load(&request->node->generation);
     return change_put_record(list, control_keyring(request->node->control), &key, NULL, &node.base);
@@ -382,27 +389,28 @@ static enum qh_err admit_join(struct request *request, const char **ret_detail)
 
 /* ---- a node at a new address ---- */
 
-static QH_RESULT check_proof(struct request *request)
+/* A data node also needs the cluster's key, because a locked one must change no record. @node is
+ * the record of the announced id, or NULL. */
+static QH_RESULT check_proof(struct request *request, const struct directory_node *node)
 {
     const Quadhsm__Announce *announce = request->message->announce;
-    const struct keyring *keyring = control_keyring(request->node->control);
+    const struct secret *key = keyring_receipt_key(control_keyring(request->node->control));
+    struct witness_signature proof = {.raft_id = announce->raft_id,
+                                      .node = announce->node,
+                                      .certificate = announce->certificate,
+                                      .signature = announce->signature};
     uint8_t hash[FINGERPRINT_SIZE];
     enum qh_err err = admin_announce_hash(announce, request->caller->principal.exporter, hash);
 
-    if (err == QH_OK && announce->certificate.len > 0) {
-        const struct witness_signature proof = {.node = announce->node,
-                                                .certificate = announce->certificate,
-                                                .signature = announce->signature};
-
-        return witness_signature_check(request->node->control, &proof, hash);
-    }
     if (err != QH_OK) {
         return err;
     }
-    return seal_mac_check(keyring_receipt_key(keyring), (struct bytes){hash, sizeof hash},
-                          wire_span(announce->proof)) == QH_OK
-               ? QH_OK
-               : QH_EPERM;
+    proof.has_cluster_key =
+        seal_mac_check(key, (struct bytes){hash, sizeof hash}, wire_span(announce->proof)) == QH_OK;
+    if (!proof.has_cluster_key && node != NULL && node_kind_has_master_key(node->kind)) {
+        return QH_EPERM;
+    }
+    return witness_signature_check(request->node, &proof, hash);
 }
 
 /* Use the new address before the record changes, because the majority may depend on this node. */
@@ -425,7 +433,7 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
     const struct directory *directory = view_directory(request->node->view);
     const Quadhsm__Announce *announce = request->message->announce;
     const struct directory_node *node = directory_node(directory, announce->raft_id);
-    enum qh_err err = check_proof(request);
+    enum qh_err err = check_proof(request, node);
 
     if (err != QH_OK) {
         *ret_detail = "the proof is wrong: the node is not of this cluster";
@@ -477,6 +485,11 @@ static void run_announce(struct request *request)
     }
     view_leave();
     if (err != QH_OK || known) {
+        uint8_t proof[SEAL_MAC_SIZE];
+
+        admin_member_proof(control_keyring(request->node->control),
+                           request->caller->principal.exporter, proof);
+        request->response->member_proof = wire_bytes((struct bytes){proof, sizeof proof});
         request_answer(request, err, detail);
     } else {
         change_run(request, build_announce);

@@ -32,8 +32,7 @@ struct init_state {
     struct secret *password, *passphrase, *cmk, *ca_key, *node_key;
     struct buffer ca_cert, node_csr, node_cert, admin_cert;
     struct pki_life owner; /* of the certificate that the owner supplied; 0: there is none */
-    struct buffer sealed_cmk;
-    struct tls_key_files tls_key_files;
+    struct boot_keys keys;
     uint8_t cluster[16];
     uint8_t admin_id[CLIENT_ID_SIZE];
     uint8_t request_id[ONCE_ID_SIZE];
@@ -57,8 +56,7 @@ static void free_init(void *data)
     buffer_free(&state->node_csr);
     buffer_free(&state->node_cert);
     buffer_free(&state->admin_cert);
-    buffer_free(&state->sealed_cmk);
-    tls_key_files_close(&state->tls_key_files);
+    boot_keys_close(&state->keys);
     free(state);
 }
 
@@ -185,13 +183,8 @@ static QH_RESULT make_keys(struct request *request, struct init_state *state)
         err = make_certs(request, state);
     }
     if (err == QH_OK) {
-        err = boot_seal_cmk(request->node->config, state->cluster, state->cmk, state->passphrase,
-                            &state->sealed_cmk, &state->detail);
-    }
-    if (err == QH_OK) {
-        err = tls_key_seal(request->node->config, state->cluster, state->cmk, state->node_key,
-                           &state->tls_key_files);
-        state->detail = err != QH_OK ? NODE_KEY_SEAL_FAILED : NULL;
+        err = boot_seal(request->node->config, state->cluster, state->cmk, state->node_key,
+                        state->passphrase, &state->keys, &state->detail);
     }
     return err;
 }
@@ -218,8 +211,7 @@ static QH_RESULT write_directory(const struct node_config *config, struct init_s
     const struct boot_files files = {
         .ca_cert = {state->ca_cert.base, state->ca_cert.size},
         .node_cert = {state->node_cert.base, state->node_cert.size},
-        .sealed_cmk = buffer_bytes(state->sealed_cmk),
-        .node_key = state->tls_key_files,
+        .keys = &state->keys,
     };
     struct replica_member member = {0};
     struct directory_node self;
@@ -296,7 +288,7 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
     const struct bytes admin_cert = {state->admin_cert.base, state->admin_cert.size};
     const struct bytes node_cert = {state->node_cert.base, state->node_cert.size};
     struct pki_life admin_life, node_life;
-    uint8_t fingerprint[FINGERPRINT_SIZE];
+    uint8_t fingerprint[FINGERPRINT_SIZE], pin[FINGERPRINT_SIZE];
     Qhrec__Node node;
     Qhrec__Client admin;
     enum qh_err err = pki_fingerprint(admin_cert, fingerprint);
@@ -309,6 +301,9 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
     if (err == QH_OK) {
         err = pki_cert_life(node_cert, &node_life);
     }
+    if (err == QH_OK) {
+        err = pki_cert_pin(node_cert, pin);
+    }
     if (err != QH_OK) {
         return err;
     }
@@ -320,6 +315,7 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
     node.client_host = wire_borrow(config->client_advertise.host);
     node.client_port = config->client_advertise.port;
     node.format = formats_current();
+    node.pin = wire_lend((struct bytes){pin, sizeof pin});
     node.abilities = formats_job_abilities();
     node.certificate_ends_unix_s = node_life.until_s;
     err = put_message(request, list, record_key_node(state->raft_id), &node.base);

@@ -39,8 +39,7 @@ struct join_state {
     struct join_token token;
     struct secret *passphrase, *cmk, *node_key;
     struct buffer node_csr;
-    struct buffer sealed_cmk;
-    struct tls_key_files tls_key_files;
+    struct boot_keys keys;
     Quadhsm__Response *response; /* the member's answer */
     uint8_t attempt[JOIN_ATTEMPT_SIZE];
     int claim;       /* of boot_claim(), or -1 */
@@ -66,8 +65,7 @@ static void free_join(void *data)
     secret_free(state->cmk);
     secret_free(state->node_key);
     buffer_free(&state->node_csr);
-    buffer_free(&state->sealed_cmk);
-    tls_key_files_close(&state->tls_key_files);
+    boot_keys_close(&state->keys);
     if (state->response != NULL) {
         wire_message_free(&state->response->base);
     }
@@ -157,14 +155,9 @@ static void prepare_join(struct request *request)
         state->err = QH_ECONFIG;
         detail = NAMES_CANNOT_LISTEN;
     }
-    if (state->err == QH_OK && state->cmk != NULL) {
-        state->err = boot_seal_cmk(request->node->config, state->token.cluster, state->cmk,
-                                   state->passphrase, &state->sealed_cmk, &detail);
-    }
     if (state->err == QH_OK) {
-        state->err = tls_key_seal(request->node->config, state->token.cluster, state->cmk,
-                                  state->node_key, &state->tls_key_files);
-        detail = state->err != QH_OK ? NODE_KEY_SEAL_FAILED : NULL;
+        state->err = boot_seal(request->node->config, state->token.cluster, state->cmk,
+                               state->node_key, state->passphrase, &state->keys, &detail);
     }
     if (detail != NULL) {
         (void)snprintf(state->detail, sizeof state->detail, "%s", detail);
@@ -198,19 +191,35 @@ static QH_RESULT save_nodes(const struct node_config *config, const struct join_
     return addresses_save(config->data, nodes, count + 1);
 }
 
+/* The member sends pins only if they are in force. */
+static QH_RESULT save_pins(const struct node_config *config, const struct join_state *state)
+{
+    const Quadhsm__JoinDone *done = state->response->join;
+    struct pins pins = {0};
+
+    for (size_t i = 0; i < done->n_nodes; i++) {
+        if (done->nodes[i]->pin.len == FINGERPRINT_SIZE) {
+            pins_add(&pins, done->nodes[i]->raft_id, done->nodes[i]->pin.data);
+        }
+    }
+    return pins_store(config->data, state->raft_id, &pins);
+}
+
 static QH_RESULT keep_answer(const struct node_config *config, const struct join_state *state)
 {
     const Quadhsm__JoinDone *done = state->response->join;
     const struct boot_files files = {
         .ca_cert = {done->ca.data, done->ca.len},
         .node_cert = {done->certificate.data, done->certificate.len},
-        .sealed_cmk = buffer_bytes(state->sealed_cmk),
-        .node_key = state->tls_key_files,
+        .keys = &state->keys,
     };
     enum qh_err err = boot_finish(config, &files);
 
     if (err == QH_OK) {
         err = save_nodes(config, state);
+    }
+    if (err == QH_OK) {
+        err = save_pins(config, state);
     }
     if (err == QH_OK) {
         err = boot_commit(config);

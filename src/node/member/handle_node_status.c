@@ -1,4 +1,5 @@
 /* Reports the state of this node, and announces its address to the others. */
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -214,6 +215,8 @@ struct announcer {
     struct member_query query;
     Quadhsm__Announce announce; /* borrows from the configuration */
     uint8_t mac[SEAL_MAC_SIZE];
+    bool needs_proof;                    /* Members must show that they have the cluster's key. */
+    uint8_t member_proof[SEAL_MAC_SIZE]; /* for the present connection */
     struct candidates candidates;
     enum qh_err err;
 };
@@ -226,7 +229,8 @@ static void free_announcer(void *data)
     free(announcer);
 }
 
-static QH_RESULT add_mac(struct announcer *announcer, const uint8_t hash[FINGERPRINT_SIZE])
+static QH_RESULT add_mac(struct announcer *announcer, const uint8_t exporter[32],
+                         const uint8_t hash[FINGERPRINT_SIZE])
 {
     const struct keyring *keyring;
 
@@ -235,13 +239,13 @@ static QH_RESULT add_mac(struct announcer *announcer, const uint8_t hash[FINGERP
     if (keyring != NULL) {
         seal_mac(keyring_receipt_key(keyring), (struct bytes){hash, FINGERPRINT_SIZE},
                  announcer->mac);
+        admin_member_proof(keyring, exporter, announcer->member_proof);
     }
     view_leave();
     announcer->announce.proof = (ProtobufCBinaryData){sizeof announcer->mac, announcer->mac};
     return keyring != NULL ? QH_OK : QH_ELOCKED;
 }
 
-/* A node without the master key cannot make a MAC, so it signs with the key of its certificate. */
 static enum qh_err fill_announce(void *data, const uint8_t exporter[32], Quadhsm__Request *request)
 {
     struct announcer *announcer = data;
@@ -254,11 +258,27 @@ static enum qh_err fill_announce(void *data, const uint8_t exporter[32], Quadhsm
     }
     request->op_case = QUADHSM__REQUEST__OP_ANNOUNCE;
     request->announce = &announcer->announce;
-    if (node_kind_has_master_key(query->node->config->kind)) {
-        return add_mac(announcer, hash);
-    }
     request->announce->certificate = wire_lend(buffer_bytes(query->certificate));
-    return member_query_sign(query, hash, &request->announce->signature);
+    err = member_query_sign(query, hash, &request->announce->signature);
+    return err == QH_OK && node_kind_has_master_key(query->node->config->kind)
+               ? add_mac(announcer, exporter, hash)
+               : err;
+}
+
+/* Root on a locked member could otherwise end this node, or name a leader for it. */
+static enum qh_err take_answer(struct announcer *announcer, const Quadhsm__Response *response)
+{
+    enum qh_err err = (enum qh_err)response->error;
+
+    if (announcer->needs_proof &&
+        (response->member_proof.len != SEAL_MAC_SIZE ||
+         sodium_memcmp(response->member_proof.data, announcer->member_proof, SEAL_MAC_SIZE) != 0)) {
+        return err == QH_EREFUSED || err == QH_EGENERATION ? QH_EPEER : err;
+    }
+    if (err == QH_OK) {
+        candidates_collect(&announcer->candidates, response);
+    }
+    return err;
 }
 
 /* Tell every member, because each member makes its own connection to this node, and a majority may
@@ -271,11 +291,11 @@ static enum qh_err tell_members(struct announcer *announcer)
 
     for (unsigned i = 0; i < query->count; i++) {
         Quadhsm__Response *response = NULL;
-        enum qh_err err =
-            join_client_ask(query->authority, &query->members[i], query->node->config->peer_source,
-                            fill_announce, announcer, &response);
+        enum qh_err err = join_client_exchange(query->authority, &query->members[i],
+                                               query->node->config->peer_source, fill_announce,
+                                               announcer, &response);
 
-        candidates_collect(&announcer->candidates, response);
+        err = err == QH_OK ? take_answer(announcer, response) : err;
         wire_message_free((ProtobufCMessage *)response);
         if (err == QH_EREFUSED || err == QH_EGENERATION) {
             return err;
@@ -285,12 +305,13 @@ static enum qh_err tell_members(struct announcer *announcer)
     return result;
 }
 
-/* A node that joins accepts all nodes whose addresses it got. */
+/* Without pins, a node that joins accepts all nodes whose addresses it got. */
 static void run_told(struct request *request)
 {
     const struct announcer *announcer = request->state;
 
-    if (announcer->err == QH_OK && announcer->announce.generation != 0) {
+    if (announcer->err == QH_OK && (announcer->announce.generation != 0 ||
+                                    replica_has_pin(control_replica(request->node->control), 0))) {
         candidates_admit(&announcer->candidates, request->node);
     }
     request_answer(request, announcer->err, NULL);
@@ -376,6 +397,8 @@ static void run_node_announce(struct request *request)
         member_query_shorten(&announcer->query);
     }
     announcer->announce = announce;
+    announcer->needs_proof = control_keyring(node->control) != NULL &&
+                             replica_has_pin(control_replica(node->control), 0);
     /* The RSA thread is normally idle here, because token keys need a leader and the keyring. */
     request_run_on(request, REQUEST_PRIMES, run_tell);
 }

@@ -6,10 +6,12 @@
 #include <string.h>
 
 #include "crypto/core/seal.h"
+#include "crypto/pki/pki.h"
+#include "hsm/formats.h"
 #include "node/admin/admin.h"
-#include "node/member/join_client.h"
+#include "node/member/member_query.h"
+#include "node/member/witness_signature.h"
 #include "node/control/control.h"
-#include "node/disk/tls_cert.h"
 #include "wire/frame.h"
 
 static QH_RESULT hash_introduction(const Quadhsm__Announce *announce, const uint8_t exporter[32],
@@ -24,24 +26,38 @@ static QH_RESULT hash_introduction(const Quadhsm__Announce *announce, const uint
 /* ---- the leader ---- */
 
 struct introduction {
-    const struct node *node;
-    struct join_client_member member;
+    struct member_query query; /* with one member */
     Quadhsm__Announce announce;
     uint8_t mac[SEAL_MAC_SIZE];
 };
+
+static void free_introduction(void *data)
+{
+    struct introduction *introduction = data;
+
+    member_query_close(&introduction->query);
+    free(introduction);
+}
 
 static enum qh_err fill(void *data, const uint8_t exporter[32], Quadhsm__Request *request)
 {
     struct introduction *introduction = data;
     const struct keyring *keyring;
     uint8_t hash[FINGERPRINT_SIZE];
-    enum qh_err err = hash_introduction(&introduction->announce, exporter, hash);
+    enum qh_err err = admin_announce_hash(&introduction->announce, exporter, hash);
 
+    introduction->announce.certificate = wire_lend(buffer_bytes(introduction->query.certificate));
+    if (err == QH_OK) {
+        err = member_query_sign(&introduction->query, hash, &introduction->announce.signature);
+    }
+    if (err == QH_OK) {
+        err = hash_introduction(&introduction->announce, exporter, hash);
+    }
     if (err != QH_OK) {
         return err;
     }
     view_enter();
-    keyring = view_keyring(introduction->node->view);
+    keyring = view_keyring(introduction->query.node->view);
     if (keyring != NULL) {
         seal_mac(keyring_receipt_key(keyring), (struct bytes){hash, sizeof hash},
                  introduction->mac);
@@ -57,12 +73,12 @@ static void run_send(struct request *request)
 {
     const struct node_config *config = request->node->config;
     struct introduction *introduction = request->state;
-    uint8_t authority[FINGERPRINT_SIZE];
+    struct member_query *query = &introduction->query;
     Quadhsm__Response *response = NULL;
-    enum qh_err err = tls_cert_authority(config, authority);
+    enum qh_err err = member_query_load(query);
 
     if (err == QH_OK) {
-        err = join_client_ask(authority, &introduction->member, config->peer_source, fill,
+        err = join_client_ask(query->authority, &query->members[0], config->peer_source, fill,
                               introduction, &response);
     }
     wire_message_free((ProtobufCMessage *)response);
@@ -71,23 +87,24 @@ static void run_send(struct request *request)
 
 void introduce_send(struct request *request, uint64_t raft_id, const Quadhsm__Announce *self)
 {
-    struct introduction *introduction = request_state_new(request, sizeof *introduction, free);
+    struct introduction *introduction =
+        request_state_new(request, sizeof *introduction, free_introduction);
     const struct directory_node *member;
 
     if (introduction == NULL) {
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    *introduction = (struct introduction){.node = request->node, .announce = *self};
+    *introduction = (struct introduction){.query.node = request->node, .announce = *self};
     view_enter();
     member = directory_node(view_directory(request->node->view), raft_id);
     if (member != NULL) {
-        (void)snprintf(introduction->member.host, sizeof introduction->member.host, "%s",
-                       member->client_host);
-        introduction->member.port = member->client_port;
+        introduction->query.members[0] =
+            join_client_member_at(member->client_host, member->client_port,
+                                  formats_pin(view_directory(request->node->view), raft_id));
     }
     view_leave();
-    if (introduction->member.port == 0) {
+    if (introduction->query.members[0].port == 0) {
         request_answer(request, QH_ENOTFOUND, NULL);
     } else {
         request_run_on(request, REQUEST_PRIMES, run_send); /* Its other work is also slow. */
@@ -96,25 +113,42 @@ void introduce_send(struct request *request, uint64_t raft_id, const Quadhsm__An
 
 /* ---- the member ---- */
 
-static bool may_lead(const struct directory *directory, const Quadhsm__Announce *announce)
+/* A thief of the master key can invent a node. A node therefore believes in an unknown one only if
+ * it has no better source. */
+static bool may_lead(const struct node *node, const Quadhsm__Announce *announce)
 {
+    const struct directory *directory = view_directory(node->view);
     const struct directory_node *known = directory_node(directory, announce->raft_id);
 
     return !directory_is_removed(directory, announce->raft_id) &&
-           (known == NULL ||
-            (node_kind_has_master_key(known->kind) && strcmp(known->name, announce->node) == 0));
+           (known != NULL
+                ? node_kind_has_master_key(known->kind) && strcmp(known->name, announce->node) == 0
+                : !formats_allow(directory, FEATURE_PINS) || member_query_is_cut_off(node));
 }
 
-static QH_RESULT admit(const struct node *node, const Quadhsm__Announce *announce)
+static QH_RESULT admit(const struct request *request)
 {
+    const struct node *node = request->node;
+    const Quadhsm__Announce *announce = request->message->announce;
+    const struct witness_signature proof = {.raft_id = announce->raft_id,
+                                            .node = announce->node,
+                                            .certificate = announce->certificate,
+                                            .signature = announce->signature,
+                                            .has_cluster_key = true};
     struct replica_node leader = {.port = (uint16_t)announce->peer_port, .kind = NODE_KIND_HSM};
-    bool allowed;
+    uint8_t hash[FINGERPRINT_SIZE];
+    enum qh_err err = admin_announce_hash(announce, request->caller->principal.exporter, hash);
 
     view_enter();
-    allowed = may_lead(view_directory(node->view), announce);
+    if (err == QH_OK) {
+        err = may_lead(node, announce) ? witness_signature_check(node, &proof, hash) : QH_EPERM;
+    }
     view_leave();
-    if (!allowed) {
-        return QH_EPERM;
+    if (err == QH_OK && announce->certificate.len > 0) {
+        err = pki_cert_pin(wire_span(announce->certificate), leader.pin);
+    }
+    if (err != QH_OK) {
+        return err;
     }
     if (announce->generation != atomic_load(&node->generation)) {
         return QH_EGENERATION;
@@ -135,6 +169,6 @@ bool introduce_receive(struct request *request)
             QH_OK) {
         return false;
     }
-    request_answer(request, admit(request->node, announce), NULL);
+    request_answer(request, admit(request), NULL);
     return true;
 }

@@ -3,7 +3,8 @@
  * that it could ask. The leader therefore calls the node's client port.
  *
  * The introduction is an Announce whose MAC has a purpose of its own. Only a leader makes this MAC,
- * and a witness cannot. The receiver writes no record. Thread: control. */
+ * and a witness cannot. The leader also signs with its TLS key, whose pin the receiver checks or
+ * learns. The receiver writes no record. Thread: control. */
 #ifndef QH_NODE_ADMIN_INTRODUCE_H
 #define QH_NODE_ADMIN_INTRODUCE_H
 

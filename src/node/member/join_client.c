@@ -24,6 +24,7 @@
 #include "base/resolver.h"
 #include "base/text.h"
 #include "crypto/pki/dates.h"
+#include "crypto/pki/parse.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
 #include "raft-glue/disk/identity.h"
@@ -34,6 +35,7 @@ struct attempt {
     unsigned timeout_ms;
     Quadhsm__Join *join;
     const char *source;
+    const uint8_t *pin; /* of the server; NULL: unknown */
     int fd;
     SSL_CTX *context;
     SSL *ssl;
@@ -124,12 +126,13 @@ static int verify_chain(X509_STORE_CTX *store, void *data)
 
 /* Is the peer an hsm node? The same authority also signs the certificates of clients and witnesses.
  * A witness must not speak for the cluster, because it could claim that this node was removed. */
-static bool is_node(const SSL *ssl)
+static bool is_node(const struct attempt *attempt)
 {
-    X509 *certificate = SSL_get0_peer_certificate(ssl);
+    X509 *certificate = SSL_get0_peer_certificate(attempt->ssl);
     char name[NODE_NAME_LENGTH_MAX + 2];
 
     return certificate != NULL &&
+           (attempt->pin == NULL || pki_has_pin(certificate, attempt->pin)) &&
            X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name,
                                      (int)sizeof name) > 0 &&
            identity_name_valid(name) && !pki_is_witness(X509_get_subject_name(certificate));
@@ -184,7 +187,7 @@ static QH_RESULT open_tls(struct attempt *attempt)
         explain_handshake(attempt);
         return QH_ETLS;
     }
-    if (!is_node(attempt->ssl)) {
+    if (!is_node(attempt)) {
         (void)snprintf(attempt->detail, attempt->detail_room,
                        "the server at this address is not a data node");
         return QH_EPEER;
@@ -451,6 +454,17 @@ static void look_up(const char *host)
     }
 }
 
+struct join_client_member join_client_member_at(const char *host, uint16_t port, const uint8_t *pin)
+{
+    struct join_client_member member = {.port = port, .has_pin = pin != NULL};
+
+    (void)snprintf(member.host, sizeof member.host, "%s", host);
+    if (pin != NULL) {
+        memcpy(member.pin, pin, sizeof member.pin);
+    }
+    return member;
+}
+
 QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
                                const struct join_client_member *member, const char *source,
                                join_client_fill fill, void *data, Quadhsm__Response **ret_response)
@@ -459,6 +473,7 @@ QH_RESULT join_client_exchange(const uint8_t authority[FINGERPRINT_SIZE],
     char detail[256];
     struct attempt attempt = {.token = &token,
                               .timeout_ms = JOIN_CLIENT_ANNOUNCE_MS,
+                              .pin = member->has_pin ? member->pin : NULL,
                               .source = source,
                               .fd = -1,
                               .detail = detail,

@@ -27,7 +27,13 @@ QH_RESULT join_client_run(const struct join_token *token, Quadhsm__Join *join, c
 struct join_client_member {
     char host[JOIN_TOKEN_HOST_LENGTH_MAX + 1];
     uint16_t port;
+    bool has_pin; /* The server must have the key of @pin. */
+    uint8_t pin[FINGERPRINT_SIZE];
 };
+/* @pin may be NULL. Then any data node's certificate is accepted. */
+struct join_client_member join_client_member_at(const char *host, uint16_t port,
+                                                const uint8_t *pin);
+
 /* Ask the member one question, at the last good addresses of its host.
  * @fill writes the question for this connection's TLS exporter.
  * @authority is the fingerprint of the cluster's authority. Only a node of the cluster is accepted

@@ -2,19 +2,41 @@
 #include "node/member/member_query.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 
+#include "hsm/formats.h"
 #include "node/member/witness_signature.h"
 #include "node/disk/tls_cert.h"
 #include "node/disk/tls_key.h"
 #include "node/jobs/addresses.h"
+
+bool member_query_is_cut_off(const struct node *node)
+{
+    const struct replica *replica = control_replica(node->control);
+    const struct directory *directory = view_directory(node->view);
+    struct replica_status status;
+    unsigned voters = 0, heard = 0;
+
+    replica_status(replica, &status);
+    for (unsigned i = 0; i < status.peer_count; i++) {
+        const struct replica_peer_status *peer = &status.peers[i];
+        const struct directory_node *known = directory_node(directory, peer->id);
+
+        voters += peer->voter;
+        heard += peer->voter && known != NULL &&
+                 (peer->id == status.id || (node_kind_has_master_key(known->kind) &&
+                                            replica_hears_unlocked(replica, peer->id)));
+    }
+    return 2 * heard <= voters;
+}
 
 /* Add the nodes that are known to be @unlocked, or the others, in a random order. */
 static void add_group(struct member_query *query, const struct directory_node *nodes,
                       unsigned count, bool unlocked)
 {
     const struct replica *replica = control_replica(query->node->control);
+    const struct directory *directory = view_directory(query->node->view);
+    bool pinned = directory != NULL && !member_query_is_cut_off(query->node);
     unsigned first = query->count;
 
     for (unsigned i = 0; i < count && query->count < NODES_MAX; i++) {
@@ -25,8 +47,9 @@ static void add_group(struct member_query *query, const struct directory_node *n
                 &query->members[first + randombytes_uniform(query->count - first + 1)];
 
             query->members[query->count++] = *member;
-            (void)snprintf(member->host, sizeof member->host, "%s", nodes[i].client_host);
-            member->port = nodes[i].client_port;
+            *member =
+                join_client_member_at(nodes[i].client_host, nodes[i].client_port,
+                                      pinned ? formats_pin(directory, nodes[i].raft_id) : NULL);
         }
     }
 }

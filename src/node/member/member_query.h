@@ -19,9 +19,16 @@ struct member_query {
     ProtobufCBinaryData signature;
 };
 
-/* List all data nodes except this one. Those that are known to be unlocked come first, because each
- * dead node costs a time-out. Otherwise the order is random. A node that has no records yet uses
- * the addresses that it got when it joined. Thread: control, once the replica runs. */
+/* Must this node believe a server whose key it does not know, if the server has a certificate of
+ * the cluster? All data nodes that it knows may have been replaced while it was down. That is ruled
+ * out while it is part of a majority of unlocked data nodes, which tell it of new nodes.
+ * Thread: control, inside view_enter(). */
+bool member_query_is_cut_off(const struct node *node);
+
+/* List all data nodes except this one. They must show their pins, unless this node is cut off.
+ * Those that are known to be unlocked come first, because each dead node costs a time-out.
+ * Otherwise the order is random. A node that has no records yet uses the addresses that it got when
+ * it joined. Thread: control, once the replica runs. */
 void member_query_init(struct member_query *query, const struct node *node);
 void member_query_close(struct member_query *query);
 

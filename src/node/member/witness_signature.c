@@ -1,4 +1,4 @@
-/* Makes and checks the proofs of witnesses. */
+/* Makes and checks the signatures of nodes. */
 #include "node/member/witness_signature.h"
 
 #include <openssl/err.h>
@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "crypto/pki/parse.h"
+#include "hsm/formats.h"
 #include "node/admin/admin.h"
 #include "wire/frame.h"
 
@@ -41,25 +43,29 @@ static bool is_signed(X509 *certificate, const uint8_t hash[FINGERPRINT_SIZE],
     return right;
 }
 
-QH_RESULT witness_signature_check(const struct control *control,
-                                  const struct witness_signature *proof,
+QH_RESULT witness_signature_check(const struct node *node, const struct witness_signature *proof,
                                   const uint8_t hash[FINGERPRINT_SIZE])
 {
+    const uint8_t *pin = formats_pin(view_directory(node->view), proof->raft_id);
+    const struct control *control = node->control;
     const uint8_t *at = proof->certificate.data;
-    X509 *certificate = d2i_X509(NULL, &at, (long)proof->certificate.len);
     Qhrec__Authority *record = NULL;
-    X509 *authority = NULL;
+    X509 *certificate, *authority = NULL;
     const char *detail;
     enum qh_err err = QH_EPERM;
 
-    if (certificate != NULL &&
+    if (proof->certificate.len == 0) {
+        return proof->has_cluster_key && pin == NULL ? QH_OK : QH_EPERM;
+    }
+    certificate = d2i_X509(NULL, &at, (long)proof->certificate.len);
+    if (certificate != NULL && (pin == NULL || pki_has_pin(certificate, pin)) &&
         admin_load_authority(control_keyring(control), control_store(control), &record, &detail) ==
             QH_OK) {
         at = record->certificate.data;
         authority = d2i_X509(NULL, &at, (long)record->certificate.len);
     }
     if (authority != NULL && is_certificate_of(certificate, authority, proof->node) &&
-        (proof->may_have_ended || !has_ended(certificate)) &&
+        (proof->may_have_ended || proof->has_cluster_key || !has_ended(certificate)) &&
         is_signed(certificate, hash, &proof->signature)) {
         err = QH_OK;
     }

@@ -1,6 +1,6 @@
-/* Proves to members that a request comes from a certain witness. A witness has no cluster key, so
- * it signs with the key of its certificate. The signature covers the TLS connection and the whole
- * request. */
+/* Proves to members that a request at the client port comes from a certain node. The node signs
+ * with the key of its certificate, which also a witness and a locked node can do. The signature
+ * covers the TLS connection and the whole request. */
 #ifndef QH_NODE_ADMIN_WITNESS_SIGNATURE_H
 #define QH_NODE_ADMIN_WITNESS_SIGNATURE_H
 
@@ -9,14 +9,17 @@
 #include "node/control/control.h"
 
 struct witness_signature {
+    uint64_t raft_id; /* The certificate must have the pin of this node, if it has one. */
     const char *node; /* the name that the certificate must have */
     ProtobufCBinaryData certificate, signature;
     bool may_have_ended; /* an expired certificate is accepted */
+    /* The sender has shown a MAC with the cluster's key. That is enough for a node without a pin,
+     * because older builds send no more. */
+    bool has_cluster_key;
 };
 
-/* The member's side. Errors: QH_EPERM. Thread: control. */
-QH_RESULT witness_signature_check(const struct control *control,
-                                  const struct witness_signature *proof,
+/* The member's side. Errors: QH_EPERM. Thread: control, inside view_enter(). */
+QH_RESULT witness_signature_check(const struct node *node, const struct witness_signature *proof,
                                   const uint8_t hash[FINGERPRINT_SIZE]);
 
 /* Hash what the signature of a NodeRenew covers. @exporter is the connection's.

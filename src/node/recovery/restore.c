@@ -26,8 +26,7 @@ struct restore {
     const char *path; /* the backup file */
     struct restored restored;
     struct secret *passphrase;
-    struct buffer sealed_cmk;
-    struct tls_key_files tls_key_files;
+    struct boot_keys keys;
     struct directory_node self;
 };
 
@@ -35,8 +34,7 @@ static void restore_close(struct restore *restore)
 {
     restored_close(&restore->restored);
     secret_free(restore->passphrase);
-    buffer_free(&restore->sealed_cmk);
-    tls_key_files_close(&restore->tls_key_files);
+    boot_keys_close(&restore->keys);
 }
 
 /* ---- reading ---- */
@@ -162,13 +160,9 @@ static QH_RESULT seal_keys(struct restore *restore)
     const struct node_config *config = restore->config;
     const struct restored *restored = &restore->restored;
     const char *detail = "see above";
-    enum qh_err err = boot_seal_cmk(config, restored->head.cluster, restored->cmk,
-                                    restore->passphrase, &restore->sealed_cmk, &detail);
+    enum qh_err err = boot_seal(config, restored->head.cluster, restored->cmk, restored->node_key,
+                                restore->passphrase, &restore->keys, &detail);
 
-    if (err == QH_OK) {
-        err = tls_key_seal(config, restored->head.cluster, restored->cmk, restored->node_key,
-                           &restore->tls_key_files);
-    }
     if (err != QH_OK) {
         log_error("the node's keys cannot be made: %s: %s", err_message(err), detail);
     }
@@ -184,8 +178,7 @@ static QH_RESULT write_files(struct restore *restore)
     const struct boot_files files = {
         .ca_cert = {restored->ca_cert.base, restored->ca_cert.size},
         .node_cert = {restored->node_cert.base, restored->node_cert.size},
-        .sealed_cmk = buffer_bytes(restore->sealed_cmk),
-        .node_key = restore->tls_key_files,
+        .keys = &restore->keys,
     };
     enum qh_err err = boot_finish(config, &files);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "crypto/pki/pki.h"
 #include "node/admin/admin.h"
 #include "node/member/witness_signature.h"
 #include "node/audit/event.h"
@@ -29,14 +30,15 @@ QH_RESULT handle_node_key_hash(const Quadhsm__NodeKey *ask, const uint8_t export
 static QH_RESULT check_proof(struct request *request)
 {
     const Quadhsm__NodeKey *ask = request->message->node_key;
-    const struct witness_signature proof = {.node = ask->node,
+    const struct witness_signature proof = {.raft_id = ask->raft_id,
+                                            .node = ask->node,
                                             .certificate = ask->certificate,
                                             .signature = ask->signature,
                                             .may_have_ended = true};
     uint8_t hash[FINGERPRINT_SIZE];
     enum qh_err err = handle_node_key_hash(ask, request->caller->principal.exporter, hash);
 
-    return err == QH_OK ? witness_signature_check(request->node->control, &proof, hash) : err;
+    return err == QH_OK ? witness_signature_check(request->node, &proof, hash) : err;
 }
 
 /* Does the certificate have the key that this node had when it was last unlocked? An earlier node
@@ -47,7 +49,7 @@ static QH_RESULT check_noted(const struct control *control, const Quadhsm__NodeK
     const Quadhsm__UnlockMember *member;
     uint8_t hash[FINGERPRINT_SIZE];
     ProtobufCMessage *message;
-    enum qh_err err = member_key_hash(wire_span(ask->certificate), hash);
+    enum qh_err err = pki_cert_pin(wire_span(ask->certificate), hash);
 
     if (err == QH_OK) {
         err = record_load(control_keyring(control), control_store(control), &key,

@@ -12,13 +12,21 @@ static struct secret *wrong;
 static struct buffer sealed;
 static uint8_t *bytes; /* the same bytes, writable */
 
+static enum qh_err seal(enum cmk_method method, const struct secret *with, const struct secret *key,
+                        struct buffer *ret_sealed)
+{
+    SECRET_SCOPED struct secret *derived = NULL;
+
+    return cmk_seal(method, with, hsm_cluster, key, ret_sealed, &derived);
+}
+
 static void setup(void)
 {
     ck_assert_int_eq(secret_setup(), QH_OK);
     ck_assert_int_eq(secret_from("0123456789abcdef0123456789abcdef", 32, &cmk), QH_OK);
     ck_assert_int_eq(secret_from("unlock key unlock key unlock key", 32, &unlock), QH_OK);
     ck_assert_int_eq(secret_from("unlock key unlock key unlock kez", 32, &wrong), QH_OK);
-    ck_assert_int_eq(cmk_seal(CMK_FILE, unlock, hsm_cluster, cmk, &sealed), QH_OK);
+    ck_assert_int_eq(seal(CMK_FILE, unlock, cmk, &sealed), QH_OK);
     bytes = sealed.base;
 }
 
@@ -33,7 +41,8 @@ static void teardown(void)
 static enum qh_err open_with(const struct secret *key, struct bytes from)
 {
     SECRET_SCOPED struct secret *opened = NULL;
-    enum qh_err err = cmk_open(key, hsm_cluster, from, &opened);
+    SECRET_SCOPED struct secret *derived = NULL;
+    enum qh_err err = cmk_open(key, hsm_cluster, from, &opened, &derived);
 
     ck_assert_int_eq(opened != NULL, err == QH_OK);
     ck_assert(opened == NULL || secret_equal(opened, cmk));
@@ -62,7 +71,7 @@ START_TEST(it_opens_with_the_passphrase_it_was_sealed_with)
     struct buffer other;
 
     ck_assert_int_eq(secret_from("correct horse", 13, &passphrase), QH_OK);
-    ck_assert_int_eq(cmk_seal(CMK_PASSPHRASE, passphrase, hsm_cluster, cmk, &other), QH_OK);
+    ck_assert_int_eq(seal(CMK_PASSPHRASE, passphrase, cmk, &other), QH_OK);
     ck_assert_int_eq(open_with(passphrase, buffer_bytes(other)), QH_OK);
     ck_assert_int_eq(open_with(wrong, buffer_bytes(other)), QH_EPIN);
     ck_assert_int_eq(open_with(passphrase, buffer_bytes(sealed)),
@@ -76,7 +85,7 @@ START_TEST(it_tells_the_key_that_a_member_gave)
 {
     struct buffer other;
 
-    ck_assert_int_eq(cmk_seal(CMK_MEMBER, cmk, hsm_cluster, cmk, &other), QH_OK);
+    ck_assert_int_eq(seal(CMK_MEMBER, cmk, cmk, &other), QH_OK);
     ck_assert(cmk_is_for_member(buffer_bytes(other)));
     ck_assert(!cmk_is_for_member(buffer_bytes(sealed)));
     ck_assert_int_eq(open_with(cmk, buffer_bytes(other)), QH_OK);
@@ -89,7 +98,7 @@ START_TEST(two_seals_have_nothing_secret_in_common)
 {
     struct buffer other;
 
-    ck_assert_int_eq(cmk_seal(CMK_FILE, unlock, hsm_cluster, cmk, &other), QH_OK);
+    ck_assert_int_eq(seal(CMK_FILE, unlock, cmk, &other), QH_OK);
     ck_assert_mem_ne(sealed.base + 32, other.base + 32, 16);
     ck_assert_mem_ne(sealed.base + 88, other.base + 88, 48);
     buffer_free(&other);
@@ -143,10 +152,10 @@ START_TEST(another_clusters_key_does_not_open)
     static const uint8_t other[16] = "another cluster";
     struct secret *opened = NULL;
 
-    ck_assert_int_eq(cmk_open(unlock, other, buffer_bytes(sealed), &opened), QH_ECORRUPT);
+    ck_assert_int_eq(cmk_open(unlock, other, buffer_bytes(sealed), &opened, &opened), QH_ECORRUPT);
     memcpy(bytes + 16, other, 16);
     mend();
-    ck_assert_int_eq(cmk_open(unlock, other, buffer_bytes(sealed), &opened), QH_EPIN);
+    ck_assert_int_eq(cmk_open(unlock, other, buffer_bytes(sealed), &opened, &opened), QH_EPIN);
     ck_assert_ptr_null(opened);
 }
 END_TEST
@@ -157,8 +166,8 @@ START_TEST(keys_of_another_size_are_refused)
     struct buffer none = {0};
 
     ck_assert_int_eq(secret_new(31, &odd), QH_OK);
-    ck_assert_int_eq(cmk_seal(CMK_FILE, odd, hsm_cluster, cmk, &none), QH_EINVAL);
-    ck_assert_int_eq(cmk_seal(CMK_FILE, unlock, hsm_cluster, odd, &none), QH_EINVAL);
+    ck_assert_int_eq(seal(CMK_FILE, odd, cmk, &none), QH_EINVAL);
+    ck_assert_int_eq(seal(CMK_FILE, unlock, odd, &none), QH_EINVAL);
     ck_assert_ptr_null(none.base);
 }
 END_TEST

@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/folder.h"
+#include "raft-glue/net/proof.h"
 #include "raft-glue/replica_private.h"
 #include "store/txn.h"
 #include "tests/lib/certs.h"
@@ -30,7 +32,9 @@ static struct replica_member members[NODES];
 static struct replica *replicas[NODES];
 static uv_loop_t loop;
 static uint64_t far_id; /* the server that seems far away; 0: none */
-static bool busy;       /* a change or a proposal waits for its callback */
+static unsigned peer_format = IDENTITY_FORMAT_MANY_NODES;
+static bool locked[NODES]; /* The node starts without the key. */
+static bool busy;          /* a change or a proposal waits for its callback */
 
 TEST_WRAPS(transport_peer_distance_ms);
 unsigned __wrap_transport_peer_distance_ms(const struct transport *transport, uint64_t id)
@@ -103,6 +107,14 @@ static void introduce(unsigned from, unsigned to)
     ck_assert_int_eq(replica_set_address(replicas[from], &node), QH_OK);
 }
 
+static void unlock(unsigned i)
+{
+    struct secret *key;
+
+    ck_assert_int_eq(secret_new(KEY_SIZE, &key), QH_OK);
+    replica_set_key(replicas[i], key);
+}
+
 static void start(unsigned i)
 {
     char ca[PATH_ROOM], certificate[PATH_ROOM], private_key[PATH_ROOM];
@@ -111,9 +123,8 @@ static void start(unsigned i)
                                     .tls = {.ca_file = ca,
                                             .cert_file = certificate,
                                             .key_file = private_key,
-                                            .format = IDENTITY_FORMAT_MANY_NODES},
+                                            .format = peer_format},
                                     .mac_format = FORMAT};
-    struct secret *key;
 
     certs_path(ca, PATH_ROOM, base_dir, "ca", "crt");
     certs_path(certificate, PATH_ROOM, base_dir, names[i], "crt");
@@ -122,8 +133,9 @@ static void start(unsigned i)
     ck_assert_int_eq(replica_start(&loop, &config, (struct replica_callbacks){0}, &replicas[i]),
                      QH_OK);
     ck_assert_int_eq(replica_set_format(replicas[i], FORMAT), QH_OK);
-    ck_assert_int_eq(secret_new(KEY_SIZE, &key), QH_OK);
-    replica_set_key(replicas[i], key);
+    if (!locked[i]) {
+        unlock(i);
+    }
     for (unsigned k = 0; k < NODES; k++) {
         if (replicas[k] != NULL) {
             introduce(i, k);
@@ -613,6 +625,114 @@ START_TEST(a_cluster_has_64_members_with_long_names_from_format_9_on)
 }
 END_TEST
 
+/* ---- pins and proofs ---- */
+
+static void tell_pins(unsigned i)
+{
+    struct pins pins = {0};
+
+    for (unsigned k = 0; k < NODES; k++) {
+        pins_add(&pins, members[k].id, transport_peer_pin(replicas[k]->transport, 0));
+    }
+    replica_set_pins(replicas[i], &pins);
+}
+
+static bool trusts(unsigned i, unsigned peer)
+{
+    return !replica_pins_is_keyless(replicas[i], TRANSPORT_RAFT, members[peer].id) &&
+           !replica_pins_is_keyless(replicas[i], TRANSPORT_RPC, members[peer].id);
+}
+
+static bool is_present(unsigned i, unsigned peer)
+{
+    return transport_heard_ms(replicas[i]->transport, TRANSPORT_RAFT, members[peer].id) != 0 &&
+           transport_heard_ms(replicas[i]->transport, TRANSPORT_RPC, members[peer].id) != 0;
+}
+
+static void learn_pins_on_open_connections(void)
+{
+    peer_format = PROOF_FORMAT;
+    add_two_standbys();
+    for (unsigned i = 0; i < NODES; i++) {
+        tell_pins(i);
+    }
+    put(GAMMA, 'b');
+    put(BETA, 'c');
+}
+
+static void start_locked(void)
+{
+    peer_format = PROOF_FORMAT;
+    locked[ALPHA] = locked[BETA] = true;
+    start(ALPHA);
+    start(BETA);
+    WAIT(is_present(ALPHA, BETA) && is_present(BETA, ALPHA) &&
+         replicas[ALPHA]->guard.role.leader != 0);
+    ck_assert(!trusts(ALPHA, BETA) && !trusts(BETA, ALPHA));
+    unlock(BETA);
+    WAIT(trusts(ALPHA, BETA)); /* A locked node checks the proof. */
+    ck_assert(!trusts(BETA, ALPHA));
+    put(BETA, 'd');
+    WAIT(has_record(ALPHA, 'd'));
+    unlock(ALPHA);
+    put(ALPHA, 'e');
+}
+
+static void start_with_another_key(void)
+{
+    struct pins forged = {0};
+
+    peer_format = PROOF_FORMAT;
+    start(ALPHA);
+    start(BETA);
+    certs_make_node(base_dir, names[GAMMA]);
+    start(GAMMA);
+    pins_add(&forged, members[GAMMA].id, transport_peer_pin(replicas[GAMMA]->transport, 0));
+    replica_set_pins(replicas[ALPHA], &forged); /* The first pin stays. */
+    put(BETA, 'f');
+    WAIT(transport_counters(replicas[ALPHA]->transport)->refused > 4 * TRANSPORT_CHANNELS);
+    ck_assert(!is_present(ALPHA, GAMMA) && !is_present(BETA, GAMMA) && !has_record(GAMMA, 'f'));
+}
+
+START_TEST(peers_are_known_by_their_keys_and_trusted_after_their_proofs)
+{
+    run(learn_pins_on_open_connections);
+    run(start_locked);
+    run(start_with_another_key);
+}
+END_TEST
+
+static void close_a_wrong_key(void)
+{
+    static const uint8_t other[FINGERPRINT_SIZE] = {1};
+    struct pins pins = {0};
+
+    add_two_standbys();
+    WAIT(is_present(ALPHA, GAMMA));
+    pins_add(&pins, members[GAMMA].id, other);
+    replica_set_pins(replicas[ALPHA], &pins);
+    WAIT(!is_present(ALPHA, GAMMA) && !is_linked(ALPHA, GAMMA));
+}
+
+START_TEST(a_new_pin_closes_a_connection_with_another_key)
+{
+    struct pins pins;
+    struct buffer file;
+
+    run(close_a_wrong_key);
+    ck_assert_int_eq(pins_load(dirs[ALPHA], members[ALPHA].id, &pins), QH_OK);
+    ck_assert_uint_eq(pins.count, 1);
+    ck_assert_int_eq(pins_load(dirs[ALPHA], members[BETA].id, &pins), QH_ECORRUPT);
+    ck_assert_int_eq(folder_read(dirs[ALPHA], PINS_FILE, 4096, &file), QH_OK);
+    for (size_t size = 0; size < file.size; size += 8) {
+        ck_assert_int_eq(folder_replace(dirs[ALPHA], PINS_FILE, (struct bytes){file.base, size}),
+                         QH_OK);
+        ck_assert_int_eq(pins_load(dirs[ALPHA], members[ALPHA].id, &pins), QH_ECORRUPT);
+    }
+    buffer_free(&file);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("standby");
@@ -624,6 +744,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_cluster_has_64_members_with_long_names_from_format_9_on);
     tcase_add_test(tcase, a_standby_learns_of_another_from_the_voters);
     tcase_add_test(tcase, r27_a_survivor_whose_snapshot_is_due_starts_again_and_takes_members);
+    tcase_add_test(tcase, peers_are_known_by_their_keys_and_trusted_after_their_proofs);
+    tcase_add_test(tcase, a_new_pin_closes_a_connection_with_another_key);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -3,6 +3,8 @@
 #include <openssl/x509.h>
 #include <sodium.h>
 
+#include "base/clock.h"
+#include "hsm/formats.h"
 #include "crypto/core/seal.h"
 #include "crypto/pki/pki.h"
 #include "hsm/join_token.h"
@@ -485,6 +487,89 @@ START_TEST(a_witness_proves_itself_with_its_certificate)
 }
 END_TEST
 
+/* ---- pins ---- */
+
+static void join_with_pin(void)
+{
+    Quadhsm__Request *message = join_message(token_secret, "eu-1");
+
+    fixture_write_format(formats_version(FEATURE_PINS));
+    message->join->format = formats_current();
+    ck_assert_int_eq(ask(message, NULL), QH_OK);
+    ck_assert_ptr_nonnull(formats_pin(view_directory(fixture.node.view), RAFT_ID));
+}
+
+/* Signs with the present key, for which the cluster's authority makes a certificate. */
+static Quadhsm__Request *certified(Quadhsm__Request *message)
+{
+    const struct admin_order order = {pki_issue_node, message->announce->node, buffer_bytes(csr),
+                                      clock_unix_ms() / 1000};
+    Quadhsm__JoinDone *done = wire_message_new(&quadhsm__join_done__descriptor);
+    const char *detail = NULL;
+
+    ck_assert_int_eq(
+        admin_issue(fixture.keyring, fixture.store, &order, &done->certificate, &done->ca, &detail),
+        QH_OK);
+    (void)signed_by(message, wire_span(done->certificate));
+    wire_message_free(&done->base);
+    return message;
+}
+
+static Quadhsm__Request *moving(void)
+{
+    return announce_message("eu-1", "10.0.0.8", false);
+}
+
+START_TEST(a_data_node_moves_only_with_its_own_key_and_the_master_key)
+{
+    uint8_t proof[SEAL_MAC_SIZE];
+
+    join_with_pin();
+    ck_assert_int_eq(announce(certified(moving())), QH_EPERM); /* It is locked. */
+    ck_assert_int_eq(announce(proved(moving())), QH_EPERM);
+    ck_assert_str_eq(joined()->peer_host, "10.0.0.7");
+    ck_assert_int_eq(announce(proved(certified(moving()))), QH_OK);
+    ck_assert_str_eq(joined()->peer_host, "10.0.0.8");
+    ck_assert_int_eq(announce(proved(certified(moving()))), QH_OK);
+    admin_member_proof(fixture.keyring, (const uint8_t[32]){0}, proof);
+    ck_assert_uint_eq(fixture.answer->member_proof.len, sizeof proof);
+    ck_assert_mem_eq(fixture.answer->member_proof.data, proof, sizeof proof);
+    make_csr(); /* another key */
+    ck_assert_int_eq(announce(proved(certified(moving()))), QH_EPERM);
+}
+END_TEST
+
+START_TEST(a_known_leader_introduces_itself_only_with_its_own_key)
+{
+    Quadhsm__Request *message = moving();
+
+    join_with_pin();
+    message->announce->generation = 99; /* The signature covers it. */
+    ck_assert_int_eq(announce(introducing(certified(message))), QH_EGENERATION);
+    ck_assert_int_eq(introduce("eu-1"), QH_EPERM);
+    make_csr();
+    message = moving();
+    message->announce->generation = 99;
+    ck_assert_int_eq(announce(introducing(certified(message))), QH_EPERM);
+}
+END_TEST
+
+START_TEST(only_a_node_that_is_cut_off_believes_in_an_unknown_leader)
+{
+    join_with_pin();
+    fixture.status.id = RAFT_ID;
+    for (unsigned voters = 1; voters <= 2; voters++) {
+        Quadhsm__Request *message = announce_message("eu-2", "10.0.0.8", false);
+
+        fixture.status.peer_count = voters;
+        fixture.status.peers[voters - 1] =
+            (struct replica_peer_status){.id = RAFT_ID + voters - 1, .voter = true};
+        message->announce->raft_id = RAFT_ID + 2;
+        ck_assert_int_eq(announce(introducing(message)), voters == 1 ? QH_EPERM : QH_EGENERATION);
+    }
+}
+END_TEST
+
 START_TEST(the_token_of_a_replaced_node_is_for_its_name)
 {
     struct record_key key = record_key_token(token_id);
@@ -524,6 +609,9 @@ TEST_MAIN()
     tcase_add_test(tcase, a_witness_proves_itself_with_its_certificate);
     tcase_add_test(tcase, a_token_that_was_made_earlier_gives_witnesses_no_majority);
     tcase_add_test(tcase, the_token_of_a_replaced_node_is_for_its_name);
+    tcase_add_test(tcase, a_data_node_moves_only_with_its_own_key_and_the_master_key);
+    tcase_add_test(tcase, a_known_leader_introduces_itself_only_with_its_own_key);
+    tcase_add_test(tcase, only_a_node_that_is_cut_off_believes_in_an_unknown_leader);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

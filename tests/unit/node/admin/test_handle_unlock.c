@@ -68,8 +68,7 @@ static void note_node(uint64_t raft_id)
     Quadhsm__UnlockMember member = QUADHSM__UNLOCK_MEMBER__INIT;
     uint8_t hash[FINGERPRINT_SIZE];
 
-    ck_assert_int_eq(member_key_hash((struct bytes){certificate.base, certificate.size}, hash),
-                     QH_OK);
+    ck_assert_int_eq(pki_cert_pin((struct bytes){certificate.base, certificate.size}, hash), QH_OK);
     member.key_hash = (ProtobufCBinaryData){sizeof hash, hash};
     fixture_put(&key, &member.base);
 }

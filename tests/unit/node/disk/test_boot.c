@@ -65,11 +65,11 @@ static void teardown(void)
 
 static enum qh_err seal(void)
 {
-    struct buffer sealed = {NULL, 0};
+    struct boot_keys keys = {0};
     const char *detail = NULL;
-    enum qh_err err = boot_seal_cmk(&config, cluster, cmk, NULL, &sealed, &detail);
+    enum qh_err err = boot_seal(&config, cluster, cmk, cmk, NULL, &keys, &detail);
 
-    buffer_free(&sealed);
+    boot_keys_close(&keys);
     return err;
 }
 

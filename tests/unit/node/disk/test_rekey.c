@@ -12,12 +12,15 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/os/folder.h"
 #include "crypto/core/password.h"
 #include "crypto/core/seal.h"
 #include "crypto/pki/pki.h"
 #include "hsm/keyring.h"
 #include "node/disk/boot.h"
+#include "node/disk/box.h"
 #include "node/disk/key_file.h"
+#include "node/disk/sealed_key.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/disk_calls.h"
 
@@ -111,21 +114,41 @@ static void teardown(void)
 /* Creates a node in the state that init leaves. */
 static void make_node(void)
 {
-    struct tls_key_files files;
+    struct boot_keys keys = {0};
     const char *detail = NULL;
-    struct buffer sealed;
 
     test_remove_dir(data);
     (void)unlink(first_file);
     (void)unlink(second_file);
     ck_assert_int_eq(mkdir(data, 0700), 0);
     ck_assert_int_eq(mkdir(tls, 0700), 0);
-    ck_assert_int_eq(boot_seal_cmk(&config, cluster, cmk, old_words, &sealed, &detail), QH_OK);
-    ck_assert_int_eq(boot_replace(&config, buffer_bytes(sealed)), QH_OK);
-    buffer_free(&sealed);
-    ck_assert_int_eq(tls_key_seal(&config, cluster, cmk, key, &files), QH_OK);
-    ck_assert_int_eq(tls_key_write(data, &files), QH_OK);
-    tls_key_files_close(&files);
+    ck_assert_int_eq(boot_seal(&config, cluster, cmk, key, old_words, &keys, &detail), QH_OK);
+    ck_assert_int_eq(boot_replace(&config, &keys), QH_OK);
+    ck_assert_int_eq(folder_replace(data, BOX_CHECK, buffer_bytes(keys.check)), QH_OK);
+    boot_keys_close(&keys);
+    ck_assert_int_eq(tls_key_store(&config, cluster, key), QH_OK);
+}
+
+/* Would `quadhsmd --restore-tls-key` work? */
+static bool restores(const struct secret *passphrase)
+{
+    SECRET_SCOPED struct secret *spare = NULL;
+
+    return boot_open_spare(&config, cluster, passphrase, &spare) == QH_OK &&
+           secret_equal(spare, key);
+}
+
+/* The directory as a released build leaves it. */
+static void make_released_node(void)
+{
+    struct buffer spare;
+
+    make_node();
+    ck_assert_int_eq(folder_remove(data, BOX_FILE), QH_OK);
+    ck_assert_int_eq(folder_remove(data, BOX_CHECK), QH_OK);
+    ck_assert_int_eq(sealed_key_write(cmk, cluster, key, &spare), QH_OK);
+    ck_assert_int_eq(folder_replace(data, BOX_OLD_SPARE, buffer_bytes(spare)), QH_OK);
+    buffer_free(&spare);
 }
 
 /* Does a start with this configuration open both keys? The order is that of the daemon. */
@@ -226,6 +249,8 @@ START_TEST(the_old_secret_ends_when_the_new_one_is_configured)
     ck_assert(starts(&next, new_words));
     ck_assert(starts(&next, new_words));
     ck_assert(_i == 0 || !starts(&config, old_words));
+    ck_assert(folder_has(data, BOX_FILE) == (next.unlock != CONFIG_UNLOCK_MEMBER));
+    ck_assert(!folder_has(data, BOX_NEXT) && !folder_has(data, BOX_OLD_SPARE));
 }
 END_TEST
 
@@ -240,6 +265,8 @@ START_TEST(a_crash_at_any_moment_leaves_keys_that_open)
     while (crashed) {
         make_node();
         crashed = change_and_crash(&rekey, ++calls);
+        ck_assert(config.unlock != CONFIG_UNLOCK_PASSPHRASE || restores(old_words) ||
+                  restores(new_words));
         ck_assert(starts(&config, old_words) || starts(&next, new_words));
         if (_i != 4) {
             bool configure;
@@ -311,6 +338,75 @@ START_TEST(another_clusters_key_is_not_accepted)
 }
 END_TEST
 
+START_TEST(a_new_passphrase_opens_the_spare_before_its_first_unlock)
+{
+    static const int to_passphrase[] = {2, 4, 8};
+    struct node_config next;
+    struct rekey rekey;
+    bool configure;
+
+    fill_way(to_passphrase[_i], &rekey, &next);
+    make_node();
+    ck_assert_int_eq(change(&rekey, &configure), QH_OK);
+    config = next;
+    ck_assert_int_eq(boot_accept_cmk(&config, cluster, cmk), QH_OK);
+    ck_assert(restores(new_words));
+    ck_assert(!restores(old_words));
+    ck_assert(!restores(cmk));
+}
+END_TEST
+
+START_TEST(the_spare_of_a_release_stays_until_nothing_needs_it)
+{
+    SECRET_SCOPED struct secret *other = NULL;
+
+    config = configured(CONFIG_UNLOCK_PASSPHRASE, NULL);
+    make_released_node();
+    ck_assert_int_eq(boot_accept_cmk(&config, cluster, cmk), QH_OK);
+    box_settle(&config, cluster, cmk, false); /* Shares have unlocked it, so it has no box. */
+    ck_assert(folder_has(data, BOX_OLD_SPARE) && restores(old_words));
+    ck_assert(starts(&config, old_words));
+    box_settle(&config, cluster, cmk, true);
+    ck_assert(folder_has(data, BOX_OLD_SPARE));
+    box_settle(&config, cluster, cmk, false);
+    ck_assert(!folder_has(data, BOX_OLD_SPARE) && restores(old_words));
+    ck_assert_int_eq(boot_accept_cmk(&config, cluster, cmk), QH_OK);
+    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &other), QH_OK);
+    ck_assert_int_eq(boot_accept_cmk(&config, cluster, other), QH_EPIN);
+}
+END_TEST
+
+START_TEST(other_methods_lose_the_spare_of_a_release)
+{
+    config = configured(_i == 0 ? CONFIG_UNLOCK_MEMBER : CONFIG_UNLOCK_FILE, first_file);
+    make_released_node();
+    ck_assert(starts(&config, NULL));
+    box_settle(&config, cluster, cmk, false);
+    ck_assert(!folder_has(data, BOX_OLD_SPARE) && starts(&config, NULL));
+    ck_assert(folder_has(data, BOX_FILE) == (_i == 1));
+}
+END_TEST
+
+START_TEST(a_node_that_joins_an_older_cluster_gets_its_spare)
+{
+    config = configured(CONFIG_UNLOCK_PASSPHRASE, NULL);
+    make_node();
+    box_settle(&config, cluster, cmk, true);
+    ck_assert_int_eq(folder_remove(data, BOX_FILE), QH_OK);
+    ck_assert(restores(old_words));
+}
+END_TEST
+
+START_TEST(a_damaged_box_is_made_again_at_the_next_unlock)
+{
+    config = configured(CONFIG_UNLOCK_PASSPHRASE, NULL);
+    make_node();
+    ck_assert_int_eq(folder_replace(data, BOX_FILE, (struct bytes){cluster, 16}), QH_OK);
+    ck_assert(!restores(old_words));
+    ck_assert(starts(&config, old_words) && restores(old_words));
+}
+END_TEST
+
 START_TEST(a_node_knows_that_it_is_going_to_ask_members)
 {
     struct node_config next;
@@ -355,6 +451,11 @@ TEST_MAIN()
     tcase_add_test(tcase, a_key_file_behind_a_link_gets_the_new_key);
     tcase_add_test(tcase, another_clusters_key_is_not_accepted);
     tcase_add_test(tcase, a_node_knows_that_it_is_going_to_ask_members);
+    tcase_add_loop_test(tcase, a_new_passphrase_opens_the_spare_before_its_first_unlock, 0, 3);
+    tcase_add_test(tcase, the_spare_of_a_release_stays_until_nothing_needs_it);
+    tcase_add_loop_test(tcase, other_methods_lose_the_spare_of_a_release, 0, 2);
+    tcase_add_test(tcase, a_node_that_joins_an_older_cluster_gets_its_spare);
+    tcase_add_test(tcase, a_damaged_box_is_made_again_at_the_next_unlock);
     suite_add_tcase(suite, tcase);
     disk_calls_before = count_call;
     return test_main(suite);

@@ -54,16 +54,13 @@ static void write_cert(const struct buffer *csr, int age_days)
 static void write_ca_and_key(void)
 {
     SECRET_SCOPED struct secret *made = NULL;
-    struct tls_key_files files;
     struct buffer pem;
 
     ck_assert_int_eq(key_file_obtain(unlock_file, &made), QH_OK);
     ck_assert_int_eq(pki_cert_to_pem(ca_cert(), &pem), QH_OK);
     ck_assert_int_eq(folder_replace(data, "tls/ca.crt", buffer_bytes(pem)), QH_OK);
     buffer_free(&pem);
-    ck_assert_int_eq(tls_key_seal(&config, cluster, NULL, key, &files), QH_OK);
-    ck_assert_int_eq(tls_key_write(data, &files), QH_OK);
-    tls_key_files_close(&files);
+    ck_assert_int_eq(tls_key_store(&config, cluster, key), QH_OK);
 }
 
 static void setup(void)

@@ -13,7 +13,6 @@
 #include "base/log.h"
 #include "base/os/folder.h"
 #include "crypto/pki/pki.h"
-#include "hsm/keyring.h"
 #include "node/disk/key_file.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/disk_calls.h"
@@ -26,7 +25,7 @@ enum { BY_FILE, BY_PASSPHRASE, WITNESS, MODES };
 static const uint8_t cluster[16] = {1}, other_cluster[16] = {2};
 static char dir[256], data[300], tls[320], path[300], unlock_file[300], outside[300], logged[4096];
 static struct node_config config;
-static struct secret *cmk, *key;
+static struct secret *key;
 
 /* ---- system calls between which a process can die ---- */
 
@@ -58,7 +57,7 @@ static void set_mode(int mode)
                    mode == BY_FILE ? "unlock.key" : "alpha.tls-key");
 }
 
-/* Creates the unlock file, as boot_seal_cmk() would have done earlier. */
+/* Creates the unlock file, as boot_seal() would have done earlier. */
 static void make_unlock_file(void)
 {
     SECRET_SCOPED struct secret *made = NULL;
@@ -84,8 +83,6 @@ static void setup(void)
     (void)snprintf(config.node, sizeof config.node, "alpha");
     set_mode(BY_FILE);
     ck_assert_int_eq(secret_setup(), QH_OK);
-    ck_assert_int_eq(secret_new(KEYRING_CMK_SIZE, &cmk), QH_OK);
-    randombytes_buf(secret_bytes(cmk), KEYRING_CMK_SIZE);
     ck_assert_int_eq(pki_request_new("alpha", &key, &request), QH_OK);
     buffer_free(&request);
     logged[0] = '\0';
@@ -95,14 +92,8 @@ static void setup(void)
 static void teardown(void)
 {
     log_set_sink(NULL, NULL);
-    secret_free(cmk);
     secret_free(key);
     test_remove_dir(dir);
-}
-
-static const struct secret *cmk_of_node(void)
-{
-    return node_kind_has_master_key(config.kind) ? cmk : NULL;
 }
 
 static bool exists(const char *name)
@@ -134,12 +125,8 @@ static void write_plain(void)
 
 static void write_sealed(void)
 {
-    struct tls_key_files files;
-
     make_unlock_file();
-    ck_assert_int_eq(tls_key_seal(&config, cluster, cmk_of_node(), key, &files), QH_OK);
-    ck_assert_int_eq(tls_key_write(config.data, &files), QH_OK);
-    tls_key_files_close(&files);
+    ck_assert_int_eq(tls_key_store(&config, cluster, key), QH_OK);
 }
 
 /* QH_OK only if the right key was loaded. */
@@ -175,7 +162,6 @@ START_TEST(a_sealed_key_opens_with_the_key_file_only)
     write_sealed();
     ck_assert_int_eq(load(), QH_OK);
     check_hidden(TLS_KEY_SEALED);
-    ck_assert_int_eq(exists(TLS_KEY_SPARE), _i == BY_PASSPHRASE);
     ck_assert(!exists(TLS_KEY_PLAIN));
     ck_assert_int_eq(stat(outside, &status), 0);
     ck_assert_uint_eq(status.st_mode & 07777, 0400);
@@ -237,7 +223,7 @@ START_TEST(a_key_in_clear_is_used_until_it_is_sealed)
     write_plain();
     ck_assert_int_eq(load(), QH_OK);
     make_unlock_file();
-    tls_key_hide(&config, cluster, cmk_of_node());
+    tls_key_hide(&config, cluster);
     ck_assert_int_eq(load(), QH_OK);
     ck_assert(!exists(TLS_KEY_PLAIN));
     check_hidden(TLS_KEY_SEALED);
@@ -253,7 +239,7 @@ static bool hide_and_crash(unsigned calls)
     ck_assert_int_ge(pid, 0);
     if (pid == 0) {
         calls_left = calls;
-        tls_key_hide(&config, cluster, cmk_of_node());
+        tls_key_hide(&config, cluster);
         _exit(0);
     }
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
@@ -276,7 +262,7 @@ START_TEST(a_crash_while_a_key_is_sealed_does_not_lose_it)
         write_plain();
         crashed = hide_and_crash(++calls);
         ck_assert_int_eq(load(), QH_OK);
-        tls_key_hide(&config, cluster, cmk_of_node()); /* the next start */
+        tls_key_hide(&config, cluster); /* the next start */
         ck_assert_int_eq(load(), QH_OK);
         ck_assert(!exists(TLS_KEY_PLAIN));
         ck_assert(!exists(TLS_KEY_PLAIN ".tmp"));
@@ -293,7 +279,7 @@ START_TEST(a_key_stays_in_clear_where_no_key_file_can_be_made)
     set_mode(WITNESS);
     config.path = nowhere;
     write_plain();
-    tls_key_hide(&config, cluster, NULL);
+    tls_key_hide(&config, cluster);
     ck_assert_ptr_nonnull(strstr(logged, "still in clear"));
     ck_assert_int_eq(load(), QH_OK);
     ck_assert(!exists(TLS_KEY_SEALED));
@@ -303,7 +289,7 @@ END_TEST
 START_TEST(a_missing_unlock_file_is_not_replaced)
 {
     write_plain();
-    tls_key_hide(&config, cluster, cmk);
+    tls_key_hide(&config, cluster);
     ck_assert_ptr_nonnull(strstr(logged, "still in clear"));
     ck_assert_int_ne(access(unlock_file, F_OK), 0);
     ck_assert_int_eq(load(), QH_OK);
@@ -331,23 +317,8 @@ START_TEST(a_node_that_joined_an_older_cluster_can_go_back)
     ck_assert(exists(TLS_KEY_PLAIN));
     ck_assert_int_eq(unlink(outside), 0); /* the release does not know it */
     ck_assert_int_eq(load(), QH_OK);
-    tls_key_hide(&config, cluster, cmk);
+    tls_key_hide(&config, cluster);
     ck_assert(!exists(TLS_KEY_PLAIN));
-    ck_assert_int_eq(load(), QH_OK);
-}
-END_TEST
-
-START_TEST(a_lost_key_file_is_made_again_with_the_cluster_key)
-{
-    set_mode(BY_PASSPHRASE);
-    write_sealed();
-    check_hidden(TLS_KEY_SPARE);
-    ck_assert_int_eq(unlink(outside), 0);
-    ck_assert_int_eq(load(), QH_ENOTFOUND);
-    secret_bytes(cmk)[0] ^= 1u;
-    ck_assert_int_eq(tls_key_restore(&config, cluster, cmk), QH_EPIN);
-    secret_bytes(cmk)[0] ^= 1u;
-    ck_assert_int_eq(tls_key_restore(&config, cluster, cmk), QH_OK);
     ck_assert_int_eq(load(), QH_OK);
 }
 END_TEST
@@ -378,7 +349,6 @@ TEST_MAIN()
     tcase_add_test(tcase, a_missing_unlock_file_is_not_replaced);
     tcase_add_test(tcase, a_key_file_in_the_data_directory_is_told);
     tcase_add_test(tcase, a_node_that_joined_an_older_cluster_can_go_back);
-    tcase_add_test(tcase, a_lost_key_file_is_made_again_with_the_cluster_key);
     tcase_add_test(tcase, a_key_that_needs_a_password_is_refused);
     suite_add_tcase(suite, tcase);
     disk_calls_before = count_call;
