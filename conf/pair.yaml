@@ -30,7 +30,7 @@ unlock:
   # With `method: member` there is no unlock secret on the disk: after a restart this node gets the key from a
   # running node. doc/guides/unlock.md explains how to change to this method.
   method: file
-  file: /etc/quadhsm/unlock.key
+  file: /etc/quadhsm/node-keys/unlock.key
 
 # Metrics for Prometheus (doc/guides/monitoring.md). Without this section the node does not serve metrics.
 # metrics:

@@ -4,8 +4,8 @@
 #
 # A witness votes and stores the log, but only as ciphertext. It has no key of the cluster and serves no clients,
 # so it can run in a cheap, less trusted place, and its configuration has neither `client` nor `unlock`.
-# When the witness joins, it makes the file omega.tls-key in the folder of this file, which opens its TLS key. Do
-# not store that file together with copies of the data directory.
+# When the witness joins, it makes the file omega.tls-key in the folder of this file or in its subfolder node-keys.
+# That file opens its TLS key. Do not store it together with copies of the data directory.
 #
 #   alpha   quadhsm cluster token --witness --out token
 #   omega   quadhsm node join --config quad-witness.yaml --token-file token

@@ -37,7 +37,7 @@ unlock:
   # With `method: member` there is no unlock secret on the disk: after a restart this node gets the key from a
   # running node. doc/guides/unlock.md explains how to change to this method.
   method: file
-  file: /etc/quadhsm/unlock.key
+  file: /etc/quadhsm/node-keys/unlock.key
 
 # Copies of this node's audit events, and the disk space of its usage log (doc/guides/audit.md).
 # audit:

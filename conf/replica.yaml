@@ -22,6 +22,6 @@ peer:
 
 unlock:
   method: file
-  file: /etc/quadhsm/unlock.key
+  file: /etc/quadhsm/node-keys/unlock.key
 
 log: info

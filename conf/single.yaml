@@ -26,8 +26,8 @@ unlock:
   #   file        It reads the key file below. Somebody who has this file and the data directory has the keys.
   #   passphrase  It is locked until somebody types the passphrase (`quadhsm node unlock`).
   #   member      It gets the key from a running node, so this needs a second node (pair.yaml).
-  # With passphrase and member, the node makes the file NODE.tls-key in the folder of this configuration, which opens
-  # its TLS key.
+  # With passphrase and member, the node makes the file NODE.tls-key in the folder of this configuration or in its
+  # subfolder node-keys. That file opens its TLS key.
   method: file
   # The node makes this file with mode 0400 at init or join if it is missing.
-  file: /etc/quadhsm/unlock.key
+  file: /etc/quadhsm/node-keys/unlock.key

@@ -17,6 +17,7 @@
 #include "node/disk/boot.h"
 #include "node/disk/datacheck.h"
 #include "node/disk/tls_key_restore.h"
+#include "node/disk/path.h"
 #include "node/dispatch.h"
 #include "node/harden.h"
 #include "node/jobs/soundness.h"
@@ -368,7 +369,7 @@ int main(int argc, char **argv)
 {
     struct options options = {0};
     struct node_config *config;
-    char *error;
+    char *error, *named;
     int status = parse_options(argc, argv, &options);
 
     if (status >= 0) {
@@ -395,6 +396,12 @@ int main(int argc, char **argv)
     log_set_level(config->log_level);
     log_set_format(config->log_format);
     log_set_node(config->node);
+    /* The key file may be in the subfolder node-keys, although the configuration does not say so.
+     */
+    named = config->unlock_file;
+    if (named != NULL && path_beside(named, basename(named), "", &config->unlock_file) == QH_OK) {
+        free(named);
+    }
     if (options.offline != NULL || options.backup != NULL || options.restore_tls_key != NULL) {
         status = run_offline(config, &options);
         node_config_free(config);

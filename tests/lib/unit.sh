@@ -51,7 +51,7 @@ machine_install() ( # NAME
 # NAME.yaml, with the paths that the unit allows.
 machine_configure() { # NAME
     sed "s|^data: .*|data: /var/lib/quadhsm\ncontrol: /run/quadhsm/control.sock|
-        s|$work/$1\.key|/etc/quadhsm/unlock.key|" "$work/$1.yaml" >"$(machine_root "$1")/etc/quadhsm/node.yaml"
+        s|$work/$1\.key|/etc/quadhsm/node-keys/unlock.key|" "$work/$1.yaml" >"$(machine_root "$1")/etc/quadhsm/node.yaml"
 }
 
 machine_answers() { # NAME
@@ -85,7 +85,7 @@ socket() { # NAME
 }
 
 node_key_file() { # NAME
-    printf '%s/etc/quadhsm/unlock.key' "$(machine_root "$1")"
+    printf '%s/etc/quadhsm/node-keys/unlock.key' "$(machine_root "$1")"
 }
 
 node_start() { # NAME

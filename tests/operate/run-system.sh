@@ -1,7 +1,8 @@
 #!/bin/bash
 # A node under the shipped systemd unit, as a part of its machine: a log shipper reads its audit file, the journal keeps
-# its events, a sandbox forbids asynchronous I/O, and its unlock key is a credential that a TPM opens, as
-# doc/guides/unlock-key.md shows. swtpm is the TPM. Needs root. Ends with "N passed, N failed".
+# its events, a sandbox forbids asynchronous I/O, it cannot write its configuration, and its unlock key is a credential
+# that a TPM opens, as doc/guides/unlock-key.md shows. swtpm is the TPM. Needs root.
+# Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
@@ -11,6 +12,7 @@ need python3 swtpm systemd-creds tpm2_pcrextend
 production_without shares # the key file is the subject
 
 root=$(machine_root alpha)
+key_file=/etc/quadhsm/node-keys/unlock.key
 audit=/var/log/quadhsm/audit.json
 credential=/run/credentials/quadhsmd.service/unlock.key
 tpm=swtpm:path=/run/tpm/socket
@@ -72,6 +74,87 @@ check_asynchronous_io() {
     run unit_change sandbox
 }
 
+# ---- the folder of the configuration
+
+# Runs a command in /etc/quadhsm, as the daemon's user and with the daemon's mounts.
+as_daemon() { # COMMAND...
+    on_machine alpha nsenter --target "$(on_machine alpha systemctl show --value --property=MainPID quadhsmd)" --mount \
+        setpriv --reuid=quadhsm --regid=quadhsm --clear-groups env --chdir=/etc/quadhsm "$@"
+}
+
+# As an editor does.
+replace_configuration() {
+    cp "$root/etc/quadhsm/node.yaml" "$root/etc/quadhsm/new" && mv "$root/etc/quadhsm/new" "$root/etc/quadhsm/node.yaml"
+}
+
+rekey_replaces() { # FILE
+    local before
+
+    before=$(cat "$root$1") && node_control rekey alpha && [ -s "$root$1" ] && [ "$(cat "$root$1")" != "$before" ] && restart
+}
+
+# The steps of the guide, which also stop and start the node.
+give_folder_to_root() {
+    on_machine alpha sh -ec "$(sed -n '/^systemctl stop quadhsmd$/{:next; N; /systemctl start quadhsmd$/!b next; /node-keys/p}' \
+        "$top_srcdir/doc/upgrading.md")" && soon node_is_ready alpha
+}
+
+check_folder_of_root() {
+    check "the daemon writes in its own folder" as_daemon sh -c 'touch node-keys/trial && rm node-keys/trial'
+    check_refused "it adds no client.yaml" 1 'Permission denied' as_daemon touch client.yaml
+    check_refused "it does not move its own folder" 1 'Permission denied' as_daemon mv node-keys other
+    run replace_configuration
+    check_refused "it does not remove a node.yaml that was replaced meanwhile" 1 'Permission denied' as_daemon rm -f node.yaml
+    check "it replaces its key file" rekey_replaces "$key_file"
+}
+
+# The releases gave the folder to the node's user, and had the key file there.
+folder_as_released() {
+    node_stop alpha && mv "$root/etc/quadhsm/node-keys"/* "$root/etc/quadhsm" && rmdir "$root/etc/quadhsm/node-keys" &&
+        on_machine alpha chown quadhsm:quadhsm /etc/quadhsm && sed -i 's|node-keys/||' "$root/etc/quadhsm/node.yaml" &&
+        on_machine alpha systemd-tmpfiles --create quadhsm.conf
+}
+
+check_folder_of_release() {
+    run folder_as_released
+    run touch "$root/etc/quadhsm/client.yaml"
+    check "a node starts with the folder of a release" restart
+    check_refused "it does not remove node.yaml" 1 'busy' as_daemon rm -f node.yaml
+    check_refused "nor rename client.yaml" 1 'busy' as_daemon mv client.yaml other
+    check "but it can add a file" as_daemon sh -c 'touch gateway.yaml && rm gateway.yaml'
+    run replace_configuration
+    check "and move one that was replaced meanwhile" as_daemon sh -c 'mv node.yaml other && mv other node.yaml'
+    check "it replaces its key file where that is" rekey_replaces /etc/quadhsm/unlock.key
+    run rm "$root/etc/quadhsm/client.yaml"
+    check "it starts with the same configuration after the guide's steps" give_folder_to_root
+    check_folder_of_root
+    check "it has found its counters" test ! -e "$root/etc/quadhsm/alpha.counters" -a -s "$root/etc/quadhsm/node-keys/alpha.counters"
+    run machine_configure alpha
+    run restart
+}
+
+# Zeroizes the node, and makes a new one with a configuration of the releases.
+renew_node() { # FOLDER-OF-THE-OLD-KEY
+    "$quadhsm" zeroize node --control "$(socket alpha)" --confirm alpha && soon unit_is alpha MainPID 0 &&
+        [ ! -e "$root$1/unlock.key" ] && [ ! -e "$root$1/alpha.counters" ] && rm -rf "$work/next" &&
+        sed -i 's|^  file: .*unlock.key|  file: /etc/quadhsm/unlock.key|' "$root/etc/quadhsm/node.yaml" &&
+        on_machine alpha systemctl restart quadhsmd &&
+        node_control init alpha --cluster next --admin admin --out "$work/next" --password-file "$so_password"
+}
+
+check_new_nodes() {
+    run unit_change credential
+    run machine_configure alpha
+    run on_machine alpha sh -c 'systemctl stop quadhsmd && rm -r /var/lib/quadhsm/* /etc/quadhsm/node-keys/* && systemctl start quadhsmd'
+    run rm -r "$work/next"
+    run node_control init alpha --cluster next --admin admin --out "$work/next" --password-file "$so_password"
+    check "zeroize removes the key file, and a configuration of the releases makes a node" renew_node /etc/quadhsm/node-keys
+    check "whose key file is in its own folder" test -s "$root$key_file"
+    run folder_as_released
+    run restart
+    check "zeroize also removes the key file of a release" renew_node /etc/quadhsm
+}
+
 # ---- the unlock key
 
 # This is also a boot of the TPM. Without the kernel's resource manager, systemd leaves a session in the TPM at each start
@@ -102,8 +185,8 @@ os.setxattr(sys.argv[1], "system.posix_acl_access",
 }
 
 check_readers() {
-    run on_machine alpha chown root:quadhsm /etc/quadhsm/unlock.key
-    run on_machine alpha chmod 440 /etc/quadhsm/unlock.key
+    run on_machine alpha chown root:quadhsm "$key_file"
+    run on_machine alpha chmod 440 "$key_file"
     check "the node starts with a key file of root and its own group" restart
     check_refused "it does not replace root's file" 1 'name a new file with --file' node_control rekey alpha
     run sed -i '/^quadhsm:/s/$/shipper/' "$root/etc/group"
@@ -116,8 +199,8 @@ check_readers() {
 check_credential() {
     run key_renew
     run unit_change credential LoadCredentialEncrypted=unlock.key:/etc/quadhsm/unlock.cred
-    run sed -i "s|/etc/quadhsm/unlock.key|$credential|" "$root/etc/quadhsm/node.yaml"
-    run rm "$root/etc/quadhsm/unlock.key"
+    run sed -i "s|$key_file|$credential|" "$root/etc/quadhsm/node.yaml"
+    run rm "$root$key_file"
     check "the node starts with a credential that the TPM opens" restart
     check "it has its keys" soon key show key-8
     check "the key is nowhere in clear" on_machine alpha test ! -e /run/quadhsm/new.key
@@ -134,15 +217,15 @@ check_credential() {
 
     run tpm_start chip
     run key_renew
-    run sed -i "s|$credential|/etc/quadhsm/unlock.key|" "$root/etc/quadhsm/node.yaml"
-    run on_machine alpha ln -s "$credential" /etc/quadhsm/unlock.key
+    run sed -i "s|$credential|$key_file|" "$root/etc/quadhsm/node.yaml"
+    run on_machine alpha ln -s "$credential" "$key_file"
     check "it starts with a new key, through a link to the credential" restart
     "$quadhsm" zeroize node --control "$(socket alpha)" --confirm alpha >"$work/zeroized" 2>&1
     check "zeroize says that the credential remains" grep "$credential.*credential or secret" "$work/zeroized"
 
     run soon unit_is alpha MainPID 0
     run tpm_start chip
-    run sed -i "s|/etc/quadhsm/unlock.key|$credential|" "$root/etc/quadhsm/node.yaml"
+    run sed -i "s|$key_file|$credential|" "$root/etc/quadhsm/node.yaml"
     run on_machine alpha systemctl restart quadhsmd
     check "a new node takes a key that is there before its init" node_control init alpha --cluster next \
         --admin admin --out "$work/next" --password-file "$so_password"
@@ -200,8 +283,13 @@ run cluster_make alpha
 run partition_make apps
 check_audit
 check_asynchronous_io
+run restart
+check_folder_of_root
+check_folder_of_release
 check_readers
 check_credential
+check_new_nodes
+    run unit_change credential
 if quota_make; then
     check_quota
 else

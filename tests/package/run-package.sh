@@ -158,7 +158,7 @@ application_has_token() {
 }
 
 has_keys() {
-    [ -s "$root/etc/quadhsm/unlock.key" ] && [ -s "$root/etc/quadhsm/node.yaml" ] &&
+    [ -s "$root/etc/quadhsm/node-keys/unlock.key" ] && [ -s "$root/etc/quadhsm/node.yaml" ] &&
         [ -s "$root/var/lib/quadhsm/identity" ]
 }
 
@@ -208,7 +208,8 @@ check_without_systemd() {
     check "the gateway has a user and a folder of its own" \
         prints '^quadhsm-gateway 700$' inside stat -c '%U %a' /var/lib/quadhsm-gateway
     check "the node's data is private" owned_by_node /var/lib/quadhsm 700
-    check "the node can write its unlock key" owned_by_node /etc/quadhsm 755
+    check "the node can write its unlock key" owned_by_node /etc/quadhsm/node-keys 700
+    check "but not its configuration" prints '^root:root 755$' inside stat -c '%U:%G %a' /etc/quadhsm
     check "only the daemon uses libraft" only_daemon_uses_libraft
     check "quadhsm-chaos has a package of its own" prints '^quadhsm-chaos: ' inside dpkg-query -S /usr/bin/quadhsm-chaos
     check "quadhsm only suggests it" test "$(dpkg-deb -f "$root"/packages/quadhsm_*.deb | grep -i ':.*chaos')" = \
@@ -269,7 +270,7 @@ needrestart_spares() { # UNIT
 
 new_node() {
     inside systemctl stop quadhsmd &&
-        inside sh -c 'rm -rf /var/lib/quadhsm/* /etc/quadhsm/*.counters /etc/quadhsm/unlock.key' &&
+        inside sh -c 'rm -rf /var/lib/quadhsm/* /etc/quadhsm/node-keys/*' &&
         typed 'systemctl start' && soon inside quadhsm node status
 }
 

@@ -2,9 +2,11 @@
 #include "node/disk/path.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/os/folder.h"
@@ -23,11 +25,23 @@ static int folder_length(const char *path)
     return (int)length;
 }
 
+static bool find(const char *path, const char *name, const char *suffix, struct stat *ret_status)
+{
+    char beside[PATH_MAX];
+
+    (void)snprintf(beside, sizeof beside, "%.*s%s%s", folder_length(path), path, name, suffix);
+    return lstat(beside, ret_status) == 0;
+}
+
 QH_RESULT path_beside(const char *path, const char *name, const char *suffix, char **ret_path)
 {
+    struct stat file, folder, own;
+    bool below = !find(path, name, suffix, &file) && find(path, ".", "", &folder) &&
+                 find(path, "node-keys/", "", &own) && own.st_uid != folder.st_uid;
     char *beside;
 
-    if (asprintf(&beside, "%.*s%s%s", folder_length(path), path, name, suffix) < 0) {
+    if (asprintf(&beside, "%.*s%s%s%s", folder_length(path), path, below ? "node-keys/" : "", name,
+                 suffix) < 0) {
         return QH_ENOMEM;
     }
     *ret_path = beside;

@@ -8,7 +8,9 @@
 
 #include "base/err.h"
 
-/* The file "@name@suffix" in the folder that holds @path. Errors: QH_ENOMEM. Owns: free(). */
+/* The file "@name@suffix" in the folder that holds @path. If the file is not there, and the
+ * subfolder node-keys has another owner than the folder, the file is in that subfolder. So a node
+ * need not own the folder of its configuration. Errors: QH_ENOMEM. Owns: free(). */
 QH_RESULT path_beside(const char *path, const char *name, const char *suffix, char **ret_path);
 
 /* Make the name of the new file or folder @path durable, by a sync of the folder that holds it.
