@@ -219,6 +219,14 @@ groups:
           summary: Repair is on, but no replica can replace a voter
           action: Add a replica, or run "quadhsm cluster repair --off".
 
+      - alert: QuadhsmKeyWorn
+        expr: group by (cluster) (quadhsm:finding{finding="worn_key"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A key has used half of the AES-GCM encryptions that are safe with random IVs
+          action: Run "quadhsm cluster status", and rotate or replace the key that it names.
+
   - name: quadhsm-node
     rules:
       # A witness has no metrics over TLS, so it counts only if Prometheus has read it before. A locked node refuses TLS.

@@ -81,7 +81,7 @@ row outages long idle in_gcc cluster,host \
 row year long idle in_gcc cluster \
     'generated years of commands, clock jumps and losses' 'tests/year/*'
 row monitoring long idle in_gcc cluster,host,monitoring,released \
-    'metrics, alerts, the status page and a failed self-test' 'tests/monitoring/*'
+    'metrics, alerts, the status page, a failed self-test and worn keys' 'tests/monitoring/*'
 row wan all idle in_gcc cluster,released \
     'DNS, disks and links between regions that fail in part; needs root' 'tests/wan/*'
 row chaos all wait in_gcc cluster,host \

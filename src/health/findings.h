@@ -54,6 +54,7 @@
     X(CLOCKS, "clocks", false)                    \
     X(VERSIONS, "versions", false)                \
     X(ROOM, "room", false)                        \
+    X(WORN_KEY, "worn_key", false)                \
     X(BACKUP, "backup", false)                    \
     X(AUDIT, "audit", false)
 
@@ -68,8 +69,8 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also sixteen for each node, one for each partition, and 32 for the whole cluster. */
-#define FINDINGS_MAX (FINDINGS_LINKS_MAX + 16u * NODES_MAX + PARTITIONS_MAX + 32u)
+/* Also sixteen for each node, one for each partition, and 40 for the whole cluster. */
+#define FINDINGS_MAX (FINDINGS_LINKS_MAX + 16u * NODES_MAX + PARTITIONS_MAX + 40u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

@@ -1,6 +1,7 @@
 /* Finds what an operator has to do before it becomes a fault: certificates that end, clocks and
  * builds that differ, limits that come near, and backups that have stopped. */
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -196,6 +197,27 @@ static void judge_store(const struct judge *judge)
     }
 }
 
+/* The finding has the key's id, because monitors must not learn names of keys. */
+static void judge_worn(const struct judge *judge, const struct facts_worn_key *key)
+{
+    char id[2 * OBJECT_ID_SIZE + 1];
+    struct finding *finding;
+
+    (void)sodium_bin2hex(id, sizeof(id), key->id, sizeof(key->id));
+    finding = findings_add(judge->findings, FINDING_WORN_KEY,
+                           key->encryptions >= FACTS_GCM_LIMIT ? FINDING_CRITICAL : FINDING_WARNING,
+                           FINDING_NO_NODE,
+                           "key %s of partition %s has used about %" PRIu64
+                           " %% of the 2^32 AES-GCM encryptions that are safe with random IVs",
+                           id, key->partition, key->encryptions / (FACTS_GCM_LIMIT / 100u));
+    findings_advise(finding,
+                    key->named
+                        ? "find its name with `quadhsm key show %s`, and run `quadhsm key rotate`; "
+                          "for an older version, raise the name's --min-encrypt-version"
+                        : "encrypt with a new key, and run `quadhsm key state %s deactivated`",
+                    id);
+}
+
 /* ---- backups ---- */
 
 /* A date in the future would hide for a long time that backups have stopped. */
@@ -225,6 +247,9 @@ void judge_upkeep(const struct judge *judge)
     judge_versions(judge);
     judge_room(judge);
     judge_store(judge);
+    for (unsigned i = 0; i < judge->facts->worn.count; i++) {
+        judge_worn(judge, &judge->facts->worn.keys[i]);
+    }
     judge_backup(judge);
     judge_trail(judge);
 }

@@ -59,6 +59,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/sample.c src/node/control/sample.h \
 	src/node/control/shared_time.c src/node/control/shared_time.h \
 	src/node/control/trail.c src/node/control/trail.h \
+	src/node/control/wear.c src/node/control/wear.h \
 	src/node/control/trash.c src/node/control/trash.h \
 	src/node/control/trash_index.c src/node/control/trash_index.h \
 	src/node/control/votes.c src/node/control/votes.h \

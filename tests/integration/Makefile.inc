@@ -95,6 +95,11 @@ check_PROGRAMS += tests/integration/qh-bulk
 tests_integration_qh_bulk_SOURCES = tests/integration/bulk.c
 tests_integration_qh_bulk_LDADD = $(CLIENT_LIBS)
 
+# Encrypts many times with one key: tests/monitoring/run-wear.sh
+check_PROGRAMS += tests/integration/qh-encrypt
+tests_integration_qh_encrypt_SOURCES = tests/integration/encrypt.c
+tests_integration_qh_encrypt_LDADD = $(CLIENT_LIBS)
+
 # A program that fetches its key: tests/operate/run-hand-out.sh
 check_PROGRAMS += tests/integration/qh-fetch
 tests_integration_qh_fetch_SOURCES = tests/integration/fetch.c

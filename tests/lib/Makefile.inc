@@ -28,6 +28,11 @@ tests_lib_faulty_rsa_la_SOURCES = tests/lib/faulty_rsa.c
 tests_lib_faulty_rsa_la_CFLAGS = -std=gnu11
 tests_lib_faulty_rsa_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
 
+check_LTLIBRARIES += tests/lib/loaded_dice.la
+tests_lib_loaded_dice_la_SOURCES = tests/lib/loaded_dice.c
+tests_lib_loaded_dice_la_CFLAGS = -std=gnu11
+tests_lib_loaded_dice_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
+
 # Scripts source it, cluster.sh among them.
 EXTRA_DIST += tests/lib/clock.sh tests/lib/guide.sh
 EXTRA_DIST += tests/lib/launch.sh tests/lib/own-hosts.sh tests/lib/production.sh tests/lib/scenario.sh

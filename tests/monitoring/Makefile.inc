@@ -3,7 +3,8 @@ MONITORING = \
 	tests/monitoring/run-alerts.sh \
 	tests/monitoring/run-metrics.sh \
 	tests/monitoring/run-page.sh \
-	tests/monitoring/run-self-test.sh
+	tests/monitoring/run-self-test.sh \
+	tests/monitoring/run-wear.sh
 dist_check_SCRIPTS += $(MONITORING)
 TESTS += $(MONITORING)
 EXTRA_DIST += tests/monitoring/alerts.py tests/monitoring/dashboard.py

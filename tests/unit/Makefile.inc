@@ -622,12 +622,14 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_zeroize.c \
 	tests/unit/node/admin/test_parts.c \
 	tests/unit/node/admin/test_two_records.c \
+	tests/unit/node/admin/test_wear.c \
 	tests/unit/node/admin/test_witnesses.c \
 	tests/unit/node/admin/test_many_nodes.c \
 	tests/unit/fixture/admin_fixture.c
 tests_unit_node_admin_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_admin_unit_LDFLAGS = $(AM_LDFLAGS) $(ADMIN_FIXTURE_WRAPS) \
 	-Wl,--wrap=object_open \
+	-Wl,--wrap=randombytes_uniform \
 	-Wl,--wrap=replica_add \
 	-Wl,--wrap=replica_remove \
 	-Wl,--wrap=replica_transfer \

@@ -258,6 +258,20 @@ static struct facts_trail read_trail(const Quadhsm__AuditUse *use)
     };
 }
 
+static void fill_worn(const Quadhsm__ClusterState *state, struct facts_worn *worn)
+{
+    for (size_t i = 0; i < state->n_worn && i < FACTS_WORN_MAX; i++) {
+        const Quadhsm__WornKey *told = state->worn[i];
+        struct facts_worn_key *key = &worn->keys[worn->count++];
+
+        *key = (struct facts_worn_key){.encryptions = told->encryptions, .named = told->named};
+        copy(key->partition, sizeof(key->partition), told->partition);
+        if (told->id.len == sizeof(key->id)) {
+            memcpy(key->id, told->id.data, sizeof(key->id));
+        }
+    }
+}
+
 void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                 size_t count, struct facts *ret_facts)
 {
@@ -293,6 +307,7 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
     copy(facts->cluster, sizeof(facts->cluster), state->cluster_name);
     copy(facts->forged_by, sizeof(facts->forged_by), state->forged_by);
     fill_nodes(state, endpoints, count, facts);
+    fill_worn(state, &facts->worn);
     for (size_t i = 0; i < state->n_breaches && i < FACTS_BREACHES_MAX; i++) {
         struct facts_breach *breach = &facts->breaches[facts->breach_count++];
 

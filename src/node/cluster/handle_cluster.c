@@ -13,6 +13,7 @@
 #include "node/control/left_out.h"
 #include "node/control/witnesses.h"
 #include "node/control/trail.h"
+#include "node/control/wear.h"
 #include "node/disk/place.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
@@ -323,6 +324,30 @@ static QH_RESULT fill_audit(const struct node *node, Quadhsm__ClusterState *stat
     return QH_OK;
 }
 
+static QH_RESULT fill_worn(const struct request *request, const struct directory *directory,
+                           Quadhsm__ClusterState *state)
+{
+    struct facts_worn worn = {0};
+
+    wear_list(request->node, &worn);
+    for (const struct facts_worn_key *key = worn.keys; key < worn.keys + worn.count; key++) {
+        Quadhsm__WornKey *told;
+
+        if (!may_see(request, directory, directory_partition_by_name(directory, key->partition))) {
+            continue;
+        }
+        told = request_append_message(&state->worn, &state->n_worn, &quadhsm__worn_key__descriptor);
+        if (told == NULL) {
+            return QH_ENOMEM;
+        }
+        told->partition = wire_string(key->partition);
+        told->id = wire_bytes((struct bytes){key->id, sizeof key->id});
+        told->encryptions = key->encryptions;
+        told->named = key->named;
+    }
+    return QH_OK;
+}
+
 static Quadhsm__UnlockPlace find_unlock_place(const struct node_config *config)
 {
     static const Quadhsm__UnlockPlace places[] = {
@@ -408,6 +433,7 @@ static QH_RESULT fill_cluster(struct request *request)
     fill_backup(request->node, state);
     return fill_audit(request->node, state) == QH_OK && fill_placement(directory, state) == QH_OK &&
                    fill_setup(request, directory, state) == QH_OK &&
+                   fill_worn(request, directory, state) == QH_OK &&
                    fill_breaches(request, directory, &status, state) == QH_OK
                ? fill_lists(request, directory, &status, state)
                : QH_ENOMEM;

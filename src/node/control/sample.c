@@ -8,6 +8,7 @@
 #include "node/control/control.h"
 #include "node/control/left_out.h"
 #include "node/control/trail.h"
+#include "node/control/wear.h"
 
 static void find_left_out(const struct node *node, struct sample *sample)
 {
@@ -42,6 +43,7 @@ void sample_fill(const struct node *node, struct sample *sample)
         last_backup_unix_s(control_keyring(node->control), control_store(node->control));
     view_enter();
     sample->trail = trail_use_of(node);
+    wear_list(node, &sample->worn);
     view_leave();
     replica_status(replica, &sample->status);
     replica_disk(replica, &sample->disk);

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "hsm/named.h"
+#include "node/control/wear.h"
 #include "node/request/node.h"
 #include "wire/frame.h"
 
@@ -69,7 +70,7 @@ static uint64_t find_due(struct job *job, const struct directory_partition *part
         struct bytes name = named_name(object);
 
         pass(walk, page.list[i]);
-        if (named_is_head(object) && named_is_due(object, now_unix_s) &&
+        if (named_is_head(object) && wear_name_is_due(job->node, partition, object, now_unix_s) &&
             !was_refused(walk, walk->after)) {
             (void)snprintf(walk->name, sizeof walk->name, "%.*s", (int)name.size,
                            (const char *)name.base);

@@ -1,4 +1,4 @@
-/* Rotates the names that have a schedule (hsm/named.h).
+/* Rotates the names that have a schedule (hsm/named.h), early if a key is worn (control/wear.h).
  *
  * The leader walks through the name objects of all partitions, and sends itself the operation
  * key_rotate_due for each that is due. The request names the object's revision, so a new leader

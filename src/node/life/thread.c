@@ -40,6 +40,7 @@
 #include "node/jobs/sweep.h"
 #include "node/jobs/unlock_shares.h"
 #include "node/jobs/watch.h"
+#include "node/control/wear.h"
 #include "node/life/readiness.h"
 #include "node/life/socket.h"
 #include "node/life/watchdog.h"
@@ -60,7 +61,7 @@ static const struct job_type *const jobs[] = {
     &adopt_job,          &client_seen_job, /* after the certificates, whose check makes it write */
     &left_out_job,       &zeroize_job,         &repair_job,
     &prefer_job,         &rotation_job,        &sweep_expired_job,
-    &soundness_job,
+    &soundness_job,      &wear_count_job,      &wear_sweep_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

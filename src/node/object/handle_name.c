@@ -10,6 +10,7 @@
 #include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
+#include "node/control/wear.h"
 #include "node/object/labels.h"
 #include "node/object/new_objects.h"
 #include "node/object/versions.h"
@@ -86,6 +87,8 @@ static enum qh_err build_name(struct request *request, const struct store *store
 }
 
 /* ---- KeyRotate ---- */
+
+#define NOT_DUE "no rotation of this name is due: log in as co with a client"
 
 /* The last version, opened so that a worker can use it outside the view. */
 struct model {
@@ -190,8 +193,7 @@ static QH_RESULT judge_rules(const struct object_context *context, const struct 
     return err == QH_OK ? rules_judge_made(&context->partition->rules, key, ret_detail) : err;
 }
 
-/* No login stands behind a scheduled rotation, so it may only do what the schedule says. Inside
- * view_enter(). */
+/* Inside view_enter(). */
 static QH_RESULT find_model(const struct request *request, struct model *model,
                             const char **ret_detail)
 {
@@ -206,9 +208,8 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     }
     head = view_named_head(view, context.partition, text_bytes(name));
     if (versions_is_scheduled(request) &&
-        (head == NULL || head->mod_revision != versions_rotation(request)->if_revision ||
-         !named_is_due(head->object, node_unix_ms(request->node) / 1000u))) {
-        *ret_detail = "no rotation of this name is due: log in as co with a client";
+        (head == NULL || head->mod_revision != versions_rotation(request)->if_revision)) {
+        *ret_detail = NOT_DUE;
         return QH_EPERM;
     }
     key = head != NULL ? view_named_last(view, context.partition, head->object) : NULL;
@@ -305,31 +306,33 @@ static void run_rotate(struct request *request)
     }
 }
 
-static bool is_slow(const struct request *request)
+/* No login stands behind a scheduled rotation, so it may only do what the schedule says. */
+static void begin_rotate(struct request *request)
 {
-    const struct view *view = request->node->view;
+    const struct node *node = request->node;
     const struct view_object *head = NULL, *key = NULL;
     struct object_context context;
-    bool slow;
+    bool allowed = !versions_is_scheduled(request), slow;
 
     view_enter();
     if (object_context_open(request, &context) == QH_OK) {
-        head =
-            view_named_head(view, context.partition, text_bytes(versions_rotation(request)->name));
+        head = view_named_head(node->view, context.partition,
+                               text_bytes(versions_rotation(request)->name));
     }
     if (head != NULL) {
-        key = view_named_last(view, context.partition, head->object);
+        key = view_named_last(node->view, context.partition, head->object);
+        allowed = allowed || wear_name_is_due(node, context.partition, head->object,
+                                              node_unix_ms(node) / 1000u);
     }
     slow =
         key != NULL && (key->object->key_type == CKK_RSA || key->object->key_type == CKK_SLH_DSA);
     view_leave();
-    return slow;
-}
-
-static void begin_rotate(struct request *request)
-{
+    if (!allowed) {
+        request_answer(request, QH_EPERM, NOT_DUE);
+        return;
+    }
     request_begin_work(request);
-    request_run_on(request, is_slow(request) ? REQUEST_PRIMES : REQUEST_WORKER, run_rotate);
+    request_run_on(request, slow ? REQUEST_PRIMES : REQUEST_WORKER, run_rotate);
 }
 
 static void handle_key_rotate(struct request *request)

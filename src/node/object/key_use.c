@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "hsm/formats.h"
+#include "node/control/wear.h"
 #include "node/object/key_gate.h"
 #include "node/object/object_context.h"
 #include "node/request/node.h"
@@ -53,6 +54,11 @@ static QH_RESULT pass_gate(const struct request *request,
 
     if (why != NULL) {
         object_context_explain(request, why);
+    }
+    /* Only the first part of an operation has a context ticket. */
+    if (err == QH_OK && (wanted->use == OBJECT_ENCRYPT || wanted->use == OBJECT_WRAP) &&
+        wanted->params->type == CKM_AES_GCM && wanted->context_ticket != NULL) {
+        wear_count(partition->id, object);
     }
     return err;
 }

@@ -475,7 +475,7 @@ START_TEST(the_largest_cluster_with_the_most_faults_has_room)
     }
     observe(0);
     ck_assert_uint_gt(verdict.findings.count, 9 * NODES_MAX + 100);
-    ck_assert_uint_le(verdict.findings.count, FINDINGS_MAX - PARTITIONS_MAX - 32);
+    ck_assert_uint_le(verdict.findings.count, FINDINGS_MAX - PARTITIONS_MAX - FACTS_WORN_MAX - 32);
 }
 END_TEST
 
