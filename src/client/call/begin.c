@@ -139,6 +139,11 @@ static bool choose(struct call *call, struct attempt *attempt)
             (call->only != NULL && strcmp(endpoint_node(candidate), call->only) != 0)) {
             candidates[i].excluded = true;
         }
+        /* In a lost history a version can be another key, whose ciphertexts nobody could open. */
+        if (candidate->health.strayed && kind_uses_keys(call->request) &&
+            call_can_spare_strayed(call)) {
+            candidates[i].excluded = true;
+        }
         /* An answer after the deadline is worse than one from a doubtful node. */
         if (call->urgent && candidate->health.round_trip_ms >= call->limit_ms &&
             candidates[i].class < CHOICE_UNABLE) {

@@ -164,6 +164,9 @@ void call_look_behind(struct call *call, uint64_t now_ms);
 
 /* ---- give_up.c ---- */
 
+/* Returns true if a node without a lost history serves, or has only just failed.
+ * Thread: with the handle's lock. */
+bool call_can_spare_strayed(const struct call *call);
 /* The node of @attempt is too far behind to tell whether something exists. Returns true if no other
  * node can know more, and no election is likely to change that. */
 bool call_is_stranded(const struct call *call, const struct attempt *attempt);

@@ -13,6 +13,23 @@ static bool is_long_gone(const struct health *health)
            (heard_ms == 0 || clock_monotonic_ms() >= heard_ms + CALL_STRANDED_MS);
 }
 
+bool call_can_spare_strayed(const struct call *call)
+{
+    const struct endpoints *endpoints = &call->handle->endpoints;
+
+    for (size_t i = 0; i < endpoints->count; i++) {
+        const struct health *health = &endpoints->list[i]->health;
+        enum quadhsm_readiness readiness = health_readiness(health);
+
+        if (!health->strayed && (health->state == HEALTH_UP
+                                     ? readiness == QUADHSM_READY || readiness == QUADHSM_STARTING
+                                     : health_heard_ms(health) != 0 && !is_long_gone(health))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool call_is_stranded(const struct call *call, const struct attempt *attempt)
 {
     const struct endpoints *endpoints = &call->handle->endpoints;

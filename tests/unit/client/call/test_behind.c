@@ -98,10 +98,8 @@ START_TEST(a_node_that_refuses_the_call_does_not_offer_its_revision)
 }
 END_TEST
 
-START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
+static void lose_history_of_alpha(void)
 {
-    uint64_t since_ms;
-
     peer_set_leaderless(peers[0], CALL_STRANDED_MS);
     peer_set_revision(peers[0], SEEN);
     peer_set_revision(peers[1], OLD);
@@ -112,6 +110,13 @@ START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
     ck_assert_int_eq(call_destroy(), QH_OK);
     ck_assert_str_eq(quadhsm_last_node(), "beta");
     ck_assert_uint_eq(quadhsm_revision(handle), OLD);
+}
+
+START_TEST(a_node_that_is_cut_off_does_not_offer_its_revision_for_a_change)
+{
+    uint64_t since_ms;
+
+    lose_history_of_alpha();
 
     /* Alpha is nearer, but serves only while beta is away, because its history is lost. */
     peer_set_error(peers[0], 0, NULL);
@@ -258,6 +263,23 @@ START_TEST(a_change_shows_that_the_cluster_was_rolled_back)
 }
 END_TEST
 
+START_TEST(a_node_with_a_lost_history_gets_no_use_while_another_one_answers)
+{
+    unsigned before;
+
+    lose_history_of_alpha();
+    peer_set_error(peers[0], 0, NULL);
+    before = peer_requests(peers[0]);
+    peer_set_answer(peers[1], NULL);
+    peer_set_error(peers[1], QH_EBUSY, NULL);
+    ck_assert_int_eq(quadhsm_set_timeout(handle, 500), QUADHSM_OK);
+    ck_assert_int_ne(call_use(0), QH_OK);
+    ck_assert_uint_eq(peer_requests(peers[0]), before);
+    peer_kill(peers[1]);
+    WAIT_UNTIL(call_use(0) == QH_OK);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("client_behind");
@@ -280,6 +302,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_handle_follows_a_recovery_although_the_old_node_still_answers);
     tcase_add_test(tcase, a_change_shows_that_the_cluster_was_rolled_back);
     tcase_add_loop_test(tcase, a_call_does_not_wait_for_a_key_at_a_node_that_is_long_cut_off, 0, 2);
+    tcase_add_test(tcase, a_node_with_a_lost_history_gets_no_use_while_another_one_answers);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
