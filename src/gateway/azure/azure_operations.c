@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/version.h"
-#include "client/core/haste.h"
 #include "gateway/cloud/proxy_key.h"
 
 static bool read_context(struct proxy_call *call)
@@ -65,16 +64,12 @@ static bool object_is_fit(struct proxy_call *call, const struct quadhsm_object *
     return is_fit(call, type == QUADHSM_CKK_AES, key);
 }
 
-/* A node of an older release does not describe the key in its answer. The read must then have data
- * as new as the use had. */
+/* A node of an older release does not describe the key in its answer. */
 static bool read_is_fit(struct proxy_call *call, const struct quadhsm_used *used)
 {
-    struct haste haste = haste_of_thread();
     struct quadhsm_object *object;
     bool fit;
 
-    haste.any_revision = false;
-    haste_set(haste);
     if (!proxy_call_check(call, quadhsm_read(call->login->token, used->id, &object))) {
         return false;
     }
