@@ -255,6 +255,9 @@ check "the label still names one key" signs site text '' -sha256
 check_refused "a request has no lifetime" 2 'give --self-signed' q key request site --days 9
 run q key import ca.crt --label authority
 check_refused "a certificate is not taken for a missing name" 1 'type ".*certificate", but no key' q key public authority
+for name in 'otherName:1.2.3;UTF8:ann@example.com' 10.0.0.256; do
+    check_refused "$name is not taken for another kind of name" 2 'not an alternative name' q key request site --san "$name"
+done
 check_refused "a wrong subject is a usage error" 2 'unknown attribute "X"' q key request site --subject /X=1
 
 # ---- random bytes

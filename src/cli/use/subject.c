@@ -185,7 +185,9 @@ static bool is_valid(int type, const char *text)
             return false;
         }
     }
-    return text[0] != '\0' && (type != GEN_EMAIL || strchr(text, '@') != NULL) &&
+    /* These would be a mistyped address, and a prefix that is not supported. */
+    return text[0] != '\0' && (type != GEN_DNS || text[strspn(text, "0123456789.")] != '\0') &&
+           (type != GEN_EMAIL || text[strcspn(text, ":@")] == '@') &&
            (type != GEN_URI || strchr(text, ':') != NULL);
 }
 
