@@ -211,6 +211,22 @@ groups:
           summary: The leader is not in the preferred region, or a preferred region has no voter
           action: Run "quadhsm cluster status" and do what it says.
 
+      - alert: QuadhsmCredentialNeedsCare
+        expr: group by (cluster, finding) (quadhsm:finding{finding=~"credential_(ends|weak|clash)"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A program's credential has the finding {{ $labels.finding }}
+          action: Run "quadhsm cluster status", which names the credential and says what to do.
+
+      - alert: QuadhsmRotationOverdue
+        expr: group by (cluster) (quadhsm:finding{finding="rotation_overdue"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A scheduled rotation of a key is overdue
+          action: Run "quadhsm cluster status", which has the id of the name.
+
       - alert: QuadhsmRepairImpossible
         expr: group by (cluster) (quadhsm:upkeep{finding="repair"})
         for: 5m

@@ -52,6 +52,11 @@ void log_set_level(enum log_level level)
     log_level_max = level;
 }
 
+bool log_has_level(enum log_level level)
+{
+    return level <= log_level_max;
+}
+
 void log_set_format(enum log_format format)
 {
     log_format_current = format;

@@ -3,6 +3,7 @@
 #ifndef QH_BASE_LOG_H
 #define QH_BASE_LOG_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/log_event.h"
@@ -22,6 +23,7 @@ typedef void (*log_sink)(void *data, enum log_level level, const char *line);
 /* Call these once at start, before any thread is created. At first, the level is INFO and the
  * format TEXT. */
 void log_set_level(enum log_level level);
+bool log_has_level(enum log_level level); /* Are lines of this level written? Thread: any. */
 void log_set_format(enum log_format format);
 void log_set_sink(log_sink sink, void *data);
 /* Also pass each event to @watcher, which must return soon and must not log. Thread: any. */

@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libqh-cli.a
 libqh_cli_a_SOURCES = \
 	src/cli/access/approval.c \
+	src/cli/access/certfile.c src/cli/access/certfile.h \
 	src/cli/access/client.c \
 	src/cli/access/credential.c \
 	src/cli/access/credentials.c src/cli/access/credentials.h \

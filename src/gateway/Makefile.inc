@@ -8,6 +8,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/core/jsonmem.c src/gateway/core/jsonmem.h \
 	src/gateway/core/logins.c src/gateway/core/logins.h \
 	src/gateway/core/port.c src/gateway/core/port.h \
+	src/gateway/core/refusal.c src/gateway/core/refusal.h \
 	src/gateway/core/share.c src/gateway/core/share.h \
 	src/gateway/core/stats.c src/gateway/core/stats.h \
 	src/gateway/core/wipe.c src/gateway/core/wipe.h \

@@ -114,6 +114,18 @@ struct facts_worn {
     } keys[FACTS_WORN_MAX];
 };
 
+/* The nodes send these in this order, so only append. */
+enum facts_concern {
+    FACTS_CREDENTIAL_ENDS,
+    FACTS_CREDENTIAL_WEAK,
+    FACTS_CREDENTIAL_CLASH,
+    FACTS_ROTATION_OVERDUE,
+    FACTS_CONCERNS
+};
+struct facts_concerns {
+    char texts[FACTS_CONCERNS][352]; /* a node's sentence; empty: there is none */
+};
+
 struct facts {
     char cluster[64];
     uint64_t generation, term, revision, last_index, record_count, data_size;
@@ -134,6 +146,7 @@ struct facts {
     int64_t backup_age_s;   /* by the clock of the node that gave the facts */
     struct facts_trail trail;
     struct facts_worn worn;
+    struct facts_concerns concerns;
     uint32_t repair_after_s; /* A replica replaces a voter that is silent for so long. 0: never */
     unsigned preferred_count;
     char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */

@@ -97,6 +97,35 @@ static void judge_certificates(const struct judge *judge)
     }
 }
 
+static void judge_concerns(const struct judge *judge)
+{
+    static const struct {
+        enum finding_kind kind;
+        const char *advice;
+    } rows[FACTS_CONCERNS] = {
+        [FACTS_CREDENTIAL_ENDS] = {FINDING_CREDENTIAL_ENDS,
+                                   "give the program a new one with `quadhsm credential add`, or "
+                                   "run `quadhsm credential remove` if nobody uses it"},
+        [FACTS_CREDENTIAL_WEAK] = {FINDING_CREDENTIAL_WEAK,
+                                   "give the program a certificate with a stronger key, and run "
+                                   "`quadhsm credential add --replace`"},
+        [FACTS_CREDENTIAL_CLASH] =
+            {FINDING_CREDENTIAL_CLASH,
+             "one certificate fits both; run `quadhsm credential remove` for "
+             "the wrong one, and see in which partition the program has keys"},
+        [FACTS_ROTATION_OVERDUE] = {FINDING_ROTATION_OVERDUE,
+                                    "`quadhsm key show` with this id prints the name, and `quadhsm "
+                                    "key rotate` says why it fails"},
+    };
+
+    for (unsigned i = 0; i < FACTS_CONCERNS; i++) {
+        if (judge->facts->concerns.texts[i][0] != '\0') {
+            (void)add(judge, rows[i].kind, FINDING_WARNING, judge->facts->concerns.texts[i],
+                      rows[i].advice);
+        }
+    }
+}
+
 /* ---- differences between the nodes ---- */
 
 /* Return the time of the majority, relative to the clock of the node that gave the facts. */
@@ -243,6 +272,7 @@ static void judge_backup(const struct judge *judge)
 void judge_upkeep(const struct judge *judge)
 {
     judge_certificates(judge);
+    judge_concerns(judge);
     judge_clocks(judge);
     judge_versions(judge);
     judge_room(judge);

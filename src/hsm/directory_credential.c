@@ -16,21 +16,26 @@ static bool copy_if_set(uint8_t *ret_bytes, size_t size, ProtobufCBinaryData dat
 
 static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_credential *credential)
 {
+    bool single = message->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE);
+    ProtobufCBinaryData certificates = single ? message->path : message->authority;
+
     if (!directory_copy_bytes(credential->id, CREDENTIAL_ID_SIZE, message->id) ||
         !copy_if_set(credential->hash, FINGERPRINT_SIZE, message->hash) ||
         !copy_if_set(credential->client, CLIENT_ID_SIZE, message->client) ||
         !copy_if_set(credential->sealed_secret, ACCESS_KEY_SEALED_SIZE, message->sealed_secret) ||
         !directory_copy_text(credential->common_name, sizeof credential->common_name,
-                             message->common_name)) {
+                             single ? message->subject : message->common_name)) {
         return QH_ECORRUPT;
     }
     credential->kind = message->kind;
     credential->created_unix_ms = message->created_unix_ms;
     credential->ends_unix_ms = message->ends_unix_ms;
-    return message->authority.len > 0
-               ? buffer_copy((struct bytes){message->authority.data, message->authority.len},
-                             &credential->authority)
-               : QH_OK;
+    atomic_init(&credential->notes.used_unix_s, message->used_unix_s);
+    atomic_init(&credential->notes.rival, message->rival);
+    atomic_init(&credential->notes.weak, message->weak);
+    return certificates.len > 0 ? buffer_copy((struct bytes){certificates.data, certificates.len},
+                                              &credential->certificates)
+                                : QH_OK;
 }
 
 static QH_RESULT read_gateways(const Qhrec__User *message, struct directory_user *user)
@@ -76,7 +81,7 @@ QH_RESULT directory_read_credentials(const Qhrec__User *message, struct director
 void directory_free_credentials(struct directory_user *user)
 {
     for (unsigned i = 0; i < user->credential_count; i++) {
-        buffer_free(&user->credentials[i].authority);
+        buffer_free(&user->credentials[i].certificates);
     }
     free(user->credentials);
     free(user->gateways);
@@ -158,6 +163,60 @@ bool directory_credential_has_ended(const struct directory_credential *credentia
 uint64_t directory_credential_earlier(uint64_t one, uint64_t other)
 {
     return one == 0 || (other != 0 && other < one) ? other : one;
+}
+
+/* ---- notes ---- */
+
+#define DAY_S 86400u
+
+/* Only another day counts, so that a credential in use changes its record once a day. */
+void directory_credential_note(const struct directory_user *user,
+                               const uint8_t id[CREDENTIAL_ID_SIZE], uint64_t now_unix_s, bool weak,
+                               uint64_t rival)
+{
+    const struct directory_credential *found = directory_credential(user, id);
+    struct directory_credential_notes *notes;
+    bool news = false;
+
+    if (found == NULL) {
+        return;
+    }
+    notes = &user->credentials[found - user->credentials].notes;
+    /* Clocks that differ a little must not move the day back and forth at midnight. */
+    if (now_unix_s / DAY_S > notes->used_unix_s / DAY_S ||
+        (now_unix_s != 0 && now_unix_s + DAY_S < notes->used_unix_s)) {
+        notes->used_unix_s = now_unix_s;
+        news = true;
+    }
+    news = (weak && !atomic_exchange(&notes->weak, true)) || news;
+    news = (rival != 0 && atomic_exchange(&notes->rival, rival) != rival) || news;
+    if (news) {
+        notes->unwritten = true;
+    }
+}
+
+uint64_t directory_credential_number(const struct directory_credential *credential)
+{
+    struct bytes_reader reader;
+
+    bytes_reader_init(&reader, credential->id, sizeof credential->id);
+    return bytes_read_u64(&reader);
+}
+
+void directory_credential_keep_notes(const struct directory_user *user,
+                                     const struct directory_user *before)
+{
+    for (unsigned i = 0; i < before->credential_count; i++) {
+        const struct directory_credential *old = &before->credentials[i];
+        const struct directory_credential *same = directory_credential(user, old->id);
+        uint64_t used_unix_s = old->notes.used_unix_s;
+
+        if (same != NULL && old->notes.unwritten) {
+            directory_credential_note(user, old->id,
+                                      used_unix_s > same->notes.used_unix_s ? used_unix_s : 0,
+                                      old->notes.weak, old->notes.rival);
+        }
+    }
 }
 
 /* ---- clients ---- */

@@ -1,7 +1,9 @@
 /* Finds the credentials of programs in the directory, and says which clients may use them. They are
- * part of their user's record, so they end and come back with the user. Pure. Thread: any. */
+ * part of their user's record, so they end and come back with the user. Thread: any. */
 #ifndef QH_HSM_DIRECTORY_CREDENTIAL_H
 #define QH_HSM_DIRECTORY_CREDENTIAL_H
+
+#include <stdatomic.h>
 
 #include "hsm/access_key.h"
 #include "hsm/directory.h"
@@ -10,17 +12,26 @@
 #define DIRECTORY_CREDENTIAL_KIND(kind) QUADHSM__CREDENTIAL_KIND__CREDENTIAL_##kind
 #define DIRECTORY_CREDENTIAL_ID_LENGTH (2u * CREDENTIAL_ID_SIZE) /* as text */
 
+/* What nodes have noticed of a credential. Any thread may add to it, although the rest of a
+ * directory never changes. */
+struct directory_credential_notes {
+    _Atomic uint64_t used_unix_s, rival;
+    atomic_bool weak;
+    atomic_bool unwritten; /* This node knows more than the record. */
+};
+
 /* The fields are those of Credential in records.proto. Unused ones are zero. */
 struct directory_credential {
     uint8_t id[CREDENTIAL_ID_SIZE];
     unsigned kind; /* Quadhsm__CredentialKind; a kind of a later version matches no login */
     uint8_t hash[FINGERPRINT_SIZE];
-    struct buffer authority;
-    char common_name[CREDENTIAL_COMMON_NAME_SIZE_MAX + 1];
+    struct buffer certificates;                            /* authority, or path */
+    char common_name[CREDENTIAL_COMMON_NAME_SIZE_MAX + 1]; /* or subject */
     uint8_t client[CLIENT_ID_SIZE];
     uint8_t sealed_secret[ACCESS_KEY_SEALED_SIZE];
     uint64_t created_unix_ms;
     uint64_t ends_unix_ms; /* 0: never */
+    struct directory_credential_notes notes;
 };
 
 /* A credential with its user. Both are NULL if nothing was found. */
@@ -46,6 +57,17 @@ struct directory_credential_match
 directory_credential_find(const struct directory *directory, uint64_t now_unix_ms,
                           bool (*fits)(struct directory_credential_match match, void *data),
                           void *data);
+
+/* Note that @user's credential @id is used now, and also that it is @weak, or that it has lost
+ * against the credential @rival. Zero adds nothing. */
+void directory_credential_note(const struct directory_user *user,
+                               const uint8_t id[CREDENTIAL_ID_SIZE], uint64_t now_unix_s, bool weak,
+                               uint64_t rival);
+/* The id as a number, for the field rival. */
+uint64_t directory_credential_number(const struct directory_credential *credential);
+/* Carry the unwritten notes over from the same user in an older directory. */
+void directory_credential_keep_notes(const struct directory_user *user,
+                                     const struct directory_user *before);
 
 bool directory_credential_has_ended(const struct directory_credential *credential,
                                     uint64_t now_unix_ms);

@@ -49,6 +49,7 @@ libqh_node_a_SOURCES = \
 	src/node/cluster/handle_placement.c \
 	src/node/control/change_list.c src/node/control/change_list.h \
 	src/node/control/change_list_private.h \
+	src/node/control/concerns.c src/node/control/concerns.h \
 	src/node/control/control.c src/node/control/control.h \
 	src/node/control/control_private.h \
 	src/node/control/job.c src/node/control/job.h \
@@ -90,6 +91,7 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/certificates.c src/node/jobs/certificates.h \
 	src/node/jobs/client_seen.c src/node/jobs/client_seen.h \
 	src/node/jobs/clocks.c src/node/jobs/clocks.h \
+	src/node/jobs/credentials.c src/node/jobs/credentials.h \
 	src/node/jobs/events.c src/node/jobs/events.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
 	src/node/jobs/grace.c src/node/jobs/grace.h \

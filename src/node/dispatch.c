@@ -96,6 +96,7 @@ static struct verdict check_client(struct request *request, const struct operati
     memcpy(request->client, client->id, sizeof request->client);
     memcpy(request->client_name, client->name, sizeof request->client_name);
     request->admin = client->admin;
+    request->gateway = client->gateway;
     *ret_client = client;
     return allowed();
 }
@@ -171,6 +172,7 @@ static struct verdict check_ticket(struct request *request, const struct operati
     if (verdict.err != QH_OK) {
         return verdict;
     }
+    note_user(request);
     /* A ticket that proves the PIN for a single operation is not a login. */
     if (ticket->context) {
         return refused(QH_ETICKET, NULL);
@@ -186,7 +188,6 @@ static struct verdict check_ticket(struct request *request, const struct operati
     if (ticket->role == HSM_ROLE_MONITOR && view_directory(request->node->view)->monitor_off) {
         return refused(QH_EPERM, monitor_off);
     }
-    note_user(request);
     return allowed();
 }
 

@@ -191,7 +191,7 @@ OP(USER_UNLOCK)      = {"user_unlock",      CLIENT,  MAY,  SO | PO, CHANGES, COM
     .harmless = unlocks},
 OP(USER_PASSWD)      = {"user_passwd",      CLIENT,  MAY,  0,       CHANGES, ARGON2, .waits = true, .restricts = true,
     .harmless = own_pin},
-OP(USER_LIST)        = {"user_list",        CLIENT,  MAY,  SO | PO, READS,   QUICK,  .waits = true},
+OP(USER_LIST)        = {"user_list",        CLIENT,  MAY,  SO | PO | AUDITOR, READS,   QUICK,  .waits = true},
 OP(USER_CHALLENGE)   = {"user_challenge",   CLIENT | LOCAL, NONE, 0,       READS,   QUICK,  .waits = false},
 OP(USER_LOGIN)       = {"user_login",       CLIENT | LOCAL, MAY,  0,       COUNTS,  ARGON2, .waits = true,
     .harmless = counts},
@@ -213,7 +213,7 @@ OP(CREDENTIAL_ADD)   = {"credential_add",   CLIENT,  MUST, PO,      CHANGES, COM
                 "access to none."},
 OP(CREDENTIAL_REMOVE) = {"credential_remove", CLIENT, MUST, PO,     CHANGES, COMMIT, .waits = true, .restricts = true,
     .harmless = "Nobody gains access, and officers can add another credential."},
-OP(CREDENTIAL_LIST)  = {"credential_list",  CLIENT,  MUST, SO | PO, READS,   QUICK,  .waits = true},
+OP(CREDENTIAL_LIST)  = {"credential_list",  CLIENT,  MUST, SO | PO | AUDITOR, READS,   QUICK,  .waits = true},
 OP(CREDENTIAL_LOGIN) = {"credential_login", CLIENT,  NONE, 0,       READS,   QUICK,  .waits = true},
 
 OP(APPROVAL_POLICY)  = {"approval_policy",  CLIENT,  NONE, SO,      CHANGES, COMMIT, .waits = true, .admin = true,

@@ -15,9 +15,9 @@ trail_agrees() {
     officer audit list --by-user shop --json >"$work/trail.json" && step trail
 }
 
-user_make() { # NAME
-    approved "$quadhsm" user add "$1" --role co --partition apps --gateway gateway --pin-file "$pins/po" &&
-        approved gateway_credential add "$1" --role co --token --json >"$work/$1.json" &&
+user_make() { # NAME ROLE
+    approved "$quadhsm" user add "$1" --role "$2" --partition apps --gateway gateway --pin-file "$pins/po" &&
+        approved gateway_credential add "$1" --role "$2" --token --json >"$work/$1.json" &&
         sed -nE 's/.*"token": *"([^"]+)".*/\1/p' "$work/$1.json" >"$work/$1.token"
 }
 
@@ -31,7 +31,7 @@ run cluster_make alpha
 run partition_make apps
 run officer partition rules apps --audit all
 run gateway_make 'deadline_ms: 60000'
-run user_make shop
+run user_make shop co
 run key generate --type ec:P-256 --name marked --approval
 run step make_keys
 
@@ -45,6 +45,20 @@ run officer partition rules apps --operations 50
 check "a batch outlasts a rate limit" step limited
 run approved officer partition rules apps --operations 100000
 check "the trail has one event for each item, with its reference" wait_for 10 trail_agrees
+check "an event has the caller's address" grep -Eq '"caller": "127\.[0-9.]+"' "$work/trail.json"
+check "the credential" grep -q "\"credential\": \"$(sed -nE 's/.*"id": *"([^"]+)".*/\1/p' "$work/shop.json")\"" "$work/trail.json"
+check "and the key's version" grep -q '"version": 1' "$work/trail.json"
+run gateway_answers 200 '' shop POST transit/keys/cards '{}'
+run gateway_answers 200 '' shop POST transit/hmac/cards '{"input": "NDExMQ=="}'
+run gateway_answers 200 '"valid":false' shop POST transit/verify/cards "{\"input\": \"NDExMQ==\", \"hmac\": \"vault:v1:$(printf 'A%.0s' {1..43})=\"}"
+check "an HMAC has events" prints '"verify"' officer audit list --key cards --json
+check "that of the new key has its type, size and flags" prints '"traits": "aes:256 private sensitive encrypt decrypt"' officer audit list --key cards --json
+check "none has the hash of the input" not grep -q "$(printf 4111 | sha256sum | cut -c1-64)" "$work/printed"
+run user_make till cu
+run gateway_answers 403 '' till POST transit/keys/cards/rotate '{}'
+check "a refused change is an event" prints 'till at gateway.*key_rotate.*cards' officer audit list --refused --operation key_rotate
+check "the gateway logs the refusal with its cause" grep -Eq 'info request refused: .*address=127.* operation=rotate user=till' "$work/gateway.log"
+check "no log has the name of a key" not grep -Eq 'cards|"marked"' "$work"/{alpha,gateway}.log
 run approved gateway_credential remove --yes "$(sed -nE 's/.*"id": *"([^"]+)".*/\1/p' "$work/shop.json")"
 check "a new login decides for each request of a group whose ticket is refused" step ended
 finish

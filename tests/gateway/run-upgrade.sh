@@ -37,7 +37,7 @@ undelete() { # NAME
         "$quadhsm" key undelete "$1_signer" --partition apps --pin-file "$pins/po"
 }
 
-rotations() { grep -c 'done: operation=key_rotate .*name="data' "$1.log"; } # NODE
+rotations() { grep -c 'done: operation=key_rotate' "$1.log"; } # NODE
 
 # A client that is in the region of a node, and knows no other node at first, asks that node. Its log shows whether it has.
 rotate_at() { # NODE
@@ -79,6 +79,9 @@ run officer partition rules apps --hand-out on
 run officer backup secret --out recovery.txt
 run officer backup keep 7d
 run doors_prepare
+run gateway_certificate weak -newkey rsa:1024
+run openssl x509 -in weak.crt -outform DER -out weak.der
+run gateway_credential add shop --role co --certificate weak.crt
 for name in data gone twice; do
     run name_make $name
 done
@@ -152,6 +155,9 @@ check "alpha goes on with this build" node_restart alpha
 run soon healthy
 run soon prints "format $(format_current), which all nodes read" "$quadhsm" cluster status
 check "the nodes have got their pins" soon node_has_pins beta alpha beta
+QUADHSM_CONFIG=$work/gateway/client.yaml check "the release's weak certificate still logs in" \
+    fails_with 1 "^shop co apps" "$bin/tests/integration/qh-caller" chain weak.der
+check "and the status then names it" soon prints "of user shop in partition apps has a weak key" "$quadhsm" cluster status
 check "the old command rotates to the next number" prints "^data has version 106 " by old rotate data
 check "the destroyed name comes back" undelete gone
 run nodes_catch_up alpha beta

@@ -187,6 +187,9 @@ JUDGED = [
     ("a key near the limit of AES-GCM", "KeyWorn", finding("a", "worn_key"), "A key has used half of the AES-GCM encryptions "
      "that are safe with random IVs"),
     ("a failed self-test", "ComputesWrongly", finding("a", "self_test", "beta"), "Node beta has failed a self-test"),
+    ("a credential that ends", "CredentialNeedsCare", finding("a", "credential_ends"),
+     "A program's credential has the finding credential_ends"),
+    ("a late rotation", "RotationOverdue", finding("a", "rotation_overdue"), "A scheduled rotation of a key is overdue"),
     ("a node that catches up", "MemberCatchingUp",
      {**finding("a", "catching_up", "gamma"), **finding("a", "behind", "gamma"),
       'quadhsm_member_behind_entries{instance="a",member="gamma"}': "20000",

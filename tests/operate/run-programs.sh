@@ -50,6 +50,22 @@ issue() { # NAME COMMON-NAME ISSUER|- EXTENSION
         -out "$1.crt" -config /dev/null -addext "$4" "${by[@]}" && openssl x509 -in "$1.crt" -outform DER -out "$1.der"
 }
 
+in_team() { # ARGUMENT...: as the officer of another partition
+    "$quadhsm" "$@" --role cu --partition team --pin-file "$pins/po"
+}
+
+finds() { # FINDING
+    prints "\"$1\"" "$quadhsm" cluster status --json
+}
+
+as_auditor() { # ARGUMENT...
+    "$quadhsm" "$@" --partition apps --user iris --password-file "$pins/po"
+}
+
+logins_written() {
+    officer audit list --operation credential_login --json >trail.json && grep -c '"operation"' trail.json
+}
+
 last_index() { # NODE
     node_status "$1" | sed -n 's/.*"last_index": *\([0-9]*\).*/\1/p' | grep .
 }
@@ -88,6 +104,9 @@ check_refused "a gateway that the user has not named is refused" 1 ^EPERM at gw2
 check_refused "so is a client that is no gateway" 1 ^EPERM at plugin token first.token
 check "wrong tokens do not load the log" flood_is_cheap
 check "and lock nobody" at gw token first.token
+check "the trail has the first of them, and only counts the others" prints '^[1-6]?[0-9]$' logins_written
+check "the list has the day of the last use" soon prints '"used_unix_s": [0-9]' po_alone credential list --json
+check "no credential is about to end" not finds credential_ends
 run hold first gw token first.token
 check "a token is replaced with an overlap" add second shop --token --replace "$(cat first.id)" --overlap 1h
 check "the old token still logs in" at gw token first.token
@@ -99,7 +118,8 @@ check_refused "a removed token is unknown" 1 ^EPIN at gw token first.token
 run add third shop --token --replace "$(cat second.id)" --overlap 1s
 check "the end of an overlap ends a login" has_ended second
 run add brief shop --token --lifetime 1s
-check "a token ends at its time" soon fails_with 1 ^EPIN at gw token brief.token
+check "a token ends at its time" soon fails_with 1 '^EPIN.*has expired' at gw token brief.token
+check "and the status names it" prints "credential $(cat brief.id) of user shop in partition apps has ended" "$quadhsm" cluster status
 
 # ---- certificates and clients
 run po_alone user add db --role cu --gateway gw
@@ -110,11 +130,58 @@ grep '^qhs_' printed >session.token
 check "its session token logs in" prints "^db cu apps $(cat ca.id)" at gw token session.token
 check_refused "the chain must be whole" 1 ^EPIN at gw chain db.der
 check_refused "the name must fit" 1 ^EPIN at gw chain other.der middle.der
-check_refused "the certificate must be for clients" 1 ^EPIN at gw chain server.der middle.der
+check_refused "the certificate must be for clients" 1 '^EPIN.*clientAuth' at gw chain server.der middle.der
 check_refused "only the first certificate counts" 1 ^EPIN at gw chain self.der db.der middle.der
 run add single db --certificate self.crt
 check "a single certificate logs in" prints "^db cu apps $(cat single.id)" at gw chain self.der
 check_refused "it stands for one user" 1 "already" po_alone credential add shop --role cu --certificate self.crt
+
+# ---- one certificate, one user
+run officer partition create team
+run officer role init --partition team --role po --new-pin-file "$pins/po"
+run officer client grant gw --partition team
+run in_team user add rival --gateway gw
+cat root.crt db.crt middle.crt >chain.pem
+cat root.crt middle.crt other.crt >other.pem
+run issue second Second - basicConstraints=critical,CA:TRUE
+run issue third Third - basicConstraints=critical,CA:TRUE
+run issue far far.example third extendedKeyUsage=clientAuth
+run openssl crl2pkcs7 -nocrl -certfile second.crt -certfile third.crt -outform DER -out bundle.p7b
+run openssl req -x509 -newkey rsa:2047 -noenc -subj /CN=strong -keyout strong.key -out strong.crt
+run openssl req -x509 -newkey rsa:1024 -noenc -subj /CN=weak -keyout weak.key -out weak.crt
+check "a certificate that another user's authority covers is refused" fails_with 1 "stands for one user" \
+    in_team credential add rival --certificate chain.pem
+check "without naming that user's partition" not grep -q apps printed
+check_refused "so is an authority below that one" 1 "stands for one user" \
+    in_team credential add rival --authority middle.der --common-name db.example
+check "a chain is read in any order" prints "Middle gets no credential" in_team credential add rival --certificate other.pem
+check "and its end logs in, where the key to sign with is missing" soon fails_with 1 "^rival cu team" at gw chain other.der
+check_refused "an authority that covers it is refused" 1 "stands for one user" \
+    approved po_alone credential add db --role cu --authority root.crt --common-name other.example
+check "the same name from another authority is free" in_team credential add rival --authority second.crt --common-name db.example
+check "each authority of a bundle is added" prints "is for Third" in_team credential add rival --authority bundle.p7b --common-name far.example
+check "and logs in" soon fails_with 1 "^rival cu team" at gw chain far.der
+cat far.crt self.crt >two.pem
+check_refused "two programs in one file are refused" 1 "one chain" in_team credential add rival --certificate two.pem
+check_refused "a weak key is refused" 1 "too weak" in_team credential add rival --certificate weak.crt
+check "RSA of 112 bits of strength is not" in_team credential add rival --certificate strong.crt
+check "a certificate without its issuers hides an overlap" prints '"id"' in_team credential add rival --certificate db.der --json
+loser=$(sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p' printed)
+run nodes_catch_up alpha beta
+check "the older credential then wins" prints "^db cu apps" at gw chain db.der middle.der
+check "and the status names both" soon prints "$loser of user rival in partition team loses its logins to credential $(cat ca.id)" \
+    "$quadhsm" cluster status
+run "$quadhsm" credential remove "$loser" --yes --partition team --pin-file "$pins/po"
+check "until one is removed" soon not finds credential_clash
+
+# ---- an auditor
+run officer user add iris --role auditor --new-password-file "$pins/po"
+run nodes_catch_up alpha beta
+check "an auditor lists the keys" prints '"private"' as_auditor key list --json
+check "the users" prints '^ *shop' as_auditor user list
+check "and the credentials" prints "^$(cat ca.id)" as_auditor credential list
+
+# ---- the end of a certificate
 run hold session gw token session.token
 run as_po credential remove "$(cat ca.id)" --yes
 check "a removal ends the logins of session tokens" has_ended session

@@ -29,7 +29,7 @@ static const char head[] =
     "| role | of | what for |\n"
     "| --- | --- | --- |\n"
     "| so | the cluster | security officer: nodes, clients, partitions, policies |\n"
-    "| auditor | the cluster | reads the audit trail |\n"
+    "| auditor | the cluster | reads the audit trail; lists keys, users and credentials |\n"
     "| monitor | the cluster | sees health and metrics |\n"
     "| po | a partition | partition officer, the SO of PKCS#11: PINs, and which keys are trusted "
     "|\n"

@@ -915,6 +915,7 @@ tests_unit_gateway_core_unit_SOURCES = \
 	tests/unit/gateway/core/test_jsonmem.c \
 	tests/unit/gateway/core/test_latest.c \
 	tests/unit/gateway/core/test_logins.c \
+	tests/unit/gateway/core/test_refusal.c \
 	tests/unit/gateway/core/test_share.c \
 	tests/unit/gateway/core/test_work.c
 tests_unit_gateway_core_unit_LDADD = libqh-test.la $(GATEWAY_LIBS) $(CHECK_LIBS)

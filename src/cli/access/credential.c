@@ -4,10 +4,11 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "cli/access/certfile.h"
 #include "cli/core/ask.h"
-#include "cli/core/pemfile.h"
 #include "cli/reach/unreached.h"
 #include "cli/login/manager.h"
+#include "crypto/pki/pki.h"
 #include "hsm/access_key.h"
 #include "hsm/bearer.h"
 
@@ -27,35 +28,32 @@ static const char *kind_word(Quadhsm__CredentialKind kind)
 
 static json_t *credential_json(const struct cli *cli, const Quadhsm__CredentialInfo *info)
 {
-    return json_pack("{s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:b}", "id",
-                     cli_json_text(info->id), "user", cli_json_text(info->user), "role",
-                     cli_role_word((int)info->role), "partition",
-                     cli_json_text(options_text(&cli->options, "partition")), "kind",
-                     kind_word(info->kind), "fingerprint",
-                     info->fingerprint.len > 0
-                         ? cli_json_hex(info->fingerprint.data, info->fingerprint.len)
-                         : json_null(),
-                     "common_name", cli_json_maybe_text(info->common_name), "client",
-                     cli_json_maybe_text(info->client), "access_key_id",
-                     cli_json_maybe_text(info->access_key_id), "gateways",
-                     cli_json_texts(info->gateways, info->n_gateways), "created_unix_s",
-                     (json_int_t)info->created_unix_s, "ends_unix_s",
-                     cli_json_nonzero(info->ends_unix_s), "ended", (int)info->ended);
+    return json_pack(
+        "{s:o, s:o, s:s, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:b, s:o}", "id",
+        cli_json_text(info->id), "user", cli_json_text(info->user), "role",
+        cli_role_word((int)info->role), "partition",
+        cli_json_text(options_text(&cli->options, "partition")), "kind", kind_word(info->kind),
+        "fingerprint",
+        info->fingerprint.len > 0 ? cli_json_hex(info->fingerprint.data, info->fingerprint.len)
+                                  : json_null(),
+        "common_name", cli_json_maybe_text(info->common_name), "client",
+        cli_json_maybe_text(info->client), "access_key_id",
+        cli_json_maybe_text(info->access_key_id), "gateways",
+        cli_json_texts(info->gateways, info->n_gateways), "created_unix_s",
+        (json_int_t)info->created_unix_s, "ends_unix_s", cli_json_nonzero(info->ends_unix_s),
+        "ended", (int)info->ended, "used_unix_s", cli_json_nonzero(info->used_unix_s));
 }
 
-/* Ask as the partition's officer for a change whose answer is one credential. */
-static int ask_one(struct cli *cli, struct cli_request request, const char *doing,
-                   Quadhsm__Response **ret_answer)
+/* Ask for a change whose answer is one credential. */
+static int ask_one(struct cli *cli, struct quadhsm_token *token, struct cli_request request,
+                   const char *doing, Quadhsm__Response **ret_answer)
 {
-    TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    int status = cli_open_logged_in(cli, QUADHSM_PO, &token);
+    int status;
 
-    if (status == EXIT_DONE) {
-        request.token = token;
-        request.if_unsupported = "all nodes must run the new version before programs can have "
-                                 "credentials: quadhsm cluster status names those that do not";
-        status = cli_ask(cli, request, CLI_RESULT(CREDENTIALS), doing, ret_answer);
-    }
+    request.token = token;
+    request.if_unsupported = "all nodes must run the new version before programs can have "
+                             "credentials: quadhsm cluster status names those that do not";
+    status = cli_ask(cli, request, CLI_RESULT(CREDENTIALS), doing, ret_answer);
     if (status == EXIT_DONE && (*ret_answer)->credentials->n_credentials != 1) {
         status = cli_malformed(cli, doing);
     }
@@ -166,6 +164,62 @@ static int say_added(struct cli *cli, const Quadhsm__CredentialInfo *info,
     return output_result(&cli->output, json, "%s", (const char *)secret_view(token));
 }
 
+static bool has_authority(const Quadhsm__CredentialInfoList *list, const struct certfile_end *end,
+                          const char *common_name)
+{
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+    bool known = pki_fingerprint(end->certificate, fingerprint) == QH_OK;
+
+    for (size_t i = 0; known && i < list->n_credentials; i++) {
+        const Quadhsm__CredentialInfo *info = list->credentials[i];
+
+        if (!info->ended && strcmp(info->common_name, common_name) == 0 &&
+            bytes_compare(wire_span(info->fingerprint),
+                          (struct bytes){fingerprint, sizeof fingerprint}) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The first credential is the result. A bundle of authorities adds further ones, and a command that
+ * is run again for the next approval passes over those that it has added. */
+static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__CredentialAdd *add,
+                   const struct certfile *file, Quadhsm__Response **ret_answer)
+{
+    ANSWER_SCOPED Quadhsm__Response *known = NULL;
+    Quadhsm__CredentialList list = {.user = add->user};
+    struct cli_request request = CLI_OP(credential_list, &list);
+    int status = EXIT_DONE;
+
+    request.token = token;
+    if (file->count > 1) {
+        status = cli_ask(cli, request, CLI_RESULT(CREDENTIALS), "listing the credentials", &known);
+    }
+    for (unsigned i = 0; status == EXIT_DONE && i < file->count; i++) {
+        ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+        const struct certfile_end *end = &file->ends[i];
+
+        if (known != NULL && has_authority(known->credentials, end, add->common_name) &&
+            (*ret_answer != NULL || i + 1 < file->count)) {
+            cli_notice(cli, "%s already has a credential for %s", add->user, end->name);
+            continue;
+        }
+        add->certificate = wire_lend(end->certificate);
+        add->issuers = wire_lend(buffer_bytes(end->issuers));
+        status = ask_one(cli, token, CLI_OP(credential_add, add), "adding the credential",
+                         *ret_answer == NULL ? ret_answer : &answer);
+        if (status == EXIT_DONE && file->count > 1) {
+            cli_notice(cli, "credential %s is for %s",
+                       (answer != NULL ? answer : *ret_answer)->credentials->credentials[0]->id,
+                       end->name);
+        }
+        add->replaces = wire_borrow(NULL);
+        add->overlap_s = 0;
+    }
+    return status;
+}
+
 static int run_add(struct cli *cli)
 {
     static const struct cli_advice advice[] = {
@@ -173,18 +227,19 @@ static int run_add(struct cli *cli)
                       "that one, because nobody knows it"},
         {QH_OK, NULL},
     };
-    SECRET_SCOPED struct secret *token = NULL;
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    SECRET_SCOPED struct secret *secret = NULL;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__CredentialAdd add = {.kind = KIND(NONE)};
-    struct buffer certificate = {NULL, 0};
+    struct certfile file = {.count =
+                                1}; /* the other kinds make one request without a certificate */
     int status = read_add(cli, &add);
 
     if (status == EXIT_DONE && has_secret(add.kind)) {
-        status = make_token(cli, &add, &token);
+        status = make_token(cli, &add, &secret);
     } else if (status == EXIT_DONE && add.kind != KIND(CLIENT)) {
-        status = pemfile_read_certificate(cli, options_text(&cli->options, kind_word(add.kind)),
-                                          &certificate);
-        add.certificate = wire_lend(buffer_bytes(certificate));
+        status = certfile_read(cli, options_text(&cli->options, kind_word(add.kind)),
+                               add.kind == KIND(AUTHORITY), &file);
     }
     if (status == EXIT_DONE && options_text(&cli->options, "replace") != NULL &&
         add.overlap_s == 0) {
@@ -192,17 +247,22 @@ static int run_add(struct cli *cli)
     }
     if (status == EXIT_DONE) {
         cli->advice = advice;
-        status = ask_one(cli, CLI_OP(credential_add, &add), "adding the credential", &response);
+        status = cli_open_logged_in(cli, QUADHSM_PO, &token);
     }
-    buffer_free(&certificate);
-    return status == EXIT_DONE ? say_added(cli, response->credentials->credentials[0], token)
-                               : status;
+    if (status == EXIT_DONE) {
+        status = add_all(cli, token, &add, &file, &response);
+    }
+    certfile_close(&file);
+    return status == EXIT_DONE && response != NULL
+               ? say_added(cli, response->credentials->credentials[0], secret)
+               : status;
 }
 
 /* ---- remove ---- */
 
 static int run_remove(struct cli *cli)
 {
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     const char *id = options_argument(&cli->options, 0);
     Quadhsm__CredentialRemove remove = {.id = wire_borrow(id)};
@@ -214,8 +274,11 @@ static int run_remove(struct cli *cli)
         status = cli_confirm(cli, "remove credential %s", id);
     }
     if (status == EXIT_DONE) {
-        status =
-            ask_one(cli, CLI_OP(credential_remove, &remove), "removing the credential", &response);
+        status = cli_open_logged_in(cli, QUADHSM_PO, &token);
+    }
+    if (status == EXIT_DONE) {
+        status = ask_one(cli, token, CLI_OP(credential_remove, &remove), "removing the credential",
+                         &response);
     }
     if (status == EXIT_DONE) {
         const Quadhsm__CredentialInfo *info = response->credentials->credentials[0];
@@ -233,6 +296,15 @@ static int run_remove(struct cli *cli)
 static void cell_added(struct table *table, const json_t *value)
 {
     table_day(table, (uint64_t)json_integer_value(value));
+}
+
+static void cell_used(struct table *table, const json_t *value)
+{
+    if (json_is_integer(value)) {
+        cell_added(table, value);
+    } else {
+        table_cell(table, STYLE_DIM, "-");
+    }
 }
 
 static void cell_ends(struct table *table, const json_t *row)
@@ -288,6 +360,7 @@ static void print_credentials(const struct cli *cli, Quadhsm__CredentialInfoList
         {"kind", "kind", STYLE_PLAIN, NULL},
         {"added", "created_unix_s", STYLE_PLAIN, cell_added},
         {"ends", NULL, STYLE_PLAIN, cell_ends},
+        {"used", "used_unix_s", STYLE_PLAIN, cell_used},
         {"for", NULL, STYLE_PLAIN, cell_subject},
         {.head = NULL},
     };
@@ -334,7 +407,7 @@ static const struct option_spec add_options[] = {
     OPT_PARTITION,
     OPT_FLAG("token", "make a token, and print it once"),
     OPT_FLAG("access-key", "make an access key for AWS, and print it once as ID:SECRET"),
-    OPT_TEXT("certificate", "FILE", "accept exactly this certificate (PEM)"),
+    OPT_TEXT("certificate", "FILE", "accept exactly this certificate; the file may have its chain"),
     OPT_TEXT("authority", "FILE", "accept this authority's certificates for --common-name"),
     OPT_TEXT("common-name", "CN", "the common name in the program's certificates"),
     OPT_TEXT("client", "NAME", "let this enrolled client log in by its own certificate"),
@@ -359,7 +432,8 @@ const struct command credential_commands[] = {
      "quadhsm credential add shop --role cu --partition payments --token", add_options,
      cli_so_options, run_add},
     {"credential", "list", "[USER]", 0, 1, "List the credentials of a partition's users.",
-     "The partition's officer runs this command, or the security officer with --password-file.",
+     "The partition's officer runs this command. The security officer and auditors "
+     "give\n--password-file. The last use is known to the day.",
      "quadhsm credential list --partition payments", list_options, cli_so_options, run_list},
     {"credential", "remove", "ID", 1, 1, "Take a credential away.",
      "The logins and session tokens that were made with it end at once. Those of the user's\n"

@@ -392,7 +392,7 @@ static int log_in_to_list(struct cli *cli, struct quadhsm_token **ret_token)
     if (options_text(&cli->options, "partition") == NULL) {
         return by_po ? output_misuse(&cli->output, "--pin-file is for the PIN of a partition's po: "
                                                    "give --partition, or --password-file")
-                     : cli_login_so(cli);
+                     : cli_login_auditor(cli);
     }
     if (by_po) {
         return cli_open_logged_in(cli, QUADHSM_PO, ret_token);

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/duration.h"
+#include "wire/operation.h"
 
 const struct option_spec audit_filter_options[] = {
     OPT_TEXT("since", "TIME", "start time: 2026-01-31, \"2026-01-31 12:00\" (UTC), or 2h ago"),
@@ -95,19 +96,26 @@ int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter)
     return status;
 }
 
+/* The usage logs have the uses, and the refusals of logins at gateways and of changes in
+ * partitions. */
 bool audit_filter_wants_usage(const struct audit_filter *filter)
 {
-    static const char *const uses[] = {"sign",        "verify",        "encrypt",    "decrypt",
-                                       "wrap",        "unwrap",        "derive",     "encapsulate",
-                                       "decapsulate", "hand_out",      "read_value", "uses_gap",
-                                       "copy",        "set_attributes"};
+    static const char *const uses[] = {"sign",       "verify",   "encrypt",         "decrypt",
+                                       "read_value", "uses_gap", "credential_login"};
+    bool wants = filter->operation == NULL;
 
-    for (size_t i = 0; filter->operation != NULL && i < sizeof uses / sizeof uses[0]; i++) {
-        if (strcmp(filter->operation, uses[i]) == 0) {
-            return true;
-        }
+    for (size_t i = 0; !wants && i < sizeof uses / sizeof uses[0]; i++) {
+        wants = strcmp(filter->operation, uses[i]) == 0;
     }
-    return filter->operation == NULL;
+    for (unsigned i = 0; !wants && i < quadhsm__request__descriptor.n_fields; i++) {
+        const struct operation *operation =
+            operation_find(quadhsm__request__descriptor.fields[i].id);
+
+        wants = operation != NULL && operation->partition != OPERATION_PARTITION_IGNORED &&
+                operation->access != OPERATION_COUNTS &&
+                strcmp(filter->operation, operation->name) == 0;
+    }
+    return wants;
 }
 
 static bool is_same(const char *wanted, const char *found)

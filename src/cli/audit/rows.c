@@ -33,17 +33,28 @@ static json_t *label_json(ProtobufCBinaryData label)
     return json_string(text);
 }
 
+static void add_text(json_t *json, const char *name, ProtobufCBinaryData text)
+{
+    if (text.len > 0) {
+        (void)json_object_set_new(json, name, label_json(text));
+    }
+}
+
 static json_t *objects_json(const Quadhsm__AuditEvent *event)
 {
     json_t *objects = json_array();
 
     for (size_t i = 0; i < event->n_objects; i++) {
         const Quadhsm__AuditObject *object = event->objects[i];
+        json_t *json = json_pack("{s:o, s:o, s:o, s:I}", "object", hex_json(object->object), "id",
+                                 hex_json(object->id), "label", label_json(object->label), "class",
+                                 (json_int_t)object->object_class);
 
-        (void)json_array_append_new(
-            objects, json_pack("{s:o, s:o, s:o, s:I}", "object", hex_json(object->object), "id",
-                               hex_json(object->id), "label", label_json(object->label), "class",
-                               (json_int_t)object->object_class));
+        if (object->version > 0) {
+            (void)json_object_set_new(json, "version", json_integer((json_int_t)object->version));
+        }
+        add_text(json, "traits", object->traits);
+        (void)json_array_append_new(objects, json);
     }
     return objects;
 }
@@ -81,8 +92,10 @@ json_t *audit_event_json(const Quadhsm__AuditEvent *event)
         (void)json_object_set_new(json, "approval", hex_json(event->approval));
         (void)json_object_set_new(json, "officers", cli_json_text(event->officers));
     }
-    if (event->reference.len > 0) {
-        (void)json_object_set_new(json, "reference", label_json(event->reference));
+    add_text(json, "reference", event->reference);
+    add_text(json, "caller", event->caller);
+    if (event->credential.len > 0) {
+        (void)json_object_set_new(json, "credential", hex_json(event->credential));
     }
     if (is_use(event)) {
         add_use(json, event);

@@ -142,6 +142,8 @@ int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token);
 void cli_token_cleanup(struct quadhsm_token **token);
 /* Log in with the PIN (--pin-file, or asked for), or with --user as that user. */
 int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_role role);
+/* Open the partition of --partition for an auditor. Owns: quadhsm_token_close(). */
+int cli_open_as_auditor(struct cli *cli, struct quadhsm_token **ret_token);
 /* Open the partition of --partition and log in. Owns: quadhsm_token_close(). */
 int cli_open_logged_in(struct cli *cli, enum quadhsm_role role, struct quadhsm_token **ret_token);
 /* Read one line from the terminal, without its end. Returns false if there is none. */

@@ -65,7 +65,10 @@ static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct listing listing = {.unfolded = options_flag(&cli->options, "versions")};
-    int status = usekey_login(cli, &token);
+    const char *role = options_text(&cli->options, "role");
+    bool audits = role != NULL ? strcmp(role, "auditor") == 0
+                               : options_text(&cli->options, "password-file") != NULL;
+    int status = audits ? cli_open_as_auditor(cli, &token) : usekey_login(cli, &token);
 
     if (status == EXIT_DONE) {
         status = read_pages(cli, token, &listing);
@@ -254,6 +257,7 @@ static const struct option_spec generate_options[] = {
 };
 static const struct option_spec list_options[] = {
     OPT_FLAG("versions", "a row for each version, HMAC key and name object"),
+    OPT_TEXT("password-file", "FILE", "the password of an auditor, who gives --user"),
     OPT_END,
 };
 static const struct option_spec destroy_options[] = {OPT_YES, OPT_END};
@@ -273,7 +277,8 @@ const struct command key_commands[] = {
     {"key", "list", "", 0, 0, "List a partition's keys.",
      "The list is sorted by label, and has one row for a key pair and one for a name with all\n"
      "its versions. It has states unless all keys are active and without a name. With --json\n"
-     "it has an element for each object, so a pair has two.",
+     "it has an element for each object, so a pair has two.\n\n"
+     "An auditor who has run `quadhsm login` gives --role auditor.",
      "quadhsm key list --partition payments", list_options, common_options, run_list},
     {"key", "show", "LABEL|ID", 1, 1, "Show a key.", NULL,
      "quadhsm key show signing --partition payments", NULL, common_options, run_show},
@@ -308,7 +313,7 @@ const struct command key_commands[] = {
     {"key", "encrypt", "LABEL|ID", 1, 1, "Encrypt a file or a pipe.",
      "An AES key encrypts less than 64 GiB into a CMS AuthEnvelopedData with AES-GCM. An RSA key\n"
      "encrypts a short secret with OAEP, 190 bytes with 2048 bits. With a copy of the key,\n"
-     "OpenSSL decrypts them:\n\n"
+     "OpenSSL decrypts them, but only files of less than 2 GiB:\n\n"
      "  openssl cms -decrypt -binary -inform DER -secretkey HEX -in FILE\n"
      "  openssl pkeyutl -decrypt -inkey PRIVATE.pem -in FILE \\\n"
      "      -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256\n\n" USE_FILES_TEXT,

@@ -425,6 +425,29 @@ int cli_login_auditor(struct cli *cli)
                   LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(AUDITOR)), NULL);
 }
 
+int cli_open_as_auditor(struct cli *cli, struct quadhsm_token **ret_token)
+{
+    const Quadhsm__Role *roles = LOGIN_ROLES(LOGIN_ROLE(AUDITOR));
+    bool found = options_text(&cli->options, "user") != NULL;
+    int status = cli_open_token(cli, ret_token);
+    struct client_ticket ticket = {.ticket_size = 0};
+
+    if (status == EXIT_DONE) {
+        status = found ? log_in(cli, roles, roles, NULL) : kept_resume(cli, roles, NULL, &found);
+    }
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    client_token_ticket(*ret_token, &ticket); /* for its partition */
+    if (!found || tickets_take((ProtobufCBinaryData){cli->so_ticket_size, cli->so_ticket}, 0,
+                               &ticket) != QH_OK) {
+        return output_misuse(&cli->output,
+                             "an auditor gives --user, or runs `quadhsm login` first");
+    }
+    token_set_login(*ret_token, (enum quadhsm_role)roles[0], "", &ticket, 0);
+    return EXIT_DONE;
+}
+
 int cli_login_officer(struct cli *cli, struct quadhsm_token *token)
 {
     return log_in(cli, LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(PO)),

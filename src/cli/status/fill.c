@@ -304,6 +304,9 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
              state->preferred[i]);
     }
     copy(facts->client_ends, sizeof(facts->client_ends), state->client_ends);
+    for (size_t i = 0; i < state->n_concerns && i < FACTS_CONCERNS; i++) {
+        copy(facts->concerns.texts[i], sizeof(facts->concerns.texts[i]), state->concerns[i]);
+    }
     copy(facts->cluster, sizeof(facts->cluster), state->cluster_name);
     copy(facts->forged_by, sizeof(facts->forged_by), state->forged_by);
     fill_nodes(state, endpoints, count, facts);

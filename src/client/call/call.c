@@ -542,6 +542,7 @@ static void call_open(struct call *call, struct quadhsm *handle, const char *onl
         request->request_id = (ProtobufCBinaryData){.data = call->id, .len = sizeof call->id};
     }
     request->reference = wire_lend(reference_of_thread());
+    request->caller = wire_lend(reference_caller());
     request->level = kind_level(request, (Quadhsm__Level)atomic_load(&handle->level));
     call->follows_distance = (call->once || request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE) &&
                              !atomic_load(&handle->timeout_given);

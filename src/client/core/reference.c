@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 static _Thread_local uint8_t reference[QUADHSM_REFERENCE_SIZE_MAX];
 static _Thread_local size_t reference_size;
+static _Thread_local const char *caller;
 
 size_t reference_clean(const char *text, uint8_t ret_text[QUADHSM_REFERENCE_SIZE_MAX])
 {
@@ -33,4 +35,14 @@ void reference_set(struct bytes text)
 struct bytes reference_of_thread(void)
 {
     return (struct bytes){reference, reference_size};
+}
+
+void reference_set_caller(const char *address)
+{
+    caller = address;
+}
+
+struct bytes reference_caller(void)
+{
+    return text_bytes(caller);
 }

@@ -13,4 +13,9 @@ void reference_set(struct bytes text);
 /* Empty if there is none. Owns: valid until this thread sets another one. */
 struct bytes reference_of_thread(void);
 
+/* The address of the caller for whom a gateway's thread works, or NULL. It is borrowed until the
+ * thread sets another one. */
+void reference_set_caller(const char *address);
+struct bytes reference_caller(void);
+
 #endif

@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/limits.h"
 #include "crypto/pki/pki_private.h"
 
 #define SECURITY_LEVEL 2 /* of OpenSSL: RSA from 2,048 bits on, and no SHA-1 */
+#define SECURITY_BITS 112
 
 struct caller_chain {
     STACK_OF(X509) * certificates;
@@ -67,6 +69,26 @@ QH_RESULT caller_chain_new(const struct bytes *certificates, size_t count,
     return err;
 }
 
+QH_RESULT caller_chain_of_path(struct bytes path, struct caller_chain **ret_chain)
+{
+    struct bytes parts[CREDENTIAL_CERTIFICATES_MAX];
+    size_t count = 0;
+
+    for (; path.size > 0 && count < CREDENTIAL_CERTIFICATES_MAX; count++) {
+        const unsigned char *content = path.base;
+        int tag, class;
+        long size;
+
+        if (ASN1_get_object(&content, &size, &tag, &class, (long)path.size) != V_ASN1_CONSTRUCTED) {
+            ERR_clear_error();
+            return QH_EMALFORMED;
+        }
+        parts[count] = (struct bytes){path.base, (size_t)(content - path.base) + (size_t)size};
+        path = (struct bytes){path.base + parts[count].size, path.size - parts[count].size};
+    }
+    return count > 0 ? caller_chain_new(parts, count, ret_chain) : QH_EMALFORMED;
+}
+
 void caller_chain_free(struct caller_chain *chain)
 {
     if (chain != NULL) {
@@ -76,11 +98,26 @@ void caller_chain_free(struct caller_chain *chain)
     }
 }
 
-bool caller_chain_is_named(const struct caller_chain *chain, const char *name)
+struct bytes caller_chain_name(const struct caller_chain *chain)
 {
-    return chain->name != NULL && chain->name_size > 0 &&
-           bytes_compare((struct bytes){chain->name, (size_t)chain->name_size},
-                         (struct bytes){(const uint8_t *)name, strlen(name)}) == 0;
+    return (struct bytes){chain->name, chain->name_size > 0 ? (size_t)chain->name_size : 0};
+}
+
+bool caller_chain_is_weak(const struct caller_chain *chain)
+{
+    const EVP_PKEY *key = X509_get0_pubkey(sk_X509_value(chain->certificates, 0));
+    bool is_weak = key != NULL && EVP_PKEY_get_security_bits(key) < SECURITY_BITS;
+
+    ERR_clear_error();
+    return is_weak;
+}
+
+bool caller_chain_is_authority(const struct caller_chain *chain)
+{
+    bool is_authority = X509_check_ca(sk_X509_value(chain->certificates, 0)) != 0;
+
+    ERR_clear_error();
+    return is_authority;
 }
 
 static bool find_end(STACK_OF(X509) * path, uint64_t now_unix_s, uint64_t *ret_until_unix_s)
@@ -105,38 +142,66 @@ static bool find_end(STACK_OF(X509) * path, uint64_t now_unix_s, uint64_t *ret_u
     return true;
 }
 
-bool caller_chain_verify(const struct caller_chain *chain, struct bytes authority,
-                         uint64_t now_unix_s, uint64_t *ret_until_unix_s)
+/* Returns a code of X509_verify_cert(). Without @ret_until_unix_s, only the issuers count. */
+static int validate(const struct caller_chain *chain, X509 *anchor, uint64_t now_unix_s,
+                    uint64_t *ret_until_unix_s)
 {
-    X509 *anchor = pki_cert_from_der(authority);
     X509_STORE *store = X509_STORE_new();
     X509_STORE_CTX *context = X509_STORE_CTX_new();
-    bool valid = anchor != NULL && store != NULL && context != NULL &&
-                 X509_STORE_add_cert(store, anchor) == 1 &&
-                 X509_STORE_CTX_init(context, store, sk_X509_value(chain->certificates, 0),
-                                     chain->certificates) == 1 &&
-                 X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_CLIENT) == 1;
+    bool strict = ret_until_unix_s != NULL;
+    int code = X509_V_ERR_OUT_OF_MEM;
 
-    if (valid) {
+    if (anchor != NULL && store != NULL && context != NULL &&
+        X509_STORE_add_cert(store, anchor) == 1 &&
+        X509_STORE_CTX_init(context, store, sk_X509_value(chain->certificates, 0),
+                            chain->certificates) == 1 &&
+        (!strict || X509_STORE_CTX_set_purpose(context, X509_PURPOSE_SSL_CLIENT) == 1)) {
         X509_STORE_CTX_set_flags(context, X509_V_FLAG_PARTIAL_CHAIN);
-        X509_STORE_CTX_set_time(context, 0, (time_t)now_unix_s);
-        X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context), SECURITY_LEVEL);
-        valid = X509_verify_cert(context) == 1 &&
-                find_end(X509_STORE_CTX_get0_chain(context), now_unix_s, ret_until_unix_s);
+        if (strict) {
+            X509_STORE_CTX_set_time(context, 0, (time_t)now_unix_s);
+            X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(context), SECURITY_LEVEL);
+        } else {
+            X509_STORE_CTX_set_flags(context, X509_V_FLAG_NO_CHECK_TIME);
+        }
+        if (X509_verify_cert(context) != 1) {
+            code = X509_STORE_CTX_get_error(context);
+            code = code != X509_V_OK ? code : X509_V_ERR_UNSPECIFIED;
+        } else {
+            code = !strict || find_end(X509_STORE_CTX_get0_chain(context), now_unix_s,
+                                       ret_until_unix_s)
+                       ? X509_V_OK
+                       : X509_V_ERR_CERT_HAS_EXPIRED;
+        }
     }
     X509_STORE_CTX_free(context);
     X509_STORE_free(store);
-    X509_free(anchor);
-    ERR_clear_error();
-    return valid;
+    return code;
 }
 
-bool caller_chain_is_authority(struct bytes certificate)
+const char *caller_chain_verify(const struct caller_chain *chain, struct bytes authority,
+                                uint64_t now_unix_s, uint64_t *ret_until_unix_s)
 {
-    X509 *parsed = pki_cert_from_der(certificate);
-    bool is_authority = parsed != NULL && X509_check_ca(parsed) != 0;
+    X509 *anchor = pki_cert_from_der(authority);
+    int code = validate(chain, anchor, now_unix_s, ret_until_unix_s);
 
-    X509_free(parsed);
+    X509_free(anchor);
     ERR_clear_error();
-    return is_authority;
+    if (code == X509_V_ERR_INVALID_PURPOSE) {
+        return "its key usage does not allow TLS clients (clientAuth)";
+    }
+    return code == X509_V_OK ? NULL : X509_verify_cert_error_string(code);
+}
+
+bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority)
+{
+    X509 *anchor = pki_cert_from_der(authority);
+    bool leads =
+        anchor != NULL &&
+        (X509_PUBKEY_eq(X509_get_X509_PUBKEY(anchor),
+                        X509_get_X509_PUBKEY(sk_X509_value(chain->certificates, 0))) == 1 ||
+         validate(chain, anchor, 0, NULL) == X509_V_OK);
+
+    X509_free(anchor);
+    ERR_clear_error();
+    return leads;
 }

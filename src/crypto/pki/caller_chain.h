@@ -11,18 +11,24 @@ struct caller_chain;
  * Errors: QH_EMALFORMED, QH_ENOMEM. Owns: caller_chain_free(). */
 QH_RESULT caller_chain_new(const struct bytes *certificates, size_t count,
                            struct caller_chain **ret_chain);
+/* The same for certificates that follow each other in @path. */
+QH_RESULT caller_chain_of_path(struct bytes path, struct caller_chain **ret_chain);
 void caller_chain_free(struct caller_chain *chain); /* NULL is allowed */
 
-/* Has the first certificate exactly one common name, and is that @name, byte for byte in UTF-8? */
-bool caller_chain_is_named(const struct caller_chain *chain, const char *name);
+/* The common name of the first certificate in UTF-8. It is empty unless there is exactly one. */
+struct bytes caller_chain_name(const struct caller_chain *chain);
+/* Has the key of the first certificate less than the strength of 112 bits? */
+bool caller_chain_is_weak(const struct caller_chain *chain);
+/* May the first certificate issue others? */
+bool caller_chain_is_authority(const struct caller_chain *chain);
 
-/* Does the chain lead to @authority, which may be an intermediate one? Each certificate must be
- * valid at @now_unix_s, be allowed for TLS clients, and have the strength of 112 bits.
- * *ret_until_unix_s is the time at which the first of them expires. */
-bool caller_chain_verify(const struct caller_chain *chain, struct bytes authority,
-                         uint64_t now_unix_s, uint64_t *ret_until_unix_s);
-
-/* May this certificate issue others? */
-bool caller_chain_is_authority(struct bytes certificate);
+/* Check that the chain leads to @authority, which may be an intermediate one. Each certificate must
+ * be valid at @now_unix_s, be allowed for TLS clients, and have the strength of 112 bits. Returns
+ * NULL, or a static text that says what is wrong. *ret_until_unix_s is the time at which the first
+ * of them expires. */
+const char *caller_chain_verify(const struct caller_chain *chain, struct bytes authority,
+                                uint64_t now_unix_s, uint64_t *ret_until_unix_s);
+/* Does the chain lead to @authority, or begin with its key, whatever else is wrong with it? */
+bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority);
 
 #endif

@@ -2,6 +2,7 @@
 #include "gateway/cloud/proxy.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
@@ -102,10 +103,15 @@ static void send_answer(struct request *request)
         .operation = call->operation != NULL ? call->operation->name : "other"};
 
     if (call->fault != PROXY_NO_FAULT) {
-        log_debug("request refused: %s%s%s protocol=%s operation=%s status=%u user=%s id=%s",
-                  call->message, call->cause[0] != '\0' ? ": " : "", call->cause, cloud->name,
-                  answer.operation, answer.status,
-                  call->login != NULL ? call->login->who.user : "-", call->reference);
+        char reason[sizeof call->message + sizeof call->cause + sizeof call->reference + 8];
+
+        (void)snprintf(reason, sizeof reason, "%s%s%s id=%s", call->message,
+                       call->cause[0] != '\0' ? ": " : "", call->cause, call->reference);
+        port_refuse(server_link(request->exchange),
+                    &(struct refusal){answer.operation, reason,
+                                      call->login != NULL ? call->login->who.user : NULL,
+                                      call->err != QUADHSM_OK ? quadhsm_error_message(call->err)
+                                                              : cloud->faults[call->fault].name});
     }
     server_answer(request->exchange, &answer);
     if (request->login != NULL) {
@@ -205,7 +211,10 @@ static void admit(struct request *request)
     }
     login->proven = true;
     request->call.login = login;
-    request->work = (struct work){.run = run, .done = on_done, .caller = login->caller};
+    request->work = (struct work){.run = run,
+                                  .done = on_done,
+                                  .caller = login->caller,
+                                  .address = server_link(request->exchange)->address};
     if (!prefix_fits(&request->call)) {
         refuse(request, PROXY_PATH,
                "the prefix of the path is not the partition of this credential; give its name");
@@ -274,8 +283,8 @@ static void authenticate(struct request *request)
         (void)uv_timer_start(&request->proxy->timer, on_timer, LOOK_MS, LOOK_MS);
     }
     LIST_INSERT_HEAD(&request->proxy->waiting, request, in_waiting);
-    err = signs ? logins_begin_scope(logins, &request->scope, link->source, &request->wait)
-                : logins_begin_certificate(logins, link->tls, link->source, &request->wait);
+    err = signs ? logins_begin_scope(logins, &request->scope, link, &request->wait)
+                : logins_begin_certificate(logins, link, &request->wait);
     if (err != QH_OK) {
         on_login(&request->wait, NULL, (int)err, "");
     }

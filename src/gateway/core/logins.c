@@ -31,6 +31,7 @@ struct entry {
     uint8_t hash[HASH_SIZE];
 
     struct work work;
+    char address[INET6_ADDRSTRLEN]; /* of the first caller */
     struct logins_wait *waits;
     _Atomic uint64_t forsaken_ms; /* when its last wait was cancelled, or 0 */
     uint8_t secret[CREDENTIAL_TOKEN_LENGTH_MAX];
@@ -303,6 +304,7 @@ static enum qh_err begin(struct logins *logins, struct entry *wanted, struct log
         *entry = *wanted;
         entry->logins = logins;
         entry->pending = true;
+        entry->work.address = entry->address;
         entry->work.run = log_in;
         entry->work.done = on_logged_in;
         if (work_submit(logins->gateway->pool, &entry->work) != QH_OK) {
@@ -321,6 +323,14 @@ static enum qh_err begin(struct logins *logins, struct entry *wanted, struct log
     return QH_OK;
 }
 
+static enum qh_err begin_for(struct logins *logins, struct entry *wanted,
+                             const struct port_link *link, struct logins_wait *wait)
+{
+    wanted->work = (struct work){.caller = link->source, .stranger = true};
+    memcpy(wanted->address, link->address, sizeof wanted->address);
+    return begin(logins, wanted, wait);
+}
+
 void logins_cancel(struct logins_wait *wait)
 {
     struct entry *entry = (struct entry *)wait->awaited;
@@ -335,10 +345,10 @@ void logins_cancel(struct logins_wait *wait)
     }
 }
 
-QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
+QH_RESULT logins_begin(struct logins *logins, struct bytes secret, const struct port_link *link,
                        struct logins_wait *wait)
 {
-    struct entry wanted = {.login.proven = true, .work = {.caller = source, .stranger = true}};
+    struct entry wanted = {.login.proven = true};
     enum qh_err err;
 
     if (secret.size > CREDENTIAL_TOKEN_LENGTH_MAX) {
@@ -347,32 +357,32 @@ QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t sour
     memcpy(wanted.secret, secret.base, secret.size);
     wanted.secret_size = secret.size;
     hash_parts(logins, 't', &secret, 1, wanted.hash);
-    err = begin(logins, &wanted, wait);
+    err = begin_for(logins, &wanted, link, wait);
     sodium_memzero(wanted.secret, sizeof wanted.secret);
     return err;
 }
 
-QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64_t source,
+QH_RESULT logins_begin_certificate(struct logins *logins, const struct port_link *link,
                                    struct logins_wait *wait)
 {
-    struct entry wanted = {.login.proven = true, .work = {.caller = source, .stranger = true}};
-    enum qh_err err = chain_init(&wanted.chain, tls);
+    struct entry wanted = {.login.proven = true};
+    enum qh_err err = chain_init(&wanted.chain, link->tls);
 
     if (err == QH_OK) {
         hash_parts(logins, 'c', wanted.chain.certificates, wanted.chain.count, wanted.hash);
-        err = begin(logins, &wanted, wait);
+        err = begin_for(logins, &wanted, link, wait);
         chain_close(&wanted.chain);
     }
     return err;
 }
 
 QH_RESULT logins_begin_scope(struct logins *logins, const struct credential_scope *scope,
-                             uint64_t source, struct logins_wait *wait)
+                             const struct port_link *link, struct logins_wait *wait)
 {
-    struct entry wanted = {.scope = *scope, .work = {.caller = source, .stranger = true}};
+    struct entry wanted = {.scope = *scope};
 
     hash_scope(logins, scope, wanted.hash);
-    return begin(logins, &wanted, wait);
+    return begin_for(logins, &wanted, link, wait);
 }
 
 /* This is work of the user, so that a flood of strangers does not delay it. The next login inherits

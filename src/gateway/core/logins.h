@@ -10,7 +10,7 @@
 #include <openssl/ssl.h>
 
 #include "client/api/credential.h"
-#include "gateway/core/gateway.h"
+#include "gateway/core/port.h"
 
 #define LOGINS_MAX 1024u       /* beyond this, the one that was unused for longest goes */
 #define LOGINS_IDLE_MS 600000u /* an unused login goes after this time */
@@ -40,16 +40,16 @@ QH_RESULT logins_new(struct gateway *gateway, struct logins **ret_logins);
 
 /* The cached login of the token @secret, or NULL. Owns: logins_release(). */
 struct login *logins_find(struct logins *logins, struct bytes secret);
-/* Log in, as work of the stranger @source. Call this only after logins_find() has failed. All
+/* Log in, as work of the stranger at @link. Call this only after logins_find() has failed. All
  * requests with the same token wait for one login.
  * Errors: QH_ENOMEM, QH_EINVAL (@secret is too long); the callback is not called then. */
-QH_RESULT logins_begin(struct logins *logins, struct bytes secret, uint64_t source,
+QH_RESULT logins_begin(struct logins *logins, struct bytes secret, const struct port_link *link,
                        struct logins_wait *wait);
-/* The same for the certificates that the client has sent on @tls, whose handshake is complete. The
+/* The same for the certificates that the client has sent, whose handshake is complete. The
  * whole chain is the key of the cache. Ports never resume a session, so the chain is always there.
  * Errors: QH_ENOMEM, QH_EPIN (the client has sent no certificate). */
 struct login *logins_find_certificate(struct logins *logins, const SSL *tls);
-QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64_t source,
+QH_RESULT logins_begin_certificate(struct logins *logins, const struct port_link *link,
                                    struct logins_wait *wait);
 /* The same for an access key, whose login has the signing key of @scope. Anybody can name a scope,
  * so the cache keeps the login only if a callback has found a right signature and has set @proven.
@@ -57,7 +57,7 @@ QH_RESULT logins_begin_certificate(struct logins *logins, const SSL *tls, uint64
  * Errors: QH_ENOMEM. */
 struct login *logins_find_scope(struct logins *logins, const struct credential_scope *scope);
 QH_RESULT logins_begin_scope(struct logins *logins, const struct credential_scope *scope,
-                             uint64_t source, struct logins_wait *wait);
+                             const struct port_link *link, struct logins_wait *wait);
 /* End a wait without its callback. The login goes on, so that the caller's next request finds it.
  * A signing key then stays for LOGINS_IDLE_MS without a proof, if the cache is half empty. */
 void logins_cancel(struct logins_wait *wait);

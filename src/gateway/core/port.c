@@ -63,6 +63,11 @@ void port_await(struct port_link *link, bool more)
     watch(link, more ? UV_READABLE | UV_WRITABLE : UV_READABLE);
 }
 
+void port_refuse(const struct port_link *link, const struct refusal *refusal)
+{
+    refusal_log(refusal, link->port->hooks.protocol, link->address, link->source, link->tls);
+}
+
 void port_pause(struct port_link *link)
 {
     watch(link, 0);
@@ -97,7 +102,8 @@ static ptrdiff_t after_tls(struct port_link *link, int result)
     if (error == SSL_ERROR_SSL && reason != SSL_R_UNEXPECTED_EOF_WHILE_READING) {
         const char *text = ERR_reason_error_string(ERR_peek_error());
 
-        log_debug("TLS failed: %s protocol=%s", text != NULL ? text : "", hooks->protocol);
+        port_refuse(link, &(struct refusal){.operation = "tls",
+                                            .reason = text != NULL ? text : "TLS has failed"});
         stats_dropped(link->port->gateway->stats, hooks->protocol, "tls");
     }
     ERR_clear_error();
@@ -285,8 +291,9 @@ static bool begin_tls(const struct port *port, struct port_link *link)
     return true;
 }
 
-static bool adopt(struct port *port, int fd, uint64_t source)
+static bool adopt(struct port *port, int fd, const struct sockaddr_in6 *peer)
 {
+    uint64_t source = source_of(port, peer);
     struct port_link *link = calloc(1, port->hooks.link_size);
     uv_loop_t *loop = port->gateway->loop;
     const int on = 1;
@@ -303,6 +310,7 @@ static bool adopt(struct port *port, int fd, uint64_t source)
         return false;
     }
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    (void)uv_ip_name((const struct sockaddr *)peer, link->address, sizeof link->address);
     link->poll.data = link;
     link->port = port;
     link->source = link->caller = source;
@@ -334,8 +342,7 @@ static void on_connection(uv_poll_t *poll, int status, int events)
             }
             return;
         }
-        if ((port->count >= port->count_max && !make_room(port)) ||
-            !adopt(port, fd, source_of(port, &peer))) {
+        if ((port->count >= port->count_max && !make_room(port)) || !adopt(port, fd, &peer)) {
             stats_dropped(port->gateway->stats, port->hooks.protocol, "full");
             (void)close(fd);
         }

@@ -19,10 +19,12 @@
 #ifndef QH_GATEWAY_CORE_PORT_H
 #define QH_GATEWAY_CORE_PORT_H
 
+#include <netinet/in.h>
 #include <openssl/ssl.h>
 #include <sys/queue.h>
 
 #include "gateway/core/gateway.h"
+#include "gateway/core/refusal.h"
 #include "gateway/core/share.h"
 
 #define PORT_ACCEPTS_MAX \
@@ -46,6 +48,7 @@ struct port_link {
     bool idle;             /* the protocol sets it if the deadline is nobody's fault */
     uint64_t source;       /* the caller's number for the peer's address */
     SSL *tls;              /* NULL without TLS */
+    char address[INET6_ADDRSTRLEN];
     struct port *port;
     /* The rest is private. */
     uint64_t deadline_ms; /* of uv_now() */
@@ -88,6 +91,9 @@ void port_tick(void *state, uint64_t now_ms);
 void port_reload(void *state);
 /* Stop listening. Idle links end a moment later, because a request may be on its way. */
 void port_stop(void *state);
+
+/* Log that the link's caller was refused (refusal.h). */
+void port_refuse(const struct port_link *link, const struct refusal *refusal);
 
 /* Enter a phase, which has its own deadline. PORT_LINGERING ends the output. Later reads give
  * undecrypted bytes, which are only good for discarding. */

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/os/thread.h"
 #include "client/core/guest.h"
+#include "client/core/reference.h"
 
 #define STACK_SIZE (1u << 20)
 #define BUCKETS 256u
@@ -138,6 +139,7 @@ static void *serve(void *data)
             semaphore_wait(&worker->wake);
             mutex_lock(&pool->lock);
         } else {
+            reference_set_caller(work->address);
             work->run(work);
             mutex_lock(&pool->lock);
             end(pool, lane, work);

@@ -32,6 +32,7 @@ struct work {
     void (*run)(struct work *work);  /* in a worker */
     void (*done)(struct work *work); /* afterwards, on the loop's thread */
     uint64_t caller;                 /* from work_caller() */
+    const char *address;             /* of the caller, for the audit trail; may be NULL */
     bool stranger;
     /* Work with the same caller and the same bytes in @alike forms groups of up to @group_max. Only
      * the first work's @run is called, and finds the others through @with. Each has its @done. */

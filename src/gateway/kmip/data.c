@@ -45,6 +45,21 @@ struct use {
 
 /* ---- checks ---- */
 
+/* Only a node writes events. So it is asked to refuse what it will refuse, and gets no data. */
+static void leave_event(const struct item *item, bool encrypts)
+{
+    const struct quadhsm_mechanism mechanism = quadhsm_mechanism_gcm_random(NULL, 0);
+    uint64_t state = QUADHSM_ACTIVE;
+    uint8_t out[OUTPUT_EXTRA];
+    size_t size;
+
+    (void)quadhsm_object_number(item->object, QUADHSM_CKA_STATE, &state);
+    if (state != QUADHSM_ACTIVE) {
+        (void)(encrypts ? quadhsm_encrypt : quadhsm_decrypt)(item->token, item->object, &mechanism,
+                                                             NULL, 0, out, sizeof out, &size);
+    }
+}
+
 static bool check_key(struct item *item, bool encrypts)
 {
     const struct attrs *attrs = &item->managed.attrs;
@@ -68,6 +83,7 @@ static bool check_key(struct item *item, bool encrypts)
                          "encrypts and decrypts");
     }
     if (state == QUADHSM_PRE_ACTIVE || (encrypts && state != QUADHSM_ACTIVE)) {
+        leave_event(item, encrypts);
         return fault_set(&item->fault, FAULT_WRONG_STATE, "the key is %s; %s",
                          managed_state_name(state),
                          state == QUADHSM_PRE_ACTIVE ? "activate it" : "encrypt with another key");

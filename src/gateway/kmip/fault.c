@@ -110,7 +110,7 @@ bool fault_of_call(struct fault *fault, int err, const char *detail)
 
 bool fault_of_login(struct fault *fault, int err, const char *detail)
 {
-    if (err == QUADHSM_EPERM) {
+    if (err == QUADHSM_EPERM || (err == QUADHSM_EPIN && detail[0] != '\0')) {
         return fault_set(fault, FAULT_AUTHENTICATION, "%s", detail);
     }
     if (err == QUADHSM_EPIN || err == QUADHSM_ETICKET || err == QUADHSM_EINVAL ||

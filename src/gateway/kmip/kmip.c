@@ -111,8 +111,16 @@ static void respond(struct connection *connection)
                       envelope->results[i].operation, envelope->results[i].reason, duration_ns);
     }
     if (envelope->fault.reason != FAULT_NONE) {
-        log_debug("request refused: %s protocol=" NAME " user=%s", envelope->fault.message,
-                  connection->login != NULL ? connection->login->who.user : "-");
+        const struct fault *fault = &envelope->fault;
+        char brief[32];
+
+        (void)snprintf(brief, sizeof brief, "Result Reason 0x%x", (unsigned)fault->reason);
+        port_refuse(
+            &connection->link,
+            &(struct refusal){
+                envelope->count > 0 ? envelope->results[envelope->count - 1].operation : "other",
+                fault->message, connection->login != NULL ? connection->login->who.user : NULL,
+                fault->err != QUADHSM_OK ? quadhsm_error_message(fault->err) : brief});
     }
     port_move(&connection->link, PORT_ANSWERING);
     port_uncount(&connection->link);
@@ -180,8 +188,10 @@ static void submit(struct connection *connection)
     const struct gateway *gateway = port_gateway(connection->link.port);
     bool changes = envelope_changes(request_of(connection));
 
-    connection->work =
-        (struct work){.run = run, .done = on_done, .caller = connection->login->caller};
+    connection->work = (struct work){.run = run,
+                                     .done = on_done,
+                                     .caller = connection->login->caller,
+                                     .address = connection->link.address};
     if (work_submit(changes ? gateway->change_pool : gateway->pool, &connection->work) != QH_OK) {
         refuse(connection, FAULT_GENERAL, NO_MEMORY);
     }
@@ -241,7 +251,7 @@ static void authenticate(struct connection *connection)
                      "this address has its share of the logins in progress; try again");
     } else {
         connection->wait.done = on_login;
-        err = logins_begin_certificate(logins, link->tls, link->source, &connection->wait);
+        err = logins_begin_certificate(logins, link, &connection->wait);
         if (err != QH_OK) {
             on_login(&connection->wait, NULL, (int)err, "");
         }

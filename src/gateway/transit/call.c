@@ -77,9 +77,15 @@ bool call_fail_with(struct call *call, int err, const char *detail)
 bool call_fail_login(struct call *call, int err, const char *detail)
 {
     if (err == QUADHSM_EPIN || err == QUADHSM_ETICKET || status_of(err) == 400) {
-        return call_fail(call, 403, "permission denied: %s",
-                         call->route->access == ROUTE_CERTIFICATE ? "no user has this certificate"
-                                                                  : "invalid token");
+        bool certificate = call->route->access == ROUTE_CERTIFICATE;
+
+        /* Vault has no more to say of an unknown token. */
+        detail = err == QUADHSM_EPIN && (certificate || strstr(detail, "has expired") != NULL)
+                     ? detail
+                     : "";
+        return call_fail(call, 403, "permission denied: invalid %s%s%s",
+                         certificate ? "certificate" : "token", detail[0] != '\0' ? ": " : "",
+                         detail);
     }
     return call_fail_with(call, err, status_of(err) < 500 ? detail : "");
 }

@@ -18,6 +18,7 @@ struct group {
     json_int_t key_version;
     uint64_t versions[3]; /* of the ciphertext, the signature and the HMAC; 0: there is none */
     char key[QUADHSM_NAME_SIZE_MAX + 1];
+    char address[INET6_ADDRSTRLEN]; /* One request has one caller for the audit trail. */
 };
 
 /* Returns false if the call must run alone. This may set the call's input, and does so if it

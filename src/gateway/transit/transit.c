@@ -50,9 +50,12 @@ static void send_answer(struct request *request)
                                          .operation = request->route.operation};
 
     if (request->call.failed) {
-        log_debug("request refused: %s operation=%s status=%u user=%s", request->call.error,
-                  answer.operation, answer.status,
-                  request->login != NULL ? request->login->who.user : "-");
+        port_refuse(server_link(request->exchange),
+                    &(struct refusal){answer.operation, request->call.error,
+                                      request->login != NULL ? request->login->who.user : NULL,
+                                      request->call.err != QUADHSM_OK
+                                          ? quadhsm_error_message(request->call.err)
+                                          : http_status_str((enum http_status)answer.status)});
     }
     server_answer(request->exchange, &answer);
     release(request);
@@ -149,8 +152,10 @@ static void submit(void *context)
     request->work = (struct work){.run = run, .done = on_done, .stranger = request->login == NULL};
     request->work.caller =
         request->login != NULL ? request->login->caller : server_link(request->exchange)->source;
+    request->work.address = server_link(request->exchange)->address;
     request->call.login = request->login;
     if (group_find(&request->call, body_of(request), &request->group)) {
+        memcpy(request->group.address, request->work.address, sizeof request->group.address);
         request->work.alike =
             (struct bytes){(const uint8_t *)&request->group, sizeof request->group};
         request->work.group_max = request->route.group_max;
@@ -211,7 +216,7 @@ static void authenticate(struct request *request)
         admit(request);
     } else if (admit_stranger(request)) {
         request->wait.done = on_login;
-        err = logins_begin(logins, token, server_link(request->exchange)->source, &request->wait);
+        err = logins_begin(logins, token, server_link(request->exchange), &request->wait);
         if (err != QH_OK) {
             on_login(&request->wait, NULL, (int)err, "");
         }

@@ -11,9 +11,13 @@
 #include "base/cryptoki.h"
 #include "base/key_name.h"
 #include "base/text.h"
+#include "crypto/key/curve.h"
+#include "crypto/key/material.h"
+#include "crypto/key/pq_set.h"
 #include "hsm/lifecycle.h"
 #include "hsm/rules_text.h"
 #include "wire/effect.h"
+#include "wire/frame.h"
 #include "wire/operation.h"
 
 static void add_text(struct text *text, const char *part)
@@ -349,6 +353,84 @@ void audit_object_changes(const struct object *before, const struct object *afte
             add_text(&text, " to ");
             add_value(&text, attribute->form, to);
         }
+    }
+}
+
+static struct bytes answered(const Quadhsm__Object *key, CK_ATTRIBUTE_TYPE type)
+{
+    for (size_t i = 0; i < key->n_attributes; i++) {
+        if (key->attributes[i]->type == type) {
+            return (struct bytes){key->attributes[i]->value.data, key->attributes[i]->value.len};
+        }
+    }
+    return (struct bytes){NULL, 0};
+}
+
+static void add_key_type(struct text *text, const Quadhsm__Object *key, CK_KEY_TYPE type)
+{
+    const struct pq_set *set =
+        pq_set_find(type, object_number_of(answered(key, CKA_PARAMETER_SET)));
+    const struct curve *curve;
+
+    if (type == CKK_RSA) {
+        text_add(text, "rsa:%u", material_bits(answered(key, CKA_MODULUS)));
+    } else if (set != NULL) {
+        add_text(text, set->name);
+    } else if (answered(key, CKA_EC_PARAMS).size > 0 &&
+               curve_find(type, answered(key, CKA_EC_PARAMS), &curve) == QH_OK) {
+        text_add(text, "%s%s", type == CKK_EC ? "ec:" : "", curve->name);
+    } else {
+        text_add(text, "%s:%" PRIu64,
+                 type == CKK_AES    ? "aes"
+                 : type == CKK_DES3 ? "des3"
+                                    : "secret",
+                 8 * object_number_of(answered(key, CKA_VALUE_LEN)));
+    }
+}
+
+static struct bytes traits_of(const Quadhsm__Object *key, char room[AUDIT_TRAITS_ROOM])
+{
+    /* clang-format off */
+    static const struct { CK_ATTRIBUTE_TYPE type; const char *word; } flags[] = {
+        {CKA_PRIVATE, "private"}, {CKA_SENSITIVE, "sensitive"}, {CKA_EXTRACTABLE, "extractable"},
+        {CKA_QUADHSM_HAND_OUT, "hand-out"}, {CKA_QUADHSM_APPROVAL, "approval"},
+        {CKA_TRUSTED, "trusted"}, {CKA_SIGN, "sign"}, {CKA_VERIFY, "verify"},
+        {CKA_ENCRYPT, "encrypt"}, {CKA_DECRYPT, "decrypt"}, {CKA_WRAP, "wrap"},
+        {CKA_UNWRAP, "unwrap"}, {CKA_DERIVE, "derive"}, {CKA_ENCAPSULATE, "encapsulate"},
+        {CKA_DECAPSULATE, "decapsulate"},
+    };
+    /* clang-format on */
+    struct text text = text_begin(room, AUDIT_TRAITS_ROOM, "...");
+    struct bytes type = answered(key, CKA_KEY_TYPE);
+
+    if (type.size == 0) {
+        return type;
+    }
+    add_key_type(&text, key, object_number_of(type));
+    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+        struct bytes value = answered(key, flags[i].type);
+
+        if (value.size > 0 && value.base[0] != 0) {
+            add_text(&text, " ");
+            add_text(&text, flags[i].word);
+        }
+    }
+    return text_bytes(room);
+}
+
+void audit_describe_key(const Quadhsm__Object *answer, char room[AUDIT_TRAITS_ROOM],
+                        Quadhsm__AuditObject *object)
+{
+    ProtobufCMessage *copy;
+
+    /* An answer has most attributes packed (object/object_answer.c), and a copy has them as fields.
+     */
+    if (wire_copy(&answer->base, &copy) == QH_OK) {
+        const Quadhsm__Object *key = (const Quadhsm__Object *)copy;
+
+        object->version = object_number_of(answered(key, CKA_QUADHSM_VERSION));
+        object->traits = wire_lend(traits_of(key, room));
+        wire_message_free(copy);
     }
 }
 

@@ -43,6 +43,12 @@ const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type);
 void audit_object_changes(const struct object *before, const struct object *after,
                           char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1]);
 
+/* Set the version and the traits of a key in an answer, unless memory is short. The traits are its
+ * type, size and flags, and point into @room: "aes:256 sensitive encrypt decrypt". */
+#define AUDIT_TRAITS_ROOM 192u
+void audit_describe_key(const Quadhsm__Object *answer, char room[AUDIT_TRAITS_ROOM],
+                        Quadhsm__AuditObject *object);
+
 /* Give the event of @request a copy of @details in place of its arguments. Errors: QH_ENOMEM. */
 QH_RESULT audit_details_replace(struct request *request, const char *details);
 

@@ -26,6 +26,7 @@ struct event {
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
     Quadhsm__AuditObject objects[AUDIT_OBJECTS_MAX];
     Quadhsm__AuditObject *list[AUDIT_OBJECTS_MAX];
+    char traits[AUDIT_OBJECTS_MAX][AUDIT_TRAITS_ROOM];
 };
 
 /* Returns NULL if the event has no room for another object, or if @id is not an object id. */
@@ -69,6 +70,9 @@ static void add_answered(struct event *event, Quadhsm__Object *const *list, size
                 object->object_class = object_number_of(wire_span(attribute->value));
             }
         }
+        if (object != NULL) {
+            audit_describe_key(from, event->traits[object - event->objects], object);
+        }
     }
 }
 
@@ -78,6 +82,7 @@ void audit_object_name(const struct object *from, Quadhsm__AuditObject *object)
     const struct attribute *id = object_attribute(from, CKA_ID);
 
     object->object_class = from->object_class;
+    object->version = object_ulong(from, CKA_QUADHSM_VERSION, 0);
     if (label != NULL) {
         object->label = cut(wire_lend(label->value), AUDIT_LABEL_SIZE_MAX);
     }
@@ -227,6 +232,31 @@ static void write_details(const struct request *request,
     }
 }
 
+void audit_event_set_asker(Quadhsm__AuditEvent *event, const struct request *request, bool single)
+{
+    const struct bytes credential = {request->ticket.credential, CREDENTIAL_ID_SIZE};
+
+    event->error = request->response->error;
+    event->client = wire_borrow(request->client_name);
+    event->role = (uint32_t)request->ticket.role;
+    event->user = wire_borrow(request->user_name);
+    if (request->officers != NULL) {
+        event->approval =
+            wire_lend((struct bytes){request->approval_id, sizeof request->approval_id});
+        event->officers = wire_borrow(request->officers);
+    }
+    if (!single) {
+        return;
+    }
+    event->reference = request->message->reference;
+    if (request->gateway) {
+        event->caller = request->message->caller;
+    }
+    if (!sodium_is_zero(credential.base, credential.size)) {
+        event->credential = wire_lend(credential);
+    }
+}
+
 static void fill(struct event *event, const struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -239,16 +269,7 @@ static void fill(struct event *event, const struct request *request)
     message->unix_ms = node_unix_ms(request->node);
     message->node = wire_borrow(request->node->config->node);
     message->operation = wire_borrow(operation_find(request->message->op_case)->name);
-    message->error = request->response->error;
-    message->client = wire_borrow(request->client_name);
-    message->role = (uint32_t)request->ticket.role;
-    message->user = wire_borrow(request->user_name);
-    if (request->officers != NULL) {
-        message->approval =
-            wire_lend((struct bytes){request->approval_id, sizeof request->approval_id});
-        message->officers = wire_borrow(request->officers);
-    }
-    message->reference = request->message->reference;
+    audit_event_set_asker(message, request, true);
     message->partition = *id;
     message->partition_name = wire_borrow(partition != NULL ? partition->name : "");
     write_details(request, event->details);
@@ -277,6 +298,15 @@ static void tell(const struct request *request)
     free(packed);
 }
 
+/* A handler's own text can be the sentence of an approval. */
+static bool may_name_keys(const struct request *request)
+{
+    const ProtobufCMessageDescriptor *type = operation_message(request->message)->descriptor;
+
+    return operation_find(request->message->op_case)->objects || request->details != NULL ||
+           protobuf_c_message_descriptor_get_field_by_name(type, "label") != NULL;
+}
+
 void audit_event_log(const struct request *request)
 {
     const Quadhsm__Response *response = request->response;
@@ -284,7 +314,7 @@ void audit_event_log(const struct request *request)
     const struct directory_partition *partition = NULL;
     char details[AUDIT_DETAILS_LENGTH_MAX + 1], name[AUDIT_DETAILS_LENGTH_MAX + 1] = "none";
 
-    if (descriptor_of(request)->audit.unlogged) {
+    if (may_name_keys(request)) {
         details[0] = '\0';
     } else {
         write_details(request, details);

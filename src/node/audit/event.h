@@ -30,6 +30,10 @@ QH_RESULT audit_event_put_message(struct change_list *list, const struct node *n
  * the answer does not wait for it. The node's log gets it in any case. Not inside view_enter(). */
 void audit_event_note(const struct request *request);
 
+/* Fill in the result of @request, and who has sent it. Without @single the event stands for many
+ * requests, and lacks what can differ between them. The fields point into @request. */
+void audit_event_set_asker(Quadhsm__AuditEvent *event, const struct request *request, bool single);
+
 /* Fill in what an event says of an object: its class, CKA_LABEL and CKA_ID, cut to the maximum
  * sizes. The fields point into @from. */
 void audit_object_name(const struct object *from, Quadhsm__AuditObject *object);

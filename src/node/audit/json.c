@@ -37,6 +37,13 @@ static void put_text(struct text *line, const char *name, const char *text, size
     text_add(line, "\"");
 }
 
+static void put_bytes(struct text *line, const char *name, ProtobufCBinaryData text)
+{
+    if (text.len > 0) {
+        put_text(line, name, (const char *)text.data, text.len);
+    }
+}
+
 static void put_string(struct text *line, const char *name, const char *text)
 {
     if (text[0] != '\0') {
@@ -71,13 +78,17 @@ static void put_objects(struct text *line, const Quadhsm__AuditEvent *event)
         const Quadhsm__AuditObject *object = event->objects[i];
 
         /* An escaped control character takes five bytes. */
-        if (AUDIT_JSON_ROOM - line->length < 5 * object->label.len + 1024) {
+        if (AUDIT_JSON_ROOM - line->length < 5 * (object->label.len + object->traits.len) + 1024) {
             break;
         }
         text_add(line, "%s{\"class\":%" PRIu64, used++ > 0 ? "," : "", object->object_class);
         put_hex(line, "object", object->object);
         put_hex(line, "id", object->id);
         put_text(line, "label", (const char *)object->label.data, object->label.len);
+        if (object->version > 0) {
+            text_add(line, ",\"version\":%" PRIu64, object->version);
+        }
+        put_bytes(line, "traits", object->traits);
         text_add(line, "}");
     }
     text_add(line, "]");
@@ -119,8 +130,10 @@ size_t audit_json_line(const Quadhsm__AuditEvent *event, const char *node,
     put_string(&line, "partition", event->partition_name);
     put_string(&line, "details", event->details);
     put_string(&line, "officers", event->officers);
-    if (event->reference.len > 0) {
-        put_text(&line, "reference", (const char *)event->reference.data, event->reference.len);
+    put_bytes(&line, "reference", event->reference);
+    put_bytes(&line, "caller", event->caller);
+    if (event->credential.len > 0) {
+        put_hex(&line, "credential", event->credential);
     }
     put_use(&line, event);
     if (event->n_objects > 0) {

@@ -6,6 +6,7 @@
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
 #include "hsm/last_backup.h"
+#include "node/control/concerns.h"
 #include "node/partition/partition_info.h"
 #include "node/admin/admin.h"
 #include "node/access/client_times.h"
@@ -251,6 +252,20 @@ static void fill_ends(const struct request *request, const struct directory *dir
     }
 }
 
+static QH_RESULT fill_concerns(const struct request *request, const struct directory *directory,
+                               Quadhsm__ClusterState *state)
+{
+    struct facts_concerns concerns;
+
+    concerns_list(request->node, &concerns);
+    for (unsigned i = 0; i < FACTS_CONCERNS && sees_all(request, directory); i++) {
+        if (!request_append_text(&state->concerns, &state->n_concerns, concerns.texts[i])) {
+            return QH_ENOMEM;
+        }
+    }
+    return QH_OK;
+}
+
 static bool add_breach(Quadhsm__ClusterState *state, const struct invariants_rule *rule)
 {
     Quadhsm__Breach *breach =
@@ -434,7 +449,8 @@ static QH_RESULT fill_cluster(struct request *request)
     return fill_audit(request->node, state) == QH_OK && fill_placement(directory, state) == QH_OK &&
                    fill_setup(request, directory, state) == QH_OK &&
                    fill_worn(request, directory, state) == QH_OK &&
-                   fill_breaches(request, directory, &status, state) == QH_OK
+                   fill_breaches(request, directory, &status, state) == QH_OK &&
+                   fill_concerns(request, directory, state) == QH_OK
                ? fill_lists(request, directory, &status, state)
                : QH_ENOMEM;
 }

@@ -208,6 +208,7 @@ static void gather(const struct node *node, const struct sample *sample, struct 
     facts->now_unix_s = node_unix_ms(node) / 1000;
     facts->lost_revision = sample->lost_revision;
     facts->store_size = store_snapshot_size(status->record_count, status->data_size);
+    facts->concerns = sample->concerns;
     facts->backup_unix_s = sample->backup_unix_s;
     facts->backup_age_s = (int64_t)(facts->now_unix_s - sample->backup_unix_s);
     facts->trail = sample->trail;

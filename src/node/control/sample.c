@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "hsm/last_backup.h"
+#include "node/control/concerns.h"
 #include "node/control/control.h"
 #include "node/control/left_out.h"
 #include "node/control/trail.h"
@@ -42,6 +43,7 @@ void sample_fill(const struct node *node, struct sample *sample)
     sample->backup_unix_s =
         last_backup_unix_s(control_keyring(node->control), control_store(node->control));
     view_enter();
+    concerns_list(node, &sample->concerns);
     sample->trail = trail_use_of(node);
     wear_list(node, &sample->worn);
     view_leave();

@@ -23,6 +23,7 @@ struct sample {
     uint64_t backup_unix_s; /* of the last backup; 0: there is none, or the node has no key */
     struct facts_trail trail;
     struct facts_worn worn;
+    struct facts_concerns concerns;
     unsigned connections; /* of clients */
 };
 

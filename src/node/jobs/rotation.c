@@ -1,6 +1,7 @@
 /* Finds the names whose rotation is due. */
 #include "node/jobs/rotation.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -150,11 +151,15 @@ static bool is_lasting(enum qh_err err)
 static void answered(struct job *job, enum qh_err err, const char *detail)
 {
     struct walk *walk = job->state;
+    char id[2 * OBJECT_ID_SIZE + 1];
 
     if (is_lasting(err)) {
-        log_warning("a scheduled rotation has failed: %s partition=%s name=%s",
-                    detail != NULL && detail[0] != '\0' ? detail : err_message(err),
-                    walk->partition_name, walk->name);
+        log_warning("a scheduled rotation has failed: %s partition=%s id=%s",
+                    detail != NULL && detail[0] != '\0' && strstr(detail, walk->name) == NULL
+                        ? detail
+                        : err_message(err),
+                    walk->partition_name,
+                    sodium_bin2hex(id, sizeof id, walk->after, sizeof walk->after));
         if (walk->refused_count == 0) {
             walk->forget_ms = job->now_ms + PAUSE_MS;
         }

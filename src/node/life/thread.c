@@ -15,6 +15,7 @@
 #include "node/audit/recovery.h"
 #include "node/audit/retention.h"
 #include "node/change/change.h"
+#include "node/control/concerns.h"
 #include "node/control/control_private.h"
 #include "node/control/left_out.h"
 #include "node/control/quorum_contact_tick.h"
@@ -28,6 +29,7 @@
 #include "node/jobs/certificates.h"
 #include "node/jobs/client_seen.h"
 #include "node/jobs/clocks.h"
+#include "node/jobs/credentials.h"
 #include "node/jobs/events.h"
 #include "node/jobs/formats.h"
 #include "node/jobs/member_key.h"
@@ -62,6 +64,7 @@ static const struct job_type *const jobs[] = {
     &left_out_job,       &zeroize_job,         &repair_job,
     &prefer_job,         &rotation_job,        &sweep_expired_job,
     &soundness_job,      &wear_count_job,      &wear_sweep_job,
+    &credentials_job,    &concerns_job,
 };
 
 /* Finish an init once the cluster's first records are on disk. The directory is then a node. */

@@ -32,7 +32,9 @@ static QH_RESULT describe_kind(const struct directory *directory,
     case DIRECTORY_CREDENTIAL_KIND(CERTIFICATE):
     case DIRECTORY_CREDENTIAL_KIND(AUTHORITY):
         info->fingerprint = wire_bytes((struct bytes){credential->hash, FINGERPRINT_SIZE});
-        info->common_name = wire_string(credential->common_name);
+        info->common_name = wire_string(credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)
+                                            ? credential->common_name
+                                            : "");
         return info->fingerprint.data != NULL && info->common_name != NULL ? QH_OK : QH_ENOMEM;
     case DIRECTORY_CREDENTIAL_KIND(CLIENT):
         client = directory_credential_client(directory, credential->client);
@@ -67,6 +69,7 @@ static QH_RESULT add_info(const struct request *request, struct directory_creden
     info->kind = (Quadhsm__CredentialKind)match.credential->kind;
     info->created_unix_s = match.credential->created_unix_ms / 1000;
     info->ends_unix_s = match.credential->ends_unix_ms / 1000;
+    info->used_unix_s = match.credential->notes.used_unix_s;
     info->ended = directory_credential_has_ended(match.credential, node_unix_ms(request->node));
     err = info->id != NULL && info->user != NULL ? describe_kind(directory, match.credential, info)
                                                  : QH_ENOMEM;

@@ -2,9 +2,11 @@
  * does this. No change raises the user's epoch, because each ticket is checked against its own
  * credential and gateway (hsm/ticket.h). */
 #include <sodium.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/text.h"
 #include "crypto/pki/caller_chain.h"
 #include "hsm/bearer.h"
 #include "hsm/directory_credential.h"
@@ -143,36 +145,70 @@ static enum qh_err build_program(struct request *request, const struct store *st
 
 /* ---- a new credential ---- */
 
-static QH_RESULT read_certificate(const Quadhsm__CredentialAdd *add, uint64_t now_unix_ms,
-                                  struct directory_credential *credential, const char **ret_detail)
-{
-    struct bytes certificate = wire_span(add->certificate);
-    struct pki_life life;
+struct addition {
+    const struct request *request;
+    const struct directory_user *user;
+    struct directory_credential fresh; /* It owns its certificates, which include all issuers. */
+    struct caller_chain *chain;        /* of these certificates; owned; NULL for other kinds */
+    const struct directory_credential *replaced; /* NULL: none */
+};
 
-    if (pki_cert_life(certificate, &life) != QH_OK) {
-        *ret_detail = "this is not a certificate in DER";
-        return QH_EINVAL;
+static const char *find_flaw(const Quadhsm__CredentialAdd *add, const struct caller_chain *chain)
+{
+    if (add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) && !caller_chain_is_authority(chain)) {
+        return "this certificate cannot issue others: give that of the authority, or add this one "
+               "with --certificate";
     }
-    if (life.until_s <= now_unix_ms / 1000) {
-        *ret_detail = "the certificate has expired: get a new one";
-        return QH_EINVAL;
-    }
-    if (add->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
-        !caller_chain_is_authority(certificate)) {
-        *ret_detail = "this certificate cannot issue others: give that of the authority, or add "
-                      "this one with --certificate";
-        return QH_EINVAL;
-    }
-    credential->ends_unix_ms =
-        directory_credential_earlier(credential->ends_unix_ms, life.until_s * 1000);
-    memcpy(credential->common_name, add->common_name, strlen(add->common_name) + 1);
-    return pki_fingerprint(certificate, credential->hash);
+    return caller_chain_is_weak(chain)
+               ? "the certificate's key is too weak: get a certificate with "
+                 "RSA of at least 2,048 bits, or with a curve such as P-256"
+               : NULL;
 }
 
-/* The field authority stays empty. */
-static QH_RESULT read_new(const struct request *request, struct directory_credential *credential,
+static QH_RESULT read_certificate(const Quadhsm__CredentialAdd *add, struct addition *addition,
+                                  const char **ret_detail)
+{
+    struct directory_credential *fresh = &addition->fresh;
+    struct bytes certificate = wire_span(add->certificate), name = text_bytes(add->common_name);
+    struct buffer *path = &fresh->certificates;
+    struct pki_life life;
+    enum qh_err err;
+
+    path->size = certificate.size + add->issuers.len;
+    path->base = malloc(path->size);
+    if (path->base == NULL) {
+        return QH_ENOMEM;
+    }
+    memcpy(path->base, certificate.base, certificate.size);
+    if (add->issuers.len > 0) {
+        memcpy(path->base + certificate.size, add->issuers.data, add->issuers.len);
+    }
+    err = pki_cert_life(certificate, &life) == QH_OK
+              ? caller_chain_of_path(buffer_bytes(*path), &addition->chain)
+              : QH_EMALFORMED;
+    if (err != QH_OK) {
+        return err == QH_EMALFORMED
+                   ? shape_fail(QH_EINVAL, "this is not a certificate in DER", ret_detail)
+                   : err;
+    }
+    *ret_detail = life.until_s <= fresh->created_unix_ms / 1000
+                      ? "the certificate has expired: get a new one"
+                      : find_flaw(add, addition->chain);
+    if (*ret_detail != NULL) {
+        return QH_EINVAL;
+    }
+    fresh->ends_unix_ms = directory_credential_earlier(fresh->ends_unix_ms, life.until_s * 1000);
+    name = name.size > 0 ? name : caller_chain_name(addition->chain);
+    if (name.size > 0 && name.size < sizeof fresh->common_name) {
+        memcpy(fresh->common_name, name.base, name.size);
+    }
+    return pki_fingerprint(certificate, fresh->hash);
+}
+
+static QH_RESULT read_new(const struct request *request, struct addition *addition,
                           const char **ret_detail)
 {
+    struct directory_credential *credential = &addition->fresh;
     const Quadhsm__CredentialAdd *add = request->message->credential_add;
     uint64_t now_unix_ms = node_unix_ms(request->node);
     const struct directory_client *client;
@@ -197,7 +233,7 @@ static QH_RESULT read_new(const struct request *request, struct directory_creden
                             : err;
     }
     if (add->kind != DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
-        return read_certificate(add, now_unix_ms, credential, ret_detail);
+        return read_certificate(add, addition, ret_detail);
     }
     err = find_client(request, add->client, add->role, &client, ret_detail);
     if (err == QH_OK) {
@@ -205,12 +241,6 @@ static QH_RESULT read_new(const struct request *request, struct directory_creden
     }
     return err;
 }
-
-struct addition {
-    const struct directory_user *user;
-    struct directory_credential fresh;
-    const struct directory_credential *replaced; /* NULL: none */
-};
 
 /* A client can be several users, because its login names the user. An access key is found by its
  * random id. */
@@ -229,7 +259,32 @@ static bool is_twin(struct directory_credential_match match, void *data)
                memcmp(other->client, fresh->client, CLIENT_ID_SIZE) == 0;
     }
     return sodium_memcmp(other->hash, fresh->hash, sizeof fresh->hash) == 0 &&
-           strcmp(other->common_name, fresh->common_name) == 0;
+           (fresh->kind != DIRECTORY_CREDENTIAL_KIND(AUTHORITY) ||
+            strcmp(other->common_name, fresh->common_name) == 0);
+}
+
+/* Could one certificate log in with the new credential and with this one of another user? A login
+ * finds the overlaps that only unknown issuers make (handle_credential_login.c). */
+static bool overlaps(struct directory_credential_match match, void *data)
+{
+    const struct addition *addition = data;
+    const struct directory_credential *fresh = &addition->fresh, *other = match.credential;
+    const struct request *request = addition->request;
+    struct caller_chain *chain = NULL;
+    bool found;
+
+    if (match.user == addition->user || fresh->common_name[0] == '\0' ||
+        strcmp(other->common_name, fresh->common_name) != 0) {
+        return false;
+    }
+    found =
+        (other->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
+         caller_chain_leads_to(addition->chain, buffer_bytes(other->certificates))) ||
+        (fresh->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
+         caller_chain_of_path(buffer_bytes(other->certificates), &chain) == QH_OK &&
+         caller_chain_leads_to(chain, wire_span(request->message->credential_add->certificate)));
+    caller_chain_free(chain);
+    return found;
 }
 
 static QH_RESULT plan_addition(const struct request *request, struct addition *addition,
@@ -241,7 +296,7 @@ static QH_RESULT plan_addition(const struct request *request, struct addition *a
                                        &addition->user, ret_detail);
 
     if (err == QH_OK) {
-        err = read_new(request, &addition->fresh, ret_detail);
+        err = read_new(request, addition, ret_detail);
     }
     if (err != QH_OK) {
         return err;
@@ -260,6 +315,13 @@ static QH_RESULT plan_addition(const struct request *request, struct addition *a
             .user != NULL) {
         *ret_detail = "a user of this or another partition has this credential already, and a "
                       "credential stands for one user: remove it there, or take another one";
+        return QH_EEXIST;
+    }
+    if (directory_credential_find(directory, addition->fresh.created_unix_ms, overlaps, addition)
+            .user != NULL) {
+        *ret_detail = "another user, of this or another partition, has a credential with the same "
+                      "authority and common name, and a certificate stands for one user: take "
+                      "another common name, or ask the security officer to find that credential";
         return QH_EEXIST;
     }
     return QH_OK;
@@ -310,6 +372,11 @@ static void write_new(const Quadhsm__CredentialAdd *add, const struct directory_
     if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
         ret_message->authority = add->certificate;
         ret_message->common_name = add->common_name;
+    } else if (add->certificate.len <= CREDENTIAL_AUTHORITY_SIZE_MAX) {
+        ret_message->path = fresh->certificates.size <= CREDENTIAL_AUTHORITY_SIZE_MAX
+                                ? wire_lend(buffer_bytes(fresh->certificates))
+                                : add->certificate;
+        ret_message->subject = wire_borrow(fresh->common_name);
     }
 }
 
@@ -339,7 +406,7 @@ static enum qh_err build_add(struct request *request, const struct store *store,
                              struct change_list *list, const char **ret_detail)
 {
     const struct view *view = request->node->view;
-    struct addition addition = {.user = NULL};
+    struct addition addition = {.request = request};
     struct role_record record;
     enum qh_err err = formats_require(view_directory(view), FEATURE_CREDENTIALS, ret_detail);
 
@@ -349,11 +416,12 @@ static enum qh_err build_add(struct request *request, const struct store *store,
     if (err == QH_OK) {
         err = load_user(request, store, addition.user, &record);
     }
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = put_addition(request, &addition, &record, list, ret_detail);
+        role_record_close(&record);
     }
-    err = put_addition(request, &addition, &record, list, ret_detail);
-    role_record_close(&record);
+    caller_chain_free(addition.chain);
+    buffer_free(&addition.fresh.certificates);
     /* If two users get the same credential at once, only one of the changes succeeds. */
     if (err == QH_OK) {
         err = role_record_touch_settings(view_keyring(view), store, list);
@@ -544,6 +612,7 @@ static bool has_fields_of_kind(const void *message)
             : access_key ? access_key_is_secret(wire_span(add->token))
                          : add->token.len == 0) &&
            (certificate || authority) == (add->certificate.len > 0) &&
+           (certificate || authority || add->issuers.len == 0) &&
            authority == (add->common_name[0] != '\0') && client == (add->client[0] != '\0');
 }
 
@@ -596,6 +665,7 @@ const struct descriptor descriptor_credential_add = {
         FIELD(CredentialAdd, overlap_s, LIMIT_OVERLAP), SHAPE_CHECK(check_authority),
         FIELD(CredentialAdd, certificate,
               AT_MOST(PKI_DER_SIZE_MAX, QH_ELIMIT, "a certificate has at most %u bytes")),
+        FIELD(CredentialAdd, issuers, LIMIT_FRAME),
         FIELD(CredentialAdd, common_name,
               AT_MOST(CREDENTIAL_COMMON_NAME_SIZE_MAX, QH_ELIMIT,
                       "a common name has at most %u bytes")),
@@ -604,7 +674,8 @@ const struct descriptor descriptor_credential_add = {
     .judge = judge_by_objects,
     .sentence = {sentence_credential_add,
                  .fields =
-                     "user role kind certificate common_name client lifetime_s replaces overlap_s",
+                     "user role kind certificate issuers common_name client lifetime_s replaces "
+                     "overlap_s",
                  .varying = "token"},
     .audit.details = audit_credential_details,
 };

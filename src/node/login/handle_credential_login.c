@@ -1,4 +1,4 @@
-/* Logs a client in with the credential of a program. A login changes no record and counts no
+/* Logs a client in with the credential of a program. A login waits for no change and counts no
  * failure, because nobody can guess a credential.
  *
  * A node that would refuse a login may only be behind, so it first catches up with a barrier. A
@@ -8,6 +8,8 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "base/explain.h"
+#include "base/text.h"
 #include "crypto/pki/caller_chain.h"
 #include "hsm/bearer.h"
 #include "hsm/directory_credential.h"
@@ -18,8 +20,15 @@
 
 #define CATCH_UP_MS 500u
 
+/* A gateway tells these to a caller with a token or a certificate, so they name no user. */
 static const char unknown[] = "no user has this credential, or it has ended: the partition officer "
                               "sees them with quadhsm credential list";
+static const char unknown_chain[] =
+    "no user has this certificate, or its authority with exactly its common name, which must be "
+    "the "
+    "only one: add it with quadhsm credential add, and send any intermediate certificates";
+static const char ended[] =
+    "the credential has expired: the partition officer adds a new one with quadhsm credential add";
 
 /* The search for the credential of one login; inside view_enter(). */
 struct search {
@@ -32,8 +41,15 @@ struct search {
     struct caller_chain *chain;     /* NULL: the login has none */
     bool any_client;                /* also find credentials that the client may not use */
     struct directory_credential_match found;
+    bool (*fits)(struct directory_credential_match match, void *data); /* for explain(), or NULL */
     uint64_t until_unix_ms; /* the end of the chain or the session token; 0: the login has none */
 };
+
+static void look_for(struct search *search, bool (*fits)(struct directory_credential_match, void *))
+{
+    search->fits = fits;
+    search->found = directory_credential_find(search->directory, search->now_unix_ms, fits, search);
+}
 
 static bool may_use(const struct search *search, struct directory_credential_match match)
 {
@@ -83,14 +99,19 @@ static void find_token(struct search *search, struct bytes token)
 
     if (bearer_is_token(token)) {
         bearer_token_hash(search->keyring, token, search->hash);
-        search->found =
-            directory_credential_find(search->directory, search->now_unix_ms, fits_token, search);
+        look_for(search, fits_token);
     } else if (bearer_session_open(search->keyring, token, &session)) {
         find_session(search, &session);
     }
 }
 
 /* ---- certificates ---- */
+
+static bool has_name(const struct search *search, const struct directory_credential *credential)
+{
+    return credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
+           text_equals(caller_chain_name(search->chain), credential->common_name);
+}
 
 /* Each call that returns true replaces the result, so it may also set the end. */
 static bool fits_chain(struct directory_credential_match match, void *data)
@@ -105,15 +126,39 @@ static bool fits_chain(struct directory_credential_match match, void *data)
     }
     if (credential->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE)) {
         fits = sodium_memcmp(credential->hash, search->hash, sizeof search->hash) == 0;
-    } else if (credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
-        fits = caller_chain_is_named(search->chain, credential->common_name) &&
-               caller_chain_verify(search->chain, buffer_bytes(credential->authority),
-                                   search->now_unix_ms / 1000, &until_unix_s);
+    } else if (has_name(search, credential)) {
+        fits = caller_chain_verify(search->chain, buffer_bytes(credential->certificates),
+                                   search->now_unix_ms / 1000, &until_unix_s) == NULL;
     }
     if (fits) {
         search->until_unix_ms = until_unix_s * 1000;
     }
     return fits;
+}
+
+/* Does the credential mean this chain, even if it cannot accept it? */
+static bool means_chain(struct directory_credential_match match, void *data)
+{
+    const struct directory_credential *credential = match.credential;
+    const struct search *search = data;
+
+    return credential->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE)
+               ? sodium_memcmp(credential->hash, search->hash, sizeof search->hash) == 0
+               : has_name(search, credential) &&
+                     caller_chain_leads_to(search->chain, buffer_bytes(credential->certificates));
+}
+
+/* Mark each credential of another user that the found one has won against. This finds none. */
+static bool note_loser(struct directory_credential_match match, void *data)
+{
+    const struct search *search = data;
+    struct search other = *search;
+
+    if (match.user != search->found.user && fits_chain(match, &other)) {
+        directory_credential_note(match.user, match.credential->id, 0, false,
+                                  directory_credential_number(search->found.credential));
+    }
+    return false;
 }
 
 static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogin *login)
@@ -131,13 +176,14 @@ static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogi
     if (err != QH_OK) {
         return err == QH_EMALFORMED ? QH_OK : err;
     }
-    search->found =
-        directory_credential_find(search->directory, search->now_unix_ms, fits_chain, search);
+    look_for(search, fits_chain);
     if (search->found.user == NULL) {
         search->any_client = true; /* only to choose the error */
-        search->found =
-            directory_credential_find(search->directory, search->now_unix_ms, fits_chain, search);
+        look_for(search, fits_chain);
+    } else {
+        (void)directory_credential_find(search->directory, search->now_unix_ms, note_loser, search);
     }
+    search->fits = means_chain;
     return QH_OK;
 }
 
@@ -269,14 +315,41 @@ static QH_RESULT fill_answer(struct request *request, const struct search *searc
 
 /* ---- the login ---- */
 
-static QH_RESULT find(struct search *search, const char **ret_detail)
+/* Say why no credential was found. If one was meant, the event of the refusal gets its user. */
+static const char *explain(struct request *request, struct search *search)
+{
+    struct directory_credential_match meant = {NULL, NULL};
+    const char *flaw = NULL;
+    uint64_t until_unix_s;
+
+    if (search->fits != NULL) {
+        meant =
+            directory_credential_find(search->directory, search->now_unix_ms, search->fits, search);
+        meant = meant.user != NULL
+                    ? meant
+                    : directory_credential_find(search->directory, 0, search->fits, search);
+    }
+    if (meant.user == NULL) {
+        return search->chain != NULL ? unknown_chain : unknown;
+    }
+    memcpy(request->user_name, meant.user->name, sizeof request->user_name);
+    if (meant.credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
+        flaw = caller_chain_verify(search->chain, buffer_bytes(meant.credential->certificates),
+                                   search->now_unix_ms / 1000, &until_unix_s);
+    }
+    return flaw == NULL ? ended
+                        : explain_text("the certificate or one of its issuers is refused: %s; get "
+                                       "another certificate",
+                                       flaw);
+}
+
+static QH_RESULT find(struct request *request, struct search *search, const char **ret_detail)
 {
     const Quadhsm__CredentialLogin *login = search->request->message->credential_login;
     enum qh_err err = QH_OK;
 
     if (login->user[0] != '\0') {
-        search->found =
-            directory_credential_find(search->directory, search->now_unix_ms, fits_client, search);
+        look_for(search, fits_client);
     } else if (!search->client->gateway) {
         *ret_detail = "this client is not enrolled as a gateway: the security officer enrolls one "
                       "with quadhsm client enroll NAME --gateway";
@@ -289,13 +362,12 @@ static QH_RESULT find(struct search *search, const char **ret_detail)
                           "clocks of the gateway and the nodes";
             return QH_EREFUSED;
         }
-        search->found = directory_credential_find(search->directory, search->now_unix_ms,
-                                                  fits_access_key, search);
+        look_for(search, fits_access_key);
     } else {
         find_token(search, wire_span(login->token));
     }
     if (err == QH_OK && search->found.user == NULL) {
-        *ret_detail = unknown;
+        *ret_detail = explain(request, search);
         err = QH_EPIN;
     } else if (err == QH_OK && !may_use(search, search->found)) {
         *ret_detail = "this client may not act for the user: see quadhsm user gateways, and "
@@ -323,9 +395,12 @@ static QH_RESULT log_in(struct request *request, const char **ret_detail)
     }
     err = formats_require(search.directory, FEATURE_CREDENTIALS, ret_detail);
     if (err == QH_OK) {
-        err = find(&search, ret_detail);
+        err = find(request, &search, ret_detail);
     }
     if (err == QH_OK) {
+        directory_credential_note(search.found.user, search.found.credential->id,
+                                  search.now_unix_ms / 1000,
+                                  search.chain != NULL && caller_chain_is_weak(search.chain), 0);
         err = fill_answer(request, &search);
     }
     caller_chain_free(search.chain);

@@ -2,6 +2,7 @@
 #include "node/login/ticket_judge.h"
 
 #include "base/clock.h"
+#include "hsm/directory_credential.h"
 #include "node/control/wait.h"
 #include "node/request/node.h"
 
@@ -76,11 +77,18 @@ QH_RESULT ticket_judge(struct request *request, struct bytes sealed, uint64_t no
                        struct ticket *ret_ticket, const char **ret_detail)
 {
     enum qh_err err = ticket_judge_as_is(request, sealed, now_unix_ms, ret_ticket, ret_detail);
+    const struct directory *directory = view_directory(request->node->view);
+    const struct directory_user *user;
 
-    if (err == QH_OK) {
-        take_for_new(view_directory(request->node->view), ret_ticket);
+    if (err != QH_OK) {
+        return err;
     }
-    return err;
+    take_for_new(directory, ret_ticket);
+    user = directory_user(directory, ret_ticket->user);
+    if (user != NULL) {
+        directory_credential_note(user, ret_ticket->credential, now_unix_ms / 1000, false, 0);
+    }
+    return QH_OK;
 }
 
 bool ticket_judge_again(struct request *request, void (*run)(struct request *request))

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "hsm/named.h"
 #include "node/object/object_context.h"
 #include "node/object/object_pack.h"
 #include "node/object/shapes.h"
@@ -97,6 +98,25 @@ static void go_on_after(struct find *find, const struct view_object *object)
     find->from_start = false;
 }
 
+/* An auditor lists private keys and their names. The value of any other private data object stays
+ * hidden, also from a template that guesses it. */
+static bool audits(const struct request *request)
+{
+    const Quadhsm__Find *message = request->message->find;
+    bool audits = request->ticket.role == HSM_ROLE_AUDITOR;
+
+    for (size_t i = 0; audits && i < message->n_template_; i++) {
+        audits = message->template_[i]->type != CKA_VALUE;
+    }
+    return audits;
+}
+
+static bool is_hidden(const struct request *request, const struct object *object)
+{
+    return request->ticket.role == HSM_ROLE_AUDITOR && object->is_private &&
+           object->object_class == CKO_DATA && !named_is_head(object);
+}
+
 /* Sets *ret_full if the page has reached its maximum size. */
 static QH_RESULT add_page(struct request *request, const struct object_context *context,
                           const struct view_page *page, bool *ret_full)
@@ -104,7 +124,8 @@ static QH_RESULT add_page(struct request *request, const struct object_context *
     struct find *find = request->state;
 
     for (unsigned i = 0; i < page->count; i++) {
-        enum qh_err err = add_found(request, context, page->list[i]);
+        bool hidden = is_hidden(request, page->list[i]->object);
+        enum qh_err err = hidden ? QH_OK : add_found(request, context, page->list[i]);
 
         if ((err == QH_ELIMIT || err == QH_EBUSY) && find->count > 0) {
             *ret_full = true;
@@ -113,7 +134,7 @@ static QH_RESULT add_page(struct request *request, const struct object_context *
         if (err != QH_OK) {
             return err;
         }
-        find->count++;
+        find->count += !hidden;
         go_on_after(find, page->list[i]);
     }
     return QH_OK;
@@ -127,7 +148,8 @@ static QH_RESULT find_slice(struct request *request, struct find *find, const st
     unsigned left = find->limit - find->count;
     struct attribute room[ATTRIBUTES_MAX];
     struct view_page page = {.list = NULL};
-    struct view_query query = {.with_private = object_context_sees_private(request),
+    struct view_query query = {.with_private =
+                                   object_context_sees_private(request) || audits(request),
                                .after = find->from_start ? NULL : find->after,
                                .after_created = find->after_created,
                                .limit = left < slice->objects ? left : slice->objects,

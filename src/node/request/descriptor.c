@@ -11,18 +11,24 @@ static bool has_id(const void *message)
     return ((const Quadhsm__Request *)message)->id != 0;
 }
 
-static enum qh_err check_reference(const Quadhsm__Request *message, const char **ret_detail)
+static bool is_reference(ProtobufCBinaryData text)
 {
-    ProtobufCBinaryData text = message->reference;
-
     for (size_t i = 0; i < text.len; i++) {
         if (i == REFERENCE_SIZE_MAX || text.data[i] < ' ' || text.data[i] > '~') {
-            *ret_detail = explain_text("a reference has at most %u characters of printable ASCII",
-                                       REFERENCE_SIZE_MAX);
-            return QH_EINVAL;
+            return false;
         }
     }
-    return QH_OK;
+    return true;
+}
+
+static enum qh_err check_reference(const Quadhsm__Request *message, const char **ret_detail)
+{
+    if (is_reference(message->reference) && is_reference(message->caller)) {
+        return QH_OK;
+    }
+    *ret_detail = explain_text("a reference has at most %u characters of printable ASCII",
+                               REFERENCE_SIZE_MAX);
+    return QH_EINVAL;
 }
 
 const struct shape_row *const descriptor_header = SHAPE(
@@ -32,6 +38,7 @@ const struct shape_row *const descriptor_header = SHAPE(
     FIELD(Request, ticket, AT_MOST(TICKET_SIZE_MAX, QH_ETICKET, NULL)),
     FIELD(Request, recovery, EMPTY_OR(RECOVERY_SECRET_SIZE, "a recovery secret has %u bytes")),
     SHAPE_CHECK(check_reference), FIELD(Request, reference, LIMIT_FRAME),
+    FIELD(Request, caller, LIMIT_FRAME),
     FIELD(Request, level,
           AT_MOST(QUADHSM__LEVEL__LEVEL_LINEARIZABLE, QH_EINVAL,
                   "this level of reading is not known")));

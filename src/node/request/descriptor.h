@@ -38,7 +38,6 @@ struct descriptor_audit {
     bool always; /* also use @objects for a change that was made, because its answer has none */
     /* Overwrite the details of a change that was made. */
     void (*details)(const struct request *request, char *ret_text);
-    bool unlogged; /* the details can have labels, which stay out of the node's log */
 };
 
 struct descriptor {

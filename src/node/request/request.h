@@ -37,7 +37,7 @@ struct request {
 
     /* Set by authorization. */
     char client_name[CLIENT_NAME_LENGTH_MAX + 1];
-    bool admin;
+    bool admin, gateway;
     bool has_partition; /* the partition in @message exists, and the client may use it */
     char user_name[USER_NAME_LENGTH_MAX + 1]; /* of the login; "": the role's own PIN */
     struct ticket ticket;                     /* role HSM_ROLE_NONE: there is no ticket */

@@ -7,11 +7,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/text.h"
+#include "node/audit/details.h"
 #include "node/audit/event.h"
+#include "node/request/descriptor.h"
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
 #include "node/usage/group.h"
 #include "wire/frame.h"
+#include "wire/operation.h"
 
 /* Return true for a transient error. The request was neither done nor forbidden, so it may succeed
  * later or at another node. */
@@ -43,6 +47,16 @@ static bool tells_size(const Quadhsm__Response *response)
     return response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT && response->output->size > 0;
 }
 
+/* A MAC often stands in for short secret data, such as a card number, which its hash would give
+ * away. An unknown mechanism may be meant as one. */
+static bool may_be_mac(uint64_t mechanism)
+{
+    const struct mech_info *info = mech_find(mechanism);
+
+    return info == NULL || mech_takes(info, CKK_GENERIC_SECRET) || mech_takes(info, CKK_AES) ||
+           mech_takes(info, CKK_DES3);
+}
+
 static void describe_use(const struct request *request, const Quadhsm__Use *message,
                          struct use *use)
 {
@@ -52,8 +66,11 @@ static void describe_use(const struct request *request, const Quadhsm__Use *mess
     use->operation = names[message->kind];
     use->key = message->ref;
     use->mechanism = message->mechanism->type;
-    if (message->kind != QUADHSM__USE_KIND__USE_ENCRYPT) {
+    if (message->kind == QUADHSM__USE_KIND__USE_DECRYPT ||
+        (message->kind != QUADHSM__USE_KIND__USE_ENCRYPT && !may_be_mac(use->mechanism))) {
         use->digested = &message->data;
+    } else if (message->kind == QUADHSM__USE_KIND__USE_VERIFY) {
+        use->digested = &message->signature;
     } else if (response->result_case == QUADHSM__RESPONSE__RESULT_OUTPUT) {
         use->digested = &response->output->data;
     }
@@ -130,6 +147,25 @@ static bool describe_revealed(const struct request *request, struct use *use)
     return request->response->error == QH_OK;
 }
 
+/* A change that waits for an approval, and a wrong PIN, have their events in the cluster's trail.
+ */
+static bool describe_refusal(const struct request *request, struct use *ret_use)
+{
+    const struct operation *operation = operation_find(request->message->op_case);
+    uint32_t err = request->response->error;
+
+    if (err == QH_OK) {
+        return false;
+    }
+    *ret_use = (struct use){
+        .operation = operation->name,
+        .only_if_all = true,
+        .refused_change = operation->access == OPERATION_CHANGES && request->has_partition &&
+                          err != QH_EAPPROVAL && err != QH_EPIN,
+        .of_stranger = request->message->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN};
+    return ret_use->refused_change || ret_use->of_stranger;
+}
+
 bool usage_event_describe(const struct request *request, struct use *ret_use)
 {
     const Quadhsm__Request *message = request->message;
@@ -187,10 +223,10 @@ bool usage_event_describe(const struct request *request, struct use *ret_use)
         is_use = describe_revealed(request, &use);
         break;
     default:
-        return false;
+        is_use = false;
     }
     *ret_use = use;
-    return is_use;
+    return is_use || describe_refusal(request, ret_use);
 }
 
 /* ---- packing ---- */
@@ -229,6 +265,24 @@ static void fill_object(const struct request *request, const Quadhsm__ObjectRef 
 
 #define EVENT_OBJECTS_MAX (2u + USED_KEYS_MAX)
 
+static void fill_asked(const struct request *request, Quadhsm__AuditEvent *event,
+                       Quadhsm__AuditObject *room)
+{
+    const struct descriptor_audit *audit = &descriptor_of(request)->audit;
+    ProtobufCBinaryData ids[DESCRIPTOR_OBJECTS_MAX] = {{0}};
+    Quadhsm__ObjectRef ref;
+
+    if (audit->objects != NULL) {
+        audit->objects(request->message, ids);
+    }
+    quadhsm__object_ref__init(&ref);
+    for (unsigned i = 0; i < DESCRIPTOR_OBJECTS_MAX && ids[i].len == OBJECT_ID_SIZE; i++) {
+        ref.id = ids[i];
+        fill_object(request, &ref, &room[i]);
+        event->objects[event->n_objects++] = &room[i];
+    }
+}
+
 /* event->objects has room for EVENT_OBJECTS_MAX, like @room. */
 static void fill_objects(const struct request *request, const struct use *use,
                          Quadhsm__AuditEvent *event, Quadhsm__AuditObject *room)
@@ -238,6 +292,9 @@ static void fill_objects(const struct request *request, const struct use *use,
     for (unsigned i = 0; i < 2 && refs[i] != NULL; i++) {
         fill_object(request, refs[i], &room[i]);
         event->objects[event->n_objects++] = &room[i];
+    }
+    if (use->refused_change) {
+        fill_asked(request, event, room);
     }
     audit_event_add_used(event, room, request);
 }
@@ -252,18 +309,28 @@ static bool has_session_copy(const struct request *request, const struct use *us
     return is_session_copy(request, use->key) || is_session_copy(request, use->second);
 }
 
-#define DETAILS_ROOM 64u
-
 static void fill_details(const struct request *request, const struct use *use, bool counted,
-                         char details[DETAILS_ROOM])
+                         char details[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
-    const char *through = has_session_copy(request, use) ? "session_copy=yes" : "";
+    const Quadhsm__Request *message = request->message;
+    const size_t room = AUDIT_DETAILS_LENGTH_MAX + 1;
 
-    if (!counted && use->long_size > 0) {
-        (void)snprintf(details, DETAILS_ROOM, "size=%" PRIu64 "%s%s", use->long_size,
-                       through[0] != '\0' ? ", " : "", through);
-    } else {
-        memcpy(details, through, strlen(through) + 1);
+    details[0] = '\0';
+    if (counted) {
+        /* The uses of one kind differ in all of this. */
+    } else if (use->refused_change) {
+        audit_request_details(message, details);
+    } else if (use->of_stranger) {
+        (void)text_append(details, room, "%.*s", (int)strcspn(request->response->detail, ";"),
+                          request->response->detail);
+    } else if (use->long_size > 0) {
+        (void)text_append(details, room, "size=%" PRIu64, use->long_size);
+    } else if (message->op_case == QUADHSM__REQUEST__OP_USE && use->key == NULL) {
+        (void)text_append(details, room, "name=\"%.*s\"", (int)message->use->name.len,
+                          (const char *)message->use->name.data);
+    }
+    if (has_session_copy(request, use)) {
+        (void)text_join(details, room, ", ", "session_copy=yes");
     }
 }
 
@@ -272,7 +339,6 @@ static void fill_once(const struct request *request, const struct use *use,
 {
     event->unix_ms = node_unix_ms(request->node);
     event->request = request->message->request_id;
-    event->reference = request->message->reference;
     if (use->digested != NULL && use->digested->len > 0 &&
         EVP_Digest(use->digested->data, use->digested->len, digest, NULL, EVP_sha256(), NULL) ==
             1) {
@@ -287,27 +353,21 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
     Quadhsm__AuditObject objects[EVENT_OBJECTS_MAX], *list[EVENT_OBJECTS_MAX];
     Quadhsm__AuditEvent event;
     uint8_t digest[32];
-    char details[DETAILS_ROOM];
+    char details[AUDIT_DETAILS_LENGTH_MAX + 1];
     size_t size;
 
     quadhsm__audit_event__init(&event);
     event.operation = wire_borrow(use->operation);
-    event.error = request->response->error;
-    event.client = wire_borrow(request->client_name);
-    event.role = (uint32_t)request->ticket.role;
-    event.user = wire_borrow(request->user_name);
-    event.partition = request->message->partition;
+    audit_event_set_asker(&event, request, !counted);
+    if (!use->of_stranger) {
+        event.partition = request->message->partition;
+    }
     event.partition_name = wire_borrow(partition->name);
     event.mechanism = use->mechanism;
     event.objects = list;
     fill_objects(request, use, &event, objects);
     fill_details(request, use, counted, details);
     event.details = details;
-    if (request->officers != NULL) {
-        event.approval =
-            wire_lend((struct bytes){request->approval_id, sizeof request->approval_id});
-        event.officers = request->officers;
-    }
     if (!counted) {
         fill_once(request, use, &event, digest);
     }
@@ -340,7 +400,9 @@ void usage_event_kind(const struct request *request, const struct use *use,
                       struct usage_kind *ret_kind)
 {
     memset(ret_kind, 0, sizeof *ret_kind);
-    memcpy(ret_kind->partition, request->message->partition.data, sizeof ret_kind->partition);
+    if (!use->of_stranger) {
+        memcpy(ret_kind->partition, request->message->partition.data, sizeof ret_kind->partition);
+    }
     if (use->key != NULL && use->key->id.len == sizeof ret_kind->object) {
         memcpy(ret_kind->object, use->key->id.data, sizeof ret_kind->object);
     }
@@ -354,6 +416,9 @@ void usage_event_kind(const struct request *request, const struct use *use,
     ret_kind->error = request->response->error;
     memcpy(&ret_kind->operation, use->operation,
            strnlen(use->operation, sizeof ret_kind->operation));
+    if (use->refused_change) {
+        ret_kind->mechanism = request->message->op_case; /* their names begin alike */
+    }
 }
 
 bool usage_event_public_key(const struct request *request, const struct use *use,

@@ -7,6 +7,9 @@
  * a stored key: a session copy, a value in clear, and the first result of a UseLong, whose end then
  * has no event.
  *
+ * Such a partition also has an event for each refused change. A refused login with a credential is
+ * an event without a partition.
+ *
  * An event names the key first, then the second key of a Wrap or Derive, then their origins. The
  * nearest origin stands in for a session object.
  *
@@ -26,6 +29,8 @@ struct use {
     const ProtobufCBinaryData *digested; /* the data that the event has a digest of, or NULL */
     uint64_t long_size;                  /* bytes of a use in parts */
     bool only_if_all;                    /* it is recorded only if the partition records each use */
+    bool refused_change;
+    bool of_stranger; /* a refused login, which anybody can cause at a gateway */
 };
 
 /* Returns false if the request is not a use, or if its outcome is not recorded. */

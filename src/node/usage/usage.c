@@ -30,7 +30,8 @@ struct usage {
     _Atomic bool failing;      /* the usage log cannot be written */
     _Atomic unsigned waits_ms; /* the last result of usage_wait_ms() */
     _Atomic unsigned inside;   /* threads that are in usage_record() */
-    _Atomic unsigned failures; /* refused uses since the counts were written */
+    /* Since the counts were written: refused uses and changes, and refused logins. */
+    _Atomic unsigned failures, strangers;
     _Atomic uint64_t refused;
 };
 
@@ -68,6 +69,10 @@ static enum fate choose(struct usage *usage, const struct request *request, cons
     }
     if (use->only_if_all && rules->uses != QUADHSM__USE_DETAIL__USE_DETAIL_ALL) {
         return FATE_NONE;
+    }
+    if (use->of_stranger) {
+        return atomic_fetch_add(&usage->strangers, 1) < USAGE_STRANGERS_MAX ? FATE_WRITE
+                                                                            : FATE_COUNT;
     }
     switch ((int)rules->uses) {
     case QUADHSM__USE_DETAIL__USE_DETAIL_NONE:
@@ -238,6 +243,24 @@ static void warn_health_check(struct request *request)
     view_leave();
 }
 
+/* A refused login belongs to no partition. It is recorded if its client may use one that records
+ * all. Inside view_enter(). */
+static const struct directory_partition *partition_of_stranger(const struct request *request)
+{
+    static const struct directory_partition all = {.rules.uses =
+                                                       QUADHSM__USE_DETAIL__USE_DETAIL_ALL};
+    const struct directory *directory = view_directory(request->node->view);
+    const struct directory_client *client = directory_client_of(directory, request->fingerprint);
+
+    for (unsigned i = 0; client != NULL && i < directory->partition_count; i++) {
+        if (directory->partitions[i].rules.uses == all.rules.uses &&
+            directory_client_may(client, directory->partitions[i].id)) {
+            return &all;
+        }
+    }
+    return NULL;
+}
+
 bool usage_record(struct request *request)
 {
     struct usage *usage = request->node->usage;
@@ -247,12 +270,15 @@ bool usage_record(struct request *request)
     struct use use;
 
     warn_health_check(request);
-    if (!usage_event_describe(request, &use) || id->len != PARTITION_ID_SIZE) {
+    if (!usage_event_describe(request, &use) ||
+        (id->len != PARTITION_ID_SIZE && !use.of_stranger)) {
         return false;
     }
     atomic_fetch_add(&usage->inside, 1);
     view_enter();
-    partition = directory_partition(view_directory(request->node->view), id->data);
+    partition = use.of_stranger
+                    ? partition_of_stranger(request)
+                    : directory_partition(view_directory(request->node->view), id->data);
     if (partition != NULL) {
         taken = record(usage, request, &use, partition);
     } else if (request->response->error == QH_OK) {
@@ -356,6 +382,7 @@ static struct usage_entry *add_counts(struct usage *usage, struct usage_entry *l
     }
     free(counted);
     atomic_store(&usage->failures, 0);
+    atomic_store(&usage->strangers, 0);
     return list;
 }
 

@@ -22,6 +22,7 @@ struct usage;
 
 #define USAGE_COUNT_MS 60000u    /* between the events of counted uses */
 #define USAGE_FAILURES_MAX 1000u /* events of refused uses in that time; more are only counted */
+#define USAGE_STRANGERS_MAX 10u  /* the same for refused logins with credentials */
 
 /* Begin to record: sets node->usage and node->record. Call this before there are requests. Errors:
  * QH_ENOMEM, QH_ESYSTEM. */

@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "hsm/directory_credential.h"
 #include "hsm/object_split.h"
 #include "hsm/record.h"
 #include "node/view/view_bulk.h"
@@ -234,8 +235,8 @@ static void keep_seen_login(struct directory_logins *logins, const struct direct
 }
 
 /* Carry over this node's own observations from @before, which may be NULL. These are the clients
- * that have asked, and the time of each last failed login of a security officer, from which the
- * wait is measured (hsm/logins.h). */
+ * that have asked, the notes about credentials, and the time of each last failed login of a
+ * security officer, from which the wait is measured (hsm/logins.h). */
 static void keep_seen(struct directory *directory, const struct directory *before)
 {
     keep_seen_login(&directory->so.logins, before != NULL ? &before->so.logins : NULL);
@@ -245,6 +246,9 @@ static void keep_seen(struct directory *directory, const struct directory *befor
             before != NULL ? directory_user(before, user->id) : NULL;
 
         keep_seen_login(&user->auth.logins, same != NULL ? &same->auth.logins : NULL);
+        if (same != NULL) {
+            directory_credential_keep_notes(user, same);
+        }
     }
     if (before != NULL) {
         directory_keep_asked(directory, before);

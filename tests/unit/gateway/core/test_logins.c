@@ -12,6 +12,7 @@
 #define DAY 20000u
 #define MIDNIGHT_S ((DAY + 1) * UINT64_C(86400))
 
+static const struct port_link stranger = {.source = 1, .address = "192.0.2.1"};
 static uint64_t now_unix_s;
 static bool signed_rightly;
 static atomic_uint attempts, open_tokens;
@@ -77,7 +78,7 @@ static void log_in(uint16_t number, unsigned requests)
 
     answers = 0;
     for (unsigned i = 0; i < requests; i++) {
-        ck_assert_int_eq(logins_begin(gateway.logins, secret, 1, &waits[i]), QH_OK);
+        ck_assert_int_eq(logins_begin(gateway.logins, secret, &stranger, &waits[i]), QH_OK);
     }
     while (answers < requests) {
         (void)uv_run(&loop, UV_RUN_ONCE);
@@ -96,7 +97,7 @@ static void sign(bool rightly)
 
     answers = 0;
     signed_rightly = rightly;
-    ck_assert_int_eq(logins_begin_scope(gateway.logins, &scope, 1, &wait), QH_OK);
+    ck_assert_int_eq(logins_begin_scope(gateway.logins, &scope, &stranger, &wait), QH_OK);
     while (answers == 0) {
         (void)uv_run(&loop, UV_RUN_ONCE);
     }
@@ -213,7 +214,7 @@ START_TEST(a_login_that_its_request_has_left_serves_the_next_one_for_a_while)
     struct logins_wait wait = {.done = on_login};
 
     answers = 0;
-    ck_assert_int_eq(logins_begin_scope(gateway.logins, &scope, 1, &wait), QH_OK);
+    ck_assert_int_eq(logins_begin_scope(gateway.logins, &scope, &stranger, &wait), QH_OK);
     logins_cancel(&wait);
     while (!has_day(DAY)) {
         (void)uv_run(&loop, UV_RUN_ONCE);

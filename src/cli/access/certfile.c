@@ -1,0 +1,131 @@
+/* Reads the certificates of a credential. See certfile.h. */
+#include "cli/access/certfile.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "crypto/pki/caller_chain.h"
+
+static enum qh_err refuse_passphrase(void *argument, struct secret **ret_passphrase,
+                                     char ret_detail[KEYFILE_DETAIL_ROOM])
+{
+    (void)argument;
+    (void)ret_passphrase;
+    (void)snprintf(ret_detail, KEYFILE_DETAIL_ROOM,
+                   "it is encrypted; give a file with only the certificates, as `openssl pkcs12 "
+                   "-nokeys` or `openssl x509` writes it");
+    return QH_EINVAL;
+}
+
+/* Has @upper issued @lower? Without @upper: may @lower issue certificates? */
+static bool issues(const struct keyfile_certificate *upper, const struct keyfile_certificate *lower)
+{
+    struct caller_chain *chain = NULL;
+    bool found = caller_chain_new(&lower->value, 1, &chain) == QH_OK &&
+                 (upper == NULL ? caller_chain_is_authority(chain)
+                                : memcmp(upper->id, lower->id, sizeof upper->id) != 0 &&
+                                      caller_chain_leads_to(chain, upper->value));
+
+    caller_chain_free(chain);
+    return found;
+}
+
+static QH_RESULT add_issuers(const struct keyfile *file, const struct keyfile_certificate *lower,
+                             struct buffer *issuers)
+{
+    issuers->base = malloc(KEYFILE_SIZE_MAX);
+    for (unsigned i = 0, count = 1; issuers->base != NULL && i < file->certificate_count &&
+                                    count < CREDENTIAL_CERTIFICATES_MAX;) {
+        const struct keyfile_certificate *upper = &file->certificates[i++];
+
+        if (upper->value.size <= KEYFILE_SIZE_MAX - issuers->size && issues(upper, lower)) {
+            memcpy(issuers->base + issuers->size, upper->value.base, upper->value.size);
+            issuers->size += upper->value.size;
+            lower = upper;
+            count++;
+            i = 0;
+        }
+    }
+    return issuers->base != NULL ? QH_OK : QH_ENOMEM;
+}
+
+/* Return why the certificate at @index gets no credential, or NULL. */
+static const char *why_not(const struct keyfile *file, unsigned index, bool authorities)
+{
+    const struct keyfile_certificate *all = file->certificates, *one = &all[index];
+
+    for (unsigned i = 0; i < index; i++) {
+        if (bytes_compare(all[i].value, one->value) == 0) {
+            return "it is in the file twice";
+        }
+    }
+    if (authorities && !issues(NULL, one)) {
+        return "it is no authority";
+    }
+    for (unsigned i = 0; i < file->certificate_count; i++) {
+        if (issues(one, &all[i]) && (!authorities || issues(NULL, &all[i]))) {
+            return "it has issued another certificate of the file";
+        }
+    }
+    return NULL;
+}
+
+static QH_RESULT find_ends(struct cli *cli, bool authorities, struct certfile *found)
+{
+    const struct keyfile *file = &found->file;
+    enum qh_err err = QH_OK;
+
+    for (unsigned i = 0; err == QH_OK && i < file->certificate_count; i++) {
+        const struct keyfile_certificate *one = &file->certificates[i];
+        const char *why = file->certificate_count > 1 ? why_not(file, i, authorities) : NULL;
+        struct certfile_end *end = &found->ends[found->count];
+
+        output_safe(one->name, strlen(one->name), end->name, sizeof end->name);
+        if (why != NULL) {
+            cli_notice(cli, "the certificate of %s gets no credential, because %s", end->name, why);
+        } else {
+            found->count++;
+            end->certificate = one->value;
+            err = add_issuers(file, one, &end->issuers);
+        }
+    }
+    if (file->key_count > 0 || file->left_count > 0) {
+        cli_notice(cli, "the file also has %s, which the cluster does not get",
+                   file->key_count > 0 ? "a key" : file->left[0]);
+    }
+    return err;
+}
+
+int certfile_read(struct cli *cli, const char *path, bool authorities, struct certfile *ret_file)
+{
+    SECRET_SCOPED struct secret *content = NULL;
+    char room[KEYFILE_DETAIL_ROOM] = "";
+    const char *detail = room;
+    enum qh_err err = keyfile_read(path, &content, room);
+
+    memset(ret_file, 0, sizeof *ret_file);
+    if (err == QH_OK) {
+        err = keyfile_parse(content, refuse_passphrase, NULL, &ret_file->file, room);
+    }
+    if (err == QH_OK) {
+        err = find_ends(cli, authorities, ret_file);
+    }
+    if (err == QH_OK && ret_file->count == 0) {
+        err = QH_EINVAL;
+        detail = authorities ? "it has no certificate of an authority; give a file with one"
+                             : "it has no certificate; give the program's, as PEM or DER";
+    } else if (err == QH_OK && ret_file->count > 1 && !authorities) {
+        err = QH_EINVAL;
+        detail =
+            "its certificates do not form one chain; give each program's certificate by itself";
+    }
+    return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, detail, "reading %s", path);
+}
+
+void certfile_close(struct certfile *file)
+{
+    for (unsigned i = 0; i < file->count; i++) {
+        buffer_free(&file->ends[i].issuers);
+    }
+    keyfile_close(&file->file);
+}

@@ -1,0 +1,26 @@
+/* Finds the certificates that a file means for a credential. The file is PEM, DER or PKCS#7, with a
+ * chain in any order or a bundle. It means the ends of its chains, which have issued no other of
+ * its certificates. Thread: one. */
+#ifndef QH_CLI_ACCESS_CERTFILE_H
+#define QH_CLI_ACCESS_CERTFILE_H
+
+#include "cli/core/cli.h"
+#include "cli/keyfile/keyfile.h"
+
+struct certfile {
+    struct keyfile file;
+    unsigned count; /* at least 1 */
+    struct certfile_end {
+        struct bytes certificate;     /* DER */
+        struct buffer issuers;        /* DER of each, from the nearest on */
+        char name[KEYFILE_NAME_ROOM]; /* safe to print */
+    } ends[KEYFILE_CERTIFICATES_MAX];
+};
+
+/* With @authorities, only certificates that may issue others count, and there can be several ends.
+ * The user is told of all that is left out. Returns an exit status.
+ * Owns: certfile_close(), also after a failure. */
+int certfile_read(struct cli *cli, const char *path, bool authorities, struct certfile *ret_file);
+void certfile_close(struct certfile *file);
+
+#endif

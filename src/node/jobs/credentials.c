@@ -1,0 +1,45 @@
+/* Writes the notes about credentials, one user at a time. */
+#include "node/jobs/credentials.h"
+
+#include "hsm/directory_credential.h"
+#include "wire/frame.h"
+
+static bool has_unwritten(struct directory_credential_match match, void *data)
+{
+    (void)data;
+    return match.credential->notes.unwritten;
+}
+
+/* The record has the credentials in the order of the directory. A new directory follows the change,
+ * and keeps only those notes as unwritten that the record still lacks. */
+static enum qh_err build(struct job *job, struct change_list *list)
+{
+    const struct directory_user *user =
+        directory_credential_find(view_directory(job->node->view), 0, has_unwritten, NULL).user;
+    ProtobufCMessage *message;
+    struct record_key key;
+    Qhrec__User *record;
+    enum qh_err err;
+
+    if (user == NULL || control_is_alone(job->node)) {
+        return QH_ENOTFOUND;
+    }
+    key = record_key_user(user->id);
+    err = control_load_record(job->control, &key, &qhrec__user__descriptor, &message);
+    if (err != QH_OK) {
+        return err;
+    }
+    record = (Qhrec__User *)message;
+    for (size_t i = 0; i < record->n_credentials && i < user->credential_count; i++) {
+        const struct directory_credential_notes *notes = &user->credentials[i].notes;
+
+        record->credentials[i]->used_unix_s = notes->used_unix_s;
+        record->credentials[i]->weak = notes->weak;
+        record->credentials[i]->rival = notes->rival;
+    }
+    err = change_update_record(list, job->control, &key, message);
+    wire_message_free(message);
+    return err;
+}
+
+const struct job_type credentials_job = {.every_ms = 1000, .needs = JOB_UNLOCKED, .build = build};
