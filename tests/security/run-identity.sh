@@ -72,4 +72,22 @@ node_config beta east hsm
 check "the true beta comes back" node_restart beta
 node_stop gamma
 check "and votes" changes third
+
+# --- a removed node with its true key, while another node has its name
+run officer node remove gamma --yes
+run mv "$work/gamma" "$work/gamma.removed"
+run cp -a "$work/gamma.tls-key" "$work/gamma.tls-key.removed"
+run mv "$work/gamma.counters" "$work/gamma.counters.removed"
+node_config gamma east hsm
+check "a new node gets the name of a removed one" node_join gamma
+check "and a pin of its own" soon node_has_pins alpha gamma
+mkdir "$work/thief"
+run mv "$work/gamma.removed" "$work/thief/gamma"
+run mv "$work/gamma.tls-key.removed" "$work/thief/gamma.tls-key"
+sed -e "s#^data: .*#data: $work/thief/gamma#" -e "s/$net.${node_number[gamma]}:/$net.9:/" -e '/^  file:/d' \
+    -e 's/method: file/method: passphrase/' "$work/gamma.yaml" >"$work/thief/gamma.yaml"
+process_start thief "$bin/quadhsmd" --config "$work/thief/gamma.yaml"
+for node in alpha beta; do
+    check "$node refuses the removed node" wait_for 10 log_says thief "refused by a peer.*peer=$node"
+done
 finish
