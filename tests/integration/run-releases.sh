@@ -238,4 +238,24 @@ check "and verifies its export" by 4bab16c run_command audit verify "$work/trail
     --without alpha --without beta
 check "this build says what that file lacks" prints 'lacks all events before [0-9]+, also those of officers' \
     "$quadhsm" audit verify "$work/trail" --public-key "$audit_key" --without alpha --without beta
+
+# ---- a node with a passphrase, whose TLS key the release has also sealed with the master key
+
+node_config solo east hsm 'unlock:' '  method: passphrase'
+runs solo 4bab16c
+run node_start solo
+run node_control init solo --cluster solo --admin admin --out "$work/solo-admin" --password-file "$so_password" \
+    --passphrase-file "$so_password"
+run test -s "$work/solo/tls/node.key.spare"
+run node_stop solo
+runs solo now
+for spare in "the release's spare" "its box"; do
+    run rm -f "$work/solo.tls-key"
+    check "a lost key file is made again from $spare" "$bin/quadhsmd" --config "$work/solo.yaml" --restore-tls-key "$so_password"
+    run node_start solo
+    check "the passphrase unlocks the node" node_control unlock solo --passphrase-file "$so_password"
+    check "which has its pin" soon node_has_pins solo solo
+    check "and no spare that the master key opens" soon not test -e "$work/solo/tls/node.key.spare"
+    run node_stop solo
+done
 finish
