@@ -294,7 +294,19 @@ CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum 
     return CKR_OK;
 }
 
-static void forget(struct session *session, CK_OBJECT_HANDLE handle, bool gone)
+CKR_RESULT access_key(struct session *session, CK_OBJECT_HANDLE handle,
+                      const struct mechanism *mechanism, CK_FLAGS use,
+                      struct objects_value **ret_key)
+{
+    enum ckr_about about = use == CKF_WRAP                               ? ABOUT_WRAPPING_KEY
+                           : use == CKF_UNWRAP || use == CKF_DECAPSULATE ? ABOUT_UNWRAPPING_KEY
+                                                                         : ABOUT_KEY;
+    CK_RV rv = access_object(session, handle, about, false, ret_key);
+
+    return rv == CKR_OK ? ckr_about(mechanism_fits(mechanism, use, (*ret_key)->object), about) : rv;
+}
+
+void access_forget(struct session *session, CK_OBJECT_HANDLE handle, bool gone)
 {
     struct objects_entry *entry;
 
@@ -321,10 +333,10 @@ CK_RV access_failed(struct session *session, uint64_t login, CK_OBJECT_HANDLE ha
         module_unlock();
     }
     if (handle != CK_INVALID_HANDLE && error == QUADHSM_ENOTFOUND) {
-        forget(session, handle, true);
+        access_forget(session, handle, true);
     }
     if (handle != CK_INVALID_HANDLE && (error == QUADHSM_EKEYUSE || error == QUADHSM_EKEYTYPE)) {
-        forget(session, handle, false);
+        access_forget(session, handle, false);
     }
     /* The crypto user is logged in but may not create objects. For changes to existing objects,
      * PKCS#11 has CKR_ACTION_PROHIBITED instead. */

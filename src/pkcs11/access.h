@@ -3,6 +3,7 @@
 #ifndef QH_PKCS11_ACCESS_H
 #define QH_PKCS11_ACCESS_H
 
+#include "pkcs11/mechanism.h"
 #include "pkcs11/module.h"
 #include "pkcs11/template.h"
 
@@ -16,6 +17,15 @@
  * Owns: release *ret_value with objects_value_unref(). */
 CKR_RESULT access_object(struct session *session, CK_OBJECT_HANDLE handle, enum ckr_about about,
                          bool fresh, struct objects_value **ret_value);
+
+/* Get a key, of any age, and check that it fits @mechanism for @use.
+ * Errors: those of access_object() and mechanism_fits(), in the words for a key of this use.
+ * Owns: *ret_key starts as NULL. Release it with objects_value_unref(), also after an error. */
+CKR_RESULT access_key(struct session *session, CK_OBJECT_HANDLE handle,
+                      const struct mechanism *mechanism, CK_FLAGS use,
+                      struct objects_value **ret_key);
+/* Drop the cached attributes of a token object. If the object is @gone, remove its handle. */
+void access_forget(struct session *session, CK_OBJECT_HANDLE handle, bool gone);
 
 /* May the module use the public key @value by itself? A node decides this for stored keys, their
  * copies and keys with a state (client/api/verdict.h). This fills in the key of @use.

@@ -313,9 +313,10 @@ static CKR_RESULT one_piece(struct session *session, struct operation *operation
     return operation->kind == OPERATION_ENCRYPT ? CKR_DATA_LEN_RANGE : CKR_ENCRYPTED_DATA_LEN_RANGE;
 }
 
-static CKR_RESULT in_one_piece(struct session *session, enum module_operation kind,
-                               struct bytes data, const struct output *output)
+CK_RV cipher_all(struct session *session, enum module_operation kind, struct bytes data,
+                 CK_BYTE *out, CK_ULONG *out_size)
 {
+    const struct output output = {out, out_size};
     struct operation *operation = operation_take(session, kind);
     CK_RV rv = CKR_ARGUMENTS_BAD;
 
@@ -326,10 +327,10 @@ static CKR_RESULT in_one_piece(struct session *session, enum module_operation ki
         operation_free(operation);
         return CKR_OPERATION_ACTIVE;
     }
-    if (output->size != NULL && (data.base != NULL || data.size == 0)) {
-        rv = one_piece(session, operation, data, output);
+    if (out_size != NULL && (data.base != NULL || data.size == 0)) {
+        rv = one_piece(session, operation, data, &output);
     }
-    operation_finish(session, operation, operation_goes_on(rv, output->to));
+    operation_finish(session, operation, operation_goes_on(rv, out));
     return rv;
 }
 
@@ -368,51 +369,22 @@ CK_RV cipher_update(struct session *session, enum module_operation kind, struct 
     return rv;
 }
 
-static CKR_RESULT at_the_end(struct session *session, enum module_operation kind,
-                             const struct output *output)
+CK_RV cipher_end(struct session *session, enum module_operation kind, CK_BYTE *out,
+                 CK_ULONG *out_size)
 {
+    const struct output output = {out, out_size};
     struct operation *operation = operation_take(session, kind);
     CK_RV rv = CKR_ARGUMENTS_BAD;
 
     if (operation == NULL) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
-    if (output->size != NULL) {
+    if (out_size != NULL) {
         rv = operation->can_chain
-                 ? chain_end(session, operation, output)
+                 ? chain_end(session, operation, &output)
                  : use_whole(session, operation, (struct bytes){operation->data, operation->size},
-                             output);
+                             &output);
     }
-    operation_finish(session, operation, operation_goes_on(rv, output->to));
+    operation_finish(session, operation, operation_goes_on(rv, out));
     return rv;
-}
-
-CK_RV cipher_all(CK_SESSION_HANDLE handle, enum module_operation kind, const CK_BYTE *data,
-                 CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size)
-{
-    struct output output = {out, out_size};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? in_one_piece(session, kind, (struct bytes){data, size}, &output) : rv;
-}
-
-CK_RV cipher_part(CK_SESSION_HANDLE handle, enum module_operation kind, const CK_BYTE *data,
-                  CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? cipher_update(session, kind, (struct bytes){data, size}, out, out_size)
-                        : rv;
-}
-
-CK_RV cipher_end(CK_SESSION_HANDLE handle, enum module_operation kind, CK_BYTE *out,
-                 CK_ULONG *out_size)
-{
-    struct output output = {out, out_size};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? at_the_end(session, kind, &output) : rv;
 }

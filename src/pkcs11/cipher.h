@@ -7,15 +7,11 @@
 
 /* Encrypt or decrypt in one piece, a part, and the end. @kind is OPERATION_ENCRYPT or
  * OPERATION_DECRYPT. */
-CK_RV cipher_all(CK_SESSION_HANDLE handle, enum module_operation kind, const CK_BYTE *data,
-                 CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size);
-CK_RV cipher_part(CK_SESSION_HANDLE handle, enum module_operation kind, const CK_BYTE *data,
-                  CK_ULONG size, CK_BYTE *out, CK_ULONG *out_size);
-CK_RV cipher_end(CK_SESSION_HANDLE handle, enum module_operation kind, CK_BYTE *out,
-                 CK_ULONG *out_size);
-
-/* Like cipher_part(), for callers that have already entered the module. */
+CKR_RESULT cipher_all(struct session *session, enum module_operation kind, struct bytes data,
+                      CK_BYTE *out, CK_ULONG *out_size);
 CKR_RESULT cipher_update(struct session *session, enum module_operation kind, struct bytes data,
                          CK_BYTE *out, CK_ULONG *out_size);
+CKR_RESULT cipher_end(struct session *session, enum module_operation kind, CK_BYTE *out,
+                      CK_ULONG *out_size);
 
 #endif

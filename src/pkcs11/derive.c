@@ -69,11 +69,8 @@ static CKR_RESULT derive_in_cluster(struct session *session, const struct mechan
 static CKR_RESULT find_keys(struct session *session, struct mechanism *mechanism,
                             struct derivation *what)
 {
-    CK_RV rv = access_object(session, what->base, ABOUT_KEY, false, &what->base_key);
+    CK_RV rv = access_key(session, what->base, mechanism, CKF_DERIVE, &what->base_key);
 
-    if (rv == CKR_OK) {
-        rv = mechanism_fits(mechanism, CKF_DERIVE, what->base_key->object);
-    }
     if (rv != CKR_OK || mechanism->other_key == CK_INVALID_HANDLE) {
         return rv;
     }
@@ -107,35 +104,21 @@ static CKR_RESULT derive_with(struct session *session, struct mechanism *mechani
     return rv;
 }
 
-static CKR_RESULT derive(struct session *session, const CK_MECHANISM *from,
-                         const CK_ATTRIBUTE *list, CK_ULONG count, struct derivation *what)
+CK_RV impl_C_DeriveKey(struct session *session, CK_MECHANISM_PTR from, CK_OBJECT_HANDLE base_key,
+                       CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
 {
+    struct derivation what = {.base = base_key, .ret_handle = key};
     struct mechanism mechanism;
-    CK_RV rv;
+    CK_RV rv = key != NULL ? mechanism_open(from, CKF_DERIVE, &mechanism) : CKR_ARGUMENTS_BAD;
 
-    if (what->ret_handle == NULL) {
-        return CKR_ARGUMENTS_BAD;
-    }
-    rv = mechanism_open(from, CKF_DERIVE, &mechanism);
     if (rv != CKR_OK) {
         return rv;
     }
-    rv = template_open(list, count, &what->template);
+    rv = template_open(list, count, &what.template);
     if (rv == CKR_OK) {
-        rv = derive_with(session, &mechanism, what);
-        template_close(&what->template);
+        rv = derive_with(session, &mechanism, &what);
+        template_close(&what.template);
     }
     mechanism_close(&mechanism);
     return rv;
-}
-
-CK_RV impl_C_DeriveKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                       CK_OBJECT_HANDLE base_key, CK_ATTRIBUTE_PTR list, CK_ULONG count,
-                       CK_OBJECT_HANDLE_PTR key)
-{
-    struct derivation what = {base_key, NULL, NULL, {.count = 0}, key};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? derive(session, mechanism, list, count, &what) : rv;
 }

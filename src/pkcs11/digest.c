@@ -75,30 +75,24 @@ CK_RV digest_update(struct session *session, struct bytes data)
     return rv;
 }
 
-CK_RV impl_C_DigestInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism)
+CK_RV impl_C_DigestInit(struct session *session, CK_MECHANISM_PTR mechanism)
 {
-    return operation_begin(handle, OPERATION_DIGEST, mechanism, CK_INVALID_HANDLE);
+    return operation_begin(session, OPERATION_DIGEST, mechanism, CK_INVALID_HANDLE);
 }
 
-CK_RV impl_C_Digest(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR out,
+CK_RV impl_C_Digest(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR out,
                     CK_ULONG_PTR out_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? digest_end(session, true, (struct bytes){data, size}, out, out_size) : rv;
+    return digest_end(session, true, (struct bytes){data, size}, out, out_size);
 }
 
-CK_RV impl_C_DigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_DigestUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? digest_update(session, (struct bytes){data, size}) : rv;
+    return digest_update(session, (struct bytes){data, size});
 }
 
 /* Only a key with a readable value can be hashed, because other keys never leave the cluster. */
-static CKR_RESULT digest_key(struct session *session, CK_OBJECT_HANDLE key)
+CK_RV impl_C_DigestKey(struct session *session, CK_OBJECT_HANDLE key)
 {
     const struct quadhsm_attribute *secret = NULL;
     struct objects_value *value = NULL;
@@ -120,20 +114,9 @@ static CKR_RESULT digest_key(struct session *session, CK_OBJECT_HANDLE key)
     return rv;
 }
 
-CK_RV impl_C_DigestKey(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE key)
+CK_RV impl_C_DigestFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? digest_key(session, key) : rv;
-}
-
-CK_RV impl_C_DigestFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? digest_end(session, false, (struct bytes){NULL, 0}, out, out_size) : rv;
+    return digest_end(session, false, (struct bytes){NULL, 0}, out, out_size);
 }
 
 /* ---- saved states ---- */
@@ -160,7 +143,7 @@ static void save(const struct digest_state *state)
     mech_digest_free(old);
 }
 
-static CKR_RESULT get_state(struct session *session, CK_BYTE *out, CK_ULONG *out_size)
+CK_RV impl_C_GetOperationState(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     struct digest_state state = {.digest = NULL};
     struct operation *operation;
@@ -195,14 +178,6 @@ static CKR_RESULT get_state(struct session *session, CK_BYTE *out, CK_ULONG *out
     return rv;
 }
 
-CK_RV impl_C_GetOperationState(CK_SESSION_HANDLE handle, CK_BYTE_PTR state, CK_ULONG_PTR state_size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? get_state(session, state, state_size) : rv;
-}
-
 static CKR_RESULT restore(const CK_BYTE *name, struct digest_state *ret_state)
 {
     const struct digest_state *state;
@@ -218,21 +193,16 @@ static CKR_RESULT restore(const CK_BYTE *name, struct digest_state *ret_state)
     return state != NULL ? ckr_from_error((int)err, ABOUT_CALL) : CKR_SAVED_STATE_INVALID;
 }
 
-/* A saved state describes the whole session and holds only a digest (see get_state()), so restoring
- * it ends all other operations. */
-static void end_all(struct session *session)
-{
-    for (unsigned i = 0; i < OPERATION_KINDS; i++) {
-        operation_free(operation_take(session, (enum module_operation)i));
-    }
-}
-
-static CKR_RESULT set_state(struct session *session, const CK_BYTE *name, CK_ULONG size)
+CK_RV impl_C_SetOperationState(struct session *session, CK_BYTE_PTR name, CK_ULONG size,
+                               CK_OBJECT_HANDLE encryption_key, CK_OBJECT_HANDLE authentication_key)
 {
     struct digest_state state = {.digest = NULL};
     struct operation *operation;
     CK_RV rv;
 
+    if (encryption_key != CK_INVALID_HANDLE || authentication_key != CK_INVALID_HANDLE) {
+        return CKR_KEY_NOT_NEEDED;
+    }
     if (name == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
@@ -252,21 +222,9 @@ static CKR_RESULT set_state(struct session *session, const CK_BYTE *name, CK_ULO
     operation->in_parts = true;
     operation->digest = state.digest;
     operation->mechanism.info = mech_find(state.type);
-    end_all(session);
+    /* A saved state describes the whole session and holds only a digest, so restoring it ends all
+     * other operations. */
+    operation_cancel(session, ~(CK_FLAGS)0);
     operation_put(session, operation);
     return CKR_OK;
-}
-
-CK_RV impl_C_SetOperationState(CK_SESSION_HANDLE handle, CK_BYTE_PTR state, CK_ULONG state_size,
-                               CK_OBJECT_HANDLE encryption_key, CK_OBJECT_HANDLE authentication_key)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    return encryption_key != CK_INVALID_HANDLE || authentication_key != CK_INVALID_HANDLE
-               ? CKR_KEY_NOT_NEEDED
-               : set_state(session, state, state_size);
 }

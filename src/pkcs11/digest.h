@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "pkcs11/module.h"
 
-/* Add a part of the data. The caller has already entered the module. */
+/* Add a part of the data. */
 CKR_RESULT digest_update(struct session *session, struct bytes data);
 
 #endif

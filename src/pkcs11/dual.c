@@ -59,46 +59,26 @@ static CKR_RESULT decrypt_and(struct session *session, enum module_operation oth
     return rv;
 }
 
-CK_RV impl_C_DigestEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+CK_RV impl_C_DigestEncryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
                                  CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? encrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size)
-               : rv;
+    return encrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size);
 }
 
-CK_RV impl_C_DecryptDigestUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+CK_RV impl_C_DecryptDigestUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
                                  CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? decrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size)
-               : rv;
+    return decrypt_and(session, OPERATION_DIGEST, (struct bytes){data, size}, out, out_size);
 }
 
-CK_RV impl_C_SignEncryptUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+CK_RV impl_C_SignEncryptUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
                                CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? encrypt_and(session, OPERATION_SIGN, (struct bytes){data, size}, out, out_size)
-               : rv;
+    return encrypt_and(session, OPERATION_SIGN, (struct bytes){data, size}, out, out_size);
 }
 
-CK_RV impl_C_DecryptVerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+CK_RV impl_C_DecryptVerifyUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
                                  CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? decrypt_and(session, OPERATION_VERIFY, (struct bytes){data, size}, out, out_size)
-               : rv;
+    return decrypt_and(session, OPERATION_VERIFY, (struct bytes){data, size}, out, out_size);
 }

@@ -17,17 +17,6 @@ struct sharing {
     CK_OBJECT_HANDLE *ret_handle;
 };
 
-static CKR_RESULT find_key(struct session *session, CK_FLAGS use, struct sharing *what)
-{
-    enum ckr_about about = use == CKF_ENCAPSULATE ? ABOUT_KEY : ABOUT_UNWRAPPING_KEY;
-    CK_RV rv = access_object(session, what->handle, about, false, &what->key);
-
-    if (rv == CKR_OK) {
-        rv = ckr_about(mechanism_fits(&what->mechanism, use, what->key->object), about);
-    }
-    return rv;
-}
-
 static CKR_RESULT open_sharing(struct session *session, const CK_MECHANISM *from, CK_FLAGS use,
                                const CK_ATTRIBUTE *list, CK_ULONG count, struct sharing *what)
 {
@@ -36,7 +25,7 @@ static CKR_RESULT open_sharing(struct session *session, const CK_MECHANISM *from
     if (rv == CKR_OK) {
         rv = template_open(list, count, &what->template);
     }
-    return rv == CKR_OK ? find_key(session, use, what) : rv;
+    return rv == CKR_OK ? access_key(session, what->handle, &what->mechanism, use, &what->key) : rv;
 }
 
 static void close_sharing(struct sharing *what)
@@ -83,21 +72,16 @@ static CKR_RESULT encapsulate(struct session *session, struct sharing *what, CK_
     return rv;
 }
 
-CK_RV impl_C_EncapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_EncapsulateKey(struct session *session, CK_MECHANISM_PTR mechanism,
                             CK_OBJECT_HANDLE public_key, CK_ATTRIBUTE_PTR list, CK_ULONG count,
                             CK_BYTE_PTR ciphertext, CK_ULONG_PTR ciphertext_size,
                             CK_OBJECT_HANDLE_PTR key)
 {
     struct sharing what = {.handle = public_key, .ret_handle = key};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
+    CK_RV rv = ciphertext_size == NULL
+                   ? CKR_ARGUMENTS_BAD
+                   : open_sharing(session, mechanism, CKF_ENCAPSULATE, list, count, &what);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = ciphertext_size == NULL
-             ? CKR_ARGUMENTS_BAD
-             : open_sharing(session, mechanism, CKF_ENCAPSULATE, list, count, &what);
     if (rv == CKR_OK) {
         rv = encapsulate(session, &what, ciphertext, ciphertext_size);
     }
@@ -128,21 +112,16 @@ static CKR_RESULT decapsulate(struct session *session, struct sharing *what,
     return rv == CKR_OK ? access_add(session, object, what->ret_handle) : rv;
 }
 
-CK_RV impl_C_DecapsulateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_DecapsulateKey(struct session *session, CK_MECHANISM_PTR mechanism,
                             CK_OBJECT_HANDLE private_key, CK_ATTRIBUTE_PTR list, CK_ULONG count,
                             CK_BYTE_PTR ciphertext, CK_ULONG ciphertext_size,
                             CK_OBJECT_HANDLE_PTR key)
 {
     struct sharing what = {.handle = private_key, .ret_handle = key};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
+    CK_RV rv = ciphertext == NULL || key == NULL
+                   ? CKR_ARGUMENTS_BAD
+                   : open_sharing(session, mechanism, CKF_DECAPSULATE, list, count, &what);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = ciphertext == NULL || key == NULL
-             ? CKR_ARGUMENTS_BAD
-             : open_sharing(session, mechanism, CKF_DECAPSULATE, list, count, &what);
     if (rv == CKR_OK) {
         rv = decapsulate(session, &what, (struct bytes){ciphertext, ciphertext_size});
     }

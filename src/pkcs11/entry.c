@@ -68,7 +68,7 @@ static CK_RV end_failed(const char *function)
 
 /* A cancellation unwinds only the exported function. It has no variables in memory, because
  * AddressSanitizer would not clear their marks. */
-#define DEFINE(name, count, ...)                                                       \
+#define DEFINE(name, work, count, ...)                                                 \
     static CK_RV guest_##name(PARAMETERS_##count(__VA_ARGS__))                         \
     {                                                                                  \
         if (!guest_begin()) {                                                          \
@@ -77,7 +77,7 @@ static CK_RV end_failed(const char *function)
         if (setjmp(*shield_point()) != 0) {                                            \
             return end_failed(#name);                                                  \
         }                                                                              \
-        return end(impl_##name(ARGUMENTS_##count));                                    \
+        return end(work(ARGUMENTS_##count));                                           \
     }                                                                                  \
                                                                                        \
     static __attribute__((noinline)) CK_RV log_##name(PARAMETERS_##count(__VA_ARGS__)) \
@@ -104,4 +104,39 @@ static CK_RV end_failed(const char *function)
         return rv;                                                                     \
     }
 
-FUNCTIONS_TABLE(DEFINE)
+#define DEFINE_OUTSIDE(name, count, ...) DEFINE(name, impl_##name, count, __VA_ARGS__)
+
+/* The functions that enter are not inlined, so that their variables stay away from setjmp(). */
+#define DEFINE_IN_MODULE(name, count, ...)                                               \
+    static __attribute__((noinline)) CK_RV enter_##name(PARAMETERS_##count(__VA_ARGS__)) \
+    {                                                                                    \
+        CK_RV rv = module_enter();                                                       \
+                                                                                         \
+        if (rv == CKR_OK) {                                                              \
+            rv = impl_##name(ARGUMENTS_##count);                                         \
+            module_leave();                                                              \
+        }                                                                                \
+        return rv;                                                                       \
+    }                                                                                    \
+    DEFINE(name, enter_##name, count, __VA_ARGS__)
+
+#define SESSION_FOR(handle, ...) session, ##__VA_ARGS__
+#define WITH_SESSION(...) SESSION_FOR(__VA_ARGS__)
+
+#define DEFINE_IN_SESSION(name, count, ...)                                              \
+    static __attribute__((noinline)) CK_RV enter_##name(PARAMETERS_##count(__VA_ARGS__)) \
+    {                                                                                    \
+        struct session *session;                                                         \
+        CK_RV rv = module_enter_session(a, &session);                                    \
+                                                                                         \
+        if (rv == CKR_OK) {                                                              \
+            rv = impl_##name(WITH_SESSION(ARGUMENTS_##count));                           \
+            module_leave_session(session);                                               \
+        }                                                                                \
+        return rv;                                                                       \
+    }                                                                                    \
+    DEFINE(name, enter_##name, count, __VA_ARGS__)
+
+FUNCTIONS_OUTSIDE(DEFINE_OUTSIDE)
+FUNCTIONS_IN_MODULE(DEFINE_IN_MODULE)
+FUNCTIONS_IN_SESSION(DEFINE_IN_SESSION)

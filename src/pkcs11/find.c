@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "pkcs11/access.h"
+#include "pkcs11/client/cluster.h"
 #include "pkcs11/login.h"
 #include "pkcs11/profile.h"
 #include "pkcs11/search_cache.h"
@@ -117,7 +118,7 @@ static bool is_omitted(const struct quadhsm_object *object)
 {
     uint64_t object_class, type;
 
-    if (!module_rsa_and_ec_only()) {
+    if (!cluster_current()->rsa_and_ec_only) {
         return false;
     }
     object_class = objects_number(object, CKA_CLASS, CKO_DATA);
@@ -198,7 +199,7 @@ static CKR_RESULT find_token_objects(struct session *session, struct search *sea
                                    .login = search->login,
                                    .revision = quadhsm_revision(module_client())};
     uint64_t now_ms = module_now_ms();
-    uint64_t until_ms = now_ms + module_search_cache_ms();
+    uint64_t until_ms = now_ms + cluster_current()->search_cache_ms;
     CK_RV rv;
 
     if (until_ms > now_ms) {
@@ -293,7 +294,7 @@ static bool is_searching(struct session *session)
     return searching;
 }
 
-static CKR_RESULT find_init(struct session *session, const CK_ATTRIBUTE *list, CK_ULONG count)
+CK_RV impl_C_FindObjectsInit(struct session *session, CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
     struct search *search = NULL;
     struct template template;
@@ -313,14 +314,6 @@ static CKR_RESULT find_init(struct session *session, const CK_ATTRIBUTE *list, C
         return rv;
     }
     return search_put(session, search) ? CKR_OK : CKR_OPERATION_ACTIVE;
-}
-
-CK_RV impl_C_FindObjectsInit(CK_SESSION_HANDLE handle, CK_ATTRIBUTE_PTR list, CK_ULONG count)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? find_init(session, list, count) : rv;
 }
 
 /* ---- C_FindObjects ---- */
@@ -396,17 +389,23 @@ static CKR_RESULT find_next(struct session *session, struct search *search, stru
     return CKR_OK;
 }
 
-static CKR_RESULT find_objects(struct session *session, struct out *out, CK_ULONG *count)
+CK_RV impl_C_FindObjects(struct session *session, CK_OBJECT_HANDLE_PTR handles, CK_ULONG room,
+                         CK_ULONG_PTR count)
 {
-    struct search *search = search_take(session);
+    struct out out = {.list = handles, .room = room};
+    struct search *search;
     CK_RV rv;
 
+    if (count == NULL || (handles == NULL && room > 0)) {
+        return CKR_ARGUMENTS_BAD;
+    }
+    search = search_take(session);
     if (search == NULL) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
-    rv = find_next(session, search, out);
+    rv = find_next(session, search, &out);
     if (rv == CKR_OK) {
-        template_set_ulong(count, out->count);
+        template_set_ulong(count, out.count);
     }
     if (rv == CKR_HOST_MEMORY) {
         search_free(search); /* it may have lost results */
@@ -416,33 +415,11 @@ static CKR_RESULT find_objects(struct session *session, struct out *out, CK_ULON
     return rv;
 }
 
-CK_RV impl_C_FindObjects(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE_PTR handles, CK_ULONG room,
-                         CK_ULONG_PTR count)
+CK_RV impl_C_FindObjectsFinal(struct session *session)
 {
-    struct out out = {.list = handles, .room = room};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
+    struct search *search = search_take(session);
+    CK_RV rv = search != NULL ? CKR_OK : CKR_OPERATION_NOT_INITIALIZED;
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    if (count == NULL || (handles == NULL && room > 0)) {
-        return CKR_ARGUMENTS_BAD;
-    }
-    return find_objects(session, &out, count);
-}
-
-CK_RV impl_C_FindObjectsFinal(CK_SESSION_HANDLE handle)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    struct search *search;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    search = search_take(session);
-    rv = search != NULL ? CKR_OK : CKR_OPERATION_NOT_INITIALIZED;
     search_free(search);
     return rv;
 }

@@ -7,14 +7,36 @@
 #include "base/cryptoki.h"
 #include "pkcs11/version32.h"
 
-/* name, number of parameters, their types */
+struct session; /* module.h */
+
+/* A row has the name, the number of parameters, and their types. */
 /* clang-format off */
-#define FUNCTIONS_TABLE(X) \
+
+/* The implementations of these functions enter the module themselves, if they need it. */
+#define FUNCTIONS_OUTSIDE(X) \
     X(C_AsyncComplete, 3, CK_SESSION_HANDLE, CK_UTF8CHAR_PTR, CK_ASYNC_DATA *) \
     X(C_AsyncGetID, 3, CK_SESSION_HANDLE, CK_UTF8CHAR_PTR, CK_ULONG_PTR) \
     X(C_AsyncJoin, 5, CK_SESSION_HANDLE, CK_UTF8CHAR_PTR, CK_ULONG, CK_BYTE_PTR, CK_ULONG) \
+    X(C_Finalize, 1, CK_VOID_PTR) \
+    X(C_Initialize, 1, CK_VOID_PTR) \
+    X(C_WaitForSlotEvent, 3, CK_FLAGS, CK_SLOT_ID_PTR, CK_VOID_PTR)
+
+/* These run between module_enter() and module_leave(). */
+#define FUNCTIONS_IN_MODULE(X) \
     X(C_CancelFunction, 1, CK_SESSION_HANDLE) \
     X(C_CloseAllSessions, 1, CK_SLOT_ID) \
+    X(C_GetFunctionStatus, 1, CK_SESSION_HANDLE) \
+    X(C_GetInfo, 1, CK_INFO_PTR) \
+    X(C_GetMechanismInfo, 3, CK_SLOT_ID, CK_MECHANISM_TYPE, CK_MECHANISM_INFO_PTR) \
+    X(C_GetMechanismList, 3, CK_SLOT_ID, CK_MECHANISM_TYPE_PTR, CK_ULONG_PTR) \
+    X(C_GetSlotInfo, 2, CK_SLOT_ID, CK_SLOT_INFO_PTR) \
+    X(C_GetSlotList, 3, CK_BBOOL, CK_SLOT_ID_PTR, CK_ULONG_PTR) \
+    X(C_GetTokenInfo, 2, CK_SLOT_ID, CK_TOKEN_INFO_PTR) \
+    X(C_InitToken, 4, CK_SLOT_ID, CK_UTF8CHAR_PTR, CK_ULONG, CK_UTF8CHAR_PTR) \
+    X(C_OpenSession, 5, CK_SLOT_ID, CK_FLAGS, CK_VOID_PTR, CK_NOTIFY, CK_SESSION_HANDLE_PTR)
+
+/* These run after module_enter_session(), and get the session in place of its handle. */
+#define FUNCTIONS_IN_SESSION(X) \
     X(C_CloseSession, 1, CK_SESSION_HANDLE) \
     X(C_CopyObject, 5, CK_SESSION_HANDLE, CK_OBJECT_HANDLE, CK_ATTRIBUTE_PTR, CK_ULONG, \
       CK_OBJECT_HANDLE_PTR) \
@@ -55,7 +77,6 @@
     X(C_EncryptMessageNext, 8, CK_SESSION_HANDLE, CK_VOID_PTR, CK_ULONG, CK_BYTE_PTR, CK_ULONG, \
       CK_BYTE_PTR, CK_ULONG_PTR, CK_FLAGS) \
     X(C_EncryptUpdate, 5, CK_SESSION_HANDLE, CK_BYTE_PTR, CK_ULONG, CK_BYTE_PTR, CK_ULONG_PTR) \
-    X(C_Finalize, 1, CK_VOID_PTR) \
     X(C_FindObjects, 4, CK_SESSION_HANDLE, CK_OBJECT_HANDLE_PTR, CK_ULONG, CK_ULONG_PTR) \
     X(C_FindObjectsFinal, 1, CK_SESSION_HANDLE) \
     X(C_FindObjectsInit, 3, CK_SESSION_HANDLE, CK_ATTRIBUTE_PTR, CK_ULONG) \
@@ -65,21 +86,12 @@
       CK_ATTRIBUTE_PTR, CK_ULONG, CK_OBJECT_HANDLE_PTR, CK_OBJECT_HANDLE_PTR) \
     X(C_GenerateRandom, 3, CK_SESSION_HANDLE, CK_BYTE_PTR, CK_ULONG) \
     X(C_GetAttributeValue, 4, CK_SESSION_HANDLE, CK_OBJECT_HANDLE, CK_ATTRIBUTE_PTR, CK_ULONG) \
-    X(C_GetFunctionStatus, 1, CK_SESSION_HANDLE) \
-    X(C_GetInfo, 1, CK_INFO_PTR) \
-    X(C_GetMechanismInfo, 3, CK_SLOT_ID, CK_MECHANISM_TYPE, CK_MECHANISM_INFO_PTR) \
-    X(C_GetMechanismList, 3, CK_SLOT_ID, CK_MECHANISM_TYPE_PTR, CK_ULONG_PTR) \
     X(C_GetObjectSize, 3, CK_SESSION_HANDLE, CK_OBJECT_HANDLE, CK_ULONG_PTR) \
     X(C_GetOperationState, 3, CK_SESSION_HANDLE, CK_BYTE_PTR, CK_ULONG_PTR) \
     X(C_GetSessionInfo, 2, CK_SESSION_HANDLE, CK_SESSION_INFO_PTR) \
     X(C_GetSessionValidationFlags, 3, CK_SESSION_HANDLE, CK_SESSION_VALIDATION_FLAGS_TYPE, \
       CK_FLAGS *) \
-    X(C_GetSlotInfo, 2, CK_SLOT_ID, CK_SLOT_INFO_PTR) \
-    X(C_GetSlotList, 3, CK_BBOOL, CK_SLOT_ID_PTR, CK_ULONG_PTR) \
-    X(C_GetTokenInfo, 2, CK_SLOT_ID, CK_TOKEN_INFO_PTR) \
     X(C_InitPIN, 3, CK_SESSION_HANDLE, CK_UTF8CHAR_PTR, CK_ULONG) \
-    X(C_InitToken, 4, CK_SLOT_ID, CK_UTF8CHAR_PTR, CK_ULONG, CK_UTF8CHAR_PTR) \
-    X(C_Initialize, 1, CK_VOID_PTR) \
     X(C_Login, 4, CK_SESSION_HANDLE, CK_USER_TYPE, CK_UTF8CHAR_PTR, CK_ULONG) \
     X(C_LoginUser, 6, CK_SESSION_HANDLE, CK_USER_TYPE, CK_CHAR_PTR, CK_ULONG, CK_UTF8CHAR_PTR, \
       CK_ULONG) \
@@ -92,7 +104,6 @@
     X(C_MessageSignInit, 3, CK_SESSION_HANDLE, CK_MECHANISM_PTR, CK_OBJECT_HANDLE) \
     X(C_MessageVerifyFinal, 1, CK_SESSION_HANDLE) \
     X(C_MessageVerifyInit, 3, CK_SESSION_HANDLE, CK_MECHANISM_PTR, CK_OBJECT_HANDLE) \
-    X(C_OpenSession, 5, CK_SLOT_ID, CK_FLAGS, CK_VOID_PTR, CK_NOTIFY, CK_SESSION_HANDLE_PTR) \
     X(C_SeedRandom, 3, CK_SESSION_HANDLE, CK_BYTE_PTR, CK_ULONG) \
     X(C_SessionCancel, 2, CK_SESSION_HANDLE, CK_FLAGS) \
     X(C_SetAttributeValue, 4, CK_SESSION_HANDLE, CK_OBJECT_HANDLE, CK_ATTRIBUTE_PTR, CK_ULONG) \
@@ -132,7 +143,6 @@
       CK_BYTE_PTR, CK_ULONG) \
     X(C_VerifySignatureUpdate, 3, CK_SESSION_HANDLE, CK_BYTE_PTR, CK_ULONG) \
     X(C_VerifyUpdate, 3, CK_SESSION_HANDLE, CK_BYTE_PTR, CK_ULONG) \
-    X(C_WaitForSlotEvent, 3, CK_FLAGS, CK_SLOT_ID_PTR, CK_VOID_PTR) \
     X(C_WrapKey, 6, CK_SESSION_HANDLE, CK_MECHANISM_PTR, CK_OBJECT_HANDLE, CK_OBJECT_HANDLE, \
       CK_BYTE_PTR, CK_ULONG_PTR) \
     X(C_WrapKeyAuthenticated, 8, CK_SESSION_HANDLE, CK_MECHANISM_PTR, CK_OBJECT_HANDLE, \
@@ -140,7 +150,10 @@
 /* clang-format on */
 
 #define FUNCTIONS_DECLARE(name, count, ...) CK_RV impl_##name(__VA_ARGS__);
-FUNCTIONS_TABLE(FUNCTIONS_DECLARE)
-#undef FUNCTIONS_DECLARE
+#define FUNCTIONS_DECLARE_IN_SESSION(name, count, handle, ...) \
+    CK_RV impl_##name(struct session *, ##__VA_ARGS__);
+FUNCTIONS_OUTSIDE(FUNCTIONS_DECLARE)
+FUNCTIONS_IN_MODULE(FUNCTIONS_DECLARE)
+FUNCTIONS_IN_SESSION(FUNCTIONS_DECLARE_IN_SESSION)
 
 #endif

@@ -59,29 +59,17 @@ CK_RV impl_C_Finalize(CK_VOID_PTR reserved)
     return reserved == NULL ? module_stop() : CKR_ARGUMENTS_BAD;
 }
 
-static void fill_info(CK_INFO *info)
+CK_RV impl_C_GetInfo(CK_INFO_PTR ret_info)
 {
-    info->cryptokiVersion.major = CRYPTOKI32_MAJOR;
-    info->cryptokiVersion.minor = CRYPTOKI32_MINOR;
-    module_pad(info->manufacturerID, sizeof info->manufacturerID, MODULE_MANUFACTURER);
-    module_pad(info->libraryDescription, sizeof info->libraryDescription, "Quadhsm PKCS#11 module");
-    info->libraryVersion = general_version();
-}
+    CK_INFO info = {.cryptokiVersion = {CRYPTOKI32_MAJOR, CRYPTOKI32_MINOR},
+                    .libraryVersion = general_version()};
 
-CK_RV impl_C_GetInfo(CK_INFO_PTR info)
-{
-    CK_INFO filled = {.flags = 0};
-    CK_RV rv = module_enter();
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    module_leave();
-    if (info == NULL) {
+    if (ret_info == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
-    fill_info(&filled);
-    module_tell(info, &filled, sizeof filled, CKR_OK);
+    module_pad(info.manufacturerID, sizeof info.manufacturerID, MODULE_MANUFACTURER);
+    module_pad(info.libraryDescription, sizeof info.libraryDescription, "Quadhsm PKCS#11 module");
+    memcpy((void *)ret_info, &info, sizeof info);
     return CKR_OK;
 }
 
@@ -90,13 +78,7 @@ CK_RV impl_C_GetInfo(CK_INFO_PTR info)
 
 CK_RV impl_C_GetFunctionStatus(CK_SESSION_HANDLE handle)
 {
-    CK_RV rv = module_enter();
-
     (void)handle;
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    module_leave();
     return CKR_FUNCTION_NOT_PARALLEL;
 }
 

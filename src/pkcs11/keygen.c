@@ -24,8 +24,8 @@ static CKR_RESULT generate_key(struct session *session, const struct mechanism *
     return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
 }
 
-static CKR_RESULT generate(struct session *session, const CK_MECHANISM *from,
-                           const CK_ATTRIBUTE *list, CK_ULONG count, CK_OBJECT_HANDLE *ret_handle)
+CK_RV impl_C_GenerateKey(struct session *session, CK_MECHANISM_PTR from, CK_ATTRIBUTE_PTR list,
+                         CK_ULONG count, CK_OBJECT_HANDLE_PTR ret_handle)
 {
     struct mechanism mechanism;
     struct template template;
@@ -45,15 +45,6 @@ static CKR_RESULT generate(struct session *session, const CK_MECHANISM *from,
     }
     mechanism_close(&mechanism);
     return rv;
-}
-
-CK_RV impl_C_GenerateKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                         CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? generate(session, mechanism, list, count, key) : rv;
 }
 
 /* ---- pairs ---- */
@@ -122,18 +113,14 @@ static CKR_RESULT generate_with(struct session *session, const CK_MECHANISM *fro
     return rv;
 }
 
-CK_RV impl_C_GenerateKeyPair(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_GenerateKeyPair(struct session *session, CK_MECHANISM_PTR mechanism,
                              CK_ATTRIBUTE_PTR public_list, CK_ULONG public_count,
                              CK_ATTRIBUTE_PTR private_list, CK_ULONG private_count,
                              CK_OBJECT_HANDLE_PTR public_key, CK_OBJECT_HANDLE_PTR private_key)
 {
     struct pair pair = {.ret_public = public_key, .ret_private = private_key};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
+    CK_RV rv;
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
     if (mechanism == NULL || public_key == NULL || private_key == NULL) {
         return CKR_ARGUMENTS_BAD;
     }

@@ -390,34 +390,23 @@ static CKR_RESULT find_user(CK_USER_TYPE user, const CK_UTF8CHAR *name, CK_ULONG
 }
 
 /* @name names a user, or a role for applications that want to use keys without making them. */
-CK_RV impl_C_LoginUser(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_CHAR_PTR pin, CK_ULONG size,
+CK_RV impl_C_LoginUser(struct session *session, CK_USER_TYPE user, CK_CHAR_PTR pin, CK_ULONG size,
                        CK_UTF8CHAR_PTR name, CK_ULONG name_size)
 {
     struct credential who = {.role = QUADHSM_ROLE_NONE, .pin = pin, .size = size};
     char room[USER_NAME_LENGTH_MAX + 1];
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
+    CK_RV rv = name == NULL && name_size > 0 ? CKR_ARGUMENTS_BAD
+                                             : find_user(user, name, name_size, room, &who);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = name == NULL && name_size > 0 ? CKR_ARGUMENTS_BAD
-                                       : find_user(user, name, name_size, room, &who);
-    if (rv == CKR_OK) {
-        rv = log_in_as(session, user, &who);
-    }
-    return rv;
+    return rv == CKR_OK ? log_in_as(session, user, &who) : rv;
 }
 
-CK_RV impl_C_Login(CK_SESSION_HANDLE handle, CK_USER_TYPE user, CK_UTF8CHAR_PTR pin, CK_ULONG size)
+CK_RV impl_C_Login(struct session *session, CK_USER_TYPE user, CK_UTF8CHAR_PTR pin, CK_ULONG size)
 {
-    return impl_C_LoginUser(handle, user, pin, size, NULL, 0);
+    return impl_C_LoginUser(session, user, pin, size, NULL, 0);
 }
 
-CK_RV impl_C_Logout(CK_SESSION_HANDLE handle)
+CK_RV impl_C_Logout(struct session *session)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK && !log_out(session->slot, false) ? CKR_USER_NOT_LOGGED_IN : rv;
+    return log_out(session->slot, false) ? CKR_OK : CKR_USER_NOT_LOGGED_IN;
 }

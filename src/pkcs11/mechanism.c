@@ -51,11 +51,6 @@ static bool is_tagged(const struct mech_info *info)
     return info != NULL && (info->traits & MECH_TAGGED) != 0;
 }
 
-static CKR_RESULT check_span(const void *base, size_t size, size_t size_max)
-{
-    return size > size_max || (size > 0 && base == NULL) ? CKR_MECHANISM_PARAM_INVALID : CKR_OK;
-}
-
 static const void *keep(uint8_t *block, size_t *at, const void *base, size_t size)
 {
     uint8_t *place = block + *at;
@@ -86,7 +81,7 @@ static CKR_RESULT keep_spans(struct mechanism *mechanism)
     size_t at = 0;
 
     for (size_t i = 0; i < sizeof spans / sizeof spans[0]; i++) {
-        if (check_span(*spans[i].base, spans[i].size, spans[i].size_max) != CKR_OK) {
+        if (spans[i].size > spans[i].size_max || (spans[i].size > 0 && *spans[i].base == NULL)) {
             return CKR_MECHANISM_PARAM_INVALID;
         }
         size += spans[i].size;

@@ -179,16 +179,11 @@ static CKR_RESULT use_all(struct session *session, struct operation *operation,
 CK_RV message_all(const struct message_call *call)
 {
     struct operation *operation;
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(call->session, &session);
+    CK_RV rv = operation_take_message(call->session, call->kind, false, &operation);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = operation_take_message(session, call->kind, false, &operation);
     if (rv == CKR_OK) {
-        rv = use_all(session, operation, call);
-        operation_put(session, operation);
+        rv = use_all(call->session, operation, call);
+        operation_put(call->session, operation);
     }
     return rv;
 }
@@ -217,16 +212,11 @@ static CKR_RESULT begin(struct operation *operation, const struct message_call *
 CK_RV message_begin(const struct message_call *call)
 {
     struct operation *operation;
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(call->session, &session);
+    CK_RV rv = operation_take_message(call->session, call->kind, false, &operation);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = operation_take_message(session, call->kind, false, &operation);
     if (rv == CKR_OK) {
         rv = begin(operation, call);
-        operation_put(session, operation);
+        operation_put(call->session, operation);
     }
     return rv;
 }
@@ -357,20 +347,15 @@ CK_RV message_next(const struct message_call *call, CK_FLAGS flags)
 {
     bool last = (flags & CKF_END_OF_MESSAGE) != 0;
     struct operation *operation;
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(call->session, &session);
+    CK_RV rv = operation_take_message(call->session, call->kind, true, &operation);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = operation_take_message(session, call->kind, true, &operation);
     if (rv == CKR_OK) {
-        rv = next(session, operation, call, last);
+        rv = next(call->session, operation, call, last);
         if (!operation_goes_on(rv, call->out) && (last || rv != CKR_OK)) {
             operation_end_message(operation);
             message_forget_stream(operation->message);
         }
-        operation_put(session, operation);
+        operation_put(call->session, operation);
     }
     return rv;
 }

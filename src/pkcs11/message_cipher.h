@@ -18,7 +18,7 @@
 
 /* The application's arguments. */
 struct message_call {
-    CK_SESSION_HANDLE session;
+    struct session *session;
     enum module_operation kind; /* OPERATION_MESSAGE_ENCRYPT, OPERATION_MESSAGE_DECRYPT */
     const void *parameter;      /* CK_GCM_MESSAGE_PARAMS */
     CK_ULONG parameter_size;

@@ -5,50 +5,39 @@
 
 static const CK_BYTE nothing[1];
 
-CK_RV impl_C_MessageVerifyInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_MessageVerifyInit(struct session *session, CK_MECHANISM_PTR mechanism,
                                CK_OBJECT_HANDLE key)
 {
-    return operation_begin(handle, OPERATION_MESSAGE_VERIFY, mechanism, key);
+    return operation_begin(session, OPERATION_MESSAGE_VERIFY, mechanism, key);
 }
 
-static CKR_RESULT verify_message(struct session *session, CK_ULONG parameter_size,
-                                 struct bytes data, struct bytes signature)
+CK_RV impl_C_VerifyMessage(struct session *session, CK_VOID_PTR parameter, CK_ULONG parameter_size,
+                           CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
+                           CK_ULONG signature_size)
 {
     struct operation *operation;
     CK_RV rv = operation_take_message(session, OPERATION_MESSAGE_VERIFY, false, &operation);
 
+    (void)parameter;
     if (rv != CKR_OK) {
         return rv;
     }
-    if (signature.base == NULL || (data.base == NULL && data.size > 0) || parameter_size > 0) {
+    if (signature == NULL || (data == NULL && size > 0) || parameter_size > 0) {
         rv = CKR_ARGUMENTS_BAD;
     } else {
-        rv = verify_finish(session, operation, data.base != NULL ? data.base : nothing, data.size,
-                           signature);
+        rv = verify_finish(session, operation, data != NULL ? data : nothing, size,
+                           (struct bytes){signature, signature_size});
     }
     operation_end_message(operation);
     operation_put(session, operation);
     return rv;
 }
 
-CK_RV impl_C_VerifyMessage(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter, CK_ULONG parameter_size,
-                           CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
-                           CK_ULONG signature_size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    (void)parameter;
-    return rv == CKR_OK ? verify_message(session, parameter_size, (struct bytes){data, size},
-                                         (struct bytes){signature, signature_size})
-                        : rv;
-}
-
-CK_RV impl_C_VerifyMessageBegin(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
+CK_RV impl_C_VerifyMessageBegin(struct session *session, CK_VOID_PTR parameter,
                                 CK_ULONG parameter_size)
 {
     (void)parameter;
-    return operation_begin_message(handle, OPERATION_MESSAGE_VERIFY, parameter_size);
+    return operation_begin_message(session, OPERATION_MESSAGE_VERIFY, parameter_size);
 }
 
 /* The last part comes with the signature. */
@@ -67,37 +56,28 @@ static CKR_RESULT use_next(struct session *session, struct operation *operation,
     return rv;
 }
 
-static CKR_RESULT verify_next(struct session *session, CK_ULONG parameter_size, struct bytes data,
-                              struct bytes signature)
+CK_RV impl_C_VerifyMessageNext(struct session *session, CK_VOID_PTR parameter,
+                               CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
+                               CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
     struct operation *operation;
     CK_RV rv = operation_take_message(session, OPERATION_MESSAGE_VERIFY, true, &operation);
 
+    (void)parameter;
     if (rv != CKR_OK) {
         return rv;
     }
-    rv = parameter_size > 0 ? CKR_ARGUMENTS_BAD : use_next(session, operation, data, signature);
-    if (rv != CKR_OK || signature.base != NULL) {
+    rv = parameter_size > 0 ? CKR_ARGUMENTS_BAD
+                            : use_next(session, operation, (struct bytes){data, size},
+                                       (struct bytes){signature, signature_size});
+    if (rv != CKR_OK || signature != NULL) {
         operation_end_message(operation);
     }
     operation_put(session, operation);
     return rv;
 }
 
-CK_RV impl_C_VerifyMessageNext(CK_SESSION_HANDLE handle, CK_VOID_PTR parameter,
-                               CK_ULONG parameter_size, CK_BYTE_PTR data, CK_ULONG size,
-                               CK_BYTE_PTR signature, CK_ULONG signature_size)
+CK_RV impl_C_MessageVerifyFinal(struct session *session)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    (void)parameter;
-    return rv == CKR_OK ? verify_next(session, parameter_size, (struct bytes){data, size},
-                                      (struct bytes){signature, signature_size})
-                        : rv;
-}
-
-CK_RV impl_C_MessageVerifyFinal(CK_SESSION_HANDLE handle)
-{
-    return operation_end(handle, OPERATION_MESSAGE_VERIFY);
+    return operation_end(session, OPERATION_MESSAGE_VERIFY);
 }

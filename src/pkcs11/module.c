@@ -51,13 +51,6 @@ void module_pad(CK_UTF8CHAR *to, size_t size, const char *text)
     memcpy(to, text, length);
 }
 
-void module_tell(void *to, const void *from, size_t size, CK_RV rv)
-{
-    if (rv == CKR_OK) {
-        memcpy(to, from, size);
-    }
-}
-
 void module_lock(void)
 {
     mutex_lock(&module.lock);
@@ -191,14 +184,10 @@ void module_release_session(struct session *session)
     }
 }
 
-void module_leave_session(struct session **scoped)
+void module_leave_session(struct session *session)
 {
-    struct session *session = *scoped;
     bool last;
 
-    if (session == NULL) {
-        return;
-    }
     module_lock();
     last = --session->references == 0;
     if (!last) {
@@ -228,26 +217,6 @@ bool module_wait_stopping(unsigned timeout_ms)
 struct quadhsm *module_client(void)
 {
     return cluster_current()->client;
-}
-
-bool module_is_hardware(void)
-{
-    return cluster_current()->hardware;
-}
-
-bool module_rsa_and_ec_only(void)
-{
-    return cluster_current()->rsa_and_ec_only;
-}
-
-unsigned module_search_cache_ms(void)
-{
-    return cluster_current()->search_cache_ms;
-}
-
-enum quadhsm_role module_user(void)
-{
-    return cluster_current()->user;
 }
 
 uint64_t module_now_ms(void)

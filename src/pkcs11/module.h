@@ -90,8 +90,6 @@ struct session {
 
 /* Fill a PKCS#11 text field, which is padded with blanks. A text that is too long is cut off. */
 void module_pad(CK_UTF8CHAR *to, size_t size, const char *text);
-/* Copy a result to the application's memory if @rv is CKR_OK. @to may be misaligned. */
-void module_tell(void *to, const void *from, size_t size, CK_RV rv);
 
 /* ---- calls ---- */
 
@@ -99,12 +97,10 @@ void module_tell(void *to, const void *from, size_t size, CK_RV rv);
  * Errors: CKR_CRYPTOKI_NOT_INITIALIZED, CKR_GENERAL_ERROR (an assertion has failed). */
 CKR_RESULT module_enter(void);
 void module_leave(void);
-/* Begin a call and get its session. The caller's variable is SESSION_SCOPED and starts as NULL. The
- * call ends, and the session becomes invalid, when the variable leaves its scope.
+/* Begin a call and get its session. On success, end it with module_leave_session().
  * Errors: also CKR_SESSION_HANDLE_INVALID. */
 CKR_RESULT module_enter_session(CK_SESSION_HANDLE handle, struct session **ret_session);
-void module_leave_session(struct session **scoped);
-#define SESSION_SCOPED __attribute__((cleanup(module_leave_session)))
+void module_leave_session(struct session *session);
 /* Release a session whose references were increased under the lock. */
 void module_release_session(struct session *session);
 
@@ -115,10 +111,6 @@ bool module_wait_stopping(unsigned timeout_ms);
 
 /* ---- only during calls, between module_enter() and module_leave() ---- */
 struct quadhsm *module_client(void);
-bool module_is_hardware(void);
-bool module_rsa_and_ec_only(void);     /* searches omit key pairs of other types */
-unsigned module_search_cache_ms(void); /* 0: searches are not cached */
-enum quadhsm_role module_user(void);   /* from the configuration; NONE: the cluster decides */
 uint64_t module_now_ms(void);
 
 /* ---- under the lock ---- */

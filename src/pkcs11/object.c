@@ -7,8 +7,8 @@
 
 /* ---- create, copy ---- */
 
-static CKR_RESULT create(struct session *session, const CK_ATTRIBUTE *list, CK_ULONG count,
-                         CK_OBJECT_HANDLE *ret_handle)
+CK_RV impl_C_CreateObject(struct session *session, CK_ATTRIBUTE_PTR list, CK_ULONG count,
+                          CK_OBJECT_HANDLE_PTR ret_handle)
 {
     uint64_t login = login_current(session->slot);
     struct quadhsm_object *object = NULL;
@@ -33,15 +33,6 @@ static CKR_RESULT create(struct session *session, const CK_ATTRIBUTE *list, CK_U
     return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
 }
 
-CK_RV impl_C_CreateObject(CK_SESSION_HANDLE handle, CK_ATTRIBUTE_PTR list, CK_ULONG count,
-                          CK_OBJECT_HANDLE_PTR object)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? create(session, list, count, object) : rv;
-}
-
 static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
                           const struct objects_value *value, const struct template *template,
                           CK_OBJECT_HANDLE *ret_handle)
@@ -64,8 +55,8 @@ static CKR_RESULT copy_as(struct session *session, CK_OBJECT_HANDLE from,
     return rv == CKR_OK ? access_add_copy(session, object, ret_handle) : rv;
 }
 
-static CKR_RESULT copy(struct session *session, CK_OBJECT_HANDLE from, const CK_ATTRIBUTE *list,
-                       CK_ULONG count, CK_OBJECT_HANDLE *ret_handle)
+CK_RV impl_C_CopyObject(struct session *session, CK_OBJECT_HANDLE from, CK_ATTRIBUTE_PTR list,
+                        CK_ULONG count, CK_OBJECT_HANDLE_PTR ret_handle)
 {
     struct objects_value *value = NULL;
     struct template template;
@@ -87,29 +78,7 @@ static CKR_RESULT copy(struct session *session, CK_OBJECT_HANDLE from, const CK_
     return rv;
 }
 
-CK_RV impl_C_CopyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object, CK_ATTRIBUTE_PTR list,
-                        CK_ULONG count, CK_OBJECT_HANDLE_PTR new_object)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? copy(session, object, list, count, new_object) : rv;
-}
-
 /* ---- destroy ---- */
-
-/* Remove the handle of an object that is gone, no matter who destroyed it. */
-static void remove_handle(struct session *session, CK_OBJECT_HANDLE handle)
-{
-    struct objects_entry *entry;
-
-    module_lock();
-    entry = objects_find(module_objects(), session->slot->id, handle);
-    if (entry != NULL) {
-        objects_remove(module_objects(), entry);
-    }
-    module_unlock();
-}
 
 static CKR_RESULT destroy_value(struct session *session, CK_OBJECT_HANDLE handle,
                                 const struct quadhsm_object *object)
@@ -133,7 +102,7 @@ static CKR_RESULT destroy_value(struct session *session, CK_OBJECT_HANDLE handle
     return access_failed(session, login, handle, error, ABOUT_OBJECT);
 }
 
-static CKR_RESULT destroy(struct session *session, CK_OBJECT_HANDLE handle)
+CK_RV impl_C_DestroyObject(struct session *session, CK_OBJECT_HANDLE handle)
 {
     struct objects_value *value = NULL;
     CK_RV rv = access_object(session, handle, ABOUT_OBJECT, false, &value);
@@ -143,23 +112,15 @@ static CKR_RESULT destroy(struct session *session, CK_OBJECT_HANDLE handle)
     }
     rv = destroy_value(session, handle, value->object);
     if (rv == CKR_OK) {
-        remove_handle(session, handle);
+        access_forget(session, handle, true);
     }
     objects_value_unref(value);
     return rv;
 }
 
-CK_RV impl_C_DestroyObject(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? destroy(session, object) : rv;
-}
-
 /* ---- attributes ---- */
 
-static CKR_RESULT get_size(struct session *session, CK_OBJECT_HANDLE handle, CK_ULONG *ret_size)
+CK_RV impl_C_GetObjectSize(struct session *session, CK_OBJECT_HANDLE handle, CK_ULONG_PTR ret_size)
 {
     struct objects_value *value = NULL;
     CK_RV rv;
@@ -175,16 +136,8 @@ static CKR_RESULT get_size(struct session *session, CK_OBJECT_HANDLE handle, CK_
     return rv;
 }
 
-CK_RV impl_C_GetObjectSize(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object, CK_ULONG_PTR size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? get_size(session, object, size) : rv;
-}
-
-static CKR_RESULT get_values(struct session *session, CK_OBJECT_HANDLE handle, CK_ATTRIBUTE *list,
-                             CK_ULONG count)
+CK_RV impl_C_GetAttributeValue(struct session *session, CK_OBJECT_HANDLE handle,
+                               CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
     struct objects_value *value = NULL;
     CK_RV rv;
@@ -198,15 +151,6 @@ static CKR_RESULT get_values(struct session *session, CK_OBJECT_HANDLE handle, C
     }
     objects_value_unref(value);
     return rv;
-}
-
-CK_RV impl_C_GetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
-                               CK_ATTRIBUTE_PTR list, CK_ULONG count)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? get_values(session, object, list, count) : rv;
 }
 
 /* Cache @object as the current version. Takes ownership of @object. */
@@ -245,8 +189,8 @@ static CKR_RESULT change(struct session *session, CK_OBJECT_HANDLE handle,
     return access_failed(session, login, handle, error, ABOUT_OBJECT);
 }
 
-static CKR_RESULT set_values(struct session *session, CK_OBJECT_HANDLE handle,
-                             const CK_ATTRIBUTE *list, CK_ULONG count)
+CK_RV impl_C_SetAttributeValue(struct session *session, CK_OBJECT_HANDLE handle,
+                               CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
     struct objects_value *value = NULL;
     struct template template;
@@ -262,13 +206,4 @@ static CKR_RESULT set_values(struct session *session, CK_OBJECT_HANDLE handle,
     }
     template_close(&template);
     return rv;
-}
-
-CK_RV impl_C_SetAttributeValue(CK_SESSION_HANDLE handle, CK_OBJECT_HANDLE object,
-                               CK_ATTRIBUTE_PTR list, CK_ULONG count)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? set_values(session, object, list, count) : rv;
 }

@@ -105,6 +105,15 @@ bool operation_is_active(struct session *session, enum module_operation kind)
     return active;
 }
 
+void operation_cancel(struct session *session, CK_FLAGS flags)
+{
+    for (unsigned kind = 0; kind < OPERATION_KINDS; kind++) {
+        if ((flags & uses[kind]) != 0) {
+            operation_free(operation_take(session, (enum module_operation)kind));
+        }
+    }
+}
+
 /* ---- messages ---- */
 
 CKR_RESULT operation_take_message(struct session *session, enum module_operation kind,
@@ -123,16 +132,12 @@ CKR_RESULT operation_take_message(struct session *session, enum module_operation
     return CKR_OK;
 }
 
-CKR_RESULT operation_begin_message(CK_SESSION_HANDLE handle, enum module_operation kind,
+CKR_RESULT operation_begin_message(struct session *session, enum module_operation kind,
                                    CK_ULONG parameter_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
     struct operation *operation;
-    CK_RV rv = module_enter_session(handle, &session);
+    CK_RV rv = operation_take_message(session, kind, false, &operation);
 
-    if (rv == CKR_OK) {
-        rv = operation_take_message(session, kind, false, &operation);
-    }
     if (rv == CKR_OK) {
         rv = parameter_size > 0 ? CKR_ARGUMENTS_BAD : CKR_OK;
         operation->in_parts = rv == CKR_OK;
@@ -152,17 +157,12 @@ void operation_end_message(struct operation *operation)
     operation->in_parts = false;
 }
 
-CKR_RESULT operation_end(CK_SESSION_HANDLE handle, enum module_operation kind)
+CKR_RESULT operation_end(struct session *session, enum module_operation kind)
 {
-    struct operation *operation;
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
+    struct operation *operation = operation_take(session, kind);
+    CK_RV rv = operation != NULL ? CKR_OK : CKR_OPERATION_NOT_INITIALIZED;
 
-    if (rv == CKR_OK) {
-        operation = operation_take(session, kind);
-        rv = operation != NULL ? CKR_OK : CKR_OPERATION_NOT_INITIALIZED;
-        operation_free(operation);
-    }
+    operation_free(operation);
     return rv;
 }
 
@@ -256,10 +256,7 @@ static CKR_RESULT fill(struct session *session, const CK_MECHANISM *mechanism, C
                               ABOUT_CALL);
     }
     operation->key_handle = key;
-    rv = access_object(session, key, ABOUT_KEY, false, &operation->key);
-    if (rv == CKR_OK) {
-        rv = mechanism_fits(&operation->mechanism, use, operation->key->object);
-    }
+    rv = access_key(session, key, &operation->mechanism, use, &operation->key);
     if (rv == CKR_OK) {
         prepare(operation);
     }
@@ -317,26 +314,19 @@ static CKR_RESULT begin(struct session *session, enum module_operation kind,
     return CKR_OK;
 }
 
-CKR_RESULT operation_begin(CK_SESSION_HANDLE handle, enum module_operation kind,
+CKR_RESULT operation_begin(struct session *session, enum module_operation kind,
                            const CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? begin(session, kind, mechanism, key, (struct bytes){NULL, 0}) : rv;
+    return begin(session, kind, mechanism, key, (struct bytes){NULL, 0});
 }
 
-CKR_RESULT operation_begin_signature(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism,
+CKR_RESULT operation_begin_signature(struct session *session, const CK_MECHANISM *mechanism,
                                      CK_OBJECT_HANDLE key, struct bytes signature)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    if (rv == CKR_OK && mechanism != NULL && signature.base == NULL) {
+    if (mechanism != NULL && signature.base == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
-    return rv == CKR_OK ? begin(session, OPERATION_VERIFY_SIGNATURE, mechanism, key, signature)
-                        : rv;
+    return begin(session, OPERATION_VERIFY_SIGNATURE, mechanism, key, signature);
 }
 
 /* ---- data ---- */

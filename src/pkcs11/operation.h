@@ -44,13 +44,13 @@ struct operation {
 };
 
 /* C_SignInit and similar calls. If the mechanism is NULL, the active operation ends.
- * Errors: CKR_OPERATION_ACTIVE, those of mechanism_open(), access_object() and mechanism_fits(). */
-CKR_RESULT operation_begin(CK_SESSION_HANDLE handle, enum module_operation kind,
+ * Errors: CKR_OPERATION_ACTIVE, those of mechanism_open() and access_key(). */
+CKR_RESULT operation_begin(struct session *session, enum module_operation kind,
                            const CK_MECHANISM *mechanism, CK_OBJECT_HANDLE key);
 
 /* C_VerifySignatureInit.
  * Errors: also CKR_SIGNATURE_LEN_RANGE (larger than a request may have). */
-CKR_RESULT operation_begin_signature(CK_SESSION_HANDLE handle, const CK_MECHANISM *mechanism,
+CKR_RESULT operation_begin_signature(struct session *session, const CK_MECHANISM *mechanism,
                                      CK_OBJECT_HANDLE key, struct bytes signature);
 
 /* Take the active operation of this kind out of the session, or NULL if there is none. */
@@ -63,6 +63,8 @@ bool operation_goes_on(CK_RV rv, const void *out);
 /* Put the operation back if @goes_on, otherwise free it. */
 void operation_finish(struct session *session, struct operation *operation, bool goes_on);
 bool operation_is_active(struct session *session, enum module_operation kind);
+/* End the operations that @flags names with CKF_SIGN and similar flags. */
+void operation_cancel(struct session *session, CK_FLAGS flags);
 
 /* Take an operation on messages, which handles one message after the other until it ends. @in_parts
  * tells whether a message in parts must be in progress, or must not be.
@@ -70,12 +72,12 @@ bool operation_is_active(struct session *session, enum module_operation kind);
 CKR_RESULT operation_take_message(struct session *session, enum module_operation kind,
                                   bool in_parts, struct operation **ret_operation);
 /* Begin a multi-part message that is signed or verified. Such a message has no parameter. */
-CKR_RESULT operation_begin_message(CK_SESSION_HANDLE handle, enum module_operation kind,
+CKR_RESULT operation_begin_message(struct session *session, enum module_operation kind,
                                    CK_ULONG parameter_size);
 /* The current message is complete or has failed. The next one may begin. */
 void operation_end_message(struct operation *operation);
 /* End an operation on messages. */
-CKR_RESULT operation_end(CK_SESSION_HANDLE handle, enum module_operation kind);
+CKR_RESULT operation_end(struct session *session, enum module_operation kind);
 
 /* At a logout, take all operations with private keys out of the slot's sessions. Call this under
  * the lock, and then free the list without it. */

@@ -22,14 +22,7 @@ static void label_of(const CK_UTF8CHAR *from, char to[LABEL_SIZE + 1])
     to[length] = 0;
 }
 
-static CKR_RESULT rv_of_init(int error)
-{
-    /* A partition without a PIN must first get one from its administrator. */
-    return error == QUADHSM_ENOPIN ? CKR_TOKEN_WRITE_PROTECTED : ckr_from_error(error, ABOUT_TOKEN);
-}
-
-static CKR_RESULT init_token(CK_SLOT_ID id, const void *pin, CK_ULONG size,
-                             const CK_UTF8CHAR *label)
+CK_RV impl_C_InitToken(CK_SLOT_ID id, CK_UTF8CHAR_PTR pin, CK_ULONG size, CK_UTF8CHAR_PTR label)
 {
     char name[LABEL_SIZE + 1];
     struct slot *slot;
@@ -62,23 +55,13 @@ static CKR_RESULT init_token(CK_SLOT_ID id, const void *pin, CK_ULONG size,
         slot->wrong_pins = 0;
         module_unlock();
     }
-    return rv_of_init(error);
-}
-
-CK_RV impl_C_InitToken(CK_SLOT_ID id, CK_UTF8CHAR_PTR pin, CK_ULONG size, CK_UTF8CHAR_PTR label)
-{
-    CK_RV rv = module_enter();
-
-    if (rv == CKR_OK) {
-        rv = init_token(id, pin, size, label);
-        module_leave();
-    }
-    return rv;
+    /* A partition without a PIN must first get one from its administrator. */
+    return error == QUADHSM_ENOPIN ? CKR_TOKEN_WRITE_PROTECTED : ckr_from_error(error, ABOUT_TOKEN);
 }
 
 /* ---- PINs ---- */
 
-static CKR_RESULT init_pin(struct session *session, const void *pin, CK_ULONG size)
+CK_RV impl_C_InitPIN(struct session *session, CK_UTF8CHAR_PTR pin, CK_ULONG size)
 {
     uint64_t login = login_current(session->slot);
     int error;
@@ -97,18 +80,10 @@ static CKR_RESULT init_pin(struct session *session, const void *pin, CK_ULONG si
                : access_failed(session, login, CK_INVALID_HANDLE, error, ABOUT_CALL);
 }
 
-CK_RV impl_C_InitPIN(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR pin, CK_ULONG size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? init_pin(session, pin, size) : rv;
-}
-
 /* A new PIN ends all logins of the role. The library logs this process in again, because in the
  * standard C_SetPIN does not end a login. */
-static CKR_RESULT set_pin(struct session *session, const void *old_pin, CK_ULONG old_size,
-                          const void *new_pin, CK_ULONG new_size)
+CK_RV impl_C_SetPIN(struct session *session, CK_UTF8CHAR_PTR old_pin, CK_ULONG old_size,
+                    CK_UTF8CHAR_PTR new_pin, CK_ULONG new_size)
 {
     struct slot *slot = session->slot;
     enum quadhsm_role logged_in = login_role(slot);
@@ -133,13 +108,4 @@ static CKR_RESULT set_pin(struct session *session, const void *old_pin, CK_ULONG
     }
     /* If the role has no PIN, every old PIN is wrong. */
     return error == QUADHSM_ENOPIN ? CKR_PIN_INCORRECT : ckr_from_error(error, ABOUT_CALL);
-}
-
-CK_RV impl_C_SetPIN(CK_SESSION_HANDLE handle, CK_UTF8CHAR_PTR old_pin, CK_ULONG old_size,
-                    CK_UTF8CHAR_PTR new_pin, CK_ULONG new_size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? set_pin(session, old_pin, old_size, new_pin, new_size) : rv;
 }

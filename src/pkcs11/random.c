@@ -2,10 +2,11 @@
 #include "base/limits.h"
 #include "pkcs11/module.h"
 
-static CKR_RESULT generate(CK_BYTE *out, CK_ULONG size)
+CK_RV impl_C_GenerateRandom(struct session *session, CK_BYTE_PTR out, CK_ULONG size)
 {
     int error = QUADHSM_OK;
 
+    (void)session;
     if (out == NULL && size > 0) {
         return CKR_ARGUMENTS_BAD;
     }
@@ -17,22 +18,9 @@ static CKR_RESULT generate(CK_BYTE *out, CK_ULONG size)
     return ckr_from_error(error, ABOUT_CALL);
 }
 
-CK_RV impl_C_GenerateRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR out, CK_ULONG size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? generate(out, size) : rv;
-}
-
 /* Seeding is refused, because the nodes have better entropy sources than an application. */
-CK_RV impl_C_SeedRandom(CK_SESSION_HANDLE handle, CK_BYTE_PTR seed, CK_ULONG size)
+CK_RV impl_C_SeedRandom(struct session *session, CK_BYTE_PTR seed, CK_ULONG size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
+    (void)session;
     return seed == NULL && size > 0 ? CKR_ARGUMENTS_BAD : CKR_RANDOM_SEED_NOT_SUPPORTED;
 }

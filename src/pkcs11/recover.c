@@ -10,27 +10,22 @@
 
 #define PADDING_SIZE_MIN 11u /* of PKCS#1 v1.5: 00 01, at least eight ff, 00 */
 
-CK_RV impl_C_SignRecoverInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_SignRecoverInit(struct session *session, CK_MECHANISM_PTR mechanism,
                              CK_OBJECT_HANDLE key)
 {
-    return operation_begin(handle, OPERATION_SIGN_RECOVER, mechanism, key);
+    return operation_begin(session, OPERATION_SIGN_RECOVER, mechanism, key);
 }
 
-CK_RV impl_C_SignRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
+CK_RV impl_C_SignRecover(struct session *session, CK_BYTE_PTR data, CK_ULONG size,
                          CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? sign_all(session, OPERATION_SIGN_RECOVER, data, size, signature, signature_size)
-               : rv;
+    return sign_all(session, OPERATION_SIGN_RECOVER, data, size, signature, signature_size);
 }
 
-CK_RV impl_C_VerifyRecoverInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_VerifyRecoverInit(struct session *session, CK_MECHANISM_PTR mechanism,
                                CK_OBJECT_HANDLE key)
 {
-    return operation_begin(handle, OPERATION_VERIFY_RECOVER, mechanism, key);
+    return operation_begin(session, OPERATION_VERIFY_RECOVER, mechanism, key);
 }
 
 /* Remove PKCS#1 v1.5 padding of type 1. Nothing in the block is secret. */
@@ -102,8 +97,8 @@ static CKR_RESULT recover_into(struct session *session, const struct operation *
     return CKR_OK;
 }
 
-static CKR_RESULT verify_recover(struct session *session, struct bytes signature, CK_BYTE *out,
-                                 CK_ULONG *out_size)
+CK_RV impl_C_VerifyRecover(struct session *session, CK_BYTE_PTR signature, CK_ULONG signature_size,
+                           CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     struct operation *operation = operation_take(session, OPERATION_VERIFY_RECOVER);
     CK_RV rv = CKR_ARGUMENTS_BAD;
@@ -111,20 +106,10 @@ static CKR_RESULT verify_recover(struct session *session, struct bytes signature
     if (operation == NULL) {
         return CKR_OPERATION_NOT_INITIALIZED;
     }
-    if (signature.base != NULL && out_size != NULL) {
-        rv = recover_into(session, operation, signature, out, out_size);
+    if (signature != NULL && out_size != NULL) {
+        rv = recover_into(session, operation, (struct bytes){signature, signature_size}, out,
+                          out_size);
     }
     operation_finish(session, operation, operation_goes_on(rv, out));
     return rv;
-}
-
-CK_RV impl_C_VerifyRecover(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature, CK_ULONG signature_size,
-                           CK_BYTE_PTR data, CK_ULONG_PTR data_size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? verify_recover(session, (struct bytes){signature, signature_size}, data, data_size)
-               : rv;
 }

@@ -44,12 +44,16 @@ static void free_work(struct session *session)
     search_free(session->search);
 }
 
-static CKR_RESULT open_session(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE *ret_handle)
+/* The module never calls @notify, because it has no events to report. */
+CK_RV impl_C_OpenSession(CK_SLOT_ID id, CK_FLAGS flags, CK_VOID_PTR application, CK_NOTIFY notify,
+                         CK_SESSION_HANDLE_PTR ret_handle)
 {
     struct session *session;
     struct slot *slot;
     CK_RV rv;
 
+    (void)application;
+    (void)notify;
     if (ret_handle == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
@@ -82,30 +86,10 @@ static CKR_RESULT open_session(CK_SLOT_ID id, CK_FLAGS flags, CK_SESSION_HANDLE 
     return rv;
 }
 
-/* The module never calls @notify, because it has no events to report. */
-CK_RV impl_C_OpenSession(CK_SLOT_ID id, CK_FLAGS flags, CK_VOID_PTR application, CK_NOTIFY notify,
-                         CK_SESSION_HANDLE_PTR handle)
+CK_RV impl_C_CloseSession(struct session *session)
 {
-    CK_RV rv = module_enter();
-
-    (void)application;
-    (void)notify;
-    if (rv == CKR_OK) {
-        rv = open_session(id, flags, handle);
-        module_leave();
-    }
-    return rv;
-}
-
-CK_RV impl_C_CloseSession(CK_SESSION_HANDLE handle)
-{
-    SESSION_SCOPED struct session *session = NULL;
     bool last;
-    CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
     module_lock();
     last = module_close_session(session);
     module_unlock();
@@ -138,11 +122,16 @@ static struct session *hold_next(const struct slot *slot, size_t *cursor)
     return found;
 }
 
-static void close_all(struct slot *slot)
+CK_RV impl_C_CloseAllSessions(CK_SLOT_ID id)
 {
     struct session *session;
+    struct slot *slot;
     size_t cursor = 0;
+    CK_RV rv = slot_find(id, &slot);
 
+    if (rv != CKR_OK) {
+        return rv;
+    }
     while ((session = hold_next(slot, &cursor)) != NULL) {
         module_lock();
         module_close_session(session);
@@ -150,22 +139,7 @@ static void close_all(struct slot *slot)
         module_release_session(session);
     }
     login_end(slot);
-}
-
-CK_RV impl_C_CloseAllSessions(CK_SLOT_ID id)
-{
-    struct slot *slot;
-    CK_RV rv = module_enter();
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = slot_find(id, &slot);
-    if (rv == CKR_OK) {
-        close_all(slot);
-    }
-    module_leave();
-    return rv;
+    return CKR_OK;
 }
 
 static CK_STATE state_of(const struct session *session)
@@ -182,15 +156,10 @@ static CK_STATE state_of(const struct session *session)
     return session->writable ? CKS_RW_PUBLIC_SESSION : CKS_RO_PUBLIC_SESSION;
 }
 
-CK_RV impl_C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO_PTR info)
+CK_RV impl_C_GetSessionInfo(struct session *session, CK_SESSION_INFO_PTR info)
 {
     CK_SESSION_INFO answer = {.ulDeviceError = 0};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
     module_lock();
     answer.slotID = session->slot->id;
     answer.state = state_of(session);
@@ -204,15 +173,10 @@ CK_RV impl_C_GetSessionInfo(CK_SESSION_HANDLE handle, CK_SESSION_INFO_PTR info)
 }
 
 /* No flag is ever set, because the module has no certificate (README.md, "Limits"). */
-CK_RV impl_C_GetSessionValidationFlags(CK_SESSION_HANDLE handle,
+CK_RV impl_C_GetSessionValidationFlags(struct session *session,
                                        CK_SESSION_VALIDATION_FLAGS_TYPE type, CK_FLAGS *flags)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
+    (void)session;
     if (flags == NULL || type != CKS_LAST_VALIDATION_OK) {
         return CKR_ARGUMENTS_BAD;
     }
@@ -220,39 +184,9 @@ CK_RV impl_C_GetSessionValidationFlags(CK_SESSION_HANDLE handle,
     return CKR_OK;
 }
 
-/* ---- C_SessionCancel ---- */
-
-static const struct {
-    CK_FLAGS flag;
-    enum module_operation kind;
-} cancellations[] = {
-    {CKF_ENCRYPT, OPERATION_ENCRYPT},
-    {CKF_DECRYPT, OPERATION_DECRYPT},
-    {CKF_DIGEST, OPERATION_DIGEST},
-    {CKF_SIGN, OPERATION_SIGN},
-    {CKF_VERIFY, OPERATION_VERIFY},
-    {CKF_VERIFY, OPERATION_VERIFY_SIGNATURE},
-    {CKF_SIGN_RECOVER, OPERATION_SIGN_RECOVER},
-    {CKF_VERIFY_RECOVER, OPERATION_VERIFY_RECOVER},
-    {CKF_MESSAGE_ENCRYPT, OPERATION_MESSAGE_ENCRYPT},
-    {CKF_MESSAGE_DECRYPT, OPERATION_MESSAGE_DECRYPT},
-    {CKF_MESSAGE_SIGN, OPERATION_MESSAGE_SIGN},
-    {CKF_MESSAGE_VERIFY, OPERATION_MESSAGE_VERIFY},
-};
-
-CK_RV impl_C_SessionCancel(CK_SESSION_HANDLE handle, CK_FLAGS flags)
+CK_RV impl_C_SessionCancel(struct session *session, CK_FLAGS flags)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    for (size_t i = 0; i < sizeof cancellations / sizeof cancellations[0]; i++) {
-        if ((flags & cancellations[i].flag) != 0) {
-            operation_free(operation_take(session, cancellations[i].kind));
-        }
-    }
+    operation_cancel(session, flags);
     if ((flags & CKF_FIND_OBJECTS) != 0) {
         search_free(search_take(session));
     }

@@ -61,7 +61,7 @@ CK_RV sign_all(struct session *session, enum module_operation kind, const CK_BYT
     return rv;
 }
 
-static CKR_RESULT sign_end(struct session *session, CK_BYTE *out, CK_ULONG *out_size)
+CK_RV impl_C_SignFinal(struct session *session, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     struct operation *operation = operation_take(session, OPERATION_SIGN);
     CK_RV rv = CKR_ARGUMENTS_BAD;
@@ -76,34 +76,18 @@ static CKR_RESULT sign_end(struct session *session, CK_BYTE *out, CK_ULONG *out_
     return rv;
 }
 
-CK_RV impl_C_SignInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
+CK_RV impl_C_SignInit(struct session *session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
 {
-    return operation_begin(handle, OPERATION_SIGN, mechanism, key);
+    return operation_begin(session, OPERATION_SIGN, mechanism, key);
 }
 
-CK_RV impl_C_Sign(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
+CK_RV impl_C_Sign(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
                   CK_ULONG_PTR signature_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? sign_all(session, OPERATION_SIGN, data, size, signature, signature_size)
-                        : rv;
+    return sign_all(session, OPERATION_SIGN, data, size, signature, signature_size);
 }
 
-CK_RV impl_C_SignUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_SignUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? operation_update(session, OPERATION_SIGN, (struct bytes){data, size})
-                        : rv;
-}
-
-CK_RV impl_C_SignFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature, CK_ULONG_PTR signature_size)
-{
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? sign_end(session, signature, signature_size) : rv;
+    return operation_update(session, OPERATION_SIGN, (struct bytes){data, size});
 }

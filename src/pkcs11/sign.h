@@ -1,4 +1,4 @@
-/* Code that all signing calls share. The callers have already entered the module. */
+/* Code that all signing calls share. */
 #ifndef QH_PKCS11_SIGN_H
 #define QH_PKCS11_SIGN_H
 

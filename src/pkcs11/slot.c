@@ -10,6 +10,7 @@
 #include "client/api/client.h"
 #include "client/core/reason.h"
 #include "pkcs11/allowed_info.h"
+#include "pkcs11/client/cluster.h"
 #include "pkcs11/general.h"
 #include "pkcs11/mechanism.h"
 #include "pkcs11/template.h"
@@ -185,7 +186,7 @@ void slot_list_changed(void)
 /* The caller holds the lock. */
 static enum quadhsm_role user_role(const struct slot *slot)
 {
-    return module_user() != QUADHSM_ROLE_NONE ? module_user() : slot->user_role;
+    return cluster_current()->user != QUADHSM_ROLE_NONE ? cluster_current()->user : slot->user_role;
 }
 
 enum quadhsm_role slot_user_role(struct slot *slot)
@@ -269,11 +270,12 @@ static CKR_RESULT copy_list(CK_SLOT_ID *list, CK_ULONG *count)
 
 /* A size query refreshes the slots. A call with @list returns the slots of the last refresh, if
  * there was one. The known slots remain while no node answers. */
-static CKR_RESULT slot_list(CK_SLOT_ID *list, CK_ULONG *count)
+CK_RV impl_C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_PTR count)
 {
     bool known;
     CK_RV rv = CKR_OK;
 
+    (void)token_present; /* every slot has its token */
     if (count == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
@@ -295,58 +297,34 @@ static CKR_RESULT slot_list(CK_SLOT_ID *list, CK_ULONG *count)
     return rv;
 }
 
-CK_RV impl_C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_PTR count)
-{
-    CK_RV rv = module_enter();
-
-    (void)token_present; /* every slot has its token */
-    if (rv == CKR_OK) {
-        rv = slot_list(list, count);
-        module_leave();
-    }
-    return rv;
-}
-
 /* ---- one slot, its token ---- */
 
-static CKR_RESULT slot_info(CK_SLOT_ID id, CK_SLOT_INFO *ret_info)
+CK_RV impl_C_GetSlotInfo(CK_SLOT_ID id, CK_SLOT_INFO_PTR ret_info)
 {
-    char text[sizeof ret_info->slotDescription + 1];
+    CK_SLOT_INFO info;
+    char text[sizeof info.slotDescription + 1];
     struct slot *slot;
-    CK_RV rv;
+    CK_RV rv = ret_info != NULL ? slot_find(id, &slot) : CKR_ARGUMENTS_BAD;
 
-    rv = slot_find(id, &slot);
     if (rv != CKR_OK && rv != CKR_TOKEN_NOT_PRESENT) {
         return rv;
     }
-    memset(ret_info, 0, sizeof *ret_info);
+    memset(&info, 0, sizeof info);
     if (rv == CKR_OK) {
         module_lock();
         snprintf(text, sizeof text, "Quadhsm partition %s", slot->partition.name);
         module_unlock();
-        ret_info->flags = CKF_TOKEN_PRESENT;
+        info.flags = CKF_TOKEN_PRESENT;
     } else {
         snprintf(text, sizeof text, "Quadhsm partition, deleted");
     }
-    module_pad(ret_info->slotDescription, sizeof ret_info->slotDescription, text);
-    module_pad(ret_info->manufacturerID, sizeof ret_info->manufacturerID, MODULE_MANUFACTURER);
-    ret_info->flags |= module_is_hardware() ? CKF_HW_SLOT : 0;
-    ret_info->hardwareVersion = general_version();
-    ret_info->firmwareVersion = general_version();
+    module_pad(info.slotDescription, sizeof info.slotDescription, text);
+    module_pad(info.manufacturerID, sizeof info.manufacturerID, MODULE_MANUFACTURER);
+    info.flags |= cluster_current()->hardware ? CKF_HW_SLOT : 0;
+    info.hardwareVersion = general_version();
+    info.firmwareVersion = general_version();
+    memcpy((void *)ret_info, &info, sizeof info);
     return CKR_OK;
-}
-
-CK_RV impl_C_GetSlotInfo(CK_SLOT_ID id, CK_SLOT_INFO_PTR info)
-{
-    CK_SLOT_INFO filled;
-    CK_RV rv = module_enter();
-
-    if (rv == CKR_OK) {
-        rv = info == NULL ? CKR_ARGUMENTS_BAD : slot_info(id, &filled);
-        module_tell(info, &filled, sizeof filled, rv);
-        module_leave();
-    }
-    return rv;
 }
 
 static CK_FLAGS tries_flags(bool ready, unsigned left, unsigned tries, CK_FLAGS low, CK_FLAGS final,
@@ -432,11 +410,15 @@ static void describe_token(const struct slot *slot, CK_TOKEN_INFO *ret_info)
     ret_info->firmwareVersion = general_version();
 }
 
-static CKR_RESULT token_info(CK_SLOT_ID id, CK_TOKEN_INFO *ret_info)
+CK_RV impl_C_GetTokenInfo(CK_SLOT_ID id, CK_TOKEN_INFO_PTR ret_info)
 {
+    CK_TOKEN_INFO info;
     struct slot *slot;
     CK_RV rv = CKR_OK;
 
+    if (ret_info == NULL) {
+        return CKR_ARGUMENTS_BAD;
+    }
     if (!list_is_fresh()) {
         rv = read_list();
     }
@@ -447,22 +429,10 @@ static CKR_RESULT token_info(CK_SLOT_ID id, CK_TOKEN_INFO *ret_info)
         return rv;
     }
     module_lock();
-    describe_token(slot, ret_info);
+    describe_token(slot, &info);
     module_unlock();
+    memcpy((void *)ret_info, &info, sizeof info);
     return CKR_OK;
-}
-
-CK_RV impl_C_GetTokenInfo(CK_SLOT_ID id, CK_TOKEN_INFO_PTR info)
-{
-    CK_TOKEN_INFO filled;
-    CK_RV rv = module_enter();
-
-    if (rv == CKR_OK) {
-        rv = info == NULL ? CKR_ARGUMENTS_BAD : token_info(id, &filled);
-        module_tell(info, &filled, sizeof filled, rv);
-        module_leave();
-    }
-    return rv;
 }
 
 /* ---- mechanisms ---- */
@@ -482,7 +452,7 @@ static CKR_RESULT find_allowed(CK_SLOT_ID id, struct allowed *ret_allowed)
     return rv;
 }
 
-static CKR_RESULT mechanism_list(CK_SLOT_ID id, CK_MECHANISM_TYPE *list, CK_ULONG *count)
+CK_RV impl_C_GetMechanismList(CK_SLOT_ID id, CK_MECHANISM_TYPE_PTR list, CK_ULONG_PTR count)
 {
     unsigned table_count = 0;
     const struct mech_info *table = mech_table(&table_count);
@@ -514,23 +484,13 @@ static CKR_RESULT mechanism_list(CK_SLOT_ID id, CK_MECHANISM_TYPE *list, CK_ULON
     return list != NULL && room < offered ? CKR_BUFFER_TOO_SMALL : CKR_OK;
 }
 
-CK_RV impl_C_GetMechanismList(CK_SLOT_ID id, CK_MECHANISM_TYPE_PTR list, CK_ULONG_PTR count)
-{
-    CK_RV rv = module_enter();
-
-    if (rv == CKR_OK) {
-        rv = mechanism_list(id, list, count);
-        module_leave();
-    }
-    return rv;
-}
-
-static CKR_RESULT mechanism_info(CK_SLOT_ID id, CK_MECHANISM_TYPE type, CK_MECHANISM_INFO *ret_info)
+CK_RV impl_C_GetMechanismInfo(CK_SLOT_ID id, CK_MECHANISM_TYPE type, CK_MECHANISM_INFO_PTR ret_info)
 {
     const struct mech_info *found = mech_find(type);
     struct allowed allowed;
     struct mech_info info;
-    CK_RV rv = find_allowed(id, &allowed);
+    CK_MECHANISM_INFO answer;
+    CK_RV rv = ret_info != NULL ? find_allowed(id, &allowed) : CKR_ARGUMENTS_BAD;
 
     if (rv != CKR_OK) {
         return rv;
@@ -542,23 +502,11 @@ static CKR_RESULT mechanism_info(CK_SLOT_ID id, CK_MECHANISM_TYPE type, CK_MECHA
     if (mechanism_flags(&info) == 0) {
         return CKR_MECHANISM_INVALID;
     }
-    ret_info->ulMinKeySize = info.key_min;
-    ret_info->ulMaxKeySize = info.key_max;
-    ret_info->flags = mechanism_flags(&info) | (module_is_hardware() ? CKF_HW : 0);
+    answer.ulMinKeySize = info.key_min;
+    answer.ulMaxKeySize = info.key_max;
+    answer.flags = mechanism_flags(&info) | (cluster_current()->hardware ? CKF_HW : 0);
+    memcpy((void *)ret_info, &answer, sizeof answer);
     return CKR_OK;
-}
-
-CK_RV impl_C_GetMechanismInfo(CK_SLOT_ID id, CK_MECHANISM_TYPE type, CK_MECHANISM_INFO_PTR info)
-{
-    CK_MECHANISM_INFO filled;
-    CK_RV rv = module_enter();
-
-    if (rv == CKR_OK) {
-        rv = info == NULL ? CKR_ARGUMENTS_BAD : mechanism_info(id, type, &filled);
-        module_tell(info, &filled, sizeof filled, rv);
-        module_leave();
-    }
-    return rv;
 }
 
 /* ---- events ---- */

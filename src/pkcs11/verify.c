@@ -105,37 +105,24 @@ CK_RV verify_end(struct session *session, enum module_operation kind, struct byt
     return rv;
 }
 
-CK_RV impl_C_VerifyInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
+CK_RV impl_C_VerifyInit(struct session *session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE key)
 {
-    return operation_begin(handle, OPERATION_VERIFY, mechanism, key);
+    return operation_begin(session, OPERATION_VERIFY, mechanism, key);
 }
 
-CK_RV impl_C_Verify(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size,
-                    CK_BYTE_PTR signature, CK_ULONG signature_size)
+CK_RV impl_C_Verify(struct session *session, CK_BYTE_PTR data, CK_ULONG size, CK_BYTE_PTR signature,
+                    CK_ULONG signature_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? verify_all(session, OPERATION_VERIFY, (struct bytes){data, size},
-                                     (struct bytes){signature, signature_size})
-                        : rv;
+    return verify_all(session, OPERATION_VERIFY, (struct bytes){data, size},
+                      (struct bytes){signature, signature_size});
 }
 
-CK_RV impl_C_VerifyUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_VerifyUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? operation_update(session, OPERATION_VERIFY, (struct bytes){data, size})
-                        : rv;
+    return operation_update(session, OPERATION_VERIFY, (struct bytes){data, size});
 }
 
-CK_RV impl_C_VerifyFinal(CK_SESSION_HANDLE handle, CK_BYTE_PTR signature, CK_ULONG signature_size)
+CK_RV impl_C_VerifyFinal(struct session *session, CK_BYTE_PTR signature, CK_ULONG signature_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? verify_end(session, OPERATION_VERIFY, (struct bytes){signature, signature_size})
-               : rv;
+    return verify_end(session, OPERATION_VERIFY, (struct bytes){signature, signature_size});
 }

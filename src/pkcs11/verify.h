@@ -1,4 +1,4 @@
-/* Code that all verifying calls share. The callers have already entered the module. */
+/* Code that all verifying calls share. */
 #ifndef QH_PKCS11_VERIFY_H
 #define QH_PKCS11_VERIFY_H
 

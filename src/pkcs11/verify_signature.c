@@ -5,38 +5,25 @@
 
 static const struct bytes none = {NULL, 0};
 
-CK_RV impl_C_VerifySignatureInit(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_VerifySignatureInit(struct session *session, CK_MECHANISM_PTR mechanism,
                                  CK_OBJECT_HANDLE key, CK_BYTE_PTR signature,
                                  CK_ULONG signature_size)
 {
-    return operation_begin_signature(handle, mechanism, key,
+    return operation_begin_signature(session, mechanism, key,
                                      (struct bytes){signature, signature_size});
 }
 
-CK_RV impl_C_VerifySignature(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_VerifySignature(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? verify_all(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size}, none)
-               : rv;
+    return verify_all(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size}, none);
 }
 
-CK_RV impl_C_VerifySignatureUpdate(CK_SESSION_HANDLE handle, CK_BYTE_PTR data, CK_ULONG size)
+CK_RV impl_C_VerifySignatureUpdate(struct session *session, CK_BYTE_PTR data, CK_ULONG size)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK
-               ? operation_update(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size})
-               : rv;
+    return operation_update(session, OPERATION_VERIFY_SIGNATURE, (struct bytes){data, size});
 }
 
-CK_RV impl_C_VerifySignatureFinal(CK_SESSION_HANDLE handle)
+CK_RV impl_C_VerifySignatureFinal(struct session *session)
 {
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? verify_end(session, OPERATION_VERIFY_SIGNATURE, none) : rv;
+    return verify_end(session, OPERATION_VERIFY_SIGNATURE, none);
 }

@@ -10,27 +10,6 @@
 #include "pkcs11/message.h"
 #include "pkcs11/repair.h"
 
-/* Find the wrapping or unwrapping key, and check that it fits the mechanism.
- * Owns: objects_value_unref(). */
-static CKR_RESULT find_key(struct session *session, CK_OBJECT_HANDLE handle, CK_FLAGS use,
-                           const struct mechanism *mechanism, struct objects_value **ret_key)
-{
-    enum ckr_about about = use == CKF_WRAP ? ABOUT_WRAPPING_KEY : ABOUT_UNWRAPPING_KEY;
-    struct objects_value *key = NULL;
-    CK_RV rv = access_object(session, handle, about, false, &key);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = mechanism_fits(mechanism, use, key->object);
-    if (rv != CKR_OK) {
-        objects_value_unref(key);
-        return ckr_about(rv, about);
-    }
-    *ret_key = key;
-    return CKR_OK;
-}
-
 /* ---- C_WrapKey ---- */
 
 /* Find out which of the two keys is gone. */
@@ -129,7 +108,7 @@ CK_RV wrap_with(struct session *session, struct mechanism *mechanism, struct wra
     CK_RV rv = make_iv(mechanism);
 
     if (rv == CKR_OK) {
-        rv = find_key(session, what->wrapping_handle, CKF_WRAP, mechanism, &what->wrapping);
+        rv = access_key(session, what->wrapping_handle, mechanism, CKF_WRAP, &what->wrapping);
     }
     if (rv == CKR_OK) {
         rv = access_object(session, what->handle, ABOUT_KEY, true, &what->key);
@@ -145,35 +124,26 @@ CK_RV wrap_with(struct session *session, struct mechanism *mechanism, struct wra
     return rv;
 }
 
-static CKR_RESULT wrap(struct session *session, const CK_MECHANISM *from, struct wrapping *what)
+CK_RV impl_C_WrapKey(struct session *session, CK_MECHANISM_PTR from, CK_OBJECT_HANDLE wrapping_key,
+                     CK_OBJECT_HANDLE key, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
+    struct wrapping what = {wrapping_key, key, NULL, NULL, out, out_size};
     struct mechanism mechanism;
     CK_RV rv;
 
-    if (what->out_size == NULL) {
+    if (out_size == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
     rv = mechanism_open(from, CKF_WRAP, &mechanism);
     if (rv != CKR_OK) {
         return rv;
     }
-    rv = wrap_with(session, &mechanism, what);
-    if (rv == CKR_OK && what->out != NULL) {
+    rv = wrap_with(session, &mechanism, &what);
+    if (rv == CKR_OK && out != NULL) {
         wrap_give_iv(&mechanism);
     }
     mechanism_close(&mechanism);
     return rv;
-}
-
-CK_RV impl_C_WrapKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
-                     CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key, CK_BYTE_PTR out,
-                     CK_ULONG_PTR out_size)
-{
-    struct wrapping what = {wrapping_key, key, NULL, NULL, out, out_size};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
-
-    return rv == CKR_OK ? wrap(session, mechanism, &what) : rv;
 }
 
 /* ---- C_UnwrapKey ---- */
@@ -195,62 +165,44 @@ static CKR_RESULT unwrap_in_cluster(struct session *session, const struct mechan
     return rv == CKR_OK ? access_add(session, object, what->ret_handle) : rv;
 }
 
-static CKR_RESULT unwrap_as(struct session *session, const struct mechanism *mechanism,
-                            struct unwrapping *what)
-{
-    struct objects_value *key = NULL;
-    CK_RV rv = find_key(session, what->handle, CKF_UNWRAP, mechanism, &key);
-
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    template_take_token(&what->template, key->object, CKA_UNWRAP_TEMPLATE);
-    rv = !access_may_make(session, &what->template)
-             ? CKR_SESSION_READ_ONLY
-             : unwrap_in_cluster(session, mechanism, what, key->object);
-    objects_value_unref(key);
-    return rv;
-}
-
 CK_RV unwrap_with(struct session *session, const struct mechanism *mechanism,
                   const CK_ATTRIBUTE *list, CK_ULONG count, struct unwrapping *what)
 {
+    struct objects_value *key = NULL;
     CK_RV rv = template_open(list, count, &what->template);
 
     if (rv == CKR_OK) {
         rv = repair_imported(&what->template);
     }
     if (rv == CKR_OK) {
-        rv = unwrap_as(session, mechanism, what);
+        rv = access_key(session, what->handle, mechanism, CKF_UNWRAP, &key);
     }
+    if (rv == CKR_OK) {
+        template_take_token(&what->template, key->object, CKA_UNWRAP_TEMPLATE);
+        rv = access_may_make(session, &what->template)
+                 ? unwrap_in_cluster(session, mechanism, what, key->object)
+                 : CKR_SESSION_READ_ONLY;
+    }
+    objects_value_unref(key);
     template_close(&what->template);
     return rv;
 }
 
-static CKR_RESULT unwrap(struct session *session, const CK_MECHANISM *from,
-                         const CK_ATTRIBUTE *list, CK_ULONG count, struct unwrapping *what)
-{
-    struct mechanism mechanism;
-    CK_RV rv;
-
-    if (what->ret_handle == NULL || what->wrapped.base == NULL) {
-        return CKR_ARGUMENTS_BAD;
-    }
-    rv = mechanism_open(from, CKF_UNWRAP, &mechanism);
-    if (rv == CKR_OK) {
-        rv = unwrap_with(session, &mechanism, list, count, what);
-        mechanism_close(&mechanism);
-    }
-    return rv;
-}
-
-CK_RV impl_C_UnwrapKey(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_UnwrapKey(struct session *session, CK_MECHANISM_PTR from,
                        CK_OBJECT_HANDLE unwrapping_key, CK_BYTE_PTR wrapped, CK_ULONG wrapped_size,
                        CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
 {
     struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
+    struct mechanism mechanism;
+    CK_RV rv;
 
-    return rv == CKR_OK ? unwrap(session, mechanism, list, count, &what) : rv;
+    if (key == NULL || wrapped == NULL) {
+        return CKR_ARGUMENTS_BAD;
+    }
+    rv = mechanism_open(from, CKF_UNWRAP, &mechanism);
+    if (rv == CKR_OK) {
+        rv = unwrap_with(session, &mechanism, list, count, &what);
+        mechanism_close(&mechanism);
+    }
+    return rv;
 }

@@ -1,5 +1,4 @@
-/* Code that wrapping with and without an AEAD mechanism's own parameters share. The callers have
- * already entered the module. */
+/* Code that wrapping with and without an AEAD mechanism's own parameters share. */
 #ifndef QH_PKCS11_WRAP_H
 #define QH_PKCS11_WRAP_H
 

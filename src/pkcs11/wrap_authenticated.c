@@ -58,21 +58,17 @@ static CKR_RESULT wrap(struct session *session, struct mechanism *mechanism,
     return rv;
 }
 
-CK_RV impl_C_WrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_WrapKeyAuthenticated(struct session *session, CK_MECHANISM_PTR mechanism,
                                   CK_OBJECT_HANDLE wrapping_key, CK_OBJECT_HANDLE key,
                                   CK_BYTE_PTR aad, CK_ULONG aad_size, CK_BYTE_PTR wrapped,
                                   CK_ULONG_PTR wrapped_size)
 {
-    SESSION_SCOPED struct session *session = NULL;
     struct mechanism opened;
-    CK_RV rv = module_enter_session(handle, &session);
+    CK_RV rv =
+        wrapped_size == NULL
+            ? CKR_ARGUMENTS_BAD
+            : mechanism_open_authenticated(mechanism, (struct bytes){aad, aad_size}, &opened);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = wrapped_size == NULL
-             ? CKR_ARGUMENTS_BAD
-             : mechanism_open_authenticated(mechanism, (struct bytes){aad, aad_size}, &opened);
     if (rv == CKR_OK) {
         rv = wrap(session, &opened, wrapping_key, key, wrapped, wrapped_size);
         mechanism_close(&opened);
@@ -104,22 +100,18 @@ static CKR_RESULT unwrap(struct session *session, const struct mechanism *mechan
     return rv;
 }
 
-CK_RV impl_C_UnwrapKeyAuthenticated(CK_SESSION_HANDLE handle, CK_MECHANISM_PTR mechanism,
+CK_RV impl_C_UnwrapKeyAuthenticated(struct session *session, CK_MECHANISM_PTR mechanism,
                                     CK_OBJECT_HANDLE unwrapping_key, CK_BYTE_PTR wrapped,
                                     CK_ULONG wrapped_size, CK_ATTRIBUTE_PTR list, CK_ULONG count,
                                     CK_BYTE_PTR aad, CK_ULONG aad_size, CK_OBJECT_HANDLE_PTR key)
 {
     struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
     struct mechanism opened;
-    SESSION_SCOPED struct session *session = NULL;
-    CK_RV rv = module_enter_session(handle, &session);
+    CK_RV rv =
+        wrapped == NULL || key == NULL
+            ? CKR_ARGUMENTS_BAD
+            : mechanism_open_authenticated(mechanism, (struct bytes){aad, aad_size}, &opened);
 
-    if (rv != CKR_OK) {
-        return rv;
-    }
-    rv = wrapped == NULL || key == NULL
-             ? CKR_ARGUMENTS_BAD
-             : mechanism_open_authenticated(mechanism, (struct bytes){aad, aad_size}, &opened);
     if (rv == CKR_OK) {
         rv = unwrap(session, &opened, list, count, &what);
         mechanism_close(&opened);

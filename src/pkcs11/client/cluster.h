@@ -18,13 +18,13 @@
 struct cluster {
     struct quadhsm *client;
     bool hardware;
-    bool rsa_and_ec_only;
-    unsigned search_cache_ms;
-    enum quadhsm_role user;
-    char *path;      /* of the configuration, absolute */
-    char *variable;  /* QUADHSM_CONFIG when it was read; "" if it was not set */
-    long pid;        /* the process that read it */
-    unsigned faults; /* shield_faults() at that time */
+    bool rsa_and_ec_only;     /* searches omit key pairs of other types */
+    unsigned search_cache_ms; /* 0: searches are not cached */
+    enum quadhsm_role user;   /* NONE: the cluster decides */
+    char *path;               /* of the configuration, absolute */
+    char *variable;           /* QUADHSM_CONFIG when it was read; "" if it was not set */
+    long pid;                 /* the process that read it */
+    unsigned faults;          /* shield_faults() at that time */
 };
 
 /* Errors: CKR_HOST_MEMORY, CKR_GENERAL_ERROR, CKR_DEVICE_ERROR. */
