@@ -78,12 +78,12 @@ static const struct {
     [FAULT_RESTART] = {check_process, begin_restart, site_start},
     [FAULT_CUT] = {network_check, network_begin, firewall_remove},
     [FAULT_CUT_LINK] = {network_check, network_begin, firewall_remove},
-    [FAULT_DELAY] = {network_check_queues, network_begin, firewall_remove},
+    [FAULT_DELAY] = {network_check, network_begin, firewall_remove},
     [FAULT_LOSS] = {network_check, network_begin, firewall_remove},
-    [FAULT_BANDWIDTH] = {network_check_queues, network_begin, firewall_remove},
+    [FAULT_BANDWIDTH] = {network_check, network_begin, firewall_remove},
     [FAULT_FORGET] = {network_check, network_begin, firewall_remove},
-    [FAULT_DNS_HANG] = {dns_check_hang, dns_begin, firewall_remove},
-    [FAULT_DNS_FAIL] = {dns_check_fail, dns_begin, firewall_remove},
+    [FAULT_DNS_HANG] = {dns_check, dns_begin, firewall_remove},
+    [FAULT_DNS_FAIL] = {dns_check, dns_begin, firewall_remove},
     [FAULT_FULL_DISK] = {disk_check_fill, disk_fill, disk_empty},
     [FAULT_SLOW_DISK] = {disk_check_slow, disk_limit, disk_unlimit},
     [FAULT_HUNG_DISK] = {disk_check_hung, disk_limit, disk_unlimit},
@@ -97,7 +97,10 @@ static const struct {
 
 QH_RESULT act_check(struct site *site, enum fault_kind kind)
 {
-    return acts[kind].check(site);
+    bool queues = fault_holds_packets(kind) || kind == FAULT_DNS_HANG;
+    enum qh_err err = acts[kind].check(site);
+
+    return err == QH_OK && queues ? firewall_check_queue(site) : err;
 }
 
 QH_RESULT act_begin(struct site *site)

@@ -369,10 +369,11 @@ static enum conduct_result hold(const struct conduct *conduct, const struct faul
 static enum conduct_result transfer(const struct conduct *conduct, const struct fault *fault,
                                     bool from_leader)
 {
+    const char *const command[] = {"cluster", "transfer", from_leader ? NULL : fault->target, NULL};
     uint64_t begin_ms = clock_unix_ms();
     char why[JUDGE_WHY_ROOM];
 
-    if (!judge_transfer(conduct->plan, from_leader ? "" : fault->target, why)) {
+    if (!judge_run_officer(conduct->plan, command, NULL, why)) {
         (void)fprintf(stderr, "%s\n", why);
         return CONDUCT_FAILED;
     }

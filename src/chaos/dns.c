@@ -83,7 +83,7 @@ static pid_t find_other_process(uid_t user, pid_t node)
     return found;
 }
 
-static QH_RESULT check(struct site *site, bool queues)
+QH_RESULT dns_check(struct site *site)
 {
     pid_t other, node = site_pid(site);
     const char *daemon;
@@ -113,17 +113,7 @@ static QH_RESULT check(struct site *site, bool queues)
                          "remove resolve from hosts: in /etc/nsswitch.conf",
                          daemon);
     }
-    return firewall_check(site, queues);
-}
-
-QH_RESULT dns_check_hang(struct site *site)
-{
-    return check(site, true);
-}
-
-QH_RESULT dns_check_fail(struct site *site)
-{
-    return check(site, false);
+    return firewall_check(site);
 }
 
 /* ---- the fault ---- */

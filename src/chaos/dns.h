@@ -7,8 +7,7 @@
 
 /* These functions check and begin a fault as in act.h, and firewall_remove() ends it. A check also
  * finds the node's user, so it must come before dns_begin(). */
-QH_RESULT dns_check_hang(struct site *site);
-QH_RESULT dns_check_fail(struct site *site);
+QH_RESULT dns_check(struct site *site);
 QH_RESULT dns_begin(struct site *site);
 
 /* Return the name of a daemon that resolves names for the programs that have @root as their root

@@ -68,6 +68,15 @@ static QH_RESULT open_queue(struct site *site, enum firewall_chain chain, struct
                                     err_message(err));
 }
 
+QH_RESULT firewall_check_queue(struct site *site)
+{
+    struct queue *queue = NULL;
+    enum qh_err err = open_queue(site, FIREWALL_IN, (struct queue_line){0}, &queue);
+
+    queue_free(queue);
+    return err;
+}
+
 QH_RESULT firewall_start_queue(struct site *site, enum firewall_chain chain, struct queue_line line)
 {
     struct process *helper = &site->helpers[chain];
@@ -92,20 +101,12 @@ void firewall_write_queue(const struct site *site, enum firewall_chain chain, FI
 
 /* ---- rules ---- */
 
-QH_RESULT firewall_check(struct site *site, bool queues)
+QH_RESULT firewall_check(struct site *site)
 {
     const char *const arguments[] = {"iptables", "-w", "10", "-t", "mangle", "-S", "OUTPUT", NULL};
-    struct queue *queue = NULL;
     enum qh_err err = site_enter_network(site);
 
-    if (err == QH_OK) {
-        err = site_run(site, arguments, NULL);
-    }
-    if (err == QH_OK && queues) {
-        err = open_queue(site, FIREWALL_IN, (struct queue_line){0}, &queue);
-        queue_free(queue);
-    }
-    return err;
+    return err == QH_OK ? site_run(site, arguments, NULL) : err;
 }
 
 /* Write a line for each chain of the fault. */

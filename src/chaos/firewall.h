@@ -26,8 +26,10 @@ void firewall_name_chain(const struct site *site, enum firewall_chain chain,
 /* Each function that can fail enters the node's network namespace, and sets site->error when it
  * fails. Errors: QH_ESYSTEM. */
 
-/* Check that this process can change rules, and with @queues that the kernel can hold packets. */
-QH_RESULT firewall_check(struct site *site, bool queues);
+/* Check that this process can change rules. */
+QH_RESULT firewall_check(struct site *site);
+/* Check that the kernel can hold packets. */
+QH_RESULT firewall_check_queue(struct site *site);
 
 /* Start a child process that holds the packets of a queue as @line says. A fault has a queue for
  * FIREWALL_IN and another for FIREWALL_OUT. The child is killed when this process dies, and packets

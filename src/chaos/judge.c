@@ -113,9 +113,8 @@ const char *judge_leader(const struct judge_state *state)
     return "";
 }
 
-/* Run a command that logs in as the security officer. NULL terminates @command. */
-static bool run_officer(const struct plan *plan, const char *const *command, char **ret_out,
-                        char ret_why[JUDGE_WHY_ROOM])
+bool judge_run_officer(const struct plan *plan, const char *const *command, char **ret_out,
+                       char ret_why[JUDGE_WHY_ROOM])
 {
     struct process_run run = {.arguments.list = {judge_command()}};
     enum qh_err err;
@@ -132,7 +131,11 @@ static bool run_officer(const struct plan *plan, const char *const *command, cha
     arguments_add_option(&run.arguments, "--config", plan->client);
     err = program_run(&run, STATUS_TIMEOUT_MS);
     if (err == QH_OK && run.status == 0) {
-        *ret_out = run.out;
+        if (ret_out != NULL) {
+            *ret_out = run.out;
+        } else {
+            process_run_close(&run);
+        }
         return true;
     }
     if (err == QH_ETIMEOUT) {
@@ -143,45 +146,6 @@ static bool run_officer(const struct plan *plan, const char *const *command, cha
     }
     process_run_close(&run);
     return false;
-}
-
-bool judge_transfer(const struct plan *plan, const char *node, char ret_why[JUDGE_WHY_ROOM])
-{
-    const char *const command[] = {"cluster", "transfer", node[0] != '\0' ? node : NULL, NULL};
-    char *out = NULL;
-    bool done = run_officer(plan, command, &out, ret_why);
-
-    free(out);
-    return done;
-}
-
-bool judge_replace(const struct plan *plan, const char *node, char **ret_token,
-                   char ret_why[JUDGE_WHY_ROOM])
-{
-    const char *const command[] = {"node", "replace", node, "--yes", NULL};
-
-    return run_officer(plan, command, ret_token, ret_why);
-}
-
-bool judge_token(const struct plan *plan, const char *node, enum node_kind kind, char **ret_token,
-                 char ret_why[JUDGE_WHY_ROOM])
-{
-    const char *option = node_kind_token_option(kind); /* begins with a blank */
-    const char *const command[] = {
-        "cluster", "token", "--node", node, option[0] != '\0' ? option + 1 : NULL, NULL};
-
-    return run_officer(plan, command, ret_token, ret_why);
-}
-
-bool judge_set_vote(const struct plan *plan, const char *node, bool votes,
-                    char ret_why[JUDGE_WHY_ROOM])
-{
-    const char *const command[] = {"node", votes ? "promote" : "demote", node, "--yes", NULL};
-    char *out = NULL;
-    bool done = run_officer(plan, command, &out, ret_why);
-
-    free(out);
-    return done;
 }
 
 /* ---- the decision ---- */

@@ -48,20 +48,11 @@ bool judge_counts(const struct judge_state *state, const char *node);
 /* Return the name of the leader, or "" if there is no leader. */
 const char *judge_leader(const struct judge_state *state);
 
-/* Transfer the leadership to @node, or to any other node if @node is "". */
-bool judge_transfer(const struct plan *plan, const char *node, char ret_why[JUDGE_WHY_ROOM]);
-
-/* Remove a dead node, and create a join token for its replacement. On failure, returns false with
- * the reason in @ret_why. Owns: free() of *ret_token. */
-bool judge_replace(const struct plan *plan, const char *node, char **ret_token,
-                   char ret_why[JUDGE_WHY_ROOM]);
-
-/* The same for a token with which @node joins as a new member of @kind. */
-bool judge_token(const struct plan *plan, const char *node, enum node_kind kind, char **ret_token,
-                 char ret_why[JUDGE_WHY_ROOM]);
-/* Promote or demote @node. */
-bool judge_set_vote(const struct plan *plan, const char *node, bool votes,
-                    char ret_why[JUDGE_WHY_ROOM]);
+/* Run a quadhsm @command that logs in as the security officer. NULL terminates @command. On
+ * failure, returns false with the reason in @ret_why. Owns: free() of *ret_out; @ret_out may be
+ * NULL. */
+bool judge_run_officer(const struct plan *plan, const char *const *command, char **ret_out,
+                       char ret_why[JUDGE_WHY_ROOM]);
 
 /* Replace each role in @fault with the name of a node that has it now, and choose the other end of
  * a link if the fault names none. Returns false, with the reason in @ret_why, if the fault has no

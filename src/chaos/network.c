@@ -178,24 +178,14 @@ static QH_RESULT resolve_peers(struct site *site)
     return QH_OK;
 }
 
-static QH_RESULT check(struct site *site, bool queues)
+QH_RESULT network_check(struct site *site)
 {
     enum qh_err err = check_ssh(site);
 
     if (err == QH_OK) {
         err = resolve_peers(site);
     }
-    return err == QH_OK ? firewall_check(site, queues) : err;
-}
-
-QH_RESULT network_check(struct site *site)
-{
-    return check(site, false);
-}
-
-QH_RESULT network_check_queues(struct site *site)
-{
-    return check(site, true);
+    return err == QH_OK ? firewall_check(site) : err;
 }
 
 static QH_RESULT start_queue(struct site *site, enum firewall_chain chain)

@@ -8,8 +8,6 @@
 /* These functions check and begin a fault as in act.h, and firewall_remove() ends it. A check also
  * resolves the task's peers, so it must come before network_begin(). */
 QH_RESULT network_check(struct site *site);
-/* Also check that the kernel can hold packets, for a delay or a limit of bandwidth. */
-QH_RESULT network_check_queues(struct site *site);
 QH_RESULT network_begin(struct site *site);
 /* Let the line of FAULT_FADE fail, which has only lost packets so far. */
 QH_RESULT network_fade(struct site *site);

@@ -47,9 +47,10 @@ static void send_line(struct contact *contact, const char *text)
 static bool remove_old(const struct plan *plan, const char *node, char **ret_token,
                        char ret_why[JUDGE_WHY_ROOM])
 {
+    const char *const command[] = {"node", "replace", node, "--yes", NULL};
     uint64_t end_ms = clock_monotonic_ms() + RECONNECT_MS;
 
-    while (!judge_replace(plan, node, ret_token, ret_why)) {
+    while (!judge_run_officer(plan, command, ret_token, ret_why)) {
         if ((strstr(ret_why, "not a majority") == NULL && strstr(ret_why, "is running") == NULL) ||
             clock_monotonic_ms() >= end_ms) {
             return false;
@@ -66,6 +67,10 @@ static bool send_token(const struct plan *plan, const struct judge_node *old,
 {
     const char *node = contact->host->node;
     const char *role = json_string_value(json_object_get(contact->answer, "role"));
+    /* This option begins with a blank. */
+    const char *option = node_kind_token_option(node_kind_from_name(role != NULL ? role : ""));
+    const char *const command[] = {
+        "cluster", "token", "--node", node, option[0] != '\0' ? option + 1 : NULL, NULL};
     char why[JUDGE_WHY_ROOM];
     char *token = NULL;
 
@@ -78,8 +83,7 @@ static bool send_token(const struct plan *plan, const struct judge_node *old,
         free(token);
         token = NULL;
     }
-    if (token == NULL &&
-        !judge_token(plan, node, node_kind_from_name(role != NULL ? role : ""), &token, why)) {
+    if (token == NULL && !judge_run_officer(plan, command, &token, why)) {
         (void)complain(node, why);
         return complain(node, "it is no member now: empty its data directory, and join it again");
     }
@@ -94,6 +98,7 @@ static bool send_token(const struct plan *plan, const struct judge_node *old,
 static bool restore_vote(const struct plan *plan, const struct judge_state *before,
                          const char *node, bool votes)
 {
+    const char *const command[] = {"node", votes ? "promote" : "demote", node, "--yes", NULL};
     const struct judge_node *old = judge_find_node(before, node), *now;
     uint64_t end_ms = clock_monotonic_ms() + STEP_TIMEOUT_MS;
     char why[JUDGE_WHY_ROOM] = "it is no member: see `quadhsm cluster status`";
@@ -105,7 +110,7 @@ static bool restore_vote(const struct plan *plan, const struct judge_state *befo
     do {
         now = judge_ask(plan, &state, why) == QH_OK ? judge_find_node(&state, node) : NULL;
         if (now != NULL &&
-            (node_kind_votes(now->kind) == votes || judge_set_vote(plan, node, votes, why))) {
+            (node_kind_votes(now->kind) == votes || judge_run_officer(plan, command, NULL, why))) {
             return true;
         }
         (void)poll(NULL, 0, ASK_AGAIN_MS);
