@@ -79,15 +79,6 @@ QH_RESULT faults_parse(const char *text, size_t size, struct fault *ret_fault, c
     return *ret_why == NULL ? QH_OK : QH_EMALFORMED;
 }
 
-static QH_RESULT push(struct faults *faults, const struct fault *fault)
-{
-    if (!ARRAY_GROW(faults->list, faults->count)) {
-        return QH_ENOMEM;
-    }
-    faults->list[faults->count++] = *fault;
-    return QH_OK;
-}
-
 static QH_RESULT take_line(void *data, const char *text, size_t length, uint32_t number,
                            const char **ret_why)
 {
@@ -97,7 +88,14 @@ static QH_RESULT take_line(void *data, const char *text, size_t length, uint32_t
         faults->count == FAULTS_MAX ? QH_ELIMIT : faults_parse(text, length, &fault, ret_why);
 
     (void)number;
-    return err == QH_OK ? push(faults, &fault) : err;
+    if (err != QH_OK) {
+        return err;
+    }
+    if (!ARRAY_GROW(faults->list, faults->count)) {
+        return QH_ENOMEM;
+    }
+    faults->list[faults->count++] = fault;
+    return QH_OK;
 }
 
 QH_RESULT faults_read(struct faults *faults, const char *path)

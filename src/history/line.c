@@ -216,13 +216,6 @@ static uint64_t get_number(struct reader *reader, const char *name, bool needed,
     return (uint64_t)json_integer_value(value);
 }
 
-static int digit_of(char digit)
-{
-    return digit >= '0' && digit <= '9'   ? digit - '0'
-           : digit >= 'a' && digit <= 'f' ? digit - 'a' + 10
-                                          : -1;
-}
-
 /* Returns the size, 0 if there is no such field. */
 static size_t get_bytes(struct reader *reader, const char *name, const char *why, uint8_t *ret_base,
                         size_t room)
@@ -234,19 +227,11 @@ static size_t get_bytes(struct reader *reader, const char *name, const char *why
     if (value == NULL) {
         return 0;
     }
-    if (text == NULL || size == 0 || size > room || json_string_length(value) % 2 != 0) {
+    if (text == NULL || size == 0 || size > room || json_string_length(value) % 2 != 0 ||
+        strspn(text, "0123456789abcdef") != 2 * size ||
+        sodium_hex2bin(ret_base, room, text, 2 * size, NULL, NULL, NULL) != 0) {
         complain(reader, why);
         return 0;
-    }
-    for (size_t i = 0; i < size; i++) {
-        int high = digit_of(text[2 * i]);
-        int low = digit_of(text[2 * i + 1]);
-
-        if (high < 0 || low < 0) {
-            complain(reader, why);
-            return 0;
-        }
-        ret_base[i] = (uint8_t)(high << 4 | low);
     }
     return size;
 }

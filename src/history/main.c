@@ -57,44 +57,17 @@ static const char usage[] =
     "\n"
     "quadhsm-history(1) has examples.\n";
 
-enum option_id {
-    OPTION_CONFIG = 256,
-    OPTION_PO,
-    OPTION_CU,
-    OPTION_SEED,
-    OPTION_KMIP,
-    OPTION_TRANSIT,
-    OPTION_CA,
-    OPTION_CERTIFICATE,
-    OPTION_KEY,
-    OPTION_TOKEN
+/* An option of `run` sets one of a text, a number and a flag. */
+struct run_option {
+    const char *name;
+    const char **text;
+    bool gateways; /* the text is a list of gateways */
+    unsigned *number, min, max;
+    bool *flag;
 };
 
-static const struct option run_table[] = {
-    {"partition", required_argument, NULL, 'p'},
-    {"pin-file", required_argument, NULL, 'f'},
-    {"config", required_argument, NULL, OPTION_CONFIG},
-    {"po-pin-file", required_argument, NULL, OPTION_PO},
-    {"cu-pin-file", required_argument, NULL, OPTION_CU},
-    /* `clean` accepts only the options above. */
-    {"out", required_argument, NULL, 'o'},
-    {"attached", no_argument, NULL, 'a'},
-    {"module", required_argument, NULL, 'm'},
-    {"kmip", required_argument, NULL, OPTION_KMIP},
-    {"transit", required_argument, NULL, OPTION_TRANSIT},
-    {"tls-ca", required_argument, NULL, OPTION_CA},
-    {"tls-certificate", required_argument, NULL, OPTION_CERTIFICATE},
-    {"tls-key", required_argument, NULL, OPTION_KEY},
-    {"token-file", required_argument, NULL, OPTION_TOKEN},
-    {"seconds", required_argument, NULL, 's'},
-    {"processes", required_argument, NULL, 'n'},
-    {"threads", required_argument, NULL, 't'},
-    {"rate", required_argument, NULL, 'r'},
-    {"keys", required_argument, NULL, 'k'},
-    {"seed", required_argument, NULL, OPTION_SEED},
-    {NULL, 0, NULL, 0},
-};
 #define CLEAN_OPTIONS 5u
+#define OPTION_FIRST 256 /* what getopt_long() returns for the first row */
 
 static bool parse_number(const char *text, unsigned min, unsigned max, unsigned *ret_number)
 {
@@ -106,93 +79,70 @@ static bool parse_number(const char *text, unsigned min, unsigned max, unsigned 
     return true;
 }
 
-static bool take_number(struct run_options *options, int option)
-{
-    unsigned seed;
-
-    switch (option) {
-    case 's':
-        return parse_number(optarg, 0, SECONDS_MAX, &options->seconds);
-    case 'n':
-        return parse_number(optarg, 1, RUN_PROCESSES_MAX, &options->processes);
-    case 't':
-        return parse_number(optarg, 1, RUN_THREADS_MAX, &options->threads);
-    case 'r':
-        return parse_number(optarg, 1, RUN_RATE_MAX, &options->work.rate);
-    case 'k':
-        return parse_number(optarg, 1, LINE_FOUND_MAX / 2, &options->work.keys);
-    case OPTION_SEED:
-        if (!parse_number(optarg, 0, UINT32_MAX, &seed)) {
-            return false;
-        }
-        options->work.seed = (uint64_t)seed << 32;
-        return true;
-    default: /* getopt_long() has printed the error */
-        return false;
-    }
-}
-
-static bool take_gateways(const char **ret_list)
+static bool take_option(const struct run_option *option)
 {
     struct remote remote;
 
-    if (!remote_parse(optarg, &remote)) {
+    if (option->number != NULL) {
+        return parse_number(optarg, option->min, option->max, option->number);
+    }
+    if (option->flag != NULL) {
+        *option->flag = true;
+        return true;
+    }
+    if (option->gateways && !remote_parse(optarg, &remote)) {
         (void)fprintf(stderr,
                       "quadhsm-history: %s: write 1 to %u gateways as HOST:PORT, with commas "
                       "between them\n",
                       optarg, RUN_GATEWAYS_MAX);
         return false;
     }
-    *ret_list = optarg;
+    *option->text = optarg;
     return true;
 }
 
-static bool take_option(struct run_options *options, int option)
+/* Returns false for a wrong option, after an error message has been printed. */
+static bool read_options(int argc, char **argv, bool clean, struct run_options *options)
 {
-    switch (option) {
-    case 'p':
-        options->access.partition = optarg;
-        return true;
-    case 'f':
-        options->pin_file = optarg;
-        return true;
-    case 'o':
-        options->out = optarg;
-        return true;
-    case 'a':
-        options->attached = true;
-        return true;
-    case 'm':
-        options->access.module = optarg;
-        return true;
-    case OPTION_CONFIG:
-        options->access.config = optarg;
-        return true;
-    case OPTION_KMIP:
-        return take_gateways(&options->access.kmip);
-    case OPTION_TRANSIT:
-        return take_gateways(&options->access.transit);
-    case OPTION_CA:
-        options->access.tls_ca = optarg;
-        return true;
-    case OPTION_CERTIFICATE:
-        options->access.tls_certificate = optarg;
-        return true;
-    case OPTION_KEY:
-        options->access.tls_key = optarg;
-        return true;
-    case OPTION_TOKEN:
-        options->access.token_file = optarg;
-        return true;
-    case OPTION_PO:
-        options->po_pin_file = optarg;
-        return true;
-    case OPTION_CU:
-        options->cu_pin_file = optarg;
-        return true;
-    default:
-        return take_number(options, option);
+    unsigned seed = 1;
+    const struct run_option rows[] = {
+        {"partition", .text = &options->access.partition},
+        {"pin-file", .text = &options->pin_file},
+        {"config", .text = &options->access.config},
+        {"po-pin-file", .text = &options->po_pin_file},
+        {"cu-pin-file", .text = &options->cu_pin_file},
+        /* `clean` accepts only the options above. */
+        {"out", .text = &options->out},
+        {"attached", .flag = &options->attached},
+        {"module", .text = &options->access.module},
+        {"kmip", .text = &options->access.kmip, .gateways = true},
+        {"transit", .text = &options->access.transit, .gateways = true},
+        {"tls-ca", .text = &options->access.tls_ca},
+        {"tls-certificate", .text = &options->access.tls_certificate},
+        {"tls-key", .text = &options->access.tls_key},
+        {"token-file", .text = &options->access.token_file},
+        {"seconds", .number = &options->seconds, .max = SECONDS_MAX},
+        {"processes", .number = &options->processes, .min = 1, .max = RUN_PROCESSES_MAX},
+        {"threads", .number = &options->threads, .min = 1, .max = RUN_THREADS_MAX},
+        {"rate", .number = &options->work.rate, .min = 1, .max = RUN_RATE_MAX},
+        {"keys", .number = &options->work.keys, .min = 1, .max = LINE_FOUND_MAX / 2},
+        {"seed", .number = &seed, .max = UINT32_MAX},
+    };
+    struct option table[sizeof rows / sizeof rows[0] + 1] = {{0}};
+    int option;
+
+    for (size_t i = 0; i < (clean ? CLEAN_OPTIONS : sizeof rows / sizeof rows[0]); i++) {
+        table[i] =
+            (struct option){rows[i].name, rows[i].flag != NULL ? no_argument : required_argument,
+                            NULL, OPTION_FIRST + (int)i};
     }
+    while ((option = getopt_long(argc, argv, "", table, NULL)) != -1) {
+        if (option < OPTION_FIRST || !take_option(&rows[option - OPTION_FIRST])) {
+            return false;
+        }
+    }
+    options->work.seed = (uint64_t)seed << 32;
+    return true;
 }
 
 static const char *find_wrong_way(const struct access_options *access)
@@ -235,22 +185,12 @@ static const char *find_missing(const struct run_options *options, bool clean)
 
 static int run_with_options(int argc, char **argv, bool clean)
 {
-    struct run_options options = {.seconds = 60,
-                                  .processes = 2,
-                                  .threads = 4,
-                                  .work = {.rate = 50, .keys = 24, .seed = UINT64_C(1) << 32}};
-    struct option table[sizeof run_table / sizeof run_table[0]];
+    struct run_options options = {
+        .seconds = 60, .processes = 2, .threads = 4, .work = {.rate = 50, .keys = 24}};
     const char *missing;
-    int option;
 
-    memcpy(table, run_table, sizeof table);
-    if (clean) {
-        memset(&table[CLEAN_OPTIONS], 0, sizeof table[0]);
-    }
-    while ((option = getopt_long(argc, argv, "", table, NULL)) != -1) {
-        if (!take_option(&options, option)) {
-            return EXIT_USAGE;
-        }
+    if (!read_options(argc, argv, clean, &options)) {
+        return EXIT_USAGE;
     }
     missing = optind < argc ? "only options are taken here" : find_missing(&options, clean);
     if (missing != NULL) {
