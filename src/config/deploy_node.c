@@ -28,13 +28,25 @@ static void write_port(FILE *file, const char *section, const struct deploy_host
     }
 }
 
+/* Close a @file from open_memstream(), which has written to *@text. */
+static QH_RESULT end_text(FILE *file, char **text, char **ret_text)
+{
+    bool written = ferror(file) == 0;
+
+    if (fclose(file) != 0 || !written) {
+        free(*text);
+        return QH_ENOMEM;
+    }
+    *ret_text = *text;
+    return QH_OK;
+}
+
 QH_RESULT deploy_config_node(const struct deploy_config *config, const struct deploy_host *host,
                              char **ret_text)
 {
     char *text = NULL;
     size_t size = 0;
     FILE *file = open_memstream(&text, &size);
-    bool written;
 
     if (file == NULL) {
         return QH_ENOMEM;
@@ -53,14 +65,7 @@ QH_RESULT deploy_config_node(const struct deploy_config *config, const struct de
     if (node_kind_has_master_key(host->kind)) {
         (void)fputs("\nunlock:\n  method: file\n  file: /etc/quadhsm/unlock.key\n", file);
     }
-    written = ferror(file) == 0;
-    written = fclose(file) == 0 && written;
-    if (!written) {
-        free(text);
-        return QH_ENOMEM;
-    }
-    *ret_text = text;
-    return QH_OK;
+    return end_text(file, &text, ret_text);
 }
 
 /* @text has no control characters. */
@@ -109,7 +114,6 @@ QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret
     char *text = NULL, listen[ADDRESS_ROOM];
     size_t size = 0;
     FILE *file = open_memstream(&text, &size);
-    bool written;
 
     if (file == NULL) {
         return QH_ENOMEM;
@@ -139,13 +143,7 @@ QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret
         write_address(gateway->metrics_listen.host, gateway->metrics_listen.port, listen);
         (void)fprintf(file, "metrics:\n  listen: \"%s\"\n", listen);
     }
-    written = ferror(file) == 0;
-    if (fclose(file) != 0 || !written) {
-        free(text);
-        return QH_ENOMEM;
-    }
-    *ret_text = text;
-    return QH_OK;
+    return end_text(file, &text, ret_text);
 }
 
 /* ---- what can be lost ---- */

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/escape.h"
+
 #define PROBLEMS_LINE_ROOM (4u * PROBLEMS_TEXT_MAX + 1u)
 
 /* A failed allocation loses the line, but the error code still says that the file was refused. */
@@ -26,18 +28,8 @@ static void append(struct problems *problems, const char *text)
 static void append_escaped(struct problems *problems, const char *text)
 {
     char line[PROBLEMS_LINE_ROOM];
-    size_t at = 0;
 
-    for (size_t i = 0; text[i] != '\0' && at + 5 < sizeof(line); i++) {
-        unsigned char byte = (unsigned char)text[i];
-
-        if (byte >= 0x20 && byte < 0x7f) {
-            line[at++] = text[i];
-        } else {
-            at += (size_t)snprintf(line + at, 5, "\\x%02x", (unsigned)byte);
-        }
-    }
-    line[at] = '\0';
+    escape_line(text, sizeof(line) - 1, line);
     append(problems, line);
 }
 
