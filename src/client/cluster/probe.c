@@ -224,6 +224,22 @@ static double round_trip_ms(const struct prober *prober, const struct probe *pro
     return unread ? HEALTH_NO_SAMPLE : sample_ms;
 }
 
+/* After a rollback of the cluster's disks, the right list can have the lower revision. */
+static bool wants_list(struct quadhsm *handle, const struct endpoint *endpoint,
+                       const Quadhsm__Pong *pong)
+{
+    if (pong->readiness != QUADHSM__READINESS__READINESS_READY || endpoint->health.strayed ||
+        pong->endpoints_revision == handle->endpoints.revision ||
+        endpoints_is_superseded(&handle->endpoints, endpoint)) {
+        return false;
+    }
+    if (pong->has_leader && pong->endpoints_revision < handle->endpoints.revision &&
+        endpoint->health.revision >= atomic_load(&handle->revision)) {
+        handle->endpoints.revision = 0;
+    }
+    return true;
+}
+
 /* Returns true if the cluster's list of nodes must be fetched. The caller holds the lock. */
 static bool take_pong(struct quadhsm *handle, struct probe *probe,
                       const Quadhsm__Response *response)
@@ -261,9 +277,7 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     if (!endpoint->listed) {
         (void)snprintf(endpoint->region, sizeof endpoint->region, "%s", pong->region);
     }
-    return pong->readiness == QUADHSM__READINESS__READINESS_READY &&
-           pong->endpoints_revision != handle->endpoints.revision &&
-           !endpoints_is_superseded(&handle->endpoints, endpoint);
+    return wants_list(handle, endpoint, pong);
 }
 
 /* The node answers but refuses this client. Calls try it last, and then learn the reason. */

@@ -592,6 +592,17 @@ START_TEST(nodes_that_are_not_configured_are_learnt_and_remembered)
 }
 END_TEST
 
+START_TEST(the_list_of_a_cluster_that_was_rolled_back_replaces_a_higher_one)
+{
+    peer_set_list(peers[0], 9, peers, 1);
+    open_ready(1);
+    for (unsigned i = 0; i < PEERS; i++) {
+        peer_set_list(peers[i], 5, peers, PEERS);
+    }
+    WAIT_UNTIL(call_random() == QH_OK && probed("beta", QUADHSM_READY));
+}
+END_TEST
+
 START_TEST(a_measurement_includes_the_nodes_that_it_learns)
 {
     struct quadhsm_endpoint *list;
@@ -685,6 +696,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, the_node_is_told_how_much_time_is_left);
     tcase_add_test(tcase, timeouts_have_limits);
     tcase_add_test(tcase, nodes_that_are_not_configured_are_learnt_and_remembered);
+    tcase_add_test(tcase, the_list_of_a_cluster_that_was_rolled_back_replaces_a_higher_one);
     tcase_add_test(tcase, a_measurement_includes_the_nodes_that_it_learns);
     tcase_add_test(tcase, the_second_probe_follows_at_the_pace_of_a_busy_handle);
     tcase_add_test(tcase, another_node_at_a_listed_address_is_refused);
