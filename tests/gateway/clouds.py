@@ -48,23 +48,34 @@ def send(url: str, body: bytes, headers: dict[str, str], identity: str = "", met
     return answer
 
 
-def make_keys(library: str, pin_file: str) -> None:
-    """The command makes no keys with these uses."""
+def log_in(library: str, pin_file: str) -> tuple[ctypes.CDLL, ctypes.c_void_p]:
     lib = ctypes.CDLL(library)
-    handle, token, key, pin = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_void_p(), read(pin_file)
+    handle, token, pin = ctypes.c_void_p(), ctypes.c_void_p(), read(pin_file)
     assert lib.quadhsm_open(None, ctypes.byref(handle)) == 0
     assert lib.quadhsm_token_open_name(handle, b"apps", ctypes.byref(token)) == 0
     assert lib.quadhsm_login(token, 3, pin, ctypes.c_size_t(len(pin))) == 0
+    return lib, token
+
+
+def template_of(values: dict[int, bytes]) -> tuple[bytes, list[Any]]:
+    """The template points into the buffers."""
+    buffers = [ctypes.create_string_buffer(value, len(value)) for value in values.values()]
+    return b"".join(struct.pack("QPN", kind, ctypes.addressof(value), len(value)) for kind, value in zip(values, buffers)), buffers
+
+
+def make_keys(library: str, pin_file: str) -> None:
+    """The command makes no keys with these uses."""
+    lib, token = log_in(library, pin_file)
+    key = ctypes.c_void_p()
     encrypts, decrypts, wraps = 0x104, 0x105, 0x106
     keys: dict[str, list[int]] = {"encrypt_only_key": [encrypts], "decrypt_only_key": [decrypts], "impotent_key": [],
                                   "wrapper": [encrypts, decrypts, wraps]}
     for name, uses in keys.items():
         values = {0x1: b"\1", 0x161: struct.pack("<Q", 32), 0xD1480003: name.encode(),
                   **{use: bytes([use in uses]) for use in (encrypts, decrypts, wraps)}}
-        buffers = {kind: ctypes.create_string_buffer(value, len(value)) for kind, value in values.items()}
-        template = b"".join(struct.pack("QPN", kind, ctypes.addressof(value), len(value)) for kind, value in buffers.items())
+        template, buffers = template_of(values)
         assert lib.quadhsm_generate(token, struct.pack("Q", 0x1080).ljust(1024, b"\0"), template,
-                                    ctypes.c_size_t(len(values)), ctypes.byref(key)) == 0
+                                    ctypes.c_size_t(len(buffers)), ctypes.byref(key)) == 0
 
 
 # ---- AWS
@@ -209,6 +220,20 @@ def azure_ciphers() -> None:
     info = result(azure("info", query="?x=y&api-version=9"))
     assert info.keys() == {"api_version", "proxy_vendor", "proxy_name", "ekm_vendor", "ekm_product"}
     assert info["api_version"] == "0.1-preview"
+
+
+def mark_half(library: str, pin_file: str) -> None:
+    """Only the public half of the name "halves" gets CKA_WRAP."""
+    wrapped = azure_use("halves-v1/wrapkey", "RSA-OAEP", b"text")
+    lib, token = log_in(library, pin_file)
+    found, count = ctypes.POINTER(ctypes.c_void_p)(), ctypes.c_size_t()
+    wanted, buffers = template_of({0x0: struct.pack("<Q", 2), 0x3: b"halves"})
+    assert lib.quadhsm_find(token, wanted, ctypes.c_size_t(len(buffers)), ctypes.c_size_t(1), ctypes.byref(found),
+                            ctypes.byref(count)) == 0 and count.value == 1
+    wanted, buffers = template_of({0x106: b"\1"})
+    assert lib.quadhsm_set_attributes(token, ctypes.c_void_p(found[0]), wanted, ctypes.c_size_t(len(buffers)),
+                                      ctypes.byref(ctypes.c_void_p())) == 0
+    wait_for(lambda: azure("halves-v1/unwrapkey", alg="RSA-OAEP", value=url64(wrapped)).status == 403)
 
 
 def azure_bad_input() -> None:

@@ -78,6 +78,9 @@ before=$(reads)
 run steps wraps known-v1
 check "a wrap and an unwrap need no second request for the key" prints "^$before$" reads
 check "Azure gets no key that wraps the cluster's keys, and bad requests get errors" steps azure_bad_input
+run key generate --type rsa:2048 --name halves
+run nodes_catch_up alpha beta
+check "nor a pair whose other half does" steps mark_half "$bin/.libs/libquadhsm.so" "$pins/co"
 check "the trail has the user and AWS's id of the request" \
     wait_for 5 prints '"reference": *"by-botocore"' officer audit list --by-user aws --json
 check "and Azure's" wait_for 5 prints '"reference": *"by-azure"' officer audit list --by-user azure --json
@@ -102,6 +105,12 @@ check "the advice for a destroyed key is to restore it" steps destroyed
 check "the health check uses its key" xks_answers 400 InvalidStateException first health
 run approved key enable xks-health
 check "and passes with it" soon xks_answers 200 ACTIVE first health
+before=$(reads)
+run xks_answers 200 ACTIVE first health
+check "which it then does not look for" prints "^$before$" reads
+run approved key destroy xks-health --yes
+run nodes_catch_up alpha beta
+check "it passes again without the key" xks_answers 200 ACTIVE first health
 
 # ---- replacement, removal and backups
 

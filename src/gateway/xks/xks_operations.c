@@ -67,21 +67,31 @@ static bool make_room(struct proxy_call *call, size_t data_size, struct sealed *
     return sealed->whole_aad != NULL && sealed->base != NULL;
 }
 
-/* The AAD contains the version, which only the node knows for certain. The gateway therefore
- * guesses the version of the key's last use, and encrypts again if the node has used another one. A
- * hint is the upper half of a hash of the partition and the name, and the version. */
-static bool seal(struct proxy_call *call, struct bytes plaintext, struct sealed *sealed)
+/* A hint is the upper half of a hash of the partition and the name, and the version of the key's
+ * last use. *ret_mark is that half. */
+static _Atomic uint64_t *hint_of(const struct proxy_call *call, uint64_t *ret_mark)
 {
     static _Atomic uint64_t hints[HINTS];
     uint8_t name[PARTITION_ID_SIZE + sizeof call->key];
-    uint64_t hash, hint;
+    uint64_t hash;
 
     memcpy(name, call->login->who.partition_id, PARTITION_ID_SIZE);
     memcpy(name + PARTITION_ID_SIZE, call->key, sizeof call->key);
     hash = work_caller(call->gateway->pool,
                        (struct bytes){name, PARTITION_ID_SIZE + strlen(call->key)});
-    hint = atomic_load(&hints[hash % HINTS]);
-    sealed->version = hint >> 32 == hash >> 32 ? (uint32_t)hint : 1;
+    *ret_mark = hash >> 32 << 32;
+    return &hints[hash % HINTS];
+}
+
+/* The AAD contains the version, which only the node knows for certain. The gateway therefore
+ * guesses it, and encrypts again if the node has used another one. */
+static bool seal(struct proxy_call *call, struct bytes plaintext, struct sealed *sealed)
+{
+    uint64_t mark;
+    _Atomic uint64_t *hint = hint_of(call, &mark);
+    uint64_t known = atomic_load(hint);
+
+    sealed->version = known >> 32 << 32 == mark ? (uint32_t)known : 1;
     for (unsigned i = 0; i < GUESSES_MAX; i++) {
         struct quadhsm_mechanism mechanism = mechanism_for(sealed);
         struct proxy_used used;
@@ -89,15 +99,15 @@ static bool seal(struct proxy_call *call, struct bytes plaintext, struct sealed 
         if (!proxy_key_use(call, QUADHSM_ENCRYPT, 0, &mechanism, plaintext, sealed->base, &used)) {
             return false;
         }
+        /* A later use has less time, and may reach only a near node that lacks the rotation. */
+        if (i == 0 && known != (mark | used.result.version)) {
+            atomic_store(hint, mark | used.result.version);
+        }
         if (used.result.version == sealed->version) {
             return used.result.size == sealed->size ||
                    proxy_call_fail(call, PROXY_INTERNAL, "the ciphertext has a wrong size");
         }
         sealed->version = used.result.version;
-        /* A later use has less time, and may reach only a near node that lacks the rotation. */
-        if (i == 0) {
-            atomic_store(&hints[hash % HINTS], hash >> 32 << 32 | used.result.version);
-        }
     }
     return proxy_call_fail(call, PROXY_UNAVAILABLE, "the key's version keeps changing; try again");
 }
@@ -298,17 +308,26 @@ static void run_metadata(struct proxy_call *call)
     quadhsm_object_free(key.object);
 }
 
-/* Without the key, the check still shows that a node serves the user. */
+/* Without the key, the check still shows that a node serves the user. A key that has just worked is
+ * not looked for, because a third round trip would not fit where an encryption does. */
 static void run_health(struct proxy_call *call)
 {
     static const uint8_t probe[32];
     const struct bytes plaintext = {probe, sizeof probe};
     struct sealed sealed = {.version = 0};
+    _Atomic uint64_t *hint;
+    uint64_t mark;
 
     memcpy(call->key, XKS_HEALTH_KEY, sizeof XKS_HEALTH_KEY);
-    if (read_request_metadata(call) && proxy_key_is_named(call) &&
+    hint = hint_of(call, &mark);
+    if (read_request_metadata(call) &&
+        (atomic_load(hint) >> 32 << 32 == mark || proxy_key_is_named(call)) &&
         make_room(call, plaintext.size, &sealed) && seal(call, plaintext, &sealed)) {
         (void)opens_again(call, &sealed, plaintext);
+    }
+    if (call->fault == PROXY_NO_KEY) {
+        atomic_store(hint, 0);
+        call->fault = PROXY_NO_FAULT;
     }
     proxy_call_answer(
         call, json_pack("{s:i, s:s, s:s+, s:s, s:[{s:s, s:s, s:s}]}", "xksProxyFleetSize", 1,

@@ -226,7 +226,7 @@ static QH_RESULT open_key(struct request *request, struct mech_params *params,
     err = key_use_open(request, use->ref, use_kind_object(use->kind), params, &use->context_ticket,
                        &opened->key, &object);
     if (err == QH_OK && use_name_is_given(use)) {
-        err = use_name_describe(use, object, &opened->version);
+        err = use_name_describe(request, object, &opened->version);
     }
     view_leave();
     return err;

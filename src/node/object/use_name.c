@@ -102,19 +102,33 @@ QH_RESULT use_name_resolve(struct request *request, const char **ret_detail)
     return err;
 }
 
-static void describe_cipher(const struct object *key, Quadhsm__VersionUsed *version)
+static bool wraps(const struct object *key)
 {
+    return object_flag(key, CKA_WRAP) || object_flag(key, CKA_UNWRAP);
+}
+
+/* One half of a pair opens what the other has wrapped, so the flags of both count. */
+static void describe_cipher(const struct request *request, const struct object *key,
+                            Quadhsm__VersionUsed *version)
+{
+    const struct view_object *other = NULL;
+
     if (key->key_type == CKK_AES) {
         version->bits = 8u * (uint32_t)object_ulong(key, CKA_VALUE_LEN, 0);
     } else if (key->key_type == CKK_RSA) {
         version->bits = 8u * (uint32_t)object_bytes(key, CKA_MODULUS).size;
+        other = view_named_part(request->node->view, request->message->partition.data,
+                                named_beside(key, key->object_class == CKO_PUBLIC_KEY
+                                                      ? KEY_NAME_KEY
+                                                      : KEY_NAME_PUBLIC));
     }
-    version->wraps = object_flag(key, CKA_WRAP) || object_flag(key, CKA_UNWRAP);
+    version->wraps = wraps(key) || (other != NULL && wraps(other->object));
 }
 
-QH_RESULT use_name_describe(const Quadhsm__Use *use, const struct object *key,
+QH_RESULT use_name_describe(const struct request *request, const struct object *key,
                             Quadhsm__VersionUsed **ret_version)
 {
+    const Quadhsm__Use *use = request->message->use;
     Quadhsm__VersionUsed *version = wire_message_new(&quadhsm__version_used__descriptor);
 
     if (version == NULL) {
@@ -124,7 +138,7 @@ QH_RESULT use_name_describe(const Quadhsm__Use *use, const struct object *key,
     version->created_unix_s = object_ulong(key, CKA_QUADHSM_CREATED_AT, 0);
     if (use->kind == QUADHSM__USE_KIND__USE_ENCRYPT ||
         use->kind == QUADHSM__USE_KIND__USE_DECRYPT) {
-        describe_cipher(key, version);
+        describe_cipher(request, key, version);
     }
     version->id = wire_bytes(wire_span(use->ref->id));
     if (version->id.len == 0) {

@@ -16,7 +16,7 @@ static inline bool use_name_is_given(const Quadhsm__Use *use)
 QH_RESULT use_name_resolve(struct request *request, const char **ret_detail);
 
 /* Describe the version of @key for the answer. Errors: QH_ENOMEM. Owns: wire_message_free(). */
-QH_RESULT use_name_describe(const Quadhsm__Use *use, const struct object *key,
+QH_RESULT use_name_describe(const struct request *request, const struct object *key,
                             Quadhsm__VersionUsed **ret_version);
 
 #endif
