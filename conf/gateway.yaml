@@ -14,9 +14,13 @@ transit:
   certificate: gateway/transit.crt
   key: gateway/transit.key
   # connections: 4096
+  # Further paths that show the same keys as transit/.
+  # mounts: [team/keys]
+  # Whether users of co may delete keys. This also needs `quadhsm backup keep`.
+  # allow_deletion: false
 
 # The external key store for AWS KMS, which needs a certificate from a public authority. deadline_ms limits a whole
-# request. With the last two keys, the handshake also demands AWS's client certificate.
+# request. With the last two keys, the handshake also demands AWS's client certificate, which AWS has deprecated.
 # xks:
 #   listen: 0.0.0.0:8443
 #   certificate: gateway/xks.crt
@@ -40,6 +44,7 @@ transit:
 #   certificate: gateway/kmip.crt
 #   key: gateway/kmip.key
 #   connections: 4096
+#   legacy_ciphers: false
 
 # /metrics for Prometheus, /ready for load balancers, and /health, without TLS and without a login.
 metrics:

@@ -4,42 +4,94 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "base/utf8.h"
 #include "config/values.h"
 
 static const char *const levels[] = {"error", "warning", "info", "debug", NULL};
 static const char *const formats[] = {"text", "json", NULL};
 
-static void check_listen(const struct config_value *value)
+static bool overlap(const struct config_address *one, const struct config_address *other)
 {
-    const struct config_address *address = value->field;
+    return one->port == other->port &&
+           (strcmp(one->host, other->host) == 0 || strcmp(one->host, "::") == 0 ||
+            (strcmp(one->host, "0.0.0.0") == 0 && strchr(other->host, ':') == NULL));
+}
 
-    if (address->port != 0 && !config_ip_valid(address->host)) {
-        config_refuse(value, "has a name; write an IP address of this machine, such as %s",
+/* The addresses of later sections are still zero. */
+static void read_listen(const struct config_value *value)
+{
+    const struct gateway_config *config = value->file->config;
+    const struct config_address *earlier[] = {&config->transit.listen, &config->kmip.listen,
+                                              &config->xks.port.listen, &config->azure.port.listen};
+    struct config_address address;
+
+    if (config_address_parse(value->text, &address) != QH_OK || !config_ip_valid(address.host)) {
+        config_refuse(value,
+                      "is not an IP address of this machine with a port; write one such as %s",
                       config_example(value->key));
+        return;
+    }
+    for (size_t i = 0; i < sizeof earlier / sizeof *earlier; i++) {
+        if (overlap(earlier[i], &address) || overlap(&address, earlier[i])) {
+            config_refuse(value, "is also the port of another section; give each its own");
+            return;
+        }
+    }
+    value_address(value);
+}
+
+static bool is_inside(const char *path, const char *mount)
+{
+    return strncmp(path, mount, strlen(mount)) == 0 && path[strlen(mount)] == '/';
+}
+
+static void read_mount(const struct config_value *value)
+{
+    const struct gateway_config *config = value->file->config;
+    const char *text = value->text;
+    bool nested = is_inside(text, "transit");
+
+    for (unsigned i = 0; i < value->index; i++) {
+        nested = nested || is_inside(text, config->mounts[i]) || is_inside(config->mounts[i], text);
+    }
+    if (!text_is_name(text, GATEWAY_MOUNT_LENGTH_MAX, "-._/") || strstr(text, "//") != NULL) {
+        config_refuse(value,
+                      "is not a mount path; write 1 to %u letters, digits, -, ., _ and /, with a "
+                      "letter or digit at both ends",
+                      GATEWAY_MOUNT_LENGTH_MAX);
+    } else if (nested) {
+        config_refuse(value, "is inside another mount, or has one inside; choose another path");
+    } else {
+        value_store(value);
     }
 }
 
 #define FIELD(member) CONFIG_FIELD(struct gateway_config, member)
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): @port is the name of a member */
+/* clang-format off */
+#define PORT_KEYS(in, port, address)                                                            \
+    {"listen", read_listen, in(port.listen), .required = true, .example = (address)},           \
+    {"certificate", value_path, in(port.certificate), .required = true,                         \
+     .example = "gateway.crt"},                                                                 \
+    {"key", value_path, in(port.key), .required = true, .example = "gateway.key"},              \
+    {"connections", value_number, in(port.connections_max), .min = 16, .max = 65536,            \
+     .preset = "4096"}
+/* clang-format on */
+/* NOLINTEND(bugprone-macro-parentheses) */
+
 static const struct config_key transit_keys[] = {
-    {"listen", value_address, FIELD(transit.listen), .required = true, .example = "0.0.0.0:8200",
-     .check = check_listen},
-    {"certificate", value_path, FIELD(transit.certificate), .required = true,
-     .example = "gateway.crt"},
-    {"key", value_path, FIELD(transit.key), .required = true, .example = "gateway.key"},
-    {"connections", value_number, FIELD(transit.connections_max), .min = 16, .max = 65536,
-     .preset = "4096"},
+    PORT_KEYS(FIELD, transit, "0.0.0.0:8200"),
+    {"mounts", read_mount, CONFIG_LIST(struct gateway_config, mounts, mount_count),
+     .example = "team/transit"},
+    {"allow_deletion", value_bool, FIELD(allow_deletion), .preset = "false"},
     {0},
 };
 
 static const struct config_key kmip_keys[] = {
-    {"listen", value_address, FIELD(kmip.listen), .required = true, .example = "0.0.0.0:5696",
-     .check = check_listen},
-    {"certificate", value_path, FIELD(kmip.certificate), .required = true, .example = "kmip.crt"},
-    {"key", value_path, FIELD(kmip.key), .required = true, .example = "kmip.key"},
-    {"connections", value_number, FIELD(kmip.connections_max), .min = 16, .max = 65536,
-     .preset = "4096"},
+    PORT_KEYS(FIELD, kmip, "0.0.0.0:5696"),
+    {"legacy_ciphers", value_bool, FIELD(kmip.legacy_ciphers), .preset = "false"},
     {0},
 };
 
@@ -82,13 +134,7 @@ const struct config_key gateway_config_kubernetes_keys[] = {
 #define CLOUD(member) CONFIG_FIELD(struct gateway_config_cloud, member)
 /* clang-format off */
 #define CLOUD_KEYS(address)                                                                     \
-    {"listen", value_address, CLOUD(port.listen), .required = true, .example = (address),       \
-     .check = check_listen},                                                                    \
-    {"certificate", value_path, CLOUD(port.certificate), .required = true,                      \
-     .example = "gateway.crt"},                                                                 \
-    {"key", value_path, CLOUD(port.key), .required = true, .example = "gateway.key"},           \
-    {"connections", value_number, CLOUD(port.connections_max), .min = 16, .max = 65536,         \
-     .preset = "4096"},                                                                         \
+    PORT_KEYS(CLOUD, port, address),                                                            \
     {"deadline_ms", value_number, CLOUD(deadline_ms), .min = 50, .max = 600000, .preset = "200"}
 /* clang-format on */
 
@@ -113,8 +159,7 @@ void gateway_config_check_clients(const struct config_value *section)
 static const struct config_key azure_keys[] = {CLOUD_KEYS("0.0.0.0:8444"), {0}};
 
 static const struct config_key metrics_keys[] = {
-    {"listen", value_address, FIELD(metrics_listen), .required = true, .example = "127.0.0.1:8202",
-     .check = check_listen},
+    {"listen", read_listen, FIELD(metrics_listen), .required = true, .example = "127.0.0.1:8202"},
     {0},
 };
 

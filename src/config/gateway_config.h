@@ -13,12 +13,15 @@
 #define GATEWAY_SOCKET_LENGTH_MAX 107u /* bytes of a path; Linux has no room for more */
 #define GATEWAY_CLIENT_NAMES_MAX 8u
 #define GATEWAY_CLIENT_NAME_LENGTH_MAX 64u
+#define GATEWAY_MOUNTS_MAX 16u
+#define GATEWAY_MOUNT_LENGTH_MAX 128u
 
 /* A port with TLS. */
 struct gateway_config_port {
     struct config_address listen; /* port 0: the protocol is off */
     char *certificate, *key;
     unsigned connections_max;
+    bool legacy_ciphers;
     char *client_authority; /* NULL: the handshake does not judge the client */
     char client_names[GATEWAY_CLIENT_NAMES_MAX][GATEWAY_CLIENT_NAME_LENGTH_MAX + 1];
     unsigned client_name_count;
@@ -42,6 +45,9 @@ struct gateway_config {
     char *client;
     unsigned deadline_ms;
     struct gateway_config_port transit, kmip;
+    char mounts[GATEWAY_MOUNTS_MAX][GATEWAY_MOUNT_LENGTH_MAX + 1]; /* besides "transit" */
+    unsigned mount_count;
+    bool allow_deletion; /* of Transit's keys */
     struct gateway_config_kubernetes kubernetes;
     struct gateway_config_cloud xks, azure;
     struct config_address metrics_listen; /* port 0: no metrics */

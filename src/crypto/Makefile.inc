@@ -33,7 +33,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/mech/derive_simple.c \
 	src/crypto/mech/des.c \
 	src/crypto/mech/digest.c \
-	src/crypto/mech/ec.c src/crypto/mech/ec.h \
+	src/crypto/mech/ec.c \
 	src/crypto/mech/equivalent.c src/crypto/mech/equivalent.h \
 	src/crypto/mech/fips.c src/crypto/mech/fips.h \
 	src/crypto/mech/kem.c \

@@ -2,6 +2,7 @@
 noinst_LIBRARIES += libqh-gateway.a
 libqh_gateway_a_SOURCES = \
 	src/gateway/core/absence.h \
+	src/gateway/core/attribute.h \
 	src/gateway/core/chain.c src/gateway/core/chain.h \
 	src/gateway/core/gateway.h \
 	src/gateway/core/identity.c src/gateway/core/identity.h \
@@ -41,7 +42,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/transit/batch.c src/gateway/transit/batch.h \
 	src/gateway/transit/call.c src/gateway/transit/call.h \
 	src/gateway/transit/cipher.c \
-	src/gateway/transit/ecdsa.c src/gateway/transit/ecdsa.h \
+	src/gateway/transit/deletion.c \
 	src/gateway/transit/field.c src/gateway/transit/field.h \
 	src/gateway/transit/flat.c src/gateway/transit/flat.h \
 	src/gateway/transit/group.c src/gateway/transit/group.h \
@@ -53,6 +54,7 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/transit/signature.c \
 	src/gateway/transit/status.c \
 	src/gateway/transit/task.c src/gateway/transit/task.h \
+	src/gateway/transit/tools.c \
 	src/gateway/transit/transit.c src/gateway/transit/transit.h \
 	src/gateway/cloud/proxy.c src/gateway/cloud/proxy.h \
 	src/gateway/cloud/proxy_call.c src/gateway/cloud/proxy_call.h \

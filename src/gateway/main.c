@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <getopt.h>
 #include <jansson.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,9 @@
 #include "gateway/monitor.h"
 #include "gateway/protocols.h"
 
+#define TRIM_TICKS 20u
+#define TRIM_THRESHOLD (256 * 1024)
+
 static const char usage[] =
     "Usage: quadhsm-gateway [--config FILE] [--check]\n"
     "Serves the keys of a Quadhsm cluster over the protocols of other products.\n\n"
@@ -37,8 +41,13 @@ static uint64_t stop_by_ms;         /* 0: not stopping */
 static void on_tick(uv_timer_t *timer)
 {
     uint64_t now_ms = uv_now(timer->loop);
+    static unsigned ticks;
     unsigned open = 0;
 
+    /* By itself, glibc returns only the end of a heap to the system. */
+    if (++ticks % TRIM_TICKS == 0) {
+        (void)malloc_trim(0);
+    }
     monitor_tick(now_ms);
     logins_tick(gateway.logins, now_ms);
     for (unsigned i = 0; i < PROTOCOLS_MAX; i++) {
@@ -108,6 +117,8 @@ static QH_RESULT prepare_process(void)
     if (!wipe_openssl()) {
         log_warning("OpenSSL will not wipe its memory, because a preloaded library has used it");
     }
+    /* Otherwise large bodies raise this threshold, and each thread's heap stays at its peak. */
+    (void)mallopt(M_TRIM_THRESHOLD, TRIM_THRESHOLD);
     jsonmem_install();
     json_object_seed(0);
     return QH_OK;
@@ -150,6 +161,8 @@ static QH_RESULT check(const char *path)
     for (unsigned i = 0; protocols[i] != NULL && err == QH_OK; i++) {
         if (is_configured(protocols[i])) {
             any = true;
+            gateway.connections +=
+                protocols[i]->port != 0 ? port_of(protocols[i])->connections_max : 0;
             err = protocols[i]->port != 0 ? identity_check(port_of(protocols[i])) : QH_OK;
         }
     }

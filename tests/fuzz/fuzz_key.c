@@ -8,7 +8,7 @@
 
 #include "base/assert.h"
 #include "crypto/key/key.h"
-#include "crypto/mech/ec.h"
+#include "crypto/core/der.h"
 #include "crypto/mech/mech.h"
 
 #define ROOM 2048u
@@ -139,7 +139,7 @@ static void parse_signature(struct bytes der)
     uint8_t signature[2 * 32];
 
     memset(signature, 0xa5, sizeof signature);
-    if (mech_ec_from_der(der, 32, signature) != QH_OK) {
+    if (der_to_pair(der, 32, signature) != QH_OK) {
         QH_ASSERT(signature[0] == 0xa5 && signature[63] == 0xa5);
     }
 }

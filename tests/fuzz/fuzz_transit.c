@@ -12,6 +12,7 @@
 #include "gateway/transit/router.h"
 #include "tests/fuzz/fuzz.h"
 
+static const struct gateway_config config = {.mounts = {"team/keys"}, .mount_count = 1};
 static const struct kind *current;
 
 __typeof__(quadhsm_use_many) __wrap_quadhsm_use_many;
@@ -81,7 +82,7 @@ int __wrap_kind_ask(const struct call *call, const struct kind **ret_kind)
 
 static void try_call(const struct route *route, struct bytes body)
 {
-    static const struct gateway gateway;
+    static const struct gateway gateway = {.config = &config};
     static const struct login login;
     struct call call = {.gateway = &gateway, .route = route, .login = &login};
     struct wipe_buffer output = {0};
@@ -131,7 +132,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
         try_flat(body);
         *target++ = '\0';
-        router_find(method, target, &route);
+        router_find(&config, method, target, &route);
         QH_ASSERT(route.run != NULL || route.reason != NULL);
         QH_ASSERT(strchr(route.key, '/') == NULL);
         for (size_t i = 0; i < 4 && route.run != NULL && route.key[0] != '\0'; i++) {

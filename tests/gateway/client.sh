@@ -8,7 +8,8 @@
 #   check "sops goes on while the node in use is killed" client_outlives round
 #   client_finish
 #
-# The program is first in PATH. The working and the home directory are $work.
+# The program is first in PATH. The working and the home directory are $work. client_plugin may name a second package,
+# and the array client_settings has lines for the gateway's section transit.
 # shellcheck shell=bash disable=SC2154
 # shellcheck source=scripts/packaging/conda.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../../scripts/packaging/conda.sh"
@@ -18,6 +19,7 @@ if [ "$(uname -m)" != x86_64 ]; then
 fi
 # The download comes first, because the scenario's own network has no way out.
 [ -n "${QH_OWN_NETWORK:-}" ] || conda_environment "${client_package%%=*}" linux-64 "$client_package"
+[ -n "${QH_OWN_NETWORK:-}" ] || [ -z "${client_plugin:-}" ] || conda_environment "${client_plugin%%=*}" linux-64 "$client_plugin"
 # shellcheck source=tests/interop/network.sh
 . "$top/tests/interop/network.sh"
 # shellcheck source=tests/gateway/lib.sh
@@ -39,7 +41,7 @@ client_prepare() { # GUIDE PROGRAM
     run cluster_pair
     run partition_make payments
     partition=payments
-    run gateway_make
+    run gateway_make "${client_settings[@]}"
     run gateway_user keeper co
     run gateway_user app cu
     run nodes_catch_up alpha beta

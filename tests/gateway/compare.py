@@ -1,19 +1,18 @@
 """The steps of run-compare.sh, which put the gateway beside `vault server -dev`."""
-import base64
-import os
+import json
 import socket
 import ssl
 from typing import Any
 
-from compare_cases import CASES, OTHER, TEXT, Case
+from compare_cases import CASES, TEXT, Case
 from wire import WORK, Answer, ask, exchange, expect, main, request, token_of
 
 # Values that must be equal. Of all other fields, only the type must be.
 EQUAL = {"name", "type", "latest_version", "min_decryption_version", "min_encryption_version", "auto_rotate_period",
          "key_version", "key_size", "valid", "reference", "supports_encryption", "supports_decryption", "supports_signing",
-         "imported_key", "exportable", "derived", "sealed", "initialized", "standby", "renewable"}
+         "imported_key", "exportable", "derived", "sealed", "initialized", "standby", "renewable", "sum", "deletion_allowed"}
 # Fields that only Vault has. They describe its cluster, its editions and its mounts.
-ONLY_VAULT = {"mount_type", "hybrid_public_key", "cluster_name", "cluster_id", "enterprise", "echo_duration_ms", "clock_skew_ms",
+ONLY_VAULT = {"mount_type", "hybrid_public_key", "enterprise", "echo_duration_ms", "clock_skew_ms",
               "replication_primary_canary_age_ms", "build_date", "active_time", "performance_standby_last_remote_wal"}
 # Fields whose type may differ.
 FREE = {"warnings", "meta"}
@@ -23,6 +22,7 @@ STATUSES = {
     repr(Case("POST", "transit/encrypt/app", b'{"plaintext":')): (500, 400),
     repr(Case("POST", "transit/encrypt/app", {"plaintext": TEXT, "key_version": 1}, "older")): (200, 400),
     repr(Case("GET", "transit/backup/app")): (500, 400),
+    repr(Case("GET", "transit/export/public-key/app")): (500, 400),
 }
 
 
@@ -56,7 +56,7 @@ def shape(value: Any, name: str, path: str) -> Any:
         return value if name == "keys" else [shape(item, name, path) for item in value]
     if name in EQUAL and path != "sys/seal-status" or name == "plaintext" and "decrypt" in path:
         return value
-    if name in ("ciphertext", "hmac", "plaintext", "public_key"):
+    if name in ("ciphertext", "hmac", "plaintext", "public_key", "random_bytes"):
         return len(value), value.split(":")[:-1]
     return type(value).__name__
 
@@ -80,24 +80,39 @@ def answers_agree() -> None:
     assert differences == 0
 
 
-def export() -> None:
-    """Let Vault encrypt with two versions of a key. Write them to moved.N.key, and their ciphertexts to moved.N."""
-    expect(vault("POST", "transit/keys/moved", {"exportable": True}), 200)
-    for version in "1", "2":
-        sealed = expect(vault("POST", "transit/encrypt/moved", {"plaintext": TEXT, "associated_data": OTHER}), 200)
-        key = expect(vault("GET", f"transit/export/encryption-key/moved/{version}"), 200)["keys"][version]
-        for name, data in (f"moved.{version}", sealed["ciphertext"].encode()), (f"moved.{version}.key", base64.b64decode(key)):
-            with open(os.open(f"{WORK}/{name}", os.O_WRONLY | os.O_CREAT, 0o600), "wb") as file:
-                file.write(data)
-        expect(vault("POST", "transit/keys/moved/rotate"), 200)
+def make(kind: str) -> None:
+    """Let Vault use two versions of a key that has its type as its name, and keep the results."""
+    results = []
+    expect(vault("POST", f"transit/keys/{kind}", {"type": kind, "key_size": 32 * (kind == "hmac")}), 200)
+    for version in 1, 2:
+        if version > 1:
+            expect(vault("POST", f"transit/keys/{kind}/rotate"), 200)
+        for operation, families in ("encrypt", ("aes", "rsa")), ("sign", ("ec", "ed", "rsa")), ("hmac", ("",)):
+            if kind.startswith(families):
+                results.append(expect(vault("POST", f"transit/{operation}/{kind}", {"plaintext": TEXT, "input": TEXT}), 200))
+    with open(f"{WORK}/{kind}.json", "w", encoding="ascii") as file:
+        json.dump(results, file)
 
 
-def imported() -> None:
-    for version in "1", "2":
-        with open(f"{WORK}/moved.{version}", encoding="ascii") as file:
-            expect(gateway("POST", "transit/decrypt/moved", {"ciphertext": file.read(), "associated_data": OTHER}), 200, TEXT)
-    sealed = expect(gateway("POST", "transit/encrypt/moved", {"plaintext": TEXT}), 200, "vault:v2:")
-    expect(vault("POST", "transit/decrypt/moved", {"ciphertext": sealed["ciphertext"]}), 200, TEXT)
+def export_plain(kind: str) -> None:
+    print(expect(vault("GET", f"transit/export/signing-key/{kind}/1"), 200)["keys"]["1"])
+
+
+def moved(kind: str) -> None:
+    with open(f"{WORK}/{kind}.json", encoding="ascii") as file:
+        results = json.load(file)
+    for result in results:
+        if "ciphertext" in result:
+            expect(gateway("POST", f"transit/decrypt/{kind}", {"ciphertext": result["ciphertext"]}), 200, TEXT)
+        else:
+            name = kind + "-hmac" * ("hmac" in result and kind != "hmac")
+            expect(gateway("POST", f"transit/verify/{name}", {"input": TEXT, **result}), 200, '"valid": true')
+    expect(gateway("GET", f"transit/keys/{kind}"), 200, f'"type": "{kind}", "latest_version": 2')
+    if kind.startswith("aes"):
+        sealed = expect(gateway("POST", f"transit/encrypt/{kind}", {"plaintext": TEXT}), 200, "vault:v2:")
+        expect(vault("POST", f"transit/decrypt/{kind}", {"ciphertext": sealed["ciphertext"]}), 200, TEXT)
+    expect(gateway("POST", f"transit/keys/{kind}/rotate"), 200)
+    expect(gateway("POST", f"transit/hmac/{kind}", {"input": TEXT}), 200, "vault:v3:")
 
 
 main(globals())

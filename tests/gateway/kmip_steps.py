@@ -7,6 +7,7 @@ FOLDER has the files USER-GATEWAY.conf of kmip.sh.
 import hashlib
 import os
 import select
+import socket
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -132,6 +133,43 @@ def batches() -> None:
 
 
 @step
+def later_fields() -> None:
+    """Each version has its own fields."""
+    kmip = client(10)
+    uid = create(kmip, ACTIVE, attribute("Cryptographic Parameters", [field("SaltLength", 8)]))
+    for kmip.version, count in (10, 2), (11, 3):
+        assert len(attributes_of(kmip, uid, "Digest")[0]["AttributeValue"].items) == count
+    for kmip.version, count in (11, 0), (12, 1):
+        assert len(attributes_of(kmip, uid, "Original Creation Date")) == count
+    short = parameters("CTR", field("RandomIV", True), field("CounterLength", 16))
+    answer = kmip.ask("Encrypt", uid, short, field("Data", bytes(16)))
+    assert bytes.fromhex(answer["IVCounterNonce"].encode().hex()[-4:]) == bytes(2)
+    with refused("InvalidField", "supported type"):
+        kmip.ask("Register", field("ObjectType", "OpaqueData"), field("OpaqueObject", []))
+    kmip.version = 21
+    wanted = [field("ObjectType", "SymmetricKey"),
+              field("Attributes", [field("CryptographicAlgorithm", "AES"), field("CryptographicLength", 128)])]
+    software, hardware = (field("ProtectionStorageMask", mask) for mask in (1, 2))
+    with refused("FeatureNotSupported", "Software"):
+        kmip.ask("Create", *wanted, field("ProtectionStorageMasks", [hardware]))
+    making = batch_item("Create", *wanted, field("ProtectionStorageMasks", [hardware, software]))
+    answers = kmip.batch([making, making, *(batch_item("Get", field("UniqueIdentifier", index)) for index in (0, -2, 4, -5))],
+                         field("BatchErrorContinuationOption", "Continue"))
+    ids = [payload_of(each)["UniqueIdentifier"] for each in answers[:4]]
+    assert ids[2:] == ids[:2] and [each["ResultStatus"].value for each in answers[4:]] == [1, 1]
+
+
+@step
+def newest() -> None:
+    """With Maximum Items, Locate reads the past in stretches."""
+    kmip = client(20)
+    everything = locate(kmip)
+    assert len(everything) > 32
+    for most in 1, 31, len(everything) - 1, len(everything) + 1:
+        assert locate(kmip, field("MaximumItems", most)) == everything[:most]
+
+
+@step
 def objects() -> None:
     kmip, key = client(), os.urandom(16)
     aes = [field("CryptographicAlgorithm", "AES"), field("CryptographicLength", 128)]
@@ -143,6 +181,8 @@ def objects() -> None:
     assert value_of(kmip, register(kmip, block(key[:11], field("CryptographicAlgorithm", "HMAC_SHA256")))) == key[:11]
     secret = register_secret(kmip, b"p", attribute("Operation Policy Name", "default"), attribute("Cryptographic Usage Mask", 0))
     assert kmip.ask("Get", secret)["SecretData"].items == [field("SecretDataType", "Seed"), block(b"p", form="Opaque")]
+    with refused("InvalidField", 'first Name is "pg"'):
+        create(kmip, attribute("Name", "pg"))
     with refused("InvalidField", "has this name"):
         create(kmip, attribute("Name", "pg"))
     with refused("InvalidField", "contradicts"):
@@ -510,6 +550,8 @@ def bad_input() -> None:
         payload_of(kmip.send(b"GET / HTTP/1.1\r\n\r\n")["BatchItem"])
     assert kmip.input.read(1) == b""
     client().socket.sendall(good[:50])
+    with refused("GeneralFailure", "at most"):
+        payload_of(client().send(good[:4] + b"\xff\xff\xff\xf8")["BatchItem"])
 
 
 @step
@@ -545,10 +587,22 @@ def memory() -> None:
     (readable,), _, _ = select.select([holder.socket for holder in holders], [], [], 120)
     for holder in holders:
         if holder.socket is readable:
-            with refused("GeneralFailure", "64 MiB"):
+            with refused("GeneralFailure", "32 MiB"):
                 payload_of(holder.receive()["BatchItem"])
     holder = next(holder for holder in holders if holder.socket is not readable)
     payload_of(holder.send(large[20000:])["BatchItem"])
+
+
+@step
+def leaving() -> None:
+    """A batch ends when its caller has closed its side. TLS cannot read after that, so the keys tell."""
+    kmip, group = client(), attribute("Object Group", "left")
+    kmip.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)  # the end of the message leaves with the FIN
+    kmip.socket.sendall(message(14, [batch_item("Create", *creation(*AES, group))] * 256).encode())
+    kmip.socket.shutdown(socket.SHUT_WR)
+    while kmip.socket.recv(65536):
+        pass
+    assert 0 < len(locate(client(), group)) < 256
 
 
 @step

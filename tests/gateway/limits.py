@@ -97,6 +97,23 @@ def crowd() -> None:
         assert metric('connections_dropped_total{protocol="transit",reason="replaced"}') >= CONNECTIONS
 
 
+def two_ports() -> None:
+    silent = [socket.create_connection((ADDRESS.hostname, port)) for port in (5696, 8200) for _ in range(200)]
+    expect(post(TEXT), 200)
+    wait_for(lambda: metric('connections_dropped_total{protocol="kmip",reason="replaced"}') == 200 - 64)
+    assert metric("connections{") <= 128 < len(silent)
+
+
+def shrinks(gateway: str) -> None:
+    """The earlier steps have had 32 MiB of bodies and hundreds of connections."""
+    def kib(name: str) -> int:
+        with open(f"/proc/{gateway}/status", encoding="ascii") as file:
+            return next(int(line.split()[1]) for line in file if line.startswith(name))
+
+    wait_for(lambda: kib("RssAnon") < 16384)
+    print(kib("RssAnon"), "KiB after a peak of", kib("VmHWM"))
+
+
 def hoard() -> None:
     """Bodies that never end take half of the memory at most, and another user still sends a large one."""
     body = json.dumps(TEXT).encode().ljust(BODY_MAX)

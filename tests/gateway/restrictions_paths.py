@@ -315,17 +315,19 @@ NO_PATH = {
         "node key_name", "Transit POST transit/keys/K/config", "KMIP add_attribute", "KMIP modify_attribute",
         "KMIP delete_attribute", "KMIP activate", "KMIP revoke"],
     "it removes keys or brings them back, and the table asks again afterwards": ["node destroy", "node kept_restore"],
-    "it only removes keys": ["node zeroize", "node partition_init", "KMIP destroy"],
+    "it only removes keys": ["node zeroize", "node partition_init", "Transit DELETE transit/keys/K", "KMIP destroy"],
     "it only asks officers": ["node approval_ask"],
     "it needs OpenSSL 3.5, and opens its key as unwrap does": ["node encapsulate", "node decapsulate"],
     "it shows only attributes": ["Transit LIST transit/keys", "Transit GET transit/keys/K", "KMIP locate", "KMIP get_attributes",
-                                 "KMIP get_attribute_list", "XKS metadata", "Azure metadata"],
-    "it is always refused": ["Transit DELETE transit/keys/K", "Transit GET transit/export/*", "Transit GET transit/byok-export/*",
-                             "Transit GET transit/backup/*"],
+                                 "KMIP get_attribute_list", "XKS metadata", "Azure metadata",
+                                 "Transit GET transit/export/public-key/K", "Transit GET transit/export/public-key/K/O"],
+    "it is always refused": ["Transit GET transit/export/*", "Transit GET transit/byok-export/*", "Transit GET transit/backup/*"],
     "it uses only its own key, as encrypt and decrypt do, and returns no data": ["XKS health"],
     "it concerns no key": [
         "Transit GET auth/token/lookup-self", "Transit POST auth/token/lookup-self", "Transit POST auth/token/renew-self",
         "Transit POST auth/cert/login", "Transit GET sys/health", "Transit GET sys/seal-status", "Transit GET sys/leader",
+        "Transit GET sys/init", "Transit POST auth/token/revoke-self", "Transit POST transit/hash", "Transit POST transit/hash/O",
+        "Transit POST transit/random", "Transit POST transit/random/O", "Transit POST transit/random/O/O",
         "KMIP query", "KMIP discover_versions", "Azure info"]}
 
 
@@ -339,7 +341,8 @@ def in_product() -> set[str]:
     kmip = re.findall(r"src/(gateway/kmip/\w+\.c)", source("src/gateway/Makefile.inc"))
     return {*["node " + row.split('"')[1] for row in rows if re.search(r"\.objects = true|\bUSES\b", row)],
             *found("protocol", r"&(\w+)_protocol", "gateway/protocols.c"),
-            *found("Transit", r'\{\s*"([A-Z]+)",\s*"([^"]+)"', "gateway/transit/router.c"),
+            *[path.replace(" M/", " transit/")
+              for path in found("Transit", r'\{\s*"([A-Z]+)",\s*"([^"]+)"', "gateway/transit/router.c")],
             *found("KMIP", r'struct item_operation \w+ = \{\s*\w+,\s*"(\w+)"', *kmip),
             *found("XKS", r'\{"(\w+)", (?:true|false),', "gateway/xks/xks_operations.c"),
             *found("Azure", r'\{"(\w+)", (?:true|false),', "gateway/azure/azure_operations.c"),

@@ -35,6 +35,11 @@ serves_certificate() { # GATEWAY
     openssl s_client -connect "$host:${kmip_port[$1]}" </dev/null 2>/dev/null | openssl x509 | cmp - "$work/$1.crt"
 }
 
+takes_cbc() { # GATEWAY
+    prints 'Cipher is ECDHE' openssl s_client -tls1_2 -cipher ECDHE-ECDSA-AES128-SHA256 -cert "$work/shop.crt" \
+        -key "$work/shop.key" -connect "$host:${kmip_port[$1]}" </dev/null
+}
+
 run cluster_pair --witness
 run partition_make apps
 run officer partition rules apps --hand-out on
@@ -42,7 +47,7 @@ run officer partition create closed
 run officer partition rules closed --fips on
 run officer role init --partition closed --role po --new-pin-file "$pins/po"
 run kmip_gateway east 5696
-run kmip_gateway west 5697 '  connections: 16'
+run kmip_gateway west 5697 '  connections: 16' '  legacy_ciphers: true'
 run kmip_user shop co east west
 run kmip_user reader cu east west
 partition=closed run kmip_user closed co east
@@ -72,6 +77,9 @@ check "a key that wraps others does not decrypt" step wrapping wrapper
 check "an object that Get could never return is refused" step unreadable
 check "a key that the command has made to be handed out is fetched and replaced" step prepared prepared
 check "a partition without the rule hands out nothing" step without_rule
+check "each version has its own fields" step later_fields
+check "Locate finds the newest objects without reading all" step newest
+check "a batch ends when its caller leaves" step leaving
 check "each limit has two sides" step limits
 check "bad input gets a reason" step bad_input
 check "a greedy user leaves room for another" step greed
@@ -88,6 +96,8 @@ QUADHSM_PYKMIP_CONF=$work/shop-east.conf check "the player of test cases notices
 
 # ---- logins, and what the cluster refuses
 
+check "a port with legacy_ciphers takes an old suite" takes_cbc west
+check "and another port does not" not takes_cbc east
 run kmip_certificate unknown
 kmip_conf unknown east
 kmip_conf closed west

@@ -2,7 +2,7 @@
 # The gateway's port: forms of HTTP, bad input, limits, fairness, wiping, certificates, metrics and the stop.
 # shellcheck source=tests/gateway/lib.sh
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/gateway/lib.sh"
-need curl openssl
+need curl openssl prlimit
 
 steps=$top_srcdir/tests/gateway/limits.py
 
@@ -61,10 +61,20 @@ if [ "$(id -u)" -ne 0 ] || ! head -c 0 "/proc/${process_pid[gateway]}/mem"; then
 elif [ "${QH_SANITIZE:-no}" = no ]; then
     check "no plaintext and no token stay in memory" python3 "$steps" wiped "${process_pid[gateway]}"
 fi
+if [ "${QH_SANITIZE:-no}" = no ]; then
+    check "memory comes back after a peak" python3 "$steps" shrinks "${process_pid[gateway]}"
+fi
 check "the gateway dumps no core" grep -Eq '^Max core file size +0 +0' "/proc/${process_pid[gateway]}/limits"
 check "the guide has each metric" metrics_are_documented
 check "a request in progress survives SIGTERM" python3 "$steps" stopping "${process_pid[gateway]}"
 run soon not process_runs gateway
 check "and the gateway then exits with 0" process_wait gateway
 check "its log has no token" not grep -qFf "$work/shop.token" "$work/gateway.log"
+
+gateway_config kmip: "  listen: $host:5696" '  certificate: transit.crt' '  key: transit.key'
+process_start gateway "$(type -p prlimit)" --nofile=256:256 "$bin/quadhsm-gateway" --config "$work/gateway.yaml"
+run process_soon gateway gateway_is_healthy
+check "two full ports leave descriptors for a new caller" python3 "$steps" two_ports
+check "the log names the limit that both need" grep -q 'kmip takes only 64 connections.* 8704' "$work/gateway.log"
+run process_stop gateway
 finish

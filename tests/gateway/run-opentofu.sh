@@ -1,7 +1,9 @@
 #!/bin/bash
 # OpenTofu with the configuration of doc/guides/opentofu.md: an encrypted state and plan, a rotation, and the loss of
-# the node in use.
+# the node in use, and keys of the Vault provider.
 client_package=opentofu=1.11.5
+client_plugin=terraform-provider-vault=5.9.0
+client_settings=('  allow_deletion: true')
 # shellcheck source=tests/gateway/client.sh
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/gateway/client.sh"
 
@@ -52,4 +54,20 @@ check "the state no longer needs the first version" has open-sesame
 check_refused "an old copy does" 1 'version 1 is too old' tofu output -no-color -state=old.tfstate
 
 check "OpenTofu goes on while the node in use is killed" client_outlives round
+
+mkdir keys
+client_block terraform >keys/main.tf
+# OpenTofu would look for the provider under the name of its own registry.
+printf '%s\n' 'terraform {' 'required_providers {' 'vault = { source = "registry.terraform.io/hashicorp/vault" }' '}' '}' >keys/source.tf
+manages() { # COMMAND
+    client_changes tofu -chdir=keys "$1" -no-color -auto-approve
+}
+run tofu -chdir=keys init -no-color -plugin-dir="$conda/${client_plugin%%=*}/plugins"
+run guide officer 'backup keep'
+run nodes_catch_up alpha beta
+check "the Vault provider makes a key" manages apply
+check "which encrypts" gateway_answers 200 vault:v1: app POST transit/encrypt/orders '{"plaintext": ""}'
+check "and needs no further change" client_changes tofu -chdir=keys plan -no-color -detailed-exitcode
+check "the provider destroys it" manages destroy
+check "and it is gone" gateway_answers 404 errors app GET transit/keys/orders
 client_finish

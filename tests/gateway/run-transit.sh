@@ -35,13 +35,39 @@ hvac_goes_on() {
 
 run cluster_pair
 run partition_make apps
-run gateway_make
+run gateway_make '  mounts: [other, team/keys]'
 run gateway_user shop co
 run gateway_user reader cu
 
 check "hvac encrypts, rotates, rewraps and makes data keys" python3 "$steps" ciphers
 check "OpenSSL verifies the signatures of each type of key" python3 "$steps" signatures
 check "a user of cu uses keys and changes none" python3 "$steps" roles
+check "further mounts, tools and public keys are served" python3 "$steps" others
+check "another path names the guide" gateway_answers 404 'transit.md' shop GET secret/data/x
+check "and so does another login" gateway_answers 404 'auth/cert/login.*transit.md' shop POST auth/approle/login
+
+# ---- deletion
+
+allowed='{"deletion_allowed": true}'
+check "a gateway deletes nothing by default" gateway_answers 400 allow_deletion shop DELETE transit/keys/mounted
+check "and does not take the setting" gateway_answers 400 allow_deletion shop POST transit/keys/mounted/config "$allowed"
+run process_stop gateway
+gateway_config '  allow_deletion: true'
+run gateway_start
+check "a cluster that keeps nothing refuses it too" gateway_answers 400 'backup keep' shop POST transit/keys/mounted/config "$allowed"
+run officer backup keep 1d
+run key tag mounted --set owner=shop
+run nodes_catch_up alpha beta
+check "a key without the setting stays" gateway_answers 400 'for this key' shop DELETE transit/keys/mounted
+check "a key shows the setting" gateway_answers 200 '"deletion_allowed":true' shop POST transit/keys/mounted/config "$allowed"
+check "and keeps its other tags" prints owner key show mounted
+check "a user of cu cannot delete it" gateway_answers 403 errors reader DELETE transit/keys/mounted
+run officer backup keep none
+check "nor can anybody while the cluster keeps nothing" gateway_answers 400 'backup keep' shop DELETE transit/keys/mounted
+run officer backup keep 1d
+check "otherwise it is deleted" prints '^status 204' gateway_ask shop DELETE transit/keys/mounted
+run nodes_catch_up alpha beta
+check "with all its parts" prints_no mounted key list
 
 # ---- logins
 
@@ -62,6 +88,11 @@ run nodes_catch_up alpha beta
 check "a removed token fails at once, although its login was cached" \
     gateway_answers 403 'invalid token' reader GET auth/token/lookup-self
 check "and the gateway has forgotten both logins" gateway_metric 'logins 1$'
+run gateway_credential add shop --role co --certificate "$work/unknown.crt"
+run nodes_catch_up alpha beta
+run python3 "$steps" certificate unknown
+check "a session token revokes itself" python3 "$steps" revoke unknown
+check "but a credential does not" gateway_answers 400 'credential remove' shop POST auth/token/revoke-self
 
 # ---- the cluster decides
 

@@ -102,6 +102,31 @@ def certificate(name: str) -> None:
         file.write(auth["client_token"])
 
 
+def others() -> None:
+    caller = client(token_of("shop"))
+    api = caller.secrets.transit
+    api.create_key("mounted", key_type="ecdsa-p256", mount_point="team/keys")
+    api.rotate_key("mounted", mount_point="other")
+    keys = {number: key["public_key"] for number, key in api.read_key("mounted")["data"]["keys"].items()}
+    assert len(keys) == 2 and caller.read("transit/export/public-key/mounted")["data"]["keys"] == keys
+    assert caller.read("transit/export/public-key/mounted/latest")["data"]["keys"] == {"2": keys["2"]}
+    refused(hvac.exceptions.InvalidRequest, caller.read, "transit/export/public-key/app")
+    refused(hvac.exceptions.InvalidRequest, caller.read, "transit/export/signing-key/mounted")
+    assert len(base64.b64decode(api.generate_random_bytes(65536)["data"]["random_bytes"])) == 65536
+    refused(hvac.exceptions.InvalidRequest, api.generate_random_bytes, 65537)
+    assert api.hash_data(b64(TEXT), "sha2-384")["data"]["sum"] == hashlib.sha384(TEXT).hexdigest()
+    assert caller.sys.is_initialized() and caller.sys.read_seal_status()["version"] == "1.15.0+quadhsm"
+    assert caller.adapter.get("/v1/sys/health?activecode=299").status_code == 299
+
+
+def revoke(name: str) -> None:
+    """A second session of the certificate ends, and the first one holds."""
+    caller = client(cert=(f"{WORK}/{name}.crt", f"{WORK}/{name}.key"))
+    caller.adapter.login("/v1/auth/cert/login")
+    assert caller.adapter.post("/v1/auth/token/revoke-self").status_code == 204
+    assert not caller.is_authenticated() and client(token_of(name)).is_authenticated()
+
+
 def steady() -> None:
     """Encrypt, decrypt and sign until the file "enough" exists. hvac repeats no request."""
     api = transit()

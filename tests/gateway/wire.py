@@ -51,7 +51,7 @@ def request(method: str, path: str, token: str, body: Any = None, *lines: str) -
 def receive(link: socket.socket) -> Answer:
     response = http.client.HTTPResponse(link)
     response.begin()
-    return Answer(response.status, json.loads(response.read()))
+    return Answer(response.status, {} if response.status == 204 else json.loads(response.read()))
 
 
 def exchange(link: socket.socket, data: bytes) -> Answer:

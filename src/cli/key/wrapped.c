@@ -246,6 +246,7 @@ static int create_public(struct cli *cli, struct quadhsm_token *token,
         }
     }
     add_public_value(private, &template);
+    keynames_add_name(cli, &template);
     keyplan_add_protection(&template, CKO_PUBLIC_KEY, false);
     keyplan_add_uses(&template, CKO_PUBLIC_KEY, key_type, options_flag(&cli->options, "sign-only"));
     attrlist_add_bytes(&identity, CKA_ID, attrlist_bytes_of(private, CKA_ID));

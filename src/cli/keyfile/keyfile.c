@@ -6,6 +6,7 @@
 #include <openssl/store.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sodium.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -227,6 +228,17 @@ static const char *way_from(struct bytes content)
                : NULL;
 }
 
+/* Go's form of an Ed25519 key, which Vault exports. */
+static bool is_seed_and_point(struct bytes data)
+{
+    uint8_t point[crypto_sign_PUBLICKEYBYTES], both[crypto_sign_SECRETKEYBYTES];
+    bool is = data.size == sizeof both && crypto_sign_seed_keypair(point, both, data.base) == 0 &&
+              sodium_memcmp(both, data.base, sizeof both) == 0;
+
+    sodium_memzero(both, sizeof both);
+    return is;
+}
+
 static QH_RESULT take_der(struct keyfile_reading *reading, struct bytes der)
 {
     const long size = (long)der.size;
@@ -245,6 +257,9 @@ static QH_RESULT take_der(struct keyfile_reading *reading, struct bytes der)
         err = keyfile_take_encrypted(reading, sealed, NULL);
     } else if (pkcs8 != NULL) {
         err = keyfile_take_pkcs8(reading, pkcs8, NULL);
+    } else if (is_seed_and_point(der)) {
+        err = keyfile_take_curve(reading, NID_ED25519, (struct bytes){der.base, der.size / 2},
+                                 (struct bytes){NULL, 0}, NULL);
     } else {
         err = load(reading, der, der);
     }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cli/object/attrlist.h"
+#include "crypto/core/der.h"
 #include "crypto/key/curve.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/mech.h"
@@ -329,52 +330,27 @@ QH_RESULT scheme_encode_hash(const struct scheme *scheme, struct bytes hash,
 QH_RESULT scheme_to_openssl(const struct scheme *scheme, struct bytes signature,
                             struct buffer *ret_signature)
 {
-    size_t half = (scheme->bits + 7) / 8;
-    uint8_t *der = NULL;
-    ECDSA_SIG *pair;
-    BIGNUM *r, *s;
-    int size = 0;
+    uint8_t der[DER_PAIR_ROOM];
 
     if (scheme->key_type != CKK_EC) {
         return buffer_copy(signature, ret_signature);
     }
-    if (signature.size != 2 * half) {
-        return QH_ESIGNATURE;
-    }
-    pair = ECDSA_SIG_new();
-    r = BN_bin2bn(signature.base, (int)half, NULL);
-    s = BN_bin2bn(signature.base + half, (int)half, NULL);
-    if (pair != NULL && ECDSA_SIG_set0(pair, r, s) == 1) {
-        size = i2d_ECDSA_SIG(pair, &der);
-    } else {
-        BN_free(r);
-        BN_free(s);
-    }
-    ECDSA_SIG_free(pair);
-    return take_der(der, size, ret_signature);
+    return signature.size == 2 * (size_t)((scheme->bits + 7) / 8)
+               ? buffer_copy(der_from_pair(signature, der), ret_signature)
+               : QH_ESIGNATURE;
 }
 
 /* Like OpenSSL, accept only the one encoding that DER has for r and s. */
 QH_RESULT scheme_from_openssl(const struct scheme *scheme, struct bytes signature,
                               struct buffer *ret_signature)
 {
-    uint8_t raw[2 * CURVE_FIELD_SIZE_MAX];
-    int half = (int)(scheme->bits + 7) / 8;
-    struct bytes halves = {raw, 2 * (size_t)half};
-    const uint8_t *next = signature.base;
-    struct buffer again = {0};
-    ECDSA_SIG *pair;
-    bool valid;
+    uint8_t raw[2 * DER_PAIR_HALF_MAX];
+    size_t half = (scheme->bits + 7) / 8;
 
     if (scheme->key_type != CKK_EC) {
         return buffer_copy(signature, ret_signature);
     }
-    pair = d2i_ECDSA_SIG(NULL, &next, (long)signature.size);
-    valid = pair != NULL && BN_bn2binpad(ECDSA_SIG_get0_r(pair), raw, half) == half &&
-            BN_bn2binpad(ECDSA_SIG_get0_s(pair), raw + half, half) == half &&
-            scheme_to_openssl(scheme, halves, &again) == QH_OK &&
-            bytes_compare(buffer_bytes(again), signature) == 0;
-    ECDSA_SIG_free(pair);
-    buffer_free(&again);
-    return valid ? buffer_copy(halves, ret_signature) : QH_ESIGNATURE;
+    return der_to_pair(signature, half, raw) == QH_OK
+               ? buffer_copy((struct bytes){raw, 2 * half}, ret_signature)
+               : QH_ESIGNATURE;
 }

@@ -3,8 +3,10 @@
 
 #include "client/api/object.h"
 #include "client/api/token.h"
+#include "client/call/call.h"
 #include "client/core/error.h"
 #include "client/core/message.h"
+#include "wire/frame.h"
 
 int conditional_destroy(struct quadhsm_token *token, const struct quadhsm_object *object)
 {
@@ -15,6 +17,23 @@ int conditional_destroy(struct quadhsm_token *token, const struct quadhsm_object
     destroy.id = message_bytes(object->id, sizeof object->id);
     destroy.if_revision = object->revision;
     return error_public(token_call(token, &request, NULL));
+}
+
+int conditional_keep_period(struct quadhsm *handle, uint32_t *ret_keep_s)
+{
+    Quadhsm__KeptList list = QUADHSM__KEPT_LIST__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(KEPT_LIST, kept_list, &list);
+    Quadhsm__Response *response = NULL;
+    enum qh_err err;
+
+    error_clear();
+    err = client_call(handle, &request, &response);
+    if (err == QH_OK) {
+        *ret_keep_s =
+            response->result_case == QUADHSM__RESPONSE__RESULT_KEPT ? response->kept->keep_s : 0;
+        wire_message_free(&response->base);
+    }
+    return error_public(err);
 }
 
 int conditional_replace(struct quadhsm_token *token, const struct quadhsm_object *old,

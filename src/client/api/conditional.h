@@ -12,6 +12,9 @@
 /* Errors: also those of quadhsm_destroy(). */
 int conditional_destroy(struct quadhsm_token *token, const struct quadhsm_object *object);
 
+/* How long the cluster keeps destroyed objects; 0: not at all. */
+int conditional_keep_period(struct quadhsm *handle, uint32_t *ret_keep_s);
+
 /* Generate a secret token key and change the key @old in one transaction, in which names can move.
  * @changes has only the label and the tags. The keys get QUADHSM_CKA_REPLACES and
  * QUADHSM_CKA_REPLACED_BY.

@@ -13,12 +13,11 @@
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/check.h"
-#include "crypto/mech/ec.h"
+#include "crypto/core/der.h"
 #include "crypto/mech/mech_private.h"
 
 #define SIZE P256X8_SIZE
 #define SIGNATURE_SIZE (2 * SIZE)
-#define DER_SIZE_MAX 72u
 /* OpenSSL's generator takes almost the same time for many bytes as for a few. */
 #define RANDOMS 64u
 
@@ -160,14 +159,14 @@ bool mech_p256_add(struct mech_p256 *batch, struct key *key, const struct mech_p
 static enum qh_err sign_alone(const struct entry *entry)
 {
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_pkey(library_context(), entry->pkey, NULL);
-    uint8_t der[DER_SIZE_MAX];
+    uint8_t der[DER_PAIR_ROOM];
     size_t size = sizeof der;
     enum qh_err err = QH_OK;
 
     if (ctx == NULL || EVP_PKEY_sign_init(ctx) != 1 ||
         EVP_PKEY_sign(ctx, der, &size, entry->hash, SIZE) != 1 || EVP_PKEY_verify_init(ctx) != 1 ||
         EVP_PKEY_verify(ctx, der, size, entry->hash, SIZE) != 1 ||
-        mech_ec_from_der((struct bytes){der, size}, SIZE, entry->job.out) != QH_OK) {
+        der_to_pair((struct bytes){der, size}, SIZE, entry->job.out) != QH_OK) {
         err = material_error(QH_ESYSTEM);
     }
     EVP_PKEY_CTX_free(ctx);

@@ -189,3 +189,33 @@ struct bytes der_written(const struct der_writer *writer)
 {
     return (struct bytes){writer->base + writer->at, writer->room - writer->at};
 }
+
+QH_RESULT der_to_pair(struct bytes der, size_t half, uint8_t *ret_signature)
+{
+    struct bytes_reader reader, inner;
+    struct bytes r, s;
+
+    bytes_reader_init(&reader, der.base, der.size);
+    der_enter(&reader, DER_SEQUENCE, &inner);
+    r = der_read_uint(&inner);
+    s = der_read_uint(&inner);
+    if (!der_done(&inner) || !der_done(&reader) || r.size > half || s.size > half) {
+        return QH_EMALFORMED;
+    }
+    memset(ret_signature, 0, 2 * half);
+    memcpy(ret_signature + half - r.size, r.base, r.size);
+    memcpy(ret_signature + 2 * half - s.size, s.base, s.size);
+    return QH_OK;
+}
+
+struct bytes der_from_pair(struct bytes signature, uint8_t room[DER_PAIR_ROOM])
+{
+    size_t half = signature.size / 2;
+    struct der_writer writer;
+
+    der_writer_init(&writer, room, DER_PAIR_ROOM);
+    der_write_uint(&writer, (struct bytes){signature.base + half, half});
+    der_write_uint(&writer, (struct bytes){signature.base, half});
+    der_wrap(&writer, DER_SEQUENCE, writer.room);
+    return der_written(&writer);
+}

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/err.h"
 
 #define DER_INTEGER 0x02u
 #define DER_BIT_STRING 0x03u
@@ -53,6 +54,13 @@ void der_write_bits(struct der_writer *writer, struct bytes content);
 size_t der_mark(const struct der_writer *writer);
 void der_wrap(struct der_writer *writer, uint8_t tag, size_t mark);
 struct bytes der_written(const struct der_writer *writer);
+
+/* Convert an ECDSA signature between a SEQUENCE of two INTEGERs and r||s, with @half bytes each.
+ * Errors: QH_EMALFORMED. Owns: the DER is within @room. */
+#define DER_PAIR_HALF_MAX 66u
+#define DER_PAIR_ROOM (2 * (DER_PAIR_HALF_MAX + 3) + 3)
+QH_RESULT der_to_pair(struct bytes der, size_t half, uint8_t *ret_signature);
+struct bytes der_from_pair(struct bytes signature, uint8_t room[DER_PAIR_ROOM]);
 
 /* @number without its leading zeroes; empty if it is zero. */
 struct bytes der_trim(struct bytes number);

@@ -5,41 +5,7 @@
 #include "crypto/core/der.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
-#include "crypto/mech/ec.h"
 #include "crypto/mech/mech_private.h"
-
-/* Two INTEGERs of P-521 with their headers and the SEQUENCE's. */
-#define SIGNATURE_DER_SIZE_MAX (2 * (CURVE_FIELD_SIZE_MAX + 3) + 3)
-
-QH_RESULT mech_ec_from_der(struct bytes der, size_t half, uint8_t *ret_signature)
-{
-    struct bytes_reader reader, inner;
-    struct bytes r, s;
-
-    bytes_reader_init(&reader, der.base, der.size);
-    der_enter(&reader, DER_SEQUENCE, &inner);
-    r = der_read_uint(&inner);
-    s = der_read_uint(&inner);
-    if (!der_done(&inner) || !der_done(&reader) || r.size > half || s.size > half) {
-        return QH_EMALFORMED;
-    }
-    memset(ret_signature, 0, 2 * half);
-    memcpy(ret_signature + half - r.size, r.base, r.size);
-    memcpy(ret_signature + 2 * half - s.size, s.base, s.size);
-    return QH_OK;
-}
-
-static struct bytes to_der(struct bytes signature, uint8_t room[SIGNATURE_DER_SIZE_MAX])
-{
-    size_t half = signature.size / 2;
-    struct der_writer writer;
-
-    der_writer_init(&writer, room, SIGNATURE_DER_SIZE_MAX);
-    der_write_uint(&writer, (struct bytes){signature.base + half, half});
-    der_write_uint(&writer, (struct bytes){signature.base, half});
-    der_wrap(&writer, DER_SEQUENCE, writer.room);
-    return der_written(&writer);
-}
 
 static enum qh_err take_context(const struct mech_call *call, EVP_PKEY_CTX **ret_ctx)
 {
@@ -80,7 +46,7 @@ static enum qh_err sign_ecdsa(const struct mech_call *call, uint8_t *out, size_t
                               size_t *ret_size)
 {
     struct bytes hash = truncate_hash(call);
-    uint8_t der[SIGNATURE_DER_SIZE_MAX];
+    uint8_t der[DER_PAIR_ROOM];
     size_t size = sizeof der;
     EVP_PKEY_CTX *ctx;
     enum qh_err err;
@@ -96,7 +62,7 @@ static enum qh_err sign_ecdsa(const struct mech_call *call, uint8_t *out, size_t
         return err;
     }
     if (EVP_PKEY_sign(ctx, der, &size, hash.base, hash.size) != 1 ||
-        mech_ec_from_der((struct bytes){der, size}, call->key->size, out) != QH_OK) {
+        der_to_pair((struct bytes){der, size}, call->key->size, out) != QH_OK) {
         return material_error(QH_ESYSTEM);
     }
     *ret_size = 2 * call->key->size;
@@ -106,7 +72,7 @@ static enum qh_err sign_ecdsa(const struct mech_call *call, uint8_t *out, size_t
 static enum qh_err verify_ecdsa(const struct mech_call *call, struct bytes signature)
 {
     struct bytes hash = truncate_hash(call), der;
-    uint8_t room[SIGNATURE_DER_SIZE_MAX];
+    uint8_t room[DER_PAIR_ROOM];
     EVP_PKEY_CTX *ctx;
     enum qh_err err;
 
@@ -121,7 +87,7 @@ static enum qh_err verify_ecdsa(const struct mech_call *call, struct bytes signa
     if (err != QH_OK) {
         return err;
     }
-    der = to_der(signature, room);
+    der = der_from_pair(signature, room);
     if (EVP_PKEY_verify(ctx, der.base, der.size, hash.base, hash.size) != 1) {
         return material_error(QH_ESIGNATURE);
     }

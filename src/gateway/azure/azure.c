@@ -8,7 +8,7 @@
 #include "gateway/azure/azure_operations.h"
 #include "gateway/cloud/proxy_key.h"
 
-#define PARAMETER "api-version="
+#define PARAMETER "api-version"
 #define VERSION_MAX 999999999u
 
 /* A wrapped key has no room for a version, so the identifier NAME-vN names one. */
@@ -29,22 +29,10 @@ static bool read_key(struct proxy_call *call, struct bytes part)
     return proxy_key_name(call, (struct bytes){part.base, (size_t)(dash - part.base)});
 }
 
-/* @query begins with its question mark, or is empty. The result is empty if there is none. */
-static struct bytes api_version_in(const char *query)
-{
-    for (; *query != '\0'; query += 1 + strcspn(query + 1, "&")) {
-        if (strncmp(query + 1, PARAMETER, strlen(PARAMETER)) == 0) {
-            query += 1 + strlen(PARAMETER);
-            break;
-        }
-    }
-    return (struct bytes){(const uint8_t *)query, strcspn(query, "&")};
-}
-
 static bool route(struct proxy_call *call, const char *target)
 {
     struct bytes path = {(const uint8_t *)target, strcspn(target, "?")};
-    struct bytes version = api_version_in(target + path.size);
+    struct bytes version = message_parameter(target, PARAMETER);
 
     call->operation = proxy_operation(azure_operations, proxy_take_part(&path));
     if (call->operation == NULL) {
@@ -60,7 +48,7 @@ static bool route(struct proxy_call *call, const char *target)
     /* With info, a newer client asks which version the proxy has. */
     if (call->operation->has_key ? !text_equals(version, AZURE_API_VERSION) : version.size == 0) {
         return proxy_call_fail(call, PROXY_INVALID,
-                               "the query must have " PARAMETER AZURE_API_VERSION);
+                               "the query must have " PARAMETER "=" AZURE_API_VERSION);
     }
     return true;
 }
@@ -97,10 +85,4 @@ static enum qh_err start(struct gateway *gateway, void **ret_state)
     return proxy_start(gateway, &gateway->config->azure, &azure_cloud, ret_state);
 }
 
-const struct gateway_protocol azure_protocol = {.name = "azure",
-                                                .port = offsetof(struct gateway_config, azure.port),
-                                                .start = start,
-                                                .reload = proxy_reload,
-                                                .tick = proxy_tick,
-                                                .stop = proxy_stop,
-                                                .connections = proxy_connections};
+const struct gateway_protocol azure_protocol = PORT_PROTOCOL("azure", azure.port, start);

@@ -21,7 +21,6 @@ struct proxy {
     struct gateway *gateway;
     const struct proxy_cloud *cloud;
     unsigned deadline_ms;
-    struct port *port;
     LIST_HEAD(, request) waiting; /* for a login */
     uv_timer_t timer;             /* it runs while a request waits */
 };
@@ -355,6 +354,7 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
                                        .needs_certificate = cloud->verify == NULL,
                                        .needs_tls_1_3 = cloud->needs_tls_1_3,
                                        .stranger_size_max = PROXY_BODY_SIZE_MAX};
+    struct port *port = NULL;
     enum qh_err err = proxy != NULL ? QH_OK : QH_ENOMEM;
 
     if (err == QH_OK && gateway->prompt_pool == NULL) {
@@ -363,7 +363,7 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
     if (err == QH_OK) {
         *proxy =
             (struct proxy){.gateway = gateway, .cloud = cloud, .deadline_ms = config->deadline_ms};
-        err = server_open(gateway, &config->port, &hooks, &proxy->port);
+        err = server_open(gateway, &config->port, &hooks, &port);
     }
     if (err != QH_OK) {
         free(proxy);
@@ -371,31 +371,6 @@ enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_clo
     }
     (void)uv_timer_init(gateway->loop, &proxy->timer);
     proxy->timer.data = proxy;
-    *ret_state = proxy;
+    *ret_state = port;
     return QH_OK;
-}
-
-static struct port *port_of(const void *state)
-{
-    return ((const struct proxy *)state)->port;
-}
-
-void proxy_reload(void *state)
-{
-    port_reload(port_of(state));
-}
-
-void proxy_tick(void *state, uint64_t now_ms)
-{
-    port_tick(port_of(state), now_ms);
-}
-
-void proxy_stop(void *state)
-{
-    port_stop(port_of(state));
-}
-
-unsigned proxy_connections(const void *state)
-{
-    return port_connections(port_of(state));
 }

@@ -33,12 +33,8 @@ struct bytes proxy_take_part(struct bytes *path);
 const struct proxy_operation *proxy_operation(const struct proxy_operation *table,
                                               struct bytes part);
 
-/* For the row of a struct gateway_protocol. */
+/* For PORT_PROTOCOL. */
 enum qh_err proxy_start(struct gateway *gateway, const struct gateway_config_cloud *config,
                         const struct proxy_cloud *cloud, void **ret_state);
-void proxy_reload(void *state);
-void proxy_tick(void *state, uint64_t now_ms);
-void proxy_stop(void *state);
-unsigned proxy_connections(const void *state);
 
 #endif

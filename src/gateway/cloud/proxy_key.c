@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/key_name.h"
+#include "gateway/core/attribute.h"
 #include "client/api/latest.h"
 
 bool proxy_key_name(struct proxy_call *call, struct bytes part)
@@ -67,7 +68,6 @@ static int find_version(struct quadhsm_token *token, const struct quadhsm_object
 
 static int find(const struct proxy_call *call, uint64_t version, struct proxy_key *ret_key)
 {
-    uint64_t state = QUADHSM_ACTIVE;
     struct quadhsm_object *head;
     int err = quadhsm_find_name(call->login->token, call->key, &head);
 
@@ -79,8 +79,8 @@ static int find(const struct proxy_call *call, uint64_t version, struct proxy_ke
     }
     err = find_version(call->login->token, head, version, &ret_key->object);
     if (err == QUADHSM_OK) {
-        (void)quadhsm_object_number(ret_key->object, QUADHSM_CKA_STATE, &state);
-        ret_key->active = state == QUADHSM_ACTIVE;
+        ret_key->active =
+            attribute_number(ret_key->object, QUADHSM_CKA_STATE, QUADHSM_ACTIVE) == QUADHSM_ACTIVE;
         ret_key->disabled = quadhsm_object_flag(head, QUADHSM_CKA_DISABLED) ||
                             quadhsm_object_flag(ret_key->object, QUADHSM_CKA_DISABLED);
     }
@@ -105,17 +105,13 @@ bool proxy_key_find(struct proxy_call *call, uint32_t version, struct proxy_key 
 
 unsigned proxy_key_bits(const struct quadhsm_object *key, uint64_t *ret_type)
 {
-    const struct quadhsm_attribute *modulus = quadhsm_object_attribute(key, QUADHSM_CKA_MODULUS);
-    uint64_t size = 0;
-
-    *ret_type = UINT64_MAX;
-    (void)quadhsm_object_number(key, QUADHSM_CKA_KEY_TYPE, ret_type);
-    if (*ret_type == QUADHSM_CKK_AES) {
-        (void)quadhsm_object_number(key, QUADHSM_CKA_VALUE_LEN, &size);
-    } else if (*ret_type == QUADHSM_CKK_RSA && modulus != NULL) {
-        size = modulus->size;
+    *ret_type = attribute_number(key, QUADHSM_CKA_KEY_TYPE, UINT64_MAX);
+    if (*ret_type == QUADHSM_CKK_RSA) {
+        return 8 * (unsigned)attribute_bytes(key, QUADHSM_CKA_MODULUS).size;
     }
-    return 8 * (unsigned)size;
+    return *ret_type == QUADHSM_CKK_AES
+               ? 8 * (unsigned)attribute_number(key, QUADHSM_CKA_VALUE_LEN, 0)
+               : 0;
 }
 
 /* The nodes have one error for a key in the wrong state and for a key without this use. */

@@ -25,8 +25,9 @@ struct gateway {
     struct work_pool *prompt_pool; /* NULL unless a protocol has a short deadline */
     struct logins *logins;
     struct stats *stats;
-    bool healthy; /* a node has answered the last check, and the gateway is not stopping */
-    bool serves;  /* a node has served one of the partitions at the last check */
+    unsigned connections; /* that all ports with TLS want together */
+    bool healthy;         /* a node has answered the last check, and the gateway is not stopping */
+    bool serves;          /* a node has served one of the partitions at the last check */
 };
 
 /* A row of the table in protocols.c. All functions run on the loop's thread. Only @reload

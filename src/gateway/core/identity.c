@@ -7,6 +7,10 @@
 
 #include "base/log.h"
 
+/* The suites of TLS 1.2, the best first. */
+#define CIPHERS "ECDHE+AESGCM:ECDHE+CHACHA20"
+#define LEGACY_CIPHERS ":ECDHE+AES:kRSA+AESGCM:kRSA+AES:!AESCCM"
+
 static int accept_any(X509_STORE_CTX *store, void *unused)
 {
     (void)store;
@@ -76,7 +80,7 @@ static int no_passphrase(char *text, int room, int writing, void *unused)
     return -1;
 }
 
-static bool configure(SSL_CTX *context)
+static bool configure(SSL_CTX *context, bool legacy)
 {
     /* A resumed session lacks the client's chain, so there is no resumption. */
     (void)SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION |
@@ -92,7 +96,7 @@ static bool configure(SSL_CTX *context)
     SSL_CTX_set_default_passwd_cb(context, no_passphrase);
     return SSL_CTX_set_num_tickets(context, 0) == 1 &&
            SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1 &&
-           SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM:ECDHE+CHACHA20") == 1;
+           SSL_CTX_set_cipher_list(context, legacy ? CIPHERS LEGACY_CIPHERS : CIPHERS) == 1;
 }
 
 static const char *openssl_reason(void)
@@ -111,7 +115,7 @@ static SSL_CTX *load(struct identity *identity)
 
     ERR_clear_error();
     context = SSL_CTX_new(TLS_server_method());
-    if (context == NULL || !configure(context)) {
+    if (context == NULL || !configure(context, config->legacy_ciphers)) {
         log_error("cannot set up TLS: %s", openssl_reason());
     } else if (SSL_CTX_use_certificate_chain_file(context, config->certificate) != 1) {
         log_error("cannot use the certificate %s: %s; give a readable PEM file with the server's "

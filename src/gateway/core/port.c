@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "base/os/ip_socket.h"
 #include "gateway/core/identity.h"
 #include "gateway/core/stats.h"
@@ -18,7 +19,8 @@
 #define WATCH_MS 1000u
 #define LINGER_MS 2000u /* closing with unread input would reset the connection, and the answer */
 #define STOP_GRACE_MS 250u
-#define OTHER_FILES 512u /* descriptors for the connections to nodes, and for other ports */
+#define OTHER_FILES 512u /* descriptors for nodes, metrics and Kubernetes */
+#define CONNECTIONS_MIN 16u
 
 struct port {
     struct gateway *gateway;
@@ -40,7 +42,9 @@ static void on_event(uv_poll_t *poll, int status, int events)
 {
     struct port_link *link = poll->data;
 
-    (void)events;
+    if (status < 0 || (events & UV_DISCONNECT) != 0) {
+        link->gone = true;
+    }
     if (status < 0) {
         link->events = 0; /* libuv has stopped the handle */
     }
@@ -70,7 +74,7 @@ void port_refuse(const struct port_link *link, const struct refusal *refusal)
 
 void port_pause(struct port_link *link)
 {
-    watch(link, 0);
+    watch(link, link->gone ? 0 : UV_DISCONNECT);
 }
 
 static ptrdiff_t after_plain(struct port_link *link, ptrdiff_t result, int event)
@@ -334,6 +338,11 @@ static void on_connection(uv_poll_t *poll, int status, int events)
         int fd =
             accept4(port->listener, (struct sockaddr *)&peer, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
+        /* Without a descriptor accept4() fails even if nobody waits, which only the event rules
+         * out. */
+        if (fd < 0 && errno == EMFILE && (i > 0 || make_room(port))) {
+            return;
+        }
         if (fd < 0) {
             port->resting =
                 errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
@@ -365,23 +374,25 @@ static int listen_at(const struct config_address *address)
     return ip_socket_listen(&local, four ? sizeof local.four : sizeof local.six, SOMAXCONN, 0);
 }
 
-/* Callers must not take the descriptors that the library needs for the nodes. */
-static unsigned connections_possible(const char *protocol, unsigned wanted)
+/* Callers must not take the descriptors that the library needs for the nodes. If the rest is less
+ * than @all ports want together, each port gets its part. */
+static unsigned connections_possible(const char *protocol, unsigned wanted, unsigned all)
 {
     struct rlimit files;
-    unsigned possible;
+    uint64_t possible;
 
-    if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= wanted + OTHER_FILES) {
+    if (getrlimit(RLIMIT_NOFILE, &files) != 0 || files.rlim_cur >= all + OTHER_FILES) {
         return wanted;
     }
-    possible = (unsigned)files.rlim_cur;
+    possible = files.rlim_cur;
     possible = possible > 2 * OTHER_FILES ? possible - OTHER_FILES : possible / 2;
+    possible = number_max(possible * wanted / all, CONNECTIONS_MIN);
     if (possible >= wanted) {
         return wanted;
     }
     log_warning("%s takes only %u connections; raise LimitNOFILE= (ulimit -n) to %u", protocol,
-                possible, wanted + OTHER_FILES);
-    return possible;
+                (unsigned)possible, all + OTHER_FILES);
+    return (unsigned)possible;
 }
 
 QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *config,
@@ -406,7 +417,9 @@ QH_RESULT port_open(struct gateway *gateway, const struct gateway_config_port *c
     }
     port->gateway = gateway;
     port->hooks = *hooks;
-    port->count_max = connections_possible(hooks->protocol, config->connections_max);
+    port->count_max = connections_possible(hooks->protocol, config->connections_max,
+                                           config->certificate != NULL ? gateway->connections
+                                                                       : config->connections_max);
     port->owners.capacity = UINT32_MAX;
     /* Together these stay below the connections, so a new connection can always replace one. */
     port->shares.requests.capacity = port->shares.strangers.capacity = port->count_max / 2;

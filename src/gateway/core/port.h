@@ -30,6 +30,8 @@
 #define PORT_ACCEPTS_MAX \
     8u /* in one turn of the loop, so that handshakes leave time for requests */
 
+#define PORT_GONE "the batch was ended, because the caller has closed its side of the connection"
+
 struct port;
 
 enum port_phase { PORT_READING, PORT_HANDLING, PORT_READING_REST, PORT_ANSWERING, PORT_LINGERING };
@@ -49,6 +51,7 @@ struct port_link {
     uint64_t source;       /* the caller's number for the peer's address */
     SSL *tls;              /* NULL without TLS */
     char address[INET6_ADDRSTRLEN];
+    _Atomic bool gone; /* the peer has closed the connection; a worker may read this */
     struct port *port;
     /* The rest is private. */
     uint64_t deadline_ms; /* of uv_now() */
@@ -84,7 +87,13 @@ struct gateway *port_gateway(const struct port *port);
 struct port_shares *port_shares(struct port *port);
 bool port_is_stopping(const struct port *port);
 
-/* The next four fit a struct gateway_protocol whose state is a port. */
+/* A struct gateway_protocol whose state is a port. It uses the next four functions. */
+#define PORT_PROTOCOL(word, section, begin)                                                 \
+    {                                                                                       \
+        .name = (word), .port = offsetof(struct gateway_config, section), .start = (begin), \
+        .reload = port_reload, .tick = port_tick, .stop = port_stop,                        \
+        .connections = port_connections                                                     \
+    }
 unsigned port_connections(const void *state);
 /* Close the links whose deadline has passed, and notice new certificates. */
 void port_tick(void *state, uint64_t now_ms);
@@ -112,7 +121,7 @@ ptrdiff_t port_write(struct port_link *link, const void *base, size_t size);
 bool port_flush(struct port_link *link, struct bytes output, size_t *written);
 /* Wait for input. With @more, or if TLS has buffered input, the link is ready in the next turn. */
 void port_await(struct port_link *link, bool more);
-/* Wait for nothing. */
+/* Wait for nothing but the peer's end. */
 void port_pause(struct port_link *link);
 /* The link now belongs to this caller, who has logged in. */
 void port_assign(struct port_link *link, uint64_t caller);

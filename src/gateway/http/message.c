@@ -184,3 +184,16 @@ bool message_asks_for(const struct message *message, const char *path)
 
     return strcspn(target, "?") == strlen(path) && strncmp(target, path, strlen(path)) == 0;
 }
+
+struct bytes message_parameter(const char *target, const char *name)
+{
+    size_t length = strlen(name);
+
+    for (target += strcspn(target, "?"); *target != '\0'; target += 1 + strcspn(target + 1, "&")) {
+        if (strncmp(target + 1, name, length) == 0 && target[1 + length] == '=') {
+            target += 2 + length;
+            break;
+        }
+    }
+    return (struct bytes){(const uint8_t *)target, strcspn(target, "&")};
+}

@@ -39,6 +39,8 @@ void message_clear(struct message *message);
 const char *message_target(const struct message *message);
 /* Is the target @path, with or without a query? */
 bool message_asks_for(const struct message *message, const char *path);
+/* The value of a parameter in the query of @target. It is empty if there is none. */
+struct bytes message_parameter(const char *target, const char *name);
 /* The value of the first header with this name in any case, or NULL. */
 const char *message_header(const struct message *message, const char *name);
 /* The value of the next such header after the value @previous, or NULL. */

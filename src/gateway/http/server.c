@@ -141,10 +141,9 @@ static void count_memory(struct exchange *exchange)
     } else if (message->state != MESSAGE_BAD) {
         message->state = MESSAGE_BAD;
         message->status = err == QH_EBUSY ? 429 : 500;
-        message->reason =
-            err != QH_EBUSY
-                ? "out of memory"
-                : "this user has its share of 64 MiB for bodies; send fewer large ones at once";
+        message->reason = err != QH_EBUSY ? "out of memory"
+                                          : "this user has its share of the memory for bodies, at "
+                                            "most 32 MiB; send fewer large ones at once";
     }
 }
 

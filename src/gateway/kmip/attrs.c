@@ -26,6 +26,11 @@ const struct schema_field attrs_parameter_fields[] = {
     {KMIP_INVOCATION_FIELD_LENGTH, .type = TTLV_INTEGER},
     {KMIP_COUNTER_LENGTH, .type = TTLV_INTEGER},
     {KMIP_INITIAL_COUNTER_VALUE, .type = TTLV_INTEGER},
+    {KMIP_SALT_LENGTH, .type = TTLV_INTEGER},
+    {KMIP_MASK_GENERATOR, .type = TTLV_ENUMERATION},
+    {KMIP_MASK_GENERATOR_HASH, .type = TTLV_ENUMERATION},
+    {KMIP_P_SOURCE, .type = TTLV_BYTES},
+    {KMIP_TRAILER_FIELD, .type = TTLV_INTEGER},
     {0},
 };
 
@@ -163,7 +168,8 @@ bool attrs_visible(const struct attr *attr, unsigned version)
     if (rule == &custom && version < 20) {
         return vendor_size(attr->name) == 1 && strchr("xy", attr->name.base[0]) != NULL;
     }
-    /* PyKMIP, which speaks 1.2 unless it is told otherwise, cannot read this optional attribute. */
+    /* PyKMIP, which speaks 1.2 unless it is told otherwise, cannot read this optional attribute.
+     * A client of 1.2 gets it only if it asks for it by name. */
     if (rule != NULL && rule->tag == KMIP_ORIGINAL_CREATION_DATE && attr->derived) {
         return version > 12;
     }
@@ -455,7 +461,13 @@ void attrs_write(struct ttlv_writer *out, const struct attr *attr, unsigned vers
     if (version < 20 && attr->index != 0) {
         ttlv_put_number(out, KMIP_ATTRIBUTE_INDEX, TTLV_INTEGER, attr->index);
     }
-    write_value(out, KMIP_ATTRIBUTE_VALUE, attr);
+    if (version == 10 && attr->rule->tag == KMIP_DIGEST) {
+        /* Its last field, Key Format Type, came with 1.1. */
+        ttlv_put(out, KMIP_ATTRIBUTE_VALUE, TTLV_STRUCTURE,
+                 (struct bytes){attr->item.value.base, attr->item.value.size - TTLV_HEAD_SIZE - 8});
+    } else {
+        write_value(out, KMIP_ATTRIBUTE_VALUE, attr);
+    }
     ttlv_close(out, start);
 }
 

@@ -153,6 +153,12 @@ static bool choose_iv(struct use *use, bool encrypts)
         use->mechanism = quadhsm_mechanism_gcm_random(use->mechanism.aad, use->mechanism.aad_size);
     } else {
         randombytes_buf(use->iv, (size_t)bits / 8);
+        /* A short counter that began at a random value could overflow. */
+        for (unsigned bit = 0;
+             use->mechanism.counter_bits < 64 && bit < use->mechanism.counter_bits && bit < 32;
+             bit++) {
+            use->iv[BLOCK - 1 - bit / 8] &= (uint8_t) ~(1u << bit % 8);
+        }
         use->mechanism.iv = use->iv;
         use->mechanism.iv_size = (size_t)bits / 8;
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "gateway/core/port.h"
 #include "gateway/kmip/verbs.h"
 
 #define HEADERS_SIZE 88u /* bytes of a response before its first item */
@@ -185,6 +186,9 @@ static bool check_item(const struct envelope *envelope, struct ttlv request, str
     struct bytes rest = request.value;
     struct ttlv extension;
 
+    if (envelope->count > 0 && envelope->gone != NULL && *envelope->gone) {
+        return fault_set(fault, FAULT_GENERAL, PORT_GONE);
+    }
     if (!envelope->exact_version && operation != &verbs_discover_versions) {
         return fault_set(fault, FAULT_VERSION,
                          "this version of KMIP is not supported; use 1.0 to 1.4, 2.0 or 2.1");
@@ -288,6 +292,7 @@ bool envelope_serve(struct envelope *envelope, struct bytes request, struct quad
         return true;
     }
     item->token = token;
+    item->revision = envelope->revision;
     item->version = envelope->version;
     item->out = &envelope->items;
     item->placeholder = envelope->placeholder;

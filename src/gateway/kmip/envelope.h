@@ -19,7 +19,9 @@ struct envelope {
     struct ttlv_writer response; /* if it has failed, there is no answer */
     unsigned count;              /* of answered items */
     struct envelope_result results[ENVELOPE_ITEMS_MAX];
-    struct fault fault; /* of the last item that has failed */
+    struct fault fault;       /* of the last item that has failed */
+    const _Atomic bool *gone; /* if this becomes true, a batch ends early; may be NULL */
+    uint64_t revision;        /* see item.h */
     /* The rest is private. */
     bool begun, exact_version, goes_on;
     unsigned version;

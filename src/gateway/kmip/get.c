@@ -141,7 +141,7 @@ static void put_instances(struct item *item, const struct attr *wanted)
 
     for (const struct attr *attr = attrs->list; attr < attrs->list + attrs->count; attr++) {
         if ((wanted == NULL || attrs_same_name(attr, wanted)) &&
-            attrs_visible(attr, item->version)) {
+            attrs_visible(wanted != NULL ? wanted : attr, item->version)) {
             attrs_write(item->out, attr, item->version);
         }
     }

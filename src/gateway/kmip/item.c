@@ -19,7 +19,9 @@ static bool attempt(struct item *item, const struct item_operation *operation)
     item->template.count = 0;
     attrs_init(&item->given);
     latest_for_thread(item->latest ? LATEST_MAJORITY : LATEST_NEAREST);
-    done = schema_check(item->payload, operation->fields, &item->fault) && operation->run(item);
+    done = (operation->fields == NULL ||
+            schema_check(item->payload, operation->fields, &item->fault)) &&
+           operation->run(item);
     latest_for_thread(LATEST_USUAL);
     quadhsm_object_free(item->object);
     return done;
@@ -73,10 +75,42 @@ bool item_serve(struct item *item, const struct item_operation *operation)
     return done;
 }
 
+/* Count the Unique Identifiers in the answers to the earlier items, and find the one at @index. */
+static int64_t find_answered(const struct item *item, int64_t index, struct ttlv *ret_id)
+{
+    struct bytes answers = {item->out->buffer.base, item->out->buffer.size};
+    struct ttlv answer, id;
+    int64_t count = 0;
+
+    while (ttlv_next_of(&answers, KMIP_BATCH_ITEM, &answer)) {
+        struct bytes fields = ttlv_find(answer, KMIP_RESPONSE_PAYLOAD).value;
+
+        while (ttlv_next_of(&fields, KMIP_UNIQUE_IDENTIFIER, &id)) {
+            *ret_id = count++ == index ? id : *ret_id;
+        }
+    }
+    return count;
+}
+
 bool item_id(struct item *item, uint8_t ret_id[QUADHSM_OBJECT_ID_SIZE])
 {
     struct ttlv given = ttlv_find(item->payload, KMIP_UNIQUE_IDENTIFIER);
 
+    if (given.type == TTLV_INTEGER && item->version >= 20) {
+        int64_t index = ttlv_number(given);
+
+        index += index < 0 ? find_answered(item, -1, &given) : 0;
+        if (find_answered(item, index, &given) <= index || index < 0) {
+            return fault_set(&item->fault, FAULT_ITEM_NOT_FOUND,
+                             "the earlier answers of the batch have no Unique Identifier with this "
+                             "index; send the identifier as text");
+        }
+    }
+    if (given.tag != 0 && given.type != TTLV_TEXT && given.type != TTLV_ENUMERATION) {
+        return fault_set(&item->fault, FAULT_INVALID_FIELD,
+                         "Unique Identifier has the type %s; send the type %s",
+                         ttlv_type_name(given.type), ttlv_type_name(TTLV_TEXT));
+    }
     if (given.type == TTLV_TEXT) {
         return managed_id_parse(given.value, ret_id) ||
                fault_set(&item->fault, FAULT_OBJECT_NOT_FOUND,

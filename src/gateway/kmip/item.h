@@ -18,6 +18,7 @@ struct item_placeholder {
 
 struct item {
     struct quadhsm_token *token;
+    uint64_t revision; /* a recent one of the cluster, or 0 */
     unsigned version;
     struct ttlv payload;
     bool ephemeral; /* the client does not want Data back */
@@ -38,7 +39,7 @@ struct item_operation {
     uint32_t code;
     const char *name; /* for the metrics */
     bool (*run)(struct item *item);
-    const struct schema_field *fields; /* of the request's payload */
+    const struct schema_field *fields; /* of the request's payload; NULL: @run checks it */
     /* Of an operation that changes something: the least size of its answer's payload. Otherwise 0.
      */
     size_t answer_size;
@@ -46,10 +47,10 @@ struct item_operation {
 
 #define ITEM_ID_SIZE 48u /* bytes that item_put_id() writes */
 
-/* The field that names the object, in a payload's table. */
-#define ITEM_ID_FIELD                                                     \
-    {                                                                     \
-        KMIP_UNIQUE_IDENTIFIER, TTLV_TEXT, .other_type = TTLV_ENUMERATION \
+/* The field that names the object, in a payload's table. item_id() checks its type. */
+#define ITEM_ID_FIELD                 \
+    {                                 \
+        .tag = KMIP_UNIQUE_IDENTIFIER \
     }
 
 /* Check the payload and run @operation. After a failure, @out is as it was. */

@@ -165,6 +165,7 @@ static void run(struct work *work)
 {
     struct connection *connection = connection_of(work);
 
+    connection->envelope->revision = quadhsm_revision(port_gateway(connection->link.port)->handle);
     connection->complete = envelope_serve(connection->envelope, request_of(connection),
                                           connection->login->token, !connection->fresh);
     sodium_stackzero(STACK_WIPE_SIZE);
@@ -209,9 +210,9 @@ static void admit(struct connection *connection)
         refuse_share(connection, err,
                      "this user has its share of the requests in progress; send fewer at once");
     } else if ((err = hold(connection, connection->size)) != QH_OK) {
-        refuse_share(
-            connection, err,
-            "this user has its share of 64 MiB for messages; send fewer large ones at once");
+        refuse_share(connection, err,
+                     "this user has its share of the memory for messages, at most 32 MiB; send "
+                     "fewer large ones at once");
     } else if (connection->input.size < connection->size) {
         port_move(&connection->link, PORT_READING_REST);
         port_await(&connection->link, false);
@@ -289,6 +290,7 @@ static void begin_request(struct connection *connection)
         port_close(&connection->link, "full");
         return;
     }
+    connection->envelope->gone = &connection->link.gone;
     port_move(&connection->link, PORT_HANDLING);
     connection->begun_ns = clock_monotonic_ns();
     if (!is_request(connection)) {
@@ -338,7 +340,8 @@ static void read_request(struct connection *connection)
         port_allow(&connection->link, KMIP_IDLE_MS);
         connection->link.idle = true;
     }
-    if (connection->input.size < wanted(connection)) {
+    /* A message that is too large is refused with the part that has come. */
+    if (connection->input.size < wanted(connection) && connection->size != SIZE_MAX) {
         if (size > 0) {
             port_await(&connection->link, false);
         }
@@ -394,10 +397,4 @@ static enum qh_err start(struct gateway *gateway, void **ret_state)
     return err;
 }
 
-const struct gateway_protocol kmip_protocol = {.name = NAME,
-                                               .port = offsetof(struct gateway_config, kmip),
-                                               .start = start,
-                                               .reload = port_reload,
-                                               .tick = port_tick,
-                                               .stop = port_stop,
-                                               .connections = port_connections};
+const struct gateway_protocol kmip_protocol = PORT_PROTOCOL(NAME, kmip, start);

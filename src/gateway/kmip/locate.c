@@ -2,10 +2,12 @@
  * they find. Results are in the order of creation, and from 2.0 on the newest comes first. */
 #include <string.h>
 
+#include "base/number.h"
 #include "client/api/latest.h"
 #include "gateway/kmip/verbs.h"
 
 #define TAGS_MAX 8u /* that the nodes compare */
+#define STRETCH 64u /* objects of a short page */
 #define ON_LINE 1
 #define MEMBER_FRESH 1
 
@@ -14,6 +16,7 @@ struct search {
     size_t offset, most;
     size_t enough;          /* matches after which the search may stop */
     struct wipe_buffer ids; /* of all matches so far */
+    bool backwards;         /* only the newest matches count, and not the number of all */
     bool complete;
     bool doubtful; /* the search has asked for a majority */
 };
@@ -99,29 +102,56 @@ static bool consider(struct search *search, const struct quadhsm_object *object)
            fault_of_call(&item->fault, QUADHSM_ENOMEM, "");
 }
 
-static bool scan(struct search *search, const struct quadhsm_attribute *wanted, size_t count)
+/* Consider the objects that were made after the revision @from, and not after @until. */
+static bool scan_range(struct search *search, const struct quadhsm_attribute *wanted, size_t count,
+                       uint64_t from, uint64_t until)
 {
     struct item *item = search->item;
-    struct quadhsm_place place, *after = NULL;
-    bool more = true, done = true;
+    struct quadhsm_place place = {.created = from};
+    bool more = true, done = true, first = from == 0;
 
-    while (done && more && found(search) < search->enough) {
+    memset(place.id, 0xff, sizeof place.id);
+    while (done && more && found(search) < search->enough && place.created <= until) {
         struct quadhsm_object **page = NULL;
         size_t size = 0;
 
-        done = fault_check(&item->fault, quadhsm_find_page(item->token, wanted, count, after, 0,
-                                                           &page, &size, &more));
+        done = fault_check(&item->fault,
+                           quadhsm_find_page(item->token, wanted, count, first ? NULL : &place,
+                                             until - from < STRETCH ? STRETCH : 0, &page, &size,
+                                             &more));
         /* The handle's later reads are never older than this one. */
         latest_for_thread(LATEST_NEAREST);
         for (size_t i = 0; done && i < size; i++) {
-            done = consider(search, page[i]);
+            done = page[i]->created > until || consider(search, page[i]);
             memcpy(place.id, page[i]->id, sizeof place.id);
             place.created = page[i]->created;
-            after = &place;
+            first = false;
         }
         quadhsm_objects_free(page, size);
     }
     search->complete = !more;
+    return done;
+}
+
+/* The nodes search only forwards. For the newest objects, this reads ever longer stretches of the
+ * past until it has enough. Otherwise the first stretch has all objects. */
+static bool scan(struct search *search, const struct quadhsm_attribute *wanted, size_t count)
+{
+    uint64_t from = search->backwards ? search->item->revision : 0, until = UINT64_MAX;
+    bool done = true;
+
+    for (uint64_t stretch = STRETCH / 2; done && until > 0 && found(search) < search->most;
+         stretch *= 4) {
+        struct wipe_buffer newer = search->ids;
+
+        from -= number_min(from, stretch);
+        search->ids = (struct wipe_buffer){0};
+        done = scan_range(search, wanted, count, from, until) &&
+               (wipe_append(&search->ids, newer.base, newer.size) ||
+                fault_of_call(&search->item->fault, QUADHSM_ENOMEM, ""));
+        wipe_clear(&newer);
+        until = from;
+    }
     return done;
 }
 
@@ -263,8 +293,11 @@ static bool locate(struct item *item)
     }
     search.most = most > 0 && most <= VERBS_LOCATED_MAX ? (size_t)most : VERBS_LOCATED_MAX + 1;
     search.enough = item->version >= 20 ? SIZE_MAX : search.offset + search.most;
-    done = attrs_read_all(&item->given, item->payload, &item->fault) &&
-           (!can_match(item) || find_all(&search)) && put_results(&search);
+    done = attrs_read_all(&item->given, item->payload, &item->fault);
+    search.backwards = item->version >= 20 && most > 0 &&
+                       attrs_find(&item->given, KMIP_NAME) == NULL &&
+                       ttlv_find(item->payload, KMIP_OFFSET_ITEMS).tag == 0;
+    done = done && (!can_match(item) || find_all(&search)) && put_results(&search);
     wipe_clear(&search.ids);
     return done;
 }

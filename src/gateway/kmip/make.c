@@ -26,8 +26,25 @@ static bool merge(struct item *item, struct attrs *attrs, const struct attr *giv
     return attrs_append(attrs, &attr) != NULL;
 }
 
+/* Each of the masks is a choice. */
+static bool allows_software(struct ttlv masks)
+{
+    bool allows = masks.value.size == 0;
+    struct ttlv mask;
+
+    while (ttlv_next_of(&masks.value, KMIP_PROTECTION_STORAGE_MASK, &mask)) {
+        allows = allows || (ttlv_number(mask) & WORDS_SOFTWARE) != 0;
+    }
+    return allows;
+}
+
 static bool merge_given(struct item *item, struct attrs *attrs)
 {
+    if (!allows_software(ttlv_find(item->payload, KMIP_PROTECTION_STORAGE_MASKS))) {
+        return fault_set(
+            &item->fault, FAULT_FEATURE_NOT_SUPPORTED,
+            "all keys are stored in software; allow Software in Protection Storage Masks");
+    }
     for (size_t i = 0; i < item->given.count; i++) {
         const struct attr *given = &item->given.list[i];
 
@@ -153,6 +170,14 @@ static struct attrs *begin(struct item *item)
 
 static bool check_made(struct item *item, int err, bool leaves)
 {
+    const struct attr *name = attrs_find(&item->given, KMIP_NAME);
+
+    /* Some libraries send a Name that their user has never seen. */
+    if (err == QUADHSM_EEXIST && name != NULL) {
+        item->fault.err = err;
+        return fault_set(&item->fault, FAULT_NAME_TAKEN, "%s; the request's first Name is \"%.*s\"",
+                         quadhsm_error_detail(), FAULT_TEXT(name->item.value));
+    }
     if (err == QUADHSM_EPOLICY && leaves) {
         item->fault.err = err;
         return fault_set(&item->fault, FAULT_PERMISSION_DENIED,
@@ -198,7 +223,7 @@ static bool create(struct item *item)
 #define ATTRIBUTE_FIELDS                                                                          \
     {KMIP_TEMPLATE_ATTRIBUTE, .type = TTLV_STRUCTURE}, {KMIP_ATTRIBUTES, .type = TTLV_STRUCTURE}, \
     {                                                                                             \
-        KMIP_PROTECTION_STORAGE_MASKS, .refusal = "leave it out; all keys are stored in software" \
+        KMIP_PROTECTION_STORAGE_MASKS, .type = TTLV_STRUCTURE                                     \
     }
 
 static const struct schema_field create_fields[] = {
@@ -256,49 +281,6 @@ static bool merge_block(struct item *item, struct attrs *attrs, struct ttlv bloc
     return true;
 }
 
-static bool register_object(struct item *item)
-{
-    int64_t type = ttlv_find_number(item->payload, KMIP_OBJECT_TYPE, 0);
-    bool is_key = type == WORDS_SYMMETRIC_KEY, leaves;
-    struct ttlv object = ttlv_find(item->payload, is_key ? KMIP_SYMMETRIC_KEY : KMIP_SECRET_DATA);
-    struct ttlv block = ttlv_find(object, KMIP_KEY_BLOCK);
-    struct attrs *attrs = begin(item);
-    struct bytes value = {NULL, 0};
-
-    if ((!is_key && type != WORDS_SECRET_DATA) || object.tag == 0) {
-        return fault_set(&item->fault, FAULT_OBJECT_TYPE,
-                         "the request has no object of a supported type; send a Symmetric Key or "
-                         "Secret Data, with its Object Type");
-    }
-    if (attrs == NULL || !read_material(item, block, is_key, &value) ||
-        !merge_block(item, attrs, block) || !agree(item, attrs, KMIP_OBJECT_TYPE, type)) {
-        return false;
-    }
-    if (!is_key) {
-        (void)attrs_set_number(attrs, KMIP_SECRET_DATA_TYPE,
-                               ttlv_find_number(object, KMIP_SECRET_DATA_TYPE, 0));
-    } else if (!agree(item, attrs, KMIP_CRYPTOGRAPHIC_LENGTH, 8 * (int64_t)value.size) ||
-               !check_symmetric(item, attrs)) {
-        return false;
-    }
-    leaves = wish_of(&item->given) != WISH_STAYS;
-    if (!is_key && !leaves) {
-        return fault_set(&item->fault, FAULT_INVALID_FIELD,
-                         "Get could never return this Secret Data, which has no other use; leave "
-                         "out Sensitive and Extractable");
-    }
-    managed_put(&item->template, quadhsm_bytes(QUADHSM_CKA_VALUE, value.base, value.size));
-    if (!put_key(item, attrs, leaves) ||
-        !check_made(
-            item,
-            quadhsm_create(item->token, item->template.list, item->template.count, &item->object),
-            leaves)) {
-        return false;
-    }
-    item_put_new_id(item, item->object->id);
-    return true;
-}
-
 static const struct schema_field value_fields[] = {
     {KMIP_KEY_MATERIAL, TTLV_BYTES, TTLV_STRUCTURE, .flags = SCHEMA_REQUIRED},
     {KMIP_ATTRIBUTE, TTLV_STRUCTURE, .flags = SCHEMA_MANY},
@@ -331,8 +313,53 @@ static const struct schema_field register_fields[] = {
     {KMIP_SECRET_DATA, TTLV_STRUCTURE, .fields = secret_fields},
     {0},
 };
-const struct item_operation make_register = {0x03, "register", register_object, register_fields,
-                                             ITEM_ID_SIZE};
+
+static bool register_object(struct item *item)
+{
+    int64_t type = ttlv_find_number(item->payload, KMIP_OBJECT_TYPE, 0);
+    bool is_key = type == WORDS_SYMMETRIC_KEY, leaves;
+    struct ttlv object = ttlv_find(item->payload, is_key ? KMIP_SYMMETRIC_KEY : KMIP_SECRET_DATA);
+    struct ttlv block = ttlv_find(object, KMIP_KEY_BLOCK);
+    struct attrs *attrs;
+    struct bytes value = {NULL, 0};
+
+    /* This comes first, because the table would call an object of another type an unknown field. */
+    if ((!is_key && type != WORDS_SECRET_DATA) || object.tag == 0) {
+        return fault_set(&item->fault, FAULT_OBJECT_TYPE,
+                         "the request has no object of a supported type; send a Symmetric Key or "
+                         "Secret Data, with its Object Type");
+    }
+    if (!schema_check(item->payload, register_fields, &item->fault) ||
+        (attrs = begin(item)) == NULL || !read_material(item, block, is_key, &value) ||
+        !merge_block(item, attrs, block) || !agree(item, attrs, KMIP_OBJECT_TYPE, type)) {
+        return false;
+    }
+    if (!is_key) {
+        (void)attrs_set_number(attrs, KMIP_SECRET_DATA_TYPE,
+                               ttlv_find_number(object, KMIP_SECRET_DATA_TYPE, 0));
+    } else if (!agree(item, attrs, KMIP_CRYPTOGRAPHIC_LENGTH, 8 * (int64_t)value.size) ||
+               !check_symmetric(item, attrs)) {
+        return false;
+    }
+    leaves = wish_of(&item->given) != WISH_STAYS;
+    if (!is_key && !leaves) {
+        return fault_set(&item->fault, FAULT_INVALID_FIELD,
+                         "Get could never return this Secret Data, which has no other use; leave "
+                         "out Sensitive and Extractable");
+    }
+    managed_put(&item->template, quadhsm_bytes(QUADHSM_CKA_VALUE, value.base, value.size));
+    if (!put_key(item, attrs, leaves) ||
+        !check_made(
+            item,
+            quadhsm_create(item->token, item->template.list, item->template.count, &item->object),
+            leaves)) {
+        return false;
+    }
+    item_put_new_id(item, item->object->id);
+    return true;
+}
+
+const struct item_operation make_register = {0x03, "register", register_object, NULL, ITEM_ID_SIZE};
 
 /* ---- Re-key ---- */
 

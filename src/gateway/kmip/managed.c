@@ -21,7 +21,6 @@
 #define REPLACEMENT_LINK 0x106
 #define REPLACED_LINK 0x107
 #define RNG_UNSPECIFIED 1
-#define STORED_IN_SOFTWARE 1
 
 /* ---- identifiers ---- */
 
@@ -49,20 +48,6 @@ bool managed_id_parse(struct bytes text, uint8_t ret_id[QUADHSM_OBJECT_ID_SIZE])
 }
 
 /* ---- from a key to its attributes ---- */
-
-static struct bytes value_of(const struct quadhsm_object *object, uint64_t type)
-{
-    const struct quadhsm_attribute *attribute = quadhsm_object_attribute(object, type);
-
-    return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
-                             : (struct bytes){NULL, 0};
-}
-
-static int64_t number_of(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise)
-{
-    (void)quadhsm_object_number(object, type, &otherwise);
-    return (int64_t)otherwise;
-}
 
 /* Other programs also write tags. A tag that is no attribute has no rule, and is only kept. */
 static const struct attrs_rule *rule_of_tag(struct attr attr)
@@ -132,7 +117,7 @@ static bool derive_structures(struct attrs *attrs, const struct quadhsm_object *
         int type;
     } links[] = {{QUADHSM_CKA_REPLACES, REPLACED_LINK},
                  {QUADHSM_CKA_REPLACED_BY, REPLACEMENT_LINK}};
-    struct bytes digest = value_of(object, QUADHSM_CKA_DIGEST);
+    struct bytes digest = attribute_bytes(object, QUADHSM_CKA_DIGEST);
     struct ttlv_writer writer = {.failed = false};
     char text[MANAGED_ID_ROOM];
 
@@ -147,7 +132,7 @@ static bool derive_structures(struct attrs *attrs, const struct quadhsm_object *
         derive_structure(attrs, KMIP_RANDOM_NUMBER_GENERATOR, &writer);
     }
     for (size_t i = 0; i < sizeof links / sizeof *links; i++) {
-        struct bytes id = value_of(object, links[i].attribute);
+        struct bytes id = attribute_bytes(object, links[i].attribute);
 
         if (id.size == QUADHSM_OBJECT_ID_SIZE) {
             managed_id_format(id.base, text);
@@ -170,10 +155,10 @@ static void derive_dates(struct attrs *attrs, const struct quadhsm_object *objec
                  {KMIP_DEACTIVATION_DATE, QUADHSM_CKA_DEACTIVATED_AT},
                  {KMIP_COMPROMISE_DATE, QUADHSM_CKA_COMPROMISED_AT}};
     int64_t stored = attrs_number(attrs, KMIP_LAST_CHANGE_DATE, 0), last = stored;
-    int64_t created = number_of(object, QUADHSM_CKA_CREATED_AT, 0);
+    int64_t created = (int64_t)attribute_number(object, QUADHSM_CKA_CREATED_AT, 0);
 
     for (size_t i = 0; i < sizeof dates / sizeof *dates; i++) {
-        int64_t date = number_of(object, dates[i].attribute, 0);
+        int64_t date = (int64_t)attribute_number(object, dates[i].attribute, 0);
 
         if (date != 0) {
             derive(attrs, dates[i].tag, date);
@@ -191,14 +176,15 @@ static void derive_dates(struct attrs *attrs, const struct quadhsm_object *objec
 /* KMIP stores these four with each key that it makes. */
 static void derive_kind(struct attrs *attrs, const struct quadhsm_object *object)
 {
-    int64_t key_type = number_of(object, QUADHSM_CKA_KEY_TYPE, 0);
+    int64_t key_type = (int64_t)attribute_number(object, QUADHSM_CKA_KEY_TYPE, 0);
     bool aes = key_type == QUADHSM_CKK_AES;
 
     derive(attrs, KMIP_OBJECT_TYPE, WORDS_SYMMETRIC_KEY);
     if (aes || key_type == QUADHSM_CKK_DES3) {
         derive(attrs, KMIP_CRYPTOGRAPHIC_ALGORITHM, aes ? WORDS_AES : WORDS_DES3);
     }
-    derive(attrs, KMIP_CRYPTOGRAPHIC_LENGTH, 8 * number_of(object, QUADHSM_CKA_VALUE_LEN, 0));
+    derive(attrs, KMIP_CRYPTOGRAPHIC_LENGTH,
+           8 * (int64_t)attribute_number(object, QUADHSM_CKA_VALUE_LEN, 0));
     derive(attrs, KMIP_CRYPTOGRAPHIC_USAGE_MASK,
            (aes && quadhsm_object_flag(object, QUADHSM_CKA_ENCRYPT) ? WORDS_ENCRYPT : 0) |
                (aes && quadhsm_object_flag(object, QUADHSM_CKA_DECRYPT) ? WORDS_DECRYPT : 0));
@@ -206,7 +192,7 @@ static void derive_kind(struct attrs *attrs, const struct quadhsm_object *object
 
 static void derive_name(struct attrs *attrs, const struct quadhsm_object *object)
 {
-    struct bytes label = value_of(object, QUADHSM_CKA_LABEL);
+    struct bytes label = attribute_bytes(object, QUADHSM_CKA_LABEL);
 
     if (label.size > 0 && attrs_find(attrs, KMIP_NAME) == NULL) {
         struct attr *name = attrs_add(attrs, KMIP_NAME, (struct bytes){NULL, 0});
@@ -237,13 +223,13 @@ static void derive_rest(struct attrs *attrs, const struct quadhsm_object *object
     /* Get writes nothing, so the gateway cannot promise that no client has had a key. */
     derive(attrs, KMIP_FRESH, false);
     derive(attrs, KMIP_LEASE_TIME, 0);
-    derive(attrs, KMIP_PROTECTION_STORAGE_MASK, STORED_IN_SOFTWARE);
+    derive(attrs, KMIP_PROTECTION_STORAGE_MASK, WORDS_SOFTWARE);
 }
 
 /* Call this before the dates of the nodes are derived, because the clocks may differ. */
 static enum quadhsm_state state_of(const struct managed *managed, int64_t now_s)
 {
-    int64_t state = number_of(managed->object, QUADHSM_CKA_STATE, QUADHSM_ACTIVE);
+    int64_t state = (int64_t)attribute_number(managed->object, QUADHSM_CKA_STATE, QUADHSM_ACTIVE);
 
     if (state != QUADHSM_ACTIVE) {
         return state == QUADHSM_PRE_ACTIVE || state == QUADHSM_DEACTIVATED
@@ -262,12 +248,12 @@ bool managed_read(struct managed *managed, const struct quadhsm_object *object, 
 {
     struct attrs *attrs = &managed->attrs;
 
-    if (number_of(object, QUADHSM_CKA_CLASS, 0) != QUADHSM_CKO_SECRET_KEY) {
+    if (attribute_number(object, QUADHSM_CKA_CLASS, 0) != QUADHSM_CKO_SECRET_KEY) {
         return false;
     }
     managed->object = object;
     attrs_init(attrs);
-    managed->foreign = !read_tags(attrs, value_of(object, QUADHSM_CKA_TAGS)) ||
+    managed->foreign = !read_tags(attrs, attribute_bytes(object, QUADHSM_CKA_TAGS)) ||
                        (attrs_find(attrs, KMIP_OBJECT_TYPE) == NULL &&
                         !quadhsm_object_flag(object, QUADHSM_CKA_HAND_OUT));
     managed->state = state_of(managed, now_s);
@@ -339,7 +325,7 @@ static void write_tag(struct bytes_writer *writer, const struct attrs *attrs,
 static void put_changed(struct managed_template *template, const struct quadhsm_object *old,
                         uint64_t type, struct bytes value)
 {
-    if (old == NULL || bytes_compare(value_of(old, type), value) != 0) {
+    if (old == NULL || bytes_compare(attribute_bytes(old, type), value) != 0) {
         managed_put(template, quadhsm_bytes(type, value.base, value.size));
     }
 }
@@ -402,7 +388,7 @@ bool managed_put_attrs(struct managed_template *template, struct attrs *attrs,
                 name != NULL ? name->item.value : (struct bytes){(const uint8_t *)"", 0});
     put_days(template, attrs, old);
     if (old == NULL || (has_stored(attrs, KMIP_ACTIVATION_DATE) &&
-                        number_of(old, QUADHSM_CKA_STATE, 0) == QUADHSM_PRE_ACTIVE)) {
+                        attribute_number(old, QUADHSM_CKA_STATE, 0) == QUADHSM_PRE_ACTIVE)) {
         managed_put_number(template, QUADHSM_CKA_STATE,
                            has_stored(attrs, KMIP_ACTIVATION_DATE) ? QUADHSM_ACTIVE
                                                                    : QUADHSM_PRE_ACTIVE);

@@ -11,10 +11,7 @@ static const struct schema_field id_fields[] = {ITEM_ID_FIELD, {0}};
 
 static uint64_t state_at_nodes(const struct item *item)
 {
-    uint64_t state = QUADHSM_ACTIVE;
-
-    (void)quadhsm_object_number(item->object, QUADHSM_CKA_STATE, &state);
-    return state;
+    return attribute_number(item->object, QUADHSM_CKA_STATE, QUADHSM_ACTIVE);
 }
 
 static bool step(struct item *item, enum quadhsm_state state)

@@ -120,6 +120,11 @@
     X(COMMENT, 0x4200FD, "Comment")                                                   \
     X(AEAD_ADDITIONAL_DATA, 0x4200FE, "Authenticated Encryption Additional Data")     \
     X(AEAD_TAG, 0x4200FF, "Authenticated Encryption Tag")                             \
+    X(SALT_LENGTH, 0x420100, "Salt Length")                                           \
+    X(MASK_GENERATOR, 0x420101, "Mask Generator")                                     \
+    X(MASK_GENERATOR_HASH, 0x420102, "Mask Generator Hashing Algorithm")              \
+    X(P_SOURCE, 0x420103, "P Source")                                                 \
+    X(TRAILER_FIELD, 0x420104, "Trailer Field")                                       \
     X(CLIENT_CORRELATION_VALUE, 0x420105, "Client Correlation Value")                 \
     X(SERVER_CORRELATION_VALUE, 0x420106, "Server Correlation Value")                 \
     X(SENSITIVE, 0x420120, "Sensitive")                                               \
@@ -144,6 +149,7 @@ enum words_tag { WORDS_TAGS(WORDS_CONSTANT) };
 enum words_object_type { WORDS_SYMMETRIC_KEY = 2, WORDS_SECRET_DATA = 7 };
 enum words_format { WORDS_RAW = 1, WORDS_OPAQUE = 2, WORDS_TRANSPARENT = 7 };
 enum words_algorithm { WORDS_DES3 = 2, WORDS_AES = 3, WORDS_HMAC_SHA1 = 7, WORDS_HMAC_SHA512 = 11 };
+enum words_storage { WORDS_SOFTWARE = 1 };
 enum words_usage {
     WORDS_ENCRYPT = 0x4,
     WORDS_DECRYPT = 0x8,

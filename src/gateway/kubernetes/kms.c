@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/os/thread.h"
+#include "base/text.h"
 #include "client/api/credential.h"
 #include "gateway/kubernetes/key_id.h"
 #include "proto/kms.pb-c.h"
@@ -235,11 +236,7 @@ static void serve_status(struct kms *kms, const ProtobufCMessage *request, struc
         key_id_format(kms->settings.key, &work.used, id);
     }
     /* Go refuses a string that is not UTF-8, and the text may have been cut inside a character. */
-    for (char *at = call->text; *at != '\0'; at++) {
-        if (*at < ' ' || *at > '~') {
-            *at = '?';
-        }
-    }
+    text_make_printable(call->text);
     kms__status_response__init(&answer);
     answer.version = wire_borrow("v2");
     answer.healthz = wire_borrow(error == QUADHSM_OK ? "ok" : call->text);

@@ -1,14 +1,52 @@
 /* The login by a client certificate, and what a token can ask about itself. */
 #include "gateway/transit/auth.h"
 
+#include <pthread.h>
 #include <sodium.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "client/api/latest.h"
 #include "gateway/core/chain.h"
+#include "gateway/core/work.h"
 #include "gateway/transit/operations.h"
+
+#define SESSION_PREFIX "qhs_"
+#define AUTH_REVOKED_MAX 16384u   /* one user has half of what others leave */
+#define AUTH_REVOKED_MS 90000000u /* 25 hours, which no session token outlives */
+
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; /* for the next two */
+static struct revoked {
+    uint64_t hash, caller, ends_ms;
+} revoked[AUTH_REVOKED_MAX];
+static size_t revoked_count;
+
+/* With @forget the token is valid again. */
+static bool find_revoked(const struct gateway *gateway, struct bytes token, bool forget)
+{
+    uint64_t hash = work_caller(gateway->pool, token);
+    bool found = false;
+
+    (void)pthread_mutex_lock(&lock);
+    for (size_t i = revoked_count; i-- > 0;) {
+        found = found || revoked[i].hash == hash;
+        revoked[i] = forget && revoked[i].hash == hash ? revoked[--revoked_count] : revoked[i];
+    }
+    (void)pthread_mutex_unlock(&lock);
+    return found;
+}
+
+static bool is_session(struct bytes token)
+{
+    return strncmp((const char *)token.base, SESSION_PREFIX, strlen(SESSION_PREFIX)) == 0;
+}
+
+bool auth_is_revoked(const struct gateway *gateway, struct bytes token)
+{
+    return is_session(token) && find_revoked(gateway, token, false);
+}
 
 struct bytes auth_token(const struct message *message)
 {
@@ -66,9 +104,9 @@ void auth_login(struct call *call)
                                                    chain.count, &token, &who)) != QUADHSM_OK) {
         (void)call_fail_login(call, err, quadhsm_error_detail());
     } else {
-        call->auth = describe_token(
-            &who, (struct bytes){(const uint8_t *)who.session_token, strlen(who.session_token)},
-            who.session_ends_unix_s);
+        /* On the last day of a certificate, each login gets the same token. */
+        (void)find_revoked(call->gateway, text_bytes(who.session_token), true);
+        call->auth = describe_token(&who, text_bytes(who.session_token), who.session_ends_unix_s);
         sodium_memzero(&who, sizeof who);
         quadhsm_token_close(token);
     }
@@ -77,7 +115,7 @@ void auth_login(struct call *call)
 
 /* Only a node knows whether the login still holds, and a search needs no majority. A search also
  * succeeds if another request has just lost the login, so the role is checked afterwards. */
-static bool confirm_login(struct call *call)
+bool auth_confirm(struct call *call)
 {
     const struct quadhsm_attribute label = quadhsm_text(QUADHSM_CKA_LABEL, "-");
     struct quadhsm_object **found;
@@ -104,7 +142,7 @@ void auth_lookup(struct call *call)
                             : 0;
     char issued[CALL_DATE_ROOM], ends[CALL_DATE_ROOM];
 
-    if (!confirm_login(call)) {
+    if (!auth_confirm(call)) {
         return;
     }
     call->data = json_pack(
@@ -124,7 +162,7 @@ void auth_renew(struct call *call)
 {
     const struct credential_caller *who = &call->login->who;
 
-    if (!confirm_login(call)) {
+    if (!auth_confirm(call)) {
         return;
     }
     if (who->ends_unix_s == 0) {
@@ -132,4 +170,34 @@ void auth_renew(struct call *call)
         return;
     }
     call->auth = describe_token(who, auth_token(server_message(call->exchange)), who->ends_unix_s);
+}
+
+void auth_revoke(struct call *call)
+{
+    struct bytes token = auth_token(server_message(call->exchange));
+    uint64_t now_ms = clock_monotonic_ms();
+    size_t own = 0;
+
+    if (!is_session(token)) {
+        (void)call_fail(call, 400,
+                        "only a token from auth/cert/login can revoke itself; end this one with "
+                        "quadhsm credential remove");
+        return;
+    }
+    (void)pthread_mutex_lock(&lock);
+    for (size_t i = revoked_count; i-- > 0;) {
+        own += revoked[i].ends_ms > now_ms && revoked[i].caller == call->login->caller;
+        revoked[i] = revoked[i].ends_ms <= now_ms ? revoked[--revoked_count] : revoked[i];
+    }
+    if (revoked_count + own < AUTH_REVOKED_MAX) {
+        revoked[revoked_count++] = (struct revoked){work_caller(call->gateway->pool, token),
+                                                    call->login->caller, now_ms + AUTH_REVOKED_MS};
+        call->status = 204;
+    } else {
+        (void)call_fail(call, 429,
+                        "this user has its share of the %u revocations of a day, so the token "
+                        "stays valid; log in less often",
+                        AUTH_REVOKED_MAX);
+    }
+    (void)pthread_mutex_unlock(&lock);
 }

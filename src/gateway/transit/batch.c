@@ -1,9 +1,10 @@
 /* Batches, and the repetition of items after a wrong hint. See batch.h. */
-#include "gateway/core/jsonmem.h"
 #include "gateway/transit/batch.h"
 
 #include <stdlib.h>
-#include <string.h>
+
+#include "base/text.h"
+#include "gateway/core/jsonmem.h"
 
 struct batch {
     struct call *call;
@@ -200,9 +201,7 @@ static bool complete_result(struct batch *batch, const struct task *task)
 static size_t run_items(struct batch *batch, const json_t *items, json_t *results)
 {
     const char *text = batch->operation->blank;
-    json_t *blank = text != NULL ? jsonmem_load((struct bytes){(const uint8_t *)text, strlen(text)},
-                                                0, &(int){0})
-                                 : NULL;
+    json_t *blank = text != NULL ? jsonmem_load(text_bytes(text), 0, &(int){0}) : NULL;
     size_t next = 0, succeeded = 0, tasks_max = 1;
 
     if (text != NULL && blank == NULL) {
@@ -220,6 +219,9 @@ static size_t run_items(struct batch *batch, const json_t *items, json_t *result
             succeeded += complete_result(batch, &batch->tasks[i]);
         }
         tasks_max = batch->tasks->sent ? BATCH_TASKS_MAX : tasks_max;
+        if (next < json_array_size(items) && batch->call->gone != NULL && *batch->call->gone) {
+            (void)call_fail(batch->call, 400, PORT_GONE);
+        }
     }
     json_decref(blank);
     return succeeded;
@@ -237,7 +239,8 @@ void batch_run(struct call *call, const struct batch_operation *operation)
         batch_run_single(call, operation);
         return;
     }
-    partial = field_number(call, call->input, "partial_failure_response_code", 400);
+    partial = field_number(call, call->input, "partial_failure_response_code", 0);
+    partial = partial != 0 ? partial : 400;
     if (partial < 200 || partial > 599 || partial == 204 || partial == 304) {
         (void)call_fail(call, 400, "partial_failure_response_code must be a status with a body");
     } else if (count == 0) {

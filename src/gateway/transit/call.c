@@ -166,8 +166,8 @@ unsigned call_finish(struct call *call, struct wipe_buffer *output)
 {
     static const char made[] = "{\"data\":{},\"warnings\":[\"the change was made, but the gateway "
                                "had no memory to describe the key\"]}\n";
-    bool complete =
-        !(call->changed && call->failed) && add_answer(call, output) && add_text(output, "\n");
+    bool complete = call->status == 204 || (!(call->changed && call->failed) &&
+                                            add_answer(call, output) && add_text(output, "\n"));
 
     json_decref(call->input);
     json_decref(call->data);

@@ -18,6 +18,7 @@
 struct call {
     const struct gateway *gateway;
     const struct exchange *exchange;
+    const _Atomic bool *gone; /* of the connection; may be NULL */
     const struct route *route;
     const struct login *login; /* NULL unless the route needs a token */
     char id[CALL_ID_LENGTH + 1];
@@ -28,7 +29,7 @@ struct call {
     /* The result is @data or @auth in Vault's envelope, or @bare without it. The call owns them. */
     json_t *data, *auth, *bare;
     json_t *warnings; /* for the envelope, or NULL; the call owns it */
-    unsigned status;  /* 0 means 200 */
+    unsigned status;  /* 0 means 200; 204 has no result */
     bool failed;
     bool changed; /* the cluster has made the change, so the status is 200 in any case */
     int err;      /* of the library, or 0 if the gateway itself has refused */

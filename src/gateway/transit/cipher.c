@@ -14,7 +14,8 @@ static void choose_mechanism(struct task *task, struct field_data aad)
     const char *padding = field_text(call, task->item, "padding_scheme", "");
     enum kind_family family = task->kind->family;
 
-    if (field_text(call, task->item, "nonce", "")[0] != '\0') {
+    if (call->route->run != cipher_decrypt &&
+        field_text(call, task->item, "nonce", "")[0] != '\0') {
         (void)call_fail(call, 400, "a nonce is not allowed, because the node chooses it");
     }
     if (padding[0] != '\0' && strcmp(padding, "oaep") != 0) {
@@ -87,7 +88,8 @@ static void put_plaintext(struct task *task)
 static void encrypt_item(struct task *task)
 {
     task->input = field_bytes(&task->call, task->item, "plaintext");
-    if (!field_has(task->item, "plaintext")) {
+    if (task->item == task->call.input ? json_object_get(task->item, "plaintext") == NULL
+                                       : !field_has(task->item, "plaintext")) {
         (void)call_fail(&task->call, 400, "missing plaintext to encrypt");
     }
     encrypt_input(task, put_ciphertext);

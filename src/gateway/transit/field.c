@@ -146,13 +146,29 @@ bool field_flag(struct call *call, const json_t *object, const char *name)
     return call_fail(call, 400, "%s must be true or false", name);
 }
 
+/* Go also writes a duration with a fraction, such as 1.5h. */
+static bool as_duration(const char *text, uint32_t *ret_seconds)
+{
+    size_t length = strspn(text, "0123456789.");
+    char one[] = {'1', text[length], '\0'}, *end;
+    double number = strtod(text, &end);
+    uint32_t unit_s;
+
+    if (length == 0 || end != text + length || strlen(end) != 1 || !duration_parse(one, &unit_s) ||
+        number * unit_s > UINT32_MAX) {
+        return duration_parse(text, ret_seconds);
+    }
+    *ret_seconds = (uint32_t)(number * unit_s);
+    return true;
+}
+
 uint32_t field_seconds(struct call *call, const json_t *object, const char *name)
 {
     const json_t *value = member(object, name);
     uint32_t seconds = 0;
 
     if (value == NULL || as_number(value, &seconds) ||
-        (json_is_string(value) && duration_parse(json_string_value(value), &seconds))) {
+        (json_is_string(value) && as_duration(json_string_value(value), &seconds))) {
         return seconds;
     }
     (void)call_fail(call, 400, "%s must be a number of seconds, or a duration such as 720h", name);

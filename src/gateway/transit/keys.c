@@ -4,28 +4,21 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/key_name.h"
 #include "base/limits.h"
+#include "base/number.h"
 #include "client/call/confirm.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/kind.h"
 #include "gateway/transit/operations.h"
-#include "base/key_name.h"
 
 #define CONFLICTS_MAX 8u /* attempts to change the settings of a name that others also change */
 #define HMAC_SIZE_MIN 32u
 #define HMAC_SIZE_MAX 512u
 
-static uint64_t number_of(const struct quadhsm_object *object, uint64_t type)
-{
-    uint64_t number = 0;
-
-    (void)quadhsm_object_number(object, type, &number);
-    return number;
-}
-
 static json_int_t integer_of(const struct quadhsm_object *object, uint64_t type)
 {
-    return (json_int_t)number_of(object, type);
+    return (json_int_t)attribute_number(object, type, 0);
 }
 
 /* ---- reading ---- */
@@ -33,23 +26,20 @@ static json_int_t integer_of(const struct quadhsm_object *object, uint64_t type)
 /* Vault gives the bare point of an Ed25519 key, and other keys as PEM. */
 static json_t *public_key_of(const struct quadhsm_object *key, const struct kind *kind)
 {
-    const struct quadhsm_attribute *info =
-        quadhsm_object_attribute(key, QUADHSM_CKA_PUBLIC_KEY_INFO);
+    struct bytes info = attribute_bytes(key, QUADHSM_CKA_PUBLIC_KEY_INFO);
     json_t *value = NULL;
     BIO *memory;
     char *text;
 
-    if (info == NULL || info->size < kind->size) {
+    if (info.size == 0 || info.size < kind->size) {
         return json_string("");
     }
     if (kind->family == KIND_ED25519) {
-        const uint8_t *end = (const uint8_t *)info->value + info->size;
-
-        return field_encode((struct bytes){end - kind->size, kind->size}, 0, false);
+        return field_encode((struct bytes){info.base + info.size - kind->size, kind->size}, 0,
+                            false);
     }
     memory = BIO_new(BIO_s_mem());
-    if (memory != NULL &&
-        PEM_write_bio(memory, "PUBLIC KEY", "", info->value, (long)info->size) > 0) {
+    if (memory != NULL && PEM_write_bio(memory, "PUBLIC KEY", "", info.base, (long)info.size) > 0) {
         size_t length = (size_t)BIO_get_mem_data(memory, &text);
 
         value = json_stringn(text, length);
@@ -66,20 +56,28 @@ static json_t *describe_version(const struct quadhsm_object *key, const struct k
         return json_integer(integer_of(key, QUADHSM_CKA_CREATED_AT));
     }
     return json_pack("{s:s, s:s, s:s, s:o}", "certificate_chain", "", "creation_time",
-                     call_date(number_of(key, QUADHSM_CKA_CREATED_AT), created), "name",
+                     call_date(attribute_number(key, QUADHSM_CKA_CREATED_AT, 0), created), "name",
                      kind->curve != NULL ? kind->curve : kind->name, "public_key",
                      public_key_of(key, kind));
+}
+
+static void put_version(struct call *call, json_t *keys, const struct quadhsm_object *key,
+                        json_t *value)
+{
+    char number[24];
+
+    (void)snprintf(number, sizeof number, "%lld", (long long)integer_of(key, QUADHSM_CKA_VERSION));
+    call_put(call, keys, number, value);
 }
 
 /* Vault has no states, and its clients show warnings. @object is a name object or a version. */
 static void warn_of_state(struct call *call, const struct quadhsm_object *object, bool is_version)
 {
     bool disabled = quadhsm_object_flag(object, QUADHSM_CKA_DISABLED);
-    uint64_t state = QUADHSM_ACTIVE;
+    uint64_t state = attribute_number(object, QUADHSM_CKA_STATE, QUADHSM_ACTIVE);
     char subject[32] = "the key";
 
     if (is_version) {
-        (void)quadhsm_object_number(object, QUADHSM_CKA_STATE, &state);
         (void)snprintf(subject, sizeof subject, "version %lld",
                        (long long)integer_of(object, QUADHSM_CKA_VERSION));
     }
@@ -116,7 +114,7 @@ static void describe(struct call *call, const struct quadhsm_object *name,
         !quadhsm_object_flag(newest, QUADHSM_CKA_LOCAL), "supports_encryption", encrypts,
         "supports_decryption", encrypts, "supports_signing", signs, "supports_derivation", false,
         "derived", false, "exportable", false, "allow_plaintext_backup", false, "deletion_allowed",
-        false);
+        deletion_is_allowed(name));
     warn_of_state(call, name, false);
     for (size_t i = 0; i < count; i++) {
         if (integer_of(versions[i], QUADHSM_CKA_VERSION) >= lowest) {
@@ -130,15 +128,44 @@ static void describe(struct call *call, const struct quadhsm_object *name,
     }
     keys = json_object();
     for (size_t i = 0; i < count; i++) {
-        json_int_t version = integer_of(versions[i], QUADHSM_CKA_VERSION);
-        char number[24];
-
-        if (version >= lowest) {
-            (void)snprintf(number, sizeof number, "%lld", (long long)version);
-            call_put(call, keys, number, describe_version(versions[i], kind));
+        if (integer_of(versions[i], QUADHSM_CKA_VERSION) >= lowest) {
+            put_version(call, keys, versions[i], describe_version(versions[i], kind));
         }
     }
     call_put(call, call->data, "keys", keys);
+}
+
+/* The path may name one version. */
+static void describe_public(struct call *call, const struct quadhsm_object *name,
+                            struct quadhsm_object *const *versions, size_t count)
+{
+    const struct kind *kind = kind_of_key(versions[count - 1]);
+    const char *option = call->route->option;
+    unsigned wanted = (unsigned)attribute_number(name, QUADHSM_CKA_VERSION, 0);
+    json_t *keys = json_object();
+
+    call->data =
+        json_pack("{s:s, s:s, s:O}", "name", call->route->key, "type", kind->name, "keys", keys);
+    if (kind->curve == NULL && kind->family != KIND_RSA) {
+        (void)call_fail(call, 400, "key type %s has no public key", kind->name);
+    } else if (option[0] != '\0' && strcmp(option, "latest") != 0 &&
+               !number_parse(option + (option[0] == 'v'), 1, UINT32_MAX, &wanted)) {
+        (void)call_fail(call, 400, "invalid key version; give a number or latest");
+    }
+    for (size_t i = 0; i < count && !call->failed; i++) {
+        uint64_t version = attribute_number(versions[i], QUADHSM_CKA_VERSION, 0);
+
+        if (version >= attribute_number(name, QUADHSM_CKA_MIN_DECRYPT_VERSION, 0) &&
+            (option[0] == '\0' || version == wanted)) {
+            put_version(call, keys, versions[i], public_key_of(versions[i], kind));
+            warn_of_state(call, versions[i], true);
+        }
+    }
+    if (keys != NULL && json_object_size(keys) == 0) {
+        (void)call_fail(call, 400,
+                        "the version does not exist, or is below min_decryption_version");
+    }
+    json_decref(keys);
 }
 
 /* Answer with the key whose name object is @name. */
@@ -150,7 +177,8 @@ static void answer_key(struct call *call, const struct quadhsm_object *name)
     if (call_check(
             call, quadhsm_find_versions(call->login->token, call->route->key, &versions, &count))) {
         if (count > 0) {
-            describe(call, name, versions, count);
+            (strcmp(call->route->operation, "export") == 0 ? describe_public
+                                                           : describe)(call, name, versions, count);
         } else {
             (void)call_fail_with(call, QUADHSM_ENOTFOUND, "all of its versions were destroyed");
         }
@@ -199,17 +227,10 @@ void keys_read(struct call *call)
     }
 }
 
-static struct bytes name_of(const struct quadhsm_object *object)
-{
-    const struct quadhsm_attribute *name = quadhsm_object_attribute(object, QUADHSM_CKA_NAME);
-
-    return name != NULL ? (struct bytes){name->value, name->size} : (struct bytes){0};
-}
-
 static int by_name(const void *left, const void *right)
 {
-    return bytes_compare(name_of(*(struct quadhsm_object *const *)left),
-                         name_of(*(struct quadhsm_object *const *)right));
+    return bytes_compare(attribute_bytes(*(struct quadhsm_object *const *)left, QUADHSM_CKA_NAME),
+                         attribute_bytes(*(struct quadhsm_object *const *)right, QUADHSM_CKA_NAME));
 }
 
 void keys_list(struct call *call)
@@ -227,7 +248,7 @@ void keys_list(struct call *call)
         qsort(names, count, sizeof(struct quadhsm_object *), by_name);
         keys = json_array();
         for (size_t i = 0; i < count; i++) {
-            struct bytes name = name_of(names[i]);
+            struct bytes name = attribute_bytes(names[i], QUADHSM_CKA_NAME);
 
             if (json_array_append_new(keys, json_stringn((const char *)name.base, name.size)) !=
                 0) {
@@ -244,12 +265,15 @@ void keys_list(struct call *call)
 static void refuse_options(struct call *call)
 {
     static const char *const options[] = {"derived", "convergent_encryption", "exportable",
-                                          "allow_plaintext_backup", "deletion_allowed"};
+                                          "allow_plaintext_backup"};
 
     for (size_t i = 0; i < sizeof options / sizeof *options; i++) {
         if (field_flag(call, call->input, options[i])) {
             (void)call_fail(call, 400, "%s is not supported; leave it out", options[i]);
         }
+    }
+    if (field_flag(call, call->input, "deletion_allowed") && !call->failed) {
+        (void)deletion_check(call);
     }
 }
 
@@ -407,7 +431,7 @@ void keys_rotate(struct call *call)
 static uint32_t setting(struct call *call, const char *field, const struct quadhsm_object *name,
                         uint64_t type)
 {
-    return field_number(call, call->input, field, (uint32_t)number_of(name, type));
+    return field_number(call, call->input, field, (uint32_t)attribute_number(name, type, 0));
 }
 
 /* Returns the changed name object, or NULL after it has failed the call. */
@@ -419,11 +443,16 @@ static struct quadhsm_object *change_settings(struct call *call, const struct qu
         setting(call, "min_encryption_version", name, QUADHSM_CKA_MIN_ENCRYPT_VERSION);
     uint64_t period_s = field_has(call->input, "auto_rotate_period")
                             ? field_seconds(call, call->input, "auto_rotate_period")
-                            : number_of(name, QUADHSM_CKA_ROTATE_EVERY);
+                            : attribute_number(name, QUADHSM_CKA_ROTATE_EVERY, 0);
+    bool deletable = field_flag(call, call->input, "deletion_allowed");
+    bool retags =
+        field_has(call->input, "deletion_allowed") && deletable != deletion_is_allowed(name);
+    uint8_t tags[QUADHSM_TAGS_SIZE_MAX];
     const struct quadhsm_attribute settings[] = {
         quadhsm_number(QUADHSM_CKA_MIN_DECRYPT_VERSION, decrypt),
         quadhsm_number(QUADHSM_CKA_MIN_ENCRYPT_VERSION, encrypt),
         quadhsm_number(QUADHSM_CKA_ROTATE_EVERY, period_s),
+        deletion_tags(call, name, retags && deletable, tags),
     };
     struct quadhsm_object *changed = NULL;
 
@@ -432,9 +461,9 @@ static struct quadhsm_object *change_settings(struct call *call, const struct qu
                         encrypt, decrypt);
     }
     if (!call->failed) {
-        (void)call_check(call,
-                         quadhsm_set_attributes_if(call->login->token, name, settings,
-                                                   sizeof settings / sizeof *settings, &changed));
+        (void)call_check(call, quadhsm_set_attributes_if(
+                                   call->login->token, name, settings,
+                                   sizeof settings / sizeof *settings - !retags, &changed));
     }
     return changed;
 }

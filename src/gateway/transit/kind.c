@@ -31,30 +31,22 @@ const struct kind *kind_named(const char *name)
     return NULL;
 }
 
-static struct bytes attribute_of(const struct quadhsm_object *key, uint64_t type)
-{
-    const struct quadhsm_attribute *found = quadhsm_object_attribute(key, type);
-
-    return found != NULL ? (struct bytes){found->value, found->size} : (struct bytes){0};
-}
-
 static bool has_curve(const struct quadhsm_object *key, const char *name)
 {
     struct quadhsm_attribute curve = quadhsm_curve(name);
 
-    return bytes_compare(attribute_of(key, QUADHSM_CKA_EC_PARAMS),
+    return bytes_compare(attribute_bytes(key, QUADHSM_CKA_EC_PARAMS),
                          (struct bytes){curve.value, curve.size}) == 0;
 }
 
 static bool is_of(const struct quadhsm_object *key, const struct kind *kind)
 {
-    uint64_t type = UINT64_MAX, size = 0;
+    uint64_t type = attribute_number(key, QUADHSM_CKA_KEY_TYPE, UINT64_MAX);
 
-    (void)quadhsm_object_number(key, QUADHSM_CKA_KEY_TYPE, &type);
-    (void)quadhsm_object_number(key, QUADHSM_CKA_VALUE_LEN, &size);
     switch (kind->family) {
     case KIND_AES:
-        return type == QUADHSM_CKK_AES && size == kind->size;
+        return type == QUADHSM_CKK_AES &&
+               attribute_number(key, QUADHSM_CKA_VALUE_LEN, 0) == kind->size;
     case KIND_HMAC:
         return type == QUADHSM_CKK_GENERIC_SECRET;
     case KIND_ECDSA:
@@ -62,9 +54,10 @@ static bool is_of(const struct quadhsm_object *key, const struct kind *kind)
     case KIND_ED25519:
         /* The parameters of this curve have two forms, but its SubjectPublicKeyInfo has one. */
         return type == QUADHSM_CKK_EC_EDWARDS &&
-               attribute_of(key, QUADHSM_CKA_PUBLIC_KEY_INFO).size == 12 + kind->size;
+               attribute_bytes(key, QUADHSM_CKA_PUBLIC_KEY_INFO).size == 12 + kind->size;
     case KIND_RSA:
-        return type == QUADHSM_CKK_RSA && attribute_of(key, QUADHSM_CKA_MODULUS).size == kind->size;
+        return type == QUADHSM_CKK_RSA &&
+               attribute_bytes(key, QUADHSM_CKA_MODULUS).size == kind->size;
     case KIND_OTHER:
         break;
     }

@@ -25,7 +25,7 @@ struct route {
     void (*run)(struct call *call);
     unsigned group_max; /* calls that @run takes at once, as group.h says; 0: only one */
     char key[QUADHSM_NAME_SIZE_MAX + 1];      /* "" if the path has none */
-    char option[ROUTE_OPTION_LENGTH_MAX + 1]; /* a hash, or the kind of a data key; may be "" */
+    char option[ROUTE_OPTION_LENGTH_MAX + 1]; /* such as a hash; the last one, or "" */
     /* If @run is NULL, the answer is this status with this static text. */
     unsigned status;
     const char *reason;

@@ -1,16 +1,24 @@
 /* The table of Transit's paths. See router.h. */
 #include "gateway/transit/router.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "gateway/transit/operations.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-."
 
-static const char stays[] = "keys do not leave the cluster through the gateway";
+#define GUIDE "; see doc/guides/transit.md of Quadhsm"
+
+static const char no_path[] =
+    "unsupported path: this is a Quadhsm gateway, which serves only Transit, "
+    "at the mounts that its gateway.yaml names" GUIDE;
+static const char no_login[] = "unsupported path: a Quadhsm gateway takes only its own tokens and "
+                               "auth/cert/login, and makes no child tokens" GUIDE;
+static const char stays[] = "keys do not leave the cluster through the gateway" GUIDE;
 static const char bad_name[] = "the name of a key has 1 to 128 letters, digits, '_', '-' and '.'";
 
-/* In a pattern, K is the name of a key, O is an option, and * is any rest. */
+/* In a pattern, M is a mount, K is the name of a key, O is an option, and * is any rest. */
 static const struct row {
     const char *method, *pattern, *operation;
     void (*run)(struct call *call);
@@ -19,35 +27,41 @@ static const struct row {
     bool changes;
     const char *refusal;
 } rows[] = {
-    {"POST", "transit/encrypt/K", "encrypt", .run = cipher_encrypt, .group_max = ROUTE_GROUP_MAX},
-    {"POST", "transit/decrypt/K", "decrypt", .run = cipher_decrypt, .group_max = ROUTE_GROUP_MAX},
-    {"POST", "transit/sign/K", "sign", .run = signature_sign, .group_max = ROUTE_SIGNING_GROUP_MAX},
-    {"POST", "transit/sign/K/O", "sign", .run = signature_sign,
+    {"POST", "M/encrypt/K", "encrypt", .run = cipher_encrypt, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "M/decrypt/K", "decrypt", .run = cipher_decrypt, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "M/sign/K", "sign", .run = signature_sign, .group_max = ROUTE_SIGNING_GROUP_MAX},
+    {"POST", "M/sign/K/O", "sign", .run = signature_sign, .group_max = ROUTE_SIGNING_GROUP_MAX},
+    {"POST", "M/verify/K", "verify", .run = signature_verify, .group_max = ROUTE_SIGNING_GROUP_MAX},
+    {"POST", "M/verify/K/O", "verify", .run = signature_verify,
      .group_max = ROUTE_SIGNING_GROUP_MAX},
-    {"POST", "transit/verify/K", "verify", .run = signature_verify,
-     .group_max = ROUTE_SIGNING_GROUP_MAX},
-    {"POST", "transit/verify/K/O", "verify", .run = signature_verify,
-     .group_max = ROUTE_SIGNING_GROUP_MAX},
-    {"POST", "transit/hmac/K", "hmac", .run = signature_hmac, .group_max = ROUTE_GROUP_MAX},
-    {"POST", "transit/hmac/K/O", "hmac", .run = signature_hmac, .group_max = ROUTE_GROUP_MAX},
-    {"POST", "transit/rewrap/K", "rewrap", .run = cipher_rewrap, .group_max = ROUTE_GROUP_MAX},
-    {"POST", "transit/datakey/O/K", "datakey", .run = cipher_datakey},
-    {"LIST", "transit/keys", "list", .run = keys_list},
-    {"GET", "transit/keys/K", "read", .run = keys_read},
-    {"POST", "transit/keys/K", "create", .run = keys_create, .changes = true},
-    {"POST", "transit/keys/K/rotate", "rotate", .run = keys_rotate, .changes = true},
-    {"POST", "transit/keys/K/config", "config", .run = keys_configure, .changes = true},
-    {"DELETE", "transit/keys/K", "other",
-     .refusal = "deletion is not allowed through the gateway; use `quadhsm key destroy`"},
-    {"GET", "transit/export/*", "other", .refusal = stays},
-    {"GET", "transit/byok-export/*", "other", .refusal = stays},
-    {"GET", "transit/backup/*", "other", .refusal = stays},
+    {"POST", "M/hmac/K", "hmac", .run = signature_hmac, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "M/hmac/K/O", "hmac", .run = signature_hmac, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "M/rewrap/K", "rewrap", .run = cipher_rewrap, .group_max = ROUTE_GROUP_MAX},
+    {"POST", "M/datakey/O/K", "datakey", .run = cipher_datakey},
+    {"LIST", "M/keys", "list", .run = keys_list},
+    {"GET", "M/keys/K", "read", .run = keys_read},
+    {"POST", "M/keys/K", "create", .run = keys_create, .changes = true},
+    {"POST", "M/keys/K/rotate", "rotate", .run = keys_rotate, .changes = true},
+    {"POST", "M/keys/K/config", "config", .run = keys_configure, .changes = true},
+    {"DELETE", "M/keys/K", "delete", .run = deletion_run, .changes = true},
+    {"GET", "M/export/public-key/K", "export", .run = keys_read},
+    {"GET", "M/export/public-key/K/O", "export", .run = keys_read},
+    {"POST", "M/random", "random", .run = tools_random},
+    {"POST", "M/random/O", "random", .run = tools_random},
+    {"POST", "M/random/O/O", "random", .run = tools_random},
+    {"POST", "M/hash", "hash", .run = tools_hash},
+    {"POST", "M/hash/O", "hash", .run = tools_hash},
+    {"GET", "M/export/*", "other", .refusal = stays},
+    {"GET", "M/byok-export/*", "other", .refusal = stays},
+    {"GET", "M/backup/*", "other", .refusal = stays},
     {"GET", "auth/token/lookup-self", "lookup-self", .run = auth_lookup},
     {"POST", "auth/token/lookup-self", "lookup-self", .run = auth_lookup},
     {"POST", "auth/token/renew-self", "renew-self", .run = auth_renew},
+    {"POST", "auth/token/revoke-self", "revoke-self", .run = auth_revoke},
     {"POST", "auth/cert/login", "login", .run = auth_login, .access = ROUTE_CERTIFICATE},
     {"GET", "sys/health", "health", .run = status_health, .access = ROUTE_OPEN},
     {"GET", "sys/seal-status", "health", .run = status_seal, .access = ROUTE_OPEN},
+    {"GET", "sys/init", "health", .run = status_init, .access = ROUTE_OPEN},
     {"GET", "sys/leader", "health", .run = status_leader, .access = ROUTE_OPEN},
 };
 
@@ -61,17 +75,17 @@ static bool take_segment(const char *at, size_t length, char *ret_text, size_t l
     return valid;
 }
 
-static bool matches(const char *pattern, const char *at, const char *end, struct route *route)
+static bool matches(const char *pattern, const char *at, struct route *route)
 {
     route->key[0] = route->option[0] = '\0';
     for (; *pattern != '\0' && *pattern != '*'; pattern++) {
         size_t length = 1;
 
-        if (at >= end) {
+        if (*at == '\0') {
             return false;
         }
         if (*pattern == 'K' || *pattern == 'O') {
-            length = strcspn(at, "/?");
+            length = strcspn(at, "/");
         } else if (*pattern != *at) {
             return false;
         }
@@ -84,48 +98,76 @@ static bool matches(const char *pattern, const char *at, const char *end, struct
         }
         at += length;
     }
-    return *pattern == '*' || at == end;
+    return *pattern == '*' || *at == '\0';
 }
 
-/* @query is empty or begins with '?'. */
-static bool asks_for_list(const char *query)
+static const char *meant_method(const char *method, const char *target)
 {
-    for (; *query != '\0'; query += 1 + strcspn(query + 1, "&")) {
-        if (strncmp(query + 1, "list=", 5) == 0) {
-            return query[6] == 't' || query[6] == 'T' || query[6] == '1';
-        }
-    }
-    return false;
-}
+    const char *list = (const char *)message_parameter(target, "list").base;
 
-static const char *meant_method(const char *method, const char *query)
-{
     if (strcmp(method, "PUT") == 0) {
         return "POST";
     }
     if (strcmp(method, "HEAD") == 0) {
         return "GET";
     }
-    return strcmp(method, "GET") == 0 && asks_for_list(query) ? "LIST" : method;
+    return strcmp(method, "GET") == 0 && strspn(list, "tT1") > 0 ? "LIST" : method;
 }
 
-void router_find(const char *method, const char *target, struct route *ret_route)
+/* Copy the path without its query and its last slash. Only the characters of names are unescaped,
+ * so that an escape never makes a new segment. */
+static void copy_path(const char *target, char ret_path[MESSAGE_HEAD_SIZE_MAX])
 {
-    const char *query = target + strcspn(target, "?"), *end = query;
+    size_t length = 0;
 
-    *ret_route = (struct route){.operation = "other", .status = 404, .reason = "unsupported path"};
+    for (; *target != '\0' && *target != '?' && length < MESSAGE_HEAD_SIZE_MAX - 1; target++) {
+        char byte[2] = "";
+        bool escaped = *target == '%' && strnlen(target, 3) == 3 &&
+                       sodium_hex2bin((uint8_t *)byte, 1, target + 1, 2, NULL, NULL, NULL) == 0 &&
+                       strspn(byte, NAME_CHARACTERS) == 1;
+
+        ret_path[length++] = *(escaped ? byte : target);
+        target += escaped ? 2 : 0;
+    }
+    ret_path[length - (length > 0 && ret_path[length - 1] == '/')] = '\0';
+}
+
+/* The length of the mount with which @path begins, or 0. */
+static size_t mount_length(const struct gateway_config *config, const char *path)
+{
+    for (unsigned i = 0; i <= config->mount_count; i++) {
+        const char *mount = i < config->mount_count ? config->mounts[i] : "transit";
+
+        if (strncmp(path, mount, strlen(mount)) == 0 && path[strlen(mount)] == '/') {
+            return strlen(mount);
+        }
+    }
+    return 0;
+}
+
+void router_find(const struct gateway_config *config, const char *method, const char *target,
+                 struct route *ret_route)
+{
+    char path[MESSAGE_HEAD_SIZE_MAX];
+    size_t mount;
+
+    *ret_route = (struct route){.operation = "other", .status = 404, .reason = no_path};
     if (strncmp(target, "/v1/", 4) != 0) {
         return;
     }
-    method = meant_method(method, query);
-    end -= end[-1] == '/';
+    method = meant_method(method, target);
+    copy_path(target + 4, path);
+    mount = mount_length(config, path);
+    ret_route->reason = strncmp(path, "auth/", 5) == 0 ? no_login : no_path;
     for (const struct row *row = rows; row < rows + sizeof rows / sizeof *rows; row++) {
-        if (!matches(row->pattern, target + 4, end, ret_route)) {
+        if (row->pattern[0] == 'M'
+                ? mount == 0 || !matches(row->pattern + 1, path + mount, ret_route)
+                : !matches(row->pattern, path, ret_route)) {
             continue;
         }
         if (strcmp(row->method, method) != 0) {
             ret_route->status = 405;
-            ret_route->reason = "unsupported operation";
+            ret_route->reason = "unsupported operation" GUIDE;
             continue;
         }
         ret_route->operation = row->operation;

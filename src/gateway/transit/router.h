@@ -2,8 +2,10 @@
 #ifndef QH_GATEWAY_TRANSIT_ROUTER_H
 #define QH_GATEWAY_TRANSIT_ROUTER_H
 
+#include "config/gateway_config.h"
 #include "gateway/transit/route.h"
 
-void router_find(const char *method, const char *target, struct route *ret_route);
+void router_find(const struct gateway_config *config, const char *method, const char *target,
+                 struct route *ret_route);
 
 #endif

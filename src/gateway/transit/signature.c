@@ -1,5 +1,6 @@
 /* Transit's sign, hmac and verify. */
 #include <string.h>
+#include <strings.h>
 
 #include "crypto/core/der.h"
 #include "gateway/transit/batch.h"
@@ -92,9 +93,10 @@ static void plan_pss(struct task *task, const struct hash *hash)
     const char *word = json_is_string(salt) ? json_string_value(salt) : "";
     uint32_t size = 0;
 
-    if (strcmp(word, "hash") == 0 || strcmp(word, "-1") == 0 || json_integer_value(salt) == -1) {
+    if (strcasecmp(word, "hash") == 0 || strcmp(word, "-1") == 0 ||
+        json_integer_value(salt) == -1) {
         size = hash->size;
-    } else if (strcmp(word, "auto") != 0) {
+    } else if (strcasecmp(word, "auto") != 0) {
         size = field_number(call, call->input, "salt_length", 0);
     }
     task->mechanism = quadhsm_mechanism_pss(hash->plain);
@@ -108,8 +110,8 @@ static void plan_signature(struct task *task)
     const struct kind *kind = task->kind;
     const struct hash *hash = choose_hash(call);
     bool prehashed = field_flag(call, call->input, "prehashed");
-    bool pkcs1 =
-        kind->family == KIND_RSA && is_other(call, "signature_algorithm", "pss", "pkcs1v15");
+    bool pkcs1 = (kind->family == KIND_RSA || hash->size == 0) &&
+                 is_other(call, "signature_algorithm", "pss", "pkcs1v15");
 
     if (field_text(call, call->input, "signature_context", "")[0] != '\0') {
         (void)call_fail(call, 400, "signature_context is not supported");
@@ -122,7 +124,7 @@ static void plan_signature(struct task *task)
     } else if (kind->family != KIND_ECDSA && kind->family != KIND_RSA) {
         batch_refuse_kind(task, "signing");
     } else if (hash->size == 0 && !(prehashed && pkcs1)) {
-        batch_refuse_kind(task, "the hash none, which needs RSA, prehashed and pkcs1v15");
+        batch_refuse_kind(task, "the hash none, which needs prehashed and pkcs1v15");
     } else if (kind->family == KIND_ECDSA) {
         task->mechanism.type = prehashed ? QUADHSM_CKM_ECDSA : hash->ecdsa;
     } else if (prehashed && hash->size > 0 && task->use.data_size != hash->size) {
@@ -184,7 +186,7 @@ static void put_signature(struct task *task)
     const struct kind *kind = task->kind;
     struct bytes signature = {task->output.base, task->output.size};
     bool jws = wants_jws(task);
-    uint8_t der[ECDSA_DER_ROOM];
+    uint8_t der[DER_PAIR_ROOM];
 
     if (try_other_salt(task, put_signature) || !task_check(task)) {
         return;
@@ -193,7 +195,7 @@ static void put_signature(struct task *task)
         batch_refuse_kind(task, "this key");
         return;
     }
-    signature = kind->family == KIND_ECDSA && !jws ? ecdsa_to_der(signature, der) : signature;
+    signature = kind->family == KIND_ECDSA && !jws ? der_from_pair(signature, der) : signature;
     call_put(&task->call, task->result, "signature", field_encode(signature, task->version, jws));
     call_put(&task->call, task->result, "key_version", json_integer(task->version));
 }
@@ -261,8 +263,8 @@ static void verify_item(struct task *task)
         plan_hmac(task);
     }
     if (!call->failed && kind != NULL && kind->family == KIND_ECDSA && !jws) {
-        bool fits = ecdsa_from_der((struct bytes){task->extra.base, task->extra.size}, kind->size,
-                                   task->scratch);
+        bool fits = der_to_pair((struct bytes){task->extra.base, task->extra.size}, kind->size,
+                                task->scratch) == QH_OK;
 
         /* The node refuses one byte for its size, after it has checked the caller and the key. */
         task->use.signature = task->scratch;

@@ -5,7 +5,7 @@
 #ifndef QH_GATEWAY_TRANSIT_TASK_H
 #define QH_GATEWAY_TRANSIT_TASK_H
 
-#include "gateway/transit/ecdsa.h"
+#include "crypto/core/der.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/kind.h"
 
@@ -20,7 +20,7 @@ struct task {
     struct quadhsm_use use;
     struct quadhsm_mechanism mechanism;
     struct field_data input, extra;
-    uint8_t scratch[2 * ECDSA_HALF_SIZE_MAX];
+    uint8_t scratch[2 * DER_PAIR_HALF_MAX];
     uint32_t other_salt_size; /* of a second attempt with PSS; 0: none */
 
     /* The result of the last use. */

@@ -212,6 +212,8 @@ static void authenticate(struct request *request)
 
     if (token.size == 0) {
         refuse(request, 403, "permission denied: missing client token");
+    } else if (auth_is_revoked(request->gateway, token)) {
+        refuse(request, 403, "permission denied: invalid token: it was revoked; log in again");
     } else if ((request->login = logins_find(logins, token)) != NULL) {
         admit(request);
     } else if (admit_stranger(request)) {
@@ -228,7 +230,7 @@ static void dispatch(struct request *request, const struct message *message)
     const char *wrap = message_header(message, "X-Vault-Wrap-TTL");
     struct route *route = &request->route;
 
-    router_find(message->method, message_target(message), route);
+    router_find(request->gateway->config, message->method, message_target(message), route);
     if (route->run == NULL) {
         refuse(request, route->status, route->reason);
     } else if (wrap != NULL && wrap[0] != '\0') {
@@ -262,6 +264,7 @@ static void on_request(void *gateway, struct exchange *exchange)
     request->call.gateway = request->gateway = gateway;
     request->call.exchange = request->exchange = exchange;
     request->call.route = &request->route;
+    request->call.gone = &server_link(exchange)->gone;
     if (message->state == MESSAGE_BAD) {
         request->route.operation = "other";
         refuse(request, message->status, message->reason);
@@ -286,10 +289,4 @@ static enum qh_err start(struct gateway *gateway, void **ret_state)
     return err;
 }
 
-const struct gateway_protocol transit_protocol = {.name = "transit",
-                                                  .port = offsetof(struct gateway_config, transit),
-                                                  .start = start,
-                                                  .reload = port_reload,
-                                                  .tick = port_tick,
-                                                  .stop = port_stop,
-                                                  .connections = port_connections};
+const struct gateway_protocol transit_protocol = PORT_PROTOCOL("transit", transit, start);

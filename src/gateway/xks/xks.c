@@ -60,10 +60,4 @@ static enum qh_err start(struct gateway *gateway, void **ret_state)
     return proxy_start(gateway, &gateway->config->xks, &xks_cloud, ret_state);
 }
 
-const struct gateway_protocol xks_protocol = {.name = "xks",
-                                              .port = offsetof(struct gateway_config, xks.port),
-                                              .start = start,
-                                              .reload = proxy_reload,
-                                              .tick = proxy_tick,
-                                              .stop = proxy_stop,
-                                              .connections = proxy_connections};
+const struct gateway_protocol xks_protocol = PORT_PROTOCOL("xks", xks.port, start);

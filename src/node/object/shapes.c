@@ -88,7 +88,7 @@ static enum qh_err check_node_iv(const Quadhsm__Request *message, const char **r
     }
     if (use->kind == QUADHSM__USE_KIND__USE_ENCRYPT && use->data.len > USE_NODE_IV_SIZE_MAX) {
         *ret_detail = explain_text("with an IV from the node, AES-GCM encrypts at most %u bytes: "
-                                   "encrypt a data key instead, or give an IV",
+                                   "encrypt the data with a data key, and only that key here",
                                    USE_NODE_IV_SIZE_MAX);
         return QH_EDATASIZE;
     }

@@ -214,8 +214,11 @@ static QH_RESULT choose_version(struct addition *addition)
     }
     if (find_part(addition, KEY_NAME_KEY) != NULL || find_part(addition, KEY_NAME_PUBLIC) != NULL) {
         return refuse(addition, QH_EEXIST,
-                      explain_text("%.*s has a version %" PRIu64 " already: give another number",
-                                   NAME_OF(addition->name), given));
+                      explain_text("%.*s has a version %" PRIu64
+                                   " already, and old data names its version by number: "
+                                   "choose another name, or if that version was never used run "
+                                   "quadhsm key destroy %.*s:v%" PRIu64,
+                                   NAME_OF(addition->name), given, NAME_OF(addition->name), given));
     }
     if (find_part(addition, KEY_NAME_HMAC) != NULL) {
         return refuse(addition, QH_EEXIST,

@@ -66,11 +66,17 @@ struct workers {
 /* ---- A queue. The caller holds the mutex, except for init, close and stop. */
 
 /* A client can open many connections. That must not give it more turns at Argon2id, where a turn
- * takes long. The ids of clients are random. */
+ * takes long. For the same reason RSA keys are made in turns of users, who may share a gateway's
+ * connection. The ids of clients, partitions and users are random. */
 static uint64_t owner_of(const struct queue *queue, const struct request *request)
 {
-    uint64_t client;
+    uint64_t client, partition, user;
 
+    if (queue->kind == WORKERS_PRIMES && request->ticket.role != HSM_ROLE_NONE) {
+        memcpy(&partition, request->ticket.partition, sizeof partition);
+        memcpy(&user, request->ticket.user, sizeof user);
+        return partition ^ user;
+    }
     _Static_assert(sizeof request->client >= sizeof client, "a part of the id");
     memcpy(&client, request->client, sizeof client);
     return queue->kind == WORKERS_SLOW && client != 0 ? client : (uintptr_t)request->caller;

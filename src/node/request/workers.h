@@ -3,7 +3,8 @@
  * therefore cannot starve signing, and key generation that takes minutes cannot delay logins.
  *
  * Connections are served fairly: each connection has its own lane of requests, and the lanes take
- * turns. In the queue of Argon2id, all connections of a client share one lane.
+ * turns. In the queue of Argon2id, all connections of a client share one lane. In that of RSA keys,
+ * each user has one.
  *
  * A request may wait for Argon2id for its work_ms, and its time-out begins again at its turn. The
  * client port tells the client meanwhile that the queue moves. */

@@ -1,6 +1,6 @@
 /* Tests ECDSA and EdDSA against known answers and OpenSSL, with hashes of every size. Also tests
  * the parser of signatures. */
-#include "crypto/mech/ec.h"
+#include "crypto/core/der.h"
 
 #include <openssl/bn.h>
 #include <openssl/ecdsa.h>
@@ -213,7 +213,7 @@ static void check_with_openssl(const struct pair *pair, CK_MECHANISM_TYPE type, 
         assert_ok(mech_sign(pair->private_key, &params, data, signature, sizeof signature, &size));
         ck_assert(openssl_verifies(pair, md, data, whole(signature, size)));
         der = openssl_signs(pair, md, data);
-        assert_ok(mech_ec_from_der(der, half, signature));
+        assert_ok(der_to_pair(der, half, signature));
         assert_ok(verify(pair, type, data, whole(signature, size)));
     }
 }
@@ -307,15 +307,14 @@ START_TEST(signatures_in_der_have_one_form)
     uint8_t signature[4] = {7, 7, 7, 7};
 
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
-        ck_assert_msg(mech_ec_from_der(hex(wrong[i]), 2, signature) == QH_EMALFORMED, "%s",
-                      wrong[i]);
+        ck_assert_msg(der_to_pair(hex(wrong[i]), 2, signature) == QH_EMALFORMED, "%s", wrong[i]);
         ck_assert_uint_eq(signature[0], 7);
     }
-    assert_ok(mech_ec_from_der(hex("300702010102020080"), 2, signature));
+    assert_ok(der_to_pair(hex("300702010102020080"), 2, signature));
     assert_bytes(whole(signature, 4), hex("00010080"));
-    assert_ok(mech_ec_from_der(hex("30080202010102020203"), 2, signature));
+    assert_ok(der_to_pair(hex("30080202010102020203"), 2, signature));
     assert_bytes(whole(signature, 4), hex("01010203"));
-    assert_ok(mech_ec_from_der(hex("3006020100020100"), 2, signature));
+    assert_ok(der_to_pair(hex("3006020100020100"), 2, signature));
     assert_bytes(whole(signature, 4), hex("00000000"));
 }
 END_TEST

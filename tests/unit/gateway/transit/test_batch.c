@@ -14,6 +14,7 @@ static struct {
     int ask_error;
     unsigned asks, sends, uses;
     uint64_t end_ms; /* of the last send */
+    _Atomic bool gone;
 } cluster;
 static unsigned statuses[CALLS];
 
@@ -67,9 +68,10 @@ static void run_group(const char *target, const char *body, unsigned count)
     struct call calls[CALLS];
     struct route route;
 
-    router_find("POST", target, &route);
+    router_find(&config, "POST", target, &route);
     for (unsigned i = 0; i < count; i++) {
-        calls[i] = (struct call){.gateway = &gateway, .route = &route, .login = &login};
+        calls[i] = (struct call){
+            .gateway = &gateway, .route = &route, .login = &login, .gone = &cluster.gone};
         calls[i].with = i + 1 < count ? &calls[i + 1] : NULL;
         ck_assert(field_parse(&calls[i], (struct bytes){(const uint8_t *)body, strlen(body)}));
     }
@@ -118,6 +120,17 @@ START_TEST(only_a_group_ends_at_one_deadline)
 }
 END_TEST
 
+START_TEST(a_batch_ends_when_its_caller_has_left)
+{
+    cluster.gone = true;
+    run_group("/v1/transit/encrypt/app",
+              "{\"batch_input\":[{\"plaintext\":\"\"},{\"plaintext\":\"\"},{\"plaintext\":\"\"}]}",
+              1);
+    ck_assert_uint_eq(statuses[0], 400);
+    ck_assert_uint_eq(cluster.uses, 2); /* the first item, also with the wrong hint */
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("batch");
@@ -127,6 +140,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_group_with_a_wrong_hint_asks_once_and_repeats_each_call_once);
     tcase_add_loop_test(tcase, a_failed_question_fails_the_whole_group_and_is_not_repeated, 0, 2);
     tcase_add_test(tcase, only_a_group_ends_at_one_deadline);
+    tcase_add_test(tcase, a_batch_ends_when_its_caller_has_left);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -113,11 +113,12 @@ static void tear_down(void)
 static unsigned post(const char *target)
 {
     static const struct login login;
-    static const struct gateway gateway;
+    static const struct gateway_config config;
+    static const struct gateway gateway = {.config = &config};
     struct route route;
     struct call call = {.gateway = &gateway, .route = &route, .login = &login};
 
-    router_find("POST", target, &route);
+    router_find(&config, "POST", target, &route);
     ck_assert(field_parse(&call, (struct bytes){0}));
     route.run(&call);
     ck_assert(call.failed || call.err == QUADHSM_OK);

@@ -290,6 +290,26 @@ START_TEST(keys_that_take_minutes_keep_no_login_waiting)
 }
 END_TEST
 
+START_TEST(users_take_turns_at_rsa_keys)
+{
+    unsigned count = 6;
+
+    atomic_store(&primes_found, false);
+    request_run_on(request_of(1, find_primes), REQUEST_PRIMES, find_primes);
+    for (unsigned i = 0; i < 5; i++) {
+        /* The last connection would have the fifth turn, but its user has the second. */
+        struct request *request = request_of(10 + i, note);
+
+        request->ticket = (struct ticket){.role = HSM_ROLE_CO, .user = {i < 4 ? 1 : 2}};
+        request_run_on(request, REQUEST_PRIMES, note);
+    }
+    atomic_store(&primes_found, true);
+    ck_assert(fixture_until(all_answered, &count));
+    ck_assert_uint_eq(order[0], 10);
+    ck_assert_uint_eq(order[1], 14);
+}
+END_TEST
+
 START_TEST(slow_work_has_time_of_its_own_and_what_follows_has_not)
 {
     struct request *request = request_of(1, note);
@@ -530,6 +550,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, the_queue_stands_still_when_one_request_takes_too_long);
     tcase_add_test(group, service_threads_put_work_off_and_others_do_not);
     tcase_add_test(group, what_waits_when_the_node_stops_is_answered);
+    tcase_add_test(group, users_take_turns_at_rsa_keys);
     tcase_add_test(group, the_number_of_threads_has_limits);
     suite_add_tcase(suite, group);
     return suite;
