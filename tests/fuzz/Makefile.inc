@@ -104,7 +104,7 @@ FUZZ_TESTS += tests/fuzz/fuzz_cloud
 tests_fuzz_fuzz_cloud_SOURCES = tests/fuzz/fuzz_cloud.c
 tests_fuzz_fuzz_cloud_LDADD = $(FUZZ_DRIVER) $(GATEWAY_LIBS)
 tests_fuzz_fuzz_cloud_LDFLAGS = $(AM_LDFLAGS) \
-	-Wl,--wrap=quadhsm_use_name -Wl,--wrap=quadhsm_find_name -Wl,--wrap=quadhsm_find \
+	-Wl,--wrap=use_item_call -Wl,--wrap=quadhsm_find_name -Wl,--wrap=quadhsm_find \
 	-Wl,--wrap=quadhsm_read -Wl,--wrap=work_caller
 FUZZ_TESTS += tests/fuzz/fuzz_http tests/fuzz/fuzz_transit
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c

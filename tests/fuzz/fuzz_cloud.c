@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/key_name.h"
+#include "client/api/use_item.h"
 #include "gateway/azure/azure.h"
 #include "gateway/core/work.h"
 #include "gateway/xks/xks.h"
@@ -12,15 +13,15 @@
 
 #define NOW_UNIX_S UINT64_C(1767225600) /* 20260101T000000Z, as in the corpus */
 
-__typeof__(quadhsm_use_name) __wrap_quadhsm_use_name;
+__typeof__(use_item_call) __wrap_use_item_call;
 __typeof__(quadhsm_find_name) __wrap_quadhsm_find_name;
 __typeof__(quadhsm_find) __wrap_quadhsm_find;
 __typeof__(quadhsm_read) __wrap_quadhsm_read;
 __typeof__(work_caller) __wrap_work_caller;
 
 /* This pads like GCM with its IV, so that a ciphertext opens again. */
-int __wrap_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_use *use, void *out,
-                            size_t room, struct quadhsm_used *ret_used)
+int __wrap_use_item_call(struct quadhsm_token *token, const struct quadhsm_use *use, void *out,
+                         size_t room, struct quadhsm_used *ret_used, struct use_item_key *ret_key)
 {
     bool encrypts = use->kind == QUADHSM_ENCRYPT;
     size_t size = encrypts ? use->data_size + 28 : use->data_size - 28;
@@ -35,6 +36,7 @@ int __wrap_quadhsm_use_name(struct quadhsm_token *token, const struct quadhsm_us
     memset(out, 0, room);
     memcpy(out, use->data, encrypts ? use->data_size : size);
     *ret_used = (struct quadhsm_used){.size = size, .version = 1 + (uint32_t)use->data_size % 3};
+    *ret_key = (struct use_item_key){.bits = use->data_size % 2 == 0 ? 256 : 0};
     return QUADHSM_OK;
 }
 
