@@ -244,10 +244,8 @@ static int run_list(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (response->approvals->n_approvals > 1) {
-        qsort(response->approvals->approvals, response->approvals->n_approvals,
-              sizeof(Quadhsm__ApprovalInfo *), compare_expiry);
-    }
+    cli_sort(response->approvals->approvals, response->approvals->n_approvals,
+             sizeof(Quadhsm__ApprovalInfo *), compare_expiry);
     if (cli->output.json) {
         json_t *list = json_array();
 
@@ -411,8 +409,7 @@ static int run_policy(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (options_text(&cli->options, "need") != NULL ||
-        options_many(&cli->options, "for", 0) != NULL) {
+    if (cli_given(cli, "need") || cli_given(cli, "for")) {
         status = set_policy(cli, response->approvals->policy);
     } else {
         print_policy(cli, response->approvals->policy);

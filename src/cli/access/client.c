@@ -60,7 +60,7 @@ static int send_enroll(struct cli *cli, const struct credentials *credentials,
     Quadhsm__ClientEnroll enroll = {.name = wire_borrow(options_argument(&cli->options, 0)),
                                     .partitions = partitions,
                                     .admin = options_flag(&cli->options, "admin"),
-                                    .fixed_csr = options_text(&cli->options, "csr") != NULL,
+                                    .fixed_csr = cli_given(cli, "csr"),
                                     .csr = {credentials->csr.size, credentials->csr.base}};
     struct cli_request request =
         options_flag(&cli->options, "monitor")   ? CLI_OP(monitor_enroll, &enroll)
@@ -80,7 +80,7 @@ static int say_enrolled(struct cli *cli, const char *name, const char *dir)
     json_t *json =
         json_pack("{s:o, s:o}", "client", cli_json_text(name), "folder", cli_json_text(dir));
 
-    if (options_text(&cli->options, "csr") != NULL) {
+    if (cli_given(cli, "csr")) {
         return output_result(&cli->output, json,
                              "client %s is enrolled; copy the files in %s to the folder on its "
                              "machine that holds client.key",
@@ -248,10 +248,8 @@ static int run_list(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (response->clients->n_clients > 1) {
-        qsort(response->clients->clients, response->clients->n_clients,
-              sizeof(Quadhsm__ClientInfo *), compare_names);
-    }
+    cli_sort(response->clients->clients, response->clients->n_clients,
+             sizeof(Quadhsm__ClientInfo *), compare_names);
     if (cli->output.json) {
         json_t *list = json_array();
 

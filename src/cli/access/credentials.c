@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/explain.h"
+#include "base/os/staged.h"
 #include "base/text.h"
 #include "cli/core/outfile.h"
 #include "cli/core/pemfile.h"
@@ -108,7 +109,7 @@ static int make_dir(struct cli *cli, const char *dir, size_t free_count,
     if (ret_credentials->dir == NULL) {
         return output_fail(&cli->output, QH_ENOMEM, NULL, "making the folder");
     }
-    if (outfile_make_folder(dir) == 0) {
+    if (staged_make_folders(dir) == 0) {
         ret_credentials->made_dir = true;
         return EXIT_DONE;
     }
@@ -150,11 +151,6 @@ static int check_name(struct cli *cli, const char *client_name)
     return EXIT_DONE;
 }
 
-static void make_common_name(const char *client_name, char *ret_name, size_t room)
-{
-    (void)snprintf(ret_name, room, PKI_CLIENT_PREFIX "%s", client_name);
-}
-
 /* Write a new key to the folder, and make a certificate request for it. */
 static int make_key(struct cli *cli, const char *client_name, struct credentials *ret_credentials)
 {
@@ -164,7 +160,7 @@ static int make_key(struct cli *cli, const char *client_name, struct credentials
     enum qh_err err;
     int status;
 
-    make_common_name(client_name, common_name, sizeof common_name);
+    (void)snprintf(common_name, sizeof common_name, PKI_CLIENT_PREFIX "%s", client_name);
     err = pki_request_new(common_name, &key, &ret_credentials->csr);
     if (err == QH_OK) {
         err = pki_key_to_pem(key, &pem);
@@ -192,7 +188,7 @@ static int request_for_key(struct cli *cli, const char *client_name,
     if (status != EXIT_DONE) {
         return status;
     }
-    make_common_name(client_name, common_name, sizeof common_name);
+    (void)snprintf(common_name, sizeof common_name, PKI_CLIENT_PREFIX "%s", client_name);
     err = pki_request_for(common_name, key, &ret_credentials->csr);
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&cli->output, err, NULL, "making a request for %s/" KEY_FILE,

@@ -63,7 +63,7 @@ static int authenticate(struct cli *cli, Quadhsm__ClientReissue *reissue,
 {
     int status;
 
-    if (options_text(&cli->options, "user-key") != NULL) {
+    if (cli_given(cli, "user-key")) {
         return cli_login_so(cli);
     }
     status = cli_login_secret(cli, ret_password);
@@ -115,9 +115,8 @@ static int take_renewed(struct cli *cli, const struct credentials *credentials,
                         "client %s has a certificate until %s, in %s/client.crt", name,
                         output_time((uint64_t)life.until_s, TIME_DAY, day), credentials->dir);
     output_say(&cli->output, "%s",
-               options_text(&cli->options, "csr") != NULL
-                   ? "copy client.crt and ca.crt to its machine"
-                   : "applications that run there use it within a minute");
+               cli_given(cli, "csr") ? "copy client.crt and ca.crt to its machine"
+                                     : "applications that run there use it within a minute");
     return EXIT_DONE;
 }
 

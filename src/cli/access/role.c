@@ -54,7 +54,7 @@ static int check_files(struct cli *cli, int role)
         const char *password = fresh ? "new-password-file" : "password-file";
         const char *used = file_option(cli, role, fresh);
 
-        if (options_text(&cli->options, password) == NULL || strcmp(used, password) == 0) {
+        if (!cli_given(cli, password) || strcmp(used, password) == 0) {
             continue;
         }
         return role == QUADHSM__ROLE__ROLE_SO
@@ -112,7 +112,7 @@ static int read_overlap(struct cli *cli, uint32_t *ret_overlap_s)
 /* Return true if a PIN is typed on the terminal. Scripts name files, and get no prompt. */
 static bool is_typed(const struct cli *cli, int role, const char *first_option)
 {
-    return (options_text(&cli->options, first_option) == NULL &&
+    return (!cli_given(cli, first_option) &&
             options_maybe_text(&cli->options, "user-key") == NULL) ||
            options_text(&cli->options, file_option(cli, role, true)) == NULL;
 }
@@ -145,7 +145,7 @@ static int warn_of_end(struct cli *cli, int role, bool typed)
 {
     const char *partition = options_text(&cli->options, "partition");
 
-    if (options_text(&cli->options, "overlap") != NULL) {
+    if (cli_given(cli, "overlap")) {
         if (may_overlap(cli, partition, role)) {
             cli_notice(cli,
                        "only two PINs are valid at a time, so an earlier overlap ends at once, "
@@ -283,8 +283,7 @@ static int passwd_user(struct cli *cli, int role, struct secret *old_pin, struct
         return status;
     }
     err = token_set_pin(token, (enum quadhsm_role)role, secret_view(old_pin), secret_size(old_pin),
-                        new_pin != NULL ? secret_view(new_pin) : NULL,
-                        new_pin != NULL ? secret_size(new_pin) : 0, overlap_s);
+                        cli_span(new_pin).base, cli_span(new_pin).size, overlap_s);
     if (err != QUADHSM_OK) {
         status = cli_fail(cli, err,
                           new_pin != NULL ? "changing the PIN of %s" : "ending the old PIN of %s",
@@ -298,11 +297,9 @@ static int passwd_so(struct cli *cli, struct secret *old_password, struct secret
 {
     Quadhsm__RolePasswd passwd = {.role = QUADHSM__ROLE__ROLE_SO,
                                   .old_pin = cli_borrow(old_password),
+                                  .new_pin = cli_borrow(new_password),
                                   .overlap_s = overlap_s};
 
-    if (new_password != NULL) {
-        passwd.new_pin = cli_borrow(new_password);
-    }
     return cli_ask(cli, CLI_OP(role_passwd, &passwd), CLI_ANY_RESULT,
                    "changing the security officer's password", NULL);
 }
@@ -349,7 +346,7 @@ static int end_overlap(struct cli *cli, int role)
     SECRET_SCOPED struct secret *pin = NULL;
     int status;
 
-    if (options_text(&cli->options, "overlap") != NULL ||
+    if (cli_given(cli, "overlap") ||
         options_text(&cli->options, file_option(cli, role, true)) != NULL) {
         return output_misuse(&cli->output,
                              "--end-overlap changes no PIN: leave --overlap and --%s out",
@@ -399,7 +396,7 @@ static int run_passwd(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (!has_partition && options_text(&cli->options, "partition") != NULL) {
+    if (!has_partition && cli_given(cli, "partition")) {
         return output_misuse(&cli->output,
                              "the security officer belongs to the cluster: leave --partition out");
     }

@@ -23,7 +23,7 @@ static const char *name_of(Quadhsm__Role role)
 static int read_role(struct cli *cli, Quadhsm__Role *ret_role)
 {
     const char *text = options_text(&cli->options, "role");
-    bool has_partition = options_text(&cli->options, "partition") != NULL;
+    bool has_partition = cli_given(cli, "partition");
 
     *ret_role = cli_role_of(text);
     if (*ret_role == QUADHSM__ROLE__ROLE_NONE) {
@@ -188,8 +188,7 @@ static int set_user(struct cli *cli, bool change)
         status = manager_login(cli, set.role, &token);
     }
     /* With --key a user needs no password, but can have one. */
-    if (status == EXIT_DONE &&
-        (key.size == 0 || options_text(&cli->options, "new-password-file") != NULL)) {
+    if (status == EXIT_DONE && (key.size == 0 || cli_given(cli, "new-password-file"))) {
         status = ask_new(cli, set.role, name, &password);
     }
     if (status == EXIT_DONE && change) {
@@ -197,9 +196,7 @@ static int set_user(struct cli *cli, bool change)
     }
     if (status == EXIT_DONE) {
         set.public_key = (ProtobufCBinaryData){.data = key.base, .len = key.size};
-        if (password != NULL) {
-            set.password = cli_borrow(password);
-        }
+        set.password = cli_borrow(password);
         request.token = token;
         status = cli_ask(cli, request, CLI_ANY_RESULT,
                          change ? "changing the user" : "adding the user", NULL);
@@ -240,12 +237,10 @@ static int set_program(struct cli *cli, bool change)
 
 static int run_add(struct cli *cli)
 {
-    if (options_many(&cli->options, "gateway", 0) == NULL &&
-        !options_flag(&cli->options, "program")) {
+    if (!cli_given(cli, "gateway") && !options_flag(&cli->options, "program")) {
         return set_user(cli, false);
     }
-    if (options_text(&cli->options, "key") != NULL ||
-        options_text(&cli->options, "new-password-file") != NULL) {
+    if (cli_given(cli, "key") || cli_given(cli, "new-password-file")) {
         return output_misuse(&cli->output,
                              "a program's user has no password and no key: add a credential with "
                              "`quadhsm credential add`");
@@ -255,8 +250,7 @@ static int run_add(struct cli *cli)
 
 static int run_gateways(struct cli *cli)
 {
-    if ((options_many(&cli->options, "gateway", 0) != NULL) ==
-        options_flag(&cli->options, "none")) {
+    if (cli_given(cli, "gateway") == options_flag(&cli->options, "none")) {
         return output_misuse(&cli->output, "give --gateway for each gateway, or --none");
     }
     return set_program(cli, true);
@@ -386,10 +380,10 @@ static int run_passwd(struct cli *cli)
 /* Without --pin-file, --user may name an officer of the cluster or of the partition. */
 static int log_in_to_list(struct cli *cli, struct quadhsm_token **ret_token)
 {
-    bool by_po = options_text(&cli->options, "pin-file") != NULL;
+    bool by_po = cli_given(cli, "pin-file");
     int status;
 
-    if (options_text(&cli->options, "partition") == NULL) {
+    if (!cli_given(cli, "partition")) {
         return by_po ? output_misuse(&cli->output, "--pin-file is for the PIN of a partition's po: "
                                                    "give --partition, or --password-file")
                      : cli_login_auditor(cli);
@@ -423,21 +417,22 @@ static int run_list(struct cli *cli)
         request.token = token;
         status = cli_ask(cli, request, CLI_RESULT(USERS), "listing the users", &response);
     }
-    if (status == EXIT_DONE && response->users->n_users > 1) {
-        qsort(response->users->users, response->users->n_users, sizeof(Quadhsm__UserInfo *),
-              compare_users);
+    if (status != EXIT_DONE) {
+        return status;
     }
-    if (status == EXIT_DONE && cli->output.json) {
+    cli_sort(response->users->users, response->users->n_users, sizeof(Quadhsm__UserInfo *),
+             compare_users);
+    if (cli->output.json) {
         json_t *list = json_array();
 
         for (size_t i = 0; i < response->users->n_users; i++) {
             (void)json_array_append_new(list, user_json(response->users->users[i]));
         }
         output_json(&cli->output, list);
-    } else if (status == EXIT_DONE) {
+    } else {
         print_users(cli, response->users);
     }
-    return status;
+    return EXIT_DONE;
 }
 
 /* ---- the table ---- */

@@ -6,19 +6,6 @@
 #include "cli/audit/receipt.h"
 #include "cli/audit/source.h"
 
-/* Parse --public-key, in the form that `quadhsm audit key` prints. */
-static int given_key(struct cli *cli, uint8_t ret_key[AUDIT_PUBLIC_SIZE])
-{
-    const char *text = options_text(&cli->options, "public-key");
-
-    if (paste_id(text, ret_key, AUDIT_PUBLIC_SIZE) != AUDIT_PUBLIC_SIZE) {
-        return output_misuse(
-            &cli->output,
-            "--public-key needs 64 hexadecimal digits: `quadhsm audit key` prints it");
-    }
-    return EXIT_DONE;
-}
-
 static int run_key(struct cli *cli)
 {
     char hex[2 * AUDIT_PUBLIC_SIZE + 1];
@@ -32,22 +19,30 @@ static int run_key(struct cli *cli)
     return output_result(&cli->output, json_pack("{s:s}", "public_key", hex), "%s", hex);
 }
 
-static int run_verify(struct cli *cli)
+/* Call @run with --public-key, which has the form that `quadhsm audit key` prints. */
+static int with_key(struct cli *cli,
+                    int (*run)(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE]))
 {
     uint8_t public[AUDIT_PUBLIC_SIZE];
-    int status = given_key(cli, public);
 
     cli->output.local = true;
-    return status == EXIT_DONE ? audit_verify_run(cli, public) : status;
+    if (paste_id(options_text(&cli->options, "public-key"), public, sizeof public) !=
+        sizeof public) {
+        return output_misuse(
+            &cli->output,
+            "--public-key needs 64 hexadecimal digits: `quadhsm audit key` prints it");
+    }
+    return run(cli, public);
+}
+
+static int run_verify(struct cli *cli)
+{
+    return with_key(cli, audit_verify_run);
 }
 
 static int run_receipt(struct cli *cli)
 {
-    uint8_t public[AUDIT_PUBLIC_SIZE];
-    int status = given_key(cli, public);
-
-    cli->output.local = true;
-    return status == EXIT_DONE ? audit_receipt_show(cli, public) : status;
+    return with_key(cli, audit_receipt_show);
 }
 
 #define PUBLIC_KEY_OPTION \

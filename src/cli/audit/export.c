@@ -211,6 +211,6 @@ int audit_export_run(struct cli *cli)
     if (status == EXIT_DONE) {
         status = filter.chooses ? export_lines(cli, &filter, &file) : export_all(cli, &file);
     }
-    outfile_new_close(&file);
+    staged_close(&file);
     return status;
 }

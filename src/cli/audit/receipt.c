@@ -20,24 +20,19 @@ void audit_receipt_close(struct audit_receipt *receipt)
     memset(receipt, 0, sizeof *receipt);
 }
 
-static QH_RESULT unpack(const ProtobufCMessageDescriptor *type, ProtobufCBinaryData bytes,
-                        ProtobufCMessage **ret_message)
-{
-    return wire_unpack(type, (struct bytes){bytes.data, bytes.len}, ret_message);
-}
-
 /* Unpack the signed body. It is well formed unless another version wrote it. */
 static QH_RESULT read_body(ProtobufCBinaryData signed_body, struct audit_receipt *ret_receipt)
 {
     struct audit_receipt receipt = {0};
     ProtobufCMessage *message;
-    enum qh_err err = unpack(&quadhsm__use_receipt_body__descriptor, signed_body, &message);
+    enum qh_err err =
+        wire_unpack(&quadhsm__use_receipt_body__descriptor, wire_span(signed_body), &message);
 
     if (err != QH_OK) {
         return err;
     }
     receipt.body = (Quadhsm__UseReceiptBody *)message;
-    err = unpack(&quadhsm__audit_event__descriptor, receipt.body->event, &message);
+    err = wire_unpack(&quadhsm__audit_event__descriptor, wire_span(receipt.body->event), &message);
     if (err != QH_OK) {
         audit_receipt_close(&receipt);
         return err;
@@ -60,8 +55,7 @@ QH_RESULT audit_receipt_read(struct bytes file, const uint8_t public[AUDIT_PUBLI
     receipt = (const Quadhsm__UseReceipt *)message;
     err = receipt->body.len > 0 ? QH_OK : QH_EMALFORMED;
     if (err == QH_OK) {
-        err = audit_receipt_check(public, (struct bytes){receipt->body.data, receipt->body.len},
-                                  (struct bytes){receipt->signature.data, receipt->signature.len});
+        err = audit_receipt_check(public, wire_span(receipt->body), wire_span(receipt->signature));
     }
     if (err == QH_OK) {
         err = read_body(receipt->body, ret_receipt);
@@ -71,15 +65,6 @@ QH_RESULT audit_receipt_read(struct bytes file, const uint8_t public[AUDIT_PUBLI
 }
 
 /* ---- the command ---- */
-
-static int read_file(struct cli *cli, const char *path, uint8_t room[RECEIPT_SIZE_MAX],
-                     size_t *ret_size)
-{
-    enum qh_err err = file_read_into(path, room, RECEIPT_SIZE_MAX, ret_size);
-
-    return err == QH_OK ? EXIT_DONE
-                        : output_fail(&cli->output, err, strerror(errno), "reading %s", path);
-}
 
 static int check_data(struct cli *cli, const char *path, const Quadhsm__AuditEvent *event)
 {
@@ -176,11 +161,11 @@ int audit_receipt_show(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE])
     struct audit_receipt receipt = {0};
     uint8_t room[RECEIPT_SIZE_MAX];
     size_t size = 0;
-    int status = read_file(cli, path, room, &size);
-    enum qh_err err;
+    enum qh_err err = file_read_into(path, room, sizeof room, &size);
+    int status = EXIT_DONE;
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (err != QH_OK) {
+        return output_fail(&cli->output, err, strerror(errno), "reading %s", path);
     }
     err = audit_receipt_read((struct bytes){room, size}, public, &receipt);
     if (err != QH_OK) {

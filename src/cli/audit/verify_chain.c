@@ -120,8 +120,7 @@ static QH_RESULT check_event(struct audit_checker *checker, ProtobufCBinaryData 
 {
     ProtobufCMessage *message;
     uint64_t number = checker->events + 1;
-    enum qh_err err = wire_unpack(&quadhsm__audit_event__descriptor,
-                                  (struct bytes){packed.data, packed.len}, &message);
+    enum qh_err err = wire_unpack(&quadhsm__audit_event__descriptor, wire_span(packed), &message);
 
     if (err != QH_OK) {
         return found(checker, "event %" PRIu64 " was changed", number);
@@ -129,7 +128,7 @@ static QH_RESULT check_event(struct audit_checker *checker, ProtobufCBinaryData 
     if (((const Quadhsm__AuditEvent *)message)->number != number) {
         err = found_missing(checker, ((const Quadhsm__AuditEvent *)message)->number);
     } else {
-        audit_link(checker->link, (struct bytes){packed.data, packed.len}, checker->link);
+        audit_link(checker->link, wire_span(packed), checker->link);
         if (memcmp(checker->link, link, AUDIT_LINK_SIZE) != 0) {
             err = found(checker, "event %" PRIu64 " was changed", number);
         }
@@ -160,8 +159,7 @@ static QH_RESULT check_signature(struct audit_checker *checker, const Quadhsm__A
         memcpy(head.cluster, checker->cluster, sizeof head.cluster);
     }
     memcpy(head.link, checker->link, sizeof head.link);
-    if (audit_check(checker->public, &head,
-                    (struct bytes){block->signature.data, block->signature.len}) == QH_OK) {
+    if (audit_check(checker->public, &head, wire_span(block->signature)) == QH_OK) {
         return QH_OK;
     }
     checker->badly_signed = true;

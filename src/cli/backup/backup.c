@@ -105,7 +105,7 @@ static int write_secret(struct cli *cli, const struct secret *secret, const char
     if (err != QH_OK) {
         return output_fail(&cli->output, err, NULL, "making the recovery secret");
     }
-    return outfile_write(cli, (struct bytes){secret_view(sheet), secret_size(sheet)}, 0600);
+    return outfile_write(cli, cli_span(sheet), 0600);
 }
 
 /* Read the secret that an earlier call wrote to --out. */

@@ -19,6 +19,7 @@
 #include "cli/term/newfile.h"
 #include "cli/term/progress.h"
 #include "crypto/recovery/backup_file.h"
+#include "wire/frame.h"
 #include "wire/kind.h"
 
 #define KEEP_MAX 100000u
@@ -133,8 +134,7 @@ static int check_page(struct making *making, Quadhsm__Response *response)
 static int write_page(struct making *making, const Quadhsm__BackupPage *page)
 {
     char text[PROGRESS_TEXT_ROOM];
-    int status = outfile_new_write(&making->file, &making->cli->output,
-                                   (struct bytes){page->data.data, page->data.len});
+    int status = outfile_new_write(&making->file, &making->cli->output, wire_span(page->data));
 
     if (status == EXIT_DONE && making->size % SYNC_STEP_SIZE + page->data.len >= SYNC_STEP_SIZE) {
         status = outfile_new_sync(&making->file, &making->cli->output);
@@ -385,7 +385,7 @@ static int choose_nodes(struct making *making)
 {
     const Quadhsm__ClusterState *state;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = cluster_state_get(making->cli, &response);
+    int status = cluster_state_get(making->cli, "the cluster's state", &response);
 
     if (status != EXIT_DONE) {
         return status;
@@ -469,7 +469,7 @@ int backup_make_run(struct cli *cli)
         making.progress = progress_begin(&cli->output, true, "reading the backup");
         status = make(&making);
     }
-    outfile_new_close(&making.file);
+    staged_close(&making.file);
     free(making.path);
     if (making.stream >= 0) {
         (void)close(making.stream);

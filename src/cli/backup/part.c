@@ -13,6 +13,7 @@
 #include "cli/object/returned.h"
 #include "cli/object/trash.h"
 #include "cli/term/progress.h"
+#include "wire/frame.h"
 
 /* A change has room for these records, beside the compares of an approval. */
 #define BATCH_MAX 32u
@@ -85,11 +86,6 @@ static QH_RESULT send_batch(struct restoring *restoring, struct batch *batch,
                    ret_response);
 }
 
-static int fail_batch(struct restoring *restoring, enum qh_err err)
-{
-    return cli_fail(restoring->cli, (int)err, "restoring from the backup");
-}
-
 /* An older node leaves a name out if it stands for other keys. */
 static void note_taken(struct restoring *restoring, const Quadhsm__KeptInfoList *answer)
 {
@@ -145,7 +141,8 @@ static int send_objects(struct restoring *restoring)
         progress_set(progress, text);
     }
     progress_end(progress);
-    return err == QH_OK ? EXIT_DONE : fail_batch(restoring, err);
+    return err == QH_OK ? EXIT_DONE
+                        : cli_fail(restoring->cli, (int)err, "restoring from the backup");
 }
 
 /* ---- the partition and its users ---- */
@@ -153,8 +150,8 @@ static int send_objects(struct restoring *restoring)
 static bool is_answered(const Quadhsm__KeptInfoList *answer, const uint8_t *user)
 {
     for (size_t i = 0; answer != NULL && i < answer->n_kept; i++) {
-        if (bytes_compare((struct bytes){answer->kept[i]->id.data, answer->kept[i]->id.len},
-                          (struct bytes){user, USER_ID_SIZE}) == 0) {
+        if (bytes_compare(wire_span(answer->kept[i]->id), (struct bytes){user, USER_ID_SIZE}) ==
+            0) {
             return true;
         }
     }
@@ -225,7 +222,7 @@ static int send_partition(struct restoring *restoring)
                        "because a node is older: upgrade all nodes, and repeat this with --users");
             count = sent;
         } else {
-            return fail_batch(restoring, err);
+            return cli_fail(restoring->cli, (int)err, "restoring from the backup");
         }
     }
     return EXIT_DONE;
@@ -330,21 +327,16 @@ static int check_cluster(struct cli *cli, const struct backup_input *input)
     const struct backup_file_head *head = backup_reader_head(input->reader);
     struct bytes expected = {head->cluster, sizeof head->cluster};
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = cluster_state_get(cli, &response);
-    bool same;
+    int status = cluster_state_get(cli, "the cluster's state", &response);
 
-    if (status != EXIT_DONE) {
+    if (status != EXIT_DONE ||
+        bytes_compare(wire_span(response->cluster->cluster), expected) == 0) {
         return status;
     }
-    same = bytes_compare(
-               (struct bytes){response->cluster->cluster.data, response->cluster->cluster.len},
-               expected) == 0;
-    return same ? EXIT_DONE
-                : output_fail(
-                      &cli->output, QH_EREFUSED,
-                      "single partitions and keys can be restored only into the cluster that made "
-                      "the backup: recreate that cluster with `quadhsm backup restore`",
-                      "%s is of another cluster, %s", input->path, head->cluster_name);
+    return output_fail(&cli->output, QH_EREFUSED,
+                       "single partitions and keys can be restored only into the cluster that made "
+                       "the backup: recreate that cluster with `quadhsm backup restore`",
+                       "%s is of another cluster, %s", input->path, head->cluster_name);
 }
 
 /* Log in, and compare the backup with the cluster's own audit key. If the cluster cannot tell its

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/os/arguments.h"
 #include "cli/shares/backup_input.h"
 #include "cli/local/offline.h"
 
@@ -24,28 +25,19 @@ static void say_what_follows(const struct cli *cli, const struct backup_input *i
 static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *left_out)
 {
     SECRET_SCOPED struct secret *text = NULL;
-    const char *passphrase = options_text(&cli->options, "passphrase-file");
-    const char *public_key = options_text(&cli->options, "public-key");
     char path[BACKUP_INPUT_PATH_ROOM];
-    const char *options[7] = {"--restore-cluster", path};
-    size_t count = 2;
+    struct arguments options = {.list = {"--restore-cluster", path}};
     json_t *done = NULL;
     enum qh_err err = backup_input_hand_over(input, path);
 
-    if (passphrase != NULL) {
-        options[count++] = "--passphrase-file";
-        options[count++] = passphrase;
-    }
-    if (public_key != NULL) {
-        options[count++] = "--public-key";
-        options[count++] = public_key;
-    }
+    arguments_add_option(&options, "--passphrase-file",
+                         options_text(&cli->options, "passphrase-file"));
+    arguments_add_option(&options, "--public-key", options_text(&cli->options, "public-key"));
     if (err == QH_OK) {
         err = recovery_write(input->secret, &text);
     }
     if (err == QH_OK) {
-        err =
-            offline_ask(cli, options, (struct bytes){secret_view(text), secret_size(text)}, &done);
+        err = offline_ask(cli, options.list, cli_span(text), &done);
     }
     if (err != QH_OK) {
         return offline_fail(cli, err, "restoring the cluster");

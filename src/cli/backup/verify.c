@@ -88,7 +88,7 @@ static void print_text(struct cli *cli, const struct backup_input *input, const 
 
 int backup_verify_run(struct cli *cli)
 {
-    bool opened = options_text(&cli->options, "recovery") != NULL;
+    bool opened = cli_given(cli, "recovery");
     struct backup_input input;
     char key_id[RECOVERY_ID_ROOM];
     int status;

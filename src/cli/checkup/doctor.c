@@ -102,8 +102,7 @@ static int count_officers(struct cli *cli, struct needs_facts *facts)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__UserList list = {0};
-    bool logged_in = options_text(&cli->options, "password-file") != NULL ||
-                     options_text(&cli->options, "user") != NULL;
+    bool logged_in = cli_given(cli, "password-file") || cli_given(cli, "user");
     int status = logged_in ? cli_login_so(cli)
                            : kept_resume(cli, LOGIN_ROLES(LOGIN_ROLE(SO)), NULL, &logged_in);
 

@@ -103,9 +103,7 @@ void checkup_partitions_judge(struct checkup_report *report, const Quadhsm__Resp
                            "grant`",
                            "this client may use no partition, so applications see no token");
     }
-    if (answer->slots->n_slots > 1) {
-        qsort(answer->slots->slots, answer->slots->n_slots, sizeof(Quadhsm__Slot *), compare_names);
-    }
+    cli_sort(answer->slots->slots, answer->slots->n_slots, sizeof(Quadhsm__Slot *), compare_names);
     for (size_t i = 0; i < answer->slots->n_slots; i++) {
         judge_slot(report, answer->slots->slots[i], config, majority_age_ms);
     }

@@ -6,6 +6,7 @@
 
 #include "cli/cluster/commands.h"
 #include "cli/cluster/join_token.h"
+#include "cli/login/manager.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/core/ask.h"
 #include "cli/status/gather.h"
@@ -170,11 +171,8 @@ int cluster_run_monitor(struct cli *cli)
     if (!set.off && strcmp(state, "on") != 0) {
         return output_misuse(&cli->output, "write \"on\" or \"off\" to switch the monitor role");
     }
-    status = cli_login_so(cli);
-    if (status == EXIT_DONE) {
-        status = cli_ask(cli, CLI_OP(monitor_set, &set), CLI_ANY_RESULT,
-                         "switching the monitor role", NULL);
-    }
+    status = manager_ask(cli, QUADHSM__ROLE__ROLE_SO, CLI_OP(monitor_set, &set),
+                         "switching the monitor role");
     if (status != EXIT_DONE) {
         return status;
     }

@@ -3,6 +3,7 @@
 
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
+#include "cli/login/manager.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/status/gather.h"
 #include "cli/status/view.h"
@@ -16,33 +17,19 @@ struct limit {
     bool is_size;
 };
 
-static int send_limits(struct cli *cli, Quadhsm__ClusterLimits *limits)
-{
-    int status = cli_login_so(cli);
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    return cli_ask(cli, CLI_OP(cluster_limits, limits), CLI_ANY_RESULT, "changing the limits",
-                   NULL);
-}
-
 /* An older node would ignore the limits of the audit trail, and report success. */
 static int require_retention(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    enum qh_err err = cluster_state_ask(cli->handle, &answer);
+    int status = cluster_state_get(cli, "the cluster's state", &answer);
 
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "asking for the cluster's state");
-    }
-    if (answer->cluster->format < formats_version(FEATURE_AUDIT_RETENTION)) {
+    if (status == EXIT_DONE && answer->cluster->format < formats_version(FEATURE_AUDIT_RETENTION)) {
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "all nodes must run the new version before the audit trail has limits: "
                            "quadhsm cluster status names those that do not",
                            "changing the limits");
     }
-    return EXIT_DONE;
+    return status;
 }
 
 static void add_cell(struct table *table, const struct limit *limit, uint64_t value)
@@ -143,7 +130,8 @@ int cluster_run_limits(struct cli *cli)
     }
     if (status == EXIT_DONE &&
         (limits.partitions_max > 0 || limits.store_max_mib > 0 || of_trail)) {
-        status = send_limits(cli, &limits);
+        status = manager_ask(cli, QUADHSM__ROLE__ROLE_SO, CLI_OP(cluster_limits, &limits),
+                             "changing the limits");
     }
     if (status != EXIT_DONE) {
         return status;

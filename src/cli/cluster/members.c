@@ -205,12 +205,9 @@ int members_run_replace(struct cli *cli)
 
 static const char *find_leader(const struct facts *view)
 {
-    for (unsigned i = 0; i < view->node_count; i++) {
-        if (view->nodes[i].leader) {
-            return view->nodes[i].name;
-        }
-    }
-    return "";
+    int leader = facts_leader(view);
+
+    return leader >= 0 ? view->nodes[leader].name : "";
 }
 
 /* A drained leader hands over only to a voter that may lead and is not drained. */

@@ -37,36 +37,25 @@ static const char *state_name(const Quadhsm__NodeState *state)
 
 /* ---- status ---- */
 
-/* Returns NULL if the node has no RSA batches or is too old to report them. */
-static const char *rsa_batches_name(Quadhsm__RsaBatches batches)
-{
-    switch ((int)batches) {
-    case QUADHSM__RSA_BATCHES__RSA_BATCHES_USED:
-        return "used";
-    case QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF:
-        return "off";
-    case QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED:
-        return "unsupported";
-    case QUADHSM__RSA_BATCHES__RSA_BATCHES_FAILED:
-        return "failed";
-    default:
-        return NULL;
-    }
-}
+static const struct rsa_batches {
+    const char *name, *text;
+} rsa_batches[] = {
+    [QUADHSM__RSA_BATCHES__RSA_BATCHES_USED] = {"used", "up to 8 waiting operations at a time"},
+    [QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF] =
+        {"off", "one operation at a time, because threads.rsa_batches is false"},
+    [QUADHSM__RSA_BATCHES__RSA_BATCHES_UNSUPPORTED] =
+        {"unsupported",
+         "one operation at a time, because the processor or the build has no fast vector code"},
+    [QUADHSM__RSA_BATCHES__RSA_BATCHES_FAILED] =
+        {"failed", "one operation at a time, because a self-test or a result was wrong"},
+};
 
-static const char *rsa_batches_text(Quadhsm__RsaBatches batches)
+/* Both texts are NULL if the node has no RSA batches or is too old to report them. */
+static struct rsa_batches rsa_batches_of(const Quadhsm__NodeState *state)
 {
-    switch ((int)batches) {
-    case QUADHSM__RSA_BATCHES__RSA_BATCHES_USED:
-        return "up to 8 waiting operations at a time";
-    case QUADHSM__RSA_BATCHES__RSA_BATCHES_OFF:
-        return "one operation at a time, because threads.rsa_batches is false";
-    case QUADHSM__RSA_BATCHES__RSA_BATCHES_FAILED:
-        return "one operation at a time, because a self-test or a result was wrong";
-    default:
-        return "one operation at a time, because the processor or the build has no fast vector "
-               "code";
-    }
+    unsigned index = (unsigned)state->rsa_batches;
+
+    return rsa_batches[index < sizeof rsa_batches / sizeof rsa_batches[0] ? index : 0];
 }
 
 /* Return an object that maps each connected peer to the key exchange group of its connection. */
@@ -99,7 +88,7 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         "uncertain_entries", (json_int_t)state->uncertain_entries, "contradicted",
         (int)state->contradicted, "heard_ms_ago", cli_json_nonzero(state->heard_ms_ago), "drained",
         (int)state->drained, "forged_by", cli_json_text(state->forged_by), "differs",
-        (int)state->differs, "rsa_batches", rsa_batches_name(state->rsa_batches), "peer_groups",
+        (int)state->differs, "rsa_batches", rsa_batches_of(state).name, "peer_groups",
         links_json(state), "left_out", (int)state->left_out);
 }
 
@@ -260,8 +249,8 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     table_pair(&table, "peers", STYLE_PLAIN, "%s", state->peer_address);
     add_links(&table, state);
     table_pair(&table, "unlock", STYLE_PLAIN, "%s", state->unlock);
-    if (rsa_batches_name(state->rsa_batches) != NULL) {
-        table_pair(&table, "batches", STYLE_PLAIN, "%s", rsa_batches_text(state->rsa_batches));
+    if (rsa_batches_of(state).name != NULL) {
+        table_pair(&table, "batches", STYLE_PLAIN, "%s", rsa_batches_of(state).text);
     }
     add_self_test(&table, state);
     table_pair(&table, "version", STYLE_PLAIN, "%s, up %" PRIu64 " s", state->version,
@@ -295,7 +284,7 @@ static int ask_passphrase(struct cli *cli, const Quadhsm__NodeState *state, bool
                           struct secret **ret_passphrase)
 {
     if (strcmp(state->unlock, "passphrase") != 0) {
-        return options_text(&cli->options, "passphrase-file") == NULL
+        return !cli_given(cli, "passphrase-file")
                    ? EXIT_DONE
                    : output_misuse(&cli->output, "the node unlocks without a passphrase; leave "
                                                  "--passphrase-file out, or write method: "

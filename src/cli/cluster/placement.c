@@ -7,16 +7,10 @@
 #include "base/explain.h"
 #include "cli/cluster/commands.h"
 #include "cli/cluster/preview.h"
+#include "cli/login/manager.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/term/progress.h"
 #include "health/roster.h"
-
-static int send_change(struct cli *cli, struct cli_request request, const char *doing)
-{
-    int status = cli_login_so(cli);
-
-    return status == EXIT_DONE ? cli_ask(cli, request, CLI_ANY_RESULT, doing, NULL) : status;
-}
 
 static uint64_t find_voters(const struct facts *view)
 {
@@ -145,8 +139,10 @@ static int change_vote(struct cli *cli, const char *name, bool votes)
     if (status != EXIT_DONE) {
         return status;
     }
-    return votes ? send_change(cli, CLI_OP(node_promote, &role), "promoting the node")
-                 : send_change(cli, CLI_OP(node_demote, &role), "demoting the node");
+    return votes ? manager_ask(cli, QUADHSM__ROLE__ROLE_SO, CLI_OP(node_promote, &role),
+                               "promoting the node")
+                 : manager_ask(cli, QUADHSM__ROLE__ROLE_SO, CLI_OP(node_demote, &role),
+                               "demoting the node");
 }
 
 /* A command that was interrupted finds the record changed, and only waits. */
@@ -248,7 +244,8 @@ int placement_run_repair(struct cli *cli)
         status = plan_repair(cli, &view, after);
     }
     if (status == EXIT_DONE) {
-        status = send_change(cli, CLI_OP(cluster_repair, &repair), "setting the repair");
+        status = manager_ask(cli, QUADHSM__ROLE__ROLE_SO, CLI_OP(cluster_repair, &repair),
+                             "setting the repair");
     }
     return status == EXIT_DONE ? show_repair(cli, repair.after_s) : status;
 }
@@ -313,7 +310,7 @@ static int set_preference(struct cli *cli, const struct facts *view)
         status = check_region(cli, view, regions[i]);
     }
     if (status == EXIT_DONE) {
-        status = send_change(cli, CLI_OP(cluster_prefer, &prefer), doing);
+        status = manager_ask(cli, QUADHSM__ROLE__ROLE_SO, CLI_OP(cluster_prefer, &prefer), doing);
     }
     return status == EXIT_DONE ? show_preference(cli, view, regions, prefer.n_regions) : status;
 }

@@ -17,7 +17,7 @@
 int preview_ask_again(struct cli *cli, struct facts *ret_view)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    int status = cluster_state_get(cli, &answer);
+    int status = cluster_state_get(cli, "the cluster's state", &answer);
 
     if (status == EXIT_DONE) {
         fill_facts(answer->cluster, NULL, 0, ret_view);

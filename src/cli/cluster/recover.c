@@ -38,13 +38,11 @@ static void say_found(const struct cli *cli, const json_t *found)
 
 static int confirm(struct cli *cli, const json_t *found)
 {
-    const char *node = json_string_value(json_object_get(found, "node"));
-
     output_say(&cli->output,
                "Recover only if the other nodes never come back. If several are left, run this "
                "with --show on each, and recover the one with the highest term or, if terms are "
                "equal, the highest entry. Changes that only other nodes have are lost.");
-    return cli_confirm_word(cli, node != NULL ? node : "",
+    return cli_confirm_word(cli, cli_json_field_text(found, "node"),
                             "make this node the only one of the cluster");
 }
 

@@ -32,7 +32,7 @@ static int ask_method(struct cli *cli, Quadhsm__UnlockMethod *ret_method)
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     int status;
 
-    if (text == NULL && options_text(&cli->options, "file") != NULL) {
+    if (text == NULL && cli_given(cli, "file")) {
         text = "file";
     }
     if (text != NULL) {
@@ -131,7 +131,7 @@ int node_run_rekey(struct cli *cli)
             return status;
         }
         rekey.passphrase = cli_borrow(passphrase);
-    } else if (options_text(&cli->options, "new-passphrase-file") != NULL) {
+    } else if (cli_given(cli, "new-passphrase-file")) {
         return output_misuse(&cli->output,
                              "this method needs no passphrase: leave --new-passphrase-file out, or "
                              "write --method passphrase");

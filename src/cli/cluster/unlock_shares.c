@@ -11,6 +11,7 @@
 #include "cli/shares/share_input.h"
 #include "cli/shares/share_sheets.h"
 #include "cli/reach/unreached.h"
+#include "wire/frame.h"
 
 /* ---- the policy ---- */
 
@@ -55,8 +56,7 @@ static QH_RESULT ask_policy(struct cli *cli, Quadhsm__UnlockPolicy *policy, Quad
     request.message.level = level;
     err = cli_try(cli, request, CLI_RESULT(OUTPUT), &response);
     if (err == QH_OK) {
-        err = wire_unpack(&quadhsm__unlock_state__descriptor,
-                          (struct bytes){response->output->data.data, response->output->data.len},
+        err = wire_unpack(&quadhsm__unlock_state__descriptor, wire_span(response->output->data),
                           &message);
     }
     if (err == QH_OK) {
@@ -230,7 +230,7 @@ static int ask_passphrase(struct cli *cli, struct secret **ret_passphrase)
     bool needed = true;
     int status = EXIT_DONE;
 
-    if (options_text(&cli->options, "passphrase-file") == NULL) {
+    if (!cli_given(cli, "passphrase-file")) {
         status = cli_ask_node_state(cli, &response);
         needed = status == EXIT_DONE && strcmp(response->node->unlock, "member") != 0;
     }
@@ -267,8 +267,8 @@ static int send_share(struct cli *cli, const struct share_input *input, struct s
     Quadhsm__NodeUnlockShare unlock = {.share = cli_borrow(share)};
     struct cli_request request = CLI_OP(node_unlock_share, &unlock);
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    int status = node_socket_ask_unless(cli, &request.message, "unlocking the node with a share",
-                                        SHAMIR_REPEATED, &response);
+    int status = node_socket_ask(cli, &request.message, "unlocking the node with a share",
+                                 SHAMIR_REPEATED, &response);
 
     if (status == EXIT_DONE && response == NULL) {
         share_input_repeated(cli, input);
@@ -335,9 +335,9 @@ int node_run_unlock(struct cli *cli)
     struct tally tally = {0};
     int status;
 
-    if (options_text(&cli->options, "share") == NULL) {
+    if (!cli_given(cli, "share")) {
         status = unlock_without_shares(cli);
-    } else if (options_text(&cli->options, "passphrase-file") != NULL) {
+    } else if (cli_given(cli, "passphrase-file")) {
         return output_misuse(
             &cli->output,
             "a node is unlocked with its passphrase or with shares: give only one of them");

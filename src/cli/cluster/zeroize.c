@@ -5,6 +5,7 @@
 
 #include "base/cryptoki.h"
 #include "base/explain.h"
+#include "base/os/terminal.h"
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
@@ -50,7 +51,7 @@ static int confirm(struct cli *cli, const char *what, const char *name)
                       "Type its name to go on: ",
                       what, safe);
         (void)fflush(cli->output.err);
-        if (!cli_read_line(line, sizeof line)) {
+        if (!terminal_ask(line, sizeof line)) {
             (void)fputc('\n', cli->output.err);
             return output_misuse(&cli->output,
                                  "there is no terminal to ask on; give --confirm with the name");
@@ -499,21 +500,17 @@ static int run_cluster(struct cli *cli)
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__Zeroize zeroize = {.cluster = true};
     int status = cli_login_so(cli);
-    enum qh_err err;
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    (void)quadhsm_set_timeout(cli->handle, WAIT_MS);
-    err = cluster_state_ask(cli->handle, &response);
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "asking for the cluster's name");
-    }
-    status = confirm(cli, "cluster", response->cluster->cluster_name);
     if (status == EXIT_DONE) {
-        status = send_officer(cli, &zeroize, "cluster", response->cluster->cluster_name);
+        (void)quadhsm_set_timeout(cli->handle, WAIT_MS);
+        status = cluster_state_get(cli, "the cluster's name", &response);
     }
-    return status;
+    if (status == EXIT_DONE) {
+        status = confirm(cli, "cluster", response->cluster->cluster_name);
+    }
+    return status == EXIT_DONE
+               ? send_officer(cli, &zeroize, "cluster", response->cluster->cluster_name)
+               : status;
 }
 
 /* ---- a node ---- */

@@ -131,9 +131,22 @@ ProtobufCBinaryData cli_borrow(struct secret *secret)
     return (ProtobufCBinaryData){.data = secret_bytes(secret), .len = secret_size(secret)};
 }
 
-bool cli_read_line(char *ret_line, size_t room)
+struct bytes cli_span(const struct secret *secret)
 {
-    return terminal_ask(ret_line, room);
+    return secret != NULL ? (struct bytes){secret_view(secret), secret_size(secret)}
+                          : (struct bytes){NULL, 0};
+}
+
+bool cli_given(const struct cli *cli, const char *option)
+{
+    return options_text(&cli->options, option) != NULL;
+}
+
+void cli_sort(void *list, size_t count, size_t size, int (*compare)(const void *, const void *))
+{
+    if (count > 1) {
+        qsort(list, count, size, compare);
+    }
 }
 
 /* @accepted ends with NULL. */
@@ -143,11 +156,19 @@ static int ask_confirmation(struct cli *cli, const char *question, const char *c
     char answer[OPTIONS_ERROR_ROOM];
     char safe[OPTIONS_ERROR_ROOM];
 
+    /* Nobody should destroy something in a partition that neither they nor the command named. */
+    if (cli->partition_origin != NULL) {
+        cli_notice(cli, "the partition is %s (%s)", options_text(&cli->options, "partition"),
+                   cli->partition_origin);
+    }
+    if (options_flag(&cli->options, "yes")) {
+        return EXIT_DONE;
+    }
     output_safe(question, strlen(question), safe, sizeof(safe));
     (void)fflush(cli->output.out); /* the question is about what was printed, also into a pipe */
     (void)fprintf(cli->output.err, "%s? [%s] ", safe, choices);
     (void)fflush(cli->output.err);
-    if (!cli_read_line(answer, sizeof(answer))) {
+    if (!terminal_ask(answer, sizeof(answer))) {
         (void)fputc('\n', cli->output.err);
         return output_misuse(&cli->output, "there is no terminal to ask on; give --yes");
     }
@@ -160,24 +181,11 @@ static int ask_confirmation(struct cli *cli, const char *question, const char *c
     return EXIT_FAILED;
 }
 
-/* Nobody should destroy something in a partition that neither they nor the command named. */
-static void say_partition(const struct cli *cli)
-{
-    if (cli->partition_origin != NULL) {
-        cli_notice(cli, "the partition is %s (%s)", options_text(&cli->options, "partition"),
-                   cli->partition_origin);
-    }
-}
-
 int cli_confirm(struct cli *cli, const char *format, ...)
 {
     static const char *const accepted[] = {"yes", "y", NULL};
     char question[OPTIONS_ERROR_ROOM];
 
-    say_partition(cli);
-    if (options_flag(&cli->options, "yes")) {
-        return EXIT_DONE;
-    }
     TEXT_FORMAT(question, sizeof(question), format);
     return ask_confirmation(cli, question, "yes/no", accepted);
 }
@@ -187,10 +195,6 @@ int cli_confirm_word(struct cli *cli, const char *word, const char *format, ...)
     const char *const accepted[] = {word, NULL};
     char question[OPTIONS_ERROR_ROOM];
 
-    say_partition(cli);
-    if (options_flag(&cli->options, "yes")) {
-        return EXIT_DONE;
-    }
     TEXT_FORMAT(question, sizeof(question), format);
     return ask_confirmation(cli, question, "its name, if so", accepted);
 }
@@ -275,6 +279,13 @@ json_t *cli_json_nonzero(uint64_t number)
 long long cli_json_field(const json_t *object, const char *name)
 {
     return json_integer_value(json_object_get(object, name));
+}
+
+const char *cli_json_field_text(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
 }
 
 json_t *cli_json_text(const char *text)

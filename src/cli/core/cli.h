@@ -146,8 +146,6 @@ int cli_login_token(struct cli *cli, struct quadhsm_token *token, enum quadhsm_r
 int cli_open_as_auditor(struct cli *cli, struct quadhsm_token **ret_token);
 /* Open the partition of --partition and log in. Owns: quadhsm_token_close(). */
 int cli_open_logged_in(struct cli *cli, enum quadhsm_role role, struct quadhsm_token **ret_token);
-/* Read one line from the terminal, without its end. Returns false if there is none. */
-bool cli_read_line(char *ret_line, size_t room);
 /* Ask for confirmation on the terminal, unless --yes was given. EXIT_FAILED if the answer is not
  * yes. */
 int cli_confirm(struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -171,6 +169,8 @@ json_t *cli_json_hex(const uint8_t *base, size_t size);
 json_t *cli_json_nonzero(uint64_t number);
 /* The integer in the field @name of @object, for "%lld". */
 long long cli_json_field(const json_t *object, const char *name);
+/* The string in that field, or "" if there is none. */
+const char *cli_json_field_text(const json_t *object, const char *name);
 /* Text from the cluster as a JSON string. Bytes that are not UTF-8 are replaced. */
 json_t *cli_json_text(const char *text);
 /* The same, but null if @text is NULL or empty. */
@@ -180,7 +180,12 @@ json_t *cli_json_texts(char *const *texts, size_t count);
 /* Does @text spell @bytes in hexadecimal digits (base/paste.h)? False if @bytes is empty. */
 bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes);
 
-/* A protobuf field that points to a secret's bytes. It is empty if @secret is NULL. */
+/* A protobuf field or a span that points to a secret's bytes. It is empty if @secret is NULL. */
 ProtobufCBinaryData cli_borrow(struct secret *secret);
+struct bytes cli_span(const struct secret *secret);
+/* Does the option, which takes a value, have one? */
+bool cli_given(const struct cli *cli, const char *option);
+/* Like qsort(), but @list may be NULL if it is empty. */
+void cli_sort(void *list, size_t count, size_t size, int (*compare)(const void *, const void *));
 
 #endif

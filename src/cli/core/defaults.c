@@ -39,7 +39,7 @@ int cli_role_password(struct cli *cli, int role, const char *option, const char 
     char detail[PASSWORD_DETAIL_ROOM];
     enum qh_err err;
 
-    if (variable == NULL || options_text(&cli->options, option) != NULL) {
+    if (variable == NULL || cli_given(cli, option)) {
         return cli_password(cli, option, prompt, false, ask.size_min, ret_password);
     }
     /* The command line must show what consumes standard input, which may also carry data. */
@@ -107,7 +107,7 @@ int cli_choose_partition(struct cli *cli)
     const char *name;
     int status;
 
-    if (options_text(&cli->options, "partition") != NULL) {
+    if (cli_given(cli, "partition")) {
         return EXIT_DONE;
     }
     status = variables_partition() != NULL ? EXIT_DONE : cli_open(cli);

@@ -22,7 +22,7 @@ int early_check_officer(struct cli *cli, const char *option)
     Quadhsm__PartitionList list = {.name = wire_borrow(NULL)};
     enum qh_err err;
 
-    if (cli->at_socket || options_text(&cli->options, option) != NULL ||
+    if (cli->at_socket || cli_given(cli, option) ||
         cli_role_variable(QUADHSM__ROLE__ROLE_SO) != NULL) {
         return EXIT_DONE;
     }
@@ -44,7 +44,7 @@ int early_check_pin(struct cli *cli, Quadhsm__Role role, const char *user, struc
     enum qh_err err;
     int status;
 
-    if (options_text(&cli->options, new_option) != NULL) {
+    if (cli_given(cli, new_option)) {
         return EXIT_DONE;
     }
     status = cli_role_is_of_partition(role) ? cli_open_token(cli, &token) : cli_open(cli);

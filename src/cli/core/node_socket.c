@@ -77,8 +77,8 @@ static void show_progress(void *data, const char *text)
     progress_set(data, text);
 }
 
-int node_socket_ask_unless(struct cli *cli, const Quadhsm__Request *request, const char *doing,
-                           const char *harmless, Quadhsm__Response **ret_response)
+int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
+                    const char *harmless, Quadhsm__Response **ret_response)
 {
     char detail[CONTROL_DETAIL_ROOM] = "";
     bool quick = request->op_case == QUADHSM__REQUEST__OP_NODE_STATUS;
@@ -97,10 +97,4 @@ int node_socket_ask_unless(struct cli *cli, const Quadhsm__Request *request, con
     return err == QH_OK || (harmless != NULL && strcmp(detail, harmless) == 0)
                ? EXIT_DONE
                : cli_report(cli, err, detail, doing);
-}
-
-int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
-                    Quadhsm__Response **ret_response)
-{
-    return node_socket_ask_unless(cli, request, doing, NULL, ret_response);
 }

@@ -20,11 +20,9 @@ int node_socket_open_or_client(struct cli *cli);
 
 /* For cli_ask(): send one request on a connection of its own, and show its progress.
  * @doing is for the error message and the progress: "joining the cluster". Returns an exit status.
- * If it is not EXIT_DONE, the error was reported. Owns: *ret_response: wire_message_free(). */
+ * If it is not EXIT_DONE, the error was reported. An error with the detail @harmless, which may be
+ * NULL, gives EXIT_DONE and no response. Owns: *ret_response: wire_message_free(). */
 int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char *doing,
-                    Quadhsm__Response **ret_response);
-/* The same, but an error with the detail @harmless gives EXIT_DONE and no response. */
-int node_socket_ask_unless(struct cli *cli, const Quadhsm__Request *request, const char *doing,
-                           const char *harmless, Quadhsm__Response **ret_response);
+                    const char *harmless, Quadhsm__Response **ret_response);
 
 #endif

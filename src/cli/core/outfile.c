@@ -46,7 +46,7 @@ int outfile_probe(const struct cli *cli, const char *path)
     if (status == EXIT_DONE) {
         status = outfile_new_sync(&file, &cli->output);
     }
-    outfile_new_close(&file);
+    staged_close(&file);
     if (status != EXIT_DONE) {
         cli_notice(cli,
                    "nothing was changed; name a place that can be written, and run the command "
@@ -92,7 +92,7 @@ int outfile_put(const struct cli *cli, const char *path, struct bytes content, u
     if (status == EXIT_DONE) {
         status = outfile_new_commit(&file, &cli->output);
     }
-    outfile_new_close(&file);
+    staged_close(&file);
     return status;
 }
 
@@ -119,11 +119,6 @@ int outfile_write_public(const struct cli *cli, struct bytes spki)
                  : output_fail(&cli->output, QH_ENOMEM, NULL, "writing the public key");
     (void)BIO_free(bio);
     return status;
-}
-
-int outfile_make_folder(const char *path)
-{
-    return staged_make_folders(path);
 }
 
 void outfile_warn_open(const struct cli *cli, const char *what)

@@ -32,10 +32,6 @@ int outfile_write(const struct cli *cli, struct bytes content, unsigned mode);
 /* Write a public key as PEM, from its SubjectPublicKeyInfo. Returns an exit status. */
 int outfile_write_public(const struct cli *cli, struct bytes spki);
 
-/* Make a private folder and its missing parents, and sync their names. Returns 0, or -1 with errno
- * as mkdir() does. */
-int outfile_make_folder(const char *path);
-
 /* Warn on stderr if standard output is a file that other users can read. @what: "the token". */
 void outfile_warn_open(const struct cli *cli, const char *what);
 

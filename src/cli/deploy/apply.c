@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/os/ssh.h"
+#include "base/os/staged.h"
 #include "base/text.h"
 #include "cli/core/outfile.h"
 #include "cli/deploy/gateway.h"
@@ -293,7 +294,7 @@ static int do_step(struct deploy *deploy, const struct deploy_step *step)
     case STEP_START_OLD:
         return EXIT_DONE; /* prepare_hosts() has done it */
     case STEP_INIT:
-        (void)outfile_make_folder(deploy->config->output);
+        (void)staged_make_folders(deploy->config->output);
         return deploy_init(deploy, step->index);
     case STEP_JOIN:
         return deploy_join(deploy, step->index);
@@ -315,7 +316,7 @@ static int do_step(struct deploy *deploy, const struct deploy_step *step)
     case STEP_GATEWAY_INSTALL:
         return deploy_install_gateway(deploy, step->index);
     case STEP_GATEWAY_ENROLL:
-        (void)outfile_make_folder(deploy->config->output);
+        (void)staged_make_folders(deploy->config->output);
         return deploy_gateway_enroll(deploy, step->index);
     case STEP_GATEWAY_DELIVER:
         return deploy_gateway_deliver(deploy, step->index);
@@ -413,7 +414,7 @@ static int finish(struct deploy *deploy, const struct deploy_plan *plan, unsigne
     if (changed == 0) {
         output_say(output, "nothing was changed: %s", agreement(plan));
     }
-    output_say(output, "%s  %s", deploy->config->cluster, deploy_json_text(state, "verdict"));
+    output_say(output, "%s  %s", deploy->config->cluster, cli_json_field_text(state, "verdict"));
     say_next(deploy, plan);
     json_decref(state);
     return EXIT_DONE;

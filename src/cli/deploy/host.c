@@ -248,7 +248,7 @@ static bool says(const char *text, const char *name, const char *wanted)
 
 static void copy_json(const json_t *object, const char *key, char *ret_text, size_t room)
 {
-    (void)snprintf(ret_text, room, "%s", deploy_json_text(object, key));
+    (void)snprintf(ret_text, room, "%s", cli_json_field_text(object, key));
 }
 
 static void read_node(const char *text, struct deploy_seen *seen)
@@ -485,45 +485,35 @@ int deploy_init(struct deploy *deploy, unsigned index)
 
 /* ---- the others ---- */
 
-#define TOKEN_ARGUMENTS 6u
-
 /* With @bound, only this host's node can use the token. */
 static QH_RESULT run_token(struct deploy *deploy, const struct deploy_host *host, bool bound,
-                           const char *arguments[TOKEN_ARGUMENTS], struct process_run *ret_token)
+                           struct process_run *ret_token)
 {
-    size_t count = 0;
+    struct arguments arguments = {.list = {"cluster", "token"}};
 
-    arguments[count++] = "cluster";
-    arguments[count++] = "token";
     if (host->kind == NODE_KIND_WITNESS) {
-        arguments[count++] = "--witness";
+        arguments_add(&arguments, "--witness");
     } else if (host->kind == NODE_KIND_REPLICA) {
-        arguments[count++] = "--replica";
+        arguments_add(&arguments, "--replica");
     }
-    if (bound) {
-        arguments[count++] = "--node";
-        arguments[count++] = host->name;
-    }
-    arguments[count] = NULL;
-    deploy_command_prepare(deploy, true, arguments, ret_token);
-    return process_run_all(ret_token, 1, NULL);
+    arguments_add_option(&arguments, "--node", bound ? host->name : NULL);
+    return deploy_command_run(deploy, true, arguments.list, ret_token);
 }
 
 /* The token goes from one command to the other, and is wiped. */
 int deploy_join(struct deploy *deploy, unsigned index)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
-    const char *arguments[TOKEN_ARGUMENTS];
     struct round round = {.deploy = deploy};
     struct process_run token;
-    enum qh_err err = run_token(deploy, host, true, arguments, &token);
+    enum qh_err err = run_token(deploy, host, true, &token);
     int status;
 
     /* A cluster with older nodes makes only tokens for any node. */
     if (err == QH_OK && token.status != 0 &&
         strstr(token.err, "all nodes must run the new version") != NULL) {
         process_run_close(&token);
-        err = run_token(deploy, host, false, arguments, &token);
+        err = run_token(deploy, host, false, &token);
     }
     status = deploy_job_status(deploy, err, &token, host->name, "making a token");
     if (status == EXIT_DONE && token.out_size == 0) {

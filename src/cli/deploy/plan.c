@@ -117,11 +117,6 @@ static const json_t *find_node(const struct view *view, unsigned index)
                             view->config->hosts[index].name);
 }
 
-static json_int_t repair_after_s(const struct view *view)
-{
-    return json_integer_value(json_object_get(view->cluster->status, "repair_after_s"));
-}
-
 static void plan_role(const struct view *view, unsigned index, struct deploy_plan *plan)
 {
     const struct deploy_config *config = view->config;
@@ -138,7 +133,8 @@ static void plan_role(const struct view *view, unsigned index, struct deploy_pla
                  "%s: has the role %s, which cannot change to %s; correct role:, or run `quadhsm "
                  "node remove %s` and give the host an empty data directory",
                  host->name, node_kind_name(kind), node_kind_name(host->kind), host->name);
-    } else if (repair_after_s(view) > 0 && (!config->has_repair || config->repair_after_s > 0)) {
+    } else if (cli_json_field(view->cluster->status, "repair_after_s") > 0 &&
+               (!config->has_repair || config->repair_after_s > 0)) {
         NOTE(plan,
              "%s has the role %s instead of %s, and keeps it because repair is on: correct the "
              "file, or run `quadhsm node %s %s`",
@@ -210,7 +206,8 @@ static void plan_placement(const struct view *view, struct deploy_plan *plan)
     if (config->has_prefer && !same_preference(view)) {
         add_step(plan, STEP_PREFER, 0);
     }
-    if (config->has_repair && repair_after_s(view) != (json_int_t)config->repair_after_s) {
+    if (config->has_repair && cli_json_field(view->cluster->status, "repair_after_s") !=
+                                  (json_int_t)config->repair_after_s) {
         add_step(plan, config->repair_after_s > 0 ? STEP_REPAIR : STEP_REPAIR_OFF, 0);
     }
 }
@@ -223,9 +220,9 @@ static void plan_partitions(const struct view *view, struct deploy_plan *plan)
 
         if (found == NULL) {
             add_step(plan, STEP_PARTITION, i);
-        } else if (strcmp(deploy_json_text(found, "export"),
+        } else if (strcmp(cli_json_field_text(found, "export"),
                           deploy_export_names[partition->export]) != 0 ||
-                   json_integer_value(json_object_get(found, "max_staleness_s")) !=
+                   cli_json_field(found, "max_staleness_s") !=
                        (json_int_t)partition->max_staleness_s) {
             add_step(plan, STEP_POLICY, i);
         }
@@ -278,7 +275,7 @@ static void note_others(const struct view *view, struct deploy_plan *plan)
     const json_t *nodes = json_object_get(view->cluster->status, "nodes");
 
     for (size_t i = 0; i < json_array_size(nodes); i++) {
-        const char *name = deploy_json_text(json_array_get(nodes, i), "node");
+        const char *name = cli_json_field_text(json_array_get(nodes, i), "node");
         bool described = false;
 
         for (unsigned k = 0; k < view->config->host_count && !described; k++) {
@@ -497,7 +494,14 @@ static void repair_text(const struct deploy_config *config, char ret_text[DEPLOY
                    "let a replica take the vote of a node that is dead for %s", after);
 }
 
-static const char *const gateway_texts[] = {
+/* The steps whose text is always the same. */
+static const char *const step_texts[] = {
+    [STEP_CHAOS] = "install quadhsm-chaos",
+    [STEP_START] = "write /etc/quadhsm/node.yaml, start the node",
+    [STEP_START_OLD] = "start the node",
+    [STEP_DEMOTE] = "demote the node to a replica",
+    [STEP_RECONFIGURE] = "replace /etc/quadhsm/node.yaml, restart the node while it is drained",
+    [STEP_REPAIR_OFF] = "switch repair off",
     [STEP_GATEWAY_INSTALL] = "install quadhsm-gateway",
     [STEP_GATEWAY_ENROLL] = "enroll the gateway's client, with a key that stays on its host",
     [STEP_GATEWAY_DELIVER] = "copy the client's certificate to the host",
@@ -509,19 +513,10 @@ static const char *const gateway_texts[] = {
 void deploy_step_text(const struct deploy_config *config, const struct deploy_step *step,
                       const char *version, char ret_text[DEPLOY_NOTE_ROOM])
 {
-    switch (step->kind) {
+    switch ((int)step->kind) {
     case STEP_INSTALL:
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "install %s%s",
                        version[0] != '\0' ? "quadhsm-node " : "the packages", version);
-        break;
-    case STEP_CHAOS:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "install quadhsm-chaos");
-        break;
-    case STEP_START:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "write /etc/quadhsm/node.yaml, start the node");
-        break;
-    case STEP_START_OLD:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "start the node");
         break;
     case STEP_INIT:
         (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "make the cluster %s, its first client in %s/%s",
@@ -537,21 +532,11 @@ void deploy_step_text(const struct deploy_config *config, const struct deploy_st
                            ? "replica to an hsm node"
                            : "spare witness, so that it votes again");
         break;
-    case STEP_DEMOTE:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "demote the node to a replica");
-        break;
-    case STEP_RECONFIGURE:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,
-                       "replace /etc/quadhsm/node.yaml, restart the node while it is drained");
-        break;
     case STEP_PREFER:
         prefer_text(config, ret_text);
         break;
     case STEP_REPAIR:
         repair_text(config, ret_text);
-        break;
-    case STEP_REPAIR_OFF:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "switch repair off");
         break;
     case STEP_PARTITION:
         partition_text(&config->partitions[step->index], "make", ret_text);
@@ -564,13 +549,8 @@ void deploy_step_text(const struct deploy_config *config, const struct deploy_st
                        config->clients[step->index].name, config->output,
                        config->clients[step->index].name);
         break;
-    case STEP_GATEWAY_INSTALL:
-    case STEP_GATEWAY_ENROLL:
-    case STEP_GATEWAY_DELIVER:
-    case STEP_GATEWAY_CONFIGURE:
-    case STEP_GATEWAY_RELOAD:
-    case STEP_GATEWAY_START:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "%s", gateway_texts[step->kind]);
+    default:
+        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "%s", step_texts[step->kind]);
         break;
     }
 }

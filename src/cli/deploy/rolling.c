@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/os/file.h"
+#include "base/os/staged.h"
 #include "base/os/thread.h"
 #include "cli/core/outfile.h"
 
@@ -29,8 +30,7 @@ static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_D
     struct process_run job;
     json_t *status = NULL;
 
-    deploy_command_prepare(deploy, deploy->looks_as_user, arguments, &job);
-    if (process_run_all(&job, 1, NULL) == QH_OK) {
+    if (deploy_command_run(deploy, deploy->looks_as_user, arguments, &job) == QH_OK) {
         status = json_loads(job.out, 0, NULL);
     }
     deploy_job_detail(&job, ret_detail);
@@ -79,7 +79,7 @@ static bool may_be_down(const struct deploy *deploy, const json_t *status, const
 /* A node's vote differs from its role until its join, promotion or demotion has ended. */
 static bool takes_part(const json_t *node)
 {
-    const char *state = deploy_json_text(node, "state");
+    const char *state = cli_json_field_text(node, "state");
     enum node_kind kind = deploy_json_kind(node);
 
     return (!node_kind_serves(kind) || strcmp(state, "ready") == 0 ||
@@ -96,7 +96,7 @@ static bool all_answer(const struct deploy *deploy, const json_t *status, const 
 
     for (size_t i = 0; i < json_array_size(nodes) && complete; i++) {
         const json_t *node = json_array_get(nodes, i);
-        const char *name = deploy_json_text(node, "node");
+        const char *name = cli_json_field_text(node, "node");
 
         complete = (except != NULL && strcmp(name, except) == 0) || takes_part(node) ||
                    may_be_down(deploy, status, name);
@@ -106,7 +106,7 @@ static bool all_answer(const struct deploy *deploy, const json_t *status, const 
 
 static bool is_healthy(const json_t *status)
 {
-    return strcmp(deploy_json_text(status, "health"), "healthy") == 0;
+    return strcmp(cli_json_field_text(status, "health"), "healthy") == 0;
 }
 
 /* A number that grows while a node catches up. */
@@ -119,7 +119,7 @@ static json_int_t progress_of(const json_t *status)
         const json_t *condition = json_object_get(json_array_get(nodes, i), "condition");
 
         if (json_is_true(json_object_get(condition, "catching_up"))) {
-            sum += json_integer_value(json_object_get(condition, "catch_up_percent"));
+            sum += cli_json_field(condition, "catch_up_percent");
         } else if (json_is_object(condition)) {
             sum += 100;
         }
@@ -150,7 +150,7 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
     if (!all_answer(deploy, status, except)) {
         (void)snprintf(
             detail, sizeof(detail), "%s\n`quadhsm cluster status --config %s` shows more",
-            status != NULL ? deploy_json_text(status, "verdict") : "no node can be asked",
+            status != NULL ? cli_json_field_text(status, "verdict") : "no node can be asked",
             deploy->client);
         json_decref(status);
         return deploy_fail(deploy, EXIT_FAILED, detail, "not all nodes of the cluster answer");
@@ -180,7 +180,7 @@ static int mark_set(const struct deploy *deploy, const char *name)
     char line[NODE_NAME_LENGTH_MAX + 2];
 
     (void)snprintf(line, sizeof(line), "%s\n", name);
-    (void)outfile_make_folder(deploy->config->output);
+    (void)staged_make_folders(deploy->config->output);
     if (file_replace(deploy->mark, (struct bytes){(const uint8_t *)line, strlen(line)}) != QH_OK) {
         return deploy_fail(deploy, EXIT_FAILED, strerror(errno), "%s cannot be written",
                            deploy->mark);
@@ -194,19 +194,10 @@ static bool failed_with(const struct process_run *job, enum qh_err err)
 {
     json_t *answer = json_loads(job->err, 0, NULL);
     bool same =
-        strcmp(deploy_json_text(json_object_get(answer, "error"), "code"), err_name(err)) == 0;
+        strcmp(cli_json_field_text(json_object_get(answer, "error"), "code"), err_name(err)) == 0;
 
     json_decref(answer);
     return same;
-}
-
-/* Try once. The caller frees @ret_job. */
-static enum qh_err try_drain(struct deploy *deploy, const char *name, struct process_run *ret_job)
-{
-    const char *const arguments[] = {"node", "drain", "--json", "--", name, NULL};
-
-    deploy_command_prepare(deploy, true, arguments, ret_job);
-    return process_run_all(ret_job, 1, NULL);
 }
 
 /* The node that is asked may not know yet that the previous node serves clients again. It then
@@ -214,10 +205,11 @@ static enum qh_err try_drain(struct deploy *deploy, const char *name, struct pro
  * release cannot drain nodes. Clients then leave the node when it stops. */
 static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
 {
+    const char *const arguments[] = {"node", "drain", "--json", "--", name, NULL};
     uint64_t end_ms = clock_monotonic_ms() + DRAIN_MS;
     char doing[NODE_NAME_LENGTH_MAX + 16];
     struct process_run job;
-    enum qh_err err = try_drain(deploy, name, &job);
+    enum qh_err err = deploy_command_run(deploy, true, arguments, &job);
     int status;
 
     /* Retry only refusals, because repeating a wrong password would lock the officer's role. */
@@ -225,7 +217,7 @@ static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
            clock_monotonic_ms() < end_ms) {
         thread_sleep_us(AGAIN_US);
         process_run_close(&job);
-        err = try_drain(deploy, name, &job);
+        err = deploy_command_run(deploy, true, arguments, &job);
     }
     *ret_drained = err == QH_OK && job.status == EXIT_DONE;
     if (err == QH_OK && job.status != EXIT_DONE && failed_with(&job, QH_EUNSUPPORTED)) {
@@ -260,8 +252,8 @@ static bool others_serve(const json_t *status, const char *name)
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
 
-        if (strcmp(deploy_json_text(node, "node"), name) != 0 &&
-            strcmp(deploy_json_text(node, "state"), "ready") == 0) {
+        if (strcmp(cli_json_field_text(node, "node"), name) != 0 &&
+            strcmp(cli_json_field_text(node, "state"), "ready") == 0) {
             return true;
         }
     }
@@ -295,7 +287,7 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
         return result;
     }
     node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
-    if (!*ret_drained && strcmp(deploy_json_text(node, "state"), "ready") == 0 &&
+    if (!*ret_drained && strcmp(cli_json_field_text(node, "state"), "ready") == 0 &&
         !json_is_true(json_object_get(node, "drained")) && others_serve(status, name)) {
         result = mark_set(deploy, name);
         if (result == EXIT_DONE) {

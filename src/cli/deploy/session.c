@@ -75,8 +75,7 @@ int deploy_open_packages(struct deploy *deploy)
 
 bool deploy_has_user(const struct deploy *deploy)
 {
-    return options_text(&deploy->cli->options, "user") != NULL ||
-           options_text(&deploy->cli->options, "user-key") != NULL;
+    return cli_given(deploy->cli, "user") || cli_given(deploy->cli, "user-key");
 }
 
 bool deploy_has_client(const struct deploy *deploy)
@@ -148,18 +147,11 @@ int deploy_fail(const struct deploy *deploy, int status, const char *detail, con
     return status;
 }
 
-const char *deploy_json_text(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text != NULL ? text : "";
-}
-
 enum node_kind deploy_json_kind(const json_t *node)
 {
     return json_is_true(json_object_get(node, "spare"))
                ? NODE_KIND_SPARE
-               : node_kind_from_name(deploy_json_text(node, "role"));
+               : node_kind_from_name(cli_json_field_text(node, "role"));
 }
 
 const json_t *deploy_json_find(const json_t *list, const char *key, const char *name)
@@ -167,7 +159,7 @@ const json_t *deploy_json_find(const json_t *list, const char *key, const char *
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *item = json_array_get(list, i);
 
-        if (strcmp(deploy_json_text(item, key), name) == 0) {
+        if (strcmp(cli_json_field_text(item, key), name) == 0) {
             return item;
         }
     }
@@ -191,13 +183,13 @@ void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAI
 {
     json_t *object = json_loads(job->err, 0, NULL);
     const json_t *error = json_object_get(object, "error");
-    const char *detail = deploy_json_text(error, "detail");
+    const char *detail = cli_json_field_text(error, "detail");
     const char *text = job->err;
 
     if (error != NULL) {
-        (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "%s: %s\n%s", deploy_json_text(error, "what"),
-                       deploy_json_text(error, "message"),
-                       detail[0] != '\0' ? detail : deploy_json_text(error, "hint"));
+        (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "%s: %s\n%s",
+                       cli_json_field_text(error, "what"), cli_json_field_text(error, "message"),
+                       detail[0] != '\0' ? detail : cli_json_field_text(error, "hint"));
     } else {
         text += strncmp(text, "quadhsm: ", 9) == 0 ? 9 : 0;
         (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "%s", text);
@@ -252,8 +244,8 @@ static void add_login(const struct deploy *deploy, struct process_run *job)
     }
 }
 
-void deploy_command_prepare(const struct deploy *deploy, bool officer, const char *const *arguments,
-                            struct process_run *ret_job)
+QH_RESULT deploy_command_run(const struct deploy *deploy, bool officer,
+                             const char *const *arguments, struct process_run *ret_job)
 {
     *ret_job = (struct process_run){.arguments.list = {"/proc/self/exe", arguments[0], arguments[1],
                                                        "--config", deploy->client}};
@@ -261,16 +253,16 @@ void deploy_command_prepare(const struct deploy *deploy, bool officer, const cha
         add_login(deploy, ret_job);
     }
     arguments_add_all(&ret_job->arguments, arguments + 2);
+    return process_run_all(ret_job, 1, NULL);
 }
 
 int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
                    const char *doing, json_t **ret_answer)
 {
     struct process_run job;
-    int status;
+    enum qh_err err = deploy_command_run(deploy, officer, arguments, &job);
+    int status = deploy_job_status(deploy, err, &job, NULL, doing);
 
-    deploy_command_prepare(deploy, officer, arguments, &job);
-    status = deploy_job_status(deploy, process_run_all(&job, 1, NULL), &job, NULL, doing);
     if (status == EXIT_DONE && ret_answer != NULL) {
         *ret_answer = json_loads(job.out, 0, NULL);
         if (*ret_answer == NULL) {

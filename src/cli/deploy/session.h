@@ -50,12 +50,12 @@ void deploy_remove_leftover(const char *folder);
 int deploy_fail(const struct deploy *deploy, int status, const char *detail, const char *format,
                 ...) __attribute__((format(printf, 4, 5)));
 
-/* Prepare a job for process_run_all(): `quadhsm ARGUMENTS --config CLIENT`. With @officer, it gets
- * the options of the login, and the password is on its standard input. @arguments ends with NULL
- * and is not copied. */
-void deploy_command_prepare(const struct deploy *deploy, bool officer, const char *const *arguments,
-                            struct process_run *ret_job);
-/* Run the same command. *ret_answer is the JSON that it printed: json_decref(). May be NULL. */
+/* Run `quadhsm ARGUMENTS --config CLIENT`. With @officer, it gets the options of the login, and the
+ * password is on its standard input. @arguments ends with NULL and is not copied.
+ * Errors: those of process_run_all(). Owns, also after an error: process_run_close(). */
+QH_RESULT deploy_command_run(const struct deploy *deploy, bool officer,
+                             const char *const *arguments, struct process_run *ret_job);
+/* The same, but report a failure. *ret_answer, if asked for, is its JSON: json_decref(). */
 int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
                    const char *doing, json_t **ret_answer);
 /* Give a job the option --password-file, and the password on its standard input. */
@@ -68,8 +68,6 @@ int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct
 #define DEPLOY_DETAIL_ROOM (PROCESS_ERR_ROOM + 512u)
 void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM]);
 
-/* Returns "" if there is no such text. */
-const char *deploy_json_text(const json_t *object, const char *key);
 /* The present kind of a node of `cluster status` or `node status`. */
 enum node_kind deploy_json_kind(const json_t *node);
 /* Return the element of @list whose text @key is @name, or NULL. */

@@ -141,7 +141,7 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
         print_gateways(deploy, gateways);
         if (state != NULL) {
             output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
-                       deploy_json_text(state, "verdict"));
+                       cli_json_field_text(state, "verdict"));
         }
     }
     json_decref(state);

@@ -284,7 +284,7 @@ static int finish(struct upgrade *upgrade)
                    deploy->packages.version);
     }
     output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
-               deploy_json_text(state, "verdict"));
+               cli_json_field_text(state, "verdict"));
     json_decref(state);
     return EXIT_DONE;
 }
@@ -332,7 +332,7 @@ static int begin(struct deploy *deploy)
     struct upgrade upgrade = {.deploy = deploy};
     int status;
 
-    deploy->back = options_text(&deploy->cli->options, "back") != NULL;
+    deploy->back = cli_given(deploy->cli, "back");
     if (deploy_packages_folder(deploy) == NULL) {
         return output_misuse(
             &deploy->cli->output,
@@ -344,8 +344,7 @@ static int begin(struct deploy *deploy)
 
 int deploy_run_upgrade(struct cli *cli)
 {
-    if (options_text(&cli->options, "back") != NULL &&
-        options_text(&cli->options, "packages") != NULL) {
+    if (cli_given(cli, "back") && cli_given(cli, "packages")) {
         return output_misuse(&cli->output,
                              "--back names the packages itself; leave --packages out");
     }

@@ -165,14 +165,12 @@ static void extend_path(struct env *env)
 static void set_clouds(const struct dev *dev, struct env *env)
 {
     json_t *access_key = dev_folder_json(dev, DEV_XKS_KEY);
-    const char *id = json_string_value(json_object_get(access_key, "id"));
-    const char *secret = json_string_value(json_object_get(access_key, "secret"));
     char text[DEV_NAME_ROOM];
 
     (void)snprintf(text, sizeof text, "%u/" DEV_PARTITION, dev->xks_port);
     set(env, "XKS_URL", "https://" DEV_HOST ":", text);
-    set(env, "XKS_ACCESS_KEY_ID", id != NULL ? id : "", "");
-    set(env, "XKS_SECRET_ACCESS_KEY", secret != NULL ? secret : "", "");
+    set(env, "XKS_ACCESS_KEY_ID", cli_json_field_text(access_key, "id"), "");
+    set(env, "XKS_SECRET_ACCESS_KEY", cli_json_field_text(access_key, "secret"), "");
     json_decref(access_key);
     (void)snprintf(text, sizeof text, "%u/" DEV_PARTITION, dev->azure_port);
     set(env, "AZURE_EKM_URL", "https://" DEV_HOST ":", text);

@@ -166,7 +166,7 @@ int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca
 int dev_choose_port(struct dev *dev, const char *name, unsigned *port)
 {
     json_t *json = dev_folder_json(dev, name);
-    json_int_t old = json_integer_value(json_object_get(json, "port"));
+    json_int_t old = cli_json_field(json, "port");
 
     json_decref(json);
     *port = old > 0 && old <= UINT16_MAX ? (unsigned)old : 0;

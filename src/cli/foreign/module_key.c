@@ -121,15 +121,21 @@ static CK_RSA_PKCS_OAEP_PARAMS oaep(void)
         .hashAlg = CKM_SHA_1, .mgf = CKG_MGF1_SHA1, .source = CKZ_DATA_SPECIFIED};
 }
 
-static CK_RV prepare_carrier(struct source *source)
+static CK_RV wrap_directly(const struct source *source, CK_OBJECT_HANDLE object,
+                           struct buffer *ret_bytes)
 {
     CK_RSA_PKCS_OAEP_PARAMS params = oaep();
     CK_MECHANISM mechanism = {CKM_RSA_PKCS_OAEP, &params, sizeof(params)};
+
+    return wrap_behind(source, &mechanism, source->wrapping, object, (struct bytes){NULL, 0},
+                       ret_bytes);
+}
+
+static CK_RV prepare_carrier(struct source *source)
+{
     CK_RV rv = generate_carrier(source);
 
-    return rv == CKR_OK ? wrap_behind(source, &mechanism, source->wrapping, source->carrier,
-                                      (struct bytes){NULL, 0}, &source->carrier_wrapped)
-                        : rv;
+    return rv == CKR_OK ? wrap_directly(source, source->carrier, &source->carrier_wrapped) : rv;
 }
 
 QH_RESULT source_prepare(struct source *source, struct bytes modulus, struct bytes exponent,
@@ -187,16 +193,6 @@ static bool gets_padded(const struct source *source, CK_OBJECT_HANDLE object)
            (size == 0 || size % 8 != 0);
 }
 
-static CK_RV wrap_directly(const struct source *source, CK_OBJECT_HANDLE object,
-                           struct buffer *ret_bytes)
-{
-    CK_RSA_PKCS_OAEP_PARAMS params = oaep();
-    CK_MECHANISM mechanism = {CKM_RSA_PKCS_OAEP, &params, sizeof(params)};
-
-    return wrap_behind(source, &mechanism, source->wrapping, object, (struct bytes){NULL, 0},
-                       ret_bytes);
-}
-
 QH_RESULT source_wrap(const struct source *source, CK_OBJECT_HANDLE object,
                       struct source_wrapped *ret_wrapped, char ret_why[SOURCE_WHY_ROOM])
 {
@@ -227,12 +223,6 @@ QH_RESULT source_wrap(const struct source *source, CK_OBJECT_HANDLE object,
 
 #define RSA_PARTS 8u
 
-static struct bytes span(const struct secret *secret)
-{
-    return secret != NULL ? (struct bytes){secret_view(secret), secret_size(secret)}
-                          : (struct bytes){NULL, 0};
-}
-
 static enum qh_err read_rsa(const struct source *source, CK_OBJECT_HANDLE object,
                             struct secret **ret_material)
 {
@@ -248,14 +238,14 @@ static enum qh_err read_rsa(const struct source *source, CK_OBJECT_HANDLE object
         err = source_read(source, object, types[i], &parts[i]);
     }
     if (err == QH_OK) {
-        numbers = (struct key_rsa_parts){.n = span(parts[0]),
-                                         .e = span(parts[1]),
-                                         .d = span(parts[2]),
-                                         .p = span(parts[3]),
-                                         .q = span(parts[4]),
-                                         .dp = span(parts[5]),
-                                         .dq = span(parts[6]),
-                                         .qinv = span(parts[7])};
+        numbers = (struct key_rsa_parts){.n = cli_span(parts[0]),
+                                         .e = cli_span(parts[1]),
+                                         .d = cli_span(parts[2]),
+                                         .p = cli_span(parts[3]),
+                                         .q = cli_span(parts[4]),
+                                         .dp = cli_span(parts[5]),
+                                         .dq = cli_span(parts[6]),
+                                         .qinv = cli_span(parts[7])};
         err = key_import_rsa_private(&numbers, ret_material, &public);
     }
     free(public.block);
@@ -277,7 +267,8 @@ static enum qh_err read_curve(const struct source *source, CK_OBJECT_HANDLE obje
         err = source_read(source, object, CKA_VALUE, &value);
     }
     if (err == QH_OK) {
-        err = key_import_ec_private(key_type, span(params), span(value), ret_material, &public);
+        err = key_import_ec_private(key_type, cli_span(params), cli_span(value), ret_material,
+                                    &public);
     }
     free(public.block);
     return err;

@@ -44,10 +44,9 @@ QH_RESULT source_use(const struct source *source, enum source_use use, CK_OBJECT
     }
     if (source->pin != NULL && source_flag(source, key, CKA_ALWAYS_AUTHENTICATE, false)) {
         /* If this login fails, the next call also fails and so ends the operation. */
-        (void)source->module->C_Login(
-            source->session, CKU_CONTEXT_SPECIFIC,
-            unconst((struct bytes){secret_view(source->pin), secret_size(source->pin)}),
-            (CK_ULONG)secret_size(source->pin));
+        (void)source->module->C_Login(source->session, CKU_CONTEXT_SPECIFIC,
+                                      unconst(cli_span(source->pin)),
+                                      (CK_ULONG)secret_size(source->pin));
     }
     rv = operation.end(source->session, unconst(data), (CK_ULONG)data.size, out, &size);
     if (rv != CKR_OK || size > room) {

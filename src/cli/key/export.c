@@ -109,12 +109,11 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
     struct quadhsm_mechanism mechanism = transfer_mechanism(hash);
     const char *path = options_text(&cli->options, "out");
     uint8_t *wrapped = malloc(WRAPPED_SIZE_MAX);
-    uint64_t type = CK_UNAVAILABLE_INFORMATION;
+    uint64_t type = attrlist_number_of(wrapping, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     size_t size = 0;
     int status;
     int err = QUADHSM_ENOMEM;
 
-    (void)quadhsm_object_number(wrapping, CKA_KEY_TYPE, &type);
     if (type == CKK_AES) {
         mechanism = (struct quadhsm_mechanism){.type = CKM_AES_KEY_WRAP_KWP};
     }
@@ -147,7 +146,7 @@ static int export(struct cli *cli, struct quadhsm_token *token, const struct key
     const struct quadhsm_object *key =
         keyfind_only(cli, keys, KEYFIND_PRIVATE | KEYFIND_SECRET, label);
     struct quadhsm_object *made = NULL;
-    const struct quadhsm_object *wrapping;
+    const struct quadhsm_object *wrapping = NULL;
     struct keyfind found = {.count = 0};
     int status;
 
@@ -159,7 +158,6 @@ static int export(struct cli *cli, struct quadhsm_token *token, const struct key
         wrapping = made;
     } else {
         status = keyfind_open(cli, token, name, &found);
-        wrapping = NULL;
         if (status == EXIT_DONE) {
             wrapping = keyfind_only(cli, &found, KEYFIND_PUBLIC | KEYFIND_SECRET, name);
             status = wrapping != NULL ? EXIT_DONE : EXIT_FAILED;
@@ -208,13 +206,13 @@ static int export_public(struct cli *cli, const struct keyfind *keys)
 static int check_options(struct cli *cli, uint64_t *ret_hash)
 {
     bool public = options_flag(&cli->options, "public");
-    bool wrapping_key = options_text(&cli->options, "wrapping-key") != NULL;
+    bool wrapping_key = cli_given(cli, "wrapping-key");
 
     if (public == options_flag(&cli->options, "wrapped")) {
         return output_misuse(&cli->output, "give --wrapped, because keys leave wrapped or not at "
                                            "all, or use `quadhsm key public` for the public key");
     }
-    if (public && (wrapping_key || options_text(&cli->options, "oaep-hash") != NULL)) {
+    if (public && (wrapping_key || cli_given(cli, "oaep-hash"))) {
         return output_misuse(&cli->output,
                              "--wrapping-key and --oaep-hash apply only to --wrapped");
     }

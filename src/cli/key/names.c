@@ -27,10 +27,7 @@ const struct option_spec keynames_set_options[] = {
 
 static uint64_t number_of(const struct quadhsm_object *object, uint64_t type)
 {
-    uint64_t number = 0;
-
-    (void)quadhsm_object_number(object, type, &number);
-    return number;
+    return attrlist_number_of(object, type, 0);
 }
 
 static void name_of(const struct quadhsm_object *object, char ret_name[NAME_ROOM])
@@ -61,13 +58,13 @@ int keynames_choose_label(struct cli *cli)
         }
     }
     if (name == NULL) {
-        return options_text(&cli->options, "label") != NULL
+        return cli_given(cli, "label")
                    ? EXIT_DONE
                    : output_misuse(
                          &cli->output,
                          "--label is missing: give it, or --name for a key with versions");
     }
-    if (options_text(&cli->options, "label") == NULL) {
+    if (!cli_given(cli, "label")) {
         options_supply(&cli->options, "label", name);
     }
     return check_spelling(cli, name);
@@ -362,9 +359,9 @@ int keynames_run_name(struct cli *cli)
 /* A small gap can also come from rotations by others, so only the margin counts as skipped. */
 static uint64_t count_skipped(const struct quadhsm_object *before, uint64_t version)
 {
-    uint64_t highest = number_of(before, CKA_QUADHSM_VERSION);
+    uint64_t highest = attrlist_number_of(before, CKA_QUADHSM_HIGHEST_VERSION,
+                                          number_of(before, CKA_QUADHSM_VERSION));
 
-    (void)quadhsm_object_number(before, CKA_QUADHSM_HIGHEST_VERSION, &highest);
     return version > highest + KEY_NAME_MARGIN ? version - highest - 1 : 0;
 }
 

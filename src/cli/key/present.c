@@ -13,15 +13,6 @@ int keypresent_catch_up(struct cli *cli, struct quadhsm_token *token)
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "reading the partition");
 }
 
-static void add_from(struct attrlist *query, const struct attrlist *from, uint64_t type)
-{
-    const struct quadhsm_attribute *attribute = attrlist_find(from, type);
-
-    if (attribute != NULL) {
-        attrlist_add(query, type, attribute->value, attribute->size);
-    }
-}
-
 /* Move the first object out of @found, if it has one. */
 static struct quadhsm_object *take_first(struct keyfind *found)
 {
@@ -50,8 +41,8 @@ int keypresent_by_id(struct cli *cli, struct quadhsm_token *token, const struct 
     struct keyfind found;
     int status;
 
-    add_from(&query, template, CKA_CLASS);
-    add_from(&query, template, CKA_ID);
+    attrlist_add_from(&query, template, CKA_CLASS);
+    attrlist_add_from(&query, template, CKA_ID);
     status = keyfind_query(cli, token, &query, "keys with the same id", &found);
     for (size_t i = 0; i < found.count && status == EXIT_DONE; i++) {
         if (!is_same(found.objects[i], identity)) {
@@ -76,11 +67,11 @@ int keypresent_by_label(struct cli *cli, struct quadhsm_token *token,
     struct keyfind found;
     int status;
 
-    add_from(&query, template, CKA_CLASS);
-    add_from(&query, template, CKA_LABEL);
-    add_from(&query, template, CKA_EXTRACTABLE);
+    attrlist_add_from(&query, template, CKA_CLASS);
+    attrlist_add_from(&query, template, CKA_LABEL);
+    attrlist_add_from(&query, template, CKA_EXTRACTABLE);
     for (size_t i = 0; i < identity->count; i++) {
-        add_from(&query, identity, identity->list[i].type);
+        attrlist_add_from(&query, identity, identity->list[i].type);
     }
     status = keyfind_query(cli, token, &query, "keys with the same label", &found);
     if (status == EXIT_DONE) {
@@ -100,8 +91,8 @@ int keypresent_warn_label(struct cli *cli, struct quadhsm_token *token,
     struct keyfind found;
     int status;
 
-    add_from(&query, template, CKA_CLASS);
-    add_from(&query, template, CKA_LABEL);
+    attrlist_add_from(&query, template, CKA_CLASS);
+    attrlist_add_from(&query, template, CKA_LABEL);
     status = keyfind_query(cli, token, &query, "keys with the same label", &found);
     for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
         is_shared = is_shared || name == NULL ||

@@ -47,16 +47,14 @@ static int change_if_behind(const struct usekey *key, const uint8_t *id, uint64_
                             uint64_t value)
 {
     struct quadhsm_object *object = NULL;
-    uint64_t state = 0;
     int err = quadhsm_read(key->token, id, &object), status = EXIT_DONE;
 
     if (err != QUADHSM_OK) {
         return err == QUADHSM_ENOTFOUND ? EXIT_DONE
                                         : cli_fail(key->cli, err, "changing key %s", key->name);
     }
-    (void)quadhsm_object_number(object, CKA_QUADHSM_STATE, &state);
     if (type == CKA_QUADHSM_DISABLED ? attrlist_flag_of(object, type) != (value != 0)
-                                     : state < value) {
+                                     : attrlist_number_of(object, CKA_QUADHSM_STATE, 0) < value) {
         status = change_object(key, object, type, value);
     }
     quadhsm_object_free(object);
@@ -184,11 +182,10 @@ int keystate_run_enable(struct cli *cli)
 
 static int change_state(struct usekey *key, uint64_t state)
 {
-    uint64_t now = QUADHSM_ACTIVE;
+    uint64_t now = attrlist_number_of(key->hidden != NULL ? key->hidden : key->public,
+                                      CKA_QUADHSM_STATE, QUADHSM_ACTIVE);
     int status = EXIT_DONE;
 
-    (void)quadhsm_object_number(key->hidden != NULL ? key->hidden : key->public, CKA_QUADHSM_STATE,
-                                &now);
     if (state < now) {
         return output_fail(&key->cli->output, QH_EREADONLY,
                            "a state never goes back: make a new key, or rotate its name",
@@ -274,7 +271,7 @@ static int read_new_tags(struct cli *cli, struct tagging *tagging)
         tagging->list[tagging->count++] = (struct quadhsm_tag){
             tagging->names[i], QUADHSM_TAG_TEXT, text + length + 1, strlen(text + length + 1)};
     }
-    return tagging->count > 0 || options_many(&cli->options, "remove", 0) != NULL
+    return tagging->count > 0 || cli_given(cli, "remove")
                ? EXIT_DONE
                : output_misuse(&cli->output,
                                "give --set or --remove; `quadhsm key show` shows the tags");

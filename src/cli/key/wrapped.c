@@ -232,11 +232,10 @@ static int create_public(struct cli *cli, struct quadhsm_token *token,
     struct attrlist template = {.count = 0};
     struct attrlist identity = {.count = 0};
     struct quadhsm_object *object = NULL;
-    uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
+    uint64_t key_type = attrlist_number_of(private, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     int status;
     int err;
 
-    (void)quadhsm_object_number(private, CKA_KEY_TYPE, &key_type);
     attrlist_add_number(&template, CKA_CLASS, CKO_PUBLIC_KEY);
     for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
         struct bytes value = attrlist_bytes_of(private, same[i]);
@@ -375,7 +374,7 @@ static int look_inside(struct cli *cli, struct quadhsm_token *token, struct inco
     }
     attrlist_add_number(&identity, CKA_KEY_TYPE, incoming->type->key_type);
     attrlist_add_bytes(&identity, mark, attrlist_bytes_of(trial, mark));
-    status = options_text(&cli->options, "id") != NULL
+    status = cli_given(cli, "id")
                  ? keypresent_by_id(cli, token, &template, &identity, &incoming->key)
                  : keypresent_by_label(cli, token, &template, &identity, &incoming->key);
     incoming->id_is_open = incoming->id_is_open && !take_id(incoming, trial);
@@ -476,7 +475,7 @@ int keywrapped_import(struct cli *cli)
     if (incoming.type == NULL) {
         return EXIT_USAGE;
     }
-    if (options_text(&cli->options, "wrapping-key") == NULL) {
+    if (!cli_given(cli, "wrapping-key")) {
         return output_misuse(&cli->output,
                              "--wrapping-key LABEL is missing: name the key that unwraps it");
     }
@@ -496,7 +495,7 @@ int keywrapped_import(struct cli *cli)
     if (err != QH_OK) {
         return output_fail(&cli->output, err, detail, "reading %s", path);
     }
-    incoming.content = (struct bytes){secret_view(content), secret_size(content)};
+    incoming.content = cli_span(content);
     status = cli_open_logged_in(cli, QUADHSM_CO, &token);
     return status == EXIT_DONE ? find_and_unwrap(cli, token, &incoming) : status;
 }

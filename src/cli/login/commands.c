@@ -15,11 +15,6 @@
 #define DETAIL_ROOM (PATH_MAX + 256u)
 #define ROLES_MAX 6u
 
-static bool given(const struct cli *cli, const char *option)
-{
-    return options_text(&cli->options, option) != NULL;
-}
-
 /* ---- the folder ---- */
 
 /* Without @create, a missing folder is no error, and its descriptor is -1. */
@@ -190,12 +185,12 @@ static int ask_admin(struct cli *cli, bool *ret_admin)
 
 static int guess_roles(struct cli *cli, struct target *target)
 {
-    bool of_partition = given(cli, "partition") || given(cli, "pin-file");
-    bool named = given(cli, "user");
+    bool of_partition = cli_given(cli, "partition") || cli_given(cli, "pin-file");
+    bool named = cli_given(cli, "user");
     bool admin = true;
     int status = EXIT_DONE;
 
-    if (!of_partition && !named && !given(cli, "password-file")) {
+    if (!of_partition && !named && !cli_given(cli, "password-file")) {
         status = ask_admin(cli, &admin);
     }
     if (status == EXIT_DONE && !of_partition && admin) {
@@ -224,26 +219,26 @@ static int check_options(struct cli *cli, Quadhsm__Role role)
 {
     bool of_partition = role != LOGIN_ROLE(NONE)
                             ? cli_role_is_of_partition(role)
-                            : given(cli, "partition") || given(cli, "pin-file");
+                            : cli_given(cli, "partition") || cli_given(cli, "pin-file");
 
-    if (given(cli, "role") && role == LOGIN_ROLE(NONE)) {
+    if (cli_given(cli, "role") && role == LOGIN_ROLE(NONE)) {
         return output_misuse(&cli->output,
                              "\"%s\" is not a role: write so, auditor, monitor, po, co or cu",
                              options_text(&cli->options, "role"));
     }
-    if (given(cli, "password-file") && given(cli, "pin-file")) {
+    if (cli_given(cli, "password-file") && cli_given(cli, "pin-file")) {
         return output_misuse(&cli->output, "a login has one password: give only one of "
                                            "--password-file and --pin-file");
     }
-    if (!of_partition && (given(cli, "partition") || given(cli, "pin-file"))) {
+    if (!of_partition && (cli_given(cli, "partition") || cli_given(cli, "pin-file"))) {
         return output_misuse(&cli->output, "the role belongs to the cluster: leave --%s out",
-                             given(cli, "partition") ? "partition" : "pin-file");
+                             cli_given(cli, "partition") ? "partition" : "pin-file");
     }
-    if (!given(cli, "user") && of_partition && given(cli, "password-file")) {
+    if (!cli_given(cli, "user") && of_partition && cli_given(cli, "password-file")) {
         return output_misuse(&cli->output, "the roles of a partition have a PIN: give --pin-file "
                                            "instead of --password-file");
     }
-    if (!given(cli, "user") && (role == LOGIN_ROLE(AUDITOR) || role == LOGIN_ROLE(MONITOR))) {
+    if (!cli_given(cli, "user") && (role == LOGIN_ROLE(AUDITOR) || role == LOGIN_ROLE(MONITOR))) {
         return output_misuse(&cli->output, "this role has only named users: give --user NAME");
     }
     return EXIT_DONE;
@@ -355,7 +350,7 @@ static bool has_work(const struct cli *cli)
     bool any = false;
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        any = any || given(cli, names[i]);
+        any = any || cli_given(cli, names[i]);
     }
     return any;
 }
@@ -374,7 +369,7 @@ static int log_in(struct cli *cli, const struct ticket_folder *folder, Quadhsm__
     }
     if (status == EXIT_DONE && !shown) {
         status = login_anew(cli, target.roles, target.token,
-                            given(cli, "pin-file") ? "pin-file" : "password-file", &role);
+                            cli_given(cli, "pin-file") ? "pin-file" : "password-file", &role);
     }
     if (status == EXIT_DONE && !shown) {
         set_role(cli, role, &file);
@@ -402,8 +397,8 @@ static int show_status(struct cli *cli, const struct ticket_folder *folder)
 static int run_login(struct cli *cli)
 {
     bool only_show = options_flag(&cli->options, "status");
-    Quadhsm__Role role =
-        given(cli, "role") ? cli_role_of(options_text(&cli->options, "role")) : LOGIN_ROLE(NONE);
+    Quadhsm__Role role = cli_given(cli, "role") ? cli_role_of(options_text(&cli->options, "role"))
+                                                : LOGIN_ROLE(NONE);
     struct ticket_folder folder = {.fd = -1};
     uint32_t ttl_s = 0;
     int status = only_show && has_work(cli)

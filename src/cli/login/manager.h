@@ -8,7 +8,8 @@
 /* Log in. For a role of a partition, also open the partition of --partition.
  * Owns: quadhsm_token_close(). */
 int manager_login(struct cli *cli, Quadhsm__Role role, struct quadhsm_token **ret_token);
-/* Log in, send @request, and drop the answer. */
+/* Log in, send @request, and drop the answer. With the role so, this serves any change of the
+ * cluster. */
 int manager_ask(struct cli *cli, Quadhsm__Role role, struct cli_request request, const char *doing);
 
 #endif

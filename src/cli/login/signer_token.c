@@ -13,12 +13,6 @@
 #define FOUND_MAX 2u /* enough to detect an ambiguous match */
 #define HASH_SIZE 32u
 
-static struct bytes span(const struct secret *secret)
-{
-    return secret != NULL ? (struct bytes){secret_view(secret), secret_size(secret)}
-                          : (struct bytes){NULL, 0};
-}
-
 /* ---- finding ---- */
 
 /* Return the number of matches, up to FOUND_MAX, and store the first in *ret_object. */
@@ -88,8 +82,8 @@ static QH_RESULT read_numbers(const struct source *source, CK_OBJECT_HANDLE obje
     if (err != QH_OK || first == NULL || second == NULL) {
         return err == QH_OK ? QH_ENOTFOUND : err;
     }
-    return rsa ? key_import_rsa_public(span(first), span(second), ret_public)
-               : key_import_ec_public(type, span(first), span(second), ret_public);
+    return rsa ? key_import_rsa_public(cli_span(first), cli_span(second), ret_public)
+               : key_import_ec_public(type, cli_span(first), cli_span(second), ret_public);
 }
 
 /* Cards with certificates often have no other public object. */
@@ -99,7 +93,7 @@ static QH_RESULT read_certificate(const struct source *source, CK_OBJECT_HANDLE 
     SECRET_SCOPED struct secret *value = NULL;
 
     if (source_read(source, object, CKA_VALUE, &value) != QH_OK || value == NULL ||
-        keyfile_certificate_key(span(value), ret_public_key) != QH_OK) {
+        keyfile_certificate_key(cli_span(value), ret_public_key) != QH_OK) {
         return QH_ENOTFOUND;
     }
     return QH_OK;
@@ -116,9 +110,9 @@ static QH_RESULT read_public(const struct source *source, CK_OBJECT_HANDLE key,
     enum qh_err err = read_numbers(source, key, &public);
 
     if (err == QH_ENOTFOUND && source_read(source, key, CKA_ID, &id) == QH_OK && id != NULL) {
-        if (find(source, CKO_PUBLIC_KEY, "", span(id), &other) > 0) {
+        if (find(source, CKO_PUBLIC_KEY, "", cli_span(id), &other) > 0) {
             err = read_numbers(source, other, &public);
-        } else if (find(source, CKO_CERTIFICATE, "", span(id), &other) > 0) {
+        } else if (find(source, CKO_CERTIFICATE, "", cli_span(id), &other) > 0) {
             return read_certificate(source, other, ret_public_key);
         }
     }

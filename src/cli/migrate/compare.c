@@ -130,8 +130,7 @@ static enum migrate_verdict by_decryption(struct pair *pair, const struct way *w
                       (struct bytes){sealed, sealed_size}, &value) != QH_OK) {
         return VERDICT_NONE;
     }
-    verdict = same_bytes((struct bytes){data, sizeof(data)},
-                         (struct bytes){secret_view(value), secret_size(value)});
+    verdict = same_bytes((struct bytes){data, sizeof(data)}, cli_span(value));
     secret_free(value);
     return verdict;
 }
@@ -162,8 +161,7 @@ static enum migrate_verdict agree(struct pair *pair, struct key *mine, struct by
         source_derive(pair->source, pair->theirs, mechanism, secret_size(here), &there) != QH_OK) {
         return VERDICT_NONE;
     }
-    return same_bytes((struct bytes){secret_view(here), secret_size(here)},
-                      (struct bytes){secret_view(there), secret_size(there)});
+    return same_bytes(cli_span(here), cli_span(there));
 }
 
 static enum migrate_verdict by_agreement(struct pair *pair, const struct way *way)
@@ -175,8 +173,7 @@ static enum migrate_verdict by_agreement(struct pair *pair, const struct way *wa
 
     if (key_generate_ec(way->key_type, attrlist_bytes_of(pair->ours, CKA_EC_PARAMS), &private,
                         &public) == QH_OK &&
-        key_open(CKO_PRIVATE_KEY, way->key_type,
-                 (struct bytes){secret_view(private), secret_size(private)}, &mine) == QH_OK) {
+        key_open(CKO_PRIVATE_KEY, way->key_type, cli_span(private), &mine) == QH_OK) {
         verdict = agree(pair, mine, public.ec_point);
     }
     key_free(mine);
@@ -221,10 +218,9 @@ static bool is_unfit(int error)
  * form. */
 static bool same_size(const struct pair *pair)
 {
-    uint64_t ours = 0;
+    uint64_t ours = attrlist_number_of(pair->ours, CKA_VALUE_LEN, 0);
     CK_ULONG theirs = source_number(pair->source, pair->theirs, CKA_VALUE_LEN, 0);
 
-    (void)quadhsm_object_number(pair->ours, CKA_VALUE_LEN, &ours);
     return theirs == 0 || ours == theirs;
 }
 
@@ -270,7 +266,7 @@ static enum migrate_verdict by_check_value(struct pair *pair, const struct way *
         value == NULL || secret_size(value) != ours.size) {
         return VERDICT_NONE;
     }
-    verdict = same_bytes(ours, (struct bytes){secret_view(value), secret_size(value)});
+    verdict = same_bytes(ours, cli_span(value));
     return verdict == VERDICT_OTHER && way->key_type != CKK_AES ? VERDICT_NONE : verdict;
 }
 
@@ -358,10 +354,8 @@ int migrate_compare(const struct source *source, CK_OBJECT_HANDLE theirs,
 {
     struct pair pair = {.source = source, .theirs = theirs, .token = token, .ours = ours};
     struct migrate_comparison result = {.verdict = VERDICT_NONE};
-    uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
 
-    (void)quadhsm_object_number(ours, CKA_KEY_TYPE, &key_type);
-    pair.key_type = key_type;
+    pair.key_type = attrlist_number_of(ours, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     if (open_public(&pair) == QH_OK) {
         result = compare(&pair);
     }

@@ -206,15 +206,6 @@ static struct bytes template_bytes(const struct copy *copy, CK_ATTRIBUTE_TYPE ty
                              : (struct bytes){NULL, 0};
 }
 
-static void add_same(struct copy *copy, CK_ATTRIBUTE_TYPE type)
-{
-    const struct quadhsm_attribute *attribute = attrlist_find(&copy->template, type);
-
-    if (attribute != NULL) {
-        attrlist_add(&copy->identity, type, attribute->value, attribute->size);
-    }
-}
-
 /* Read the attributes that distinguish two objects with the same label and id. Secret keys are
  * compared by using them, because tokens compute CKA_CHECK_VALUE differently. */
 static enum qh_err read_identity(struct copy *copy)
@@ -222,7 +213,7 @@ static enum qh_err read_identity(struct copy *copy)
     enum qh_err err = QH_OK;
     CK_ULONG size;
 
-    add_same(copy, CKA_KEY_TYPE);
+    attrlist_add_from(&copy->identity, &copy->template, CKA_KEY_TYPE);
     switch (copy->set) {
     case PUBLIC:
         break; /* same_public() compares these */
@@ -236,8 +227,8 @@ static enum qh_err read_identity(struct copy *copy)
         }
         break;
     default:
-        add_same(copy, CKA_VALUE);
-        add_same(copy, CKA_APPLICATION);
+        attrlist_add_from(&copy->identity, &copy->template, CKA_VALUE);
+        attrlist_add_from(&copy->identity, &copy->template, CKA_APPLICATION);
         break;
     }
     return err;
@@ -296,7 +287,7 @@ static bool same_curve(const struct copy *copy, const struct quadhsm_object *obj
         params == NULL) {
         return true;
     }
-    there = keyplan_curve_name((struct bytes){secret_view(params), secret_size(params)});
+    there = keyplan_curve_name(cli_span(params));
     return there != NULL && strcmp(here, there) == 0;
 }
 
@@ -342,19 +333,14 @@ static int find_same(struct copy *copy, const struct there_name *name,
 
 static int look(struct copy *copy)
 {
-    static const CK_ATTRIBUTE_TYPE asked[] = {CKA_CLASS, CKA_LABEL, CKA_ID};
     struct quadhsm_object **same = NULL;
     struct attrlist query = {.count = 0};
     struct there_name *name = NULL;
     int err;
 
-    for (size_t i = 0; i < sizeof(asked) / sizeof(asked[0]); i++) {
-        const struct quadhsm_attribute *attribute = attrlist_find(&copy->template, asked[i]);
-
-        if (attribute != NULL) {
-            attrlist_add(&query, asked[i], attribute->value, attribute->size);
-        }
-    }
+    attrlist_add_from(&query, &copy->template, CKA_CLASS);
+    attrlist_add_from(&query, &copy->template, CKA_LABEL);
+    attrlist_add_from(&query, &copy->template, CKA_ID);
     err = there_find(copy->migration->there, &query, &name);
     if (err == QUADHSM_OK) {
         err = find_same(copy, name, &same);

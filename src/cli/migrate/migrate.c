@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "cli/core/cli.h"
+#include "cli/key/present.h"
 #include "cli/migrate/report.h"
 #include "cli/object/find.h"
 #include "cli/term/progress.h"
@@ -85,14 +86,6 @@ static int prepare(struct migration *migration)
                : output_fail(&migration->cli->output, err, NULL, "asking the other token to wrap");
 }
 
-/* A stale answer would cause an object to be copied twice. */
-static int ask_majority(struct migration *migration)
-{
-    int err = migration->dry_run ? QUADHSM_OK : keyfind_catch_up(migration->cli, migration->token);
-
-    return err == QUADHSM_OK ? EXIT_DONE : cli_fail(migration->cli, err, "reading the partition");
-}
-
 static int copy_and_report(struct migration *migration)
 {
     size_t total = migration->source.count;
@@ -124,10 +117,10 @@ static int run_opened(struct migration *migration)
     if (status == EXIT_DONE) {
         status = cli_open_logged_in(migration->cli, QUADHSM_CO, &migration->token);
     }
-    if (status != EXIT_DONE) {
-        return status;
+    /* A stale answer would cause an object to be copied twice. */
+    if (status == EXIT_DONE && !migration->dry_run) {
+        status = keypresent_catch_up(migration->cli, migration->token);
     }
-    status = ask_majority(migration);
     if (status == EXIT_DONE) {
         status = prepare(migration);
     }

@@ -4,8 +4,17 @@
 #include "cli/object/describe.h"
 
 enum row { ROW_PRIVATE, ROW_SECRET, ROW_PUBLIC, ROW_CERTIFICATE, ROW_DATA, ROW_OTHER, ROWS };
-static const char *const row_names[ROWS] = {"private keys", "secret keys",  "public keys",
-                                            "certificates", "data objects", "others"};
+static const struct {
+    CK_OBJECT_CLASS object_class;
+    const char *name, *kind; /* of the row, and of one object of an unknown type */
+} rows[ROWS] = {
+    [ROW_PRIVATE] = {CKO_PRIVATE_KEY, "private keys", "private key"},
+    [ROW_SECRET] = {CKO_SECRET_KEY, "secret keys", "secret key"},
+    [ROW_PUBLIC] = {CKO_PUBLIC_KEY, "public keys", "public key"},
+    [ROW_CERTIFICATE] = {CKO_CERTIFICATE, "certificates", "certificate"},
+    [ROW_DATA] = {CKO_DATA, "data objects", "data"},
+    [ROW_OTHER] = {CK_UNAVAILABLE_INFORMATION, "others", "object"},
+};
 
 #define FATES (MIGRATE_FAILED + 1u)
 
@@ -20,20 +29,12 @@ struct tally {
 
 static enum row row_of(CK_OBJECT_CLASS object_class)
 {
-    switch (object_class) {
-    case CKO_PRIVATE_KEY:
-        return ROW_PRIVATE;
-    case CKO_SECRET_KEY:
-        return ROW_SECRET;
-    case CKO_PUBLIC_KEY:
-        return ROW_PUBLIC;
-    case CKO_CERTIFICATE:
-        return ROW_CERTIFICATE;
-    case CKO_DATA:
-        return ROW_DATA;
-    default:
-        return ROW_OTHER;
+    enum row row = ROW_PRIVATE;
+
+    while (row < ROW_OTHER && rows[row].object_class != object_class) {
+        row++;
     }
+    return row;
 }
 
 static const char *kind_of(const struct migrate_item *item)
@@ -67,20 +68,7 @@ static const char *kind_of(const struct migrate_item *item)
             return kinds[i].name;
         }
     }
-    switch ((int)row_of(item->object_class)) {
-    case ROW_PRIVATE:
-        return "private key";
-    case ROW_SECRET:
-        return "secret key";
-    case ROW_PUBLIC:
-        return "public key";
-    case ROW_CERTIFICATE:
-        return "certificate";
-    case ROW_DATA:
-        return "data";
-    default:
-        return "object";
-    }
+    return rows[row_of(item->object_class)].kind;
 }
 
 static bool came_over(const struct migrate_item *item)
@@ -232,7 +220,7 @@ static void print_counts(const struct migration *migration, const struct tally *
         if (row == ROW_OTHER && found == 0) {
             continue;
         }
-        table_cell(&table, STYLE_BOLD, "%s", row_names[row]);
+        table_cell(&table, STYLE_BOLD, "%s", rows[row].name);
         table_cell(&table, STYLE_PLAIN, "%u", found);
         for (unsigned i = 0; i < FATES; i++) {
             table_cell(&table, i == MIGRATE_FAILED && counts[i] > 0 ? STYLE_BAD : STYLE_PLAIN, "%u",

@@ -22,6 +22,15 @@ void attrlist_add_text(struct attrlist *list, uint64_t type, const char *text)
     attrlist_add(list, type, text, strlen(text));
 }
 
+void attrlist_add_from(struct attrlist *list, const struct attrlist *from, uint64_t type)
+{
+    const struct quadhsm_attribute *attribute = attrlist_find(from, type);
+
+    if (attribute != NULL) {
+        attrlist_add(list, type, attribute->value, attribute->size);
+    }
+}
+
 void attrlist_replace(struct attrlist *list, uint64_t type, const void *value, size_t size)
 {
     const struct quadhsm_attribute *found = attrlist_find(list, type);
@@ -73,6 +82,13 @@ struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t typ
 
     return attribute != NULL ? (struct bytes){attribute->value, attribute->size}
                              : (struct bytes){NULL, 0};
+}
+
+uint64_t attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise)
+{
+    uint64_t number;
+
+    return quadhsm_object_number(object, type, &number) ? number : otherwise;
 }
 
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class)

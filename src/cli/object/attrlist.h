@@ -23,15 +23,18 @@ void attrlist_add_bytes(struct attrlist *list, uint64_t type, struct bytes value
 void attrlist_add_text(struct attrlist *list, uint64_t type, const char *text);
 void attrlist_add_flag(struct attrlist *list, uint64_t type, bool value);
 void attrlist_add_number(struct attrlist *list, uint64_t type, uint64_t value);
+/* Add the attribute @type of @from, if it has one. */
+void attrlist_add_from(struct attrlist *list, const struct attrlist *from, uint64_t type);
 /* Give the attribute @type, which @list must have, another value. */
 void attrlist_replace(struct attrlist *list, uint64_t type, const void *value, size_t size);
 /* Returns NULL if there is no such attribute. */
 const struct quadhsm_attribute *attrlist_find(const struct attrlist *list, uint64_t type);
 
-/* Read attributes of an object. If one is missing or has another type, the result is false or
- * empty. */
+/* Read attributes of an object. If one is missing or has another type, the result is false,
+ * empty or @otherwise. */
 bool attrlist_flag_of(const struct quadhsm_object *object, uint64_t type);
 struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t type);
+uint64_t attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise);
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class);
 
 #endif

@@ -129,7 +129,7 @@ static void hex_of(const struct quadhsm_attribute *attribute, char *ret_text, si
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
 {
     const struct quadhsm_attribute *label = quadhsm_object_attribute(object, CKA_LABEL);
-    uint64_t object_class = CK_UNAVAILABLE_INFORMATION;
+    uint64_t object_class = attrlist_number_of(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
     uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
     bool key;
 
@@ -140,7 +140,6 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
     if (label != NULL && label->size > 0) {
         output_safe(label->value, label->size, ret_info->label, sizeof(ret_info->label));
     }
-    (void)quadhsm_object_number(object, CKA_CLASS, &object_class);
     key = quadhsm_object_number(object, CKA_KEY_TYPE, &key_type);
     (void)snprintf(ret_info->type, sizeof(ret_info->type), "%s%s",
                    key ? key_type_name(key_type) : "", class_name(object_class));

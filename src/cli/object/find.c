@@ -106,7 +106,6 @@ static void read_object(struct search *search)
 void keyfind_describe(const struct quadhsm_object *object, struct keyref_object *ret_object)
 {
     struct bytes series = attrlist_bytes_of(object, CKA_QUADHSM_SERIES);
-    uint64_t version = 0;
 
     *ret_object = (struct keyref_object){.object_class = CK_UNAVAILABLE_INFORMATION,
                                          .label = attrlist_bytes_of(object, CKA_LABEL),
@@ -119,9 +118,8 @@ void keyfind_describe(const struct quadhsm_object *object, struct keyref_object 
     if (series.size > KEY_NAME_SERIES_SIZE) {
         memcpy(ret_object->series, series.base, KEY_NAME_SERIES_SIZE);
         ret_object->name = attrlist_bytes_of(object, CKA_QUADHSM_NAME);
-        (void)quadhsm_object_number(object, CKA_QUADHSM_VERSION, &version);
         (void)quadhsm_object_number(object, CKA_QUADHSM_CREATED_AT, &ret_object->created_unix_s);
-        ret_object->version = (uint32_t)version;
+        ret_object->version = (uint32_t)attrlist_number_of(object, CKA_QUADHSM_VERSION, 0);
     }
     if (series.size == KEY_NAME_SERIES_SIZE + 1) {
         ret_object->part = (enum key_name_part)series.base[KEY_NAME_SERIES_SIZE];
@@ -380,9 +378,8 @@ bool keyfind_agrees(const struct quadhsm_object *object, const struct attrlist *
 
 static bool is_of(const struct quadhsm_object *object, unsigned classes)
 {
-    uint64_t object_class = CK_UNAVAILABLE_INFORMATION;
+    uint64_t object_class = attrlist_number_of(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
 
-    (void)quadhsm_object_number(object, CKA_CLASS, &object_class);
     return (object_class == CKO_PUBLIC_KEY && (classes & KEYFIND_PUBLIC) != 0) ||
            (object_class == CKO_PRIVATE_KEY && (classes & KEYFIND_PRIVATE) != 0) ||
            (object_class == CKO_SECRET_KEY && (classes & KEYFIND_SECRET) != 0);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/core/cli.h"
 #include "cli/object/keyref.h"
 
 static bool same_id(const struct keyref_object *object, const struct keyref_object *other)
@@ -78,16 +79,12 @@ static int compare_for_restore(const void *left, const void *right)
 
 void keyref_sort(struct keyref_set *set)
 {
-    if (set->count > 1) {
-        qsort(set->list, set->count, sizeof *set->list, compare_for_restore);
-    }
+    cli_sort(set->list, set->count, sizeof *set->list, compare_for_restore);
 }
 
 void keyref_drop_copies(struct keyref_set *set, bool by_id)
 {
-    if (set->count > 1) {
-        qsort(set->list, set->count, sizeof *set->list, compare_copies);
-    }
+    cli_sort(set->list, set->count, sizeof *set->list, compare_copies);
     for (size_t i = 1; i < set->count; i++) {
         struct keyref_object *object = &set->list[i];
 

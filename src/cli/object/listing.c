@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/cryptoki.h"
 #include "base/text.h"
+#include "cli/core/cli.h"
 #include "cli/object/describe.h"
 #include "cli/object/find.h"
 
@@ -252,9 +253,7 @@ static struct listing_name *name_of(const struct listing *listing, const struct 
 
 static void count_versions(struct listing *listing)
 {
-    if (listing->name_count > 1) {
-        qsort(listing->names, listing->name_count, sizeof *listing->names, compare_hashes);
-    }
+    cli_sort(listing->names, listing->name_count, sizeof *listing->names, compare_hashes);
     for (size_t i = 0; i < listing->count; i++) {
         const struct listing_row *row = listing->rows[i];
         struct listing_name *name = name_of(listing, row);
@@ -371,9 +370,7 @@ static void print_json(const struct listing *listing, FILE *file)
 
 void listing_print(struct listing *listing, const struct output *output)
 {
-    if (listing->count > 1) {
-        qsort(listing->rows, listing->count, sizeof(struct listing_row *), compare_rows);
-    }
+    cli_sort(listing->rows, listing->count, sizeof(struct listing_row *), compare_rows);
     if (output->json) {
         print_json(listing, output->out);
     } else {

@@ -6,6 +6,7 @@
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
+#include "wire/frame.h"
 
 static json_t *name_json(ProtobufCBinaryData name)
 {
@@ -57,7 +58,7 @@ static void note_newest(struct returned *returned, const Quadhsm__KeptInfo *info
 {
     const char *name = (const char *)info->key_name.data;
 
-    if (!key_name_valid((struct bytes){info->key_name.data, info->key_name.len})) {
+    if (!key_name_valid(wire_span(info->key_name))) {
         return;
     }
     returned->headless = returned->headless != NULL ? returned->headless : json_object();
@@ -119,24 +120,20 @@ void returned_close(struct returned *returned)
     *returned = (struct returned){0};
 }
 
-static const char *text_of(const json_t *row, const char *field)
-{
-    const char *text = json_string_value(json_object_get(row, field));
-
-    return text != NULL ? text : "";
-}
-
 static void say_usable(const json_t *row, const struct output *output)
 {
-    const char *label = text_of(row, "label");
+    const char *label = cli_json_field_text(row, "label");
     char version[KEY_NAME_LABEL_ROOM + 16] = "";
 
     if (json_object_get(row, "version") != NULL) {
         (void)snprintf(version, sizeof version, " (version %lld of %s)",
-                       cli_json_field(row, "version"), text_of(row, "name"));
+                       cli_json_field(row, "version"), cli_json_field_text(row, "name"));
     }
-    output_say(output, "usable: %s%s%s", label[0] != '\0' ? label : text_of(row, "object"), version,
-               strcmp(text_of(row, "usable"), "opens") == 0 ? ", only to decrypt and verify" : "");
+    output_say(output, "usable: %s%s%s",
+               label[0] != '\0' ? label : cli_json_field_text(row, "object"), version,
+               strcmp(cli_json_field_text(row, "usable"), "opens") == 0
+                   ? ", only to decrypt and verify"
+                   : "");
 }
 
 static void say_headless(const struct returned *returned, const struct output *output)
@@ -181,8 +178,8 @@ void returned_say(const struct returned *returned, const struct output *output)
         output_say(
             output,
             "renamed: %s:v%lld is back as %s:v%lld, because another key has its name or number",
-            text_of(row, "former_name"), cli_json_field(row, "version"), text_of(row, "name"),
-            cli_json_field(row, "version"));
+            cli_json_field_text(row, "former_name"), cli_json_field(row, "version"),
+            cli_json_field_text(row, "name"), cli_json_field(row, "version"));
     }
     if (returned->renamed_count > RETURNED_SAID_MAX) {
         output_say(output, "renamed: %" PRIu64 " more keys, which `quadhsm key versions` shows",

@@ -14,6 +14,7 @@
 #include "cli/reach/unreached.h"
 #include "cli/term/progress.h"
 #include "client/api/client.h"
+#include "wire/frame.h"
 #include "wire/kept.h"
 
 #define POLL_MS 200u
@@ -206,8 +207,7 @@ json_t *trash_rows_of(const struct trash_asking *asking, size_t count,
 
 int trash_compare_ids(const Quadhsm__KeptInfo *a, const Quadhsm__KeptInfo *b)
 {
-    return bytes_compare((struct bytes){a->id.data, a->id.len},
-                         (struct bytes){b->id.data, b->id.len});
+    return bytes_compare(wire_span(a->id), wire_span(b->id));
 }
 
 int trash_compare_rows(const void *left, const void *right)

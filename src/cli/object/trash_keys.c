@@ -267,9 +267,7 @@ static size_t count_pairs(struct trash_asking *asking, size_t count)
 {
     size_t pairs = 0, private_count = 0, public_count = 0;
 
-    if (count > 1) {
-        qsort(asking->found, count, sizeof asking->found[0], compare_by_id);
-    }
+    cli_sort(asking->found, count, sizeof asking->found[0], compare_by_id);
     for (size_t i = 0; i < count; i++) {
         private_count += asking->found[i]->object_class == CKO_PRIVATE_KEY;
         public_count += asking->found[i]->object_class == CKO_PUBLIC_KEY;

@@ -7,6 +7,7 @@
 #include "base/duration.h"
 #include "base/limits.h"
 #include "cli/core/cli.h"
+#include "cli/login/manager.h"
 #include "cli/reach/unreached.h"
 #include "cli/object/listing.h"
 #include "cli/object/trash.h"
@@ -162,10 +163,8 @@ static int run_list(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    if (response->partitions->n_partitions > 1) {
-        qsort(response->partitions->partitions, response->partitions->n_partitions,
-              sizeof(Quadhsm__PartitionInfo *), compare_names);
-    }
+    cli_sort(response->partitions->partitions, response->partitions->n_partitions,
+             sizeof(Quadhsm__PartitionInfo *), compare_names);
     if (cli->output.json) {
         json_t *list = json_array();
 
@@ -295,8 +294,7 @@ static int read_state(struct cli *cli, const char *name, bool *ret_unclaimed)
 static int send_init(struct cli *cli, struct quadhsm_token *token, const char *name, bool unclaimed)
 {
     SECRET_SCOPED struct secret *pin = NULL;
-    bool named = options_text(&cli->options, "user") != NULL ||
-                 options_text(&cli->options, "user-key") != NULL;
+    bool named = cli_given(cli, "user") || cli_given(cli, "user-key");
     int status = named ? cli_login_token(cli, token, QUADHSM_PO)
                        : cli_password(cli, "pin-file", unclaimed ? "new PIN of po" : "PIN of po",
                                       unclaimed, PIN_SIZE_MIN, &pin);
@@ -373,11 +371,8 @@ static int run_delete(struct cli *cli)
                              period_s > 0 ? "" : ", for ever");
     }
     if (status == EXIT_DONE) {
-        status = cli_login_so(cli);
-    }
-    if (status == EXIT_DONE) {
-        status = cli_ask(cli, CLI_OP(partition_delete, &remove), CLI_ANY_RESULT,
-                         "deleting the partition", NULL);
+        status = manager_ask(cli, QUADHSM__ROLE__ROLE_SO, CLI_OP(partition_delete, &remove),
+                             "deleting the partition");
     }
     if (status != EXIT_DONE) {
         return status;

@@ -228,7 +228,7 @@ int partition_policy_run(struct cli *cli)
     if (status == EXIT_DONE) {
         status = cli_login_so(cli);
     }
-    if (status == EXIT_DONE && options_text(&cli->options, "export") == NULL) {
+    if (status == EXIT_DONE && !cli_given(cli, "export")) {
         status = keep_export(cli, &policy);
     }
     if (status == EXIT_DONE) {

@@ -260,7 +260,7 @@ QH_RESULT cluster_state_ask(struct quadhsm *handle, Quadhsm__Response **ret_resp
     return cluster_state_ask_as(handle, (ProtobufCBinaryData){0, NULL}, ret_response);
 }
 
-int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response)
+int cluster_state_get(struct cli *cli, const char *what, Quadhsm__Response **ret_response)
 {
     int status = cli_open(cli);
     enum qh_err err;
@@ -269,23 +269,17 @@ int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response)
         return status;
     }
     err = cluster_state_ask(cli->handle, ret_response);
-    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "asking for the cluster's state");
+    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "asking for %s", what);
 }
 
 int cluster_state_require(struct cli *cli, enum feature feature, const char *doing)
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    enum qh_err err;
-    int status = cli_open(cli);
+    int status = cluster_state_get(cli, "the nodes' versions", &response);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    err = cluster_state_ask(cli->handle, &response);
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "asking for the nodes' versions");
-    }
-    return cluster_state_check_format(cli, response->cluster->format, feature, doing);
+    return status == EXIT_DONE
+               ? cluster_state_check_format(cli, response->cluster->format, feature, doing)
+               : status;
 }
 
 int cluster_state_check_format(const struct cli *cli, unsigned format, enum feature feature,

@@ -19,8 +19,9 @@ QH_RESULT cluster_state_ask_as(struct quadhsm *handle, ProtobufCBinaryData ticke
 /* Ask only @node, or any node if it is NULL, and measure nothing. */
 QH_RESULT cluster_state_ask_node(struct quadhsm *handle, ProtobufCBinaryData ticket,
                                  const char *node, Quadhsm__Response **ret_response);
-/* cluster_state_ask() after cli_open(), with a report. Returns an exit status. */
-int cluster_state_get(struct cli *cli, Quadhsm__Response **ret_response);
+/* cluster_state_ask() after cli_open(), with a report that names @what the caller wants to know.
+ * Returns an exit status. */
+int cluster_state_get(struct cli *cli, const char *what, Quadhsm__Response **ret_response);
 
 /* The longest round trip that @handle has measured, or that @state reports between the nodes.
  * @state may be NULL. Returns 0 if none is known. */

@@ -55,6 +55,11 @@ static bool is_full(const struct share_input *input)
     return input->size >= SHARE_INPUT_SIZE_MAX || input->read_size >= SHARE_INPUT_SIZE_MAX;
 }
 
+static struct bytes text_from(const struct share_input *input, size_t from)
+{
+    return (struct bytes){secret_view(input->text) + from, input->size - from};
+}
+
 /* Append the next line. Returns false at the end of the input. */
 static bool read_line(struct share_input *input)
 {
@@ -125,7 +130,7 @@ static QH_RESULT look(const struct share_input *input, size_t from, struct readi
     if (err != QH_OK || reading->share != NULL || reading->whole != NULL) {
         return err;
     }
-    err = pasted_find((struct bytes){secret_view(input->text) + from, input->size - from}, &pasted);
+    err = pasted_find(text_from(input, from), &pasted);
     if (err != QH_OK) {
         return err;
     }
@@ -187,7 +192,7 @@ static bool is_written_line(const struct share_input *input, size_t before, unsi
 
 static bool is_blank(const struct share_input *input, size_t from)
 {
-    struct bytes text = {secret_view(input->text) + from, input->size - from};
+    struct bytes text = text_from(input, from);
     struct bytes line;
 
     return !paper_next(&text, &line);
@@ -222,11 +227,6 @@ static QH_RESULT read_lines(struct share_input *input, struct reading *reading)
 }
 
 /* ---- terminals ---- */
-
-static struct bytes text_from(const struct share_input *input, size_t from)
-{
-    return (struct bytes){secret_view(input->text) + from, input->size - from};
-}
 
 /* Append a typed line, or all lines of a paste. Returns false at the end of the input. */
 static bool read_paste(struct share_input *input)
@@ -379,8 +379,7 @@ static int add_share(struct cli *cli, const struct share_input *input, struct sh
                      const struct secret *share)
 {
     const char *detail = NULL;
-    enum qh_err err = shamir_set_add(
-        set, SHAMIR_RECOVERY, (struct bytes){secret_view(share), secret_size(share)}, &detail);
+    enum qh_err err = shamir_set_add(set, SHAMIR_RECOVERY, cli_span(share), &detail);
     unsigned missing = shamir_set_missing(set);
 
     if (err == QH_EEXIST) {
@@ -472,7 +471,5 @@ int share_input_recovery(struct cli *cli, struct secret **ret_secret)
 
 int share_input_override(struct cli *cli, const char *option)
 {
-    return options_many(&cli->options, option, 0) != NULL
-               ? read_recovery(cli, option, &cli->recovery)
-               : EXIT_DONE;
+    return cli_given(cli, option) ? read_recovery(cli, option, &cli->recovery) : EXIT_DONE;
 }

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/staged.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/core/outfile.h"
 #include "cli/shares/share_input.h"
@@ -82,7 +83,7 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
     char text[HEAD_ROOM];
     char *path;
     int status;
-    enum qh_err err = shamir_look((struct bytes){secret_view(share), secret_size(share)}, &head);
+    enum qh_err err = shamir_look(cli_span(share), &head);
 
     if (err == QH_OK) {
         err = shamir_write(share, &lines);
@@ -100,13 +101,12 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
                                    (struct bytes){(const uint8_t *)text, (size_t)length});
     }
     if (status == EXIT_DONE) {
-        status = outfile_new_write(&file, &cli->output,
-                                   (struct bytes){secret_view(lines), secret_size(lines)});
+        status = outfile_new_write(&file, &cli->output, cli_span(lines));
     }
     if (status == EXIT_DONE) {
         status = outfile_new_commit(&file, &cli->output);
     }
-    outfile_new_close(&file);
+    staged_close(&file);
     free(path);
     return status;
 }
@@ -133,7 +133,7 @@ int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secr
     if (err != QH_OK) {
         return output_fail(&cli->output, err, NULL, "making the shares");
     }
-    if (outfile_make_folder(folder) != 0) {
+    if (staged_make_folders(folder) != 0) {
         status = output_fail(
             &cli->output, err_from_errno(errno),
             errno == EEXIST
@@ -170,8 +170,7 @@ static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
     }
     share_input_close(&input);
     if (status == EXIT_DONE && share != NULL) {
-        err = shamir_set_add(set, kind, (struct bytes){secret_view(share), secret_size(share)},
-                             &detail);
+        err = shamir_set_add(set, kind, cli_span(share), &detail);
     }
     return status != EXIT_DONE || err == QH_OK
                ? status

@@ -235,7 +235,7 @@ static int log_in(struct cli *cli)
     }
     (void)quadhsm_set_timeout(cli->handle,
                               options_number(&cli->options, "timeout", TIMEOUT_S) * 1000u / 2u);
-    return options_text(&cli->options, "user") != NULL ? cli_login_monitor(cli) : EXIT_DONE;
+    return cli_given(cli, "user") ? cli_login_monitor(cli) : EXIT_DONE;
 }
 
 /* The status is CRITICAL if no node answers or can report the state. Other errors are this

@@ -72,7 +72,7 @@ static int write_bundle(const struct output *output, const char *path, const cha
                                         err == QH_ENOTFOUND ? "gzip is missing: install gzip"
                                                             : "\ncheck whether the disk is full",
                                         "writing %s", path);
-    outfile_new_close(&file);
+    staged_close(&file);
     return status;
 }
 

@@ -48,8 +48,3 @@ int outfile_new_replace(struct staged *file, const struct output *output)
 {
     return report(file, output, staged_commit(file, true));
 }
-
-void outfile_new_close(struct staged *file)
-{
-    staged_close(file);
-}

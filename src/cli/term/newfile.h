@@ -7,7 +7,7 @@
 #include "base/os/staged.h"
 #include "cli/term/output.h"
 
-/* Make the file with mode 0600, or with @mode. */
+/* Make the file with mode 0600, or with @mode. Owns: staged_close(). */
 int outfile_new_begin(struct staged *file, const struct output *output, const char *path);
 int outfile_new_begin_as(struct staged *file, const struct output *output, const char *path,
                          unsigned mode);
@@ -18,7 +18,5 @@ int outfile_new_sync(struct staged *file, const struct output *output);
 int outfile_new_commit(struct staged *file, const struct output *output);
 /* The same, but an existing file is replaced atomically. */
 int outfile_new_replace(struct staged *file, const struct output *output);
-/* Close the file. Without a commit it is removed. */
-void outfile_new_close(struct staged *file);
 
 #endif

@@ -44,11 +44,10 @@ static int crypt_rsa(struct usekey *key, struct data_in *in, struct data_out *ou
     SECRET_SCOPED struct secret *data = NULL;
     SECRET_SCOPED struct secret *result = NULL;
     char invalid[DETAIL_ROOM];
-    uint64_t version = 0;
+    uint64_t version = attrlist_number_of(key->object, CKA_QUADHSM_VERSION, 0);
     size_t size = 0;
     int status = new_secret(key, (size_t)key->scheme.size_max + 1, &data);
 
-    (void)quadhsm_object_number(key->object, CKA_QUADHSM_VERSION, &version);
     (void)snprintf(invalid, sizeof(invalid),
                    "it is damaged, or was not encrypted for this key by %s; %sgive another --hash, "
                    "or encrypt with\n"
@@ -144,11 +143,10 @@ static int wrap_content_key(struct message *message)
     SECRET_SCOPED struct secret *wrapped = NULL;
     struct envelope *envelope = &message->envelope;
     struct bytes id = id_of(message->key->object);
-    uint64_t wrapping_size = 0;
+    uint64_t wrapping_size = attrlist_number_of(message->key->object, CKA_VALUE_LEN, 0);
     size_t size = 0;
     int status = new_secret(message->key, sizeof(envelope->wrapped), &wrapped);
 
-    (void)quadhsm_object_number(message->key->object, CKA_VALUE_LEN, &wrapping_size);
     if (status != EXIT_DONE) {
         return status;
     }

@@ -44,7 +44,7 @@ static int check_shared(struct cli *cli, const char *option)
     if (pin_file == NULL || stream_descriptor(pin_file, STDIN_FILENO) != STDIN_FILENO) {
         return EXIT_DONE;
     }
-    if (options_text(&cli->options, "user-key") != NULL) {
+    if (cli_given(cli, "user-key")) {
         return output_misuse(&cli->output,
                              "with --user-key, standard input cannot carry both "
                              "--pin-file and --%s; give a file for one of them",
@@ -286,7 +286,7 @@ int data_out_open(struct cli *cli, const struct data_in *in, unsigned flags,
 
 void data_out_close(struct data_out *out)
 {
-    outfile_new_close(&out->file);
+    staged_close(&out->file);
     if (out->fd >= 0) {
         (void)close(out->fd);
     }

@@ -65,8 +65,7 @@ static int read_options(struct cli *cli, struct draft *draft)
     const char *name;
     enum qh_err err;
 
-    if (options_text(&cli->options, "days") != NULL &&
-        !options_flag(&cli->options, "self-signed")) {
+    if (cli_given(cli, "days") && !options_flag(&cli->options, "self-signed")) {
         return output_misuse(&cli->output, "a request has no lifetime, which its authority "
                                            "chooses; leave --days out, or give --self-signed");
     }

@@ -263,12 +263,11 @@ static enum qh_err explain(const struct scheme_wish *wish, enum hurdle hurdle,
 QH_RESULT scheme_choose(const struct scheme_wish *wish, struct scheme *ret_scheme,
                         char ret_detail[SCHEME_TEXT_ROOM])
 {
-    uint64_t key_type = CK_UNAVAILABLE_INFORMATION;
+    uint64_t key_type = attrlist_number_of(wish->key, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     const struct use *use = uses;
     struct scheme best;
     enum hurdle hurdle;
 
-    (void)quadhsm_object_number(wish->key, CKA_KEY_TYPE, &key_type);
     best = (struct scheme){.key_type = (CK_KEY_TYPE)key_type};
     best.bits = bits_of(wish->key, best.key_type);
     hurdle = find_best(wish, &best);

@@ -37,8 +37,7 @@ static void tell_signed(const struct usekey *key, const struct data_out *out)
     bool secret = attrlist_class_is(key->object, CKO_SECRET_KEY);
 
     if (out->path == NULL) {
-        if ((scheme->hash != NULL && scheme->hash->type != CKM_SHA256 &&
-             options_text(&cli->options, "hash") == NULL) ||
+        if ((scheme->hash != NULL && scheme->hash->type != CKM_SHA256 && !cli_given(cli, "hash")) ||
             scheme->pss != options_flag(&cli->options, "pss")) {
             cli_notice(cli, "the signature is %s", key->algorithm);
         }
@@ -159,14 +158,6 @@ int use_run_public(struct cli *cli)
 
 enum form { FORM_RAW, FORM_HEX, FORM_BASE64 };
 
-/* Returns 0 for anything but a number in the range. */
-static size_t read_size(const char *text)
-{
-    unsigned size;
-
-    return number_parse(text, 1, RANDOM_TOTAL_SIZE_MAX, &size) ? size : 0;
-}
-
 /* @text has room for twice the bytes and a zero byte, and for 5 characters in any case. */
 static int write_form(struct data_out *out, enum form form, struct bytes bytes, struct secret *text)
 {
@@ -217,12 +208,12 @@ static int write_random(struct cli *cli, struct data_out *out, enum form form, s
 static int run_random(struct cli *cli)
 {
     const char *given = options_argument(&cli->options, 0);
-    size_t size = given != NULL ? read_size(given) : RANDOM_SIZE_DEFAULT;
+    unsigned size = RANDOM_SIZE_DEFAULT;
     bool hex = options_flag(&cli->options, "hex"), base64 = options_flag(&cli->options, "base64");
     struct data_out out;
     int status;
 
-    if (size == 0) {
+    if (given != NULL && !number_parse(given, 1, RANDOM_TOTAL_SIZE_MAX, &size)) {
         return output_misuse(&cli->output,
                              "\"%s\" is not a size; write a number of bytes from 1 to %u (1 GiB)",
                              given, RANDOM_TOTAL_SIZE_MAX);
@@ -245,7 +236,7 @@ static int run_random(struct cli *cli)
         status = data_out_commit(&out, json_object(), "random");
     }
     if (status == EXIT_DONE && out.path != NULL) {
-        output_say(&cli->output, "%s has %zu random bytes", out.path, size);
+        output_say(&cli->output, "%s has %u random bytes", out.path, size);
     }
     data_out_close(&out);
     return status;

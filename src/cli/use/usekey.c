@@ -387,15 +387,14 @@ static int authenticate(struct usekey *key)
     if (!attrlist_flag_of(key->object, CKA_ALWAYS_AUTHENTICATE)) {
         return EXIT_DONE;
     }
-    if (options_text(&cli->options, "user-key") != NULL ||
-        (pin_file != NULL && stream_is_named(pin_file))) {
+    if (cli_given(cli, "user-key") || (pin_file != NULL && stream_is_named(pin_file))) {
         return output_misuse(
             &cli->output,
             "key %s has CKA_ALWAYS_AUTHENTICATE and needs the PIN or "
             "password a second time; type it, or give a regular file with --pin-file",
             key->name);
     }
-    status = options_text(&cli->options, "user") != NULL
+    status = cli_given(cli, "user")
                  ? cli_password(cli, "pin-file", "password for this use of the key", false,
                                 PIN_SIZE_MIN, &pin)
                  : cli_role_password(cli, (int)quadhsm_token_role(key->token), "pin-file",
@@ -499,9 +498,8 @@ static int verify(struct usekey *key, const struct use_source *source, struct bu
 static int fail_signature(const struct usekey *key)
 {
     char detail[DETAIL_ROOM];
-    uint64_t version = 0;
+    uint64_t version = attrlist_number_of(key->object, CKA_QUADHSM_VERSION, 0);
 
-    (void)quadhsm_object_number(key->object, CKA_QUADHSM_VERSION, &version);
     (void)snprintf(detail, sizeof(detail), "it is not this key's signature of this data (%s)%s%s",
                    key->algorithm,
                    key->scheme.hash == NULL ? ""

@@ -335,7 +335,7 @@ START_TEST(a_wrong_file_or_key_is_no_damage)
     ck_assert_int_eq(outfile_new_begin(&file, &output, "part"), EXIT_DONE);
     ck_assert_int_eq(audit_file_begin(&file, &output), EXIT_DONE);
     ck_assert_int_eq(outfile_new_commit(&file, &output), EXIT_DONE);
-    outfile_new_close(&file);
+    staged_close(&file);
     assert_refused("part", "its export was interrupted", false);
 
     export_to("file");

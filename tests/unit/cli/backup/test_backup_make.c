@@ -65,7 +65,7 @@ START_TEST(a_file_appears_when_it_is_whole)
     ck_assert_int_eq(outfile_new_write(&file, &output, content), EXIT_DONE);
     ck_assert_int_ne(access(path, F_OK), 0);
     ck_assert_int_eq(outfile_new_commit(&file, &output), EXIT_DONE);
-    outfile_new_close(&file);
+    staged_close(&file);
     ck_assert_int_eq(stat(path, &status), 0);
     ck_assert_int_eq(status.st_size, 7);
     ck_assert_int_eq(status.st_mode & 0777, 0600);
@@ -81,7 +81,7 @@ START_TEST(nothing_is_left_without_a_commit_and_nothing_is_overwritten)
 
     ck_assert_int_eq(outfile_new_begin(&file, &output, path), EXIT_DONE);
     ck_assert_int_eq(outfile_new_write(&file, &output, content), EXIT_DONE);
-    outfile_new_close(&file);
+    staged_close(&file);
     ck_assert_int_ne(access(path, F_OK), 0);
 
     ck_assert_int_eq(outfile_new_begin(&file, &output, path), EXIT_DONE);
@@ -90,11 +90,11 @@ START_TEST(nothing_is_left_without_a_commit_and_nothing_is_overwritten)
     ck_assert_int_ge(fd, 0);
     (void)close(fd);
     ck_assert_int_eq(outfile_new_commit(&file, &output), EXIT_FAILED);
-    outfile_new_close(&file);
+    staged_close(&file);
     ck_assert_int_eq(stat(path, &status), 0);
     ck_assert_int_eq(status.st_size, 0);
     ck_assert_int_eq(outfile_new_begin(&file, &output, "/nonexistent/new"), EXIT_FAILED);
-    outfile_new_close(&file);
+    staged_close(&file);
 }
 END_TEST
 
@@ -151,7 +151,7 @@ START_TEST(a_file_is_written_once_whatever_the_system_lacks)
         ck_assert_int_eq(outfile_new_begin(&file, &output, path), EXIT_DONE);
         ck_assert_int_eq(outfile_new_write(&file, &output, content), EXIT_DONE);
         ck_assert_int_eq(outfile_new_commit(&file, &output), i == 0 ? EXIT_DONE : EXIT_FAILED);
-        outfile_new_close(&file);
+        staged_close(&file);
     }
     lacks = 0;
     ck_assert_int_eq(stat(path, &status), 0);
