@@ -30,13 +30,14 @@ libqh_cli_a_SOURCES = \
 	src/cli/audit/verify_older.c src/cli/audit/verify_older.h \
 	src/cli/backup/ask.c src/cli/backup/ask.h \
 	src/cli/backup/backup.c \
-	src/cli/backup/contents.c src/cli/backup/contents.h \
+	src/cli/backup/commands.h \
+	src/cli/backup/contents.c \
 	src/cli/backup/keep.c src/cli/backup/keep.h \
-	src/cli/backup/make.c src/cli/backup/make.h \
-	src/cli/backup/part.c src/cli/backup/part.h \
+	src/cli/backup/make.c \
+	src/cli/backup/part.c \
 	src/cli/backup/plan.c src/cli/backup/plan.h \
-	src/cli/backup/restore.c src/cli/backup/restore.h \
-	src/cli/backup/verify.c src/cli/backup/verify.h \
+	src/cli/backup/restore.c \
+	src/cli/backup/verify.c \
 	src/cli/bench/bench.c \
 	src/cli/bench/kind.c src/cli/bench/kind.h \
 	src/cli/bench/latency.c src/cli/bench/latency.h \
@@ -180,6 +181,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/term/output.c src/cli/term/output.h \
 	src/cli/term/password.c src/cli/term/password.h \
 	src/cli/term/progress.c src/cli/term/progress.h \
+	src/cli/term/scoped.h \
 	src/cli/term/similar.c src/cli/term/similar.h \
 	src/cli/term/spool.c src/cli/term/spool.h \
 	src/cli/term/typed.c src/cli/term/typed.h \

@@ -2,7 +2,6 @@
  * or a node's control socket, and a key but no login, because the signature identifies the officer.
  */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
@@ -131,7 +130,7 @@ static void put_text(FILE *file, const char *text, const char *after_line_end)
 static json_t *text_json(const char *text)
 {
     json_t *json = json_string(text);
-    char *escaped = NULL;
+    MEMORY_SCOPED char *escaped = NULL;
     size_t length = 0;
     FILE *file = json == NULL ? open_memstream(&escaped, &length) : NULL;
 
@@ -139,7 +138,6 @@ static json_t *text_json(const char *text)
         put_text(file, text, "");
         json = fclose(file) == 0 ? json_string(escaped) : NULL;
     }
-    free(escaped);
     return json;
 }
 
@@ -454,7 +452,7 @@ static int sign_text(struct cli *cli, const Quadhsm__ApprovalInfo *info, bool re
     uint8_t signature[SIGNER_SIGNATURE_SIZE_MAX];
     Quadhsm__ApprovalSign sign = {.id = info->id, .signature.data = signature, .refuse = refuse};
     struct cli_signer *signer = NULL;
-    struct buffer text = {NULL, 0};
+    SCOPED(buffer_free) struct buffer text = {NULL, 0};
     int status = cli_signer_open(cli, &place, &signer);
 
     if (status != EXIT_DONE) {
@@ -465,7 +463,6 @@ static int sign_text(struct cli *cli, const Quadhsm__ApprovalInfo *info, bool re
     } else {
         status = cli_signer_sign(cli, signer, buffer_bytes(text), signature, &sign.signature.len);
     }
-    buffer_free(&text);
     cli_signer_close(signer);
     if (status != EXIT_DONE) {
         return status;
@@ -562,7 +559,7 @@ static int run_ask(struct cli *cli)
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     const struct quadhsm_object *key;
     uint32_t within_s = 3600;
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status;
 
     if (within != NULL && !duration_parse(within, &within_s)) {
@@ -581,15 +578,13 @@ static int run_ask(struct cli *cli)
         status = cli_open_logged_in(
             cli, role != NULL && strcmp(role, "cu") == 0 ? QUADHSM_CU : QUADHSM_CO, &token);
     }
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = keyfind_open(cli, token, name, &found);
     }
-    status = keyfind_open(cli, token, name, &found);
     if (status == EXIT_DONE) {
         key = keyfind_only(cli, &found, KEYFIND_PRIVATE | KEYFIND_SECRET, name);
         status = key != NULL ? send_ask(cli, token, key, within_s) : EXIT_FAILED;
     }
-    keyfind_close(&found);
     return status;
 }
 

@@ -24,13 +24,6 @@
 static const char *const names[] = {"ca.crt", "client.crt", "client.yaml", KEY_FILE};
 #define NAMES_WITHOUT_KEY 3u
 
-static char *path_in(const char *dir, const char *name)
-{
-    char *path;
-
-    return asprintf(&path, "%s/%s", dir, name) >= 0 ? path : NULL;
-}
-
 static int fail_errno(struct cli *cli, const char *doing, const char *dir, const char *name)
 {
     int errnum = errno;
@@ -41,43 +34,36 @@ static int fail_errno(struct cli *cli, const char *doing, const char *dir, const
 
 static bool has_file(const char *dir, const char *name)
 {
-    char *path = path_in(dir, name);
+    MEMORY_SCOPED char *path = cli_path(dir, name);
     struct stat status;
-    bool has = path != NULL && lstat(path, &status) == 0;
 
-    free(path);
-    return has;
+    return path != NULL && lstat(path, &status) == 0;
 }
 
 static void remove_file(const char *dir, const char *name)
 {
-    char *path = path_in(dir, name);
+    MEMORY_SCOPED char *path = cli_path(dir, name);
 
     if (path != NULL) {
         (void)unlink(path);
     }
-    free(path);
 }
 
 static int write_file(struct cli *cli, const char *dir, const char *name, mode_t mode,
                       const void *base, size_t size)
 {
-    char *path = path_in(dir, name);
-    int status = path != NULL ? outfile_put(cli, path, (struct bytes){base, size}, mode)
-                              : output_fail(&cli->output, QH_ENOMEM, NULL, "writing %s", name);
+    MEMORY_SCOPED char *path = cli_path(dir, name);
 
-    free(path);
-    return status;
+    return path != NULL ? outfile_put(cli, path, (struct bytes){base, size}, mode)
+                        : output_fail(&cli->output, QH_ENOMEM, NULL, "writing %s", name);
 }
 
 static int probe(struct cli *cli, const char *dir)
 {
-    char *path = path_in(dir, "client.crt");
-    int status = path != NULL ? outfile_probe(cli, path)
-                              : output_fail(&cli->output, QH_ENOMEM, NULL, "checking %s", dir);
+    MEMORY_SCOPED char *path = cli_path(dir, "client.crt");
 
-    free(path);
-    return status;
+    return path != NULL ? outfile_probe(cli, path)
+                        : output_fail(&cli->output, QH_ENOMEM, NULL, "checking %s", dir);
 }
 
 /* client.yaml is written last. */
@@ -179,12 +165,11 @@ static int request_for_key(struct cli *cli, const char *client_name,
 {
     SECRET_SCOPED struct secret *key = NULL;
     char common_name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
-    char *path = path_in(ret_credentials->dir, KEY_FILE);
+    MEMORY_SCOPED char *path = cli_path(ret_credentials->dir, KEY_FILE);
     int status = path != NULL ? pemfile_read_key(cli, path, &key)
                               : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
     enum qh_err err;
 
-    free(path);
     if (status != EXIT_DONE) {
         return status;
     }
@@ -233,7 +218,7 @@ static int check_holder(struct cli *cli, const char *dir, const char *client_nam
 {
     const size_t prefix = strlen(PKI_CLIENT_PREFIX);
     char name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX] = "";
-    char *path = path_in(dir, "client.crt");
+    char *path = cli_path(dir, "client.crt");
     FILE *file = path != NULL ? fopen(path, "re") : NULL;
     X509 *certificate = file != NULL ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
 
@@ -284,23 +269,19 @@ int credentials_begin_again(struct cli *cli, const char *dir, const char *client
 static int write_certificate(struct cli *cli, const char *dir, const char *name,
                              const ProtobufCBinaryData *der)
 {
-    struct buffer pem = {0};
+    SCOPED(buffer_free) struct buffer pem = {0};
     enum qh_err err = pki_cert_to_pem((struct bytes){.base = der->data, .size = der->len}, &pem);
-    int status;
 
     if (err != QH_OK) {
         return output_fail(&cli->output, err, NULL, "reading the certificate that the node gave");
     }
-    status = write_file(cli, dir, name, 0644, pem.base, pem.size);
-    buffer_free(&pem);
-    return status;
+    return write_file(cli, dir, name, 0644, pem.base, pem.size);
 }
 
 static int write_yaml(struct cli *cli, const char *dir, const char *const *endpoints, size_t count)
 {
-    char *text = malloc(YAML_ROOM);
+    MEMORY_SCOPED char *text = malloc(YAML_ROOM);
     struct text yaml;
-    int status;
 
     if (text == NULL) {
         return output_fail(&cli->output, QH_ENOMEM, NULL, "writing client.yaml");
@@ -315,7 +296,6 @@ static int write_yaml(struct cli *cli, const char *dir, const char *const *endpo
                     "# What the nodes say of where they all are is kept here.\n"
                     "cache: endpoints.cache\n");
     if (yaml.cut) {
-        free(text);
         return output_fail(
             &cli->output,
             explain_limit(
@@ -324,9 +304,7 @@ static int write_yaml(struct cli *cli, const char *dir, const char *const *endpo
                 (unsigned)YAML_ROOM),
             NULL, "writing client.yaml");
     }
-    status = write_file(cli, dir, "client.yaml", 0644, text, yaml.length);
-    free(text);
-    return status;
+    return write_file(cli, dir, "client.yaml", 0644, text, yaml.length);
 }
 
 int credentials_finish(struct cli *cli, struct credentials *credentials,
@@ -363,7 +341,7 @@ renew_one(struct cli *cli, const char *dir, const char *name, const ProtobufCBin
           bool (*replace)(const char *path, struct bytes der, char ret_why[RENEWAL_FILE_TEXT_ROOM]))
 {
     char why[RENEWAL_FILE_TEXT_ROOM] = "";
-    char *path = path_in(dir, name);
+    MEMORY_SCOPED char *path = cli_path(dir, name);
     int status = EXIT_DONE;
 
     if (path == NULL || access(path, F_OK) != 0) {
@@ -371,7 +349,6 @@ renew_one(struct cli *cli, const char *dir, const char *name, const ProtobufCBin
     } else if (!replace(path, (struct bytes){.base = der->data, .size = der->len}, why)) {
         status = output_fail(&cli->output, QH_EIO, why, "replacing %s", path);
     }
-    free(path);
     return status;
 }
 

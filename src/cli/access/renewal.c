@@ -1,8 +1,6 @@
 /* `quadhsm client request` and `renew` request and renew client certificates manually. */
 #include "cli/access/renewal.h"
 
-#include <stdlib.h>
-
 #include "cli/access/credentials.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
@@ -14,7 +12,7 @@ static int write_request(struct cli *cli, const struct credentials *credentials)
 {
     const char *out = options_text(&cli->options, "out");
     const char *name = options_argument(&cli->options, 0);
-    struct buffer pem = {0};
+    SCOPED(buffer_free) struct buffer pem = {0};
     enum qh_err err = pki_request_to_pem(buffer_bytes(credentials->csr), &pem);
     int status;
 
@@ -22,7 +20,6 @@ static int write_request(struct cli *cli, const struct credentials *credentials)
         return output_fail(&cli->output, err, NULL, "making the request");
     }
     status = outfile_write(cli, buffer_bytes(pem), 0644);
-    buffer_free(&pem);
     if (status != EXIT_DONE) {
         return status;
     }

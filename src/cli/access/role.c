@@ -1,6 +1,5 @@
 /* `quadhsm role`: the PINs of a partition's roles. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -220,9 +219,8 @@ static int say_new_pin(struct cli *cli, const char *verb, int role, uint32_t ove
 static bool has_pin(struct cli *cli, int role)
 {
     const char *name = options_text(&cli->options, "partition");
-    struct quadhsm_partition *list = NULL;
+    MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count = 0;
-    bool has = false;
 
     if (cli_open(cli) != EXIT_DONE ||
         quadhsm_partitions(cli->handle, &list, &count) != QUADHSM_OK) {
@@ -230,13 +228,12 @@ static bool has_pin(struct cli *cli, int role)
     }
     for (size_t i = 0; i < count; i++) {
         if (strcmp(list[i].name, name) == 0) {
-            has = role == QUADHSM_PO   ? list[i].po_ready
-                  : role == QUADHSM_CO ? list[i].co_ready
-                                       : list[i].cu_ready;
+            return role == QUADHSM_PO   ? list[i].po_ready
+                   : role == QUADHSM_CO ? list[i].co_ready
+                                        : list[i].cu_ready;
         }
     }
-    free(list);
-    return has;
+    return false;
 }
 
 static int init_pin(struct cli *cli, int role, uint32_t overlap_s)

@@ -1,6 +1,5 @@
 /* `quadhsm user`: the people behind the roles. */
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -175,7 +174,7 @@ static int set_user(struct cli *cli, bool change)
     const char *name = options_argument(&cli->options, 0);
     Quadhsm__UserSet set = {.name = wire_borrow(name), .change = change};
     struct cli_request request = CLI_OP(user_set, &set);
-    struct buffer key = {NULL, 0};
+    SCOPED(buffer_free) struct buffer key = {NULL, 0};
     int status = read_role(cli, &set.role);
 
     if (status == EXIT_DONE) {
@@ -201,7 +200,6 @@ static int set_user(struct cli *cli, bool change)
         status = cli_ask(cli, request, CLI_ANY_RESULT,
                          change ? "changing the user" : "adding the user", NULL);
     }
-    buffer_free(&key);
     return status == EXIT_DONE ? say_done(cli, change ? "changed" : "added", set.role, name)
                                : status;
 }

@@ -1,6 +1,5 @@
 /* `quadhsm audit export` */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/audit/commands.h"
@@ -22,20 +21,16 @@ static json_t *result_json(const char *path, const struct audit_checker *trail, 
 static int write_line(struct staged *file, const struct output *output,
                       const Quadhsm__AuditEvent *event)
 {
-    json_t *json = audit_event_json(event);
-    char *line = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    JSON_SCOPED json_t *json = audit_event_json(event);
+    MEMORY_SCOPED char *line = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
     size_t length;
-    int status;
 
-    json_decref(json);
     if (line == NULL) {
         return output_fail(output, QH_ENOMEM, NULL, "writing the events");
     }
     length = strlen(line);
     line[length] = '\n';
-    status = outfile_new_write(file, output, (struct bytes){(uint8_t *)line, length + 1});
-    free(line);
-    return status;
+    return outfile_new_write(file, output, (struct bytes){(uint8_t *)line, length + 1});
 }
 
 /* Filtered events cannot be verified, so write them as JSON lines for other programs. */
@@ -201,7 +196,7 @@ static int export_all(struct cli *cli, struct staged *file)
 
 int audit_export_run(struct cli *cli)
 {
-    struct staged file = {.fd = -1};
+    SCOPED(staged_close) struct staged file = {.fd = -1};
     struct audit_filter filter;
     int status = audit_filter_read(cli, &filter);
 
@@ -211,6 +206,5 @@ int audit_export_run(struct cli *cli)
     if (status == EXIT_DONE) {
         status = filter.chooses ? export_lines(cli, &filter, &file) : export_all(cli, &file);
     }
-    staged_close(&file);
     return status;
 }

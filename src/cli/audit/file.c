@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/os/file.h"
+#include "cli/term/scoped.h"
 #include "wire/frame.h"
 
 #define MAGIC_SIZE (sizeof AUDIT_FILE_MAGIC - 1)
@@ -97,16 +98,13 @@ int audit_file_begin(struct staged *file, const struct output *output)
 int audit_file_write(struct staged *file, const struct output *output,
                      const Quadhsm__AuditBlock *block)
 {
-    struct buffer frame;
+    SCOPED(wire_frame_free) struct buffer frame = {NULL, 0};
     enum qh_err err = wire_pack(&block->base, &frame);
-    int status;
 
     if (err != QH_OK) {
         return output_fail(output, err, NULL, "writing %s", file->path);
     }
-    status = outfile_new_write(file, output, buffer_bytes(frame));
-    wire_frame_free(&frame);
-    return status;
+    return outfile_new_write(file, output, buffer_bytes(frame));
 }
 
 int audit_file_end(struct staged *file, const struct output *output, const char *magic)

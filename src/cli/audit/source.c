@@ -2,7 +2,6 @@
 #include "cli/audit/source.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -120,7 +119,7 @@ static bool is_first(const struct quadhsm_endpoint *nodes, size_t index)
  * measurement is needed in both cases, because it finds the node behind each address. */
 static int add_nodes(struct audit_source *source, const Quadhsm__AuditBlock *end)
 {
-    struct quadhsm_endpoint *nodes = NULL;
+    MEMORY_SCOPED struct quadhsm_endpoint *nodes = NULL;
     size_t count = 0;
     int err = quadhsm_endpoints(source->cli->handle, true, &nodes, &count);
     int status =
@@ -132,7 +131,6 @@ static int add_nodes(struct audit_source *source, const Quadhsm__AuditBlock *end
     for (size_t i = 0; end->n_members == 0 && i < count && status == EXIT_DONE; i++) {
         status = is_first(nodes, i) ? add_node(source, nodes[i].node) : EXIT_DONE;
     }
-    free(nodes);
     return status;
 }
 

@@ -1,14 +1,13 @@
 /* Asks the cluster on behalf of the commands for backups. */
 #include "cli/backup/ask.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 QH_RESULT backup_ask_newer(struct cli *cli, struct cli_request request,
                            Quadhsm__Response__ResultCase result, Quadhsm__Response **ret_answer)
 {
     enum qh_err err = cli_try(cli, request, result, ret_answer);
-    struct quadhsm_endpoint *nodes = NULL;
+    MEMORY_SCOPED struct quadhsm_endpoint *nodes = NULL;
     size_t count = 0;
 
     if (err == QH_EUNSUPPORTED && quadhsm_endpoints(cli->handle, false, &nodes, &count) != 0) {
@@ -21,7 +20,6 @@ QH_RESULT backup_ask_newer(struct cli *cli, struct cli_request request,
         other = cli_try(cli, request, result, ret_answer);
         err = other == QH_ECONN || other == QH_ETIMEOUT ? err : other;
     }
-    free(nodes);
     return err;
 }
 

@@ -1,15 +1,10 @@
 /* `quadhsm backup`: the recovery secret, the period of the trash, and the table of the group. */
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/duration.h"
 #include "cli/backup/ask.h"
-#include "cli/backup/contents.h"
-#include "cli/backup/make.h"
-#include "cli/backup/part.h"
-#include "cli/backup/restore.h"
-#include "cli/backup/verify.h"
+#include "cli/backup/commands.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/core/outfile.h"
 #include "cli/shares/share_input.h"

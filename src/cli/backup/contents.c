@@ -1,5 +1,5 @@
 /* Lists the keys and versions in a backup, without a cluster. */
-#include "cli/backup/contents.h"
+#include "cli/backup/commands.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -106,7 +106,7 @@ static int show(struct cli *cli, const struct restored *backup)
 
 int backup_contents_run(struct cli *cli)
 {
-    struct backup_input input;
+    SCOPED(backup_input_close) struct backup_input input = {.fd = -1, .copy = -1};
     int status;
 
     cli->output.local = true;
@@ -114,11 +114,7 @@ int backup_contents_run(struct cli *cli)
     if (status == EXIT_DONE) {
         status = backup_input_load(cli, &input);
     }
-    if (status == EXIT_DONE) {
-        status = show(cli, &input.restored);
-    }
-    backup_input_close(&input);
-    return status;
+    return status == EXIT_DONE ? show(cli, &input.restored) : status;
 }
 
 const struct option_spec backup_contents_options[] = {

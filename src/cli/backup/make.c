@@ -1,5 +1,5 @@
 /* Reads a backup from a node and writes it to a file or a pipe. */
-#include "cli/backup/make.h"
+#include "cli/backup/commands.h"
 
 #include <errno.h>
 #include <fcntl.h>

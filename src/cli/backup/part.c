@@ -1,8 +1,7 @@
 /* Restores a partition or a key from a backup, and names what it leaves out. */
-#include "cli/backup/part.h"
+#include "cli/backup/commands.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/backup/ask.h"
@@ -297,7 +296,7 @@ static void note_objects(struct restoring *restoring)
 static int find_partition(struct restoring *restoring, const char *name)
 {
     struct cli *cli = restoring->cli;
-    struct quadhsm_partition *present = NULL;
+    MEMORY_SCOPED struct quadhsm_partition *present = NULL;
     size_t count = 0;
     int err;
 
@@ -317,7 +316,6 @@ static int find_partition(struct restoring *restoring, const char *name)
                             memcmp(present[i].id, restoring->partition->id, PARTITION_ID_SIZE) == 0;
         restoring->has_namesake = restoring->has_namesake || strcmp(present[i].name, name) == 0;
     }
-    free(present);
     return EXIT_DONE;
 }
 

@@ -24,10 +24,10 @@ struct walk {
 static QH_RESULT visit_opened(struct walk *walk, const struct store_record *record,
                               const uint8_t *id, const struct object *from)
 {
-    struct quadhsm_attribute *attributes = calloc(from->attribute_count + 1u, sizeof *attributes);
+    MEMORY_SCOPED struct quadhsm_attribute *attributes =
+        calloc(from->attribute_count + 1u, sizeof *attributes);
     struct quadhsm_object object = {.attributes = attributes,
                                     .attribute_count = from->attribute_count};
-    enum qh_err err;
 
     if (attributes == NULL) {
         return QH_ENOMEM;
@@ -37,9 +37,7 @@ static QH_RESULT visit_opened(struct walk *walk, const struct store_record *reco
         attributes[i] = quadhsm_bytes(from->attributes[i].type, from->attributes[i].value.base,
                                       from->attributes[i].value.size);
     }
-    err = walk->visit(walk->data, record, &object);
-    free(attributes);
-    return err;
+    return walk->visit(walk->data, record, &object);
 }
 
 static bool visit_record(void *data, const struct store_record *record)

@@ -1,5 +1,5 @@
 /* Restores a lost cluster from a backup. The daemon writes the node's directory. */
-#include "cli/backup/restore.h"
+#include "cli/backup/commands.h"
 
 #include <inttypes.h>
 
@@ -53,7 +53,7 @@ static int restore_cluster(struct cli *cli, struct backup_input *input, json_t *
 
 int backup_restore_cluster(struct cli *cli)
 {
-    struct backup_input input;
+    SCOPED(backup_input_close) struct backup_input input = {.fd = -1, .copy = -1};
     unsigned count = 0;
     int status;
 
@@ -75,12 +75,10 @@ int backup_restore_cluster(struct cli *cli)
         status = cli_confirm_word(cli, head->cluster_name, "restore the cluster here");
     }
     if (status == EXIT_DONE) {
-        json_t *left_out = backup_input_left_out(&input);
+        JSON_SCOPED json_t *left_out = backup_input_left_out(&input);
 
         status = restore_cluster(cli, &input, left_out);
-        json_decref(left_out);
     }
-    backup_input_close(&input);
     return status;
 }
 

@@ -1,5 +1,5 @@
 /* Checks a backup, and shows what is in it. */
-#include "cli/backup/verify.h"
+#include "cli/backup/commands.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -89,7 +89,7 @@ static void print_text(struct cli *cli, const struct backup_input *input, const 
 int backup_verify_run(struct cli *cli)
 {
     bool opened = cli_given(cli, "recovery");
-    struct backup_input input;
+    SCOPED(backup_input_close) struct backup_input input = {.fd = -1, .copy = -1};
     char key_id[RECOVERY_ID_ROOM];
     int status;
 
@@ -102,7 +102,6 @@ int backup_verify_run(struct cli *cli)
         recovery_id_text(backup_reader_head(input.reader)->key_id, key_id);
         (cli->output.json ? print_json : print_text)(cli, &input, key_id, opened);
     }
-    backup_input_close(&input);
     return status;
 }
 

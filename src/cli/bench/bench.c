@@ -159,8 +159,8 @@ static int report(const struct cli *cli, const struct row *rows, unsigned count)
 
 static int run_bench(struct cli *cli)
 {
-    struct row *rows = calloc(KINDS_MAX, sizeof *rows);
-    struct quadhsm_token *token = NULL;
+    MEMORY_SCOPED struct row *rows = calloc(KINDS_MAX, sizeof *rows);
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     unsigned count = rows != NULL ? choose(cli, rows) : 0;
     int status = rows == NULL ? output_fail(&cli->output, QH_ENOMEM, NULL, "measuring")
                  : count == 0 ? EXIT_USAGE
@@ -169,12 +169,7 @@ static int run_bench(struct cli *cli)
     for (unsigned i = 0; status == EXIT_DONE && i < count; i++) {
         status = measure(cli, token, &rows[i]);
     }
-    if (status == EXIT_DONE) {
-        status = report(cli, rows, count);
-    }
-    quadhsm_token_close(token);
-    free(rows);
-    return status;
+    return status == EXIT_DONE ? report(cli, rows, count) : status;
 }
 
 static const struct option_spec options[] = {

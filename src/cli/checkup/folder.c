@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/os/account.h"
 #include "base/os/file.h"
+#include "cli/term/scoped.h"
 #include "client/cluster/endpoints.h"
 #include "client/cluster/lookup.h"
 #include "crypto/pki/pki.h"
@@ -180,13 +181,12 @@ void checkup_folder_certificate(struct checkup_report *report, const struct clie
 /* The client makes the cache's folder if its parent exists. */
 static int try_cache(const char *path)
 {
-    char *folder = file_folder(path);
+    MEMORY_SCOPED char *folder = file_folder(path);
     int errnum = try_beside(path);
 
     if (errnum == ENOENT && folder != NULL) {
         errnum = try_beside(folder);
     }
-    free(folder);
     return errnum;
 }
 

@@ -1,7 +1,6 @@
 /* Says as which role a PKCS#11 application logs in to each partition, and whether it can. */
 #include "cli/checkup/partitions.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/core/cli.h"

@@ -1,6 +1,5 @@
 /* `quadhsm cluster`: the cluster as a whole. */
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 

@@ -1,7 +1,6 @@
 /* These `quadhsm node` commands use the node's control socket, because they must work before a
  * cluster exists. The commands that ask the cluster are in members.c. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -48,14 +48,13 @@ static int confirm(struct cli *cli, const json_t *found)
 
 static int recover(struct cli *cli, json_t *found)
 {
-    json_t *done;
+    JSON_SCOPED json_t *done = NULL;
     enum qh_err err = ask_daemon(cli, "--recover", &done);
 
     if (err != QH_OK) {
         return offline_fail(cli, err, "recovering the node");
     }
     (void)json_object_update(found, done);
-    json_decref(done);
     output_say(&cli->output, "recovered: generation %lld", cli_json_field(found, "generation"));
     offline_say_skips(cli);
     output_say(
@@ -67,7 +66,7 @@ static int recover(struct cli *cli, json_t *found)
 
 int cluster_run_recover(struct cli *cli)
 {
-    json_t *found;
+    JSON_SCOPED json_t *found = NULL;
     enum qh_err err;
     int status = EXIT_DONE;
 
@@ -81,10 +80,8 @@ int cluster_run_recover(struct cli *cli)
         status = confirm(cli, found);
         status = status == EXIT_DONE ? recover(cli, found) : status;
     }
-    if (status == EXIT_DONE && cli->output.json) {
-        output_json(&cli->output, found);
-    } else {
-        json_decref(found);
+    if (status == EXIT_DONE) {
+        output_json_only(&cli->output, json_incref(found));
     }
     return status;
 }

@@ -1,6 +1,5 @@
 /* `quadhsm zeroize` destroys keys permanently, and reports what remains of them. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
@@ -102,7 +101,7 @@ static int find_keys(struct zeroizing *zeroizing)
 {
     struct cli *cli = zeroizing->cli;
     const struct keyref_object *member;
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status = keyfind_open_parts(cli, zeroizing->token, zeroizing->name, &found);
 
     if (status == EXIT_DONE) {
@@ -114,7 +113,6 @@ static int find_keys(struct zeroizing *zeroizing)
         status = keyfind_add_versions(cli, zeroizing->token, member->name, zeroizing->name, &found);
         status = status == EXIT_DONE ? describe_all(zeroizing, &found) : status;
     }
-    keyfind_close(&found);
     return status;
 }
 

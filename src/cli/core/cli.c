@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/limits.h"
 #include "base/os/terminal.h"
 #include "base/paste.h"
 #include "base/role.h"
@@ -16,7 +15,6 @@
 #include "cli/term/password.h"
 #include "client/api/client.h"
 #include "client/cluster/handle.h"
-#include "wire/frame.h"
 
 #define REPORT_ROOM 2048u
 
@@ -142,6 +140,13 @@ bool cli_given(const struct cli *cli, const char *option)
     return options_text(&cli->options, option) != NULL;
 }
 
+char *cli_path(const char *folder, const char *name)
+{
+    char *path;
+
+    return folder != NULL && asprintf(&path, "%s/%s", folder, name) >= 0 ? path : NULL;
+}
+
 void cli_sort(void *list, size_t count, size_t size, int (*compare)(const void *, const void *))
 {
     if (count > 1) {
@@ -261,14 +266,11 @@ void cli_hex(const uint8_t *base, size_t size, char *ret_text, size_t room)
 
 json_t *cli_json_hex(const uint8_t *base, size_t size)
 {
-    char *text = malloc(2 * size + 1);
-    json_t *value;
+    MEMORY_SCOPED char *text = malloc(2 * size + 1);
 
     QH_ASSERT(text != NULL);
     cli_hex(base, size, text, 2 * size + 1);
-    value = json_string(text);
-    free(text);
-    return value;
+    return json_string(text);
 }
 
 json_t *cli_json_nonzero(uint64_t number)
@@ -317,10 +319,8 @@ json_t *cli_json_texts(char *const *texts, size_t count)
 
 bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes)
 {
-    uint8_t *id = bytes.len > 0 ? malloc(bytes.len) : NULL;
-    bool same = id != NULL && paste_id(text, id, bytes.len) == bytes.len &&
-                memcmp(id, bytes.data, bytes.len) == 0;
+    MEMORY_SCOPED uint8_t *id = bytes.len > 0 ? malloc(bytes.len) : NULL;
 
-    free(id);
-    return same;
+    return id != NULL && paste_id(text, id, bytes.len) == bytes.len &&
+           memcmp(id, bytes.data, bytes.len) == 0;
 }

@@ -9,6 +9,7 @@
 #include "cli/core/control.h"
 #include "cli/term/options.h"
 #include "cli/term/output.h"
+#include "cli/term/scoped.h"
 #include "client/api/token.h"
 #include "client/call/call.h"
 #include "client/quadhsm.h"
@@ -185,6 +186,8 @@ ProtobufCBinaryData cli_borrow(struct secret *secret);
 struct bytes cli_span(const struct secret *secret);
 /* Does the option, which takes a value, have one? */
 bool cli_given(const struct cli *cli, const char *option);
+/* Returns NULL if @folder is NULL or memory is short. Owns: free(). */
+char *cli_path(const char *folder, const char *name);
 /* Like qsort(), but @list may be NULL if it is empty. */
 void cli_sort(void *list, size_t count, size_t size, int (*compare)(const void *, const void *));
 

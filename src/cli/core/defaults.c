@@ -78,28 +78,26 @@ static int refuse_several(struct cli *cli, struct quadhsm_partition *list, size_
 
 static int find_only_partition(struct cli *cli)
 {
-    struct quadhsm_partition *list = NULL;
+    MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count = 0;
-    int status = EXIT_DONE;
     int err = quadhsm_partitions(cli->handle, &list, &count);
 
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "looking for this client's partition");
     }
     if (count == 0) {
-        status = output_fail(
+        return output_fail(
             &cli->output, QH_ENOTFOUND,
             client_refusal(cli->handle,
                            "this client may use no partition; make one with `quadhsm partition "
                            "create`, or give access with `quadhsm client grant`"),
             "looking for this client's partition");
-    } else if (count > 1) {
-        status = refuse_several(cli, list, count);
-    } else {
-        (void)snprintf(cli->only_partition, sizeof(cli->only_partition), "%s", list[0].name);
     }
-    free(list);
-    return status;
+    if (count > 1) {
+        return refuse_several(cli, list, count);
+    }
+    (void)snprintf(cli->only_partition, sizeof(cli->only_partition), "%s", list[0].name);
+    return EXIT_DONE;
 }
 
 int cli_choose_partition(struct cli *cli)

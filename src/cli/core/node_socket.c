@@ -1,7 +1,6 @@
 /* Finds a node's control socket and sends requests to it. */
 #include "cli/core/node_socket.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -26,7 +25,7 @@ static int find_control(struct cli *cli, char **ret_path)
     const char *path = options_text(&cli->options, "control");
     const char *config_path = options_text(&cli->options, "config");
     struct node_config *config = NULL;
-    char *error = NULL;
+    MEMORY_SCOPED char *error = NULL;
     enum qh_err err;
 
     cli->output.local = true;
@@ -36,10 +35,7 @@ static int find_control(struct cli *cli, char **ret_path)
     if (path == NULL) {
         err = node_config_load(config_path != NULL ? config_path : CONFIG_DEFAULT, &config, &error);
         if (err != QH_OK) {
-            int status = output_fail(&cli->output, err, error, "reading the node's configuration");
-
-            free(error);
-            return status;
+            return output_fail(&cli->output, err, error, "reading the node's configuration");
         }
         path = config->control;
     }
@@ -51,7 +47,7 @@ static int find_control(struct cli *cli, char **ret_path)
 
 int node_socket_open(struct cli *cli)
 {
-    char *path = NULL;
+    MEMORY_SCOPED char *path = NULL;
     enum qh_err err;
     int status = find_control(cli, &path);
 
@@ -61,7 +57,6 @@ int node_socket_open(struct cli *cli)
     cli->at_socket = true;
     variables_note_socket(path);
     err = control_open(path, &cli->socket);
-    free(path);
     return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, "opening the control socket");
 }
 
@@ -83,7 +78,7 @@ int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char
     char detail[CONTROL_DETAIL_ROOM] = "";
     bool quick = request->op_case == QUADHSM__REQUEST__OP_NODE_STATUS;
     struct progress *progress;
-    char *path = NULL;
+    MEMORY_SCOPED char *path = NULL;
     enum qh_err err;
     int status = find_control(cli, &path);
 
@@ -93,7 +88,6 @@ int node_socket_ask(struct cli *cli, const Quadhsm__Request *request, const char
     progress = progress_begin(&cli->output, quick, doing);
     err = control_call(path, request, show_progress, progress, ret_response, detail);
     progress_end(progress);
-    free(path);
     return err == QH_OK || (harmless != NULL && strcmp(detail, harmless) == 0)
                ? EXIT_DONE
                : cli_report(cli, err, detail, doing);

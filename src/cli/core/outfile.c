@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <openssl/pem.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -83,17 +82,13 @@ int outfile_check(const struct cli *cli)
 
 int outfile_put(const struct cli *cli, const char *path, struct bytes content, unsigned mode)
 {
-    struct staged file;
+    SCOPED(staged_close) struct staged file = {.fd = -1};
     int status = outfile_new_begin_as(&file, &cli->output, path, mode);
 
     if (status == EXIT_DONE) {
         status = outfile_new_write(&file, &cli->output, content);
     }
-    if (status == EXIT_DONE) {
-        status = outfile_new_commit(&file, &cli->output);
-    }
-    staged_close(&file);
-    return status;
+    return status == EXIT_DONE ? outfile_new_commit(&file, &cli->output) : status;
 }
 
 int outfile_write(const struct cli *cli, struct bytes content, unsigned mode)

@@ -2,7 +2,6 @@
 #include "cli/core/pemfile.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/os/file.h"

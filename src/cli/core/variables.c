@@ -8,6 +8,7 @@
 
 #include "base/os/file.h"
 #include "base/os/system.h"
+#include "cli/term/scoped.h"
 #include "client/cluster/handle.h"
 
 #define DEV_HOME_VARIABLE "QUADHSM_DEV_HOME"
@@ -34,7 +35,8 @@ static bool is_below(const char *folder, const char *path)
 void variables_note_client(const struct quadhsm *handle)
 {
     const char *home = variable_text(DEV_HOME_VARIABLE);
-    struct buffer ours = {NULL, 0}, devs = {NULL, 0};
+    SCOPED(buffer_free) struct buffer ours = {NULL, 0};
+    SCOPED(buffer_free) struct buffer devs = {NULL, 0};
     char path[PATH_MAX];
 
     at_dev_cluster = home != NULL &&
@@ -43,8 +45,6 @@ void variables_note_client(const struct quadhsm *handle)
                      file_read(handle->config->ca, AUTHORITY_FILE_SIZE_MAX, &ours) == QH_OK &&
                      ours.size > 0 && ours.size == devs.size &&
                      memcmp(ours.base, devs.base, ours.size) == 0;
-    buffer_free(&ours);
-    buffer_free(&devs);
 }
 
 void variables_note_socket(const char *path)

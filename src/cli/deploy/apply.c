@@ -2,12 +2,9 @@
  * hosts first, so it continues where an earlier run stopped. */
 #include "cli/deploy/deploy.h"
 
-#include <stdlib.h>
-
 #include "base/os/ssh.h"
 #include "base/os/staged.h"
 #include "base/text.h"
-#include "cli/core/outfile.h"
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
@@ -264,10 +261,9 @@ static int enroll(struct deploy *deploy, unsigned index)
 {
     const struct deploy_client *client = &deploy->config->clients[index];
     struct arguments arguments = {.list = {"client", "enroll", "--json"}};
-    char *folder;
-    int status;
+    MEMORY_SCOPED char *folder = cli_path(deploy->config->output, client->name);
 
-    if (asprintf(&folder, "%s/%s", deploy->config->output, client->name) < 0) {
+    if (folder == NULL) {
         return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "enrolling %s", client->name);
     }
     arguments_add_option(&arguments, "--out", folder);
@@ -280,9 +276,7 @@ static int enroll(struct deploy *deploy, unsigned index)
     }
     arguments_add_option(&arguments, "--", client->name);
     deploy_remove_leftover(folder);
-    status = deploy_command(deploy, true, arguments.list, "enrolling the client", NULL);
-    free(folder);
-    return status;
+    return deploy_command(deploy, true, arguments.list, "enrolling the client", NULL);
 }
 
 static int do_step(struct deploy *deploy, const struct deploy_step *step)
@@ -375,12 +369,12 @@ static int do_steps(struct deploy *deploy, const struct deploy_plan *plan)
 /* The commands may be pasted, so names are quoted. */
 static void say_next(const struct deploy *deploy, const struct deploy_plan *plan)
 {
-    char *client = ssh_quote(deploy->client);
+    MEMORY_SCOPED char *client = ssh_quote(deploy->client);
 
     for (unsigned i = 0; i < plan->count && client != NULL; i++) {
         const struct deploy_step *step = &plan->steps[i];
         const struct deploy_partition *partitions = deploy->config->partitions;
-        char *name = NULL;
+        MEMORY_SCOPED char *name = NULL;
 
         if (step->kind == STEP_PARTITION && !partitions[step->index].claimable) {
             name = ssh_quote(partitions[step->index].name);
@@ -390,16 +384,14 @@ static void say_next(const struct deploy *deploy, const struct deploy_plan *plan
                        "next: quadhsm role init --config %s --partition %s --role po, then co",
                        client, name);
         }
-        free(name);
     }
-    free(client);
 }
 
 /* End each run with the health that the cluster itself reports. */
 static int finish(struct deploy *deploy, const struct deploy_plan *plan, unsigned changed)
 {
     struct output *output = &deploy->cli->output;
-    json_t *state = NULL;
+    JSON_SCOPED json_t *state = NULL;
     json_t *result;
     int status = deploy_await_cluster(deploy, NULL, changed > 0, &state);
 
@@ -416,7 +408,6 @@ static int finish(struct deploy *deploy, const struct deploy_plan *plan, unsigne
     }
     output_say(output, "%s  %s", deploy->config->cluster, cli_json_field_text(state, "verdict"));
     say_next(deploy, plan);
-    json_decref(state);
     return EXIT_DONE;
 }
 

@@ -14,14 +14,13 @@
 /* A NULL @path gives an empty text. Owns: free(), or free_secret(). */
 static int read_text(const struct deploy *deploy, const char *path, char **ret_text)
 {
-    struct buffer file = {NULL, 0};
+    SCOPED(buffer_free) struct buffer file = {NULL, 0};
     enum qh_err err = path != NULL ? file_read(path, FILE_SIZE_MAX, &file) : QH_OK;
 
     *ret_text = strndup(file.base != NULL ? (const char *)file.base : "", file.size);
     if (file.base != NULL) {
         explicit_bzero(file.base, file.size);
     }
-    buffer_free(&file);
     err = err == QH_OK && *ret_text == NULL ? QH_ENOMEM : err;
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&deploy->cli->output, err, NULL, "reading %s",
@@ -95,7 +94,8 @@ int deploy_gateway_look(const struct deploy *deploy, bool needed,
 
     for (unsigned i = 0; i < deploy->config->gateway_count && status == EXIT_DONE; i++) {
         const struct deploy_gateway *gateway = &deploy->config->gateways[i];
-        char *wanted = NULL, *certificate = NULL;
+        MEMORY_SCOPED char *wanted = NULL;
+        MEMORY_SCOPED char *certificate = NULL;
 
         status = read_wanted(deploy, gateway, &wanted, &certificate);
         if (status == EXIT_DONE) {
@@ -112,8 +112,6 @@ int deploy_gateway_look(const struct deploy *deploy, bool needed,
             status = deploy_fail(deploy, EXIT_UNREACHABLE, ret_seen[i].error,
                                  "%s: looking at the host failed", gateway->host.name);
         }
-        free(wanted);
-        free(certificate);
     }
     return status;
 }
@@ -130,7 +128,7 @@ int deploy_gateway_enroll(struct deploy *deploy, unsigned index)
     char folder[PATH_MAX], file[PATH_MAX];
     struct arguments arguments = {
         .list = {"client", "enroll", "--json", "--gateway", "--csr", file, "--out", folder}};
-    char *request = NULL;
+    MEMORY_SCOPED char *request = NULL;
     int status = deploy_script(deploy, &gateway->host, GATEWAY_SCRIPT_REQUEST, variables, "",
                                "making a certificate request", &request);
 
@@ -149,7 +147,6 @@ int deploy_gateway_enroll(struct deploy *deploy, unsigned index)
                              config->partitions[gateway->partitions[i]].name);
     }
     arguments_add_option(&arguments, "--", name);
-    free(request);
     return status == EXIT_DONE
                ? deploy_command(deploy, true, arguments.list, "enrolling the gateway", NULL)
                : status;
@@ -184,7 +181,9 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
                          enum deploy_gateway_change change)
 {
     const struct deploy_gateway *gateway = &deploy->config->gateways[index];
-    char *wanted = NULL, *certificate = NULL, *key = NULL;
+    MEMORY_SCOPED char *wanted = NULL;
+    MEMORY_SCOPED char *certificate = NULL;
+    char *key = NULL;
     bool writes = change != GATEWAY_RESTART;
     int status = read_wanted(deploy, gateway, &wanted, &certificate);
 
@@ -201,8 +200,6 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
         status = deploy_script(deploy, &gateway->host, GATEWAY_SCRIPT_START, variables, key,
                                "starting the gateway", NULL);
     }
-    free(wanted);
-    free(certificate);
     free_secret(key);
     return status;
 }

@@ -189,7 +189,7 @@ int deploy_script(const struct deploy *deploy, const struct deploy_host *host, c
                   const struct deploy_variable *variables, const char *input, const char *doing,
                   char **ret_output)
 {
-    struct round round = {.deploy = deploy};
+    SCOPED(round_close) struct round round = {.deploy = deploy};
     int status;
 
     round_add(&round, host, script, variables, false);
@@ -203,7 +203,6 @@ int deploy_script(const struct deploy *deploy, const struct deploy_host *host, c
                      ? EXIT_DONE
                      : output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "%s", doing);
     }
-    round_close(&round);
     return status;
 }
 
@@ -254,7 +253,7 @@ static void copy_json(const json_t *object, const char *key, char *ret_text, siz
 static void read_node(const char *text, struct deploy_seen *seen)
 {
     const char *status = strstr(text, "status=\n");
-    json_t *node = status != NULL ? json_loads(status + 8, 0, NULL) : NULL;
+    JSON_SCOPED json_t *node = status != NULL ? json_loads(status + 8, 0, NULL) : NULL;
 
     copy_json(node, "state", seen->state, sizeof(seen->state));
     copy_json(node, "node", seen->node, sizeof(seen->node));
@@ -263,7 +262,6 @@ static void read_node(const char *text, struct deploy_seen *seen)
     copy_json(node, "version", seen->build, sizeof(seen->build));
     seen->kind = deploy_json_kind(node);
     seen->leading = json_is_true(json_object_get(node, "leading"));
-    json_decref(node);
 }
 
 static void read_seen(const struct process_run *job, struct deploy_seen *seen)
@@ -299,7 +297,7 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
 {
     const struct deploy_variable variables[] = {
         {"version", deploy->packages.version}, {"mark", DEPLOY_NODE_MARK}, {NULL, NULL}};
-    struct round round = {.deploy = deploy};
+    SCOPED(round_close) struct round round = {.deploy = deploy};
     int status;
 
     for (unsigned i = 0; i < count; i++) {
@@ -309,7 +307,6 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
     for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
         read_seen(&round.jobs[i], &ret_seen[i]);
     }
-    round_close(&round);
     return status;
 }
 
@@ -327,7 +324,7 @@ int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host
                      const char *script, const struct deploy_variable *variables,
                      struct deploy_seen *ret_seen)
 {
-    struct round round = {.deploy = deploy};
+    SCOPED(round_close) struct round round = {.deploy = deploy};
     int status;
 
     round_add(&round, host, script, variables, false);
@@ -335,7 +332,6 @@ int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host
     if (status == EXIT_DONE) {
         read_seen(&round.jobs[0], ret_seen);
     }
-    round_close(&round);
     return status;
 }
 

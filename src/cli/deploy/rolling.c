@@ -9,7 +9,6 @@
 #include "base/os/file.h"
 #include "base/os/staged.h"
 #include "base/os/thread.h"
-#include "cli/core/outfile.h"
 
 #define AGAIN_US 300000u
 #define ASK_TRIES 5u
@@ -27,7 +26,7 @@ static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_D
                            int *ret_exit_status)
 {
     static const char *const arguments[] = {"cluster", "status", "--json", NULL};
-    struct process_run job;
+    SCOPED(process_run_close) struct process_run job = {.out = NULL};
     json_t *status = NULL;
 
     if (deploy_command_run(deploy, deploy->looks_as_user, arguments, &job) == QH_OK) {
@@ -35,7 +34,6 @@ static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_D
     }
     deploy_job_detail(&job, ret_detail);
     *ret_exit_status = job.status != EXIT_DONE ? job.status : EXIT_FAILED;
-    process_run_close(&job);
     return status;
 }
 
@@ -133,7 +131,7 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
     uint64_t began_ms = clock_monotonic_ms();
     char detail[DEPLOY_DETAIL_ROOM];
     int failed;
-    json_t *status = try_cluster(deploy, detail, &failed);
+    JSON_SCOPED json_t *status = try_cluster(deploy, detail, &failed);
     json_int_t progress = progress_of(status);
 
     while (clock_monotonic_ms() - began_ms <
@@ -152,13 +150,10 @@ int deploy_await_cluster(struct deploy *deploy, const char *except, bool healthy
             detail, sizeof(detail), "%s\n`quadhsm cluster status --config %s` shows more",
             status != NULL ? cli_json_field_text(status, "verdict") : "no node can be asked",
             deploy->client);
-        json_decref(status);
         return deploy_fail(deploy, EXIT_FAILED, detail, "not all nodes of the cluster answer");
     }
     if (ret_status != NULL) {
-        *ret_status = status;
-    } else {
-        json_decref(status);
+        *ret_status = json_incref(status);
     }
     return EXIT_DONE;
 }
@@ -192,12 +187,10 @@ static int mark_set(const struct deploy *deploy, const char *name)
 
 static bool failed_with(const struct process_run *job, enum qh_err err)
 {
-    json_t *answer = json_loads(job->err, 0, NULL);
-    bool same =
-        strcmp(cli_json_field_text(json_object_get(answer, "error"), "code"), err_name(err)) == 0;
+    JSON_SCOPED json_t *answer = json_loads(job->err, 0, NULL);
+    const char *code = cli_json_field_text(json_object_get(answer, "error"), "code");
 
-    json_decref(answer);
-    return same;
+    return strcmp(code, err_name(err)) == 0;
 }
 
 /* The node that is asked may not know yet that the previous node serves clients again. It then
@@ -263,23 +256,20 @@ static bool others_serve(const json_t *status, const char *name)
 /* Can any node be asked? If all are down, nothing can be drained, and a restart can only help. */
 static bool anybody_answers(struct deploy *deploy)
 {
-    json_t *status = deploy_peek_cluster(deploy);
-    bool answered;
+    JSON_SCOPED json_t *status = deploy_peek_cluster(deploy);
 
     for (unsigned i = 1; status == NULL && i < ASK_TRIES; i++) {
         thread_sleep_us(AGAIN_US);
         status = deploy_peek_cluster(deploy);
     }
-    answered = status != NULL;
-    json_decref(status);
-    return answered;
+    return status != NULL;
 }
 
 /* *ret_drained says whether this command drained the node, now or in an interrupted run. A node
  * that is down needs no draining. */
 static int drain_first(struct deploy *deploy, const char *name, bool *ret_drained)
 {
-    json_t *status = NULL;
+    JSON_SCOPED json_t *status = NULL;
     const json_t *node;
     int result = deploy_await_cluster(deploy, name, false, &status);
 
@@ -297,7 +287,6 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
             (void)unlink(deploy->mark);
         }
     }
-    json_decref(status);
     return result;
 }
 

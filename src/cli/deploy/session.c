@@ -13,14 +13,6 @@
 
 /* ---- the file ---- */
 
-/* Returns NULL without memory. Owns: free(). */
-static char *join(const char *folder, const char *name)
-{
-    char *path;
-
-    return folder != NULL && asprintf(&path, "%s/%s", folder, name) >= 0 ? path : NULL;
-}
-
 int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
 {
     const char *client = options_text(&cli->options, "config");
@@ -33,9 +25,9 @@ int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
     cli->output.local = true; /* for the hints of errors */
     if (err == QH_OK) {
         deploy_listen_choose(deploy.config);
-        deploy.folder = join(deploy.config->output, deploy.config->admin);
-        deploy.client = client != NULL ? strdup(client) : join(deploy.folder, "client.yaml");
-        deploy.mark = join(deploy.config->output, "drained-by-deploy");
+        deploy.folder = cli_path(deploy.config->output, deploy.config->admin);
+        deploy.client = client != NULL ? strdup(client) : cli_path(deploy.folder, "client.yaml");
+        deploy.mark = cli_path(deploy.config->output, "drained-by-deploy");
         if (deploy.folder == NULL || deploy.client == NULL || deploy.mark == NULL) {
             err = QH_ENOMEM;
         }
@@ -105,14 +97,12 @@ int deploy_ask_password(struct deploy *deploy, bool fresh)
 
 void deploy_remove_leftover(const char *folder)
 {
-    char *key = join(folder, "client.key");
-    char *certificate = join(folder, "client.crt");
+    MEMORY_SCOPED char *key = cli_path(folder, "client.key");
+    MEMORY_SCOPED char *certificate = cli_path(folder, "client.crt");
 
     if (key != NULL && certificate != NULL && access(certificate, F_OK) != 0) {
         (void)unlink(key);
     }
-    free(key);
-    free(certificate);
 }
 
 /* ---- errors ---- */
@@ -181,7 +171,7 @@ static void remove_returns(char *text)
 
 void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM])
 {
-    json_t *object = json_loads(job->err, 0, NULL);
+    JSON_SCOPED json_t *object = json_loads(job->err, 0, NULL);
     const json_t *error = json_object_get(object, "error");
     const char *detail = cli_json_field_text(error, "detail");
     const char *text = job->err;
@@ -198,7 +188,6 @@ void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAI
     if (ret_text[0] == '\0') {
         (void)snprintf(ret_text, DEPLOY_DETAIL_ROOM, "it ended with exit status %d", job->status);
     }
-    json_decref(object);
 }
 
 int deploy_job_status(const struct deploy *deploy, enum qh_err err, const struct process_run *job,
@@ -259,7 +248,7 @@ QH_RESULT deploy_command_run(const struct deploy *deploy, bool officer,
 int deploy_command(struct deploy *deploy, bool officer, const char *const *arguments,
                    const char *doing, json_t **ret_answer)
 {
-    struct process_run job;
+    SCOPED(process_run_close) struct process_run job = {.out = NULL};
     enum qh_err err = deploy_command_run(deploy, officer, arguments, &job);
     int status = deploy_job_status(deploy, err, &job, NULL, doing);
 
@@ -269,6 +258,5 @@ int deploy_command(struct deploy *deploy, bool officer, const char *const *argum
             status = deploy_fail(deploy, EXIT_FAILED, "its answer is not JSON", "%s failed", doing);
         }
     }
-    process_run_close(&job);
     return status;
 }

@@ -126,7 +126,7 @@ static json_t *gateways_json(const struct deploy *deploy, const struct deploy_se
 static int show(struct deploy *deploy, const struct deploy_seen *seen,
                 const struct deploy_seen *gateways)
 {
-    json_t *state = NULL;
+    JSON_SCOPED json_t *state = NULL;
     int status = deploy_can_ask(deploy, seen) ? deploy_ask_cluster(deploy, &state) : EXIT_DONE;
 
     if (deploy->cli->output.json) {
@@ -144,7 +144,6 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
                        cli_json_field_text(state, "verdict"));
         }
     }
-    json_decref(state);
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
         status = seen[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
     }

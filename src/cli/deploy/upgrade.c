@@ -44,7 +44,7 @@ static enum rank rank(const struct upgrade *upgrade, unsigned index)
 static void find_absent(struct upgrade *upgrade)
 {
     struct deploy *deploy = upgrade->deploy;
-    json_t *state = NULL;
+    JSON_SCOPED json_t *state = NULL;
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if (upgrade->seen[i].state[0] != '\0' || deploy_is_interrupted(deploy, i)) {
@@ -55,7 +55,6 @@ static void find_absent(struct upgrade *upgrade)
         }
         deploy->absent[i] = deploy_is_replica(state, deploy->config->hosts[i].name);
     }
-    json_decref(state);
 }
 
 static bool needs_packages(const struct upgrade *upgrade, unsigned index)
@@ -255,7 +254,7 @@ static int check_complete(struct upgrade *upgrade)
 static int finish(struct upgrade *upgrade)
 {
     struct deploy *deploy = upgrade->deploy;
-    json_t *state = NULL;
+    JSON_SCOPED json_t *state = NULL;
     json_t *hosts;
     bool changed;
     int status = deploy_await_cluster(deploy, NULL, upgrade->count > 0, &state);
@@ -285,7 +284,6 @@ static int finish(struct upgrade *upgrade)
     }
     output_say(&deploy->cli->output, "%s  %s", deploy->config->cluster,
                cli_json_field_text(state, "verdict"));
-    json_decref(state);
     return EXIT_DONE;
 }
 

@@ -152,7 +152,7 @@ static const char *advice_for(const char *log)
 static int fail_with_log(const struct dev *dev, const char *log, const char *what, const char *why)
 {
     char path[PATH_MAX], detail[2 * LOG_TAIL_SIZE];
-    char *text = NULL;
+    MEMORY_SCOPED char *text = NULL;
     size_t size;
 
     (void)snprintf(path, sizeof path, "%s/%s", dev->home, log);
@@ -161,7 +161,6 @@ static int fail_with_log(const struct dev *dev, const char *log, const char *wha
     }
     (void)snprintf(detail, sizeof detail, "%s; its last output was:\n%s%s", why,
                    text != NULL ? text : "", text != NULL ? advice_for(text) : "");
-    free(text);
     return output_fail(&dev->cli->output, QH_ECANCELED, detail, "%s", what);
 }
 

@@ -12,16 +12,14 @@
 
 static int keep_access_key(const struct dev *dev)
 {
-    json_t *answer = dev_folder_json(dev, DEV_STEP_OUT);
+    JSON_SCOPED json_t *answer = dev_folder_json(dev, DEV_STEP_OUT);
     const char *id = json_string_value(json_object_get(answer, "access_key_id"));
     const char *secret = json_string_value(json_object_get(answer, "secret_access_key"));
-    int status = id != NULL && secret != NULL
-                     ? dev_folder_write(dev, DEV_XKS_KEY, "{\"id\": \"%s\", \"secret\": \"%s\"}\n",
-                                        id, secret)
-                     : dev_fail_step(dev, "making the access key for XKS");
 
-    json_decref(answer);
-    return status;
+    return id != NULL && secret != NULL
+               ? dev_folder_write(dev, DEV_XKS_KEY, "{\"id\": \"%s\", \"secret\": \"%s\"}\n", id,
+                                  secret)
+               : dev_fail_step(dev, "making the access key for XKS");
 }
 
 static int add_users(struct dev *dev)

@@ -7,9 +7,7 @@
  *            join it anew. layout.json names this survivor until the cluster is complete. */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -54,30 +52,24 @@ static struct name name_of(const struct dev_node *node, const char *file)
 static int write_layout(const struct dev *dev, int survivor)
 {
     struct layout layout = {.node_count = dev->node_count, .survivor = survivor};
-    json_t *json;
-    char *text;
-    int status;
+    JSON_SCOPED json_t *json = NULL;
+    MEMORY_SCOPED char *text = NULL;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
         memcpy(layout.ports[i], dev->nodes[i].ports, sizeof layout.ports[i]);
     }
     json = layout_to_json(&layout);
     text = json_dumps(json, 0);
-    status = text != NULL ? dev_folder_write(dev, LAYOUT, "%s\n", text)
-                          : output_fail(&dev->cli->output, QH_ENOMEM, NULL, "writing " LAYOUT);
-    free(text);
-    json_decref(json);
-    return status;
+    return text != NULL ? dev_folder_write(dev, LAYOUT, "%s\n", text)
+                        : output_fail(&dev->cli->output, QH_ENOMEM, NULL, "writing " LAYOUT);
 }
 
 static int read_layout(struct dev *dev, int *ret_survivor)
 {
-    json_t *json = dev_folder_json(dev, LAYOUT);
+    JSON_SCOPED json_t *json = dev_folder_json(dev, LAYOUT);
     struct layout layout;
-    bool valid = layout_from_json(json, &layout);
 
-    json_decref(json);
-    if (!valid) {
+    if (!layout_from_json(json, &layout)) {
         return output_fail(
             &dev->cli->output, QH_EMALFORMED,
             "the file is damaged: remove its folder to begin without keys, or give another --dir",
@@ -485,7 +477,7 @@ static int choose_survivor(struct dev *dev, unsigned count, int *ret_survivor)
     int status = EXIT_DONE;
 
     for (unsigned i = 0; i < count && status == EXIT_DONE; i++) {
-        json_t *found;
+        JSON_SCOPED json_t *found = NULL;
         long long term, index;
 
         status = run_recover(dev, &dev->nodes[i], true);
@@ -500,7 +492,6 @@ static int choose_survivor(struct dev *dev, unsigned count, int *ret_survivor)
             best_index = index;
             *ret_survivor = (int)i;
         }
-        json_decref(found);
     }
     return status;
 }

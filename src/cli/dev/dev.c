@@ -41,7 +41,7 @@ static int announce(const struct dev *dev)
 {
     const struct output *output = &dev->cli->output;
     char env[PATH_MAX];
-    char *quoted;
+    MEMORY_SCOPED char *quoted = NULL;
     int status;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
@@ -78,7 +78,6 @@ static int announce(const struct dev *dev)
     }
     output_say(output, "Ctrl-C stops the cluster");
     (void)fflush(output->out);
-    free(quoted);
     return EXIT_DONE;
 }
 

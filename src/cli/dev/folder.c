@@ -164,14 +164,13 @@ static void extend_path(struct env *env)
 
 static void set_clouds(const struct dev *dev, struct env *env)
 {
-    json_t *access_key = dev_folder_json(dev, DEV_XKS_KEY);
+    JSON_SCOPED json_t *access_key = dev_folder_json(dev, DEV_XKS_KEY);
     char text[DEV_NAME_ROOM];
 
     (void)snprintf(text, sizeof text, "%u/" DEV_PARTITION, dev->xks_port);
     set(env, "XKS_URL", "https://" DEV_HOST ":", text);
     set(env, "XKS_ACCESS_KEY_ID", cli_json_field_text(access_key, "id"), "");
     set(env, "XKS_SECRET_ACCESS_KEY", cli_json_field_text(access_key, "secret"), "");
-    json_decref(access_key);
     (void)snprintf(text, sizeof text, "%u/" DEV_PARTITION, dev->azure_port);
     set(env, "AZURE_EKM_URL", "https://" DEV_HOST ":", text);
     set(env, "AZURE_EKM_CERT", dev->home, "/" DEV_AZURE_STEM ".crt");

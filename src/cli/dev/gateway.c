@@ -6,7 +6,6 @@
  *   gateway.yaml, port.json, kms.sock */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -33,13 +32,11 @@
 
 static bool step_failed_with(const struct dev *dev, enum qh_err err)
 {
-    struct buffer log = {NULL, 0};
+    SCOPED(buffer_free) struct buffer log = {NULL, 0};
     const char *name = err_name(err);
-    bool found = folder_read(dev->home, DEV_STEP_LOG, FILE_SIZE_MAX, &log) == QH_OK &&
-                 memmem(log.base, log.size, name, strlen(name)) != NULL;
 
-    buffer_free(&log);
-    return found;
+    return folder_read(dev->home, DEV_STEP_LOG, FILE_SIZE_MAX, &log) == QH_OK &&
+           memmem(log.base, log.size, name, strlen(name)) != NULL;
 }
 
 int dev_run_new_step(struct dev *dev, const char *doing, const char *const *words)
@@ -60,13 +57,11 @@ int dev_run_new_step(struct dev *dev, const char *doing, const char *const *word
 
 static int keep_token(const struct dev *dev)
 {
-    json_t *answer = dev_folder_json(dev, DEV_STEP_OUT);
+    JSON_SCOPED json_t *answer = dev_folder_json(dev, DEV_STEP_OUT);
     const char *token = json_string_value(json_object_get(answer, "token"));
-    int status = token != NULL ? dev_folder_write(dev, DEV_GATEWAY_TOKEN, "%s\n", token)
-                               : cli_malformed(dev->cli, "making the gateway's token");
 
-    json_decref(answer);
-    return status;
+    return token != NULL ? dev_folder_write(dev, DEV_GATEWAY_TOKEN, "%s\n", token)
+                         : cli_malformed(dev->cli, "making the gateway's token");
 }
 
 static int enroll(struct dev *dev)
@@ -117,18 +112,16 @@ static struct file_name name_of(const char *stem, const char *suffix)
 
 bool dev_has_certificate(const struct dev *dev, const char *stem, const char *last)
 {
-    struct buffer pem = {NULL, 0}, cert = {NULL, 0};
+    SCOPED(buffer_free) struct buffer pem = {NULL, 0};
+    SCOPED(buffer_free) struct buffer cert = {NULL, 0};
     uint64_t now_s = clock_unix_ms() / 1000;
     struct pki_life life;
-    bool usable = folder_has(dev->home, last) && folder_has(dev->home, name_of(stem, "key").text) &&
-                  folder_read(dev->home, name_of(stem, "crt").text, FILE_SIZE_MAX, &pem) == QH_OK &&
-                  pki_cert_from_pem(buffer_bytes(pem), &cert) == QH_OK &&
-                  pki_cert_life(buffer_bytes(cert), &life) == QH_OK && life.from_s <= now_s &&
-                  now_s + (uint64_t)RENEW_BEFORE_S < life.until_s;
 
-    buffer_free(&pem);
-    buffer_free(&cert);
-    return usable;
+    return folder_has(dev->home, last) && folder_has(dev->home, name_of(stem, "key").text) &&
+           folder_read(dev->home, name_of(stem, "crt").text, FILE_SIZE_MAX, &pem) == QH_OK &&
+           pki_cert_from_pem(buffer_bytes(pem), &cert) == QH_OK &&
+           pki_cert_life(buffer_bytes(cert), &life) == QH_OK && life.from_s <= now_s &&
+           now_s + (uint64_t)RENEW_BEFORE_S < life.until_s;
 }
 
 int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name)
@@ -165,10 +158,9 @@ int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca
 /* The port stays the same while it is free, because sops writes VAULT_ADDR into its files. */
 int dev_choose_port(struct dev *dev, const char *name, unsigned *port)
 {
-    json_t *json = dev_folder_json(dev, name);
+    JSON_SCOPED json_t *json = dev_folder_json(dev, name);
     json_int_t old = cli_json_field(json, "port");
 
-    json_decref(json);
     *port = old > 0 && old <= UINT16_MAX ? (unsigned)old : 0;
     *port = *port != 0 && dev_reserve_port(port) ? *port : 0;
     if (*port == 0 && !dev_reserve_port(port)) {

@@ -42,7 +42,6 @@ static int read_public(struct cli *cli, const char *path, struct keyfile *ret_fi
     char detail[KEYFILE_DETAIL_ROOM] = "";
     enum qh_err err = keyfile_read(path, &content, detail);
 
-    *ret_file = (struct keyfile){.key_count = 0};
     if (err == QH_OK) {
         err = keyfile_parse(content, refuse_passphrase, NULL, ret_file, detail);
     }
@@ -52,7 +51,6 @@ static int read_public(struct cli *cli, const char *path, struct keyfile *ret_fi
     }
     if (ret_file->key_count != 1 || ret_file->keys[0].object_class != CKO_PUBLIC_KEY ||
         ret_file->keys[0].key_type != CKK_RSA) {
-        keyfile_close(ret_file);
         return output_fail(
             &cli->output, QH_EKEYTYPE,
             "it has to be an RSA public key: `openssl pkey -in KEY -pubout` writes one",
@@ -66,7 +64,7 @@ static int make_public(struct cli *cli, struct quadhsm_token *token, const char 
                        struct quadhsm_object **ret_wrapping)
 {
     struct attrlist template = {.count = 0};
-    struct keyfile file;
+    SCOPED(keyfile_close) struct keyfile file = {.key_count = 0};
     int status = read_public(cli, path, &file);
     int err;
 
@@ -80,7 +78,6 @@ static int make_public(struct cli *cli, struct quadhsm_token *token, const char 
     attrlist_add_bytes(&template, CKA_MODULUS, file.keys[0].public.modulus);
     attrlist_add_bytes(&template, CKA_PUBLIC_EXPONENT, file.keys[0].public.public_exponent);
     err = quadhsm_create(token, template.list, template.count, ret_wrapping);
-    keyfile_close(&file);
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "taking the key of %s", path);
 }
 
@@ -108,7 +105,7 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
 {
     struct quadhsm_mechanism mechanism = transfer_mechanism(hash);
     const char *path = options_text(&cli->options, "out");
-    uint8_t *wrapped = malloc(WRAPPED_SIZE_MAX);
+    MEMORY_SCOPED uint8_t *wrapped = malloc(WRAPPED_SIZE_MAX);
     uint64_t type = attrlist_number_of(wrapping, CKA_KEY_TYPE, CK_UNAVAILABLE_INFORMATION);
     size_t size = 0;
     int status;
@@ -121,12 +118,10 @@ static int wrap(struct cli *cli, struct quadhsm_token *token, const struct quadh
         err = quadhsm_wrap(token, wrapping, &mechanism, key, wrapped, WRAPPED_SIZE_MAX, &size);
     }
     if (err != QUADHSM_OK) {
-        status = output_fail(&cli->output, (enum qh_err)err, reason(err), "exporting %s",
-                             options_argument(&cli->options, 0));
-    } else {
-        status = outfile_write(cli, (struct bytes){wrapped, size}, 0600);
+        return output_fail(&cli->output, (enum qh_err)err, reason(err), "exporting %s",
+                           options_argument(&cli->options, 0));
     }
-    free(wrapped);
+    status = outfile_write(cli, (struct bytes){wrapped, size}, 0600);
     if (status != EXIT_DONE) {
         return status;
     }
@@ -145,9 +140,9 @@ static int export(struct cli *cli, struct quadhsm_token *token, const struct key
     const char *name = options_text(&cli->options, "wrapping-key");
     const struct quadhsm_object *key =
         keyfind_only(cli, keys, KEYFIND_PRIVATE | KEYFIND_SECRET, label);
-    struct quadhsm_object *made = NULL;
+    OBJECT_SCOPED struct quadhsm_object *made = NULL;
     const struct quadhsm_object *wrapping = NULL;
-    struct keyfind found = {.count = 0};
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status;
 
     if (key == NULL) {
@@ -163,12 +158,7 @@ static int export(struct cli *cli, struct quadhsm_token *token, const struct key
             status = wrapping != NULL ? EXIT_DONE : EXIT_FAILED;
         }
     }
-    if (status == EXIT_DONE) {
-        status = wrap(cli, token, key, wrapping, hash);
-    }
-    quadhsm_object_free(made);
-    keyfind_close(&found);
-    return status;
+    return status == EXIT_DONE ? wrap(cli, token, key, wrapping, hash) : status;
 }
 
 /* Both halves of a pair know the public key. An imported private key may have no public half. */
@@ -225,7 +215,7 @@ static int check_options(struct cli *cli, uint64_t *ret_hash)
 int keyexport_run(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    struct keyfind keys;
+    SCOPED(keyfind_close) struct keyfind keys = {.count = 0};
     uint64_t hash = 0;
     int status = check_options(cli, &hash);
 
@@ -235,14 +225,12 @@ int keyexport_run(struct cli *cli)
     if (status == EXIT_DONE) {
         status = cli_open_logged_in(cli, QUADHSM_CO, &token);
     }
+    if (status == EXIT_DONE) {
+        status = keyfind_open(cli, token, options_argument(&cli->options, 0), &keys);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
-    status = keyfind_open(cli, token, options_argument(&cli->options, 0), &keys);
-    if (status == EXIT_DONE) {
-        status = options_flag(&cli->options, "public") ? export_public(cli, &keys)
-                                                       : export(cli, token, &keys, hash);
-    }
-    keyfind_close(&keys);
-    return status;
+    return options_flag(&cli->options, "public") ? export_public(cli, &keys)
+                                                 : export(cli, token, &keys, hash);
 }

@@ -2,7 +2,6 @@
 #include "cli/key/names.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -223,7 +222,7 @@ static int list_names(struct cli *cli, struct quadhsm_token *token)
 static int find_head(struct cli *cli, struct quadhsm_token *token, const char *text,
                      struct quadhsm_object **ret_head)
 {
-    struct keyfind found = {.count = 0};
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     char name[NAME_ROOM];
     int err = quadhsm_find_name(token, text, ret_head);
     int status = EXIT_DONE;
@@ -236,7 +235,6 @@ static int find_head(struct cli *cli, struct quadhsm_token *token, const char *t
         }
         err = status == EXIT_DONE ? quadhsm_find_name(token, text, ret_head) : QUADHSM_OK;
     }
-    keyfind_close(&found);
     return err == QUADHSM_OK ? status : cli_fail(cli, err, "looking for the name %s", text);
 }
 
@@ -341,8 +339,8 @@ static int adopt(const struct usekey *key, const char *name, struct quadhsm_obje
 int keynames_run_name(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 1);
-    struct quadhsm_object *head = NULL;
-    struct usekey key;
+    OBJECT_SCOPED struct quadhsm_object *head = NULL;
+    SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     int status = usekey_open(cli, 0, &key);
 
     if (status == EXIT_DONE) {
@@ -351,8 +349,6 @@ int keynames_run_name(struct cli *cli)
     if (status == EXIT_DONE) {
         output_json_only(&cli->output, head_json(head));
     }
-    quadhsm_object_free(head);
-    usekey_close(&key);
     return status;
 }
 
@@ -397,7 +393,7 @@ static void warn_of_namesake(const struct cli *cli, struct quadhsm_token *token,
 static int rotate(struct cli *cli, struct quadhsm_token *token, const struct quadhsm_object *before)
 {
     struct progress *progress = progress_begin(&cli->output, true, "making the next version");
-    struct quadhsm_object *head = NULL;
+    OBJECT_SCOPED struct quadhsm_object *head = NULL;
     uint64_t version, skipped;
     char name[NAME_ROOM];
     json_t *json;
@@ -426,7 +422,6 @@ static int rotate(struct cli *cli, struct quadhsm_token *token, const struct qua
                    version - skipped, version - 1);
     }
     warn_of_namesake(cli, token, name);
-    quadhsm_object_free(head);
     return EXIT_DONE;
 }
 
@@ -444,9 +439,9 @@ static void warn_of_certificates(const struct usekey *key)
 /* A key without a name gets its label as its name. */
 int keynames_run_rotate(struct cli *cli)
 {
-    struct quadhsm_object *adopted = NULL;
+    OBJECT_SCOPED struct quadhsm_object *adopted = NULL;
     char detail[KEYREF_DETAIL_ROOM];
-    struct usekey key;
+    SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     int status = usekey_open_parts(cli, &key);
 
     if (status == EXIT_DONE && key.found.head == NULL && key.found.set.contested) {
@@ -465,8 +460,6 @@ int keynames_run_rotate(struct cli *cli)
     if (status == EXIT_DONE) {
         status = rotate(cli, key.token, adopted != NULL ? adopted : key.found.head);
     }
-    quadhsm_object_free(adopted);
-    usekey_close(&key);
     return status;
 }
 
@@ -474,7 +467,8 @@ int keynames_run_set(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 0);
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    struct quadhsm_object *head = NULL, *changed = NULL;
+    OBJECT_SCOPED struct quadhsm_object *head = NULL;
+    OBJECT_SCOPED struct quadhsm_object *changed = NULL;
     struct attrlist changes = {.count = 0};
     int status = keynames_add_settings(cli, &changes), err;
 
@@ -492,11 +486,9 @@ int keynames_run_set(struct cli *cli)
         return status;
     }
     err = quadhsm_set_attributes(token, head, changes.list, changes.count, &changed);
-    quadhsm_object_free(head);
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "changing the settings of %s", name);
     }
     print_head(cli, changed);
-    quadhsm_object_free(changed);
     return EXIT_DONE;
 }

@@ -38,7 +38,7 @@ int keypresent_by_id(struct cli *cli, struct quadhsm_token *token, const struct 
 {
     const struct quadhsm_attribute *label = attrlist_find(template, CKA_LABEL);
     struct attrlist query = {.count = 0};
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status;
 
     attrlist_add_from(&query, template, CKA_CLASS);
@@ -55,7 +55,6 @@ int keypresent_by_id(struct cli *cli, struct quadhsm_token *token, const struct 
     if (status == EXIT_DONE) {
         *ret_object = take_first(&found);
     }
-    keyfind_close(&found);
     return status;
 }
 
@@ -64,7 +63,7 @@ int keypresent_by_label(struct cli *cli, struct quadhsm_token *token,
                         struct quadhsm_object **ret_object)
 {
     struct attrlist query = {.count = 0};
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status;
 
     attrlist_add_from(&query, template, CKA_CLASS);
@@ -77,7 +76,6 @@ int keypresent_by_label(struct cli *cli, struct quadhsm_token *token,
     if (status == EXIT_DONE) {
         *ret_object = take_first(&found);
     }
-    keyfind_close(&found);
     return status;
 }
 
@@ -88,7 +86,7 @@ int keypresent_warn_label(struct cli *cli, struct quadhsm_token *token,
     const struct quadhsm_attribute *name = attrlist_find(template, CKA_QUADHSM_NAME);
     struct attrlist query = {.count = 0};
     bool is_shared = false;
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status;
 
     attrlist_add_from(&query, template, CKA_CLASS);
@@ -105,7 +103,6 @@ int keypresent_warn_label(struct cli *cli, struct quadhsm_token *token,
                       "asks for it may get either; name them by id, or destroy one\n",
                       (int)label->size, (const char *)label->value);
     }
-    keyfind_close(&found);
     return status;
 }
 
@@ -114,7 +111,7 @@ int keypresent_by_version(struct cli *cli, struct quadhsm_token *token,
                           struct quadhsm_object **ret_object)
 {
     struct attrlist query = {.count = 0};
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status;
 
     query.list[query.count++] = *attrlist_find(template, CKA_CLASS);
@@ -125,6 +122,5 @@ int keypresent_by_version(struct cli *cli, struct quadhsm_token *token,
     }
     status = keyfind_query(cli, token, &query, options_text(&cli->options, "name"), &found);
     *ret_object = status == EXIT_DONE && found.count > 0 ? found.objects[--found.count] : NULL;
-    keyfind_close(&found);
     return status;
 }

@@ -28,7 +28,7 @@ static int change_object(const struct usekey *key, const struct quadhsm_object *
                          uint64_t type, uint64_t value)
 {
     struct attrlist change = {.count = 0};
-    struct quadhsm_object *changed = NULL;
+    OBJECT_SCOPED struct quadhsm_object *changed = NULL;
     int err;
 
     if (type == CKA_QUADHSM_DISABLED) {
@@ -37,7 +37,6 @@ static int change_object(const struct usekey *key, const struct quadhsm_object *
         attrlist_add_number(&change, type, value);
     }
     err = quadhsm_set_attributes(key->token, object, change.list, change.count, &changed);
-    quadhsm_object_free(changed);
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(key->cli, err, "changing key %s", key->name);
 }
 
@@ -46,7 +45,7 @@ static int change_object(const struct usekey *key, const struct quadhsm_object *
 static int change_if_behind(const struct usekey *key, const uint8_t *id, uint64_t type,
                             uint64_t value)
 {
-    struct quadhsm_object *object = NULL;
+    OBJECT_SCOPED struct quadhsm_object *object = NULL;
     int err = quadhsm_read(key->token, id, &object), status = EXIT_DONE;
 
     if (err != QUADHSM_OK) {
@@ -57,7 +56,6 @@ static int change_if_behind(const struct usekey *key, const uint8_t *id, uint64_
                                      : attrlist_number_of(object, CKA_QUADHSM_STATE, 0) < value) {
         status = change_object(key, object, type, value);
     }
-    quadhsm_object_free(object);
     return status;
 }
 
@@ -148,7 +146,7 @@ static int disable_key(struct usekey *key, bool disabled)
 static int set_disabled(struct cli *cli, bool disabled)
 {
     char detail[KEYREF_DETAIL_ROOM];
-    struct usekey key;
+    SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     int status = usekey_open_parts(cli, &key);
 
     if (status == EXIT_DONE && key.found.set.kind != KEYREF_NAME) {
@@ -166,7 +164,6 @@ static int set_disabled(struct cli *cli, bool disabled)
     if (status == EXIT_DONE) {
         status = say_changed(cli, key.name, disabled ? "disabled" : "enabled");
     }
-    usekey_close(&key);
     return status;
 }
 
@@ -207,7 +204,7 @@ int keystate_run_state(struct cli *cli)
     const char *word = options_argument(&cli->options, 1);
     uint64_t state = QUADHSM_ACTIVE;
     char detail[KEYREF_DETAIL_ROOM];
-    struct usekey key;
+    SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     int status;
 
     while (state <= QUADHSM_COMPROMISED && strcmp(word, key_name_state(state)) != 0) {
@@ -227,11 +224,7 @@ int keystate_run_state(struct cli *cli)
     if (status == EXIT_DONE) {
         status = usekey_pick(&key);
     }
-    if (status == EXIT_DONE) {
-        status = change_state(&key, state);
-    }
-    usekey_close(&key);
-    return status;
+    return status == EXIT_DONE ? change_state(&key, state) : status;
 }
 
 /* ---- tags ---- */
@@ -280,7 +273,7 @@ static int read_new_tags(struct cli *cli, struct tagging *tagging)
 static int write_tags(struct usekey *key, struct tagging *tagging)
 {
     const struct quadhsm_object *object = key->hidden != NULL ? key->hidden : key->public;
-    struct quadhsm_object *changed = NULL;
+    OBJECT_SCOPED struct quadhsm_object *changed = NULL;
     struct quadhsm_attribute change;
     struct quadhsm_tag tag;
     int err;
@@ -299,23 +292,17 @@ static int write_tags(struct usekey *key, struct tagging *tagging)
     }
     (void)output_result(&key->cli->output, keyinfo_object_json(changed), "%s has %zu tag%s",
                         key->info.label, tagging->count, tagging->count == 1 ? "" : "s");
-    quadhsm_object_free(changed);
     return EXIT_DONE;
 }
 
 int keystate_run_tag(struct cli *cli)
 {
     struct tagging tagging = {.count = 0};
-    struct usekey key;
+    SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     int status = read_new_tags(cli, &tagging);
 
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    status = usekey_open(cli, 0, &key);
     if (status == EXIT_DONE) {
-        status = write_tags(&key, &tagging);
+        status = usekey_open(cli, 0, &key);
     }
-    usekey_close(&key);
-    return status;
+    return status == EXIT_DONE ? write_tags(&key, &tagging) : status;
 }

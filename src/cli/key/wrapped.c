@@ -58,7 +58,7 @@ static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *l
     unsigned bits = options_number(&cli->options, "bits", 0) / 8u * 8u;
     struct attrlist public = {.count = 0};
     struct attrlist private = {.count = 0};
-    struct quadhsm_object *made = NULL;
+    OBJECT_SCOPED struct quadhsm_object *made = NULL;
     struct progress *progress;
     uint8_t id[KEYPLAN_ID_SIZE_MAX];
     size_t size;
@@ -80,7 +80,6 @@ static int make_pair(struct cli *cli, struct quadhsm_token *token, const char *l
     progress = progress_begin(&cli->output, false, "making a pair of keys to wrap with");
     err = transfer_generate(token, bits, &public, &private, ret_public, &made);
     progress_end(progress);
-    quadhsm_object_free(made);
     if (err == QUADHSM_EKEYSIZE) {
         return output_fail(&cli->output, QH_EKEYSIZE,
                            "the partition's rules do not allow this size; give a larger --bits, "
@@ -135,8 +134,8 @@ static int write_public(struct cli *cli, const struct quadhsm_object *object, co
 
 static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *label)
 {
-    struct quadhsm_object *public = NULL;
-    struct keyfind found;
+    OBJECT_SCOPED struct quadhsm_object *public = NULL;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status = find_pair(cli, token, label, &found);
 
     if (status == EXIT_DONE && found.count > 1) {
@@ -157,8 +156,6 @@ static int use_pair(struct cli *cli, struct quadhsm_token *token, const char *la
             status = write_public(cli, public, label, true);
         }
     }
-    quadhsm_object_free(public);
-    keyfind_close(&found);
     return status;
 }
 
@@ -282,7 +279,7 @@ struct incoming {
 static int check_free(struct cli *cli, struct quadhsm_token *token, const struct incoming *incoming)
 {
     struct attrlist query = {.count = 0};
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status;
 
     attrlist_add_number(&query, CKA_CLASS, incoming->type->object_class);
@@ -294,7 +291,6 @@ static int check_free(struct cli *cli, struct quadhsm_token *token, const struct
                              "that one",
                              "importing %s", options_text(&cli->options, "label"));
     }
-    keyfind_close(&found);
     return status;
 }
 
@@ -356,7 +352,7 @@ static int look_inside(struct cli *cli, struct quadhsm_token *token, struct inco
         incoming->type->object_class == CKO_SECRET_KEY ? CKA_CHECK_VALUE : CKA_PUBLIC_KEY_INFO;
     struct attrlist template = {.count = 0};
     struct attrlist identity = {.count = 0};
-    struct quadhsm_object *trial = NULL;
+    OBJECT_SCOPED struct quadhsm_object *trial = NULL;
     int status;
 
     fill_template(cli, incoming, &template);
@@ -369,7 +365,6 @@ static int look_inside(struct cli *cli, struct quadhsm_token *token, struct inco
         }
     }
     if (trial == NULL || attrlist_bytes_of(trial, mark).size == 0) {
-        quadhsm_object_free(trial);
         return check_free(cli, token, incoming);
     }
     attrlist_add_number(&identity, CKA_KEY_TYPE, incoming->type->key_type);
@@ -378,7 +373,6 @@ static int look_inside(struct cli *cli, struct quadhsm_token *token, struct inco
                  ? keypresent_by_id(cli, token, &template, &identity, &incoming->key)
                  : keypresent_by_label(cli, token, &template, &identity, &incoming->key);
     incoming->id_is_open = incoming->id_is_open && !take_id(incoming, trial);
-    quadhsm_object_free(trial);
     return status;
 }
 
@@ -444,18 +438,16 @@ static int import_key(struct cli *cli, struct quadhsm_token *token, struct incom
 static int find_and_unwrap(struct cli *cli, struct quadhsm_token *token, struct incoming *incoming)
 {
     const char *name = options_text(&cli->options, "wrapping-key");
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status = keypresent_catch_up(cli, token);
 
-    if (status != EXIT_DONE) {
-        return status;
+    if (status == EXIT_DONE) {
+        status = keyfind_open(cli, token, name, &found);
     }
-    status = keyfind_open(cli, token, name, &found);
     if (status == EXIT_DONE) {
         incoming->wrapping = keyfind_only(cli, &found, KEYFIND_PRIVATE, name);
         status = incoming->wrapping != NULL ? import_key(cli, token, incoming) : EXIT_FAILED;
     }
-    keyfind_close(&found);
     return status;
 }
 

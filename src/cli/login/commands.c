@@ -3,7 +3,6 @@
 
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -399,7 +398,7 @@ static int run_login(struct cli *cli)
     bool only_show = options_flag(&cli->options, "status");
     Quadhsm__Role role = cli_given(cli, "role") ? cli_role_of(options_text(&cli->options, "role"))
                                                 : LOGIN_ROLE(NONE);
-    struct ticket_folder folder = {.fd = -1};
+    SCOPED(ticket_folder_close) struct ticket_folder folder = {.fd = -1};
     uint32_t ttl_s = 0;
     int status = only_show && has_work(cli)
                      ? output_misuse(&cli->output, "--status only shows the logins: leave the "
@@ -418,7 +417,6 @@ static int run_login(struct cli *cli)
     if (status == EXIT_DONE) {
         status = only_show ? show_status(cli, &folder) : log_in(cli, &folder, role, ttl_s);
     }
-    ticket_folder_close(&folder);
     return status;
 }
 

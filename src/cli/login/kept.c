@@ -5,7 +5,6 @@
 #include <openssl/x509v3.h>
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -132,12 +131,11 @@ const char *kept_refusal(enum qh_err err)
 /* Append an option for a shell to @text, unless @value is NULL or empty. */
 static void add_option(char text[NEXT_ROOM], const char *name, const char *value)
 {
-    char *quoted = value != NULL && value[0] != '\0' ? ssh_quote(value) : NULL;
+    MEMORY_SCOPED char *quoted = value != NULL && value[0] != '\0' ? ssh_quote(value) : NULL;
 
     if (quoted != NULL) {
         (void)text_append(text, NEXT_ROOM, " --%s %s", name, quoted);
     }
-    free(quoted);
 }
 
 static void advise_login(const struct cli *cli, const struct ticket_file *file,

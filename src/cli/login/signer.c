@@ -108,7 +108,7 @@ static int read_file(struct cli *cli, const struct cli_signer_place *place, stru
 static int open_file(struct cli *cli, const struct cli_signer_place *place,
                      struct cli_signer *signer)
 {
-    struct keyfile file = {.key_count = 0};
+    SCOPED(keyfile_close) struct keyfile file = {.key_count = 0};
     struct keyfile_key *found = NULL;
     unsigned count = 0;
     int status = read_file(cli, place, &signer->passphrase, &file);
@@ -132,7 +132,6 @@ static int open_file(struct cli *cli, const struct cli_signer_place *place,
         signer->private_key = found->material;
         found->material = NULL;
     }
-    keyfile_close(&file);
     return status;
 }
 
@@ -221,7 +220,7 @@ int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct byt
 static int read_file_public(struct cli *cli, const struct cli_signer_place *place,
                             struct buffer *ret_public_key)
 {
-    struct keyfile file = {.key_count = 0};
+    SCOPED(keyfile_close) struct keyfile file = {.key_count = 0};
     int status = read_file(cli, place, NULL, &file);
 
     if (status != EXIT_DONE) {
@@ -235,7 +234,6 @@ static int read_file_public(struct cli *cli, const struct cli_signer_place *plac
     } else if (keyfile_certificate_key(file.certificates[0].value, ret_public_key) != QH_OK) {
         status = output_fail(&cli->output, QH_EMALFORMED, NULL, "reading the certificate's key");
     }
-    keyfile_close(&file);
     return status;
 }
 

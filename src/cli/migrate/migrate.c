@@ -3,11 +3,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/limits.h"
 #include "cli/core/cli.h"
 #include "cli/key/present.h"
 #include "cli/migrate/report.h"
-#include "cli/object/find.h"
 #include "cli/term/progress.h"
 
 /* ---- the work ---- */

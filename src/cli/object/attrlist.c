@@ -97,3 +97,8 @@ bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_clas
 
     return quadhsm_object_number(object, CKA_CLASS, &number) && number == object_class;
 }
+
+void attrlist_object_cleanup(struct quadhsm_object **object)
+{
+    quadhsm_object_free(*object);
+}

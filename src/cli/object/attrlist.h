@@ -37,4 +37,8 @@ struct bytes attrlist_bytes_of(const struct quadhsm_object *object, uint64_t typ
 uint64_t attrlist_number_of(const struct quadhsm_object *object, uint64_t type, uint64_t otherwise);
 bool attrlist_class_is(const struct quadhsm_object *object, uint64_t object_class);
 
+/* Frees the object on every way out of the variable's scope. */
+#define OBJECT_SCOPED __attribute__((cleanup(attrlist_object_cleanup)))
+void attrlist_object_cleanup(struct quadhsm_object **object);
+
 #endif

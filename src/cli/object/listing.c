@@ -356,14 +356,13 @@ static void print_json(const struct listing *listing, FILE *file)
 {
     (void)fputs("[\n", file);
     for (size_t i = 0; i < listing->count; i++) {
+        JSON_SCOPED json_t *object = NULL;
         struct keyinfo info;
-        json_t *object;
 
         unpack(listing->rows[i], &info);
         object = keyinfo_json(&info);
         (void)fputs(i == 0 ? "" : ",\n", file);
         (void)json_dumpf(object, file, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-        json_decref(object);
     }
     (void)fputs("\n]\n", file);
 }

@@ -99,7 +99,7 @@ void returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList 
     for (size_t i = 0;
          i < answer->n_shared_names && json_array_size(returned->shared) < RETURNED_LISTED_MAX;
          i++) {
-        json_t *text = name_json(answer->shared_names[i]);
+        JSON_SCOPED json_t *text = name_json(answer->shared_names[i]);
 
         returned->shared = returned->shared != NULL ? returned->shared : json_array();
         /* Both halves of a pair have the label. */
@@ -107,7 +107,6 @@ void returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList 
                         json_array_get(returned->shared, json_array_size(returned->shared) - 1))) {
             (void)json_array_append(returned->shared, text);
         }
-        json_decref(text);
     }
 }
 
@@ -199,7 +198,7 @@ static json_t *list_json(json_t *list)
 
 json_t *returned_json(const struct returned *returned, json_t *json)
 {
-    json_t *more =
+    JSON_SCOPED json_t *more =
         json_pack("{s:o, s:I, s:o, s:I, s:o}", "usable", list_json(returned->usable),
                   "usable_count", (json_int_t)returned->usable_count, "renamed",
                   list_json(returned->renamed), "renamed_count",
@@ -209,6 +208,5 @@ json_t *returned_json(const struct returned *returned, json_t *json)
                               returned->headless != NULL ? json_incref(returned->headless)
                                                          : json_object());
     (void)json_object_update(json, more);
-    json_decref(more);
     return json;
 }

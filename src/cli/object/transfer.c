@@ -150,7 +150,7 @@ int transfer_key(struct transfer *transfer, const struct secret *plain,
                                        .key_bits = AES_BITS};
     struct bytes bytes = {secret_view(plain), secret_size(plain)};
     size_t room = mech_wrapped_size(transfer->key, &params, bytes.size);
-    uint8_t *wrapped = room > 0 ? malloc(room) : NULL;
+    MEMORY_SCOPED uint8_t *wrapped = room > 0 ? malloc(room) : NULL;
     size_t size = 0;
     int err = QUADHSM_ENOMEM;
 
@@ -161,6 +161,5 @@ int transfer_key(struct transfer *transfer, const struct secret *plain,
         err = transfer_wrapped(transfer, (struct bytes){wrapped, size}, params.type, params.hash,
                                attributes, ret_object);
     }
-    free(wrapped);
     return err;
 }

@@ -252,7 +252,7 @@ int trash_run_partitions(struct cli *cli)
         {"id", "id", STYLE_DIM, NULL},
         {.head = NULL},
     };
-    struct trash_asking asking = {.cli = cli};
+    SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
     int status = trash_ask_all(&asking);
 
     if (status == EXIT_DONE && asking.count == 0) {
@@ -262,7 +262,6 @@ int trash_run_partitions(struct cli *cli)
         qsort(asking.found, asking.count, sizeof asking.found[0], trash_compare_rows);
         output_rows(&cli->output, columns, trash_rows_of(&asking, asking.count, partition_json));
     }
-    trash_close_asking(&asking);
     return status;
 }
 
@@ -386,7 +385,7 @@ int trash_run_undelete(struct cli *cli)
 {
     const char *rename = options_text(&cli->options, "name");
     Quadhsm__KeptInfo *info = NULL;
-    struct trash_asking asking = {.cli = cli};
+    SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
     int status = cli_login_so(cli);
 
     if (status == EXIT_DONE) {
@@ -398,14 +397,13 @@ int trash_run_undelete(struct cli *cli)
     if (status == EXIT_DONE) {
         status = say_undeleted(cli, rename != NULL ? rename : info->name, info);
     }
-    trash_close_asking(&asking);
     return status;
 }
 
 int trash_run_purge(struct cli *cli)
 {
     Quadhsm__KeptInfo *info = NULL;
-    struct trash_asking asking = {.cli = cli};
+    SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
     int status = cli_login_so(cli);
 
     if (status == EXIT_DONE) {
@@ -425,6 +423,5 @@ int trash_run_purge(struct cli *cli)
                           "partition %s is gone for good", info->name);
         trash_say_deleted(cli, 0, NULL);
     }
-    trash_close_asking(&asking);
     return status;
 }

@@ -78,7 +78,7 @@ int trash_run_keys(struct cli *cli)
         {"version", NULL, STYLE_PLAIN, cell_version},
         {.head = NULL},
     };
-    struct trash_asking asking = {.cli = cli};
+    SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
     int status = cli_open_logged_in(cli, QUADHSM_PO, &asking.token);
 
     if (status == EXIT_DONE) {
@@ -91,7 +91,6 @@ int trash_run_keys(struct cli *cli)
         qsort(asking.found, asking.count, sizeof asking.found[0], trash_compare_rows);
         output_rows(&cli->output, columns, trash_rows_of(&asking, asking.count, key_json));
     }
-    trash_close_asking(&asking);
     return status;
 }
 
@@ -170,7 +169,7 @@ static int describe_all(struct trash_asking *asking, const char *name, struct ke
 int trash_describe_keys(struct cli *cli, struct quadhsm_token *token, const char *name,
                         struct keyref_set *set)
 {
-    struct trash_asking asking = {.cli = cli, .token = token};
+    SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli, .token = token};
     size_t before = set->count;
     int status = describe_all(&asking, name, set);
 
@@ -178,7 +177,6 @@ int trash_describe_keys(struct cli *cli, struct quadhsm_token *token, const char
         set->list[i].source = NULL;
     }
     asking.token = NULL; /* the caller owns the token */
-    trash_close_asking(&asking);
     return status;
 }
 
@@ -362,8 +360,8 @@ static int confirm_purge(const struct trash_asking *asking, const char *name)
 static int change_keys(struct cli *cli, bool discard)
 {
     const char *name = options_argument(&cli->options, 0);
-    struct trash_asking asking = {.cli = cli};
-    json_t *present;
+    SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
+    JSON_SCOPED json_t *present = json_array();
     int status;
 
     if ((name != NULL) == options_flag(&cli->options, "all")) {
@@ -379,15 +377,12 @@ static int change_keys(struct cli *cli, bool discard)
     if (status == EXIT_DONE) {
         status = trash_send_restore(&asking, asking.found, asking.count, discard, NULL);
     }
-    present = json_array();
     if (status == EXIT_DONE) {
         status = drop_present(&asking, present);
     }
     if (status == EXIT_DONE) {
         say_changed(&asking, present, discard);
     }
-    json_decref(present);
-    trash_close_asking(&asking);
     return status;
 }
 

@@ -1,6 +1,5 @@
 /* `quadhsm partition` manages the separate key stores of the cluster. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -267,8 +266,7 @@ static int run_create(struct cli *cli)
 /* Find out whether the partition is still unclaimed, in which case the PIN is a new one. */
 static int read_state(struct cli *cli, const char *name, bool *ret_unclaimed)
 {
-    struct quadhsm_partition *list = NULL;
-    bool found = false;
+    MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count = 0;
     int err = quadhsm_partitions(cli->handle, &list, &count);
 
@@ -278,16 +276,13 @@ static int read_state(struct cli *cli, const char *name, bool *ret_unclaimed)
     for (size_t i = 0; i < count; i++) {
         if (strcmp(list[i].name, name) == 0) {
             *ret_unclaimed = list[i].claimable && !list[i].po_ready;
-            found = true;
+            return EXIT_DONE;
         }
     }
-    free(list);
-    return found ? EXIT_DONE
-                 : output_fail(&cli->output, QH_ENOTFOUND,
-                               client_refusal(cli->handle,
-                                              "this client may use no partition of this name: "
-                                              "`quadhsm partition list` shows which exist"),
-                               "partition %s", name);
+    return output_fail(&cli->output, QH_ENOTFOUND,
+                       client_refusal(cli->handle, "this client may use no partition of this name: "
+                                                   "`quadhsm partition list` shows which exist"),
+                       "partition %s", name);
 }
 
 /* A named officer logs in, and the request has no PIN. */

@@ -167,7 +167,7 @@ static json_t *value_json(const struct rule *rule, const struct rules *rules)
 
 void partition_rules_add_json(const struct rules *rules, bool nested, json_t *object)
 {
-    json_t *inner = json_object();
+    JSON_SCOPED json_t *inner = json_object();
 
     for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
         (void)json_object_set_new(rule_is_nested(rule) ? inner : object, rule->json,
@@ -176,7 +176,6 @@ void partition_rules_add_json(const struct rules *rules, bool nested, json_t *ob
     if (nested) {
         (void)json_object_set(object, "rules", inner);
     }
-    json_decref(inner);
 }
 
 /* ---- text ---- */

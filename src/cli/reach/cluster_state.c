@@ -49,7 +49,7 @@ static void replace(Quadhsm__Response **response, Quadhsm__Response *better)
 /* Did the node answer when all were measured? */
 static bool is_reached(struct quadhsm *handle, const char *node)
 {
-    struct quadhsm_endpoint *endpoints = NULL;
+    MEMORY_SCOPED struct quadhsm_endpoint *endpoints = NULL;
     size_t count = 0;
     bool reached = false;
 
@@ -60,7 +60,6 @@ static bool is_reached(struct quadhsm *handle, const char *node)
         reached = reached || (strcmp(endpoints[i].node, node) == 0 &&
                               endpoints[i].readiness != QUADHSM_UNREACHABLE);
     }
-    free(endpoints);
     return reached;
 }
 
@@ -141,7 +140,7 @@ static void ask_replicas(struct quadhsm *handle, ProtobufCBinaryData ticket,
 static void ask_others(struct quadhsm *handle, ProtobufCBinaryData ticket,
                        Quadhsm__Response **response)
 {
-    struct quadhsm_endpoint *endpoints = NULL;
+    MEMORY_SCOPED struct quadhsm_endpoint *endpoints = NULL;
     size_t count = 0;
 
     if (quadhsm_endpoints(handle, false, &endpoints, &count) != QUADHSM_OK) {
@@ -156,7 +155,6 @@ static void ask_others(struct quadhsm *handle, ProtobufCBinaryData ticket,
             keep_better(response, other);
         }
     }
-    free(endpoints);
     if (find_leader((*response)->cluster) == NULL) {
         ask_replicas(handle, ticket, response);
     }
@@ -175,7 +173,9 @@ static void ask_leader(struct quadhsm *handle, ProtobufCBinaryData ticket,
     }
 }
 
-unsigned cluster_state_round_trip_ms(struct quadhsm *handle, const Quadhsm__ClusterState *state)
+/* The longest round trip that @handle has measured, or that @state reports between the nodes.
+ * @state may be NULL. Returns 0 if none is known. */
+static unsigned longest_round_trip_ms(struct quadhsm *handle, const Quadhsm__ClusterState *state)
 {
     struct quadhsm_endpoint *endpoints = NULL;
     size_t count = 0;
@@ -212,8 +212,8 @@ static bool all_reached(struct quadhsm *handle, const Quadhsm__ClusterState *sta
  * just become slower, or be slow only from here. */
 static void measure_far(struct quadhsm *handle, const Quadhsm__ClusterState *state)
 {
-    unsigned limit_ms = distance_limit_ms(MEASURE_MS, MEASURE_ROUND_TRIPS,
-                                          cluster_state_round_trip_ms(handle, state));
+    unsigned limit_ms =
+        distance_limit_ms(MEASURE_MS, MEASURE_ROUND_TRIPS, longest_round_trip_ms(handle, state));
 
     if (limit_ms > MEASURE_MS && !all_reached(handle, state, false)) {
         probe_measure(handle, clock_monotonic_ms() + limit_ms - MEASURE_MS);

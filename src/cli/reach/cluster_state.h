@@ -23,10 +23,6 @@ QH_RESULT cluster_state_ask_node(struct quadhsm *handle, ProtobufCBinaryData tic
  * Returns an exit status. */
 int cluster_state_get(struct cli *cli, const char *what, Quadhsm__Response **ret_response);
 
-/* The longest round trip that @handle has measured, or that @state reports between the nodes.
- * @state may be NULL. Returns 0 if none is known. */
-unsigned cluster_state_round_trip_ms(struct quadhsm *handle, const Quadhsm__ClusterState *state);
-
 /* Fail unless all nodes have @feature. A command calls this before it sends a field that an older
  * node would ignore. Returns an exit status. */
 int cluster_state_require(struct cli *cli, enum feature feature, const char *doing);

@@ -2,7 +2,6 @@
 #include "cli/shares/share_sheets.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -78,10 +77,10 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
                        const char *cluster)
 {
     SECRET_SCOPED struct secret *lines = NULL;
-    struct staged file;
+    SCOPED(staged_close) struct staged file = {.fd = -1};
     struct shamir_head head = {.number = 0};
     char text[HEAD_ROOM];
-    char *path;
+    MEMORY_SCOPED char *path = NULL;
     int status;
     enum qh_err err = shamir_look(cli_span(share), &head);
 
@@ -90,7 +89,6 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
     }
     path = path_of(cli, head.number);
     if (err != QH_OK || path == NULL) {
-        free(path);
         return output_fail(&cli->output, err != QH_OK ? err : QH_ENOMEM, NULL, "making the shares");
     }
     status = outfile_new_begin(&file, &cli->output, path);
@@ -103,21 +101,15 @@ static int write_share(struct cli *cli, const struct secret *share, unsigned cou
     if (status == EXIT_DONE) {
         status = outfile_new_write(&file, &cli->output, cli_span(lines));
     }
-    if (status == EXIT_DONE) {
-        status = outfile_new_commit(&file, &cli->output);
-    }
-    staged_close(&file);
-    free(path);
-    return status;
+    return status == EXIT_DONE ? outfile_new_commit(&file, &cli->output) : status;
 }
 
 static void remove_shares(const struct cli *cli)
 {
     for (unsigned i = 1; i <= SHAMIR_SHARES_MAX; i++) {
-        char *path = path_of(cli, i);
+        MEMORY_SCOPED char *path = path_of(cli, i);
 
         (void)(path != NULL && unlink(path));
-        free(path);
     }
     (void)rmdir(options_text(&cli->options, "out"));
 }
@@ -180,21 +172,17 @@ static int read_file(struct cli *cli, const char *path, enum shamir_kind kind,
 static int read_share(struct cli *cli, unsigned number, enum shamir_kind kind,
                       struct shamir_set *set)
 {
-    char *path = path_of(cli, number);
-    int status = path != NULL ? read_file(cli, path, kind, set)
-                              : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
+    MEMORY_SCOPED char *path = path_of(cli, number);
 
-    free(path);
-    return status;
+    return path != NULL ? read_file(cli, path, kind, set)
+                        : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the shares");
 }
 
 static bool is_missing(const struct cli *cli, unsigned number)
 {
-    char *path = path_of(cli, number);
-    bool missing = path != NULL && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
+    MEMORY_SCOPED char *path = path_of(cli, number);
 
-    free(path);
-    return missing;
+    return path != NULL && access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
 }
 
 /* The cluster and its officers are told the numbers of the options, so these must be true. */

@@ -4,7 +4,6 @@
 
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -201,7 +200,7 @@ static int run_quietly(struct cli *cli, int (*step)(struct cli *cli), char *ret_
 {
     static const char prefix[] = "quadhsm: ";
     struct output output = cli->output;
-    char *text = NULL;
+    MEMORY_SCOPED char *text = NULL;
     size_t size = 0;
     FILE *memory = open_memstream(&text, &size);
     const char *why;
@@ -221,7 +220,6 @@ static int run_quietly(struct cli *cli, int (*step)(struct cli *cli), char *ret_
         *at = *at == '\n' && at[1] != '\0' ? ',' : *at == '\n' ? '\0' : *at;
     }
     (void)snprintf(ret_why, room, "%s", why);
-    free(text);
     return status;
 }
 

@@ -2,7 +2,6 @@
 #include "cli/status/gather.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -136,7 +135,7 @@ static void ask_unreported(struct gathering *gathering)
 static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *state,
                            struct facts *ret_view)
 {
-    struct quadhsm_endpoint *endpoints = NULL;
+    MEMORY_SCOPED struct quadhsm_endpoint *endpoints = NULL;
     size_t count = 0;
     int err = quadhsm_endpoints(handle, false, &endpoints, &count);
 
@@ -145,7 +144,6 @@ static QH_RESULT fill_view(struct quadhsm *handle, const Quadhsm__ClusterState *
     }
     fill_facts(state, endpoints, count, ret_view);
     note_unresolved(endpoints, count, ret_view);
-    free(endpoints);
     return QH_OK;
 }
 

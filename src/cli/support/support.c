@@ -1,6 +1,5 @@
 /* `quadhsm support` collects diagnostics in one file. */
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -53,7 +52,7 @@ static QH_RESULT write_parts(struct tarball *tarball, const char *folder,
 static int write_bundle(const struct output *output, const char *path, const char *folder,
                         const struct support_bundle *bundle)
 {
-    struct staged file;
+    SCOPED(staged_close) struct staged file = {.fd = -1};
     struct tarball tarball;
     enum qh_err err, ended;
     int status = outfile_new_begin(&file, output, path);
@@ -67,13 +66,11 @@ static int write_bundle(const struct output *output, const char *path, const cha
         ended = tarball_end(&tarball);
         err = err == QH_OK ? ended : err;
     }
-    status = err == QH_OK ? outfile_new_commit(&file, output)
-                          : output_fail(output, err,
-                                        err == QH_ENOTFOUND ? "gzip is missing: install gzip"
-                                                            : "\ncheck whether the disk is full",
-                                        "writing %s", path);
-    staged_close(&file);
-    return status;
+    return err == QH_OK ? outfile_new_commit(&file, output)
+                        : output_fail(output, err,
+                                      err == QH_ENOTFOUND ? "gzip is missing: install gzip"
+                                                          : "\ncheck whether the disk is full",
+                                      "writing %s", path);
 }
 
 /* ---- telling ---- */

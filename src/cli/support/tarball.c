@@ -1,7 +1,6 @@
 /* Writes a tar archive through gzip. */
 #include "cli/support/tarball.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>

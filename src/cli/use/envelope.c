@@ -9,7 +9,6 @@
 #include "cli/use/envelope.h"
 
 #include <openssl/objects.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "crypto/core/der.h"

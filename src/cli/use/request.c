@@ -4,7 +4,6 @@
 #include <openssl/rsa.h>
 #include <openssl/sha.h>
 #include <sodium.h>
-#include <string.h>
 
 #include "base/os/terminal.h"
 #include "cli/use/subject.h"

@@ -5,7 +5,6 @@
 #include <openssl/ec.h>
 #include <openssl/x509.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "cli/object/attrlist.h"
 #include "crypto/core/der.h"

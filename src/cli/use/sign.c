@@ -56,13 +56,12 @@ static void tell_signed(const struct usekey *key, const struct data_out *out)
 
 static int sign(struct usekey *key, struct data_in *in, struct data_out *out)
 {
-    struct buffer signature = {0};
+    SCOPED(buffer_free) struct buffer signature = {0};
     int status = usekey_sign(key, in, &signature);
 
     if (status == EXIT_DONE) {
         status = data_out_write(out, buffer_bytes(signature));
     }
-    buffer_free(&signature);
     if (status == EXIT_DONE) {
         status = data_out_commit(out, usekey_json(key), "signature");
     }
@@ -83,7 +82,7 @@ int use_run_sign(struct cli *cli)
 static int verify(struct cli *cli, struct data_in *in, struct data_in *signature_in)
 {
     uint8_t signature[SCHEME_SIGNATURE_SIZE_MAX + 1];
-    struct usekey key;
+    SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     size_t size = 0;
     int status = usekey_open(cli, CKF_VERIFY, &key);
 
@@ -99,13 +98,13 @@ static int verify(struct cli *cli, struct data_in *in, struct data_in *signature
         (void)json_object_set_new(result, "valid", json_true());
         status = output_result(&cli->output, result, "the signature is valid (%s)", key.algorithm);
     }
-    usekey_close(&key);
     return status;
 }
 
 int use_run_verify(struct cli *cli)
 {
-    struct data_in in, signature = {.fd = -1};
+    SCOPED(data_in_close) struct data_in in = {.fd = -1};
+    SCOPED(data_in_close) struct data_in signature = {.fd = -1};
     int status = data_in_open(cli, "in", &in);
 
     if (status == EXIT_DONE) {
@@ -117,21 +116,16 @@ int use_run_verify(struct cli *cli)
             "the data and the signature both come from %s; give --in FILE and --signature FILE",
             in.name);
     }
-    if (status == EXIT_DONE) {
-        status = verify(cli, &in, &signature);
-    }
-    data_in_close(&signature);
-    data_in_close(&in);
-    return status;
+    return status == EXIT_DONE ? verify(cli, &in, &signature) : status;
 }
 
 /* ---- public ---- */
 
 int use_run_public(struct cli *cli)
 {
-    struct usekey key = {.cli = NULL};
+    SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     struct bytes der = {0};
-    struct data_out out;
+    SCOPED(data_out_close) struct data_out out = {.file = {.fd = -1}, .fd = -1};
     int status = data_out_open(cli, NULL, DATA_TEXT, &out);
 
     if (status == EXIT_DONE) {
@@ -149,8 +143,6 @@ int use_run_public(struct cli *cli)
     if (status == EXIT_DONE && out.path != NULL) {
         output_say(&cli->output, "%s has the public key of %s", out.path, key.info.label);
     }
-    usekey_close(&key);
-    data_out_close(&out);
     return status;
 }
 
@@ -210,7 +202,7 @@ static int run_random(struct cli *cli)
     const char *given = options_argument(&cli->options, 0);
     unsigned size = RANDOM_SIZE_DEFAULT;
     bool hex = options_flag(&cli->options, "hex"), base64 = options_flag(&cli->options, "base64");
-    struct data_out out;
+    SCOPED(data_out_close) struct data_out out = {.file = {.fd = -1}, .fd = -1};
     int status;
 
     if (given != NULL && !number_parse(given, 1, RANDOM_TOTAL_SIZE_MAX, &size)) {
@@ -238,7 +230,6 @@ static int run_random(struct cli *cli)
     if (status == EXIT_DONE && out.path != NULL) {
         output_say(&cli->output, "%s has %u random bytes", out.path, size);
     }
-    data_out_close(&out);
     return status;
 }
 

@@ -2,7 +2,6 @@
 #include "cli/use/usekey.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/keyfile/keyfile.h"
@@ -211,7 +210,7 @@ static int make_public(struct usekey *key)
 {
     SECRET_SCOPED struct secret *content = NULL;
     char detail[KEYFILE_DETAIL_ROOM] = "";
-    struct keyfile file;
+    SCOPED(keyfile_close) struct keyfile file = {.key_count = 0};
     struct bytes der = {0};
     int status = usekey_public_info(key, &der);
     enum qh_err err;
@@ -226,9 +225,7 @@ static int make_public(struct usekey *key)
     if (err != QH_OK) {
         return usekey_fail(key, (int)err, detail);
     }
-    status = create_public(key, &file.keys[0]);
-    keyfile_close(&file);
-    return status;
+    return create_public(key, &file.keys[0]);
 }
 
 static int choose_half(struct usekey *key, struct scheme_wish *wish)
@@ -254,7 +251,7 @@ static int choose_half(struct usekey *key, struct scheme_wish *wish)
 static int read_rules(struct usekey *key, struct allowed *ret_rules)
 {
     const char *name = options_text(&key->cli->options, "partition");
-    struct token_partition *list = NULL;
+    MEMORY_SCOPED struct token_partition *list = NULL;
     size_t count = 0;
     int err = token_partitions(key->cli->handle, &list, &count);
 
@@ -266,7 +263,6 @@ static int read_rules(struct usekey *key, struct allowed *ret_rules)
             *ret_rules = list[i].allowed;
         }
     }
-    free(list);
     return EXIT_DONE;
 }
 
@@ -354,9 +350,9 @@ void usekey_close(struct usekey *key)
 int usekey_filter(struct cli *cli, CK_FLAGS use, unsigned flags,
                   int (*act)(struct usekey *key, struct data_in *in, struct data_out *out))
 {
-    struct data_out out = {.file = {.fd = -1}, .fd = -1};
-    struct usekey key = {.cli = NULL};
-    struct data_in in;
+    SCOPED(data_out_close) struct data_out out = {.file = {.fd = -1}, .fd = -1};
+    SCOPED(usekey_close) struct usekey key = {.cli = NULL};
+    SCOPED(data_in_close) struct data_in in = {.fd = -1};
     int status = data_in_open(cli, "in", &in);
 
     if (status == EXIT_DONE) {
@@ -365,13 +361,7 @@ int usekey_filter(struct cli *cli, CK_FLAGS use, unsigned flags,
     if (status == EXIT_DONE) {
         status = usekey_open(cli, use, &key);
     }
-    if (status == EXIT_DONE) {
-        status = act(&key, &in, &out);
-    }
-    usekey_close(&key);
-    data_out_close(&out);
-    data_in_close(&in);
-    return status;
+    return status == EXIT_DONE ? act(&key, &in, &out) : status;
 }
 
 /* ---- using ---- */
@@ -464,17 +454,13 @@ static int sign(struct usekey *key, const struct data_in *in, const struct use_s
 int usekey_sign(struct usekey *key, struct data_in *in, struct buffer *ret_signature)
 {
     struct use_source source = {.size = 0};
-    struct buffer hash = {0};
+    SCOPED(buffer_free) struct buffer hash = {0};
     int status = prepare(key, in, &hash, &source);
 
     if (status == EXIT_DONE) {
         status = authenticate(key);
     }
-    if (status == EXIT_DONE) {
-        status = sign(key, in, &source, ret_signature);
-    }
-    buffer_free(&hash);
-    return status;
+    return status == EXIT_DONE ? sign(key, in, &source, ret_signature) : status;
 }
 
 /* OpenSSL 3.0 gives PSS the longest salt by default (RFC 8017, 9.1.1), and later versions a salt as
@@ -513,7 +499,8 @@ static int fail_signature(const struct usekey *key)
 int usekey_verify(struct usekey *key, struct data_in *in, struct bytes signature)
 {
     struct use_source source = {.size = 0};
-    struct buffer hash = {0}, raw = {0};
+    SCOPED(buffer_free) struct buffer hash = {0};
+    SCOPED(buffer_free) struct buffer raw = {0};
     int status = prepare(key, in, &hash, &source);
     int err;
 
@@ -524,8 +511,6 @@ int usekey_verify(struct usekey *key, struct data_in *in, struct bytes signature
                  : err == QUADHSM_ESIGNATURE                  ? fail_signature(key)
                                                               : usekey_fail(key, err, NULL);
     }
-    buffer_free(&hash);
-    buffer_free(&raw);
     return status;
 }
 
