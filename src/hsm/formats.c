@@ -107,14 +107,6 @@ QH_RESULT formats_require(const struct directory *directory, enum feature featur
     return QH_EUNSUPPORTED;
 }
 
-const uint8_t *formats_pin(const struct directory *directory, uint64_t raft_id)
-{
-    const struct directory_node *node = directory_node(directory, raft_id);
-
-    return node != NULL && node->has_pin && formats_allow(directory, FEATURE_PINS) ? node->pin
-                                                                                   : NULL;
-}
-
 unsigned formats_current(void)
 {
     return FORMAT_CURRENT;

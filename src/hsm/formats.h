@@ -73,10 +73,6 @@ bool formats_allow(const struct directory *directory, enum feature feature);
 QH_RESULT formats_require(const struct directory *directory, enum feature feature,
                           const char **ret_detail);
 
-/* The pin that the node @raft_id must show. Returns NULL if the node has no record or no pin, and
- * before FEATURE_PINS. */
-const uint8_t *formats_pin(const struct directory *directory, uint64_t raft_id);
-
 /* The newest version that this build reads. */
 unsigned formats_current(void);
 

@@ -37,9 +37,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     QH_ASSERT(!bearer_is_token(input) || size == BEARER_TOKEN_LENGTH);
     QH_ASSERT(!bearer_session_open(keyring, input, &session));
-    if (caller_chain_new(&input, 1, &chain) == QH_OK) {
-        QH_ASSERT(!caller_chain_is_named(chain, ""));
-        QH_ASSERT(!caller_chain_verify(chain, buffer_bytes(authority), NOW_UNIX_S, &until_unix_s));
+    if (caller_chain_of_path(input, &chain) == QH_OK) {
+        QH_ASSERT(caller_chain_name(chain).size <= 4 * size);
+        QH_ASSERT(caller_chain_verify(chain, buffer_bytes(authority), NOW_UNIX_S, &until_unix_s) !=
+                  NULL);
+        QH_ASSERT(!caller_chain_leads_to(chain, buffer_bytes(authority)));
         caller_chain_free(chain);
     }
     return 0;

@@ -49,7 +49,7 @@ static void add_group(struct member_query *query, const struct directory_node *n
             query->members[query->count++] = *member;
             *member =
                 join_client_member_at(nodes[i].client_host, nodes[i].client_port,
-                                      pinned ? formats_pin(directory, nodes[i].raft_id) : NULL);
+                                      pinned ? directory_pin(directory, nodes[i].raft_id) : NULL);
         }
     }
 }
