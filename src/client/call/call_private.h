@@ -164,7 +164,7 @@ void call_look_behind(struct call *call, uint64_t now_ms);
 
 /* ---- give_up.c ---- */
 
-/* Returns true if a node without a lost history serves, or has only just failed.
+/* Returns true if a node without a lost history serves, or has done so in CALL_STRANDED_MS.
  * Thread: with the handle's lock. */
 bool call_can_spare_strayed(const struct call *call);
 /* The node of @attempt is too far behind to tell whether something exists. Returns true if no other

@@ -19,11 +19,13 @@ bool call_can_spare_strayed(const struct call *call)
 
     for (size_t i = 0; i < endpoints->count; i++) {
         const struct health *health = &endpoints->list[i]->health;
-        enum quadhsm_readiness readiness = health_readiness(health);
+        uint64_t last_ms =
+            health->readiness == QUADHSM_READY ? health_heard_ms(health) : health->ready_ms;
 
-        if (!health->strayed && (health->state == HEALTH_UP
-                                     ? readiness == QUADHSM_READY || readiness == QUADHSM_STARTING
-                                     : health_heard_ms(health) != 0 && !is_long_gone(health))) {
+        if (!health->strayed &&
+            ((health->state == HEALTH_UP &&
+              (health->readiness == QUADHSM_READY || health->readiness == QUADHSM_STARTING)) ||
+             (last_ms != 0 && clock_monotonic_ms() < last_ms + CALL_STRANDED_MS))) {
             return true;
         }
     }

@@ -47,6 +47,10 @@ void health_pong(struct health *health, uint64_t now_ms, double round_trip_ms,
     if (round_trip_ms >= 0.0) {
         measure(health, round_trip_ms);
     }
+    if (pong->readiness == QUADHSM_READY ||
+        (health->state == HEALTH_UP && health->readiness == QUADHSM_READY)) {
+        health->ready_ms = now_ms;
+    }
     health->state = HEALTH_UP;
     health->failures = 0;
     health->readiness = pong->readiness;

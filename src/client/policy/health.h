@@ -59,6 +59,7 @@ struct health {
     uint64_t start;    /* identifies its process */
     unsigned failures; /* in a row */
     uint64_t next_probe_ms;
+    uint64_t ready_ms;      /* the last Pong until which it was ready; 0: none */
     uint64_t pong_ms;       /* when the last Pong came */
     uint64_t leaderless_ms; /* for how long it had been without a leader then */
     uint64_t owed_revision; /* another node had this revision at @owed_ms */

@@ -325,9 +325,11 @@ static void run_health(struct proxy_call *call)
         make_room(call, plaintext.size, &sealed) && seal(call, plaintext, &sealed)) {
         (void)opens_again(call, &sealed, plaintext);
     }
-    if (call->fault == PROXY_NO_KEY) {
+    /* A node without a majority cannot confirm that the key is missing, and need not. */
+    if (call->fault == PROXY_NO_KEY || call->err == QUADHSM_ENOQUORUM ||
+        call->err == QUADHSM_ESTALE) {
         atomic_store(hint, 0);
-        call->fault = PROXY_NO_FAULT;
+        call->fault = call->fault == PROXY_NO_KEY ? PROXY_NO_FAULT : call->fault;
     }
     proxy_call_answer(
         call, json_pack("{s:i, s:s, s:s+, s:s, s:[{s:s, s:s, s:s}]}", "xksProxyFleetSize", 1,

@@ -275,7 +275,10 @@ START_TEST(a_node_with_a_lost_history_gets_no_use_while_another_one_answers)
     ck_assert_int_eq(quadhsm_set_timeout(handle, 500), QUADHSM_OK);
     ck_assert_int_ne(call_use(0), QH_OK);
     ck_assert_uint_eq(peer_requests(peers[0]), before);
-    peer_kill(peers[1]);
+    peer_set_readiness(peers[1], QUADHSM__READINESS__READINESS_DRAINING);
+    WAIT_UNTIL(probed("beta", QUADHSM_DRAINING));
+    ck_assert_int_ne(call_use(0), QH_OK);
+    ck_assert_uint_eq(peer_requests(peers[0]), before);
     WAIT_UNTIL(call_use(0) == QH_OK);
 }
 END_TEST
