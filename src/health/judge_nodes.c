@@ -324,13 +324,20 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings)
 {
     const struct facts_node *node = &facts->nodes[index];
+    int leader = facts_leader(facts);
     char names[FACTS_TEXT_ROOM];
     struct finding *finding;
 
     if (has_stalled_disk(node)) {
         judge_stall(node, index, no_quorum, findings);
     }
-    if (node->condition.catching_up) {
+    if (node->condition.catching_up && leader >= 0 && facts->nodes[leader].state == FACTS_LOCKED) {
+        finding =
+            findings_add(findings, FINDING_CATCHING_UP, FINDING_WARNING, index,
+                         "%s is behind, and takes no snapshot from a locked leader", node->name);
+        findings_advise(finding, "run `quadhsm node unlock` on %s", facts->nodes[leader].name);
+        findings_brief(finding, "%s waits for an unlock", node->name);
+    } else if (node->condition.catching_up) {
         judge_catching_up(node, index, findings);
     }
     facts_names(facts, node->condition.unresolved, names);

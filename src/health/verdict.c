@@ -130,8 +130,16 @@ static void add_no_quorum(const struct judge *judge, unsigned alive)
     struct finding *finding = findings_add(
         judge->findings, FINDING_NO_QUORUM, FINDING_CRITICAL, FINDING_NO_NODE,
         "no quorum, %u of %u voters answer and changes wait", alive, judge->outlook->voters);
+    bool behind = false;
 
-    if (replica != NULL && alive == 0 && count_asked_replicas(judge) > 1) {
+    for (unsigned i = 0; i < judge->facts->node_count; i++) {
+        behind = behind ||
+                 (judge->facts->nodes[i].voter && judge->facts->nodes[i].condition.catching_up);
+    }
+    if (behind) {
+        findings_advise(finding, "a voter that catches up does not count yet: unlock any locked "
+                                 "node, start those that do not answer, and wait");
+    } else if (replica != NULL && alive == 0 && count_asked_replicas(judge) > 1) {
         findings_advise(finding, "start the voters, or check the network between them and the "
                                  "replicas; run `quadhsm cluster recover` only if their disks "
                                  "are lost");

@@ -209,6 +209,8 @@ static const struct row {
      "the disk of b has stalled, and a write has waited for 3.1 s"},
     {"hhh", "Cc", "abc", "degraded: 2 of 3 voters, c catching up (40 %, about 1m30s left), " NONE,
      "c is catching up (40 %, about 1m30s left)"},
+    {"hhh", "La Cc", "abc", "degraded: 2 of 3 voters, a locked, c waits for an unlock, " NONE,
+     "c is behind, and takes no snapshot from a locked leader"},
     {"hhhh", "Jd Cd >bd", "abcd",
      "degraded: 3 of 3 voters, d catching up (40 %, about 1m30s left), can lose 1 more",
      "d is catching up (40 %, about 1m30s left)"},
