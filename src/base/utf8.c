@@ -2,6 +2,7 @@
 #include "base/utf8.h"
 
 #include <stdint.h>
+#include <string.h>
 
 /* Return the size of the character at @base, or 0 if it is invalid. */
 static size_t read_character(const uint8_t *base, size_t size, uint32_t *ret_character)
@@ -44,4 +45,15 @@ bool utf8_is_text(const char *base, size_t size)
         at += length;
     }
     return true;
+}
+
+struct bytes utf8_trim_line(struct bytes line)
+{
+    while (line.size > 0 &&
+           (line.base[line.size - 1] == '\n' || line.base[line.size - 1] == '\r')) {
+        line.size--;
+    }
+    return line.size >= UTF8_MARK_SIZE && memcmp(line.base, "\xef\xbb\xbf", UTF8_MARK_SIZE) == 0
+               ? (struct bytes){line.base + UTF8_MARK_SIZE, line.size - UTF8_MARK_SIZE}
+               : line;
 }

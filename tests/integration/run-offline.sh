@@ -77,6 +77,7 @@ printf 'a passphrase of root' >"$work/root/passphrase"
 run "$quadhsm" cluster restore "$work/root/backup" --recovery "$work/root/recovery" --config "$home/node.yaml" \
     --daemon "$bin/quadhsmd" --passphrase-file "$work/root/passphrase" --yes
 rm "$home/third.tls-key"
-check "a lost key file is restored" "$bin/quadhsmd" --config "$home/node.yaml" --restore-tls-key "$work/root/passphrase"
+printf '\xef\xbb\xbf%s\r\n' "$(cat "$work/root/passphrase")" >"$work/root/from-windows"
+check "a lost key file is restored" "$bin/quadhsmd" --config "$home/node.yaml" --restore-tls-key "$work/root/from-windows"
 check "for the daemon's user, too" all_is_the_users third
 finish

@@ -12,10 +12,9 @@
 #include "base/text.h"
 #include "base/utf8.h"
 
-static const uint8_t mark[] = {0xef, 0xbb, 0xbf}; /* the byte order mark of Windows editors */
-
-/* The buffer also has room for the mark, a line end, and one byte to detect overlong input. */
-#define BUFFER_SIZE (sizeof(mark) + PIN_SIZE_MAX + 3u)
+/* The buffer also has room for a byte order mark, a line end, and one byte to detect overlong
+ * input. */
+#define BUFFER_SIZE (UTF8_MARK_SIZE + PIN_SIZE_MAX + 3u)
 
 __attribute__((format(printf, 4, 5))) static enum qh_err
 say(char *ret_detail, enum qh_err err, const struct password_ask *ask, const char *format, ...)
@@ -40,20 +39,15 @@ static bool is_utf16_by_mistake(const uint8_t *text, size_t size)
 static QH_RESULT take(const struct password_ask *ask, const struct secret *buffer, size_t size,
                       struct secret **ret_password, char *ret_detail)
 {
-    const uint8_t *text = secret_view(buffer);
+    const struct bytes line = utf8_trim_line((struct bytes){secret_view(buffer), size});
+    const uint8_t *text = line.base;
 
-    if (is_utf16_by_mistake(text, size)) {
+    if (is_utf16_by_mistake(secret_view(buffer), size)) {
         return say(ret_detail, QH_EINVAL, ask,
                    "it is in UTF-16, and was not tried; save it as UTF-8, for example with "
                    "Set-Content -Encoding utf8");
     }
-    while (size > 0 && (text[size - 1] == '\n' || text[size - 1] == '\r')) {
-        size--;
-    }
-    if (size >= sizeof(mark) && memcmp(text, mark, sizeof(mark)) == 0) {
-        text += sizeof(mark);
-        size -= sizeof(mark);
-    }
+    size = line.size;
     if (size < ask->size_min || size > PIN_SIZE_MAX) {
         return say(ret_detail, QH_EPINRANGE, ask, "%zu to %u bytes are needed", ask->size_min,
                    PIN_SIZE_MAX);

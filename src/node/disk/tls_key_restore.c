@@ -9,16 +9,18 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/os/file.h"
+#include "base/utf8.h"
 #include "node/disk/boot.h"
 #include "node/disk/owner.h"
 #include "node/disk/tls_key.h"
 
-#define LINE_SIZE_MAX (PIN_SIZE_MAX + 1u) /* bytes, with the newline */
+#define LINE_SIZE_MAX (UTF8_MARK_SIZE + PIN_SIZE_MAX + 2u) /* bytes, with the line end */
 
 QH_RESULT tls_key_restore_read_passphrase(const char *path, struct secret **ret_passphrase)
 {
     SECRET_SCOPED struct secret *line = NULL;
     const uint8_t *end;
+    struct bytes text;
     size_t size = 0;
     enum qh_err err = secret_new(LINE_SIZE_MAX, &line);
 
@@ -29,9 +31,11 @@ QH_RESULT tls_key_restore_read_passphrase(const char *path, struct secret **ret_
         return err;
     }
     end = memchr(secret_view(line), '\n', size);
-    size = end != NULL ? (size_t)(end - secret_view(line)) : size;
-    return size == 0 || size > PIN_SIZE_MAX ? QH_EPINRANGE
-                                            : secret_from(secret_view(line), size, ret_passphrase);
+    text = utf8_trim_line(
+        (struct bytes){secret_view(line), end != NULL ? (size_t)(end - secret_view(line)) : size});
+    return text.size == 0 || text.size > PIN_SIZE_MAX
+               ? QH_EPINRANGE
+               : secret_from(text.base, text.size, ret_passphrase);
 }
 
 QH_RESULT tls_key_restore_run(const struct node_config *config, const char *passphrase_file)
