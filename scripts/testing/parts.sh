@@ -99,7 +99,7 @@ row gateway all wait in_gcc cluster,gateway \
 row clouds all wait in_gcc cluster,clouds \
     'the external key stores of AWS and Azure' tests/gateway/run-clouds.sh
 row kmip all wait in_gcc cluster,kmip \
-    'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-kmip.sh
+    'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-{kmip,setup}.sh
 row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     'each restriction of a key on each path of each interface, and an upgrade with versions' \
     tests/gateway/run-{restrictions,upgrade}.sh

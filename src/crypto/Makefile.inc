@@ -54,7 +54,7 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/pki/caller_chain.c src/crypto/pki/caller_chain.h \
 	src/crypto/pki/dates.h \
 	src/crypto/pki/lineage.c src/crypto/pki/lineage.h \
-	src/crypto/pki/loopback.c \
+	src/crypto/pki/lone.c \
 	src/crypto/pki/parse.h \
 	src/crypto/pki/pem.c \
 	src/crypto/pki/pki.c src/crypto/pki/pki.h \

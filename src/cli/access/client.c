@@ -53,19 +53,19 @@ static int ask_addresses(struct cli *cli, struct addresses *ret_addresses)
                              "asking for the nodes' addresses");
 }
 
-static int send_enroll(struct cli *cli, const struct credentials *credentials,
+static int send_enroll(struct cli *cli, const struct credentials *credentials, bool gateway,
                        Quadhsm__Response **ret_answer)
 {
     char *partitions[OPTIONS_VALUES_MAX];
     Quadhsm__ClientEnroll enroll = {.name = wire_borrow(options_argument(&cli->options, 0)),
                                     .partitions = partitions,
-                                    .admin = options_flag(&cli->options, "admin"),
+                                    .admin = options_maybe_given(&cli->options, "admin"),
                                     .fixed_csr = cli_given(cli, "csr"),
                                     .csr = {credentials->csr.size, credentials->csr.base}};
-    struct cli_request request =
-        options_flag(&cli->options, "monitor")   ? CLI_OP(monitor_enroll, &enroll)
-        : options_flag(&cli->options, "gateway") ? CLI_OP(gateway_enroll, &enroll)
-                                                 : CLI_OP(client_enroll, &enroll);
+    struct cli_request request = options_maybe_given(&cli->options, "monitor")
+                                     ? CLI_OP(monitor_enroll, &enroll)
+                                 : gateway ? CLI_OP(gateway_enroll, &enroll)
+                                           : CLI_OP(client_enroll, &enroll);
     const char *name;
 
     for (unsigned i = 0; (name = options_many(&cli->options, "partition", i)) != NULL; i++) {
@@ -93,7 +93,7 @@ static int say_enrolled(struct cli *cli, const char *name, const char *dir)
     return EXIT_DONE;
 }
 
-static int run_enroll(struct cli *cli)
+int client_enroll(struct cli *cli, bool gateway)
 {
     static const struct cli_advice advice[] = {
         {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
@@ -110,8 +110,8 @@ static int run_enroll(struct cli *cli)
     const char *csr = options_text(&cli->options, "csr");
     int status;
 
-    if (options_flag(&cli->options, "gateway") &&
-        (options_flag(&cli->options, "monitor") || options_flag(&cli->options, "admin"))) {
+    if (gateway && (options_maybe_given(&cli->options, "monitor") ||
+                    options_maybe_given(&cli->options, "admin"))) {
         return output_misuse(&cli->output, "give only one of --gateway, --admin and --monitor");
     }
     status = csr != NULL ? credentials_begin_request(cli, out, name, csr, &credentials)
@@ -127,14 +127,23 @@ static int run_enroll(struct cli *cli)
     }
     if (status == EXIT_DONE) {
         cli->advice = advice;
-        status = send_enroll(cli, &credentials, &response);
+        status = send_enroll(cli, &credentials, gateway, &response);
     }
     if (status == EXIT_DONE) {
         status = credentials_finish(cli, &credentials, response->client_certificate, addresses.list,
                                     addresses.count);
     }
     credentials_close(&credentials, response != NULL || cli->unsure);
-    return status == EXIT_DONE ? say_enrolled(cli, name, out) : status;
+    return status;
+}
+
+static int run_enroll(struct cli *cli)
+{
+    int status = client_enroll(cli, options_flag(&cli->options, "gateway"));
+
+    return status == EXIT_DONE ? say_enrolled(cli, options_argument(&cli->options, 0),
+                                              options_text(&cli->options, "out"))
+                               : status;
 }
 
 /* ---- list and revoke ---- */

@@ -1,5 +1,7 @@
 /* `quadhsm credential`: the tokens, certificates and access keys with which programs log in as
  * named users. The folder of a new client is made in credentials.c. */
+#include "cli/access/credential.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -64,7 +66,7 @@ static int ask_one(struct cli *cli, struct quadhsm_token *token, struct cli_requ
 
 static int read_duration(struct cli *cli, const char *option, uint32_t *ret_seconds)
 {
-    const char *text = options_text(&cli->options, option);
+    const char *text = options_maybe_text(&cli->options, option);
 
     if (text != NULL && (!duration_parse(text, ret_seconds) || *ret_seconds == 0)) {
         return output_misuse(&cli->output, "--%s takes a duration such as 10m, 12h or 90d", option);
@@ -83,7 +85,7 @@ static int read_kind(struct cli *cli, Quadhsm__CredentialAdd *add)
 
     for (unsigned kind = KIND(TOKEN); kind <= KIND(ACCESS_KEY); kind++) {
         if (has_secret(kind) ? options_flag(&cli->options, kinds[kind])
-                             : options_text(&cli->options, kinds[kind]) != NULL) {
+                             : options_maybe_text(&cli->options, kinds[kind]) != NULL) {
             add->kind = (Quadhsm__CredentialKind)kind;
             given++;
         }
@@ -93,7 +95,8 @@ static int read_kind(struct cli *cli, Quadhsm__CredentialAdd *add)
             &cli->output,
             "give one of --token, --certificate, --authority, --client and --access-key");
     }
-    if ((add->kind == KIND(AUTHORITY)) != (options_text(&cli->options, "common-name") != NULL)) {
+    if ((add->kind == KIND(AUTHORITY)) !=
+        (options_maybe_text(&cli->options, "common-name") != NULL)) {
         return output_misuse(&cli->output, "give --authority and --common-name together");
     }
     return EXIT_DONE;
@@ -104,18 +107,18 @@ static int read_add(struct cli *cli, Quadhsm__CredentialAdd *add)
     int status = read_kind(cli, add);
 
     add->user = wire_borrow(options_argument(&cli->options, 0));
-    add->role = cli_role_of(options_text(&cli->options, "role"));
-    add->common_name = wire_borrow(options_text(&cli->options, "common-name"));
-    add->client = wire_borrow(options_text(&cli->options, "client"));
-    add->replaces = wire_borrow(options_text(&cli->options, "replace"));
+    add->role = cli_role_of(options_maybe_text(&cli->options, "role"));
+    add->common_name = wire_borrow(options_maybe_text(&cli->options, "common-name"));
+    add->client = wire_borrow(options_maybe_text(&cli->options, "client"));
+    add->replaces = wire_borrow(options_maybe_text(&cli->options, "replace"));
     if (status != EXIT_DONE) {
         return status;
     }
     if (add->role != QUADHSM__ROLE__ROLE_CO && add->role != QUADHSM__ROLE__ROLE_CU) {
         return output_misuse(&cli->output, "only users of co and cu have credentials");
     }
-    if (options_text(&cli->options, "overlap") != NULL &&
-        options_text(&cli->options, "replace") == NULL) {
+    if (options_maybe_text(&cli->options, "overlap") != NULL &&
+        options_maybe_text(&cli->options, "replace") == NULL) {
         return output_misuse(&cli->output, "--overlap needs --replace ID");
     }
     status = read_duration(cli, "lifetime", &add->lifetime_s);
@@ -137,10 +140,8 @@ static int make_token(struct cli *cli, Quadhsm__CredentialAdd *add, struct secre
     return EXIT_DONE;
 }
 
-/* Only the token or the access key goes to standard output, so that a script can redirect it into a
- * file. */
-static int say_added(struct cli *cli, const Quadhsm__CredentialInfo *info,
-                     const struct secret *token)
+static json_t *describe_added(struct cli *cli, const Quadhsm__CredentialInfo *info,
+                              const struct secret *secret)
 {
     json_t *json = credential_json(cli, info);
 
@@ -148,20 +149,13 @@ static int say_added(struct cli *cli, const Quadhsm__CredentialInfo *info,
         cli_notice(cli, "no gateway may act for %s yet: name one with `quadhsm user gateways`",
                    info->user);
     }
-    if (token == NULL) {
-        return output_result(&cli->output, json, "credential %s of %s is added", info->id,
-                             info->user);
+    if (secret != NULL) {
+        cli_notice(cli, "credential %s of %s is added; its %s is shown only this once", info->id,
+                   info->user, info->kind == KIND(TOKEN) ? "token" : "secret");
+        (void)json_object_set_new(json, info->kind == KIND(TOKEN) ? "token" : "secret_access_key",
+                                  json_string((const char *)secret_view(secret)));
     }
-    cli_notice(cli, "credential %s of %s is added; its %s is shown only this once", info->id,
-               info->user, info->kind == KIND(TOKEN) ? "token" : "secret");
-    if (info->kind == KIND(ACCESS_KEY)) {
-        (void)json_object_set_new(json, "secret_access_key",
-                                  json_string((const char *)secret_view(token)));
-        return output_result(&cli->output, json, "%s:%s", info->access_key_id,
-                             (const char *)secret_view(token));
-    }
-    (void)json_object_set_new(json, "token", json_string((const char *)secret_view(token)));
-    return output_result(&cli->output, json, "%s", (const char *)secret_view(token));
+    return json;
 }
 
 static bool has_authority(const Quadhsm__CredentialInfoList *list, const struct certfile_end *end,
@@ -220,7 +214,8 @@ static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__Creden
     return status;
 }
 
-static int run_add(struct cli *cli)
+int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadhsm_token *token),
+                   json_t **ret_json)
 {
     static const struct cli_advice advice[] = {
         {QH_EUNKNOWN, "see `quadhsm credential list`; if it has a new token or access key, remove "
@@ -231,31 +226,56 @@ static int run_add(struct cli *cli)
     SECRET_SCOPED struct secret *secret = NULL;
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__CredentialAdd add = {.kind = KIND(NONE)};
-    struct certfile file = {.count =
-                                1}; /* the other kinds make one request without a certificate */
+    struct certfile file = {.count = 1}; /* one request, for the kinds without a file */
     int status = read_add(cli, &add);
 
     if (status == EXIT_DONE && has_secret(add.kind)) {
         status = make_token(cli, &add, &secret);
     } else if (status == EXIT_DONE && add.kind != KIND(CLIENT)) {
-        status = certfile_read(cli, options_text(&cli->options, kind_word(add.kind)),
+        status = certfile_read(cli, options_maybe_text(&cli->options, kind_word(add.kind)),
                                add.kind == KIND(AUTHORITY), &file);
     }
-    if (status == EXIT_DONE && options_text(&cli->options, "replace") != NULL &&
+    if (status == EXIT_DONE && options_maybe_text(&cli->options, "replace") != NULL &&
         add.overlap_s == 0) {
         cli_notice(cli, "without --overlap, the replaced credential and its logins end at once");
     }
     if (status == EXIT_DONE) {
-        cli->advice = advice;
         status = cli_open_logged_in(cli, QUADHSM_PO, &token);
     }
+    if (status == EXIT_DONE && prepare != NULL) {
+        status = prepare(cli, token);
+    }
     if (status == EXIT_DONE) {
+        cli->advice = advice;
         status = add_all(cli, token, &add, &file, &response);
     }
     certfile_close(&file);
-    return status == EXIT_DONE && response != NULL
-               ? say_added(cli, response->credentials->credentials[0], secret)
-               : status;
+    if (status == EXIT_DONE && response != NULL) {
+        *ret_json = describe_added(cli, response->credentials->credentials[0], secret);
+    }
+    return status;
+}
+
+/* Only the token or the access key goes to standard output, so that a script can redirect it into a
+ * file. */
+static int run_add(struct cli *cli)
+{
+    JSON_SCOPED json_t *json = NULL;
+    int status = credential_add(cli, NULL, &json);
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    if (json_object_get(json, "secret_access_key") != NULL) {
+        return output_result(&cli->output, json_incref(json), "%s:%s",
+                             cli_json_field_text(json, "access_key_id"),
+                             cli_json_field_text(json, "secret_access_key"));
+    }
+    return json_object_get(json, "token") != NULL
+               ? output_result(&cli->output, json_incref(json), "%s",
+                               cli_json_field_text(json, "token"))
+               : output_result(&cli->output, json_incref(json), "credential %s of %s is added",
+                               cli_json_field_text(json, "id"), cli_json_field_text(json, "user"));
 }
 
 /* ---- remove ---- */

@@ -46,6 +46,10 @@ int credentials_renew(struct cli *cli, const struct credentials *credentials,
 /* Without @keep, remove what this command has made. */
 void credentials_close(struct credentials *credentials, bool keep);
 
+/* Enroll the client that the command's argument names, into the folder of --out (client.c). Returns
+ * an exit status. */
+int client_enroll(struct cli *cli, bool gateway);
+
 /* HOST:PORT, with brackets around IPv6. */
 void credentials_endpoint(const char *host, unsigned port, char *ret_text, size_t room);
 

@@ -126,10 +126,11 @@ bool dev_has_certificate(const struct dev *dev, const char *stem, const char *la
 
 int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name)
 {
-    struct pki_loopback made = {.key = NULL};
+    struct pki_lone made = {.key = NULL};
     struct buffer cert = {NULL, 0}, ca = {NULL, 0};
     SECRET_SCOPED struct secret *key = NULL;
-    enum qh_err err = pki_loopback_new(clock_unix_ms() / 1000, &made);
+    enum qh_err err =
+        pki_lone_new("localhost", "DNS:localhost,IP:127.0.0.1", clock_unix_ms() / 1000, &made);
     int status;
 
     err = err == QH_OK ? pki_key_to_pem(made.key, &key) : err;
@@ -147,7 +148,7 @@ int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca
     if (status == EXIT_DONE && ca_name != NULL) {
         status = dev_folder_write(dev, ca_name, "%s", ca.base);
     }
-    pki_loopback_free(&made);
+    pki_lone_free(&made);
     buffer_free(&cert);
     buffer_free(&ca);
     return status;

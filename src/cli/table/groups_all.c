@@ -62,6 +62,7 @@ const struct group groups_table[] = {
     {"deploy", "clusters described in a file, over ssh", deploy_commands},
     {"dev", "run a throw-away cluster", dev_commands},
     {"doctor", "check fitness for production", doctor_commands},
+    {"gateway", "set up a gateway, and connect programs to it", gateway_commands},
     {"key", "make keys, and sign, verify, encrypt and decrypt with them", key_commands},
     {"login", "log in for the next minutes", login_commands},
     {"logout", "remove the kept logins", logout_commands},

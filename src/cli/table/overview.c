@@ -53,7 +53,7 @@ void overview_print(FILE *file)
     for (const struct group *at = next_shown(NULL, false); at != NULL; at = next_shown(at, false)) {
         (void)fprintf(file, "  %-10s %s\n", at->name, at->text);
     }
-    (void)fputs("\n--help explains each group and command. `quadhsm help --all` lists them all.\n",
+    (void)fputs("--help explains each group and command. `quadhsm help --all` lists them all.\n",
                 file);
 }
 

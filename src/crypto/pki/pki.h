@@ -63,15 +63,17 @@ QH_RESULT pki_issue_witness(struct bytes ca_cert, const struct secret *ca_key, s
 QH_RESULT pki_issue_client(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
                            const char *client_name, uint64_t now_unix_s, struct buffer *ret_cert);
 
-/* A server's certificate for localhost and 127.0.0.1 with its key, and a new authority that has
- * issued it. The authority's key is not kept, so trusting it allows no other certificate.
- * Owns: pki_loopback_free(). */
-struct pki_loopback {
+/* A certificate for the common @name with its key, and a new authority that has issued it. The
+ * authority's key is not kept, so trusting it allows no other certificate. With @hosts, such as
+ * "DNS:localhost,IP:127.0.0.1", it is for a server, and with NULL for a client.
+ * Owns: pki_lone_free(). */
+struct pki_lone {
     struct buffer ca_cert, cert;
     struct secret *key;
 };
-QH_RESULT pki_loopback_new(uint64_t now_unix_s, struct pki_loopback *ret_loopback);
-void pki_loopback_free(struct pki_loopback *loopback);
+QH_RESULT pki_lone_new(const char *name, const char *hosts, uint64_t now_unix_s,
+                       struct pki_lone *ret_lone);
+void pki_lone_free(struct pki_lone *lone);
 
 /* Is this exactly one certificate in DER? Its issuer and signature are not checked. */
 bool pki_cert_valid(struct bytes cert);

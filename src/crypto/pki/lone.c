@@ -1,4 +1,4 @@
-/* Makes a TLS certificate for a server on this machine, with an authority of its own. */
+/* Makes a TLS certificate with an authority of its own. */
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -6,39 +6,42 @@
 #include "crypto/pki/pki_private.h"
 
 /* Python's strict verification wants the identifier of the authority's key. */
-static bool server_fill(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key)
+static bool fill(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key, const char *name,
+                 const char *hosts)
 {
-    return pki_name_add(X509_get_subject_name(cert), "CN", "localhost") &&
+    return pki_name_add(X509_get_subject_name(cert), "CN", name) &&
            X509_set_issuer_name(cert, X509_get_subject_name(issuer)) == 1 &&
            pki_extension_add(cert, issuer, NID_basic_constraints, "critical,CA:FALSE") &&
            pki_extension_add(cert, issuer, NID_key_usage, "critical,digitalSignature") &&
-           pki_extension_add(cert, issuer, NID_ext_key_usage, "serverAuth") &&
-           pki_extension_add(cert, issuer, NID_subject_alt_name, "DNS:localhost,IP:127.0.0.1") &&
+           pki_extension_add(cert, issuer, NID_ext_key_usage,
+                             hosts != NULL ? "serverAuth" : "clientAuth") &&
+           (hosts == NULL || pki_extension_add(cert, issuer, NID_subject_alt_name, hosts)) &&
            pki_extension_add(cert, issuer, NID_subject_key_identifier, "hash") &&
            pki_extension_add(cert, issuer, NID_authority_key_identifier, "keyid") &&
            X509_sign(cert, issuer_key, EVP_sha256()) > 0;
 }
 
-QH_RESULT pki_loopback_new(uint64_t now_unix_s, struct pki_loopback *ret_loopback)
+QH_RESULT pki_lone_new(const char *name, const char *hosts, uint64_t now_unix_s,
+                       struct pki_lone *ret_lone)
 {
-    struct pki_loopback made = {.key = NULL};
+    struct pki_lone made = {.key = NULL};
     SECRET_SCOPED struct secret *ca_key = NULL;
-    enum qh_err err = pki_authority_new("loopback", now_unix_s, &made.ca_cert, &ca_key);
+    enum qh_err err = pki_authority_new("gateway", now_unix_s, &made.ca_cert, &ca_key);
     X509 *issuer = err == QH_OK ? pki_cert_from_der(buffer_bytes(made.ca_cert)) : NULL;
     EVP_PKEY *issuer_key = issuer != NULL ? pki_key_from_secret(ca_key) : NULL;
     EVP_PKEY *key = issuer_key != NULL ? EVP_EC_gen(SN_X9_62_prime256v1) : NULL;
     X509 *cert = key != NULL ? pki_cert_begin(key, now_unix_s, PKI_LEAF_DAYS) : NULL;
 
     if (err == QH_OK) {
-        err = cert != NULL && server_fill(cert, issuer, issuer_key)
+        err = cert != NULL && fill(cert, issuer, issuer_key, name, hosts)
                   ? pki_cert_to_der(cert, &made.cert)
                   : QH_ESYSTEM;
     }
     err = err == QH_OK ? pki_key_to_secret(key, &made.key) : err;
     if (err == QH_OK) {
-        *ret_loopback = made;
+        *ret_lone = made;
     } else {
-        pki_loopback_free(&made);
+        pki_lone_free(&made);
     }
     X509_free(cert);
     X509_free(issuer);
@@ -48,10 +51,10 @@ QH_RESULT pki_loopback_new(uint64_t now_unix_s, struct pki_loopback *ret_loopbac
     return err;
 }
 
-void pki_loopback_free(struct pki_loopback *loopback)
+void pki_lone_free(struct pki_lone *lone)
 {
-    buffer_free(&loopback->ca_cert);
-    buffer_free(&loopback->cert);
-    secret_free(loopback->key);
-    loopback->key = NULL;
+    buffer_free(&lone->ca_cert);
+    buffer_free(&lone->cert);
+    secret_free(lone->key);
+    lone->key = NULL;
 }

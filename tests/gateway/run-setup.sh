@@ -1,0 +1,68 @@
+#!/bin/bash
+# `quadhsm gateway create` and `connect`, on a cluster as the guides advise. The programs get nothing but the printed lines.
+# shellcheck source=tests/interop/network.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/interop/network.sh"
+# shellcheck source=tests/lib/production.sh
+. "${top_srcdir:-$(dirname "$0")/../..}/tests/lib/production.sh"
+# shellcheck source=tests/gateway/kmip.sh
+. "$top_srcdir/tests/gateway/kmip.sh"
+
+folder="it's 100%"
+
+create() { # NAME OPTION...
+    officer gateway create "$1" --host "$host" --partition apps --out "$1" "${@:2}"
+}
+
+connect() { # USER OPTION...: keeps the lines in USER.conf
+    "$quadhsm" gateway connect "$1" --role co --partition apps --pin-file "$pins/po" --host "$host" --ca gw/tls-ca.crt "${@:2}" >"$1.conf"
+}
+
+pykmip_fetches() {
+    python3 -c '
+from kmip.pie.client import ProxyKmipClient, enums
+with ProxyKmipClient(config_file="array.conf") as client:
+    assert len(client.get(client.create(enums.CryptographicAlgorithm.AES, 256)).value) == 32'
+}
+
+transit_as() { # USER PATH
+    # shellcheck disable=SC2016 # the other shell has the variables
+    bash -c '. "./$1.conf" && curl -fsS --cacert "$VAULT_CACERT" -X POST ${VAULT_TOKEN:+-H "X-Vault-Token: $VAULT_TOKEN"} \
+        ${VAULT_CLIENT_CERT:+--cert "$VAULT_CLIENT_CERT" --key "$VAULT_CLIENT_KEY"} "$VAULT_ADDR/v1/$2"' - "$@"
+}
+
+aws_is_served() {
+    curl -fsS --cacert gw/tls-ca.crt --aws-sigv4 aws:amz:eu-west-1:kms-xks-proxy -H Content-Type:application/json \
+        --user "$(awk '/^AccessKeyId/ { id = $2 } /^RawSecret/ { print id ":" $2 }' aws.conf)" \
+        --data '{"requestMetadata": {"kmsOperation": "Test", "kmsRequestId": "1"}}' \
+        "https://$host:8443$(sed -n 's/^XksProxyUriPath: //p' aws.conf)/health"
+}
+
+cd "$work" || exit 1
+unset "${!VAULT_@}"
+node_config alpha east hsm
+run cluster_make alpha
+run partition_make apps
+run key generate --type aes:256 --name data
+run officer partition rules apps --hand-out on
+
+check_refused "an unknown protocol is refused" 2 "is no protocol" create gw --serve vault
+check_refused "and so are two on one port" 2 "only once" create gw --serve kmip:8200 --serve transit
+check "before anything is made" not test -e gw
+check "one command makes a gateway" create gw --serve kmip:5697 --serve transit --serve xks --make-certificate
+check "whose folder is complete" "$bin/quadhsm-gateway" --config gw/gateway.yaml --check
+process_start gateway "$bin/quadhsm-gateway" --config gw/gateway.yaml
+run process_soon gateway curl -fsS --cacert gw/tls-ca.crt "https://$host:8200/ready"
+
+check_refused "a token is refused for KMIP" 2 "for kmip give one of" connect array --for kmip --gateway gw --token
+check "one command connects a program, also with an approval" approved connect array --for kmip:5697 --gateway gw --make-certificate "$folder"
+check "PyKMIP fetches a key with the printed lines" pykmip_fetches
+check "its key is private" prints '^600$' stat -c %a "$folder/tls.key"
+run create other --serve kmip
+check_refused "a user's gateways are not changed by the way" 1 "user gateways" connect array --for transit --gateway other --token
+run approved connect shop --for transit --gateway gw --token
+check "the lines for Transit have a token" transit_as shop transit/keys/made
+run approved connect seal --for transit --gateway gw --make-certificate "$folder/seal"
+check "or a certificate" prints client_token transit_as seal auth/cert/login
+run approved connect aws --for xks --gateway gw --access-key
+check "and those for AWS an access key" prints ACTIVE aws_is_served
+finish
