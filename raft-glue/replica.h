@@ -156,7 +156,7 @@ struct replica_status {
     uint64_t contradicted_by; /* this server leads without committed changes; 0: none */
     uint64_t forged_by;       /* this server sent forged log entries since the start; 0: none */
     bool differs;             /* this node's store differs from the leader's digest */
-    bool newer_generation;    /* since the start, a peer has claimed a newer generation */
+    bool newer_generation;    /* a peer has hinted at a newer generation */
     uint64_t record_count, data_size; /* of the store; size in bytes */
     uint64_t snapshots;               /* begun since the start */
     bool snapshotting;                /* a snapshot is being encoded or written */
@@ -175,6 +175,7 @@ const struct replica_peer_status *replica_status_peer(const struct replica_statu
 struct replica_lag {
     bool behind;
     bool joining; /* It is behind, and is neither a voter nor a standby yet. */
+    bool differs; /* Its records differ from the leader's. */
     unsigned percent;
     uint32_t left_s;        /* 0: no estimate */
     uint64_t idle_ms;       /* While it is behind, nothing has arrived for this long. */

@@ -120,10 +120,13 @@ bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot)
     return holds;
 }
 
-/* Called while the entry after last_applied is being applied. */
+/* Called while the entry after last_applied is being applied. A difference holds until a later
+ * digest agrees, or a snapshot replaces the records. */
 void replica_digest_applied(struct replica *replica)
 {
-    bool agrees = store_digest_agrees(&replica->store_digest, replica->raft.last_applied + 1);
+    raft_index index = replica->raft.last_applied + 1;
+    bool agrees = store_digest_agrees(&replica->store_digest, index) &&
+                  (!replica->differs || store_digest_is_for(replica->fsm.store, index));
 
     if (!agrees && !replica->differs) {
         log_error(

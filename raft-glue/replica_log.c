@@ -316,6 +316,7 @@ static void on_restored(void *data)
 {
     struct replica *replica = data;
 
+    replica->differs = false;
     replica_digest_count(replica);
     if (replica->callbacks.restored != NULL) {
         replica->callbacks.restored(replica->callbacks.data);

@@ -60,7 +60,8 @@ static struct verdict check_node(const struct node *node)
         if (atomic_load_explicit(&node->serves_behind, memory_order_relaxed)) {
             break;
         }
-        return refused(QH_EBUSY, "the node is still reading its log: ask another one");
+        return refused(QH_EBUSY, "the node is still reading its log, or its records differ from "
+                                 "the leader's: ask another one");
     case QUADHSM__READINESS__READINESS_UNINITIALIZED:
         return refused(QH_EUNINITIALIZED, NULL);
     default:

@@ -341,6 +341,21 @@ static void relay_faults(void)
     WAIT(replica_hears_unlocked(delta, id));
 }
 
+/* Only a digest can tell that the records agree again. */
+static void keep_a_difference(void)
+{
+    struct replica *gamma = replicas[GAMMA];
+
+    put(GAMMA, 'd'); /* A digest that was due is applied by now. */
+    gamma->differs = true;
+    put(GAMMA, 'e');
+    ck_assert(replica_lag(gamma).differs);
+    propose_digest(replicas[ALPHA]->propose);
+    propose_digest(replicas[BETA]->propose);
+    put(GAMMA, 'f');
+    WAIT(!replica_lag(gamma).differs);
+}
+
 /* Returns true if alpha relays nothing when it gets the next report of gamma. */
 static bool repeats_no_row(void)
 {
@@ -413,6 +428,7 @@ static void relay_run(void)
     add_two_standbys();
     relay_confirmation();
     relay_faults();
+    keep_a_difference();
     WAIT(repeats_no_row());
     believe_no_witness();
     relay_silence();
