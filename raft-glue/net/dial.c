@@ -10,6 +10,7 @@
 
 #define BIT(state) (1u << (state))
 
+#define DOUBT_MS 15000u       /* after a refusal for the generation */
 #define SYN_REPEATED_MS 1000u /* TCP's first retransmission time-out (RFC 6298, 2.1) */
 #define TOGETHER_MS 10000u    /* One fault ends both connections to a peer within this time. */
 
@@ -274,6 +275,9 @@ void dial_closed(struct conn *conn)
         }
         if (dial->conn == conn) {
             peer->refuses = conn->told && conn->status == QH_EPEER;
+            if (conn->told && conn->status == QH_EGENERATION) {
+                transport->doubt_until_ms = uv_now(transport->loop) + DOUBT_MS;
+            }
             dial->fell_silent = conn->was_up && conn->timed_out;
             dial_again(dial);
             if (conn->was_up && dial->channel == TRANSPORT_RPC) {

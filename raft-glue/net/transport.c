@@ -33,6 +33,11 @@ static struct transport_note *find_note(struct transport *transport,
     return NULL;
 }
 
+bool transport_met_other_generation(const struct transport *transport)
+{
+    return uv_now(transport->loop) < transport->doubt_until_ms;
+}
+
 void transport_forget(struct transport *transport, const char *who, bool dialled)
 {
     for (unsigned i = 0; i < TRANSPORT_NOTES_MAX; i++) {

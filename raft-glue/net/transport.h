@@ -102,6 +102,8 @@ void transport_peer_defer(struct transport *transport, uint64_t peer, bool defer
 /* Returns true if @peer runs, but refuses this node as unknown, or accepts its connection and makes
  * none in return. */
 bool transport_peer_estranged(const struct transport *transport, uint64_t peer);
+/* Has a peer refused this node for its generation in the last seconds? */
+bool transport_met_other_generation(const struct transport *transport);
 
 /* Check the peers' proofs of the master key (proof.h) with @verifier. Unless @signer is NULL, also
  * make them. Both apply to open connections as well.

@@ -89,6 +89,7 @@ struct transport {
     bool closing;
     void (*closed)(void *data);
     void *closed_data;
+    uint64_t doubt_until_ms;                          /* see transport_met_other_generation() */
     struct transport_note notes[TRANSPORT_NOTES_MAX]; /* a ring */
     unsigned note_next;
 };

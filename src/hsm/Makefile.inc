@@ -8,7 +8,6 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/cmk.c src/hsm/cmk.h \
 	src/hsm/directory.c src/hsm/directory.h \
 	src/hsm/directory_credential.c src/hsm/directory_credential.h \
-	src/hsm/directory_pin.c \
 	src/hsm/directory_private.h \
 	src/hsm/directory_user.c \
 	src/hsm/formats.c src/hsm/formats.h \

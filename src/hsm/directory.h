@@ -102,7 +102,7 @@ struct directory_node {
     uint64_t certificate_ends_unix_s; /* 0: not known */
     unsigned abilities;               /* bits 1 << Ability (quadhsm.proto) */
     bool has_pin;
-    uint8_t pin[FINGERPRINT_SIZE]; /* of its TLS key; directory_pin() says whether it is in force */
+    uint8_t pin[FINGERPRINT_SIZE]; /* of its TLS key; formats_pin() says whether it is in force */
 };
 
 struct directory_removed {
@@ -186,9 +186,6 @@ const struct directory_user *directory_user_by_name(const struct directory *dire
                                                     const uint8_t partition[PARTITION_ID_SIZE],
                                                     const char *name);
 const struct directory_node *directory_node(const struct directory *directory, uint64_t raft_id);
-/* The pin that the node @raft_id must show. Returns NULL if the node has no record or no pin, and
- * before FEATURE_PINS. */
-const uint8_t *directory_pin(const struct directory *directory, uint64_t raft_id);
 const struct directory_node *directory_node_by_name(const struct directory *directory,
                                                     const char *name);
 /* Was the node removed from the cluster? */

@@ -68,6 +68,16 @@ unsigned formats_version(enum feature feature);
 /* May the cluster write @feature now? If not, write the older form. Once true, it stays true. */
 bool formats_allow(const struct directory *directory, enum feature feature);
 
+/* The pin that the node @raft_id must show. Returns NULL if the node has no record or no pin, and
+ * before FEATURE_PINS. It is inline because the command for Windows links no directory. */
+static inline const uint8_t *formats_pin(const struct directory *directory, uint64_t raft_id)
+{
+    const struct directory_node *node = directory_node(directory, raft_id);
+
+    return node != NULL && node->has_pin && formats_allow(directory, FEATURE_PINS) ? node->pin
+                                                                                   : NULL;
+}
+
 /* The same for a request that has no older form.
  * Errors: QH_EUNSUPPORTED; *ret_detail then tells the user what to do. */
 QH_RESULT formats_require(const struct directory *directory, enum feature feature,

@@ -52,6 +52,29 @@ mv "$work/beta.old" "$work/beta"
 check "a node that was left out can still be recovered, and outranks that recovery" prints "generation 67" recover beta
 check "and serves again" node_restart beta
 
+# --- an old majority comes back after it was removed, so nobody dials it
+for node in alpha beta omega; do
+    node_kill "$node"
+    rm -rf "${work:?}/$node" "$work/$node".{key,counters,tls-key}
+done
+rm -r "$work/admin"
+run cluster_pair --witness
+run nodes_catch_up alpha beta
+run soon client_knows beta
+for node in alpha beta omega; do
+    node_kill "$node"
+done
+run recover alpha
+run node_restart alpha
+run soon officer node remove beta --yes
+run soon officer node remove omega --yes
+run node_stop alpha
+run node_start omega
+run node_restart beta
+run soon prints '"leader": "' node_status beta
+run node_start alpha
+check "a removed node with a leader ends when it meets the recovered cluster" soon grep -q "was removed from the cluster" "$work/beta.log"
+
 # --- both nodes of a pair are recovered, each without knowing of the other
 for node in alpha beta omega; do
     node_kill "$node"

@@ -44,7 +44,7 @@ static bool needs_pin(const struct directory *directory, const struct directory_
                       const struct replica_peer_status *peer)
 {
     return peer->format >= formats_version(FEATURE_PINS) &&
-           directory_pin(directory, node->raft_id) == NULL &&
+           formats_pin(directory, node->raft_id) == NULL &&
            !sodium_is_zero(peer->pin, sizeof peer->pin) &&
            memcmp(node->pin, peer->pin, sizeof peer->pin) != 0;
 }

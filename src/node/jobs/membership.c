@@ -50,7 +50,7 @@ static void tell_pins(struct replica *replica, const struct directory *directory
     for (unsigned i = 0; i < directory->node_count; i++) {
         uint64_t id = directory->nodes[i].raft_id;
 
-        pins_add(&pins, id, directory_pin(directory, id));
+        pins_add(&pins, id, formats_pin(directory, id));
     }
     replica_set_pins(replica, &pins);
 }

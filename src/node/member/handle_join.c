@@ -180,7 +180,7 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
     }
     for (unsigned i = 0; err == QH_OK && i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
-        const uint8_t *pin = directory_pin(directory, node->raft_id);
+        const uint8_t *pin = formats_pin(directory, node->raft_id);
         Quadhsm__JoinNode *copy;
 
         if (strcmp(node->name, join->node) == 0) {

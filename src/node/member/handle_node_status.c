@@ -275,7 +275,9 @@ static enum qh_err take_answer(struct announcer *announcer, const Quadhsm__Respo
          sodium_memcmp(response->member_proof.data, announcer->member_proof, SEAL_MAC_SIZE) != 0)) {
         return err == QH_EREFUSED || err == QH_EGENERATION ? QH_EPEER : err;
     }
-    if (err == QH_OK) {
+    /* A node with a leader has only asked whether it is left out, and has checked no pin. */
+    if (err == QH_OK &&
+        !(announcer->query.suspects && atomic_load(&announcer->query.node->has_leader))) {
         candidates_collect(&announcer->candidates, response);
     }
     return err;
@@ -391,7 +393,7 @@ static void run_node_announce(struct request *request)
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    member_query_init(&announcer->query, node);
+    member_query_init(&announcer->query, node, only_asks);
     if (known) {
         /* Without a leader, every node would otherwise call every other one. */
         member_query_shorten(&announcer->query);

@@ -101,7 +101,7 @@ void introduce_send(struct request *request, uint64_t raft_id, const Quadhsm__An
     if (member != NULL) {
         introduction->query.members[0] =
             join_client_member_at(member->client_host, member->client_port,
-                                  directory_pin(view_directory(request->node->view), raft_id));
+                                  formats_pin(view_directory(request->node->view), raft_id));
     }
     view_leave();
     if (introduction->query.members[0].port == 0) {

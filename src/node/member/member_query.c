@@ -36,7 +36,7 @@ static void add_group(struct member_query *query, const struct directory_node *n
 {
     const struct replica *replica = control_replica(query->node->control);
     const struct directory *directory = view_directory(query->node->view);
-    bool pinned = directory != NULL && !member_query_is_cut_off(query->node);
+    bool pinned = directory != NULL && !query->suspects && !member_query_is_cut_off(query->node);
     unsigned first = query->count;
 
     for (unsigned i = 0; i < count && query->count < NODES_MAX; i++) {
@@ -49,7 +49,7 @@ static void add_group(struct member_query *query, const struct directory_node *n
             query->members[query->count++] = *member;
             *member =
                 join_client_member_at(nodes[i].client_host, nodes[i].client_port,
-                                      pinned ? directory_pin(directory, nodes[i].raft_id) : NULL);
+                                      pinned ? formats_pin(directory, nodes[i].raft_id) : NULL);
         }
     }
 }
@@ -60,7 +60,7 @@ static void pick(struct member_query *query, const struct directory_node *nodes,
     add_group(query, nodes, count, false);
 }
 
-void member_query_init(struct member_query *query, const struct node *node)
+void member_query_init(struct member_query *query, const struct node *node, bool suspects)
 {
     struct directory_node saved[NODES_MAX];
     const struct directory *directory;
@@ -68,7 +68,8 @@ void member_query_init(struct member_query *query, const struct node *node)
     unsigned saved_count;
 
     replica_status(control_replica(node->control), &status);
-    *query = (struct member_query){.node = node, .raft_id = status.id};
+    *query = (struct member_query){
+        .node = node, .raft_id = status.id, .suspects = suspects && status.newer_generation};
     view_enter();
     directory = view_directory(node->view);
     if (directory != NULL && directory->node_count > 0) {

@@ -17,6 +17,7 @@ struct member_query {
     struct secret *key;
     struct buffer certificate;
     ProtobufCBinaryData signature;
+    bool suspects; /* a recovery, after which any member may have a new key */
 };
 
 /* Must this node believe a server whose key it does not know, if the server has a certificate of
@@ -25,11 +26,12 @@ struct member_query {
  * Thread: control, inside view_enter(). */
 bool member_query_is_cut_off(const struct node *node);
 
-/* List all data nodes except this one. They must show their pins, unless this node is cut off.
+/* List all data nodes except this one. They must show their pins, unless this node is cut off,
+ * or it @suspects a recovery after a hint of one.
  * Those that are known to be unlocked come first, because each dead node costs a time-out.
  * Otherwise the order is random. A node that has no records yet uses the addresses that it got when
  * it joined. Thread: control, once the replica runs. */
-void member_query_init(struct member_query *query, const struct node *node);
+void member_query_init(struct member_query *query, const struct node *node, bool suspects);
 void member_query_close(struct member_query *query);
 
 /* Keep only the first members, for a question that is repeated often until any member answers. The

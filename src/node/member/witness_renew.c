@@ -111,7 +111,7 @@ static void begin(struct request *request)
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    member_query_init(&renewal->query, node);
+    member_query_init(&renewal->query, node, false);
     quadhsm__node_renew__init(&renewal->message);
     renewal->message.raft_id = renewal->query.raft_id;
     renewal->message.node = wire_borrow(node->config->node);

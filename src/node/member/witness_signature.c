@@ -46,7 +46,7 @@ static bool is_signed(X509 *certificate, const uint8_t hash[FINGERPRINT_SIZE],
 QH_RESULT witness_signature_check(const struct node *node, const struct witness_signature *proof,
                                   const uint8_t hash[FINGERPRINT_SIZE])
 {
-    const uint8_t *pin = directory_pin(view_directory(node->view), proof->raft_id);
+    const uint8_t *pin = formats_pin(view_directory(node->view), proof->raft_id);
     const struct control *control = node->control;
     const uint8_t *at = proof->certificate.data;
     Qhrec__Authority *record = NULL;

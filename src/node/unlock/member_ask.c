@@ -167,7 +167,7 @@ void member_ask_run(struct request *request)
         request_answer(request, QH_ENOMEM, NULL);
         return;
     }
-    member_query_init(&asking->query, node);
+    member_query_init(&asking->query, node, false);
     member_query_shorten(&asking->query);
     quadhsm__node_key__init(&asking->message);
     asking->message.raft_id = asking->query.raft_id;

@@ -496,7 +496,7 @@ static void join_with_pin(void)
     fixture_write_format(formats_version(FEATURE_PINS));
     message->join->format = formats_current();
     ck_assert_int_eq(ask(message, NULL), QH_OK);
-    ck_assert_ptr_nonnull(directory_pin(view_directory(fixture.node.view), RAFT_ID));
+    ck_assert_ptr_nonnull(formats_pin(view_directory(fixture.node.view), RAFT_ID));
 }
 
 /* Signs with the present key, for which the cluster's authority makes a certificate. */

@@ -88,7 +88,7 @@ START_TEST(a_round_of_questions_begins_with_the_unlocked_node_and_varies)
 
     fixture.answering[40] = true;
     for (unsigned round = 0; round < 200; round++) {
-        member_query_init(&query, &fixture.node);
+        member_query_init(&query, &fixture.node, false);
         ck_assert_uint_eq(query.count, NODES_MAX - 1);
         member_query_shorten(&query);
         ck_assert_uint_eq(query.count, MEMBER_QUERY_ROUND_MAX);
