@@ -2,6 +2,7 @@
 #include "node/disk/box.h"
 
 #include <sodium.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +15,9 @@
 
 #define KEY_PART_SIZE (crypto_box_SECRETKEYBYTES + SEALED_KEY_OVERHEAD)
 #define FILE_SIZE_MAX (KEY_PART_SIZE + SECRET_SIZE_MAX + SEALED_KEY_OVERHEAD)
+
+/* This process has made or opened a box. Any other may be from before a rekey by an older build. */
+static atomic_bool is_current;
 
 QH_RESULT box_make(const struct secret *derived, const uint8_t cluster[16],
                    const struct secret *tls_key, struct buffer *ret_file)
@@ -37,6 +41,7 @@ QH_RESULT box_make(const struct secret *derived, const uint8_t cluster[16],
     if (base != NULL) {
         memcpy(mempcpy(base, sealed.base, sealed.size), spare.base, spare.size);
         *ret_file = (struct buffer){base, sealed.size + spare.size};
+        is_current = true;
     }
     buffer_free(&sealed);
     buffer_free(&spare);
@@ -122,6 +127,8 @@ void box_tend(const struct node_config *config, const uint8_t cluster[16],
 
     if (open_box(config->data, BOX_FILE, cluster, derived, &tls_key) != QH_OK) {
         write_file(config, cluster, BOX_FILE, derived);
+    } else {
+        is_current = true;
     }
 }
 
@@ -153,7 +160,7 @@ void box_settle(const struct node_config *config, const uint8_t cluster[16],
     if (for_older || !folder_has(dir, BOX_OLD_SPARE)) {
         return;
     }
-    if (typed && !folder_has(dir, BOX_FILE)) {
+    if (typed && !(is_current && folder_has(dir, BOX_FILE))) {
         log_warning("the master key still opens this node's TLS key dir=%s; unlock the node once "
                     "with its passphrase, or run quadhsm node rekey and restart it",
                     dir);
