@@ -59,6 +59,7 @@ struct endpoints {
     struct endpoint *list[ENDPOINTS_MAX];
     size_t count;
     uint64_t revision; /* of the cluster's list; 0: none received */
+    bool doubtful; /* the list is from a node without a leader, or from before a loss of changes */
     uint64_t generation;
     uint8_t cluster[CLUSTER_ID_SIZE];
     char cluster_name[CLUSTER_NAME_LENGTH_MAX + 1];

@@ -117,6 +117,7 @@ void handle_restart_at(struct quadhsm *handle, uint64_t revision)
                        "from revision %" PRIu64 " to %" PRIu64 "; check that its keys exist",
                        before, revision);
         raise_to(&handle->lost_revision, before);
+        handle->endpoints.doubtful = true;
         atomic_store(&handle->objects_revision, revision);
     }
     handle_saw_revision(handle, revision);

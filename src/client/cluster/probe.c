@@ -224,18 +224,20 @@ static double round_trip_ms(const struct prober *prober, const struct probe *pro
     return unread ? HEALTH_NO_SAMPLE : sample_ms;
 }
 
-/* After a rollback of the cluster's disks, the right list can have the lower revision. */
+/* A node that is cut off may have the list of a lost history, whose revision is too high. So the
+ * list of a node with a leader replaces its list in any case. */
 static bool wants_list(struct quadhsm *handle, const struct endpoint *endpoint,
                        const Quadhsm__Pong *pong)
 {
+    struct endpoints *endpoints = &handle->endpoints;
+
     if (pong->readiness != QUADHSM__READINESS__READINESS_READY || endpoint->health.strayed ||
-        pong->endpoints_revision == handle->endpoints.revision ||
-        endpoints_is_superseded(&handle->endpoints, endpoint)) {
+        pong->endpoints_revision == endpoints->revision ||
+        endpoints_is_superseded(endpoints, endpoint) || ranking_is_outdone(endpoints, endpoint)) {
         return false;
     }
-    if (pong->has_leader && pong->endpoints_revision < handle->endpoints.revision &&
-        endpoint->health.revision >= atomic_load(&handle->revision)) {
-        handle->endpoints.revision = 0;
+    if (pong->has_leader && endpoints->doubtful) {
+        endpoints->revision = 0;
     }
     return true;
 }
@@ -303,6 +305,9 @@ static void take_list(struct quadhsm *handle, struct probe *probe, Quadhsm__Endp
     if (endpoints_update(&handle->endpoints, list, probe->generation, clock_monotonic_ms(),
                          &changed) != QH_OK) {
         changed = false; /* the next Pong tries again */
+    }
+    if (changed) {
+        handle->endpoints.doubtful = !probe->endpoint->health.has_leader;
     }
     handle_unlock(handle);
     if (changed && handle->config->cache != NULL) {

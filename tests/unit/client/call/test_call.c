@@ -592,10 +592,23 @@ START_TEST(nodes_that_are_not_configured_are_learnt_and_remembered)
 }
 END_TEST
 
+static uint64_t list_revision(void)
+{
+    uint64_t revision;
+
+    handle_lock(handle);
+    revision = handle->endpoints.revision;
+    handle_unlock(handle);
+    return revision;
+}
+
 START_TEST(the_list_of_a_cluster_that_was_rolled_back_replaces_a_higher_one)
 {
     peer_set_list(peers[0], 9, peers, 1);
+    peer_set_leaderless(peers[0], 1);
     open_ready(1);
+    WAIT_UNTIL(call_random() == QH_OK && list_revision() == 9);
+    peer_set_leaderless(peers[0], 0);
     for (unsigned i = 0; i < PEERS; i++) {
         peer_set_list(peers[i], 5, peers, PEERS);
     }
