@@ -137,8 +137,7 @@ def later_fields() -> None:
     """Each version has its own fields."""
     kmip = client(10)
     uid = create(kmip, ACTIVE, attribute("Cryptographic Parameters", [field("SaltLength", 8)]))
-    for kmip.version, count in (10, 2), (11, 3):
-        assert len(attributes_of(kmip, uid, "Digest")[0]["AttributeValue"].items) == count
+    assert len(attributes_of(kmip, uid, "Digest")[0]["AttributeValue"].items) == 3, "PyKMIP needs all three, also in 1.0"
     for kmip.version, count in (11, 0), (12, 1):
         assert len(attributes_of(kmip, uid, "Original Creation Date")) == count
     short = parameters("CTR", field("RandomIV", True), field("CounterLength", 16))

@@ -105,6 +105,7 @@ grep -v file "$work/shop-east.conf" >"$work/nobody-east.conf"
 check_refused "a certificate without a user is refused" 1 'authenticationnotsuccessful.*credential add' step fetch unknown-east pg
 check_refused "and so is a user at a gateway that it does not name" 1 authenticationnotsuccessful step fetch closed-west pg
 check_refused "a client without a certificate fails in TLS" 1 'SSL|Connection' step fetch nobody-east pg
+check "without the name of the gateway's files" not grep -q client.yaml "$work/east.log"
 check "the log has the cause, the address and the subject" \
     grep -Eq 'request refused.*: no user has this certificate.* address=127.* subject=/CN=unknown' "$work/east.log"
 check "and the failed handshake" soon grep -Eq 'request refused.*certificate.* address=127.* operation=tls' "$work/east.log"

@@ -461,13 +461,7 @@ void attrs_write(struct ttlv_writer *out, const struct attr *attr, unsigned vers
     if (version < 20 && attr->index != 0) {
         ttlv_put_number(out, KMIP_ATTRIBUTE_INDEX, TTLV_INTEGER, attr->index);
     }
-    if (version == 10 && attr->rule->tag == KMIP_DIGEST) {
-        /* Its last field, Key Format Type, came with 1.1. */
-        ttlv_put(out, KMIP_ATTRIBUTE_VALUE, TTLV_STRUCTURE,
-                 (struct bytes){attr->item.value.base, attr->item.value.size - TTLV_HEAD_SIZE - 8});
-    } else {
-        write_value(out, KMIP_ATTRIBUTE_VALUE, attr);
-    }
+    write_value(out, KMIP_ATTRIBUTE_VALUE, attr);
     ttlv_close(out, start);
 }
 
