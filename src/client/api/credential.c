@@ -81,6 +81,9 @@ static int log_in(struct quadhsm *handle, Quadhsm__CredentialLogin *login,
     haste_set((struct haste){.deadline_ms = usual.deadline_ms, .end_ms = latest_end_ms()});
     err = client_call(handle, &request, &response);
     haste_set(usual);
+    if (err != QH_OK && login->user[0] == '\0') {
+        error_drop_client(); /* a gateway passes the detail on to a stranger */
+    }
     if (err != QH_OK) {
         return error_public(err == QH_ENOQUORUM ? latest_doubt(QH_EPIN) : err);
     }

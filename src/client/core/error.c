@@ -103,6 +103,15 @@ void error_add_detail(const char *format, ...)
     memcpy(detail + at, clause, strlen(clause) + 1);
 }
 
+void error_drop_client(void)
+{
+    char *clause = strstr(detail, "; " ERROR_CLIENT_CLAUSE);
+
+    if (clause != NULL) {
+        *clause = '\0';
+    }
+}
+
 void error_clear(void)
 {
     detail[0] = '\0';

@@ -14,6 +14,7 @@ void error_set_detail(const char *format, ...) __attribute__((format(printf, 1, 
 void error_add_detail(const char *format, ...) __attribute__((format(printf, 1, 2)));
 /* Begins the last clause of a refusal that depends on the client, which names its configuration. */
 #define ERROR_CLIENT_CLAUSE "this is client "
+void error_drop_client(void); /* Remove that clause. */
 void error_set_node(const char *node);
 /* Translate @err for applications. Internal errors become the public error that fits best. */
 int error_public(enum qh_err err);
