@@ -101,6 +101,7 @@ check_refused "one officer gives it no token" 1 "must approve" po_alone credenti
 check "with an approval the command prints one" add first shop --token
 check "the token logs in" prints "^shop cu apps $(cat first.id)" at gw token first.token
 check_refused "a gateway that the user has not named is refused" 1 ^EPERM at gw2 token first.token
+check "and the partition's trail says whose token it was" soon prints 'shop at gw2' officer audit list --partition apps --refused
 check_refused "so is a client that is no gateway" 1 ^EPERM at plugin token first.token
 check "wrong tokens do not load the log" flood_is_cheap
 check "and lock nobody" at gw token first.token
@@ -160,7 +161,10 @@ check_refused "an authority that covers it is refused" 1 "stands for one user" \
     approved po_alone credential add db --role cu --authority root.crt --common-name other.example
 check "the same name from another authority is free" in_team credential add rival --authority second.crt --common-name db.example
 check "each authority of a bundle is added" prints "is for Third" in_team credential add rival --authority bundle.p7b --common-name far.example
-check "and logs in" soon fails_with 1 "^rival cu team" at gw chain far.der
+second=$(in_team credential add rival --authority second.crt --common-name next.example --json | sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p')
+check "also one whose credential is replaced" prints "is for Second" \
+    in_team credential add rival --authority bundle.p7b --common-name next.example --replace "$second"
+check "a certificate of the bundle logs in" soon fails_with 1 "^rival cu team" at gw chain far.der
 cat far.crt self.crt >two.pem
 check_refused "two programs in one file are refused" 1 "one chain" in_team credential add rival --certificate two.pem
 check_refused "a weak key is refused" 1 "too weak" in_team credential add rival --certificate weak.crt
@@ -171,6 +175,8 @@ run nodes_catch_up alpha beta
 check "the older credential then wins" prints "^db cu apps" at gw chain db.der middle.der
 check "and the status names both" soon prints "$loser of user rival in partition team loses its logins to credential $(cat ca.id)" \
     "$quadhsm" cluster status
+check_refused "the winner is not replaced by a credential that would lose" 1 "stands for one user" \
+    approved po_alone credential add db --role cu --certificate server.der --replace "$(cat ca.id)"
 run "$quadhsm" credential remove "$loser" --yes --partition team --pin-file "$pins/po"
 check "until one is removed" soon not finds credential_clash
 
@@ -178,6 +184,11 @@ check "until one is removed" soon not finds credential_clash
 run officer user add iris --role auditor --new-password-file "$pins/po"
 run nodes_catch_up alpha beta
 check "an auditor lists the keys" prints '"private"' as_auditor key list --json
+printf 739142 >short.secret
+run key import short.secret --secret generic --format raw --label short
+run nodes_catch_up alpha beta
+check "also a short secret" prints '"short"' as_auditor key list --json
+check "without the hash that would give it away" not grep -qi "$(sha1sum <short.secret | cut -c1-6)\"" printed
 check "the users" prints '^ *shop' as_auditor user list
 check "and the credentials" prints "^$(cat ca.id)" as_auditor credential list
 

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/duration.h"
 #include "cli/access/certfile.h"
@@ -159,7 +160,7 @@ static json_t *describe_added(struct cli *cli, const Quadhsm__CredentialInfo *in
 }
 
 static bool has_authority(const Quadhsm__CredentialInfoList *list, const struct certfile_end *end,
-                          const char *common_name)
+                          const Quadhsm__CredentialAdd *add, const char *replaced)
 {
     uint8_t fingerprint[FINGERPRINT_SIZE];
     bool known = pki_fingerprint(end->certificate, fingerprint) == QH_OK;
@@ -167,7 +168,8 @@ static bool has_authority(const Quadhsm__CredentialInfoList *list, const struct 
     for (size_t i = 0; known && i < list->n_credentials; i++) {
         const Quadhsm__CredentialInfo *info = list->credentials[i];
 
-        if (!info->ended && strcmp(info->common_name, common_name) == 0 &&
+        if (!info->ended && info->role == add->role && strcasecmp(info->id, replaced) != 0 &&
+            strcmp(info->common_name, add->common_name) == 0 &&
             bytes_compare(wire_span(info->fingerprint),
                           (struct bytes){fingerprint, sizeof fingerprint}) == 0) {
             return true;
@@ -184,6 +186,7 @@ static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__Creden
     ANSWER_SCOPED Quadhsm__Response *known = NULL;
     Quadhsm__CredentialList list = {.user = add->user};
     struct cli_request request = CLI_OP(credential_list, &list);
+    const char *replaced = add->replaces != NULL ? add->replaces : "";
     int status = EXIT_DONE;
 
     request.token = token;
@@ -194,7 +197,7 @@ static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__Creden
         ANSWER_SCOPED Quadhsm__Response *answer = NULL;
         const struct certfile_end *end = &file->ends[i];
 
-        if (known != NULL && has_authority(known->credentials, end, add->common_name) &&
+        if (known != NULL && has_authority(known->credentials, end, add, replaced) &&
             (*ret_answer != NULL || i + 1 < file->count)) {
             cli_notice(cli, "%s already has a credential for %s", add->user, end->name);
             continue;

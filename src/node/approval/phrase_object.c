@@ -86,6 +86,14 @@ void phrase_template(struct draft *draft, const struct object *object,
         say_attribute(draft, name->form, old != NULL ? old->value : (struct bytes){NULL, 0});
         SAY(draft, " to ");
         say_attribute(draft, name->form, wire_span(template[i] -> value));
+        if (name->type == CKA_QUADHSM_TAGS) {
+            char room[AUDIT_DETAILS_LENGTH_MAX];
+            struct text gained = text_begin(room, sizeof room, "...");
+
+            audit_tags_beyond(wire_span(template[i] -> value), object_bytes(object, name->type),
+                              &gained);
+            SAY(draft, " (the new tags: %s)", room);
+        }
     }
     phrase_end_clauses(draft);
 }

@@ -10,6 +10,7 @@
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
+#include "base/tags.h"
 #include "base/text.h"
 #include "crypto/key/curve.h"
 #include "crypto/key/material.h"
@@ -336,6 +337,26 @@ static void add_value(struct text *text, enum audit_form form, struct bytes valu
     add_text(text, value.size > VALUE_SIZE_MAX ? "..." : "");
 }
 
+void audit_tags_beyond(struct bytes tags, struct bytes others, struct text *text)
+{
+    struct bytes_reader reader;
+    const uint8_t *from = tags.base;
+    size_t length = text->length;
+    struct tag tag;
+
+    bytes_reader_init(&reader, tags.base, tags.size);
+    for (; tags_read(&reader, &tag); from = reader.next) {
+        if (!tags_contain(others, (struct bytes){from, (size_t)(reader.next - from)})) {
+            add_text(text, text->length > length ? " " : "");
+            add_value(text, AUDIT_FORM_TEXT, text_bytes(tag.name));
+            add_text(text, "=");
+            add_value(text, tag.type == TAGS_NAME_TYPE ? AUDIT_FORM_TEXT : AUDIT_FORM_HEX,
+                      tag.value);
+        }
+    }
+    add_text(text, text->length > length ? "" : "none");
+}
+
 void audit_object_changes(const struct object *before, const struct object *after,
                           char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
@@ -348,6 +369,13 @@ void audit_object_changes(const struct object *before, const struct object *afte
         if (bytes_compare(from, to) != 0) {
             add_text(&text, text.length > 0 ? ", " : "");
             add_text(&text, attribute->name);
+            if (attribute->type == CKA_QUADHSM_TAGS) {
+                add_text(&text, " loses ");
+                audit_tags_beyond(from, to, &text);
+                add_text(&text, " and gains ");
+                audit_tags_beyond(to, from, &text);
+                continue;
+            }
             add_text(&text, " from ");
             add_value(&text, attribute->form, from);
             add_text(&text, " to ");

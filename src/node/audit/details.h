@@ -5,6 +5,7 @@
 #ifndef QH_NODE_AUDIT_DETAILS_H
 #define QH_NODE_AUDIT_DETAILS_H
 
+#include "base/text.h"
 #include "hsm/object.h"
 #include "node/request/request.h"
 #include "proto/quadhsm.pb-c.h"
@@ -38,6 +39,8 @@ const char *audit_state_word(struct bytes value);
 /* Returns NULL for other attributes. */
 const struct audit_attribute *audit_attribute_find(CK_ATTRIBUTE_TYPE type);
 
+/* Write those of @tags that @others lacks, as "name"="value", or "none". */
+void audit_tags_beyond(struct bytes tags, struct bytes others, struct text *text);
 /* Name each attribute that differs, with both values: CKA_SIGN from true to false. Flags come first
  * and long values are cut, so that no label can hide a flag. */
 void audit_object_changes(const struct object *before, const struct object *after,

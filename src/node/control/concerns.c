@@ -10,7 +10,7 @@
 #include "hsm/named.h"
 #include "node/request/node.h"
 
-#define DAY_MS UINT64_C(86400000)
+#define DAY_S UINT64_C(86400)
 #define STEPS 1000u /* data objects that one run examines */
 
 /* ---- credentials ---- */
@@ -30,11 +30,13 @@ static unsigned family_of(const struct directory_credential *credential)
                : credential->kind;
 }
 
-/* The end of a credential is no concern if a newer one outlasts it, and has taken over. */
+/* The end of a credential is no concern if a newer one outlasts it, and was used later. */
 static bool ends_alone(const struct survey *survey, struct directory_credential_match match)
 {
     const struct directory_credential *credential = match.credential;
-    uint64_t ends_ms = credential->ends_unix_ms, span_ms = CONCERNS_CREDENTIAL_DAYS * DAY_MS;
+    uint64_t ends_ms = credential->ends_unix_ms, span_ms = CONCERNS_CREDENTIAL_DAYS * DAY_S * 1000;
+    uint64_t used_day = credential->notes.used_unix_s / DAY_S;
+    bool ended = directory_credential_has_ended(credential, survey->now_unix_ms);
     bool alone = ends_ms != 0 && ends_ms < survey->now_unix_ms + span_ms &&
                  survey->now_unix_ms < ends_ms + span_ms;
 
@@ -42,7 +44,7 @@ static bool ends_alone(const struct survey *survey, struct directory_credential_
          alone && newer < match.user->credentials + match.user->credential_count; newer++) {
         alone = family_of(newer) != family_of(credential) ||
                 directory_credential_has_ended(newer, ends_ms) ||
-                (newer->notes.used_unix_s == 0 && credential->notes.used_unix_s != 0);
+                (used_day != 0 && newer->notes.used_unix_s / DAY_S < used_day + !ended);
     }
     return alone;
 }

@@ -277,6 +277,12 @@ static bool overlaps(struct directory_credential_match match, void *data)
         strcmp(other->common_name, fresh->common_name) != 0) {
         return false;
     }
+    /* The user's older credential wins against this one, and a new one would lose. */
+    for (unsigned i = 0; i < addition->user->credential_count; i++) {
+        if (other->notes.rival == directory_credential_number(&addition->user->credentials[i])) {
+            return true;
+        }
+    }
     found =
         (other->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
          caller_chain_leads_to(addition->chain, buffer_bytes(other->certificates))) ||

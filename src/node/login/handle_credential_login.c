@@ -315,7 +315,17 @@ static QH_RESULT fill_answer(struct request *request, const struct search *searc
 
 /* ---- the login ---- */
 
-/* Say why no credential was found. If one was meant, the event of the refusal gets its user. */
+/* The request is refused, so only its event reads these. */
+static void name_owner(struct request *request, struct directory_credential_match match)
+{
+    memcpy(request->user_name, match.user->name, sizeof request->user_name);
+    request->ticket.role = match.user->role;
+    memcpy(request->ticket.partition, match.user->partition, PARTITION_ID_SIZE);
+    memcpy(request->ticket.user, match.user->id, USER_ID_SIZE);
+    memcpy(request->ticket.credential, match.credential->id, CREDENTIAL_ID_SIZE);
+}
+
+/* Say why no credential was found. */
 static const char *explain(struct request *request, struct search *search)
 {
     struct directory_credential_match meant = {NULL, NULL};
@@ -332,7 +342,7 @@ static const char *explain(struct request *request, struct search *search)
     if (meant.user == NULL) {
         return search->chain != NULL ? unknown_chain : unknown;
     }
-    memcpy(request->user_name, meant.user->name, sizeof request->user_name);
+    name_owner(request, meant);
     if (meant.credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
         flaw = caller_chain_verify(search->chain, buffer_bytes(meant.credential->certificates),
                                    search->now_unix_ms / 1000, &until_unix_s);
@@ -370,6 +380,7 @@ static QH_RESULT find(struct request *request, struct search *search, const char
         *ret_detail = explain(request, search);
         err = QH_EPIN;
     } else if (err == QH_OK && !may_use(search, search->found)) {
+        name_owner(request, search->found);
         *ret_detail = "this client may not act for the user: see quadhsm user gateways, and "
                       "quadhsm client grant for the partition and the role";
         err = QH_EPERM;
@@ -397,10 +408,13 @@ static QH_RESULT log_in(struct request *request, const char **ret_detail)
     if (err == QH_OK) {
         err = find(request, &search, ret_detail);
     }
-    if (err == QH_OK) {
+    /* Anybody can name an access key, so only the use of its ticket counts. */
+    if (err == QH_OK && request->message->credential_login->access_key_id.len == 0) {
         directory_credential_note(search.found.user, search.found.credential->id,
                                   search.now_unix_ms / 1000,
                                   search.chain != NULL && caller_chain_is_weak(search.chain), 0);
+    }
+    if (err == QH_OK) {
         err = fill_answer(request, &search);
     }
     caller_chain_free(search.chain);
@@ -417,6 +431,8 @@ static void caught_up(struct request *request)
         atomic_store(&request->node->credentials_known_ms, began_ms);
     }
     request->confirmed = true;
+    request->user_name[0] = '\0';
+    request->ticket = (struct ticket){.role = HSM_ROLE_NONE};
     handle_credential_login(request);
 }
 

@@ -69,6 +69,26 @@ static QH_RESULT add_shown(struct request *request, const struct object_context 
     return err;
 }
 
+/* The check value of a generic secret is a hash, from which an auditor could guess a short one. */
+static struct key_shown censor(const struct request *request, struct key_shown shown,
+                               struct attribute room[ATTRIBUTES_MAX])
+{
+    const struct object *object = &shown.object;
+    unsigned count = 0;
+
+    if (request->ticket.role != HSM_ROLE_AUDITOR || object->key_type != CKK_GENERIC_SECRET) {
+        return shown;
+    }
+    for (unsigned i = 0; i < object->attribute_count && count < ATTRIBUTES_MAX; i++) {
+        if (object->attributes[i].type != CKA_CHECK_VALUE) {
+            room[count++] = object->attributes[i];
+        }
+    }
+    shown.object.attributes = room;
+    shown.object.attribute_count = count;
+    return shown;
+}
+
 /* Key material is decrypted only if the gate allows it to be read. Errors: also QH_EBUSY, if the
  * partition's rate allows no further value. */
 static QH_RESULT add_found(struct request *request, const struct object_context *context,
@@ -83,9 +103,12 @@ static QH_RESULT add_found(struct request *request, const struct object_context 
     }
     err = view_origin_apply(request->node->view, context->partition->id, found->object, &marked);
     if (err == QH_OK) {
+        const struct object *object = marked != NULL ? marked : found->object;
+        struct attribute room[ATTRIBUTES_MAX];
+
         err = object_pack_add(&find->pack,
-                              object_context_show(context, marked != NULL ? marked : found->object),
-                              found, FIND_PAGE_SIZE);
+                              censor(request, object_context_show(context, object), room), found,
+                              FIND_PAGE_SIZE);
     }
     object_free(marked);
     return err;
@@ -106,7 +129,8 @@ static bool audits(const struct request *request)
     bool audits = request->ticket.role == HSM_ROLE_AUDITOR;
 
     for (size_t i = 0; audits && i < message->n_template_; i++) {
-        audits = message->template_[i]->type != CKA_VALUE;
+        audits = message->template_[i]->type != CKA_VALUE &&
+                 message->template_[i]->type != CKA_CHECK_VALUE;
     }
     return audits;
 }

@@ -511,5 +511,5 @@ const struct descriptor descriptor_set_attributes = {
     .handle = handle_set_attributes,
     .judge = judge_set_attributes,
     .sentence = {sentence_set_attributes, .fields = "ref template"},
-    .audit = {audit_set_attributes},
+    .audit.objects = audit_set_attributes,
 };

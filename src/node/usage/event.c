@@ -359,8 +359,8 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
     quadhsm__audit_event__init(&event);
     event.operation = wire_borrow(use->operation);
     audit_event_set_asker(&event, request, !counted);
-    if (!use->of_stranger) {
-        event.partition = request->message->partition;
+    if (partition->name[0] != '\0') {
+        event.partition = wire_lend((struct bytes){partition->id, PARTITION_ID_SIZE});
     }
     event.partition_name = wire_borrow(partition->name);
     event.mechanism = use->mechanism;

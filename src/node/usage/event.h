@@ -8,7 +8,7 @@
  * has no event.
  *
  * Such a partition also has an event for each refused change. A refused login with a credential is
- * an event without a partition.
+ * an event of its partition, or of none.
  *
  * An event names the key first, then the second key of a Wrap or Derive, then their origins. The
  * nearest origin stands in for a session object.

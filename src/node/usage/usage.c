@@ -243,7 +243,7 @@ static void warn_health_check(struct request *request)
     view_leave();
 }
 
-/* A refused login belongs to no partition. It is recorded if its client may use one that records
+/* A refused login of nobody's credential is recorded if its client may use a partition that records
  * all. Inside view_enter(). */
 static const struct directory_partition *partition_of_stranger(const struct request *request)
 {
@@ -252,6 +252,9 @@ static const struct directory_partition *partition_of_stranger(const struct requ
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_client *client = directory_client_of(directory, request->fingerprint);
 
+    if (request->ticket.role != HSM_ROLE_NONE) {
+        return directory_partition(directory, request->ticket.partition);
+    }
     for (unsigned i = 0; client != NULL && i < directory->partition_count; i++) {
         if (directory->partitions[i].rules.uses == all.rules.uses &&
             directory_client_may(client, directory->partitions[i].id)) {
