@@ -173,7 +173,10 @@ static int read_type(const char **text)
     if (strstr(*text, "://") != NULL) {
         return GEN_URI;
     }
-    return strchr(*text, '@') != NULL ? GEN_EMAIL : is_address(*text) ? GEN_IPADD : GEN_DNS;
+    if (is_address(*text) || (*text)[strspn(*text, "0123456789.")] == '\0') {
+        return GEN_IPADD; /* also a mistyped one */
+    }
+    return strchr(*text, '@') != NULL ? GEN_EMAIL : GEN_DNS;
 }
 
 /* OpenSSL checks only addresses, and would put any other text into a certificate. */
@@ -185,9 +188,8 @@ static bool is_valid(int type, const char *text)
             return false;
         }
     }
-    /* These would be a mistyped address, and a prefix that is not supported. */
-    return text[0] != '\0' && (type != GEN_DNS || text[strspn(text, "0123456789.")] != '\0') &&
-           (type != GEN_EMAIL || text[strcspn(text, ":@")] == '@') &&
+    /* A colon before the @ would be a prefix that is not supported. */
+    return text[0] != '\0' && (type != GEN_EMAIL || text[strcspn(text, ":@")] == '@') &&
            (type != GEN_URI || strchr(text, ':') != NULL);
 }
 

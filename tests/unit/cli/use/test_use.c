@@ -236,8 +236,8 @@ END_TEST
 START_TEST(alternative_name_gets_its_type_or_is_refused)
 {
     static const int types[] = {GEN_DNS, GEN_IPADD, GEN_IPADD, GEN_EMAIL, GEN_URI, GEN_DNS};
-    static const char *const wrong[] = {"",    "a,",      "IP:a",   "m\xc3\xbcller.example",
-                                        "a b", "RID:1.2", "email:a"};
+    static const char *const wrong[] = {"",    "a,",      "IP:a",    "m\xc3\xbcller.example",
+                                        "a b", "RID:1.2", "email:a", "10.0.0.256"};
     GENERAL_NAMES *names = GENERAL_NAMES_new();
     char problem[SUBJECT_PROBLEM_ROOM];
 
