@@ -503,10 +503,11 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     ret_status->contradicted_by = replica->guard.contradicted_by;
     ret_status->forged_by = replica->guard.refused_leader;
     ret_status->differs = replica->differs;
-    /* Nobody dials a removed node, so it only sees that it is refused. */
+    /* Nobody dials a removed node, so it only sees that it is refused. Before there are pins, an
+     * older build of an older generation could answer that this node is removed. */
     ret_status->newer_generation =
-        replica->newer_generation ||
-        (replica->transport != NULL && transport_met_other_generation(replica->transport));
+        replica->newer_generation || (replica->transport != NULL && replica_has_pin(replica, 0) &&
+                                      transport_met_other_generation(replica->transport));
     ret_status->round_trip_ms =
         replica->transport != NULL ? transport_round_trip_ms(replica->transport) : 0;
     ret_status->applied_index = raft->last_applied;

@@ -433,25 +433,26 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
     const struct directory *directory = view_directory(request->node->view);
     const Quadhsm__Announce *announce = request->message->announce;
     const struct directory_node *node = directory_node(directory, announce->raft_id);
+    uint64_t generation = atomic_load(&request->node->generation);
     enum qh_err err = check_proof(request, node);
 
     if (err != QH_OK) {
         *ret_detail = "the proof is wrong: the node is not of this cluster";
         return err;
     }
-    if (directory_is_removed(directory, announce->raft_id)) {
+    /* A removal does not hold for a node that has been recovered since. */
+    if (directory_is_removed(directory, announce->raft_id) && announce->generation <= generation) {
         /* A removed node is still needed until it has left the membership. */
         *ret_known = replica_has_member(control_replica(request->node->control), announce->raft_id);
         *ret_detail = *ret_known ? NULL : "the cluster has removed this node";
         return *ret_known ? QH_OK : QH_EREFUSED;
     }
-    if (node == NULL || strcmp(node->name, announce->node) != 0) {
-        return QH_ENOTFOUND;
-    }
-    if (announce->generation != 0 &&
-        announce->generation < atomic_load(&request->node->generation)) {
+    if (announce->generation != 0 && announce->generation < generation) {
         *ret_detail = "the cluster was recovered without this node";
         return QH_EGENERATION;
+    }
+    if (node == NULL || strcmp(node->name, announce->node) != 0) {
+        return QH_ENOTFOUND;
     }
     *ret_known = admin_address_known(node, announce);
     return *ret_known ? QH_OK : use_address(request, node);

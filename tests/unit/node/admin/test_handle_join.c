@@ -405,6 +405,30 @@ START_TEST(a_removed_node_is_told_so)
 }
 END_TEST
 
+static enum qh_err announce_of(uint64_t generation)
+{
+    Quadhsm__Request *message = announce_message("eu-1", "10.0.0.8", false);
+
+    message->announce->generation = generation;
+    return announce(proved(message));
+}
+
+START_TEST(the_newer_generation_decides_who_is_left_out)
+{
+    struct record_key key = record_key_removed(RAFT_ID);
+    Qhrec__RemovedNode removed;
+
+    atomic_store(&fixture.node.generation, 2);
+    ck_assert_int_eq(announce_of(1), QH_EGENERATION); /* also if it is unknown */
+    qhrec__removed_node__init(&removed);
+    removed.raft_id = RAFT_ID;
+    removed.name = (char[]){"eu-1"};
+    fixture_put(&key, &removed.base);
+    ck_assert_int_eq(announce_of(2), QH_EREFUSED);
+    ck_assert_int_eq(announce_of(3), QH_ENOTFOUND);
+}
+END_TEST
+
 /* The generation is wrong, which the receiver checks last. */
 static Quadhsm__Request *introducing(Quadhsm__Request *message)
 {
@@ -605,6 +629,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_node_with_the_clusters_key_is_found_at_its_new_address);
     tcase_add_test(tcase, members_connect_to_the_new_address_before_there_is_a_majority);
     tcase_add_test(tcase, a_removed_node_is_told_so);
+    tcase_add_test(tcase, the_newer_generation_decides_who_is_left_out);
     tcase_add_test(tcase, a_leader_that_was_removed_or_has_another_generation_is_not_admitted);
     tcase_add_test(tcase, a_witness_proves_itself_with_its_certificate);
     tcase_add_test(tcase, a_token_that_was_made_earlier_gives_witnesses_no_majority);
