@@ -175,7 +175,7 @@ const struct replica_peer_status *replica_status_peer(const struct replica_statu
 struct replica_lag {
     bool behind;
     bool joining; /* It is behind, and is neither a voter nor a standby yet. */
-    bool differs; /* Its records differ from the leader's. */
+    bool differs; /* It has no vote, and its records differ from the leader's. */
     unsigned percent;
     uint32_t left_s;        /* 0: no estimate */
     uint64_t idle_ms;       /* While it is behind, nothing has arrived for this long. */

@@ -109,7 +109,7 @@ struct replica_lag replica_lag(const struct replica *replica)
     return (struct replica_lag){
         .behind = lag->behind,
         .joining = lag->behind && !lag->last.joined,
-        .differs = replica->differs,
+        .differs = replica_digest_holds_back(replica),
         .percent = lag->percent,
         .left_s = lag->left_s,
         .idle_ms = lag->behind ? lag->last.now_ms - lag->moved_ms : 0,

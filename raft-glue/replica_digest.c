@@ -120,13 +120,22 @@ bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot)
     return holds;
 }
 
-/* Called while the entry after last_applied is being applied. A difference holds until a later
- * digest agrees, or a snapshot replaces the records. */
+/* A voter is never held back: the leader may be the damaged one, and all would then refuse. */
+bool replica_digest_holds_back(const struct replica *replica)
+{
+    const struct raft_server *self = members_find(&replica->raft, replica->raft.id);
+
+    return replica->differs && self != NULL && self->role != RAFT_VOTER;
+}
+
+/* Called while the entry after last_applied is being applied. A node is held back until a later
+ * digest agrees, or a snapshot replaces its records. */
 void replica_digest_applied(struct replica *replica)
 {
     raft_index index = replica->raft.last_applied + 1;
-    bool agrees = store_digest_agrees(&replica->store_digest, index) &&
-                  (!replica->differs || store_digest_is_for(replica->fsm.store, index));
+    bool agrees =
+        store_digest_agrees(&replica->store_digest, index) &&
+        (!replica_digest_holds_back(replica) || store_digest_is_for(replica->fsm.store, index));
 
     if (!agrees && !replica->differs) {
         log_error(

@@ -242,6 +242,7 @@ void replica_digest_count(struct replica *replica); /* the store was replaced */
 enum qh_err replica_digest_propose(void *data, struct buffer *ret_transaction);
 bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot);
 void replica_digest_applied(struct replica *replica);
+bool replica_digest_holds_back(const struct replica *replica);
 void replica_digest_tick(struct replica *replica, uint64_t now_ms);
 
 /* replica_reports.c */

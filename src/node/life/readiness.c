@@ -34,7 +34,7 @@ static bool is_reading_log(struct control *control)
 
 /* A node that catches up is not ready, so clients prefer every other node. It still serves them,
  * because it may be the only node that they reach. A node that is joining passes through old
- * states of the records, and serves these only while it has no leader. So does a node whose
+ * states of the records, and serves these only while it has no leader. So does a replica whose
  * records differ from the leader's. */
 void readiness_publish(struct control *control)
 {

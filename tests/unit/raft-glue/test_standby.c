@@ -354,6 +354,9 @@ static void keep_a_difference(void)
     propose_digest(replicas[BETA]->propose);
     put(GAMMA, 'f');
     WAIT(!replica_lag(gamma).differs);
+    replicas[BETA]->differs = true;
+    ck_assert(!replica_lag(replicas[BETA]).differs); /* a voter */
+    replicas[BETA]->differs = false;
 }
 
 /* Returns true if alpha relays nothing when it gets the next report of gamma. */
