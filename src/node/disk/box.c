@@ -16,7 +16,7 @@
 #define KEY_PART_SIZE (crypto_box_SECRETKEYBYTES + SEALED_KEY_OVERHEAD)
 #define FILE_SIZE_MAX (KEY_PART_SIZE + SECRET_SIZE_MAX + SEALED_KEY_OVERHEAD)
 
-/* This process has made or opened a box. Any other may be from before a rekey by an older build. */
+/* This process has written or opened BOX_FILE. Else it may predate a rekey by an older build. */
 static atomic_bool is_current;
 
 QH_RESULT box_make(const struct secret *derived, const uint8_t cluster[16],
@@ -41,7 +41,6 @@ QH_RESULT box_make(const struct secret *derived, const uint8_t cluster[16],
     if (base != NULL) {
         memcpy(mempcpy(base, sealed.base, sealed.size), spare.base, spare.size);
         *ret_file = (struct buffer){base, sealed.size + spare.size};
-        is_current = true;
     }
     buffer_free(&sealed);
     buffer_free(&spare);
@@ -111,6 +110,7 @@ static void write_file(const struct node_config *config, const uint8_t cluster[1
     }
     if (err == QH_OK) {
         err = folder_replace(config->data, name, buffer_bytes(file));
+        is_current = is_current || (err == QH_OK && strcmp(name, BOX_FILE) == 0);
     }
     if (err != QH_OK) {
         log_warning("a spare of the node's keys cannot be written: %s file=%s/%s; fix the "
