@@ -125,5 +125,6 @@ check "and at the node whose clock is ahead" officer_in west "$so_password" late
 check "a leader without a shared time says so" soon grep -q "share no time" "$work/beta.log"
 check "it has kept the destroyed key" prints precious "$quadhsm" key deleted --partition apps --pin-file "$pins/po"
 check "and has rotated nothing" prints_no '"version": 2' key versions timed --json
-check "which its status tells" soon prints rotation_overdue "$quadhsm" cluster status --control "$(socket beta)" --json
+check "which its status tells" soon prints rotation_overdue \
+    env QUADHSM_CONFIG="$work/admin/west.yaml" "$quadhsm" cluster status --json
 finish

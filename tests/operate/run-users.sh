@@ -85,8 +85,8 @@ check "eve becomes auditor" as ann user add eve --role auditor --new-password-fi
 check "eve reads who did what" prints '"user": *"ann"' trail
 check "from any client" env QUADHSM_CONFIG="$work/shop/client.yaml" "$quadhsm" audit list --user eve \
     --password-file "$people/eve"
-check_refused "and can do nothing else" 1 "another role" as eve partition create other
-check_refused "not even see the users" 1 "another role" as eve user list --partition apps
+check_refused "and can change nothing" 1 "another role" as eve partition create other
+check "but list who has access" prints shop as eve user list --partition apps
 app_tell "an auditor reads the trail"
 
 # --- a key instead of a password

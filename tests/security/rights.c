@@ -96,7 +96,7 @@ static const struct right_proof proofs[] = {
 {OP(GATEWAY_ENROLL), "the login of a security officer", QH_ENOLOGIN},
 {OP(APPROVAL_SIGN), "the key of an officer", QH_ENOTFOUND},
 {OP(PASSWORD_RESET), "the recovery secret", QH_EPERM},
-{OP(KEY_ROTATE_DUE), "a name whose scheduled rotation is due", QH_EINVAL},
+{OP(KEY_ROTATE_DUE), "a name whose scheduled rotation is due", QH_EPERM},
 {OP(JOIN), "a token of `quadhsm cluster token`", QH_OK},
 {OP(ANNOUNCE), "the cluster's key, or the key of the node's certificate", QH_OK},
 {OP(NODE_RENEW), "the key of the node's certificate, which may have ended", QH_OK},
