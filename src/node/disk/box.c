@@ -162,7 +162,7 @@ void box_settle(const struct node_config *config, const uint8_t cluster[16],
     }
     if (typed && !(is_current && folder_has(dir, BOX_FILE))) {
         log_warning("the master key still opens this node's TLS key dir=%s; unlock the node once "
-                    "with its passphrase, or run quadhsm node rekey and restart it",
+                    "with its passphrase; if that is lost, set a new one with quadhsm node rekey",
                     dir);
     } else if (folder_has(dir, BOX_CHECK) && folder_open(dir, NULL, &dir_fd) == QH_OK) {
         shred_file(&shred, dir_fd, dir, BOX_OLD_SPARE);
