@@ -114,6 +114,7 @@ libqh_node_a_SOURCES = \
 	src/node/life/zeroize_report.c src/node/life/zeroize_report.h \
 	src/node/login/challenge.c src/node/login/challenge.h \
 	src/node/login/credential_list.c src/node/login/credential_list.h \
+	src/node/login/credential_return.c src/node/login/credential_return.h \
 	src/node/login/handle_credential.c \
 	src/node/login/handle_credential_login.c \
 	src/node/login/handle_login.c \

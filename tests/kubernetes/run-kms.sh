@@ -21,6 +21,8 @@ check "the status names a missing credential" prints '^v2 logging in as apiserve
 check_refused "and a call is denied" 1 '^PERMISSION_DENIED: ' kms encrypt seed
 run credential_add
 check_refused "a missing key is not found" 1 '^NOT_FOUND: using key secrets' kms encrypt seed
+check "the status names it" prints 'using key secrets' kms status
+check "and the log does not" prints 'cannot be used: not found$' grep 'cannot be used' "$work/gateway.log"
 run key generate --type aes:256 --name secrets
 check "the status has the id of the first version" has_version 1
 check "the log says that the key works" grep 'can be used again' "$work/gateway.log"

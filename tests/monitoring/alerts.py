@@ -294,7 +294,7 @@ def with_summary(test, rule, summary):
 # The labels that say where the fault is.
 LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "member", "peer"),
           "MemberNotReady": ("finding", "member"), "ComputesWrongly": ("finding", "member"),
-          "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",),
+          "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",), "CredentialNeedsCare": ("finding",),
           **{name: ("member",) for name in ("DiskStalled", "DiskLow", "MemberCatchingUp", "MemberBehind", "NodeLocked")}}
 
 

@@ -93,6 +93,12 @@ run issue server db.example middle extendedKeyUsage=serverAuth
 run issue self db.example - extendedKeyUsage=clientAuth
 printf 'qht_%043d\n' 0 | tr 0 A >wrong.token
 
+# ---- refusals before a login
+check_refused "an unknown user is refused" 4 "no user of this name" "$quadhsm" key list --partition apps --user nobody --pin-file "$pins/po"
+check "which is an event" soon prints user_login officer audit list --partition apps --refused
+check "a partition with keys is not deleted" fails_with 1 force officer partition delete apps --yes
+check "which is an event too" soon prints partition_delete officer audit list --partition apps --refused
+
 # ---- tokens
 check "the list of clients shows a gateway" prints '^gw .* gateway' "$quadhsm" client list
 check_refused "another client cannot be a gateway" 1 "no gateway" po_alone user add shop --role cu --gateway plugin
@@ -179,6 +185,32 @@ check_refused "the winner is not replaced by a credential that would lose" 1 "st
     approved po_alone credential add db --role cu --certificate server.der --replace "$(cat ca.id)"
 run "$quadhsm" credential remove "$loser" --yes --partition team --pin-file "$pins/po"
 check "until one is removed" soon not finds credential_clash
+
+# ---- what comes back takes no program's logins
+run officer backup keep 7d
+run issue moved moved.example middle extendedKeyUsage=clientAuth
+run in_team user add old --gateway gw
+run in_team credential add old --authority root.crt --common-name moved.example
+run "$quadhsm" backup create team.backup
+run officer partition delete team --yes
+cat moved.crt middle.crt >moved.pem
+check_refused "a deleted partition keeps its claim" 1 "until it is purged" approved po_alone credential add db --role cu --certificate moved.pem
+run add moved db --certificate moved.crt
+run officer partition undelete team
+run nodes_catch_up alpha beta
+check "a credential that is undeleted is the younger one" prints "^db cu apps" at gw chain moved.der middle.der
+run in_team user remove old --yes
+run officer backup restore-partition team.backup team --recovery "$recovery_secret" --yes --users
+run nodes_catch_up alpha beta
+check "and so is one from a backup" prints "^db cu apps" at gw chain moved.der middle.der
+run as_po credential remove "$(cat moved.id)" --yes
+check "which works when the other is gone" soon fails_with 1 "^old cu team" at gw chain moved.der middle.der
+
+# ---- a certificate's last day
+run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 1 -subj /CN=day -keyout day.key -outform DER -out day.der
+run add day db --certificate day.der
+for _ in 1 2 3; do at gw chain day.der; done 2>&1 | grep '^qhs_' | sort -u >day.tokens
+check "logins get tokens of their own" prints '^[23]$' grep -c . day.tokens
 
 # ---- an auditor
 run officer user add iris --role auditor --new-password-file "$pins/po"

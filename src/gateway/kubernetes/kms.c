@@ -206,7 +206,7 @@ static void reply(struct grpc_call *call, const ProtobufCMessage *answer)
     call->status = GRPC_OK;
 }
 
-/* The API server asks every minute, so only changes are logged. */
+/* The API server asks every minute, so only changes are logged. The log has no names of keys. */
 static void note_health(struct kms *kms, int error, const char *text)
 {
     int before;
@@ -216,7 +216,8 @@ static void note_health(struct kms *kms, int error, const char *text)
     kms->health = error;
     mutex_unlock(&kms->lock);
     if (error != before && error != QUADHSM_OK) {
-        log_warning("the key for Kubernetes cannot be used: %s", text);
+        log_warning("the key for Kubernetes cannot be used: %s",
+                    strstr(text, kms->settings.key) == NULL ? text : quadhsm_error_message(error));
     } else if (error != before) {
         log_info("the key for Kubernetes can be used again");
     }

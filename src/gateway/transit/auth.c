@@ -14,6 +14,7 @@
 #include "gateway/transit/operations.h"
 
 #define SESSION_PREFIX "qhs_"
+#define AUTH_TRIES 3u
 #define AUTH_REVOKED_MAX 16384u   /* one user has half of what others leave */
 #define AUTH_REVOKED_MS 90000000u /* 25 hours, which no session token outlives */
 
@@ -89,27 +90,42 @@ static json_t *describe_token(const struct credential_caller *who, struct bytes 
                      "mfa_requirement", "num_uses", 0);
 }
 
+/* A node can make a revoked token again, by chance or because it runs an older build. */
+static int log_in(const struct gateway *gateway, const struct chain *chain,
+                  struct credential_caller *ret_who)
+{
+    for (unsigned tries = 1;; tries++) {
+        struct quadhsm_token *token;
+        int err = credential_login_certificate(gateway->handle, chain->certificates, chain->count,
+                                               &token, ret_who);
+
+        if (err != QUADHSM_OK) {
+            return err;
+        }
+        quadhsm_token_close(token);
+        if (!find_revoked(gateway, text_bytes(ret_who->session_token), tries == AUTH_TRIES) ||
+            tries == AUTH_TRIES) {
+            return QUADHSM_OK;
+        }
+    }
+}
+
 void auth_login(struct call *call)
 {
     struct chain chain;
     struct credential_caller who;
-    struct quadhsm_token *token;
     int err = (int)chain_init(&chain, server_link(call->exchange)->tls);
 
     if (err == QUADHSM_ENOMEM) {
         (void)call_fail_with(call, err, "");
     } else if (err != QUADHSM_OK) {
         (void)call_fail(call, 400, "client certificate must be supplied");
-    } else if ((err = credential_login_certificate(call->gateway->handle, chain.certificates,
-                                                   chain.count, &token, &who)) != QUADHSM_OK) {
+    } else if ((err = log_in(call->gateway, &chain, &who)) != QUADHSM_OK) {
         (void)call_fail_login(call, err, quadhsm_error_detail());
     } else {
-        /* On the last day of a certificate, each login gets the same token. */
-        (void)find_revoked(call->gateway, text_bytes(who.session_token), true);
         call->auth = describe_token(&who, text_bytes(who.session_token), who.session_ends_unix_s);
-        sodium_memzero(&who, sizeof who);
-        quadhsm_token_close(token);
     }
+    sodium_memzero(&who, sizeof who);
     chain_close(&chain);
 }
 

@@ -13,6 +13,7 @@
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/audit/details.h"
+#include "node/control/trash.h"
 #include "node/login/credential_list.h"
 #include "node/login/handle_user.h"
 #include "node/login/role_record.h"
@@ -147,6 +148,7 @@ static enum qh_err build_program(struct request *request, const struct store *st
 
 struct addition {
     const struct request *request;
+    const struct store *store;
     const struct directory_user *user;
     struct directory_credential fresh; /* It owns its certificates, which include all issuers. */
     struct caller_chain *chain;        /* of these certificates; owned; NULL for other kinds */
@@ -293,6 +295,30 @@ static bool overlaps(struct directory_credential_match match, void *data)
     return found;
 }
 
+/* A deleted partition keeps its claims for as long as it can be undeleted. */
+static bool is_claimed(struct addition *addition,
+                       bool (*fits)(struct directory_credential_match match, void *data))
+{
+    const struct directory *directory = view_directory(addition->request->node->view);
+
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+
+        for (unsigned j = 0; j < user->credential_count; j++) {
+            struct directory_credential_match match = {user, &user->credentials[j]};
+
+            if (!directory_credential_has_ended(match.credential,
+                                                addition->fresh.created_unix_ms) &&
+                fits(match, addition) &&
+                (directory_partition(directory, user->partition) != NULL ||
+                 trash_has_partition(addition->store, user->partition))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 static QH_RESULT plan_addition(const struct request *request, struct addition *addition,
                                const char **ret_detail)
 {
@@ -317,17 +343,17 @@ static QH_RESULT plan_addition(const struct request *request, struct addition *a
         }
         addition->replaced = old.credential;
     }
-    if (directory_credential_find(directory, addition->fresh.created_unix_ms, is_twin, addition)
-            .user != NULL) {
+    if (is_claimed(addition, is_twin)) {
         *ret_detail = "a user of this or another partition has this credential already, and a "
-                      "credential stands for one user: remove it there, or take another one";
+                      "credential stands for one user: remove it there, or take another one; a "
+                      "deleted partition counts until it is purged";
         return QH_EEXIST;
     }
-    if (directory_credential_find(directory, addition->fresh.created_unix_ms, overlaps, addition)
-            .user != NULL) {
+    if (is_claimed(addition, overlaps)) {
         *ret_detail = "another user, of this or another partition, has a credential with the same "
                       "authority and common name, and a certificate stands for one user: take "
-                      "another common name, or ask the security officer to find that credential";
+                      "another common name, or ask the security officer to find that credential; a "
+                      "deleted partition counts until it is purged";
         return QH_EEXIST;
     }
     return QH_OK;
@@ -412,7 +438,7 @@ static enum qh_err build_add(struct request *request, const struct store *store,
                              struct change_list *list, const char **ret_detail)
 {
     const struct view *view = request->node->view;
-    struct addition addition = {.request = request};
+    struct addition addition = {.request = request, .store = store};
     struct role_record record;
     enum qh_err err = formats_require(view_directory(view), FEATURE_CREDENTIALS, ret_detail);
 

@@ -19,6 +19,7 @@
 #include "wire/frame.h"
 
 #define CATCH_UP_MS 500u
+#define SESSION_SPREAD_MS 60000u
 
 /* A gateway tells these to a caller with a token or a certificate, so they name no user. */
 static const char unknown[] = "no user has this credential, or it has ended: the partition officer "
@@ -39,6 +40,7 @@ struct search {
     uint64_t now_unix_ms;
     uint8_t hash[FINGERPRINT_SIZE]; /* of the token or of the first certificate */
     struct caller_chain *chain;     /* NULL: the login has none */
+    bool contested;                 /* credentials of several users accept the chain */
     bool any_client;                /* also find credentials that the client may not use */
     struct directory_credential_match found;
     bool (*fits)(struct directory_credential_match match, void *data); /* for explain(), or NULL */
@@ -148,6 +150,23 @@ static bool means_chain(struct directory_credential_match match, void *data)
                      caller_chain_leads_to(search->chain, buffer_bytes(credential->certificates));
 }
 
+/* Keep the oldest credential that fits, as look_for() does, but also try the younger ones. This
+ * finds none. */
+static bool weigh_chain(struct directory_credential_match match, void *data)
+{
+    struct search *search = data, other = *search;
+    const struct directory_credential *best = search->found.credential;
+
+    if (fits_chain(match, &other)) {
+        search->contested = other.contested || (best != NULL && match.user != other.found.user);
+        if (best == NULL || match.credential->created_unix_ms < best->created_unix_ms) {
+            search->found = match;
+            search->until_unix_ms = other.until_unix_ms;
+        }
+    }
+    return false;
+}
+
 /* Mark each credential of another user that the found one has won against. This finds none. */
 static bool note_loser(struct directory_credential_match match, void *data)
 {
@@ -176,11 +195,11 @@ static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogi
     if (err != QH_OK) {
         return err == QH_EMALFORMED ? QH_OK : err;
     }
-    look_for(search, fits_chain);
+    (void)directory_credential_find(search->directory, search->now_unix_ms, weigh_chain, search);
     if (search->found.user == NULL) {
         search->any_client = true; /* only to choose the error */
         look_for(search, fits_chain);
-    } else {
+    } else if (search->contested) {
         (void)directory_credential_find(search->directory, search->now_unix_ms, note_loser, search);
     }
     search->fits = means_chain;
@@ -270,6 +289,14 @@ static QH_RESULT add_session(const struct search *search, uint64_t ends_unix_ms,
             search->now_unix_ms + session_lifetime_ms(search, user), ends_unix_ms)};
     char text[BEARER_SESSION_LENGTH + 1];
 
+    /* Only their ends tell tokens apart, so those that end with a certificate end a little early.
+     */
+    if (session.ends_unix_ms == ends_unix_ms && ends_unix_ms > search->now_unix_ms) {
+        uint64_t spread_ms = (ends_unix_ms - search->now_unix_ms) / 10;
+
+        session.ends_unix_ms -= randombytes_uniform(
+            spread_ms < SESSION_SPREAD_MS ? (uint32_t)spread_ms : SESSION_SPREAD_MS);
+    }
     memcpy(session.user, user->id, USER_ID_SIZE);
     memcpy(session.credential, search->found.credential->id, CREDENTIAL_ID_SIZE);
     bearer_session_make(search->keyring, &session, text);

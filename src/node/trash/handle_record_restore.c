@@ -10,6 +10,7 @@
 #include "node/trash/bring_back.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
+#include "node/login/credential_return.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
 
@@ -141,9 +142,23 @@ static bool hold_user(struct restoring *restoring, const uint8_t *id)
     return true;
 }
 
+static QH_RESULT add_user(struct restoring *restoring, Qhrec__User *user, struct bytes key,
+                          struct bytes value)
+{
+    struct record_key own = record_key_user(key.base + 2);
+
+    if (credential_return_user(restoring->request, user)) {
+        return change_put_record(restoring->list, view_keyring(restoring->request->node->view),
+                                 &own, NULL, &user->base);
+    }
+    change_compare(restoring->list, TXN_ABSENT, key, 0);
+    change_put(restoring->list, key, value);
+    return QH_OK;
+}
+
 /* The answer names the users that the partition has afterwards. It omits a user whose name another
  * one has now, or who has ended because the partition was initialized. */
-static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, struct bytes key,
+static QH_RESULT put_user(struct restoring *restoring, Qhrec__User *user, struct bytes key,
                           struct bytes value)
 {
     const struct directory *directory = view_directory(restoring->request->node->view);
@@ -152,6 +167,7 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
         directory_user_by_name(directory, role, restoring->partition, user->name);
     Quadhsm__KeptInfo *info;
     bool added = false;
+    enum qh_err err = QH_OK;
 
     if (role != HSM_ROLE_PO && user->generation != restoring->generation) {
         return QH_OK;
@@ -166,8 +182,7 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
                                  "raised: remove some first",
                                  USERS_MAX);
         }
-        change_compare(restoring->list, TXN_ABSENT, key, 0);
-        change_put(restoring->list, key, value);
+        err = add_user(restoring, user, key, value);
         restoring->names_change = added = true;
     }
     info = admin_items_add(restoring->answer, restoring->partition);
@@ -178,7 +193,7 @@ static QH_RESULT put_user(struct restoring *restoring, const Qhrec__User *user, 
         info->name = wire_string(user->name);
     }
     info->id = wire_bytes((struct bytes){key.base + 2, USER_ID_SIZE});
-    return info->id.data != NULL ? QH_OK : QH_ENOMEM;
+    return info->id.data != NULL ? err : QH_ENOMEM;
 }
 
 /* Users of the cluster's roles have no partition, so an officer who was removed cannot come back
@@ -187,7 +202,7 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
 {
     const struct view *view = restoring->request->node->view;
     ProtobufCMessage *message;
-    const Qhrec__User *user;
+    Qhrec__User *user;
     enum qh_err err;
 
     if (!view_allows(view, FEATURE_USERS)) {
@@ -200,7 +215,7 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
         *restoring->ret_detail = "the user does not belong to this cluster, or is damaged";
         return err;
     }
-    user = (const Qhrec__User *)message;
+    user = (Qhrec__User *)message;
     if (restoring->partition == NULL || user->auth == NULL ||
         bytes_compare(wire_span(user->partition),
                       (struct bytes){restoring->partition, PARTITION_ID_SIZE}) != 0) {

@@ -11,6 +11,7 @@
 #include "node/change/room.h"
 #include "node/control/control.h"
 #include "node/control/trash.h"
+#include "node/login/credential_return.h"
 #include "node/login/role_record.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
@@ -307,6 +308,10 @@ static QH_RESULT restore_partition(struct restoring *restoring, const uint8_t *i
 
     if (err == QH_OK) {
         err = put_partition(restoring, &key);
+    }
+    if (err == QH_OK) {
+        err =
+            credential_return_partition(restoring->request, restoring->store, id, restoring->list);
     }
     if (err == QH_OK) {
         forget(restoring);

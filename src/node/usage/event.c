@@ -147,23 +147,45 @@ static bool describe_revealed(const struct request *request, struct use *use)
     return request->response->error == QH_OK;
 }
 
-/* A change that waits for an approval, and a wrong PIN, have their events in the cluster's trail.
- */
+/* A login that has ended fails to renew itself, which is no attempt to log in. */
+static bool is_login(const Quadhsm__Request *message)
+{
+    return message->op_case == QUADHSM__REQUEST__OP_USER_LOGIN ||
+           (message->op_case == QUADHSM__REQUEST__OP_LOGIN &&
+            (message->ticket.len == 0 || message->login->pin.len > 0));
+}
+
+/* A change that waits for an approval, and a wrong PIN or signature, have their events in the
+ * cluster's trail. */
 static bool describe_refusal(const struct request *request, struct use *ret_use)
 {
-    const struct operation *operation = operation_find(request->message->op_case);
+    const Quadhsm__Request *message = request->message;
+    const struct operation *operation = operation_find(message->op_case);
     uint32_t err = request->response->error;
+    bool of_client = request->origin == REQUEST_FROM_CLIENT;
+    bool changes = operation->access == OPERATION_CHANGES &&
+                   (request->has_partition || of_client) && err != QH_EAPPROVAL && err != QH_EPIN;
 
-    if (err == QH_OK) {
-        return false;
-    }
     *ret_use = (struct use){
         .operation = operation->name,
         .only_if_all = true,
-        .refused_change = operation->access == OPERATION_CHANGES && request->has_partition &&
-                          err != QH_EAPPROVAL && err != QH_EPIN,
-        .of_stranger = request->message->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN};
-    return ret_use->refused_change || ret_use->of_stranger;
+        .refused_change = changes,
+        .of_stranger = message->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN ||
+                       (changes && !request->has_partition) ||
+                       (of_client && is_login(message) && err != QH_EPIN && err != QH_ESIGNATURE)};
+    return err != QH_OK && (changes || ret_use->of_stranger);
+}
+
+static uint32_t role_asked(const struct request *request)
+{
+    switch ((int)request->message->op_case) {
+    case QUADHSM__REQUEST__OP_LOGIN:
+        return (uint32_t)request->message->login->role;
+    case QUADHSM__REQUEST__OP_USER_LOGIN:
+        return (uint32_t)request->message->user_login->role;
+    default:
+        return (uint32_t)request->ticket.role;
+    }
 }
 
 bool usage_event_describe(const struct request *request, struct use *ret_use)
@@ -293,7 +315,7 @@ static void fill_objects(const struct request *request, const struct use *use,
         fill_object(request, refs[i], &room[i]);
         event->objects[event->n_objects++] = &room[i];
     }
-    if (use->refused_change) {
+    if (use->refused_change && request->has_partition) {
         fill_asked(request, event, room);
     }
     audit_event_add_used(event, room, request);
@@ -359,6 +381,7 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
     quadhsm__audit_event__init(&event);
     event.operation = wire_borrow(use->operation);
     audit_event_set_asker(&event, request, !counted);
+    event.role = role_asked(request);
     if (partition->name[0] != '\0') {
         event.partition = wire_lend((struct bytes){partition->id, PARTITION_ID_SIZE});
     }
@@ -397,12 +420,10 @@ static void hash_keys(const struct request *request, const struct use *use,
 }
 
 void usage_event_kind(const struct request *request, const struct use *use,
-                      struct usage_kind *ret_kind)
+                      const struct directory_partition *partition, struct usage_kind *ret_kind)
 {
     memset(ret_kind, 0, sizeof *ret_kind);
-    if (!use->of_stranger) {
-        memcpy(ret_kind->partition, request->message->partition.data, sizeof ret_kind->partition);
-    }
+    memcpy(ret_kind->partition, partition->id, sizeof ret_kind->partition);
     if (use->key != NULL && use->key->id.len == sizeof ret_kind->object) {
         memcpy(ret_kind->object, use->key->id.data, sizeof ret_kind->object);
     }
@@ -412,12 +433,17 @@ void usage_event_kind(const struct request *request, const struct use *use,
     memcpy(ret_kind->client, request->client, sizeof ret_kind->client);
     memcpy(ret_kind->user, request->ticket.user, sizeof ret_kind->user);
     ret_kind->mechanism = use->mechanism;
-    ret_kind->role = (uint32_t)request->ticket.role;
+    ret_kind->role = role_asked(request);
     ret_kind->error = request->response->error;
     memcpy(&ret_kind->operation, use->operation,
            strnlen(use->operation, sizeof ret_kind->operation));
     if (use->refused_change) {
         ret_kind->mechanism = request->message->op_case; /* their names begin alike */
+    }
+    if (use->of_stranger) { /* without a ticket, only the name tells users apart */
+        (void)crypto_generichash(ret_kind->user, sizeof ret_kind->user,
+                                 (const uint8_t *)request->user_name, strlen(request->user_name),
+                                 NULL, 0);
     }
 }
 

@@ -7,8 +7,8 @@
  * a stored key: a session copy, a value in clear, and the first result of a UseLong, whose end then
  * has no event.
  *
- * Such a partition also has an event for each refused change. A refused login with a credential is
- * an event of its partition, or of none.
+ * Such a partition also has an event for each refused change. A refused login, and a refused change
+ * of the cluster, is an event of the partition that it is meant for, or of none.
  *
  * An event names the key first, then the second key of a Wrap or Derive, then their origins. The
  * nearest origin stands in for a session object.
@@ -30,7 +30,7 @@ struct use {
     uint64_t long_size;                  /* bytes of a use in parts */
     bool only_if_all;                    /* it is recorded only if the partition records each use */
     bool refused_change;
-    bool of_stranger; /* a refused login, which anybody can cause at a gateway */
+    bool of_stranger; /* a refused login, or a refused change outside the client's partitions */
 };
 
 /* Returns false if the request is not a use, or if its outcome is not recorded. */
@@ -45,7 +45,7 @@ QH_RESULT usage_event_pack(const struct request *request, const struct use *use,
                            const struct directory_partition *partition, bool counted, uint8_t *base,
                            size_t room, size_t *ret_size);
 void usage_event_kind(const struct request *request, const struct use *use,
-                      struct usage_kind *ret_kind);
+                      const struct directory_partition *partition, struct usage_kind *ret_kind);
 /* SHA-256 of the public half of the key. Returns false if it has none. Inside view_enter(). */
 bool usage_event_public_key(const struct request *request, const struct use *use,
                             uint8_t ret_hash[32]);

@@ -30,7 +30,7 @@ struct usage {
     _Atomic bool failing;      /* the usage log cannot be written */
     _Atomic unsigned waits_ms; /* the last result of usage_wait_ms() */
     _Atomic unsigned inside;   /* threads that are in usage_record() */
-    /* Since the counts were written: refused uses and changes, and refused logins. */
+    /* Since the counts were written: refused uses and changes, and use.of_stranger. */
     _Atomic unsigned failures, strangers;
     _Atomic uint64_t refused;
 };
@@ -163,7 +163,7 @@ static bool count(struct usage *usage, const struct request *request, const stru
     struct usage_kind kind;
     size_t size;
 
-    usage_event_kind(request, use, &kind);
+    usage_event_kind(request, use, partition, &kind);
     return usage_counts_add(usage->counts, &kind) ||
            (usage_event_pack(request, use, partition, true, event, sizeof event, &size) == QH_OK &&
             usage_counts_put(usage->counts, &kind, (struct bytes){event, size},
@@ -243,17 +243,38 @@ static void warn_health_check(struct request *request)
     view_leave();
 }
 
-/* A refused login of nobody's credential is recorded if its client may use a partition that records
- * all. Inside view_enter(). */
+/* The partition that a refused request is meant for, or NULL. */
+static const struct directory_partition *partition_meant(const struct request *request,
+                                                         const struct directory *directory)
+{
+    const Quadhsm__Request *message = request->message;
+
+    switch ((int)message->op_case) {
+    case QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN:
+        return directory_partition(directory, request->ticket.partition);
+    case QUADHSM__REQUEST__OP_PARTITION_DELETE:
+        return directory_partition_by_name(directory, message->partition_delete->name);
+    case QUADHSM__REQUEST__OP_CLIENT_ACCESS:
+        return directory_partition_by_name(directory, message->client_access->partition);
+    default:
+        return message->partition.len == PARTITION_ID_SIZE
+                   ? directory_partition(directory, message->partition.data)
+                   : NULL;
+    }
+}
+
+/* A refusal that is meant for no partition is recorded if its client may use a partition that
+ * records all. Inside view_enter(). */
 static const struct directory_partition *partition_of_stranger(const struct request *request)
 {
     static const struct directory_partition all = {.rules.uses =
                                                        QUADHSM__USE_DETAIL__USE_DETAIL_ALL};
     const struct directory *directory = view_directory(request->node->view);
     const struct directory_client *client = directory_client_of(directory, request->fingerprint);
+    const struct directory_partition *meant = partition_meant(request, directory);
 
-    if (request->ticket.role != HSM_ROLE_NONE) {
-        return directory_partition(directory, request->ticket.partition);
+    if (meant != NULL) {
+        return meant;
     }
     for (unsigned i = 0; client != NULL && i < directory->partition_count; i++) {
         if (directory->partitions[i].rules.uses == all.rules.uses &&
