@@ -50,18 +50,21 @@ static void read_mount(const struct config_value *value)
 {
     const struct gateway_config *config = value->file->config;
     const char *text = value->text;
-    bool nested = is_inside(text, "transit");
+    bool nested = is_inside(text, "transit") || is_inside(text, "sys") || is_inside(text, "auth") ||
+                  strcmp(text, "sys") == 0 || strcmp(text, "auth") == 0;
 
     for (unsigned i = 0; i < value->index; i++) {
         nested = nested || is_inside(text, config->mounts[i]) || is_inside(config->mounts[i], text);
     }
-    if (!text_is_name(text, GATEWAY_MOUNT_LENGTH_MAX, "-._/") || strstr(text, "//") != NULL) {
+    if (!text_is_name(text, GATEWAY_MOUNT_LENGTH_MAX, "-._/") || strstr(text, "//") != NULL ||
+        strstr(text, "/./") != NULL || strstr(text, "/../") != NULL) {
         config_refuse(value,
                       "is not a mount path; write 1 to %u letters, digits, -, ., _ and /, with a "
                       "letter or digit at both ends",
                       GATEWAY_MOUNT_LENGTH_MAX);
     } else if (nested) {
-        config_refuse(value, "is inside another mount, or has one inside; choose another path");
+        config_refuse(
+            value, "is inside another mount, sys or auth, or has one inside; choose another path");
     } else {
         value_store(value);
     }

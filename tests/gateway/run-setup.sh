@@ -48,12 +48,17 @@ run officer partition rules apps --hand-out on
 check_refused "an unknown protocol is refused" 2 "is no protocol" create gw --serve vault
 check_refused "and so are two on one port" 2 "only once" create gw --serve kmip:8200 --serve transit
 check "before anything is made" not test -e gw
+mkdir used && touch used/gateway.yaml
+check "a folder that is in use is refused" fails_with 1 "another folder" create used --serve kmip
+check "before its client is enrolled" not test -e used/client.crt
 check "one command makes a gateway" create gw --serve kmip:5697 --serve transit --serve xks --make-certificate
 check "whose folder is complete" "$bin/quadhsm-gateway" --config gw/gateway.yaml --check
+check "and whose client is no officer" prints '^gw .*apps: co, cu' "$quadhsm" client list
 process_start gateway "$bin/quadhsm-gateway" --config gw/gateway.yaml
 run process_soon gateway curl -fsS --cacert gw/tls-ca.crt "https://$host:8200/ready"
 
 check_refused "a token is refused for KMIP" 2 "for kmip give one of" connect array --for kmip --gateway gw --token
+check "so is the gateway's folder for a program's key" fails_with 1 "another folder" connect array --for kmip --gateway gw --make-certificate gw
 check "one command connects a program, also with an approval" approved connect array --for kmip:5697 --gateway gw --make-certificate "$folder"
 check "PyKMIP fetches a key with the printed lines" pykmip_fetches
 check "its key is private" prints '^600$' stat -c %a "$folder/tls.key"
@@ -63,6 +68,11 @@ run approved connect shop --for transit --gateway gw --token
 check "the lines for Transit have a token" transit_as shop transit/keys/made
 run approved connect seal --for transit --gateway gw --make-certificate "$folder/seal"
 check "or a certificate" prints client_token transit_as seal auth/cert/login
+run openssl req -x509 -newkey ed25519 -noenc -subj /CN=der -keyout der.key -outform DER -out own.der
+run approved connect der --for kmip --gateway gw --certificate own.der
+check "a file that a program cannot read is not named" grep -qx 'certfile = CERTIFICATE' der.conf
+curl -s "http://$host:8200/" >/dev/null
+check "the log explains a failed handshake" soon grep -q 'HTTP without TLS' gateway.log
 run approved connect aws --for xks --gateway gw --access-key
 check "and those for AWS an access key" prints ACTIVE aws_is_served
 finish

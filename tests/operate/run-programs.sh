@@ -95,7 +95,7 @@ printf 'qht_%043d\n' 0 | tr 0 A >wrong.token
 
 # ---- refusals before a login
 check_refused "an unknown user is refused" 4 "no user of this name" "$quadhsm" key list --partition apps --user nobody --pin-file "$pins/po"
-check "which is an event" soon prints user_login officer audit list --partition apps --refused
+check "which is an event" soon prints user_login officer audit list --partition apps --operation user_login
 check "a partition with keys is not deleted" fails_with 1 force officer partition delete apps --yes
 check "which is an event too" soon prints partition_delete officer audit list --partition apps --refused
 
@@ -147,6 +147,7 @@ check_refused "it stands for one user" 1 "already" po_alone credential add shop 
 run officer partition create team
 run officer role init --partition team --role po --new-pin-file "$pins/po"
 run officer client grant gw --partition team
+run officer client grant gw2 --partition team
 run in_team user add rival --gateway gw
 cat root.crt db.crt middle.crt >chain.pem
 cat root.crt middle.crt other.crt >other.pem
@@ -167,6 +168,7 @@ check_refused "an authority that covers it is refused" 1 "stands for one user" \
     approved po_alone credential add db --role cu --authority root.crt --common-name other.example
 check "the same name from another authority is free" in_team credential add rival --authority second.crt --common-name db.example
 check "each authority of a bundle is added" prints "is for Third" in_team credential add rival --authority bundle.p7b --common-name far.example
+check "but not twice" fails_with 1 "nothing is changed" in_team credential add rival --authority bundle.p7b --common-name far.example
 second=$(in_team credential add rival --authority second.crt --common-name next.example --json | sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p')
 check "also one whose credential is replaced" prints "is for Second" \
     in_team credential add rival --authority bundle.p7b --common-name next.example --replace "$second"
@@ -183,6 +185,10 @@ check "and the status names both" soon prints "$loser of user rival in partition
     "$quadhsm" cluster status
 check_refused "the winner is not replaced by a credential that would lose" 1 "stands for one user" \
     approved po_alone credential add db --role cu --certificate server.der --replace "$(cat ca.id)"
+run in_team user gateways rival --gateway gw2
+check "users without a common gateway do not clash" soon not finds credential_clash
+run in_team user gateways rival --gateway gw
+check "and with one they do again" soon finds credential_clash
 run "$quadhsm" credential remove "$loser" --yes --partition team --pin-file "$pins/po"
 check "until one is removed" soon not finds credential_clash
 
@@ -223,6 +229,9 @@ check "also a short secret" prints '"short"' as_auditor key list --json
 check "without the hash that would give it away" not grep -qi "$(sha1sum <short.secret | cut -c1-6)\"" printed
 check "the users" prints '^ *shop' as_auditor user list
 check "and the credentials" prints "^$(cat ca.id)" as_auditor credential list
+run "$quadhsm" login --role auditor --user iris --password-file "$pins/po"
+check "also with a kept login" prints "^$(cat ca.id)" "$quadhsm" credential list --partition apps
+run "$quadhsm" logout
 
 # ---- the end of a certificate
 run hold session gw token session.token

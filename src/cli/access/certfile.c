@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "crypto/pki/caller_chain.h"
+#include "crypto/pki/pki.h"
 
 static enum qh_err refuse_passphrase(void *argument, struct secret **ret_passphrase,
                                      char ret_detail[KEYFILE_DETAIL_ROOM])
@@ -53,6 +55,7 @@ static QH_RESULT add_issuers(const struct keyfile *file, const struct keyfile_ce
 static const char *why_not(const struct keyfile *file, unsigned index, bool authorities)
 {
     const struct keyfile_certificate *all = file->certificates, *one = &all[index];
+    struct pki_life life;
 
     for (unsigned i = 0; i < index; i++) {
         if (bytes_compare(all[i].value, one->value) == 0) {
@@ -61,6 +64,10 @@ static const char *why_not(const struct keyfile *file, unsigned index, bool auth
     }
     if (authorities && !issues(NULL, one)) {
         return "it is no authority";
+    }
+    if (authorities && pki_cert_life(one->value, &life) == QH_OK &&
+        life.until_s <= clock_unix_ms() / 1000) {
+        return "it has expired";
     }
     for (unsigned i = 0; i < file->certificate_count; i++) {
         if (issues(one, &all[i]) && (!authorities || issues(NULL, &all[i]))) {
@@ -116,8 +123,8 @@ int certfile_read(struct cli *cli, const char *path, bool authorities, struct ce
                              : "it has no certificate; give the program's, as PEM or DER";
     } else if (err == QH_OK && ret_file->count > 1 && !authorities) {
         err = QH_EINVAL;
-        detail =
-            "its certificates do not form one chain; give each program's certificate by itself";
+        detail = "its certificates do not form one chain; add the missing intermediate, or give "
+                 "each program's certificate by itself";
     }
     return err == QH_OK ? EXIT_DONE : output_fail(&cli->output, err, detail, "reading %s", path);
 }

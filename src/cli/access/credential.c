@@ -10,7 +10,8 @@
 #include "cli/access/certfile.h"
 #include "cli/core/ask.h"
 #include "cli/reach/unreached.h"
-#include "cli/login/manager.h"
+#include "cli/login/kept.h"
+#include "cli/login/login.h"
 #include "crypto/pki/pki.h"
 #include "hsm/access_key.h"
 #include "hsm/bearer.h"
@@ -54,8 +55,9 @@ static int ask_one(struct cli *cli, struct quadhsm_token *token, struct cli_requ
     int status;
 
     request.token = token;
-    request.if_unsupported = "all nodes must run the new version before programs can have "
-                             "credentials: quadhsm cluster status names those that do not";
+    request.if_unsupported = "all nodes must run the new version before programs can have such "
+                             "credentials: quadhsm cluster status names those that do not; some "
+                             "older builds take a certificate only without its issuers";
     status = cli_ask(cli, request, CLI_RESULT(CREDENTIALS), doing, ret_answer);
     if (status == EXIT_DONE && (*ret_answer)->credentials->n_credentials != 1) {
         status = cli_malformed(cli, doing);
@@ -197,8 +199,7 @@ static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__Creden
         ANSWER_SCOPED Quadhsm__Response *answer = NULL;
         const struct certfile_end *end = &file->ends[i];
 
-        if (known != NULL && has_authority(known->credentials, end, add, replaced) &&
-            (*ret_answer != NULL || i + 1 < file->count)) {
+        if (known != NULL && has_authority(known->credentials, end, add, replaced)) {
             cli_notice(cli, "%s already has a credential for %s", add->user, end->name);
             continue;
         }
@@ -214,7 +215,12 @@ static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__Creden
         add->replaces = wire_borrow(NULL);
         add->overlap_s = 0;
     }
-    return status;
+    return status != EXIT_DONE || *ret_answer != NULL
+               ? status
+               : output_fail(&cli->output, QH_EEXIST,
+                             "the user has one for each authority of the file already, so nothing "
+                             "is changed",
+                             "adding the credentials");
 }
 
 int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadhsm_token *token),
@@ -405,12 +411,16 @@ static int run_list(struct cli *cli)
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__CredentialList ask = {.user = wire_borrow(options_argument(&cli->options, 0))};
     struct cli_request request = CLI_OP(credential_list, &ask);
-    int status = options_text(&cli->options, "password-file") != NULL
-                     ? cli_open_token(cli, &token)
-                     : cli_open_logged_in(cli, QUADHSM_PO, &token);
+    bool has_password = cli_given(cli, "password-file"), kept = false;
+    int status = cli_open_token(cli, &token);
 
-    if (status == EXIT_DONE && quadhsm_token_role(token) == QUADHSM_ROLE_NONE) {
-        status = cli_login_officer(cli, token);
+    if (status == EXIT_DONE && !has_password && !cli_given(cli, "pin-file") &&
+        !cli_given(cli, "user-key") && cli_role_variable(QUADHSM_PO) == NULL) {
+        status = kept_resume(cli, LOGIN_ROLES(LOGIN_ROLE(PO), LOGIN_ROLE(AUDITOR)), token, &kept);
+    }
+    if (status == EXIT_DONE && !kept) {
+        status =
+            has_password ? cli_login_officer(cli, token) : cli_login_token(cli, token, QUADHSM_PO);
     }
     if (status == EXIT_DONE) {
         request.token = token;
@@ -428,13 +438,8 @@ static int run_list(struct cli *cli)
 static const struct option_spec add_options[] = {
     OPT_REQUIRED("role", "co|cu", "the user's role"),
     OPT_PARTITION,
-    OPT_FLAG("token", "make a token, and print it once"),
-    OPT_FLAG("access-key", "make an access key for AWS, and print it once as ID:SECRET"),
-    OPT_TEXT("certificate", "FILE", "accept exactly this certificate; the file may have its chain"),
-    OPT_TEXT("authority", "FILE", "accept this authority's certificates for --common-name"),
-    OPT_TEXT("common-name", "CN", "the common name in the program's certificates"),
+    CREDENTIAL_KIND_OPTIONS,
     OPT_TEXT("client", "NAME", "let this enrolled client log in by its own certificate"),
-    OPT_TEXT("lifetime", "DURATION", "end the credential after this time, such as 90d"),
     OPT_TEXT("replace", "ID", "end this other credential of the user"),
     OPT_TEXT("overlap", "DURATION", "keep the replaced credential valid for this time"),
     OPT_PO_PIN,
@@ -450,13 +455,13 @@ const struct command credential_commands[] = {
      "user. The partition's officer runs this command.\n\n"
      "Standard output has only the token. The cluster keeps a keyed hash of it, and cannot show\n"
      "it again. To change a credential without an outage, give --replace and --overlap.\n\n"
-     "AWS signs its requests to an external key store with an access key. The cluster keeps the\n"
-     "secret, never shows it again, and gives a gateway only the signing key of one day.",
+     "AWS signs its requests to an external key store with an access key, printed as ID:SECRET.\n"
+     "The cluster never shows it again, and gives a gateway only the signing key of one day.",
      "quadhsm credential add shop --role cu --partition payments --token", add_options,
      cli_so_options, run_add},
     {"credential", "list", "[USER]", 0, 1, "List the credentials of a partition's users.",
-     "The partition's officer runs this command. The security officer and auditors "
-     "give\n--password-file. The last use is known to the day.",
+     "The partition's officer runs this command. The security officer gives --password-file,\n"
+     "and so does an auditor who has not run `quadhsm login`. The last use is known to the day.",
      "quadhsm credential list --partition payments", list_options, cli_so_options, run_list},
     {"credential", "remove", "ID", 1, 1, "Take a credential away.",
      "The logins and session tokens that were made with it end at once. Those of the user's\n"

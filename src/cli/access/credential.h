@@ -10,4 +10,13 @@
 int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadhsm_token *token),
                    json_t **ret_json);
 
+#define CREDENTIAL_KIND_OPTIONS                                                                  \
+    OPT_FLAG("token", "make a token, and print it once"),                                        \
+        OPT_FLAG("access-key", "make an access key for AWS, and print it once"),                 \
+        OPT_TEXT("certificate", "FILE",                                                          \
+                 "accept exactly this certificate; the file may have its chain"),                \
+        OPT_TEXT("authority", "FILE", "accept this authority's certificates for --common-name"), \
+        OPT_TEXT("common-name", "CN", "the common name in the program's certificates"),          \
+        OPT_TEXT("lifetime", "DURATION", "end the credential after this time, such as 90d")
+
 #endif

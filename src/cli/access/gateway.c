@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -60,13 +61,23 @@ static int read_service(struct cli *cli, const char *text, enum protocol *ret_pr
                          text);
 }
 
-static int put(struct cli *cli, const char *folder, const char *name, const void *text,
+static int put(struct cli *cli, const char *folder, const char *name, struct bytes content,
                unsigned mode)
 {
     MEMORY_SCOPED char *path = cli_path(folder, name);
 
-    return path != NULL ? outfile_put(cli, path, text_bytes(text), mode)
+    return path != NULL ? outfile_put(cli, path, content, mode)
                         : output_fail(&cli->output, QH_ENOMEM, NULL, "writing %s", name);
+}
+
+static int check_absent(struct cli *cli, const char *folder, const char *name)
+{
+    MEMORY_SCOPED char *path = cli_path(folder, name);
+
+    return path == NULL || access(path, F_OK) != 0
+               ? EXIT_DONE
+               : output_fail(&cli->output, QH_EEXIST, "name another folder", "the folder has %s",
+                             path);
 }
 
 /* Write tls.key and tls.crt, and for the @host of a server also tls-ca.crt. */
@@ -87,11 +98,13 @@ static int make_certificate(struct cli *cli, const char *folder, const char *nam
     err = err == QH_OK ? pki_key_to_pem(made.key, &key) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.cert), &cert) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.ca_cert), &ca) : err;
-    status = err == QH_OK ? put(cli, folder, "tls.key", secret_view(key), 0600)
+    status = err == QH_OK ? put(cli, folder, "tls.key",
+                                (struct bytes){secret_view(key), secret_size(key) - 1}, 0600)
                           : output_fail(&cli->output, err, NULL, "making the certificate");
-    status = status == EXIT_DONE ? put(cli, folder, "tls.crt", cert.base, 0644) : status;
-    return status == EXIT_DONE && host != NULL ? put(cli, folder, "tls-ca.crt", ca.base, 0644)
-                                               : status;
+    status = status == EXIT_DONE ? put(cli, folder, "tls.crt", buffer_bytes(cert), 0644) : status;
+    return status == EXIT_DONE && host != NULL
+               ? put(cli, folder, "tls-ca.crt", buffer_bytes(ca), 0644)
+               : status;
 }
 
 /* ---- create ---- */
@@ -129,8 +142,31 @@ static int write_config(struct cli *cli, struct text *text)
     return status;
 }
 
+/* A client of all partitions cannot lose a role in future ones, and no control socket serves this.
+ */
+static int deny_po(struct cli *cli, const char *name)
+{
+    Quadhsm__ClientAccess deny = {.name = wire_borrow(name),
+                                  .roles = 1u << QUADHSM_PO,
+                                  .change = QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY};
+    const char *partition;
+    int status = EXIT_DONE;
+
+    cli->advice = NULL;
+    for (unsigned i = 0; status == EXIT_DONE && !cli->at_socket &&
+                         (partition = options_many(&cli->options, "partition", i)) != NULL;
+         i++) {
+        deny.partition = wire_borrow(partition);
+        status =
+            cli_ask(cli, CLI_OP(client_access, &deny), CLI_ANY_RESULT,
+                    "the folder is complete, but `quadhsm client deny --role po` has failed", NULL);
+    }
+    return status;
+}
+
 static int run_create(struct cli *cli)
 {
+    static const char *const files[] = {"gateway.yaml", "tls.key", "tls.crt", "tls-ca.crt"};
     const char *name = options_argument(&cli->options, 0),
                *out = options_text(&cli->options, "out");
     const char *host = options_text(&cli->options, "host");
@@ -139,12 +175,16 @@ static int run_create(struct cli *cli)
     struct text text = text_begin(config, sizeof config, "");
     int status = write_config(cli, &text);
 
+    for (unsigned i = 0; status == EXIT_DONE && i < (makes ? 4u : 1u); i++) {
+        status = check_absent(cli, out, files[i]);
+    }
     status = status == EXIT_DONE ? client_enroll(cli, true) : status;
-    status = status == EXIT_DONE ? put(cli, out, "gateway.yaml", config, 0644) : status;
+    status = status == EXIT_DONE ? put(cli, out, "gateway.yaml", text_bytes(config), 0644) : status;
     if (status == EXIT_DONE && makes) {
         status =
             make_certificate(cli, out, strlen(host) <= COMMON_NAME_SIZE_MAX ? host : name, host);
     }
+    status = status == EXIT_DONE ? deny_po(cli, name) : status;
     if (status != EXIT_DONE) {
         return status;
     }
@@ -224,6 +264,17 @@ static void add_file(struct text *text, const char *before, const char *path, co
     text_add(text, "%s\n", after);
 }
 
+/* Programs read only PEM, and DER begins with a SEQUENCE. */
+static bool may_be_pem(const char *path)
+{
+    struct stat info;
+    FILE *file =
+        path != NULL && stat(path, &info) == 0 && S_ISREG(info.st_mode) ? fopen(path, "re") : NULL;
+    bool is_text = file != NULL && fgetc(file) != 0x30;
+
+    return file != NULL && fclose(file) == 0 && is_text;
+}
+
 static void write_lines(struct cli *cli, enum protocol protocol,
                         const struct config_address *address, const json_t *added,
                         struct text *text)
@@ -231,8 +282,8 @@ static void write_lines(struct cli *cli, enum protocol protocol,
     const char *made = options_text(&cli->options, "make-certificate");
     const char *ca = options_text(&cli->options, "ca"),
                *partition = cli_json_field_text(added, "partition");
-    const char *cert =
-        cli_given(cli, "certificate") ? options_text(&cli->options, "certificate") : "CERTIFICATE";
+    const char *given = options_text(&cli->options, "certificate");
+    const char *cert = may_be_pem(given) ? given : "CERTIFICATE";
     MEMORY_SCOPED char *made_key = cli_path(made, "tls.key");
     const char *key = made_key != NULL ? made_key : "KEY";
     char server[CONFIG_HOST_LENGTH_MAX + 16u];
@@ -295,11 +346,21 @@ static int run_connect(struct cli *cli)
     JSON_SCOPED json_t *added = NULL;
     struct config_address address = {.port = 0};
     enum protocol protocol = TRANSIT;
-    char lines[TEXT_ROOM];
-    struct text text = text_begin(lines, sizeof lines, "...");
+    SECRET_SCOPED struct secret *lines = NULL;
+    struct text text;
     int status = read_service(cli, options_text(&cli->options, "for"), &protocol, &address);
 
     status = status == EXIT_DONE ? check_kind(cli, protocol) : status;
+    /* A gateway's folder has the server's key under the same name. */
+    status = status == EXIT_DONE && made != NULL ? check_absent(cli, made, "gateway.yaml") : status;
+    if (status == EXIT_DONE && cli_given(cli, "ca") &&
+        access(options_text(&cli->options, "ca"), F_OK) != 0) {
+        status =
+            output_fail(&cli->output, QH_ENOTFOUND, strerror(errno), "finding the file of --ca");
+    }
+    if (status == EXIT_DONE && secret_new(TEXT_ROOM, &lines) != QH_OK) {
+        status = output_fail(&cli->output, QH_ESYSTEM, "raise `ulimit -l`", "locking memory");
+    }
     /* A run after an approval must bring the certificate that the officers have seen. */
     if (status == EXIT_DONE && cert != NULL && access(cert, F_OK) != 0) {
         status = staged_make_folders(made) == 0 || errno == EEXIST
@@ -313,12 +374,13 @@ static int run_connect(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
+    text = text_begin((char *)secret_bytes(lines), TEXT_ROOM, "...");
     write_lines(cli, protocol, &address, added, &text);
-    (void)json_object_set_new(added, "configuration", cli_json_text(lines));
     if (cli->output.json) {
+        (void)json_object_set_new(added, "configuration", cli_json_text(text.base));
         output_json(&cli->output, json_incref(added));
     } else {
-        (void)fputs(lines, cli->output.out);
+        (void)fputs(text.base, cli->output.out);
     }
     return EXIT_DONE;
 }
@@ -345,13 +407,8 @@ static const struct option_spec connect_options[] = {
     OPT_MANY("gateway", "NAME", "a gateway that may act for the program"),
     OPT_HOST,
     OPT_TEXT("ca", "FILE", "the authority of the gateway's certificate, for the printed lines"),
-    OPT_FLAG("token", "make a token"),
-    OPT_FLAG("access-key", "make an access key for AWS"),
-    OPT_TEXT("certificate", "FILE", "accept exactly this certificate"),
-    OPT_TEXT("authority", "FILE", "accept this authority's certificates for --common-name"),
-    OPT_TEXT("common-name", "CN", "the common name in the program's certificates"),
+    CREDENTIAL_KIND_OPTIONS,
     OPT_TEXT("make-certificate", "DIR", "make the program's tls.crt and tls.key, for three years"),
-    OPT_TEXT("lifetime", "DURATION", "end the credential after this time, such as 90d"),
     OPT_PO_PIN,
     OPT_END,
 };

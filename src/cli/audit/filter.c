@@ -96,13 +96,14 @@ int audit_filter_read(struct cli *cli, struct audit_filter *ret_filter)
     return status;
 }
 
-/* The usage logs have the uses, and the refusals of logins at gateways and of changes in
- * partitions. */
+/* The usage logs have the uses, and the refusals of logins and changes. A list of changes of the
+ * cluster waits for no node unless it asks for refusals. */
 bool audit_filter_wants_usage(const struct audit_filter *filter)
 {
-    static const char *const uses[] = {"sign",       "verify",   "encrypt",         "decrypt",
-                                       "read_value", "uses_gap", "credential_login"};
-    bool wants = filter->operation == NULL;
+    static const char *const uses[] = {
+        "sign",       "verify",   "encrypt",          "decrypt",
+        "read_value", "uses_gap", "credential_login", "partition_delete"};
+    bool wants = filter->operation == NULL || filter->refused;
 
     for (size_t i = 0; !wants && i < sizeof uses / sizeof uses[0]; i++) {
         wants = strcmp(filter->operation, uses[i]) == 0;
@@ -112,7 +113,6 @@ bool audit_filter_wants_usage(const struct audit_filter *filter)
             operation_find(quadhsm__request__descriptor.fields[i].id);
 
         wants = operation != NULL && operation->partition != OPERATION_PARTITION_IGNORED &&
-                operation->access != OPERATION_COUNTS &&
                 strcmp(filter->operation, operation->name) == 0;
     }
     return wants;

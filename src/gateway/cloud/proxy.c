@@ -104,8 +104,9 @@ static void send_answer(struct request *request)
     if (call->fault != PROXY_NO_FAULT) {
         char reason[sizeof call->message + sizeof call->cause + sizeof call->reference + 8];
 
-        (void)snprintf(reason, sizeof reason, "%s%s%s id=%s", call->message,
-                       call->cause[0] != '\0' ? ": " : "", call->cause, call->reference);
+        (void)snprintf(reason, sizeof reason, "%s%s%s%s%s", call->message,
+                       call->cause[0] != '\0' ? ": " : "", call->cause,
+                       call->reference[0] != '\0' ? " id=" : "", call->reference);
         port_refuse(server_link(request->exchange),
                     &(struct refusal){answer.operation, reason,
                                       call->login != NULL ? call->login->who.user : NULL,

@@ -104,7 +104,10 @@ static ptrdiff_t after_tls(struct port_link *link, int result)
         (void)!write(link->fd, hooks->plain_answer, strlen(hooks->plain_answer));
     }
     if (error == SSL_ERROR_SSL && reason != SSL_R_UNEXPECTED_EOF_WHILE_READING) {
-        const char *text = ERR_reason_error_string(ERR_peek_error());
+        const char *text = reason == SSL_R_HTTP_REQUEST ? "the caller speaks HTTP without TLS"
+                           : reason == SSL_R_TLSV1_ALERT_UNKNOWN_CA
+                               ? "the caller does not trust the issuer of the gateway's certificate"
+                               : ERR_reason_error_string(ERR_peek_error());
 
         port_refuse(link, &(struct refusal){.operation = "tls",
                                             .reason = text != NULL ? text : "TLS has failed"});

@@ -112,9 +112,10 @@ static void respond(struct connection *connection)
     }
     if (envelope->fault.reason != FAULT_NONE) {
         const struct fault *fault = &envelope->fault;
-        char brief[32];
+        char brief[200];
 
-        (void)snprintf(brief, sizeof brief, "Result Reason 0x%x", (unsigned)fault->reason);
+        (void)snprintf(brief, sizeof brief, "Result Reason 0x%x: %s", (unsigned)fault->reason,
+                       fault->format != NULL ? fault->format : "");
         port_refuse(
             &connection->link,
             &(struct refusal){

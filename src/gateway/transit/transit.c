@@ -51,11 +51,13 @@ static void send_answer(struct request *request)
 
     if (request->call.failed) {
         port_refuse(server_link(request->exchange),
-                    &(struct refusal){answer.operation, request->call.error,
-                                      request->login != NULL ? request->login->who.user : NULL,
-                                      request->call.err != QUADHSM_OK
-                                          ? quadhsm_error_message(request->call.err)
-                                          : http_status_str((enum http_status)answer.status)});
+                    &(struct refusal){
+                        answer.operation, request->call.error,
+                        request->login != NULL ? request->login->who.user : NULL,
+                        request->call.err != QUADHSM_OK ? quadhsm_error_message(request->call.err)
+                        : request->call.format != NULL && request->call.format[0] != '%'
+                            ? request->call.format
+                            : http_status_str((enum http_status)answer.status)});
     }
     server_answer(request->exchange, &answer);
     release(request);
