@@ -93,7 +93,7 @@ static int check_data(struct cli *cli, const char *path, const Quadhsm__AuditEve
         return output_fail(
             &cli->output, QH_ECORRUPT,
             "the receipt is genuine, and is for other data; if the application signed "
-            "a hash, name a file with the hash",
+            "a hash, name a file with the hash, and for a MAC one with the MAC",
             "comparing %s with the receipt", path);
     }
     return EXIT_DONE;
