@@ -4,6 +4,7 @@ libqh_glue_a_SOURCES = \
 	raft-glue/replica.c raft-glue/replica.h \
 	raft-glue/replica_catchup.c \
 	raft-glue/replica_compact.c \
+	raft-glue/replica_differ.c \
 	raft-glue/replica_digest.c \
 	raft-glue/replica_disk.c \
 	raft-glue/replica_log.c \

@@ -355,6 +355,7 @@ QH_RESULT replica_start(uv_loop_t *loop, const struct replica_config *config,
         err = open_raft(replica);
     }
     if (err == QH_OK) {
+        replica_differ_load(replica);
         start_timers(replica);
         err = replica_log_init(replica);
     }
@@ -502,7 +503,7 @@ void replica_status(const struct replica *replica, struct replica_status *ret_st
     ret_status->reapplied = replica->noted.index != 0;
     ret_status->contradicted_by = replica->guard.contradicted_by;
     ret_status->forged_by = replica->guard.refused_leader;
-    ret_status->differs = replica->differs;
+    ret_status->differs = replica->difference.marked;
     /* Nobody dials a removed node, so it only sees that it is refused. Before there are pins, an
      * older build of an older generation could answer that this node is removed. */
     ret_status->newer_generation =

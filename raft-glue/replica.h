@@ -175,7 +175,8 @@ const struct replica_peer_status *replica_status_peer(const struct replica_statu
 struct replica_lag {
     bool behind;
     bool joining; /* It is behind, and is neither a voter nor a standby yet. */
-    bool differs; /* It has no vote, and its records differ from the leader's. */
+    bool outlier; /* Its records differ from those of the others. */
+    bool led;     /* It knows a leader that can append. */
     unsigned percent;
     uint32_t left_s;        /* 0: no estimate */
     uint64_t idle_ms;       /* While it is behind, nothing has arrived for this long. */
@@ -218,7 +219,7 @@ void replica_tell_ended(struct replica *replica);
 #define REPLICA_SILENCE_MS 2500u
 bool replica_hears(const struct replica *replica, uint64_t id);
 /* The same, but false for a data node that reports that it is locked, and for a peer that reports
- * a stalled disk. Such a node cannot take over clients or leadership. */
+ * a stalled disk or another history. Such a node cannot take over clients or leadership. */
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
 
 /* The longest time that can have passed since the leader that this node knows heard from a

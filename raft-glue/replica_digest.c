@@ -72,6 +72,7 @@ void replica_digest_count(struct replica *replica)
         return;
     }
     store_digest_begin(&replica->store_digest, replica->guard.key, store);
+    replica->difference.due_index = raft_last_index(&replica->raft) + 1;
     err = store_freeze(store, &view);
     if (err == QH_OK && store_record_count(store) <= COUNT_AT_ONCE_MAX) {
         store_digest_complete(&replica->store_digest, store_digest_count(replica->guard.key, view));
@@ -118,33 +119,6 @@ bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot)
                   replica->self.name);
     }
     return holds;
-}
-
-/* A voter is never held back: the leader may be the damaged one, and all would then refuse. */
-bool replica_digest_holds_back(const struct replica *replica)
-{
-    const struct raft_server *self = members_find(&replica->raft, replica->raft.id);
-
-    return replica->differs && self != NULL && self->role != RAFT_VOTER;
-}
-
-/* Called while the entry after last_applied is being applied. A node is held back until a later
- * digest agrees, or a snapshot replaces its records. */
-void replica_digest_applied(struct replica *replica)
-{
-    raft_index index = replica->raft.last_applied + 1;
-    bool agrees =
-        store_digest_agrees(&replica->store_digest, index) &&
-        (!replica_digest_holds_back(replica) || store_digest_is_for(replica->fsm.store, index));
-
-    if (!agrees && !replica->differs) {
-        log_error(
-            "this node's records differ from the leader's node=%s revision=%llu dir=%s; keep a "
-            "copy of the directory, remove the node from the cluster and add it again",
-            replica->self.name, (unsigned long long)store_revision(replica->fsm.store),
-            replica->dir);
-    }
-    replica->differs = !agrees;
 }
 
 /* A leader may send forged entries in each of its terms, so this is logged at most once per

@@ -290,6 +290,7 @@ void replica_log_tick(struct replica *replica, uint64_t now_ms)
     hurry_snapshot(replica);
     tell_contradiction(replica);
     replica_digest_tick(replica, now_ms);
+    replica_differ_tick(replica, now_ms);
     /* A forwarded proposal takes two round trips, like an election. */
     propose_set_resend(replica->propose, replica->raft.election_timeout);
     propose_tick(replica->propose, now_ms);
@@ -303,7 +304,7 @@ static void on_applied(void *data, struct bytes transaction, const struct store_
 {
     struct replica *replica = data;
 
-    replica_digest_applied(replica);
+    replica_differ_applied(replica);
     if (replica->callbacks.applied != NULL) {
         replica->callbacks.applied(replica->callbacks.data, transaction, answer);
     }
@@ -316,7 +317,6 @@ static void on_restored(void *data)
 {
     struct replica *replica = data;
 
-    replica->differs = false;
     replica_digest_count(replica);
     if (replica->callbacks.restored != NULL) {
         replica->callbacks.restored(replica->callbacks.data);

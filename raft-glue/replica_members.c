@@ -74,8 +74,8 @@ bool replica_hears_unlocked(const struct replica *replica, uint64_t id)
 {
     struct peer_view view = view_member(replica, id);
 
-    return view.heard &&
-           (view.says == NULL || (!view.says->locked && view.says->condition.disk_wait_ms == 0));
+    return view.heard && (view.says == NULL || (!view.says->locked && !view.says->history_damaged &&
+                                                view.says->condition.disk_wait_ms == 0));
 }
 
 void replica_forget_address(struct replica *replica, const char *name)

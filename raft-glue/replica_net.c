@@ -58,7 +58,8 @@ bool replica_net_cannot_lead(void *data, const struct raft_server *server)
         return !guard_may_append(&replica->guard);
     }
     report = replica_reports_find(replica, server->id);
-    return report != NULL && report->says.locked && guard_macs_due(&replica->guard);
+    return (report != NULL && report->says.locked && guard_macs_due(&replica->guard)) ||
+           replica_differ_is_outlier(replica, server->id);
 }
 
 bool replica_net_must_not_lead(void *data, const struct raft_server *server)

@@ -121,6 +121,13 @@ struct replica_compact {
     struct scrub scrub; /* the files to be overwritten */
 };
 
+/* replica_differ.c */
+struct replica_difference {
+    bool marked;          /* The store has differed from the last digest of a leader. */
+    raft_index due_index; /* No digest from this index on was compared yet; 0: one was. */
+    uint64_t most_ms;     /* Most data voters are marked, which counts from this time; 0: no. */
+};
+
 struct replica {
     uv_loop_t *loop;
     char *dir;
@@ -158,7 +165,7 @@ struct replica {
     bool space_few; /* almost, but not yet @space_low */
     bool contradiction_told;
     struct store_digest store_digest;
-    bool differs;           /* its store differs from the others' */
+    struct replica_difference difference;
     bool newer_generation;  /* a refused peer has claimed a newer generation */
     raft_term refused_term; /* as last logged */
     raft_id told_leader;    /* as last logged, in @told_term */
@@ -241,13 +248,19 @@ bool replica_disk_is_stalled(const struct replica *replica, uint64_t peer); /* b
 void replica_digest_count(struct replica *replica); /* the store was replaced */
 enum qh_err replica_digest_propose(void *data, struct buffer *ret_transaction);
 bool replica_digest_holds(void *data, raft_index index, struct bytes snapshot);
-void replica_digest_applied(struct replica *replica);
-bool replica_digest_holds_back(const struct replica *replica);
 void replica_digest_tick(struct replica *replica, uint64_t now_ms);
+
+/* replica_differ.c */
+void replica_differ_load(struct replica *replica);
+void replica_differ_applied(struct replica *replica);
+/* After an unlock or a snapshot, a node asks in its reports for a digest to compare. */
+bool replica_differ_wants_digest(const struct replica *replica);
+void replica_differ_asked(struct replica *replica, uint64_t peer);
+bool replica_differ_is_outlier(const struct replica *replica, raft_id id);
+void replica_differ_tick(struct replica *replica, uint64_t now_ms);
 
 /* replica_reports.c */
 enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, struct bytes body);
-bool replica_reports_history_damaged(const struct replica *replica);
 void replica_reports_tick(struct replica *replica, uint64_t now_ms);
 /* How long the reports of @peer may be missing before it counts as silent. */
 unsigned replica_reports_silence_ms(const struct replica *replica, uint64_t peer);

@@ -89,9 +89,13 @@ enum qh_err replica_reports_receive(struct replica *replica, uint64_t peer, stru
     report->over_monotonic_ms = unix_ms - clock_monotonic_ms();
     report->changes += !report_equal(&report->says, &says);
     report->says = says;
-    if (says.confirmed > replica->to_confirm &&
-        !replica_pins_is_keyless(replica, TRANSPORT_RPC, peer)) {
-        replica->to_confirm = says.confirmed;
+    if (!replica_pins_is_keyless(replica, TRANSPORT_RPC, peer)) {
+        if (says.confirmed > replica->to_confirm) {
+            replica->to_confirm = says.confirmed;
+        }
+        if (says.wants_digest) {
+            replica_differ_asked(replica, peer);
+        }
     }
     if (says.ended) {
         replica_relay_send(replica, false); /* This node may also end before its next tick. */
@@ -229,11 +233,6 @@ void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint3
     replica->condition.wrong_results = wrong_results;
 }
 
-bool replica_reports_history_damaged(const struct replica *replica)
-{
-    return replica->differs || replica->guard.contradicted_by != 0;
-}
-
 /* Returns true if the list has changed. */
 static bool note_unheard(struct replica *replica)
 {
@@ -273,7 +272,8 @@ void replica_reports_describe_self(const struct replica *replica, struct report 
         .locked = node_kind_has_master_key(replica->self.kind) && replica->guard.key == NULL,
         .space_few = replica->space_few,
         .ended = replica->ended,
-        .history_damaged = replica_reports_history_damaged(replica),
+        .history_damaged = replica->difference.marked || replica->guard.contradicted_by != 0,
+        .wants_digest = replica_differ_wants_digest(replica),
         .patient = is_patient(replica),
         .compacted = replica->compact.done,
         .confirmed = replica->confirmed,

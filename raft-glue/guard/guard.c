@@ -453,6 +453,13 @@ void guard_set_key(struct guard *guard, const struct secret *key)
     guard_leave(guard);
 }
 
+void guard_set_outlier(struct guard *guard, bool outlier)
+{
+    guard_enter(guard);
+    guard->outlier = outlier;
+    guard_leave(guard);
+}
+
 /* GUARD_R27_SNAPSHOT_TERMS_RISE.
  * What libraft does: raft_recover() appends its configuration with term 1, whatever the entries
  * before it have. raft_uv orders snapshots by their term, and only then by their index.

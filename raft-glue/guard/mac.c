@@ -74,7 +74,7 @@ bool guard_macs_due(const struct guard *guard)
 
 bool guard_may_append(const struct guard *guard)
 {
-    return guard->key != NULL || !guard_macs_due(guard);
+    return !guard->outlier && (guard->key != NULL || !guard_macs_due(guard));
 }
 
 bool guard_has_uncovered_change(const struct guard *guard)

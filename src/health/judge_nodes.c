@@ -71,10 +71,11 @@ static void judge_unheard(const struct judge *judge, int index)
 
     advise_succession(judge, node, succession);
     if (facts_answered(node) && facts_is_replica(node)) {
-        findings_advise(
-            warn(judge, index, FINDING_CUT_OFF,
-                 "answers here, but the voters do not hear it, so it gets no records", "cut off"),
-            "check its network to the peer ports of the voters, and whether its disk hangs");
+        findings_advise(warn(judge, index, FINDING_CUT_OFF,
+                             "answers here, but the voters do not hear it, so it gets no records",
+                             "cut off"),
+                        "check its network to the peer ports of the voters, whether its disk "
+                        "hangs, and whether their logs refuse its TLS key");
     } else if (facts_answered(node) && judge->side != 0) {
         findings_advise(warn(judge, index, FINDING_CUT_OFF,
                              "answers here, but is on another side of the split", "cut off"),
@@ -87,7 +88,9 @@ static void judge_unheard(const struct judge *judge, int index)
     } else if (facts_answered(node)) {
         findings_advise(warn(judge, index, FINDING_CUT_OFF,
                              "answers here, but the other nodes do not reach it", "cut off"),
-                        "check the network between the nodes, and their peer ports%s", succession);
+                        "check the network between the nodes, their peer ports, and whether their "
+                        "logs refuse its TLS key%s",
+                        succession);
     } else if (node->silent) {
         findings_advise(warn(judge, index, FINDING_SILENT,
                              "does not answer, although its connections are open", brief),
@@ -153,7 +156,7 @@ static void judge_state(const struct judge *judge, int index)
     } else if (node->state == FACTS_LOCKED) {
         findings_advise(warn(judge, index, FINDING_LOCKED, "is locked", "locked"),
                         "run `quadhsm node unlock` there");
-    } else if (node->condition.catching_up) {
+    } else if (node->condition.catching_up || node->history_damaged) {
         return; /* This explains why it is not ready. */
     } else if (node->state == FACTS_STALE) {
         findings_advise(warn(judge, index, FINDING_STALE, "has old records", "stale"),
@@ -366,7 +369,11 @@ static void judge_log(const struct judge *judge, int index)
         finding = warn(judge, index, FINDING_HISTORY_DAMAGED,
                        "has a history that differs from the leader's", "has another history");
         finding->level = FINDING_CRITICAL;
-        findings_advise(finding, "keep its data directory, and do what its log says");
+        findings_advise(finding,
+                        "read its log and keep its data directory, which may have changes that the "
+                        "others lack; then run `quadhsm node replace %s`, or `quadhsm cluster "
+                        "recover` if no other data node is left",
+                        node->name);
     }
     if (has_stalled_disk(node) || node->condition.catching_up) {
         return; /* This explains why it is behind. */

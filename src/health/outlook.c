@@ -63,8 +63,10 @@ static void find_parts(const struct facts *facts, unsigned voters, struct parts 
         if (node->voter && heard && outlook_can_store(node) &&
             (node->state != FACTS_UNREACHABLE || by_hearsay)) {
             parts.voting |= FACTS_BIT(i);
-            parts.leading |=
-                node_kind_may_lead(node->kind) && node->state != FACTS_LOCKED ? FACTS_BIT(i) : 0;
+            parts.leading |= node_kind_may_lead(node->kind) && node->state != FACTS_LOCKED &&
+                                     !node->history_damaged
+                                 ? FACTS_BIT(i)
+                                 : 0;
         }
     }
     *ret_parts = parts;

@@ -817,6 +817,9 @@ tests_unit_node_view_unit_LDADD = $(NODE_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/raft-glue/unit
 tests_unit_raft_glue_unit_SOURCES = \
+	tests/unit/raft-glue/replicas.c \
+	tests/unit/raft-glue/replicas.h \
+	tests/unit/raft-glue/test_differ.c \
 	tests/unit/raft-glue/test_recover.c \
 	tests/unit/raft-glue/test_standby.c \
 	tests/unit/raft-glue/test_version.c \

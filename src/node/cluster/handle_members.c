@@ -182,9 +182,10 @@ static void run_transfer(struct request *request)
         return;
     }
     if (!replica_hears_unlocked(control_replica(control), heir)) {
-        request_answer(request, QH_EREFUSED,
-                       "that node does not answer or is locked, its disk has stalled, or its link "
-                       "to the leader is cut: `quadhsm cluster status` shows what to do");
+        request_answer(
+            request, QH_EREFUSED,
+            "that node does not answer or is locked, its disk or history is faulty, or its link "
+            "to the leader is cut: `quadhsm cluster status` shows what to do");
         return;
     }
     err = replica_transfer(control_replica(control), heir, NULL, NULL);

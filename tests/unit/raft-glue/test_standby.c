@@ -1,259 +1,21 @@
-/* Tests standbys with real replicas on one loop, real files and TLS on loopback. A replica cannot
- * be freed, so each run of the cluster is a child process, whose end is a crash of all nodes. */
-#include <signal.h>
+/* Tests standbys, pins and proofs with real replicas. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include "base/log.h"
 #include "base/os/folder.h"
 #include "raft-glue/net/proof.h"
-#include "raft-glue/replica_private.h"
-#include "store/txn.h"
 #include "tests/lib/certs.h"
-#include "tests/lib/driver.h"
 #include "tests/lib/test.h"
+#include "tests/unit/raft-glue/replicas.h"
 
-#define FORMAT 2u /* the first version with MACs */
-#define KEY_SIZE 32u
-#define PATH_ROOM 256u
-#define PATIENCE_MS 60000u
-
-/* Alpha and beta found the cluster. */
-enum { ALPHA, BETA, GAMMA, DELTA, NODES };
-enum role { ROLE_NONE, ROLE_STANDBY, ROLE_VOTER };
-
-static const char *const names[NODES] = {"alpha", "beta", "gamma", "delta"};
-static char base_dir[128];
-static char dirs[NODES][PATH_ROOM];
-static struct replica_member members[NODES];
-static struct replica *replicas[NODES];
-static uv_loop_t loop;
 static uint64_t far_id; /* the server that seems far away; 0: none */
-static unsigned peer_format = IDENTITY_FORMAT_MANY_NODES;
-static bool locked[NODES]; /* The node starts without the key. */
-static bool busy;          /* a change or a proposal waits for its callback */
 
 TEST_WRAPS(transport_peer_distance_ms);
 unsigned __wrap_transport_peer_distance_ms(const struct transport *transport, uint64_t id)
 {
     (void)transport;
     return id == far_id ? DISTANCE_MAX_MS : 0;
-}
-
-static void turn(uint64_t begin_ms, const char *condition)
-{
-    ck_assert_msg(uv_now(&loop) < begin_ms + PATIENCE_MS, "never true: %s", condition);
-    (void)uv_run(&loop, UV_RUN_ONCE);
-}
-
-/* Run the loop until @condition is true, and do @step before each turn. */
-#define UNTIL(condition, step)                               \
-    for (uint64_t begin_ms = uv_now(&loop); !(condition);) { \
-        step;                                                \
-        turn(begin_ms, #condition);                          \
-    }
-#define WAIT(condition) UNTIL(condition, (void)0)
-
-static void on_log(void *data, enum log_level level, const char *line)
-{
-    (void)data;
-    (void)level;
-    (void)line;
-}
-
-static void setup(void)
-{
-    static const uint8_t cluster[16] = "0123456789abcde";
-
-    log_set_sink(on_log, NULL);
-    test_make_dir(base_dir, sizeof base_dir);
-    certs_make_ca(base_dir);
-    for (unsigned i = 0; i < NODES; i++) {
-        certs_make_node(base_dir, names[i]);
-        (void)snprintf(dirs[i], PATH_ROOM, "%s/%s", base_dir, names[i]);
-        (void)snprintf(members[i].name, sizeof members[i].name, "%s", names[i]);
-        ck_assert_int_eq(replica_create(dirs[i], cluster, names[i], &members[i].id), QH_OK);
-    }
-}
-
-static void teardown(void)
-{
-    test_remove_dir(base_dir);
-}
-
-static void run(void (*body)(void))
-{
-    pid_t pid = driver_fork();
-    int status = -1;
-
-    if (pid == 0) {
-        (void)signal(SIGPIPE, SIG_IGN);
-        ck_assert_int_eq(uv_loop_init(&loop), 0);
-        body();
-        _exit(0);
-    }
-    ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-    ck_assert_int_eq(status, 0);
-}
-
-static void introduce(unsigned from, unsigned to)
-{
-    struct replica_node node = replicas[to]->self;
-
-    node.port = transport_port(replicas[to]->transport);
-    ck_assert_int_eq(replica_set_address(replicas[from], &node), QH_OK);
-}
-
-static void unlock(unsigned i)
-{
-    struct secret *key;
-
-    ck_assert_int_eq(secret_new(KEY_SIZE, &key), QH_OK);
-    replica_set_key(replicas[i], key);
-}
-
-static void start(unsigned i)
-{
-    char ca[PATH_ROOM], certificate[PATH_ROOM], private_key[PATH_ROOM];
-    struct replica_config config = {.dir = dirs[i],
-                                    .self = {.host = "127.0.0.1"},
-                                    .tls = {.ca_file = ca,
-                                            .cert_file = certificate,
-                                            .key_file = private_key,
-                                            .format = peer_format},
-                                    .mac_format = FORMAT};
-
-    certs_path(ca, PATH_ROOM, base_dir, "ca", "crt");
-    certs_path(certificate, PATH_ROOM, base_dir, names[i], "crt");
-    certs_path(private_key, PATH_ROOM, base_dir, names[i], "key");
-    memcpy(config.self.name, members[i].name, sizeof config.self.name);
-    ck_assert_int_eq(replica_start(&loop, &config, (struct replica_callbacks){0}, &replicas[i]),
-                     QH_OK);
-    ck_assert_int_eq(replica_set_format(replicas[i], FORMAT), QH_OK);
-    if (!locked[i]) {
-        unlock(i);
-    }
-    for (unsigned k = 0; k < NODES; k++) {
-        if (replicas[k] != NULL) {
-            introduce(i, k);
-            introduce(k, i);
-        }
-    }
-}
-
-static struct replica *find_leader(void)
-{
-    for (unsigned i = 0; i < NODES; i++) {
-        if (replicas[i] != NULL && guard_leader_ready(&replicas[i]->guard)) {
-            return replicas[i];
-        }
-    }
-    return NULL;
-}
-
-/* What @replica reports about the node @i; all zeros if that node is no member. */
-static struct replica_peer_status view(const struct replica *replica, unsigned i)
-{
-    struct replica_status status;
-
-    replica_status(replica, &status);
-    for (unsigned k = 0; k < status.peer_count; k++) {
-        if (status.peers[k].id == members[i].id) {
-            return status.peers[k];
-        }
-    }
-    return (struct replica_peer_status){0};
-}
-
-static bool has_role(const struct replica *replica, unsigned i, enum role role)
-{
-    struct replica_peer_status peer = view(replica, i);
-
-    return role == ROLE_NONE ? peer.id == 0 : role == ROLE_VOTER ? peer.voter : peer.standby;
-}
-
-static void on_changed(void *data, enum qh_err status)
-{
-    (void)data;
-    ck_assert_msg(status == QH_OK || status == QH_ENOTLEADER || status == QH_EUNKNOWN ||
-                      status == QH_ETIMEOUT,
-                  "%s", err_name(status));
-    busy = false;
-}
-
-/* Like the node, the test repeats a change at whichever node leads. */
-static void submit_change(unsigned i, enum role role)
-{
-    struct replica *leader = find_leader();
-    uint64_t id = members[i].id;
-    enum qh_err err;
-
-    if (busy || leader == NULL || has_role(leader, i, role)) {
-        return;
-    }
-    if (role == ROLE_NONE) {
-        err = replica_remove(leader, id, on_changed, NULL);
-    } else if (role == ROLE_VOTER) {
-        err = replica_promote(leader, id, on_changed, NULL);
-    } else if (has_role(leader, i, ROLE_VOTER)) {
-        err = replica_demote(leader, id, on_changed, NULL);
-    } else {
-        err = replica_add_standby(leader, id, names[i], on_changed, NULL);
-    }
-    ck_assert_int_eq(err, QH_OK);
-    busy = true;
-}
-
-/* Returns the leader. */
-static struct replica *give_role(unsigned i, enum role role)
-{
-    struct replica *leader = NULL;
-
-    UNTIL(!busy && (leader = find_leader()) != NULL && has_role(leader, i, role),
-          submit_change(i, role));
-    return leader;
-}
-
-static bool has_record(unsigned i, uint8_t key)
-{
-    struct store_record record;
-
-    return store_get(replica_store(replicas[i]), (struct bytes){&key, 1}, &record);
-}
-
-static void on_proposed(void *data, const struct propose_result *result)
-{
-    (void)data;
-    ck_assert(result->outcome == PROPOSE_APPLIED || result->outcome == PROPOSE_DUPLICATE);
-    busy = false;
-}
-
-/* Write a record through the node @i, which must have the record when it answers. */
-static void put_value(unsigned i, uint8_t key, struct bytes value)
-{
-    static uint8_t count;
-    const uint8_t id[ONCE_ID_SIZE] = {key, count++};
-    struct bytes bytes = {&key, 1};
-    struct txn_builder builder;
-    struct buffer encoded;
-
-    txn_build_once(&builder, id, store_revision(replica_store(replicas[i])), bytes);
-    txn_build_put(&builder, bytes, value, 0);
-    ck_assert_int_eq(txn_build_end(&builder, &encoded), QH_OK);
-    WAIT(replica_propose(replicas[i], buffer_bytes(encoded), PATIENCE_MS, on_proposed, NULL) ==
-         QH_OK);
-    busy = true;
-    WAIT(!busy);
-    buffer_free(&encoded);
-    ck_assert(has_record(i, key));
-}
-
-static void put(unsigned i, uint8_t key)
-{
-    put_value(i, key, (struct bytes){&key, 1});
 }
 
 static bool is_linked(unsigned from, unsigned to)
@@ -327,7 +89,8 @@ static void relay_faults(void)
     ck_assert(view(delta, GAMMA).connected && !view(delta, GAMMA).ended);
     ck_assert_uint_eq(view(delta, GAMMA).format, IDENTITY_FORMAT_MANY_NODES);
     gamma->guard.key = NULL;
-    gamma->differs = true;
+    WAIT(gamma->difference.due_index == 0); /* A later digest would clear the mark. */
+    gamma->difference.marked = true;
     gamma->compact.done = 7;
     replica_set_unresolved(gamma, &(struct condition_members){.count = NODES_MAX});
     replica_tell_ended(gamma);
@@ -336,27 +99,9 @@ static void relay_faults(void)
     ck_assert_uint_eq(view(delta, GAMMA).compacted, 7);
     ck_assert_uint_eq(view(delta, GAMMA).condition.unresolved.count, NODES_MAX);
     gamma->guard.key = key;
-    gamma->differs = false;
+    gamma->difference.marked = false;
     gamma->report_due_ms = 0;
     WAIT(replica_hears_unlocked(delta, id));
-}
-
-/* Only a digest can tell that the records agree again. */
-static void keep_a_difference(void)
-{
-    struct replica *gamma = replicas[GAMMA];
-
-    put(GAMMA, 'd'); /* A digest that was due is applied by now. */
-    gamma->differs = true;
-    put(GAMMA, 'e');
-    ck_assert(replica_lag(gamma).differs);
-    propose_digest(replicas[ALPHA]->propose);
-    propose_digest(replicas[BETA]->propose);
-    put(GAMMA, 'f');
-    WAIT(!replica_lag(gamma).differs);
-    replicas[BETA]->differs = true;
-    ck_assert(!replica_lag(replicas[BETA]).differs); /* a voter */
-    replicas[BETA]->differs = false;
 }
 
 /* Returns true if alpha relays nothing when it gets the next report of gamma. */
@@ -431,7 +176,6 @@ static void relay_run(void)
     add_two_standbys();
     relay_confirmation();
     relay_faults();
-    keep_a_difference();
     WAIT(repeats_no_row());
     believe_no_witness();
     relay_silence();
@@ -489,7 +233,7 @@ static void second_run(void)
     start(DELTA);
     ck_assert(has_role(replicas[DELTA], GAMMA, ROLE_STANDBY));
     put(DELTA, 'c');
-    ck_assert(has_record(DELTA, 'b') && !replicas[DELTA]->differs);
+    ck_assert(has_record(DELTA, 'b') && !replicas[DELTA]->difference.marked);
     WAIT(!is_linked(DELTA, ALPHA) && !is_linked(ALPHA, DELTA));
 }
 
