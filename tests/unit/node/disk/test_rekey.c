@@ -376,6 +376,21 @@ START_TEST(the_spare_of_a_release_stays_until_nothing_needs_it)
 }
 END_TEST
 
+/* An older build may have changed the passphrase since the box was written. */
+START_TEST(a_pending_rekey_does_not_make_an_unopened_box_count)
+{
+    struct rekey rekey = {.method = CONFIG_UNLOCK_FILE, .file = second_file};
+    bool configure;
+
+    config = configured(CONFIG_UNLOCK_PASSPHRASE, NULL);
+    make_node();
+    box_settle(&config, cluster, cmk, true);
+    ck_assert_int_eq(change(&rekey, &configure), QH_OK);
+    box_settle(&config, cluster, cmk, false);
+    ck_assert(folder_has(data, BOX_OLD_SPARE));
+}
+END_TEST
+
 START_TEST(other_methods_lose_the_spare_of_a_release)
 {
     config = configured(_i == 0 ? CONFIG_UNLOCK_MEMBER : CONFIG_UNLOCK_FILE, first_file);
@@ -455,6 +470,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_spare_of_a_release_stays_until_nothing_needs_it);
     tcase_add_loop_test(tcase, other_methods_lose_the_spare_of_a_release, 0, 2);
     tcase_add_test(tcase, a_node_that_joins_an_older_cluster_gets_its_spare);
+    tcase_add_test(tcase, a_pending_rekey_does_not_make_an_unopened_box_count);
     tcase_add_test(tcase, a_damaged_box_is_made_again_at_the_next_unlock);
     suite_add_tcase(suite, tcase);
     disk_calls_before = count_call;
