@@ -2,7 +2,6 @@
 #include "base/base64.h"
 #include "base/paste.h"
 
-#include <sodium.h>
 #include <string.h>
 
 #define INVISIBLE 0u

@@ -1,6 +1,4 @@
 /* Writes the parts of the report that have a timeline. */
-#include <inttypes.h>
-#include <stdlib.h>
 
 #include "base/html.h"
 #include "history/report_private.h"

@@ -2,9 +2,7 @@
 #include "hsm/cmk.h"
 
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "crypto/core/password.h"

@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 #include "base/base64.h"
-#include "base/bytes.h"
 #include "base/paste.h"
 #include "base/text.h"
 #include "crypto/core/seal.h"

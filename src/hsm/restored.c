@@ -11,7 +11,6 @@
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
-#include "hsm/last_backup.h"
 #include "hsm/record.h"
 #include "store/txn.h"
 #include "wire/frame.h"

@@ -2,7 +2,6 @@
 #include "node/resources.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -11,7 +10,6 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "base/limits.h"
 #include "base/log.h"
 #include "base/os/file.h"
 #include "base/text.h"

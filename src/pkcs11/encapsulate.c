@@ -6,7 +6,6 @@
 #include "pkcs11/login.h"
 #include "pkcs11/operation.h"
 #include "pkcs11/template.h"
-#include "pkcs11/version32.h"
 
 /* The application's arguments, and what was found for them. */
 struct sharing {

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/os/fork.h"
 #include "crypto/stream/stream.h"
 #include "pkcs11/access.h"

@@ -1,7 +1,6 @@
 /* C_VerifySignatureInit, C_VerifySignature, C_VerifySignatureUpdate, C_VerifySignatureFinal: the
  * signature comes before the data. Otherwise they are like C_VerifyInit and the like. */
 #include "pkcs11/verify.h"
-#include "pkcs11/version32.h"
 
 static const struct bytes none = {NULL, 0};
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "pkcs11/operation.h"
-#include "pkcs11/version32.h"
 #include "pkcs11/wrap.h"
 
 #define TAG_SIZE_MAX 16u

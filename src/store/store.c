@@ -3,7 +3,6 @@
  * revision, so no state ever has an expired record. */
 #include "store/store.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "base/assert.h"

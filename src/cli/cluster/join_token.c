@@ -10,7 +10,6 @@
 #include "cli/core/outfile.h"
 #include "cli/term/typed.h"
 #include "crypto/recovery/pasted.h"
-#include "hsm/join_token.h"
 
 /* Returns NULL for standard output. */
 static const char *file_of(const struct cli *cli)

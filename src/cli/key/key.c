@@ -1,5 +1,4 @@
 /* `quadhsm key`: the keys of a partition. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"

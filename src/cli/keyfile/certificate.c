@@ -1,5 +1,4 @@
 /* Converts the certificates of a key file to PKCS#11 attributes. See keyfile.h. */
-#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 /* Reads secret keys. Their bytes have no structure, so a key in hexadecimal digits also looks like
  * a longer key in raw bytes. This file never guesses between the two. See keyfile.h. */
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/paste.h"

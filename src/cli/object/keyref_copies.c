@@ -1,5 +1,4 @@
 /* Finds the records of one key in a set, and puts the set in order. See keyref.h. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/core/cli.h"

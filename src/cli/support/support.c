@@ -1,5 +1,4 @@
 /* `quadhsm support` collects diagnostics in one file. */
-#include <inttypes.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -10,7 +10,6 @@
 #include "crypto/core/der.h"
 #include "crypto/key/curve.h"
 #include "crypto/key/material.h"
-#include "crypto/mech/mech.h"
 #include "crypto/stream/stream.h"
 
 #define SIGNS (CKF_SIGN | CKF_VERIFY)

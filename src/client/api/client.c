@@ -21,7 +21,6 @@
 #include "client/core/reason.h"
 #include "client/net/tls.h"
 #include "client/net/wakeup_pool.h"
-#include "wire/frame.h"
 
 #define TIMEOUT_MIN_MS 100u
 #define DEADLINE_MIN_MS 50u

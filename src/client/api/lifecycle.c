@@ -1,5 +1,4 @@
 /* Changes on condition, and the states and tags of keys. */
-#include <string.h>
 
 #include "base/cryptoki.h"
 #include "base/explain.h"

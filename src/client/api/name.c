@@ -8,7 +8,6 @@
 #include "client/api/functions.h"
 #include "client/api/latest.h"
 #include "client/api/object.h"
-#include "client/api/token.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
 #include "client/core/message.h"

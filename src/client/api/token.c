@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/limits.h"
 #include "base/os/fork.h"
 #include "client/api/functions.h"
 #include "client/api/login_user.h"

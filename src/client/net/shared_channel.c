@@ -6,7 +6,6 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/os/fork.h"
-#include "base/os/thread.h"
 #include "base/shield.h"
 #include "base/spin.h"
 #include "client/net/wakeup_pool.h"

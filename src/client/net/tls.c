@@ -5,7 +5,6 @@
 #include <openssl/err.h>
 #include <openssl/provider.h>
 #include <openssl/x509v3.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +16,6 @@
 #include "client/net/tls_files.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
-#include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
 #include "wire/frame.h"
 

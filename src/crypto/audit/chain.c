@@ -4,7 +4,6 @@
 #include <sodium.h>
 
 #include "base/assert.h"
-#include "crypto/audit/statement.h"
 
 /* These strings give each hash and signature its own domain. */
 static const char link_purpose[] = "quadhsm audit link 1";

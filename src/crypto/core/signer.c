@@ -5,7 +5,6 @@
 #include <openssl/ecdsa.h>
 #include <openssl/evp.h>
 #include <openssl/x509.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define RSA_BITS_MIN 2048

@@ -2,11 +2,9 @@
 #include "crypto/key/curve.h"
 
 #include <openssl/bn.h>
-#include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/obj_mac.h>
 #include <stdatomic.h>
-#include <string.h>
 
 #include "crypto/core/der.h"
 #include "crypto/core/library.h"

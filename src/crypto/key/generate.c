@@ -5,10 +5,7 @@
 #include <openssl/params.h>
 #include <openssl/rand.h>
 #include <openssl/rsa.h>
-#include <sodium.h>
-#include <string.h>
 
-#include "base/assert.h"
 #include "crypto/core/der.h"
 #include "crypto/core/library.h"
 #include "crypto/key/key_private.h"

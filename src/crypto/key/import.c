@@ -1,11 +1,6 @@
 /* Builds keys from the components in PKCS#11 templates, and splits them again. */
-#include <openssl/evp.h>
-#include <sodium.h>
-#include <string.h>
 
 #include "crypto/core/der.h"
-#include "crypto/key/des.h"
-#include "crypto/key/key_private.h"
 #include "crypto/key/material.h"
 #include "crypto/key/rsa.h"
 

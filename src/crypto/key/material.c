@@ -3,7 +3,6 @@
 
 #include <openssl/crypto.h>
 #include <openssl/err.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 

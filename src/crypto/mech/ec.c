@@ -1,6 +1,5 @@
 /* ECDSA and EdDSA. */
 #include <openssl/evp.h>
-#include <string.h>
 
 #include "crypto/core/der.h"
 #include "crypto/core/library.h"

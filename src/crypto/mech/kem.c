@@ -3,7 +3,6 @@
 
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
-#include "crypto/key/pq_set.h"
 #include "crypto/mech/mech_private.h"
 
 static EVP_PKEY_CTX *new_context(const struct key *key)

@@ -1,8 +1,6 @@
 /* Runs one operation: first the steps that all mechanisms share, then the mechanism's family. */
 #include "crypto/mech/mech.h"
 
-#include <sodium.h>
-
 #include "base/assert.h"
 #include "crypto/mech/mech_private.h"
 

@@ -6,7 +6,6 @@
 
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
-#include "crypto/key/pq_set.h"
 #include "crypto/mech/mech_private.h"
 
 /* Names of OpenSSL 3.5, which the headers of older versions do not have. */

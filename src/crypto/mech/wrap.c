@@ -7,7 +7,6 @@
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/mech_private.h"
-#include "crypto/mech/pkcs1.h"
 
 #define BLOCK_SIZE 16u
 #define HALF_BLOCK 8u

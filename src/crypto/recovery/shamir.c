@@ -8,7 +8,6 @@
 
 #include "base/assert.h"
 #include "base/explain.h"
-#include "crypto/recovery/paper.h"
 
 #define HEAD_SIZE PAPER_DATA_SIZE
 #define VALUE_SIZE RECOVERY_SECRET_SIZE

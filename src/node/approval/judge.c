@@ -4,7 +4,6 @@
 #include "base/cryptoki.h"
 #include "hsm/named_return.h"
 #include "hsm/record.h"
-#include "node/control/change_list.h"
 #include "node/control/trash.h"
 #include "node/view/view_named.h"
 #include "node/view/view_origin.h"

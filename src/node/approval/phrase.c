@@ -9,7 +9,6 @@
 #include "hsm/join_token.h"
 #include "hsm/object_origin.h"
 #include "hsm/rules_text.h"
-#include "node/approval/asker.h"
 #include "node/approval/judge.h"
 #include "node/control/trash.h"
 #include "wire/frame.h"

@@ -4,14 +4,12 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdbool.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
 #include "base/tags.h"
-#include "base/text.h"
 #include "crypto/key/curve.h"
 #include "crypto/key/material.h"
 #include "crypto/key/pq_set.h"

@@ -2,7 +2,6 @@
 #include "node/audit/members.h"
 
 #include "crypto/audit/export.h"
-#include "node/control/control.h"
 #include "node/control/left_out.h"
 #include "node/request/node.h"
 #include "wire/frame.h"

@@ -10,7 +10,6 @@
 #include "node/approval/record.h"
 #include "node/change/change.h"
 #include "node/request/node.h"
-#include "store/txn.h"
 #include "wire/frame.h"
 
 const char approval_use_off[] =

@@ -2,7 +2,6 @@
 #include "node/change/room.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "base/cryptoki.h"
 #include "base/explain.h"

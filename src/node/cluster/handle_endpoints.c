@@ -1,7 +1,6 @@
 /* Tells a client the addresses of the nodes that serve. */
 #include "base/resolver.h"
 #include "hsm/shortlist.h"
-#include "node/admin/admin.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 

@@ -5,7 +5,6 @@
 #include "hsm/formats.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
-#include "node/change/change.h"
 #include "node/change/room.h"
 #include "node/control/trail.h"
 #include "wire/frame.h"

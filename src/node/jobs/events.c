@@ -9,7 +9,6 @@
 #include "hsm/restored.h"
 #include "node/control/left_out.h"
 #include "node/control/observe.h"
-#include "node/jobs/membership.h"
 
 /* A broken connection is usually restored within this time. */
 #define SETTLED_MS 3000u

@@ -1,7 +1,6 @@
 /* Gets the cluster's key from another member. */
 #include "node/jobs/member_key.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"

@@ -9,7 +9,6 @@
 #include "hsm/lifecycle.h"
 #include "hsm/named_return.h"
 #include "node/approval/judge.h"
-#include "node/approval/need.h"
 #include "node/object/labels.h"
 #include "node/request/node.h"
 

@@ -8,7 +8,6 @@
 #include "hsm/record.h"
 #include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
-#include "node/approval/need.h"
 #include "node/object/tag_names.h"
 #include "node/request/node.h"
 

@@ -3,7 +3,6 @@
 
 #include "base/explain.h"
 #include "base/key_name.h"
-#include "crypto/mech/mech.h"
 #include "wire/frame.h"
 
 const struct shape_row shapes_attribute[] = {

@@ -3,7 +3,6 @@
 
 #include "base/explain.h"
 #include "crypto/recovery/recovery.h"
-#include "store/txn.h"
 #include "wire/operation.h"
 
 static bool has_id(const void *message)

@@ -10,7 +10,6 @@
 #include "node/member/witness_signature.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
-#include "node/jobs/member_key.h"
 #include "node/request/descriptor.h"
 #include "node/unlock/unlock.h"
 #include "wire/frame.h"

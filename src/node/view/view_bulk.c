@@ -5,7 +5,6 @@
 #include <stdlib.h>
 
 #include "base/os/thread.h"
-#include "node/view/view_rcu.h"
 #include "store/record.h"
 
 #define STEP 256u /* entries that are passed on at once */

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/os/fork.h"
 
 #define BUCKETS_FIRST 64u
