@@ -43,6 +43,7 @@ libqh_base_la_SOURCES = \
 	src/base/resolver_private.h \
 	src/base/resolver_text.c \
 	src/base/role.c src/base/role.h \
+	src/base/scoped.h \
 	src/base/secret.c src/base/secret.h \
 	src/base/shield.c src/base/shield.h \
 	src/base/spin.c src/base/spin.h \

@@ -7,6 +7,7 @@
 
 #include "base/os/file.h"
 #include "base/os/system.h"
+#include "base/scoped.h"
 #include "config/values.h"
 
 static const char *const users[] = {"", "co", "cu", NULL};
@@ -93,14 +94,11 @@ QH_RESULT client_config_parse(const char *path, struct bytes text,
 
 static QH_RESULT load_file(const char *path, struct client_config **ret_config, char **ret_error)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
     enum qh_err err = config_read_file(path, &text, ret_error);
 
-    if (err == QH_OK) {
-        err = client_config_parse(path, buffer_bytes(text), ret_config, ret_error);
-        buffer_free(&text);
-    }
-    return err;
+    return err == QH_OK ? client_config_parse(path, buffer_bytes(text), ret_config, ret_error)
+                        : err;
 }
 
 static QH_RESULT say_nowhere(const char *user_path, char **ret_error)
@@ -132,7 +130,7 @@ static QH_RESULT load_machine(struct client_config **ret_config, char **ret_erro
 static QH_RESULT load_place(struct client_config **ret_config, char **ret_error)
 {
     bool has_home;
-    char *user_path = system_user_client_config(&has_home);
+    MEMORY_SCOPED char *user_path = system_user_client_config(&has_home);
     enum qh_err err;
 
     if (user_path == NULL) {
@@ -146,7 +144,6 @@ static QH_RESULT load_place(struct client_config **ret_config, char **ret_error)
     } else {
         err = say_nowhere(user_path, ret_error);
     }
-    free(user_path);
     return err;
 }
 

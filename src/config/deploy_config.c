@@ -7,6 +7,7 @@
 
 #include "base/duration.h"
 #include "base/host.h"
+#include "base/scoped.h"
 #include "base/utf8.h"
 #include "config/values.h"
 
@@ -516,14 +517,11 @@ QH_RESULT deploy_config_parse(const char *path, struct bytes text,
 
 QH_RESULT deploy_config_load(const char *path, struct deploy_config **ret_config, char **ret_error)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
     enum qh_err err = config_read_file(path, &text, ret_error);
 
-    if (err == QH_OK) {
-        err = deploy_config_parse(path, buffer_bytes(text), ret_config, ret_error);
-        buffer_free(&text);
-    }
-    return err;
+    return err == QH_OK ? deploy_config_parse(path, buffer_bytes(text), ret_config, ret_error)
+                        : err;
 }
 
 void deploy_config_free(struct deploy_config *config)

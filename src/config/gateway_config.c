@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "config/values.h"
@@ -199,14 +200,11 @@ QH_RESULT gateway_config_parse(const char *path, struct bytes text,
 QH_RESULT gateway_config_load(const char *path, struct gateway_config **ret_config,
                               char **ret_error)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
     enum qh_err err = config_read_file(path, &text, ret_error);
 
-    if (err == QH_OK) {
-        err = gateway_config_parse(path, buffer_bytes(text), ret_config, ret_error);
-        buffer_free(&text);
-    }
-    return err;
+    return err == QH_OK ? gateway_config_parse(path, buffer_bytes(text), ret_config, ret_error)
+                        : err;
 }
 
 void gateway_config_free(struct gateway_config *config)

@@ -6,6 +6,7 @@
 
 #include "base/host.h"
 #include "base/os/system.h"
+#include "base/scoped.h"
 #include "config/values.h"
 
 #define CONNECTIONS_MAX 65536u
@@ -238,15 +239,12 @@ QH_RESULT node_config_parse(const char *path, struct bytes text, unsigned proces
 
 QH_RESULT node_config_load(const char *path, struct node_config **ret_config, char **ret_error)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
     enum qh_err err = config_read_file(path, &text, ret_error);
 
-    if (err == QH_OK) {
-        err = node_config_parse(path, buffer_bytes(text), system_count_processors(), ret_config,
-                                ret_error);
-        buffer_free(&text);
-    }
-    return err;
+    return err == QH_OK ? node_config_parse(path, buffer_bytes(text), system_count_processors(),
+                                            ret_config, ret_error)
+                        : err;
 }
 
 void node_config_free(struct node_config *config)

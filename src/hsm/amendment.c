@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/scoped.h"
 #include "hsm/object_private.h"
 
 static void put(struct amendment *amendment, CK_ATTRIBUTE_TYPE type, struct bytes value,
@@ -61,15 +62,11 @@ void amendment_put_id(struct amendment *amendment, const uint8_t id[OBJECT_ID_SI
 QH_RESULT amendment_apply(const struct amendment *amendment, const struct object *object,
                           struct object **ret_object)
 {
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft = {0};
     enum qh_err err = draft_init_from(&draft, object);
 
     for (unsigned i = 0; i < amendment->count; i++) {
         draft_put(&draft, amendment->list[i].type, amendment->list[i].value);
     }
-    if (err == QH_OK) {
-        err = draft_finish(&draft, ret_object);
-    }
-    draft_close(&draft);
-    return err;
+    return err == QH_OK ? draft_finish(&draft, ret_object) : err;
 }

@@ -54,16 +54,13 @@ static uint64_t time_of_block(const struct keyring *keyring, const struct store 
                               uint64_t number)
 {
     struct record_key key = record_key_block(number);
-    ProtobufCMessage *block;
-    uint64_t unix_ms;
+    MESSAGE_SCOPED ProtobufCMessage *block = NULL;
 
     if (record_load(keyring, store, &key, &quadhsm__audit_block__descriptor, &block, NULL) !=
         QH_OK) {
         return 0;
     }
-    unix_ms = ((const Quadhsm__AuditBlock *)block)->unix_ms;
-    wire_message_free(block);
-    return unix_ms;
+    return ((const Quadhsm__AuditBlock *)block)->unix_ms;
 }
 
 QH_RESULT audit_jump_head(const struct keyring *keyring, const struct store *store,

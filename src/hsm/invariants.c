@@ -297,7 +297,7 @@ static void read_authority(struct survey *survey)
 static void read_shares(struct survey *survey)
 {
     struct record_key key = record_key_unlock();
-    ProtobufCMessage *message =
+    MESSAGE_SCOPED ProtobufCMessage *message =
         open_record(survey, record_key_bytes(&key), &quadhsm__unlock_shares__descriptor);
 
     survey->facts.shares = message != NULL;
@@ -306,7 +306,6 @@ static void read_shares(struct survey *survey)
     } else { /* no further node may begin to need shares */
         rely_on_count(survey, "m");
     }
-    wire_message_free(message);
 }
 
 static bool read_node(struct survey *survey, struct bytes key)
@@ -374,7 +373,7 @@ static bool lacks_officers(const struct facts *facts)
 
 static bool read_user(struct survey *survey, struct bytes key)
 {
-    ProtobufCMessage *message = open_record(survey, key, &qhrec__user__descriptor);
+    MESSAGE_SCOPED ProtobufCMessage *message = open_record(survey, key, &qhrec__user__descriptor);
     struct facts *facts = &survey->facts;
 
     if (is_officer(message) &&
@@ -382,7 +381,6 @@ static bool read_user(struct survey *survey, struct bytes key)
         facts->officer = true;
         rely_on(survey, copy_key(key));
     }
-    wire_message_free(message);
     return lacks_officers(facts);
 }
 
@@ -394,13 +392,12 @@ static bool is_administrator(const ProtobufCMessage *message)
 /* An administrator's record is enough, because an officer can renew its certificate. */
 static bool read_client(struct survey *survey, struct bytes key)
 {
-    ProtobufCMessage *message = open_record(survey, key, &qhrec__client__descriptor);
+    MESSAGE_SCOPED ProtobufCMessage *message = open_record(survey, key, &qhrec__client__descriptor);
 
     if (is_administrator(message)) {
         survey->facts.administrator = true;
         rely_on(survey, copy_key(key));
     }
-    wire_message_free(message);
     return !survey->facts.administrator;
 }
 

@@ -1,4 +1,5 @@
 /* C_SetAttributeValue and C_CopyObject, which both make a changed copy. */
+#include "base/scoped.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named_return.h"
 #include "hsm/object_origin.h"
@@ -159,7 +160,7 @@ static QH_RESULT change_all(const struct object *object, struct attributes chang
                             bool officer, struct object **ret_object)
 {
     uint8_t origins[ORIGINS_SIZE_MAX];
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft = {0};
     enum qh_err err = template_check(changes);
 
     if (err != QH_OK) {
@@ -172,11 +173,7 @@ static QH_RESULT change_all(const struct object *object, struct attributes chang
     if (err == QH_OK && copy) {
         err = make_copy(&draft, object, origins);
     }
-    if (err == QH_OK) {
-        err = draft_finish(&draft, ret_object);
-    }
-    draft_close(&draft);
-    return err;
+    return err == QH_OK ? draft_finish(&draft, ret_object) : err;
 }
 
 /* The owner must be able to stop any key. */

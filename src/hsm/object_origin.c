@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/explain.h"
+#include "base/scoped.h"
 #include "hsm/object_private.h"
 
 static const struct {
@@ -155,7 +156,7 @@ QH_RESULT object_with_origins(const struct object *object, const struct origins 
                               unsigned marks, struct object **ret_object)
 {
     uint8_t room[ORIGINS_SIZE_MAX];
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft = {0};
     enum qh_err err = draft_init_from(&draft, object);
 
     for (unsigned i = 0; i < TABLE_COUNT; i++) {
@@ -164,9 +165,5 @@ QH_RESULT object_with_origins(const struct object *object, const struct origins 
         }
     }
     draft_put(&draft, OBJECT_WAS_TOKEN, encode(origins, room));
-    if (err == QH_OK) {
-        err = draft_finish(&draft, ret_object);
-    }
-    draft_close(&draft);
-    return err;
+    return err == QH_OK ? draft_finish(&draft, ret_object) : err;
 }

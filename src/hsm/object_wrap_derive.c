@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/scoped.h"
 #include "crypto/core/der.h"
 #include "crypto/key/pq.h"
 
@@ -61,11 +62,10 @@ static QH_RESULT check_disguise(struct bytes material)
 
     for (unsigned i = 0; i < sizeof types / sizeof types[0] && err != QH_OK; i++) {
         struct key_rsa_parts rsa;
-        struct secret *block = NULL;
+        SECRET_SCOPED struct secret *block = NULL;
         struct bytes value;
 
         err = key_private_parts(types[i], first_of(material), &rsa, &value, &block);
-        secret_free(block);
         if (is_fault(err)) {
             return err;
         }
@@ -119,7 +119,7 @@ QH_RESULT object_unwrap_check(const struct mech_params *mechanism, struct attrib
 {
     CK_OBJECT_CLASS object_class;
     CK_KEY_TYPE key_type;
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft = {0};
     enum qh_err err = unwrapped_class(template, &object_class, &key_type);
 
     if (err == QH_OK && object_class == CKO_PRIVATE_KEY && !may(mechanism, MECH_WRAPS_PRIVATE)) {
@@ -128,7 +128,6 @@ QH_RESULT object_unwrap_check(const struct mech_params *mechanism, struct attrib
     if (err == QH_OK) {
         draft_init(&draft, object_class, key_type);
         err = draft_take(&draft, template, MAKING_UNWRAPPED, false);
-        draft_close(&draft);
     }
     return err;
 }
@@ -139,7 +138,7 @@ QH_RESULT object_unwrap(struct bytes material, struct attributes template,
     struct key_public public = {0};
     CK_OBJECT_CLASS object_class;
     CK_KEY_TYPE key_type;
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft = {0};
     enum qh_err err = unwrapped_class(template, &object_class, &key_type);
 
     if (err != QH_OK) {
@@ -159,7 +158,6 @@ QH_RESULT object_unwrap(struct bytes material, struct attributes template,
         }
         err = draft_finish(&draft, ret_object);
     }
-    draft_close(&draft);
     free(public.block);
     return err;
 }
@@ -252,7 +250,7 @@ static QH_RESULT make_secret(struct object_history base, const bool *extractable
                              struct object **ret_object)
 {
     CK_KEY_TYPE key_type;
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft = {0};
     enum qh_err err = derived_type(template, &key_type);
 
     if (err != QH_OK) {
@@ -272,7 +270,6 @@ static QH_RESULT make_secret(struct object_history base, const bool *extractable
         put_history(&draft, base);
         err = draft_finish(&draft, ret_object);
     }
-    draft_close(&draft);
     return err;
 }
 

@@ -211,10 +211,10 @@ QH_RESULT restored_judge(struct restored *restored, const uint8_t *trusted,
 static QH_RESULT issue_certificate(struct restored *restored, const char *name, uint64_t now_unix_s)
 {
     struct record_key key = record_key_authority();
-    struct buffer request = {0};
-    ProtobufCMessage *message;
+    SCOPED(buffer_free) struct buffer request = {0};
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     Qhrec__Authority *authority;
-    struct secret *ca_key = NULL;
+    SECRET_SCOPED struct secret *ca_key = NULL;
     struct bytes ca;
     enum qh_err err = record_load(restored->keyring, restored->store, &key,
                                   &qhrec__authority__descriptor, &message, NULL);
@@ -223,7 +223,7 @@ static QH_RESULT issue_certificate(struct restored *restored, const char *name, 
         return err;
     }
     authority = (Qhrec__Authority *)message;
-    ca = (struct bytes){authority->certificate.data, authority->certificate.len};
+    ca = wire_span(authority->certificate);
     err = pki_request_new(name, &restored->node_key, &request);
     if (err == QH_OK) {
         err = secret_from(authority->key.data, authority->key.len, &ca_key);
@@ -232,29 +232,17 @@ static QH_RESULT issue_certificate(struct restored *restored, const char *name, 
         err = pki_issue_node(ca, ca_key, buffer_bytes(request), name, now_unix_s,
                              &restored->node_cert);
     }
-    if (err == QH_OK) {
-        restored->ca_cert.base = malloc(ca.size);
-        err = restored->ca_cert.base != NULL ? QH_OK : QH_ENOMEM;
-    }
-    if (err == QH_OK) {
-        memcpy(restored->ca_cert.base, ca.base, ca.size);
-        restored->ca_cert.size = ca.size;
-    }
-    secret_free(ca_key);
-    buffer_free(&request);
-    wire_message_free(message);
-    return err;
+    return err == QH_OK ? buffer_copy(ca, &restored->ca_cert) : err;
 }
 
 static QH_RESULT put(const struct restored *restored, struct txn_builder *builder,
                      const struct record_key *key, const ProtobufCMessage *message)
 {
-    struct buffer value;
+    SCOPED(buffer_free) struct buffer value = {0};
     enum qh_err err = record_seal(restored->keyring, key, (struct bytes){NULL, 0}, message, &value);
 
     if (err == QH_OK) {
         txn_build_put(builder, record_key_bytes(key), buffer_bytes(value), 0);
-        buffer_free(&value);
     }
     return err;
 }
@@ -269,7 +257,7 @@ static void begin_change(struct txn_builder *builder)
 /* Release @builder, and apply its transaction unless @err says that it is incomplete. */
 static QH_RESULT end_change(struct restored *restored, struct txn_builder *builder, enum qh_err err)
 {
-    struct buffer transaction;
+    SCOPED(buffer_free) struct buffer transaction = {0};
     enum qh_err built = txn_build_end(builder, &transaction);
 
     if (built != QH_OK) {
@@ -279,7 +267,6 @@ static QH_RESULT end_change(struct restored *restored, struct txn_builder *build
         store_apply(restored->store, buffer_bytes(transaction)).status != STORE_APPLIED) {
         err = QH_ECORRUPT;
     }
-    buffer_free(&transaction);
     return err;
 }
 
@@ -337,7 +324,7 @@ static QH_RESULT put_last_backup(const struct restored *restored, struct txn_bui
 static QH_RESULT put_jump(const struct restored *restored, struct txn_builder *builder)
 {
     struct record_key key = record_key_audit();
-    Quadhsm__AuditHead *head;
+    MESSAGE_SCOPED Quadhsm__AuditHead *head = NULL;
     enum qh_err err =
         audit_jump_head(restored->keyring, restored->store, restored->head.made_unix_s * 1000,
                         restored->now_unix_ms, &head);
@@ -345,9 +332,7 @@ static QH_RESULT put_jump(const struct restored *restored, struct txn_builder *b
     if (err != QH_OK) {
         return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
     }
-    err = put(restored, builder, &key, &head->base);
-    wire_message_free(&head->base);
-    return err;
+    return put(restored, builder, &key, &head->base);
 }
 
 static unsigned days_of_month(unsigned year, unsigned month)

@@ -373,18 +373,14 @@ static enum qh_err build_setting(struct request *request, const struct store *st
     const struct keyring *keyring = view_keyring(request->node->view);
     struct record_key key = record_key_settings();
     struct store_record record;
-    ProtobufCMessage *settings = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *settings = NULL;
     enum qh_err err =
         record_load(keyring, store, &key, &qhrec__settings__descriptor, &settings, &record);
 
     if (err == QH_OK) {
         err = descriptor_of(request)->setting(request, (Qhrec__Settings *)settings, ret_detail);
     }
-    if (err == QH_OK) {
-        err = change_put_record(list, keyring, &key, &record, settings);
-    }
-    wire_message_free(settings);
-    return err;
+    return err == QH_OK ? change_put_record(list, keyring, &key, &record, settings) : err;
 }
 
 void dispatch_handle(struct request *request)

@@ -1,6 +1,7 @@
 /* C_GenerateKey, C_GenerateKeyPair. */
 #include <string.h>
 
+#include "base/scoped.h"
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"
 #include "pkcs11/mechanism.h"
@@ -27,8 +28,8 @@ static CKR_RESULT generate_key(struct session *session, const struct mechanism *
 CK_RV impl_C_GenerateKey(struct session *session, CK_MECHANISM_PTR from, CK_ATTRIBUTE_PTR list,
                          CK_ULONG count, CK_OBJECT_HANDLE_PTR ret_handle)
 {
-    struct mechanism mechanism;
-    struct template template;
+    SCOPED(mechanism_close) struct mechanism mechanism = {0};
+    SCOPED(template_close) struct template template = {0};
     CK_RV rv;
 
     if (ret_handle == NULL) {
@@ -39,12 +40,7 @@ CK_RV impl_C_GenerateKey(struct session *session, CK_MECHANISM_PTR from, CK_ATTR
         return rv;
     }
     rv = template_open(list, count, &template);
-    if (rv == CKR_OK) {
-        rv = generate_key(session, &mechanism, &template, ret_handle);
-        template_close(&template);
-    }
-    mechanism_close(&mechanism);
-    return rv;
+    return rv == CKR_OK ? generate_key(session, &mechanism, &template, ret_handle) : rv;
 }
 
 /* ---- pairs ---- */
@@ -95,7 +91,7 @@ static CKR_RESULT generate_pair(struct session *session, const struct mechanism 
 static CKR_RESULT generate_with(struct session *session, const CK_MECHANISM *from,
                                 struct pair *pair)
 {
-    struct mechanism mechanism;
+    SCOPED(mechanism_close) struct mechanism mechanism = {0};
     CK_MECHANISM meant;
     CK_RV rv;
 
@@ -106,11 +102,7 @@ static CKR_RESULT generate_with(struct session *session, const CK_MECHANISM *fro
         return rv;
     }
     rv = repair_pair(mechanism.info->key_type, &pair->public, &pair->private);
-    if (rv == CKR_OK) {
-        rv = generate_pair(session, &mechanism, pair);
-    }
-    mechanism_close(&mechanism);
-    return rv;
+    return rv == CKR_OK ? generate_pair(session, &mechanism, pair) : rv;
 }
 
 CK_RV impl_C_GenerateKeyPair(struct session *session, CK_MECHANISM_PTR mechanism,

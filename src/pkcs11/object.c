@@ -1,5 +1,6 @@
 /* C_CreateObject, C_CopyObject, C_DestroyObject, C_GetObjectSize, C_GetAttributeValue,
  * C_SetAttributeValue. */
+#include "base/scoped.h"
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"
 #include "pkcs11/repair.h"
@@ -12,7 +13,7 @@ CK_RV impl_C_CreateObject(struct session *session, CK_ATTRIBUTE_PTR list, CK_ULO
 {
     uint64_t login = login_current(session->slot);
     struct quadhsm_object *object = NULL;
-    struct template template;
+    SCOPED(template_close) struct template template = {0};
     CK_RV rv;
 
     if (ret_handle == NULL) {
@@ -29,7 +30,6 @@ CK_RV impl_C_CreateObject(struct session *session, CK_ATTRIBUTE_PTR list, CK_ULO
             quadhsm_create(session->slot->token, template.attributes, template.count, &object),
             ABOUT_NEW);
     }
-    template_close(&template);
     return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
 }
 
@@ -59,7 +59,7 @@ CK_RV impl_C_CopyObject(struct session *session, CK_OBJECT_HANDLE from, CK_ATTRI
                         CK_ULONG count, CK_OBJECT_HANDLE_PTR ret_handle)
 {
     struct objects_value *value = NULL;
-    struct template template;
+    SCOPED(template_close) struct template template = {0};
     CK_RV rv;
 
     if (ret_handle == NULL) {
@@ -74,7 +74,6 @@ CK_RV impl_C_CopyObject(struct session *session, CK_OBJECT_HANDLE from, CK_ATTRI
         rv = copy_as(session, from, value, &template, ret_handle);
         objects_value_unref(value);
     }
-    template_close(&template);
     return rv;
 }
 
@@ -193,7 +192,7 @@ CK_RV impl_C_SetAttributeValue(struct session *session, CK_OBJECT_HANDLE handle,
                                CK_ATTRIBUTE_PTR list, CK_ULONG count)
 {
     struct objects_value *value = NULL;
-    struct template template;
+    SCOPED(template_close) struct template template = {0};
     CK_RV rv = template_open(list, count, &template);
 
     if (rv != CKR_OK) {
@@ -204,6 +203,5 @@ CK_RV impl_C_SetAttributeValue(struct session *session, CK_OBJECT_HANDLE handle,
         rv = change(session, handle, value->object, &template);
         objects_value_unref(value);
     }
-    template_close(&template);
     return rv;
 }

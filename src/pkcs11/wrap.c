@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/scoped.h"
 #include "pkcs11/access.h"
 #include "pkcs11/context_login.h"
 #include "pkcs11/login.h"
@@ -128,7 +129,7 @@ CK_RV impl_C_WrapKey(struct session *session, CK_MECHANISM_PTR from, CK_OBJECT_H
                      CK_OBJECT_HANDLE key, CK_BYTE_PTR out, CK_ULONG_PTR out_size)
 {
     struct wrapping what = {wrapping_key, key, NULL, NULL, out, out_size};
-    struct mechanism mechanism;
+    SCOPED(mechanism_close) struct mechanism mechanism = {0};
     CK_RV rv;
 
     if (out_size == NULL) {
@@ -142,7 +143,6 @@ CK_RV impl_C_WrapKey(struct session *session, CK_MECHANISM_PTR from, CK_OBJECT_H
     if (rv == CKR_OK && out != NULL) {
         wrap_give_iv(&mechanism);
     }
-    mechanism_close(&mechanism);
     return rv;
 }
 
@@ -193,16 +193,12 @@ CK_RV impl_C_UnwrapKey(struct session *session, CK_MECHANISM_PTR from,
                        CK_ATTRIBUTE_PTR list, CK_ULONG count, CK_OBJECT_HANDLE_PTR key)
 {
     struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
-    struct mechanism mechanism;
+    SCOPED(mechanism_close) struct mechanism mechanism = {0};
     CK_RV rv;
 
     if (key == NULL || wrapped == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
     rv = mechanism_open(from, CKF_UNWRAP, &mechanism);
-    if (rv == CKR_OK) {
-        rv = unwrap_with(session, &mechanism, list, count, &what);
-        mechanism_close(&mechanism);
-    }
-    return rv;
+    return rv == CKR_OK ? unwrap_with(session, &mechanism, list, count, &what) : rv;
 }

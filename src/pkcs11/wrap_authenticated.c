@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
 #include "pkcs11/operation.h"
 #include "pkcs11/wrap.h"
 
@@ -41,7 +42,7 @@ static CKR_RESULT wrap(struct session *session, struct mechanism *mechanism,
 {
     CK_ULONG room = out != NULL ? template_get_ulong(out_size) : 0;
     CK_ULONG made = room < MECH_WRAP_SIZE_MAX ? room + (CK_ULONG)tag_size(mechanism) : ROOM;
-    CK_BYTE *both = malloc(ROOM);
+    MEMORY_SCOPED CK_BYTE *both = malloc(ROOM);
     struct wrapping what = {wrapping_key, key, NULL, NULL, both, &made};
     CK_RV rv = CKR_HOST_MEMORY;
 
@@ -53,7 +54,6 @@ static CKR_RESULT wrap(struct session *session, struct mechanism *mechanism,
                  ? give(mechanism, both, made, out, out_size)
                  : ckr_wrong_size();
     }
-    free(both);
     return rv;
 }
 
@@ -62,17 +62,13 @@ CK_RV impl_C_WrapKeyAuthenticated(struct session *session, CK_MECHANISM_PTR mech
                                   CK_BYTE_PTR aad, CK_ULONG aad_size, CK_BYTE_PTR wrapped,
                                   CK_ULONG_PTR wrapped_size)
 {
-    struct mechanism opened;
+    SCOPED(mechanism_close) struct mechanism opened = {0};
     CK_RV rv =
         wrapped_size == NULL
             ? CKR_ARGUMENTS_BAD
             : mechanism_open_authenticated(mechanism, (struct bytes){aad, aad_size}, &opened);
 
-    if (rv == CKR_OK) {
-        rv = wrap(session, &opened, wrapping_key, key, wrapped, wrapped_size);
-        mechanism_close(&opened);
-    }
-    return rv;
+    return rv == CKR_OK ? wrap(session, &opened, wrapping_key, key, wrapped, wrapped_size) : rv;
 }
 
 /* ---- C_UnwrapKeyAuthenticated ---- */
@@ -105,15 +101,11 @@ CK_RV impl_C_UnwrapKeyAuthenticated(struct session *session, CK_MECHANISM_PTR me
                                     CK_BYTE_PTR aad, CK_ULONG aad_size, CK_OBJECT_HANDLE_PTR key)
 {
     struct unwrapping what = {unwrapping_key, {wrapped, wrapped_size}, {.count = 0}, key};
-    struct mechanism opened;
+    SCOPED(mechanism_close) struct mechanism opened = {0};
     CK_RV rv =
         wrapped == NULL || key == NULL
             ? CKR_ARGUMENTS_BAD
             : mechanism_open_authenticated(mechanism, (struct bytes){aad, aad_size}, &opened);
 
-    if (rv == CKR_OK) {
-        rv = unwrap(session, &opened, list, count, &what);
-        mechanism_close(&opened);
-    }
-    return rv;
+    return rv == CKR_OK ? unwrap(session, &opened, list, count, &what) : rv;
 }

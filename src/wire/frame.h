@@ -11,6 +11,7 @@
 #include "base/buffer.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/scoped.h"
 
 #define FRAME_HEADER_SIZE 4u
 
@@ -51,6 +52,12 @@ QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes
  * Errors: those of wire_pack() and wire_unpack(). Owns: wire_message_free(). */
 QH_RESULT wire_copy(const ProtobufCMessage *message, ProtobufCMessage **ret_copy);
 void wire_message_free(ProtobufCMessage *message); /* NULL is allowed */
+/* For a pointer to a message of any type that needs wire_message_free(). */
+#define MESSAGE_SCOPED SCOPED(wire_message_cleanup)
+static inline void wire_message_cleanup(void *variable)
+{
+    wire_message_free(*(void **)variable);
+}
 
 /* A copy of @bytes in new memory of wire_allocator, for fields of messages that
  * wire_message_free() will release. base NULL if there is no memory or nothing to copy. */

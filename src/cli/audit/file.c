@@ -75,14 +75,13 @@ int audit_file_read(FILE *stream, const char *path, const struct output *output,
     int status = read_magic(&reading);
 
     while (status == EXIT_DONE) {
-        ProtobufCMessage *block = NULL;
+        MESSAGE_SCOPED ProtobufCMessage *block = NULL;
 
         status = read_block(&reading, &block);
         if (block == NULL) {
             break;
         }
         status = take(data, (const Quadhsm__AuditBlock *)block);
-        wire_message_free(block);
     }
     return status;
 }

@@ -7,14 +7,10 @@
 
 QH_RESULT audit_merge_put(struct spool *spool, const Quadhsm__AuditEvent *event)
 {
-    struct buffer frame;
+    SCOPED(wire_frame_free) struct buffer frame = {0};
     enum qh_err err = wire_pack(&event->base, &frame);
 
-    if (err == QH_OK) {
-        err = spool_write(spool, buffer_bytes(frame));
-        wire_frame_free(&frame);
-    }
-    return err;
+    return err == QH_OK ? spool_write(spool, buffer_bytes(frame)) : err;
 }
 
 static QH_RESULT load_head(struct audit_lane *lane)

@@ -118,7 +118,7 @@ static void show(const struct audit_checker *checker, Quadhsm__AuditEvent *event
 static QH_RESULT check_event(struct audit_checker *checker, ProtobufCBinaryData packed,
                              const uint8_t *link, audit_visit visit, void *data)
 {
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     uint64_t number = checker->events + 1;
     enum qh_err err = wire_unpack(&quadhsm__audit_event__descriptor, wire_span(packed), &message);
 
@@ -137,7 +137,6 @@ static QH_RESULT check_event(struct audit_checker *checker, ProtobufCBinaryData 
         checker->events++;
         show(checker, (Quadhsm__AuditEvent *)message, visit, data);
     }
-    wire_message_free(message);
     return err;
 }
 

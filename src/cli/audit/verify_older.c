@@ -113,7 +113,7 @@ static QH_RESULT show(struct audit_older *older, struct audit_older_chain *chain
                       void (*visit)(void *data, const Quadhsm__AuditEvent *event), void *data)
 {
     for (size_t i = 0; i < block->n_events; i++) {
-        ProtobufCMessage *event;
+        MESSAGE_SCOPED ProtobufCMessage *event = NULL;
 
         chain->count++;
         chain->last_event = block->first_event + i;
@@ -122,7 +122,6 @@ static QH_RESULT show(struct audit_older *older, struct audit_older_chain *chain
             return found(older, "event %" PRIu64 " cannot be read", chain->last_event);
         }
         visit(data, (const Quadhsm__AuditEvent *)event);
-        wire_message_free(event);
     }
     return QH_OK;
 }

@@ -69,7 +69,7 @@ int cluster_run_unlock_policy(struct cli *cli)
 {
     const char *members = options_text(&cli->options, "members");
     Quadhsm__UnlockPolicy policy = {0};
-    Quadhsm__UnlockState *state = NULL;
+    MESSAGE_SCOPED Quadhsm__UnlockState *state = NULL;
     enum qh_err err;
     int status;
 
@@ -97,7 +97,6 @@ int cluster_run_unlock_policy(struct cli *cli)
     } else {
         print_state(cli, state);
     }
-    wire_message_free(&state->base);
     return EXIT_DONE;
 }
 
@@ -189,7 +188,7 @@ int cluster_run_unlock_shares(struct cli *cli)
 {
     SECRET_SCOPED struct secret *secret = NULL;
     const char *folder = options_text(&cli->options, "out");
-    Quadhsm__UnlockState *state = NULL;
+    MESSAGE_SCOPED Quadhsm__UnlockState *state = NULL;
     unsigned needed, count;
     json_t *result;
     int status = share_sheets_numbers(cli, &needed, &count);
@@ -217,7 +216,6 @@ int cluster_run_unlock_shares(struct cli *cli)
     if (options_flag(&cli->options, "replace") && !cli->output.json) {
         say_replaced(cli);
     }
-    wire_message_free(&state->base);
     return EXIT_DONE;
 }
 

@@ -73,7 +73,7 @@ static int begin_ping(const struct call *call)
 {
     Quadhsm__Request request;
     Quadhsm__Ping ping;
-    struct buffer frame = {0};
+    SCOPED(wire_frame_free) struct buffer frame = {0};
     int fd = -1;
 
     quadhsm__request__init(&request);
@@ -85,7 +85,6 @@ static int begin_ping(const struct call *call)
         socket_connect_local(call->path, false, &fd) == QH_OK) {
         (void)socket_send(fd, frame.base, frame.size); /* a failure shows in poll() */
     }
-    wire_frame_free(&frame);
     return fd;
 }
 

@@ -81,7 +81,7 @@ static bool clean_environment(void)
     static const char prefix[] = "QUADHSM_";
 
     for (size_t i = 0; environ != NULL && environ[i] != NULL;) {
-        char *name = strndup(environ[i], strcspn(environ[i], "="));
+        MEMORY_SCOPED char *name = strndup(environ[i], strcspn(environ[i], "="));
         const char *entry = environ[i];
 
         if (name == NULL) {
@@ -91,7 +91,6 @@ static bool clean_environment(void)
             (void)unsetenv(name);
         }
         i += environ[i] == entry;
-        free(name);
     }
     return setenv("QUADHSM_CONFIG", DEV_STEP_CONFIG, 1) == 0;
 }

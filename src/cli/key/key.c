@@ -85,7 +85,7 @@ static int run_show(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 0);
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    struct keyfind found = {.count = 0};
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
     int status = usekey_login(cli, &token);
 
     if (status == EXIT_DONE) {
@@ -100,7 +100,6 @@ static int run_show(struct cli *cli)
     for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
         keyinfo_print(found.objects[i], &cli->output);
     }
-    keyfind_close(&found);
     return status;
 }
 
@@ -147,7 +146,7 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
 {
     const char *label = options_text(&cli->options, "label");
     struct attrlist query = {.count = 0};
-    struct keyfind found;
+    SCOPED(keyfind_close) struct keyfind found = {0};
     struct keyinfo info;
     int status;
 
@@ -161,7 +160,6 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
                    "interrupted run made the first, destroy one of them by its id",
                    info.id[0] != '\0' ? info.id : info.handle);
     }
-    keyfind_close(&found);
     return status;
 }
 

@@ -447,7 +447,7 @@ static int remove_files(struct cli *cli, const struct ticket_folder *folder,
 /* Nodes keep no list of tickets, so there is nothing to end at the cluster. */
 static int run_logout(struct cli *cli)
 {
-    struct ticket_folder folder = {.fd = -1};
+    SCOPED(ticket_folder_close) struct ticket_folder folder = {.fd = -1};
     json_t *removed = json_array();
     size_t count = TICKET_FILES_MAX;
     int status = options_flag(&cli->options, "all") ? EXIT_DONE : cli_open(cli);
@@ -464,7 +464,6 @@ static int run_logout(struct cli *cli)
         }
         ticket_files_free(files);
     }
-    ticket_folder_close(&folder);
     if (status != EXIT_DONE) {
         json_decref(removed);
         return status;

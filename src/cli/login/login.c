@@ -198,7 +198,7 @@ Quadhsm__Role login_user_role(struct cli *cli)
 {
     const char *name = options_text(&cli->options, "partition");
     Quadhsm__Role role = LOGIN_ROLE(NONE);
-    struct token_partition *list = NULL;
+    MEMORY_SCOPED struct token_partition *list = NULL;
     size_t count = 0;
 
     name = name != NULL ? name : variables_partition();
@@ -210,7 +210,6 @@ Quadhsm__Role login_user_role(struct cli *cli)
             role = (Quadhsm__Role)list[i].user_role;
         }
     }
-    free(list);
     return role;
 }
 

@@ -418,7 +418,7 @@ static void print_tables(FILE *file)
 
 QH_RESULT manual_print(FILE *template, FILE *file)
 {
-    char *line = NULL;
+    MEMORY_SCOPED char *line = NULL;
     size_t room = 0;
     unsigned marks = 0;
 
@@ -429,7 +429,6 @@ QH_RESULT manual_print(FILE *template, FILE *file)
             print_tables(file);
         }
     }
-    free(line);
     if (ferror(template) != 0 || fflush(file) != 0 || ferror(file) != 0) {
         return QH_EIO;
     }

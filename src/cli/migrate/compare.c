@@ -109,10 +109,9 @@ static enum migrate_verdict by_decryption(struct pair *pair, const struct way *w
     uint8_t data[DATA_SIZE];
     uint8_t sealed[OUT_SIZE_MAX];
     uint8_t opened[OUT_SIZE_MAX];
-    struct secret *value = NULL;
+    SECRET_SCOPED struct secret *value = NULL;
     size_t sealed_size = 0;
     size_t size = 0;
-    enum migrate_verdict verdict;
 
     randombytes_buf(data, sizeof(data));
     if (mech_encrypt(pair->public, &params, (struct bytes){data, sizeof(data)}, sealed,
@@ -130,9 +129,7 @@ static enum migrate_verdict by_decryption(struct pair *pair, const struct way *w
                       (struct bytes){sealed, sealed_size}, &value) != QH_OK) {
         return VERDICT_NONE;
     }
-    verdict = same_bytes((struct bytes){data, sizeof(data)}, cli_span(value));
-    secret_free(value);
-    return verdict;
+    return same_bytes((struct bytes){data, sizeof(data)}, cli_span(value));
 }
 
 /* Strip the OCTET STRING from a point, because some modules accept only raw points. */

@@ -87,7 +87,7 @@ static int prepare(struct migration *migration)
 static int copy_and_report(struct migration *migration)
 {
     size_t total = migration->source.count;
-    struct migrate_item *items = calloc(total + 1, sizeof(*items));
+    MEMORY_SCOPED struct migrate_item *items = calloc(total + 1, sizeof(*items));
     size_t count = 0;
     int status;
 
@@ -104,7 +104,6 @@ static int copy_and_report(struct migration *migration)
         }
     }
     there_free(migration->there);
-    free(items);
     return status;
 }
 

@@ -74,14 +74,13 @@ static void take(struct search *search, struct quadhsm_object **list, size_t cou
 static void read_with(struct search *search, const struct quadhsm_attribute *wanted,
                       size_t wanted_count, size_t limit)
 {
-    struct quadhsm_object **list = NULL;
+    MEMORY_SCOPED struct quadhsm_object **list = NULL;
     size_t count = 0;
 
     if (search->err == QUADHSM_OK) {
         search->err = quadhsm_find(search->token, wanted, wanted_count, limit, &list, &count);
     }
     take(search, list, count);
-    free(list);
 }
 
 static void read_by(struct search *search, uint64_t type, struct bytes value, size_t limit)

@@ -1,20 +1,11 @@
-/* Variables that are released on every way out of their scope, as with SECRET_SCOPED. Give each a
- * declaration of its own, and a first value that can be released. */
+/* Lets JSON values release themselves, like the variables of base/scoped.h. */
 #ifndef QH_CLI_TERM_SCOPED_H
 #define QH_CLI_TERM_SCOPED_H
 
 #include <jansson.h>
-#include <stdlib.h>
 
-/* For a struct. @release gets its address. */
-#define SCOPED(release) __attribute__((cleanup(release)))
-/* For pointers that need json_decref() or free(). */
+#include "base/scoped.h"
+
 #define JSON_SCOPED SCOPED(json_decrefp)
-#define MEMORY_SCOPED SCOPED(scoped_free)
-
-static inline void scoped_free(void *variable)
-{
-    free(*(void **)variable);
-}
 
 #endif

@@ -369,7 +369,7 @@ static json_t *held_json(const struct data_out *out)
     size_t size = (size_t)out->size;
     size_t room = sodium_base64_encoded_len(size, sodium_base64_VARIANT_ORIGINAL);
     json_t *value = NULL;
-    char *text;
+    MEMORY_SCOPED char *text = NULL;
 
     if ((out->flags & DATA_TEXT) != 0) {
         return json_stringn((const char *)out->held, size);
@@ -379,7 +379,6 @@ static json_t *held_json(const struct data_out *out)
         value = json_string(
             sodium_bin2base64(text, room, out->held, size, sodium_base64_VARIANT_ORIGINAL));
         sodium_memzero(text, room);
-        free(text);
     }
     return value;
 }

@@ -261,7 +261,7 @@ static int sign(struct draft *draft, uint8_t *content, int size, const ASN1_BIT_
 {
     /* OpenSSL has no function that sets the signature of a certificate. */
     ASN1_BIT_STRING *bits = (ASN1_BIT_STRING *)(uintptr_t)place;
-    struct buffer signature = {0};
+    SCOPED(buffer_free) struct buffer signature = {0};
     int status = status_of_openssl(draft, size > 0);
     struct data_in in;
 
@@ -276,7 +276,6 @@ static int sign(struct draft *draft, uint8_t *content, int size, const ASN1_BIT_
         /* Without this flag, OpenSSL would drop the trailing zero bits. */
         bits->flags = ASN1_STRING_FLAG_BITS_LEFT;
     }
-    buffer_free(&signature);
     OPENSSL_free(content);
     return status;
 }
@@ -382,7 +381,7 @@ int use_run_request(struct cli *cli)
 {
     bool self_signed = options_flag(&cli->options, "self-signed");
     struct data_out out = {.file = {.fd = -1}, .fd = -1};
-    struct draft draft = {.der = NULL};
+    SCOPED(draft_close) struct draft draft = {.der = NULL};
     int status = read_options(cli, &draft);
 
     if (status == EXIT_DONE) {
@@ -401,6 +400,5 @@ int use_run_request(struct cli *cli)
         status = write_result(&draft, &out, self_signed);
     }
     data_out_close(&out);
-    draft_close(&draft);
     return status;
 }

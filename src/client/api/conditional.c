@@ -23,7 +23,7 @@ int conditional_keep_period(struct quadhsm *handle, uint32_t *ret_keep_s)
 {
     Quadhsm__KeptList list = QUADHSM__KEPT_LIST__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(KEPT_LIST, kept_list, &list);
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
     error_clear();
@@ -31,7 +31,6 @@ int conditional_keep_period(struct quadhsm *handle, uint32_t *ret_keep_s)
     if (err == QH_OK) {
         *ret_keep_s =
             response->result_case == QUADHSM__RESPONSE__RESULT_KEPT ? response->kept->keep_s : 0;
-        wire_message_free(&response->base);
     }
     return error_public(err);
 }

@@ -69,7 +69,7 @@ int impl_quadhsm_encapsulate(struct quadhsm_token *token, const struct quadhsm_o
     Quadhsm__ObjectRef ref = message_object_ref(key);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
     struct message_template template;
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
     error_clear();
@@ -88,7 +88,6 @@ int impl_quadhsm_encapsulate(struct quadhsm_token *token, const struct quadhsm_o
     err = token_call(token, &request, &response);
     if (err == QH_OK) {
         err = take(response, &to);
-        wire_message_free(&response->base);
     }
     return error_public(err);
 }

@@ -38,7 +38,7 @@ int impl_quadhsm_hand_out(struct quadhsm_token *token, const uint8_t id[QUADHSM_
     Quadhsm__HandOut message = QUADHSM__HAND_OUT__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(HAND_OUT, hand_out, &message);
     Quadhsm__ObjectRef key = QUADHSM__OBJECT_REF__INIT;
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
     error_clear();
@@ -50,7 +50,6 @@ int impl_quadhsm_hand_out(struct quadhsm_token *token, const uint8_t id[QUADHSM_
     if (err == QH_OK) {
         err = take(response, &(struct output){.base = out, .room = room, .ret_size = ret_size},
                    ret_object);
-        wire_message_free(&response->base);
     }
     return error_public(err);
 }

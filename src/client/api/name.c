@@ -63,7 +63,7 @@ static QH_RESULT find_name(struct quadhsm_token *token, const char *name,
 int impl_quadhsm_find_name(struct quadhsm_token *token, const char *name,
                            struct quadhsm_object **ret_name)
 {
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err = check_name(name);
 
     if (err == QH_OK) {
@@ -83,7 +83,6 @@ int impl_quadhsm_find_name(struct quadhsm_token *token, const char *name,
                   ? message_to_object(response->objects->objects[0], ret_name)
                   : QH_EMALFORMED;
     }
-    wire_message_free(&response->base);
     return error_public(err);
 }
 

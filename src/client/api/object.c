@@ -46,7 +46,7 @@ static QH_RESULT take_objects(Quadhsm__Response *response, size_t count, bool ex
 static int call(struct quadhsm_token *token, Quadhsm__Request *request, size_t count, bool exact,
                 struct quadhsm_object *ret_objects[])
 {
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err = token_call(token, request, &response);
 
     if (err == QH_OK) {
@@ -55,7 +55,6 @@ static int call(struct quadhsm_token *token, Quadhsm__Request *request, size_t c
             error_set_detail("the change was made, but there is no memory for its answer");
             err = QH_EUNKNOWN;
         }
-        wire_message_free(&response->base);
     }
     if (err == QH_OK) {
         handle_changed_object(token_handle(token), ret_objects[count - 1]->revision);
@@ -140,7 +139,7 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
 {
     Quadhsm__Find find = QUADHSM__FIND__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(FIND, find, &find);
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
     find.template_ = template->list;
@@ -159,7 +158,6 @@ static QH_RESULT find_page(struct quadhsm_token *token, struct message_template 
         err = append_all(found, response->objects);
         *ret_more = response->objects->more && response->objects->n_objects > 0;
     }
-    wire_message_free(&response->base);
     return err;
 }
 
@@ -298,7 +296,7 @@ int impl_quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJE
     static const char digits[] = "0123456789abcdef";
     char text[2 * QUADHSM_OBJECT_ID_SIZE];
     struct quadhsm_attribute unique = {.type = 0x4, .value = text, .size = sizeof text};
-    struct quadhsm_object **list;
+    MEMORY_SCOPED struct quadhsm_object **list = NULL;
     size_t count;
     int error;
 
@@ -320,7 +318,6 @@ int impl_quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJE
     } else {
         *ret_object = list[0];
     }
-    free(list);
     return error;
 }
 

@@ -30,16 +30,13 @@ static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *sl
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
     request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
     request.user_list = &list;
     request.partition = slot->partition;
     err = call_briefly(handle, &request, impatient, &response);
-    if (err == QH_OK) {
-        wire_message_free(&response->base);
-    }
     return err == QH_ENOLOGIN ? QH_OK : err;
 }
 
@@ -86,7 +83,7 @@ int serving_check(struct quadhsm *handle, const char *name, atomic_size_t *asked
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
     if (certificate_has_ended(handle)) {
@@ -100,7 +97,6 @@ int serving_check(struct quadhsm *handle, const char *name, atomic_size_t *asked
         err = response->result_case == QUADHSM__RESPONSE__RESULT_SLOTS
                   ? check_any(handle, response->slots, name, asked)
                   : QH_EMALFORMED;
-        wire_message_free(&response->base);
     }
     return error_public(err);
 }

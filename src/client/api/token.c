@@ -246,23 +246,20 @@ bool token_has_approvals(const struct quadhsm_token *token)
 {
     Quadhsm__ClusterStatus status = QUADHSM__CLUSTER_STATUS__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(CLUSTER_STATUS, cluster_status, &status);
-    Quadhsm__Response *response;
-    bool has;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
 
     if (client_call(token->handle, &request, &response) != QH_OK) {
         return false;
     }
-    has = response->result_case == QUADHSM__RESPONSE__RESULT_CLUSTER &&
-          response->cluster->audit != NULL && response->cluster->audit->held;
-    wire_message_free(&response->base);
-    return has;
+    return response->result_case == QUADHSM__RESPONSE__RESULT_CLUSTER &&
+           response->cluster->audit != NULL && response->cluster->audit->held;
 }
 
 int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, size_t *ret_count)
 {
     Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(SLOTS, slots, &slots);
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
     err = client_call(handle, &request, &response);
@@ -272,14 +269,13 @@ int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, 
     err = response->result_case == QUADHSM__RESPONSE__RESULT_SLOTS
               ? describe_all(response->slots, ret_list, ret_count)
               : QH_EMALFORMED;
-    wire_message_free(&response->base);
     return error_public(err);
 }
 
 int impl_quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **ret_list,
                             size_t *ret_count)
 {
-    struct token_partition *described;
+    MEMORY_SCOPED struct token_partition *described = NULL;
     struct quadhsm_partition *list;
     size_t count;
     int error = token_partitions(handle, &described, &count);
@@ -291,7 +287,6 @@ int impl_quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **r
     for (size_t i = 0; list != NULL && i < count; i++) {
         list[i] = described[i].public;
     }
-    free(described);
     if (list == NULL) {
         return QUADHSM_ENOMEM;
     }
@@ -303,7 +298,7 @@ int impl_quadhsm_partitions(struct quadhsm *handle, struct quadhsm_partition **r
 int impl_quadhsm_token_open_name(struct quadhsm *handle, const char *name,
                                  struct quadhsm_token **ret_token)
 {
-    struct quadhsm_partition *list;
+    MEMORY_SCOPED struct quadhsm_partition *list = NULL;
     size_t count;
     int error = quadhsm_partitions(handle, &list, &count);
 
@@ -317,7 +312,6 @@ int impl_quadhsm_token_open_name(struct quadhsm *handle, const char *name,
             break;
         }
     }
-    free(list);
     if (error == QUADHSM_ENOTFOUND) {
         error_set_detail("this client may use no partition \"%s\"", name);
         handle_name_client(handle, QH_ENOTFOUND);
@@ -332,7 +326,7 @@ int impl_quadhsm_token_open_name(struct quadhsm *handle, const char *name,
 static QH_RESULT ask_ticket(struct quadhsm_token *token, Quadhsm__Request *request,
                             struct client_ticket *ret_ticket, uint64_t *ret_revision)
 {
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err = token_call(token, request, &response);
 
     /* The PIN was changed while the node checked it, so the node has decided and counted nothing.
@@ -348,7 +342,6 @@ static QH_RESULT ask_ticket(struct quadhsm_token *token, Quadhsm__Request *reque
         memcpy(ret_ticket->partition, token->login.ticket.partition, PARTITION_ID_SIZE);
         *ret_revision = response->revision;
     }
-    wire_message_free(&response->base);
     return err;
 }
 

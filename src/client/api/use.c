@@ -49,7 +49,7 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
     Quadhsm__ObjectRef ref = message_object_ref(key);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
     ProtobufCBinaryData data = message_bytes(source->base, source->size);
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     struct client_ticket context;
     enum qh_err err;
 
@@ -93,7 +93,6 @@ static int use(struct quadhsm_token *token, Quadhsm__UseKind kind, const struct 
         if (err == QH_OK) {
             use_receipt_keep(response);
         }
-        wire_message_free(&response->base);
     }
     return error_public(err);
 }
@@ -161,7 +160,7 @@ int impl_quadhsm_random(struct quadhsm *handle, void *out, size_t size)
     Quadhsm__Random random = QUADHSM__RANDOM__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(RANDOM, random, &random);
     struct output output = {.base = out, .room = size};
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
     error_clear();
@@ -172,7 +171,6 @@ int impl_quadhsm_random(struct quadhsm *handle, void *out, size_t size)
     err = client_call(handle, &request, &response);
     if (err == QH_OK) {
         err = output_copy(output_of(response), &output);
-        wire_message_free(&response->base);
     }
     return error_public(err);
 }

@@ -144,7 +144,7 @@ int use_item_call(struct quadhsm_token *token, const struct quadhsm_use *use, vo
 {
     struct quadhsm_item item = {.use = *use, .out = out, .room = room};
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     bool receipt = use_receipt_begin();
     struct client_ticket context;
     struct use_item message;
@@ -177,7 +177,6 @@ int use_item_call(struct quadhsm_token *token, const struct quadhsm_use *use, vo
     } else if (err == QH_EROOM) {
         ret_used->size = item.used.size;
     }
-    wire_message_free(&response->base);
     return error_public(err);
 }
 

@@ -18,7 +18,7 @@ int impl_quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *
     Quadhsm__ObjectRef wrapping_ref = message_object_ref(wrapping), ref = message_object_ref(key);
     Quadhsm__Mechanism how = message_mechanism(mechanism);
     struct output output = {.base = out, .room = room, .ret_size = ret_size};
-    Quadhsm__Response *response;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     struct client_ticket context;
     enum qh_err err;
 
@@ -37,7 +37,6 @@ int impl_quadhsm_wrap(struct quadhsm_token *token, const struct quadhsm_object *
     sodium_memzero(&context, sizeof context);
     if (err == QH_OK) {
         err = output_copy(output_of(response), &output);
-        wire_message_free(&response->base);
     }
     return error_public(err);
 }

@@ -67,13 +67,12 @@ QH_RESULT client_times_load(const struct keyring *keyring, const struct store *s
                             const struct directory *directory, struct client_times **ret_times)
 {
     struct client_times *times = calloc(directory->client_count + 1, sizeof *times);
-    struct entry *entries = calloc(directory->client_count + 1, sizeof *entries);
+    MEMORY_SCOPED struct entry *entries = calloc(directory->client_count + 1, sizeof *entries);
     struct record_key prefix = record_prefix("v");
     struct scan scan = {keyring, entries, directory->client_count, times};
 
     if (times == NULL || entries == NULL) {
         free(times);
-        free(entries);
         return QH_ENOMEM;
     }
     for (unsigned i = 0; i < directory->client_count; i++) {
@@ -84,7 +83,6 @@ QH_RESULT client_times_load(const struct keyring *keyring, const struct store *s
     if (keyring != NULL) {
         store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, &scan);
     }
-    free(entries);
     *ret_times = times;
     return QH_OK;
 }

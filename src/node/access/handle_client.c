@@ -234,15 +234,11 @@ static QH_RESULT fill_clients(struct request *request, const struct client_times
 static enum qh_err fill_list(struct request *request)
 {
     const struct view *view = request->node->view;
-    struct client_times *times = NULL;
+    MEMORY_SCOPED struct client_times *times = NULL;
     enum qh_err err = client_times_load(view_keyring(view), control_store(request->node->control),
                                         view_directory(view), &times);
 
-    if (err == QH_OK) {
-        err = fill_clients(request, times);
-    }
-    free(times);
-    return err;
+    return err == QH_OK ? fill_clients(request, times) : err;
 }
 
 /* ---- the descriptors ---- */

@@ -97,8 +97,8 @@ static QH_RESULT add_lineage(const struct keyring *keyring, const struct store *
     struct lineage older = lineage_read(issued, keyring_receipt_key(keyring));
     struct lineage lineage = {.count = older.count < LINEAGE_MAX ? older.count + 1 : LINEAGE_MAX};
     SECRET_SCOPED struct secret *key = NULL;
-    Qhrec__Authority *authority;
-    struct buffer cert;
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
+    SCOPED(buffer_free) struct buffer cert = {0};
     enum qh_err err = admin_load_authority(keyring, store, &authority, ret_detail);
 
     if (err != QH_OK) {
@@ -108,7 +108,6 @@ static QH_RESULT add_lineage(const struct keyring *keyring, const struct store *
     memcpy(lineage.fingerprints + 1, older.fingerprints,
            sizeof older.fingerprints - FINGERPRINT_SIZE);
     err = secret_from(authority->key.data, authority->key.len, &key);
-    wire_message_free(&authority->base);
     if (err == QH_OK) {
         err = lineage_add(wire_span(answer->certificate), key, keyring_receipt_key(keyring),
                           &lineage, &cert);
@@ -118,7 +117,6 @@ static QH_RESULT add_lineage(const struct keyring *keyring, const struct store *
     }
     wire_allocator.free(wire_allocator.allocator_data, answer->certificate.data);
     answer->certificate = wire_bytes(buffer_bytes(cert));
-    buffer_free(&cert);
     return answer->certificate.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
@@ -160,7 +158,7 @@ static QH_RESULT share(const struct keyring *keyring, const struct store *store,
                        ProtobufCBinaryData issued, ProtobufCBinaryData csr,
                        Quadhsm__ClientCertificate *answer, const char **ret_detail)
 {
-    Qhrec__Authority *authority;
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
     enum qh_err err;
 
     if (!pki_cert_fits(wire_span(issued), wire_span(csr))) {
@@ -175,7 +173,6 @@ static QH_RESULT share(const struct keyring *keyring, const struct store *store,
     }
     answer->certificate = wire_bytes(wire_span(issued));
     answer->ca = wire_bytes(wire_span(authority->certificate));
-    wire_message_free(&authority->base);
     return answer->certificate.data != NULL && answer->ca.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
@@ -215,7 +212,7 @@ static QH_RESULT renew(struct request *request, const struct store *store,
     const struct keyring *keyring = view_keyring(request->node->view);
     struct record_key key = record_key_issued(answer->client.data);
     ProtobufCBinaryData issued = {0};
-    ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     bool shared;
     enum qh_err err =
         record_load(keyring, store, &key, &quadhsm__issued_certificate__descriptor, &message, NULL);
@@ -230,11 +227,9 @@ static QH_RESULT renew(struct request *request, const struct store *store,
         issued = ((Quadhsm__IssuedCertificate *)message)->certificate;
     }
     shared = is_shared(holder, asker, wire_span(issued), now_unix_s(request));
-    err = shared ? share(keyring, store, issued, asker->csr, answer, ret_detail)
-                 : replace_certificate(request, store, holder, issued, asker->csr, answer, list,
-                                       ret_detail);
-    wire_message_free(message);
-    return err;
+    return shared ? share(keyring, store, issued, asker->csr, answer, ret_detail)
+                  : replace_certificate(request, store, holder, issued, asker->csr, answer, list,
+                                        ret_detail);
 }
 
 static QH_RESULT renew_client(struct request *request, const struct store *store,
@@ -396,7 +391,7 @@ static enum qh_err build_node_renew(struct request *request, const struct store 
     const struct keyring *keyring = control_keyring(request->node->control);
     struct record_key key = record_key_node(request->message->node_renew->raft_id);
     struct store_record record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     struct pki_life life;
     enum qh_err err = issue_witness(request, store, ret_detail);
 
@@ -410,9 +405,7 @@ static enum qh_err build_node_renew(struct request *request, const struct store 
         return err;
     }
     ((Qhrec__Node *)message)->certificate_ends_unix_s = life.until_s;
-    err = change_put_record(list, keyring, &key, &record, message);
-    wire_message_free(message);
-    return err;
+    return change_put_record(list, keyring, &key, &record, message);
 }
 
 /* Inside view_enter(). */

@@ -45,8 +45,8 @@ QH_RESULT admin_issue(const struct keyring *keyring, const struct store *store,
                       ProtobufCBinaryData *ret_ca, const char **ret_detail)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    Qhrec__Authority *authority;
-    struct buffer cert = {NULL, 0};
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
+    SCOPED(buffer_free) struct buffer cert = {NULL, 0};
     enum qh_err err = admin_load_authority(keyring, store, &authority, ret_detail);
 
     if (err != QH_OK) {
@@ -62,8 +62,6 @@ QH_RESULT admin_issue(const struct keyring *keyring, const struct store *store,
         *ret_ca = wire_bytes(wire_span(authority->certificate));
         err = ret_certificate->data != NULL && ret_ca->data != NULL ? QH_OK : QH_ENOMEM;
     }
-    buffer_free(&cert);
-    wire_message_free(&authority->base);
     return err;
 }
 
@@ -174,7 +172,7 @@ QH_RESULT admin_hash(const char *purpose, const ProtobufCMessage *message,
                      const uint8_t exporter[32], uint8_t ret_hash[FINGERPRINT_SIZE])
 {
     crypto_hash_sha256_state state;
-    struct buffer frame;
+    SCOPED(wire_frame_free) struct buffer frame = {0};
     enum qh_err err = wire_pack(message, &frame);
 
     if (err != QH_OK) {
@@ -185,7 +183,6 @@ QH_RESULT admin_hash(const char *purpose, const ProtobufCMessage *message,
     (void)crypto_hash_sha256_update(&state, exporter, 32);
     (void)crypto_hash_sha256_update(&state, frame.base, frame.size);
     (void)crypto_hash_sha256_final(&state, ret_hash);
-    wire_frame_free(&frame);
     return QH_OK;
 }
 

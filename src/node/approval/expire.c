@@ -18,7 +18,7 @@ struct search {
 static bool visit(void *data, const struct store_record *record)
 {
     struct search *search = data;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = record_open(view_keyring(search->node->view), record->key, record->value,
                                   &quadhsm__approval__descriptor, &message);
 
@@ -27,9 +27,6 @@ static bool visit(void *data, const struct store_record *record)
     }
     search->any =
         err != QH_OK || !approval_record_lasts((const Quadhsm__Approval *)message, search->unix_ms);
-    if (err == QH_OK) {
-        wire_message_free(message);
-    }
     search->found = *record;
     return !search->any;
 }

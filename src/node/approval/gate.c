@@ -85,16 +85,13 @@ static QH_RESULT describe_trash(struct subject *subject, const struct store *sto
                                 const char **ret_detail)
 {
     struct approval_officers officers;
-    struct approval_record record;
+    SCOPED(approval_record_close) struct approval_record record = {0};
     enum qh_err err = describe(subject, store, true, ret_detail);
 
     if (err != QH_OK || subject->request->message->kept_restore->n_items == TRASH_ITEMS_MAX) {
         return err;
     }
     err = approval_record_find(subject->request, store, is_taken, subject, &record, &officers);
-    if (err == QH_OK) {
-        approval_record_close(&record);
-    }
     /* Without an earlier request, this one is a whole command. */
     return err == QH_ENOTFOUND ? describe(subject, store, false, ret_detail) : err;
 }
@@ -171,7 +168,7 @@ static QH_RESULT pass(struct request *request, const struct store *store,
 {
     const struct directory *directory = view_directory(request->node->view);
     struct approval_officers officers;
-    struct approval_record record;
+    SCOPED(approval_record_close) struct approval_record record = {0};
     enum qh_err err = approval_record_find(request, store, is_meant, subject, &record, &officers);
 
     if (err == QH_ENOTFOUND) {
@@ -187,7 +184,6 @@ static QH_RESULT pass(struct request *request, const struct store *store,
         change_list_clear(list);
         err = approval_record_refuse(request, record.message, officers.count);
     }
-    approval_record_close(&record);
     return err;
 }
 

@@ -72,7 +72,7 @@ void phrase_partition_sealed(struct draft *draft, const uint8_t id[PARTITION_ID_
                              struct bytes value)
 {
     struct record_key key = record_key_partition(id);
-    ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = record_open(view_keyring(draft->request->node->view), record_key_bytes(&key),
                                   value, &qhrec__partition__descriptor, &message);
 
@@ -80,7 +80,6 @@ void phrase_partition_sealed(struct draft *draft, const uint8_t id[PARTITION_ID_
         draft->err = err;
     }
     phrase_thing(draft, "partition", err == QH_OK ? ((Qhrec__Partition *)message)->name : NULL, id);
-    wire_message_free(message);
 }
 
 void phrase_client(struct draft *draft, const char *name)

@@ -78,7 +78,7 @@ static void add_officer(struct approval_officers *officers, const struct directo
 void approval_record_signed(const struct directory *directory, const Quadhsm__Approval *approval,
                             struct approval_officers *ret_officers)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
 
     ret_officers->count = 0;
     if (approval_signed_text(approval->text, false, &text) != QH_OK) {
@@ -94,7 +94,6 @@ void approval_record_signed(const struct directory *directory, const Quadhsm__Ap
             add_officer(ret_officers, user);
         }
     }
-    buffer_free(&text);
 }
 
 bool approval_record_complete(const struct directory *directory,
@@ -281,14 +280,12 @@ static bool is_asked_by(const Quadhsm__Approval *approval, const void *user)
  * full, and nobody could ask for that person's removal. */
 static bool has_own_place(const struct request *request, const struct store *store)
 {
-    struct approval_record record = {.message = NULL};
+    SCOPED(approval_record_close) struct approval_record record = {.message = NULL};
     struct approval_officers officers;
-    bool is_free = is_named_officer(request) &&
-                   approval_record_find(request, store, is_asked_by, request->ticket.user, &record,
-                                        &officers) == QH_ENOTFOUND;
 
-    approval_record_close(&record);
-    return is_free;
+    return is_named_officer(request) &&
+           approval_record_find(request, store, is_asked_by, request->ticket.user, &record,
+                                &officers) == QH_ENOTFOUND;
 }
 
 /* All open approvals must fit into one answer, because every command lists them first. */

@@ -108,7 +108,7 @@ struct beginning {
 static bool visit_beginning(void *data, const struct store_record *record)
 {
     struct beginning *beginning = data;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     if (beginning->skip > 0) {
         beginning->skip--;
@@ -118,7 +118,6 @@ static bool visit_beginning(void *data, const struct store_record *record)
                                  &quadhsm__audit_block__descriptor, &message);
     if (beginning->err == QH_OK) {
         beginning->event = ((const Quadhsm__AuditBlock *)message)->first_event;
-        wire_message_free(message);
     }
     return false;
 }

@@ -262,14 +262,13 @@ void audit_output_tick(struct audit_output *output, uint64_t now_ms)
 void audit_output_event(struct audit_output *output, struct bytes event)
 {
     char *line = output->collected + output->size;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     size_t length;
 
     if (wire_unpack_whole(&quadhsm__audit_event__descriptor, event, &message) != QH_OK) {
         return;
     }
     length = audit_json_line((const Quadhsm__AuditEvent *)message, output->node, line);
-    wire_message_free(message);
     if (output->syslog != NULL) {
         send_line(output, line, length);
     }

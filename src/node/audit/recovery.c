@@ -66,7 +66,7 @@ static QH_RESULT put_jump(struct change_list *list, const struct node *node)
     const struct control *control = node->control;
     struct record_key end = record_key_audit();
     uint64_t slot = node_unix_ms(node) / SLOT_MS + 1;
-    Quadhsm__AuditHead *head;
+    MESSAGE_SCOPED Quadhsm__AuditHead *head = NULL;
     enum qh_err err;
 
     while (slot % GENERATION_SERIES != atomic_load(&node->generation) % GENERATION_SERIES) {
@@ -77,9 +77,7 @@ static QH_RESULT put_jump(struct change_list *list, const struct node *node)
     if (err != QH_OK) {
         return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
     }
-    err = change_update_record(list, control, &end, &head->base);
-    wire_message_free(&head->base);
-    return err;
+    return change_update_record(list, control, &end, &head->base);
 }
 
 static QH_RESULT put_recovery(struct change_list *list, const struct node *node,

@@ -34,13 +34,12 @@ struct step { /* one transaction */
 
 static QH_RESULT find_keeper(ProtobufCBinaryData packed, enum hsm_role *ret_role)
 {
-    ProtobufCMessage *event;
+    MESSAGE_SCOPED ProtobufCMessage *event = NULL;
     enum qh_err err =
         wire_unpack_whole(&quadhsm__audit_event__descriptor, wire_span(packed), &event);
 
     if (err == QH_OK) {
         *ret_role = audit_keeper((const Quadhsm__AuditEvent *)event);
-        wire_message_free(event);
     }
     return err;
 }
@@ -111,7 +110,7 @@ static enum qh_err leave_older(struct step *step, const Quadhsm__AuditBlock *blo
 static bool visit_block(void *data, const struct store_record *record)
 {
     struct step *step = data;
-    ProtobufCMessage *block;
+    MESSAGE_SCOPED ProtobufCMessage *block = NULL;
     enum qh_err err;
 
     if (step->list->count >= STEP_ITEMS_MAX || step->size >= STEP_SIZE_MAX) {
@@ -121,7 +120,6 @@ static bool visit_block(void *data, const struct store_record *record)
                       &block);
     if (err == QH_OK) {
         err = step->let_go(step, (const Quadhsm__AuditBlock *)block);
-        wire_message_free(block);
     }
     if (err == QH_OK) {
         change_delete(step->list, record->key);

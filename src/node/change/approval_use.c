@@ -155,7 +155,7 @@ static enum qh_err build_take(struct request *request, const struct store *store
 {
     const struct taking *taking = request->state;
     struct approval_officers officers;
-    struct approval_record record;
+    SCOPED(approval_record_close) struct approval_record record = {0};
     enum qh_err err =
         approval_record_find(request, store, taking->export != NULL ? is_for_export : is_for_use,
                              taking, &record, &officers);
@@ -173,7 +173,6 @@ static enum qh_err build_take(struct request *request, const struct store *store
         err = take_one(request, store, &record, &officers, list);
         err = err == QH_OK ? name_key(request, taking) : err;
     }
-    approval_record_close(&record);
     return err;
 }
 

@@ -101,7 +101,7 @@ static QH_RESULT load_answer(struct change *change)
     uint8_t key[ONCE_KEY_SIZE];
     struct store_record record;
     ProtobufCMessage *message;
-    struct secret *plain = NULL;
+    SECRET_SCOPED struct secret *plain = NULL;
     enum qh_err err;
 
     txn_once_key(change->id, key);
@@ -114,7 +114,6 @@ static QH_RESULT load_answer(struct change *change)
     }
     err = wire_unpack(&quadhsm__response__descriptor,
                       (struct bytes){secret_view(plain), secret_size(plain)}, &message);
-    secret_free(plain);
     if (err == QH_OK) {
         wire_message_free(&request->response->base);
         request->response = (Quadhsm__Response *)message;
@@ -175,7 +174,7 @@ static QH_RESULT seal_answer(struct change *change, struct buffer *ret_sealed)
 {
     struct control *control = change->request->node->control;
     uint8_t key[ONCE_KEY_SIZE];
-    struct buffer frame;
+    SCOPED(wire_frame_free) struct buffer frame = {0};
     enum qh_err err;
 
     /* The stored answer must not be empty, because an empty value marks a fenced id. */
@@ -189,10 +188,8 @@ static QH_RESULT seal_answer(struct change *change, struct buffer *ret_sealed)
         return err;
     }
     txn_once_key(change->id, key);
-    err = keyring_seal(control_keyring(control), (struct bytes){key, sizeof key}, 0,
-                       wire_frame_body(frame), ret_sealed);
-    wire_frame_free(&frame);
-    return err;
+    return keyring_seal(control_keyring(control), (struct bytes){key, sizeof key}, 0,
+                        wire_frame_body(frame), ret_sealed);
 }
 
 static const char not_made[] =
@@ -356,8 +353,8 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     struct request *request = change->request;
     struct control *control = request->node->control;
     uint64_t now_ms = clock_monotonic_ms();
-    struct buffer sealed = {0};
-    struct buffer encoded;
+    SCOPED(buffer_free) struct buffer sealed = {0};
+    SCOPED(buffer_free) struct buffer encoded = {0};
     enum qh_err err;
 
     if (now_ms >= request->deadline_ms) {
@@ -369,14 +366,11 @@ static QH_RESULT propose_list(struct change *change, const struct change_list *l
     }
     err = change_list_encode(list, change->id, control_store(control), buffer_bytes(sealed),
                              &encoded);
-    buffer_free(&sealed);
     if (err != QH_OK) {
         return err;
     }
-    err = replica_propose(control_replica(control), buffer_bytes(encoded),
-                          (unsigned)(request->deadline_ms - now_ms), on_result, change);
-    buffer_free(&encoded);
-    return err;
+    return replica_propose(control_replica(control), buffer_bytes(encoded),
+                           (unsigned)(request->deadline_ms - now_ms), on_result, change);
 }
 
 /* An earlier copy of the request is still in progress on this node, and its client may have

@@ -143,7 +143,7 @@ static QH_RESULT judge_partition(const struct judging *judging, const struct cha
 {
     const uint8_t *id = item->key.base + 2;
     struct record_key mark = record_key_protected(id);
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err;
 
     if (item->step == CHANGE_DELETE) {
@@ -153,11 +153,7 @@ static QH_RESULT judge_partition(const struct judging *judging, const struct cha
         return QH_OK;
     }
     err = open_written(judging, item, &qhrec__partition__descriptor, &message);
-    if (err == QH_OK) {
-        err = judge_record(judging, id, (const Qhrec__Partition *)message);
-        wire_message_free(message);
-    }
-    return err;
+    return err == QH_OK ? judge_record(judging, id, (const Qhrec__Partition *)message) : err;
 }
 
 /* ---- users ---- */
@@ -239,7 +235,7 @@ static QH_RESULT judge_settings(const struct judging *judging, const struct chan
     const struct directory *directory = judging->directory;
     struct bytes before = {directory->backup_key, sizeof directory->backup_key};
     const char *why = directory->has_backup_key ? why_secret_stays(judging) : NULL;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err;
 
     if (why == NULL) {
@@ -252,7 +248,6 @@ static QH_RESULT judge_settings(const struct judging *judging, const struct chan
     if (bytes_compare(wire_span(((const Qhrec__Settings *)message)->backup_key), before) != 0) {
         err = refuse(judging, QH_EPERM, why);
     }
-    wire_message_free(message);
     return err;
 }
 

@@ -206,7 +206,7 @@ static void fill_client_ends(const struct request *request, const struct directo
 {
     const struct control *control = request->node->control;
     uint64_t now_unix_s = node_unix_ms(request->node) / 1000;
-    struct client_times *times = NULL;
+    MEMORY_SCOPED struct client_times *times = NULL;
     const char *name = "";
 
     if (client_times_matter(directory, now_unix_s) &&
@@ -227,14 +227,13 @@ static void fill_client_ends(const struct request *request, const struct directo
         }
     }
     state->client_ends = wire_string(name);
-    free(times);
 }
 
 static void fill_ends(const struct request *request, const struct directory *directory,
                       Quadhsm__ClusterState *state)
 {
     const struct control *control = request->node->control;
-    Qhrec__Authority *authority;
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
     struct pki_life life;
     const char *detail;
 
@@ -248,7 +247,6 @@ static void fill_ends(const struct request *request, const struct directory *dir
             state->authority_ends_unix_s = life.until_s;
         }
         state->owner_ends_unix_s = authority->owner_ends_unix_s;
-        wire_message_free(&authority->base);
     }
 }
 

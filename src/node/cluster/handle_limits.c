@@ -87,7 +87,7 @@ static enum qh_err build_limits(struct request *request, const struct store *sto
     const struct view *view = request->node->view;
     struct record_key key = record_key_settings();
     struct store_record record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = record_load(view_keyring(view), store, &key, &qhrec__settings__descriptor,
                                   &message, &record);
 
@@ -99,11 +99,7 @@ static enum qh_err build_limits(struct request *request, const struct store *sto
     if (err == QH_OK && (limits->audit_events > 0 || limits->audit_officer_events > 0)) {
         err = set_retention(limits, view, store, (Qhrec__Settings *)message, ret_detail);
     }
-    if (err == QH_OK) {
-        err = change_put_record(list, view_keyring(view), &key, &record, message);
-    }
-    wire_message_free(message);
-    return err;
+    return err == QH_OK ? change_put_record(list, view_keyring(view), &key, &record, message) : err;
 }
 
 /* A @value of 0 leaves the limit unchanged. */

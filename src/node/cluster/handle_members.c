@@ -127,7 +127,7 @@ static enum qh_err build_drain(struct request *request, const struct store *stor
         directory_node_by_name(view_directory(request->node->view), drain->node);
     enum qh_err err = check_drain(request, node, ret_detail);
     struct store_record record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     struct record_key key;
 
     if (err != QH_OK) {
@@ -140,7 +140,6 @@ static enum qh_err build_drain(struct request *request, const struct store *stor
     }
     ((Qhrec__Node *)message)->drained = !drain->undo;
     err = change_put_record(list, keyring, &key, &record, message);
-    wire_message_free(message);
     /* Of two concurrent drains, one is computed again, so that a node is left to serve. */
     return err == QH_OK ? role_record_touch_settings(keyring, store, list) : err;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/explain.h"
+#include "base/scoped.h"
 #include "node/control/change_list_private.h"
 
 void change_list_clear(struct change_list *list)
@@ -106,18 +107,15 @@ QH_RESULT change_list_propose(const struct change_list *list, struct replica *re
                               unsigned timeout_ms, propose_cb cb, void *data)
 {
     static const uint8_t answer = 1; /* an empty answer would mark a fenced id */
-    struct buffer transaction;
+    SCOPED(buffer_free) struct buffer transaction = {0};
     uint8_t id[ONCE_ID_SIZE];
     enum qh_err err;
 
     randombytes_buf(id, sizeof id);
     err = change_list_encode(list, id, replica_store(replica),
                              (struct bytes){&answer, sizeof answer}, &transaction);
-    if (err == QH_OK) {
-        err = replica_propose(replica, buffer_bytes(transaction), timeout_ms, cb, data);
-        buffer_free(&transaction);
-    }
-    return err;
+    return err == QH_OK ? replica_propose(replica, buffer_bytes(transaction), timeout_ms, cb, data)
+                        : err;
 }
 
 /* ---- records ---- */
@@ -140,12 +138,11 @@ static QH_RESULT put_after(struct change_list *list, const struct keyring *keyri
                            const ProtobufCMessage *message)
 {
     struct bytes before = old != NULL ? old->value : (struct bytes){NULL, 0};
-    struct buffer value;
+    SCOPED(buffer_free) struct buffer value = {0};
     enum qh_err err = record_seal(keyring, key, before, message, &value);
 
     if (err == QH_OK) {
         change_put(list, record_key_bytes(key), buffer_bytes(value));
-        buffer_free(&value);
     }
     return err;
 }

@@ -63,12 +63,11 @@ QH_RESULT trail_load(const struct keyring *keyring, const struct store *store,
 
     for (size_t i = 0; i < sizeof records / sizeof records[0]; i++) {
         struct record_key key = records[i].key();
-        ProtobufCMessage *message;
+        MESSAGE_SCOPED ProtobufCMessage *message = NULL;
         enum qh_err err = record_load(keyring, store, &key, records[i].type, &message, NULL);
 
         if (err == QH_OK) {
             err = records[i].read(message, &trail);
-            wire_message_free(message);
         }
         if (err != QH_OK && err != QH_ENOTFOUND) {
             return err;

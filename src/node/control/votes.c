@@ -89,7 +89,7 @@ QH_RESULT votes_put(struct change_list *list, const struct control *control, uin
     struct record_key key = record_key_node(raft_id);
     const struct replica_peer_status *peer;
     struct replica_status status;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = control_load_record(control, &key, &qhrec__node__descriptor, &message);
 
     if (err != QH_OK) {
@@ -102,9 +102,7 @@ QH_RESULT votes_put(struct change_list *list, const struct control *control, uin
         ((Qhrec__Node *)message)->generation = status.generation;
     }
     wire_kind_set(message, node_kind_with_vote(wire_kind(message), votes));
-    err = change_update_record(list, control, &key, message);
-    wire_message_free(message);
-    return err;
+    return change_update_record(list, control, &key, message);
 }
 
 /* ---- the members for the placement ---- */

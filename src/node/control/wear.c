@@ -29,11 +29,10 @@ static struct record_key key_of(const char *letter, const uint8_t *partition, co
 /* A missing or damaged record counts as zero. Errors: QH_ENOMEM. */
 static QH_RESULT load(const struct node *node, struct record_key key, uint64_t *ret_count)
 {
-    ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = control_load_record(node->control, &key, &qhrec__wear__descriptor, &message);
 
     *ret_count = err == QH_OK ? ((const Qhrec__Wear *)message)->encryptions : 0;
-    wire_message_free(message);
     return err == QH_ENOMEM ? err : QH_OK;
 }
 

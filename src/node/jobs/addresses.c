@@ -17,7 +17,7 @@ QH_RESULT addresses_save(const char *dir, const struct directory_node *nodes, un
     Qhrec__NodeList list = QHREC__NODE_LIST__INIT;
     Qhrec__Node records[NODES_MAX];
     Qhrec__Node *pointers[NODES_MAX];
-    struct buffer frame = {0};
+    SCOPED(wire_frame_free) struct buffer frame = {0};
     enum qh_err err;
 
     for (unsigned i = 0; i < count && i < NODES_MAX; i++) {
@@ -35,11 +35,7 @@ QH_RESULT addresses_save(const char *dir, const struct directory_node *nodes, un
     }
     list.nodes = pointers;
     err = wire_pack(&list.base, &frame);
-    if (err == QH_OK) {
-        err = folder_replace(dir, NODES_FILE, wire_frame_body(frame));
-    }
-    wire_frame_free(&frame);
-    return err;
+    return err == QH_OK ? folder_replace(dir, NODES_FILE, wire_frame_body(frame)) : err;
 }
 
 QH_RESULT addresses_read(const char *dir, struct directory_node ret_nodes[NODES_MAX],

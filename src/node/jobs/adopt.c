@@ -21,17 +21,14 @@ static bool has_newest_key(const struct job *job, const struct directory_client 
                            const struct successor *successor)
 {
     struct record_key key = record_key_issued(client->id);
-    ProtobufCMessage *message;
-    bool same;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     if (control_load_record(job->control, &key, &quadhsm__issued_certificate__descriptor,
                             &message) != QH_OK) {
         return false;
     }
-    same = lineage_same_key(wire_span(((Quadhsm__IssuedCertificate *)message)->certificate),
+    return lineage_same_key(wire_span(((Quadhsm__IssuedCertificate *)message)->certificate),
                             certificate_of(successor));
-    wire_message_free(message);
-    return same;
 }
 
 /* Two machines may have renewed one certificate, before and after the loss. The earlier renewal
@@ -57,7 +54,7 @@ static QH_RESULT put_client(const struct job *job, const struct directory_client
     struct record_key key = record_key_client(client->id);
     char details[sizeof "name=, sha256=" + CLIENT_NAME_LENGTH_MAX + 2 * FINGERPRINT_SIZE];
     char hex[2 * FINGERPRINT_SIZE + 1];
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     Qhrec__Client changed;
     struct pki_life life;
     enum qh_err err = pki_cert_life(certificate_of(successor), &life);
@@ -77,9 +74,7 @@ static QH_RESULT put_client(const struct job *job, const struct directory_client
     changed.certificate_ends_unix_s = life.until_s;
     (void)snprintf(details, sizeof details, "name=%s, sha256=%s", client->name,
                    sodium_bin2hex(hex, sizeof hex, successor->fingerprint, FINGERPRINT_SIZE));
-    err = audit_own_update(list, job->node, &key, &changed.base, "client_adopt", details);
-    wire_message_free(message);
-    return err;
+    return audit_own_update(list, job->node, &key, &changed.base, "client_adopt", details);
 }
 
 static QH_RESULT adopt(const struct job *job, struct successor *successor, struct change_list *list)

@@ -76,7 +76,7 @@ static QH_RESULT note_expiry(const struct job *job, uint64_t raft_id, struct cha
 {
     struct record_key key = record_key_node(raft_id);
     enum qh_err err = QH_ENOTFOUND;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     struct pki_life life;
 
     if (control_is_alone(job->node) || tls_cert_read(job->node->config, NULL, &life) != QH_OK ||
@@ -87,7 +87,6 @@ static QH_RESULT note_expiry(const struct job *job, uint64_t raft_id, struct cha
         ((Qhrec__Node *)message)->certificate_ends_unix_s = life.until_s;
         err = update_record(job, &key, message, "node_certificate", life.until_s, list);
     }
-    wire_message_free(message);
     return err;
 }
 
@@ -111,8 +110,7 @@ static QH_RESULT remind_witness(const struct job *job, const struct pki_life *au
     uint64_t made_s = authority->until_s > life_s ? authority->until_s - life_s : 0;
     const struct directory *directory = view_directory(job->node->view);
     struct record_key key = {.size = 0};
-    ProtobufCMessage *message;
-    enum qh_err err;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
@@ -128,9 +126,7 @@ static QH_RESULT remind_witness(const struct job *job, const struct pki_life *au
         return QH_ENOTFOUND;
     }
     ((Qhrec__Node *)message)->certificate_ends_unix_s = 0;
-    err = change_update_record(list, job->control, &key, message);
-    wire_message_free(message);
-    return err;
+    return change_update_record(list, job->control, &key, message);
 }
 
 static QH_RESULT renew_authority(const struct job *job, const Qhrec__Authority *authority,
@@ -141,7 +137,7 @@ static QH_RESULT renew_authority(const struct job *job, const Qhrec__Authority *
     Qhrec__Authority changed = *authority;
     struct pki_life life, renewed;
     unsigned long long days_left;
-    struct buffer cert;
+    SCOPED(buffer_free) struct buffer cert = {0};
     enum qh_err err = pki_cert_life(before, &life);
 
     if (err != QH_OK) {
@@ -169,10 +165,8 @@ static QH_RESULT renew_authority(const struct job *job, const Qhrec__Authority *
         changed.owner_ends_unix_s = life.until_s;
     }
     changed.certificate = (ProtobufCBinaryData){cert.size, cert.base};
-    err =
-        update_record(job, &record, &changed.base, "authority_certificate", renewed.until_s, list);
-    buffer_free(&cert);
-    return err;
+    return update_record(job, &record, &changed.base, "authority_certificate", renewed.until_s,
+                         list);
 }
 
 /* ---- a node with the cluster key ---- */

@@ -29,14 +29,10 @@ struct formats_state {
 static QH_RESULT fence_raise(const struct job *job, struct change_list *list)
 {
     struct record_key key = record_key_format();
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = control_load_record(job->control, &key, &qhrec__format__descriptor, &message);
 
-    if (err == QH_OK) {
-        err = change_update_record(list, job->control, &key, message);
-        wire_message_free(message);
-    }
-    return err;
+    return err == QH_OK ? change_update_record(list, job->control, &key, message) : err;
 }
 
 /* Until pins are in force, a record follows the key that its node shows. */
@@ -56,7 +52,7 @@ static QH_RESULT build_statement(const struct job *job, const struct replica_pee
     struct record_key key = record_key_node(peer->id);
     Qhrec__Node node;
     char details[NODE_NAME_LENGTH_MAX + 32u];
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = control_load_record(job->control, &key, &qhrec__node__descriptor, &message);
 
     if (err != QH_OK) {
@@ -69,7 +65,6 @@ static QH_RESULT build_statement(const struct job *job, const struct replica_pee
     }
     (void)snprintf(details, sizeof details, "node=%s format=%u", node.name, peer->format);
     err = audit_own_update(list, job->node, &key, &node.base, "node_format", details);
-    wire_message_free(message);
     return err == QH_OK && view_allows(job->node->view, FEATURE_REPLICAS) ? fence_raise(job, list)
                                                                           : err;
 }
@@ -88,7 +83,7 @@ static QH_RESULT build_abilities(const struct job *job, const struct directory *
     struct record_key key = record_key_node(raft_id);
     uint32_t abilities = formats_job_abilities();
     char details[NODE_NAME_LENGTH_MAX + 32u];
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err;
 
     if (self == NULL || self->abilities == abilities || control_is_alone(job->node)) {
@@ -100,9 +95,7 @@ static QH_RESULT build_abilities(const struct job *job, const struct directory *
     }
     ((Qhrec__Node *)message)->abilities = abilities;
     (void)snprintf(details, sizeof details, "node=%s abilities=%u", self->name, abilities);
-    err = audit_own_update(list, job->node, &key, message, "node_abilities", details);
-    wire_message_free(message);
-    return err;
+    return audit_own_update(list, job->node, &key, message, "node_abilities", details);
 }
 
 /* A transaction has no room to compare the records of NODES_MAX nodes. A cluster that can have so

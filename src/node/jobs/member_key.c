@@ -120,15 +120,11 @@ void member_key_look(struct control *control)
 
 static QH_RESULT read_own_hash(const struct node *node, uint8_t ret_hash[FINGERPRINT_SIZE])
 {
-    struct buffer certificate;
+    SCOPED(buffer_free) struct buffer certificate = {0};
     struct pki_life life;
     enum qh_err err = tls_cert_read(node->config, &certificate, &life);
 
-    if (err == QH_OK) {
-        err = pki_cert_pin(buffer_bytes(certificate), ret_hash);
-        buffer_free(&certificate);
-    }
-    return err;
+    return err == QH_OK ? pki_cert_pin(buffer_bytes(certificate), ret_hash) : err;
 }
 
 static bool has_hash(const struct control *control, const struct record_key *key,

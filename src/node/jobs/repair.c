@@ -108,7 +108,7 @@ static QH_RESULT put_exchange(const struct job *job, const struct directory *dir
 {
     struct record_key key = record_key_settings();
     struct repair *repair = job->state;
-    ProtobufCMessage *settings;
+    MESSAGE_SCOPED ProtobufCMessage *settings = NULL;
     enum qh_err err =
         control_load_record(job->control, &key, &qhrec__settings__descriptor, &settings);
 
@@ -123,11 +123,9 @@ static QH_RESULT put_exchange(const struct job *job, const struct directory *dir
     if (err == QH_OK) {
         err = votes_put(list, job->control, exchange.demoted, false);
     }
-    if (err == QH_OK) {
-        err = audit_own_update(list, job->node, &key, settings, "repair", repair->details);
-    }
-    wire_message_free(settings);
-    return err;
+    return err == QH_OK
+               ? audit_own_update(list, job->node, &key, settings, "repair", repair->details)
+               : err;
 }
 
 static enum qh_err build(struct job *job, struct change_list *list)

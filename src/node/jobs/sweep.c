@@ -117,13 +117,12 @@ static void name_partition(const struct removal *removal, const struct record_tr
                            struct bytes value, char ret_text[AUDIT_DETAILS_LENGTH_MAX + 1])
 {
     struct record_key key = record_key_partition(trash->partition);
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     ret_text[0] = '\0';
     if (record_open(removal->keyring, record_key_bytes(&key), value, &qhrec__partition__descriptor,
                     &message) == QH_OK) {
         audit_quoted(((const Qhrec__Partition *)message)->name, ret_text);
-        wire_message_free(message);
     }
 }
 

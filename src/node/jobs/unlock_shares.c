@@ -116,7 +116,7 @@ QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_
                             char ret_detail[UNLOCK_SHARES_DETAIL_ROOM])
 {
     struct unlock_shares *shares = job_state(control, &unlock_shares_job);
-    Quadhsm__UnlockShares *record;
+    MESSAGE_SCOPED Quadhsm__UnlockShares *record = NULL;
     enum qh_err err = load_record(control, &record);
 
     ret_detail[0] = '\0';
@@ -133,7 +133,6 @@ QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_
     if (err == QH_OK) {
         shares->until_ms = now_ms + UNLOCK_SHARES_KEEP_MS;
     }
-    wire_message_free(&record->base);
     return err;
 }
 

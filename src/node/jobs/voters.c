@@ -96,7 +96,7 @@ static QH_RESULT put_voters(const struct node *node, const struct replica_status
 static QH_RESULT find_change(const struct node *node, const struct replica_status *status,
                              struct details *details)
 {
-    ProtobufCMessage *known = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *known = NULL;
     enum qh_err err;
     bool is_new;
 
@@ -108,7 +108,6 @@ static QH_RESULT find_change(const struct node *node, const struct replica_statu
         return err;
     }
     is_new = describe((const Qhrec__NodeList *)known, status, details);
-    wire_message_free(known);
     return is_new ? QH_OK : QH_ENOTFOUND;
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "base/version.h"
 #include "crypto/mech/check.h"
 #include "crypto/pki/pki.h"
@@ -42,14 +43,10 @@ static void show_state(const struct show *show)
 /* Read the validity of the authority's newest certificate. */
 static QH_RESULT read_authority(const struct node_config *config, struct pki_life *ret_life)
 {
-    struct buffer cert;
+    SCOPED(buffer_free) struct buffer cert = {0};
     enum qh_err err = tls_cert_read_authority(config, &cert);
 
-    if (err == QH_OK) {
-        err = pki_cert_life(buffer_bytes(cert), ret_life);
-        buffer_free(&cert);
-    }
-    return err;
+    return err == QH_OK ? pki_cert_life(buffer_bytes(cert), ret_life) : err;
 }
 
 /* Return the earliest expiry time of any client's certificate, or 0 if there is none. */

@@ -147,8 +147,7 @@ static QH_RESULT put_marked(const struct keyring *keyring, const struct store *s
     struct record_key key = record_key_partition(partition);
     struct store_record record;
     ProtobufCBinaryData before;
-    ProtobufCMessage *message;
-    struct buffer value;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err =
         record_load(keyring, store, &key, &qhrec__partition__descriptor, &message, &record);
 
@@ -157,14 +156,8 @@ static QH_RESULT put_marked(const struct keyring *keyring, const struct store *s
     }
     before = ((Qhrec__Partition *)message)->marked;
     ((Qhrec__Partition *)message)->marked = wire_lend(marked);
-    err = record_seal(keyring, &key, record.value, message, &value);
+    err = change_put_record(changes, keyring, &key, &record, message);
     ((Qhrec__Partition *)message)->marked = before;
-    wire_message_free(message);
-    if (err == QH_OK) {
-        change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
-        change_put(changes, record_key_bytes(&key), buffer_bytes(value));
-        buffer_free(&value);
-    }
     return err;
 }
 
@@ -176,7 +169,7 @@ static QH_RESULT remember_mark(const struct request *request, const struct objec
 {
     struct bytes before = buffer_bytes(context->partition->marked);
     struct bytes_writer writer;
-    struct buffer marked;
+    SCOPED(buffer_free) struct buffer marked = {0};
     enum qh_err err;
 
     if (before.size + ids.size > VIEW_ORIGIN_MARKED_MAX * OBJECT_ID_SIZE) {
@@ -194,10 +187,8 @@ static QH_RESULT remember_mark(const struct request *request, const struct objec
     bytes_writer_init(&writer, marked.base, marked.size);
     bytes_write_span(&writer, before.base, before.size);
     bytes_write_span(&writer, ids.base, ids.size);
-    err = put_marked(view_keyring(request->node->view), store, context->partition->id,
-                     buffer_bytes(marked), changes);
-    buffer_free(&marked);
-    return err;
+    return put_marked(view_keyring(request->node->view), store, context->partition->id,
+                      buffer_bytes(marked), changes);
 }
 
 static void note_if_marked(struct bytes_writer *ids, const uint8_t *id, const struct object *before,

@@ -140,17 +140,14 @@ void object_context_answer_size(struct request *request, size_t size)
 QH_RESULT object_context_put_session(const struct object_context *context,
                                      const struct object *object, struct object_answer *list)
 {
-    struct buffer sealed;
+    SCOPED(buffer_free) struct buffer sealed = {0};
     enum qh_err err =
         object_seal(context->partition->key, context->cluster, context->partition->id, NULL,
                     context->partition->generation, object, OBJECT_WIDE, &sealed);
 
-    if (err == QH_OK) {
-        err = object_answer_add(list, object_context_show(context, object), NULL,
-                                buffer_bytes(sealed), 0);
-        buffer_free(&sealed);
-    }
-    return err;
+    return err == QH_OK ? object_answer_add(list, object_context_show(context, object), NULL,
+                                            buffer_bytes(sealed), 0)
+                        : err;
 }
 
 QH_RESULT object_context_put(const struct object_context *context, const struct object *object,
@@ -158,13 +155,12 @@ QH_RESULT object_context_put(const struct object_context *context, const struct 
                              struct change_list *changes, struct object_answer *list)
 {
     struct record_key key = record_key_object(context->partition->id, id);
-    struct buffer sealed;
+    SCOPED(buffer_free) struct buffer sealed = {0};
     enum qh_err err = object_seal(context->partition->key, context->cluster, context->partition->id,
                                   id, counter, object, context->form, &sealed);
 
     if (err == QH_OK) {
         change_put(changes, record_key_bytes(&key), buffer_bytes(sealed));
-        buffer_free(&sealed);
     }
     if (err == QH_OK && list != NULL) {
         err = object_answer_add(list, object_context_show(context, object), id,

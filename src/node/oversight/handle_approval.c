@@ -111,7 +111,7 @@ static bool visit(void *data, const struct store_record *record)
 {
     struct listing *listing = data;
     struct bytes id = {record->key.base + 2, record->key.size - 2};
-    struct approval_record approval;
+    SCOPED(approval_record_close) struct approval_record approval = {0};
     enum qh_err err;
 
     if (listing->wanted.size > 0 && bytes_compare(listing->wanted, id) != 0) {
@@ -120,7 +120,6 @@ static bool visit(void *data, const struct store_record *record)
     err = approval_record_load(listing->request, listing->store, id, &approval);
     if (err == QH_OK) {
         err = add_info(listing->list, directory_of(listing->request), approval.message);
-        approval_record_close(&approval);
     }
     listing->err = err == QH_ENOMEM ? err : QH_OK;
     return listing->err == QH_OK;
@@ -231,7 +230,7 @@ static QH_RESULT find_officer(const Quadhsm__ApprovalSign *sign, const Quadhsm__
                               const struct directory_user **ret_officer)
 {
     enum qh_err err = QH_ENOTFOUND;
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
 
     if (approval_signed_text(approval->text, sign->refuse, &text) != QH_OK) {
         return QH_ENOMEM;
@@ -247,7 +246,6 @@ static QH_RESULT find_officer(const Quadhsm__ApprovalSign *sign, const Quadhsm__
                             buffer_bytes(text), wire_span(sign->signature));
         *ret_officer = user;
     }
-    buffer_free(&text);
     return err;
 }
 
@@ -338,7 +336,7 @@ static enum qh_err build_sign(struct request *request, const struct store *store
                               struct change_list *list, const char **ret_detail)
 {
     const Quadhsm__ApprovalSign *sign = request->message->approval_sign;
-    struct approval_record record;
+    SCOPED(approval_record_close) struct approval_record record = {0};
     enum qh_err err = approval_record_load(request, store, wire_span(sign->id), &record);
 
     if (err == QH_ENOTFOUND) {
@@ -360,7 +358,6 @@ static enum qh_err build_sign(struct request *request, const struct store *store
     } else {
         err = sign_record(request, &record, list, ret_detail);
     }
-    approval_record_close(&record);
     return err;
 }
 
@@ -382,7 +379,7 @@ static enum qh_err build_ask(struct request *request, const struct store *store,
     const struct directory *directory = directory_of(request);
     Quadhsm__ApprovalInfoList *answer = begin_list(request, 1);
     Quadhsm__Approval approval;
-    struct sentence *sentence = NULL;
+    MEMORY_SCOPED struct sentence *sentence = NULL;
     uint8_t id[16];
     enum qh_err err;
 
@@ -404,11 +401,7 @@ static enum qh_err build_ask(struct request *request, const struct store *store,
     if (err == QH_OK) {
         err = approval_record_tell(request, &approval, "asked for", NULL);
     }
-    if (err == QH_OK) {
-        err = add_info(answer, directory, &approval);
-    }
-    free(sentence);
-    return err;
+    return err == QH_OK ? add_info(answer, directory, &approval) : err;
 }
 
 static void handle_approval_ask(struct request *request)
@@ -483,7 +476,7 @@ static struct judgment judge_approval_sign(const struct trial *trial)
 {
     const Quadhsm__ApprovalSign *sign = trial->message->approval_sign;
     const struct directory_user *asker = NULL;
-    struct approval_record record;
+    SCOPED(approval_record_close) struct approval_record record = {0};
 
     if (!sign->cancel) {
         return judge_harmless;
@@ -494,7 +487,6 @@ static struct judgment judge_approval_sign(const struct trial *trial)
     if (record.message->officer.len == USER_ID_SIZE) {
         asker = directory_user(trial->directory, record.message->officer.data);
     }
-    approval_record_close(&record);
     return judge_harmless_if(trial,
                              asker == NULL || asker->role != HSM_ROLE_SO ||
                                  memcmp(asker->id, trial->request->ticket.user, USER_ID_SIZE) == 0);

@@ -33,7 +33,7 @@ static QH_RESULT put_partition(const struct keyring *keyring,
     struct record_key key = record_key_partition(partition->id);
     Qhrec__Partition message;
     struct secret *secret = NULL;
-    struct buffer wrapped;
+    SCOPED(buffer_free) struct buffer wrapped = {0};
     enum qh_err err = keyring_partition_new(keyring, partition->id, &secret, &wrapped);
 
     if (err != QH_OK) {
@@ -51,9 +51,7 @@ static QH_RESULT put_partition(const struct keyring *keyring,
     for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
         (void)rule_set(rule, &message.base, rule_value(rule, &partition->rules));
     }
-    err = change_put_record(list, keyring, &key, NULL, &message.base);
-    buffer_free(&wrapped);
-    return err;
+    return change_put_record(list, keyring, &key, NULL, &message.base);
 }
 
 static enum qh_err build_create(struct request *request, const struct store *store,

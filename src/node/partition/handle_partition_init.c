@@ -144,7 +144,7 @@ static enum qh_err build_init(struct request *request, const struct store *store
                               struct change_list *list, const char **ret_detail)
 {
     const struct login *login = request->state;
-    struct role_record record = {.message = NULL};
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err;
 
     if (login->claim) {
@@ -158,7 +158,6 @@ static enum qh_err build_init(struct request *request, const struct store *store
     } else if (err == QH_OK) {
         role_record_compare(&record, list);
     }
-    role_record_close(&record);
     return err;
 }
 
@@ -201,7 +200,7 @@ static QH_RESULT check_user(struct request *request, const char **ret_detail)
 static enum qh_err build_by_user(struct request *request, const struct store *store,
                                  struct change_list *list, const char **ret_detail)
 {
-    struct role_record record = {.message = NULL};
+    SCOPED(role_record_close) struct role_record record = {.message = NULL};
     enum qh_err err = role_record_load(view_keyring(request->node->view), store,
                                        request->message->partition.data, HSM_ROLE_PO, &record);
 
@@ -209,9 +208,7 @@ static enum qh_err build_by_user(struct request *request, const struct store *st
         *ret_detail = "the partition is gone, or its record is damaged";
         return err;
     }
-    err = put_init(request, store, &record, list, ret_detail);
-    role_record_close(&record);
-    return err;
+    return put_init(request, store, &record, list, ret_detail);
 }
 
 static void run_by_user(struct request *request)

@@ -124,7 +124,7 @@ static QH_RESULT build(struct request *request, const struct store *store,
                        const struct directory_partition *partition, uint64_t revision,
                        struct change_list *list, const char **ret_detail)
 {
-    struct role_record record;
+    SCOPED(role_record_close) struct role_record record = {0};
     enum qh_err err = role_record_load(view_keyring(request->node->view), store, partition->id,
                                        HSM_ROLE_PO, &record);
 
@@ -137,7 +137,6 @@ static QH_RESULT build(struct request *request, const struct store *store,
     } else {
         err = change_record(request, &record, partition, list, ret_detail);
     }
-    role_record_close(&record);
     return err;
 }
 
@@ -255,13 +254,11 @@ static void sentence_partition_policy(struct draft *draft)
 static bool read_rules(const struct trial *trial, struct bytes key, struct bytes value,
                        struct rules *ret_rules)
 {
-    ProtobufCMessage *message = NULL;
-    bool understood = record_open(view_keyring(trial->request->node->view), key, value,
-                                  &qhrec__partition__descriptor, &message) == QH_OK &&
-                      rules_read(message, ret_rules);
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
-    wire_message_free(message);
-    return understood;
+    return record_open(view_keyring(trial->request->node->view), key, value,
+                       &qhrec__partition__descriptor, &message) == QH_OK &&
+           rules_read(message, ret_rules);
 }
 
 /* Without a rule that binds the security officer, that officer could take the partition over. */

@@ -272,7 +272,7 @@ static void start_again(struct wipe *wipe)
 /* Take one step from the current record. *ret_done is true if the request can be answered. */
 static QH_RESULT step(struct wipe *wipe, bool *ret_done, bool *ret_later)
 {
-    Qhrec__Partition *message = NULL;
+    MESSAGE_SCOPED Qhrec__Partition *message = NULL;
     enum qh_err err = load(wipe, &message);
 
     *ret_later = false;
@@ -289,7 +289,6 @@ static QH_RESULT step(struct wipe *wipe, bool *ret_done, bool *ret_later)
     if (err == QH_OK && wipe->scanned && wipe->in_flight == 0 && !wipe->ending) {
         err = propose_end(wipe, message);
     }
-    wire_message_free(&message->base);
     return err;
 }
 

@@ -75,13 +75,12 @@ static enum qh_err ask_members(const struct node *node, struct asking *asking)
     enum qh_err result = QH_ECONN;
 
     for (unsigned i = 0; i < query->count; i++) {
-        Quadhsm__Response *response;
+        MESSAGE_SCOPED Quadhsm__Response *response = NULL;
         enum qh_err err = join_client_exchange(query->authority, &query->members[i],
                                                node->config->peer_source, fill, asking, &response);
 
         if (err == QH_OK) {
             err = open_answer(asking, response);
-            wire_message_free(&response->base);
         }
         if (err == QH_OK) {
             return err;
