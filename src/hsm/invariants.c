@@ -191,7 +191,6 @@ static bool visit(void *data, const struct store_record *record)
 /* Read the records under "@letter/". The written ones come first, because they need no compare. */
 static void scan(struct survey *survey, const char *letter, record_reader read)
 {
-    struct record_key prefix = record_prefix(letter);
     struct scan scan = {survey, read, true};
 
     for (unsigned i = 0; i < survey->write_count && scan.more; i++) {
@@ -202,7 +201,7 @@ static void scan(struct survey *survey, const char *letter, record_reader read)
         }
     }
     if (scan.more) {
-        store_scan(survey->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, &scan);
+        record_scan(survey->store, record_prefix(letter), visit, &scan);
     }
 }
 
@@ -245,8 +244,7 @@ static void rely_on_count(struct survey *survey, const char *letter)
 {
     struct record_key prefix = record_prefix(letter);
 
-    add_compare(survey, TXN_FEWER_THAN, prefix,
-                store_count_prefix(survey->store, record_key_bytes(&prefix)) + 1);
+    add_compare(survey, TXN_FEWER_THAN, prefix, record_count(survey->store, prefix) + 1);
 }
 
 /* ---- reading each kind of record ---- */

@@ -238,6 +238,16 @@ struct record_key record_prefix_objects(const uint8_t partition[PARTITION_ID_SIZ
     return key;
 }
 
+void record_scan(const struct store *store, struct record_key prefix, store_visit visit, void *data)
+{
+    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, data);
+}
+
+uint64_t record_count(const struct store *store, struct record_key prefix)
+{
+    return store_count_prefix(store, record_key_bytes(&prefix));
+}
+
 bool record_key_is_object(struct bytes key, const uint8_t **ret_partition,
                           const uint8_t **ret_object)
 {

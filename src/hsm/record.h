@@ -123,6 +123,10 @@ uint64_t record_event_revision(struct bytes key);
 struct record_key record_prefix(const char *letter);
 struct record_key record_prefix_objects(const uint8_t partition[PARTITION_ID_SIZE]);
 struct record_key record_prefix_older(enum hsm_role role);
+/* store_scan() from the beginning, and store_count_prefix(), for such a prefix. */
+void record_scan(const struct store *store, struct record_key prefix, store_visit visit,
+                 void *data);
+uint64_t record_count(const struct store *store, struct record_key prefix);
 
 /* Is @key o/<partition>/<object>? Then *ret_partition and *ret_object point to the ids in it. */
 bool record_key_is_object(struct bytes key, const uint8_t **ret_partition,

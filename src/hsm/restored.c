@@ -112,11 +112,9 @@ static QH_RESULT open_objects(struct restored *restored)
 
     opening.err = secret_new(STORE_VALUE_SIZE_MAX, &opening.room);
     for (unsigned i = 0; opening.err == QH_OK && i < directory->partition_count; i++) {
-        struct record_key prefix = record_prefix_objects(directory->partitions[i].id);
-
         opening.partition = &directory->partitions[i];
-        store_scan(restored->store, record_key_bytes(&prefix), (struct bytes){NULL, 0},
-                   visit_object, &opening);
+        record_scan(restored->store, record_prefix_objects(directory->partitions[i].id),
+                    visit_object, &opening);
     }
     secret_free(opening.room);
     return opening.err;

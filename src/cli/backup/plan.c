@@ -67,12 +67,10 @@ QH_RESULT backup_plan_walk(const struct restored *backup,
                            void *data, uint64_t *ret_damaged_count)
 {
     struct walk walk = {.backup = backup, .partition = partition, .visit = visit, .data = data};
-    struct record_key prefix = record_prefix_objects(partition->id);
 
     walk.err = secret_new(STORE_VALUE_SIZE_MAX, &walk.room);
     if (walk.err == QH_OK) {
-        store_scan(backup->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_record,
-                   &walk);
+        record_scan(backup->store, record_prefix_objects(partition->id), visit_record, &walk);
     }
     secret_free(walk.room);
     *ret_damaged_count = walk.damaged_count;
@@ -115,14 +113,12 @@ static bool visit_destroyed(void *data, const struct store_record *record)
 
 static QH_RESULT search_all(struct search *search, const struct restored *backup)
 {
-    struct record_key objects = record_prefix_objects(search->partition->id);
-    struct record_key destroyed = record_prefix("k");
     struct backup_plan *plan = search->plan;
 
-    store_scan(backup->store, record_key_bytes(&destroyed), (struct bytes){NULL, 0},
-               visit_destroyed, search);
-    plan->objects = calloc(store_count_prefix(backup->store, record_key_bytes(&objects)) + 1,
-                           sizeof *plan->objects);
+    record_scan(backup->store, record_prefix("k"), visit_destroyed, search);
+    plan->objects =
+        calloc(record_count(backup->store, record_prefix_objects(search->partition->id)) + 1,
+               sizeof *plan->objects);
     return plan->objects != NULL ? backup_plan_walk(backup, search->partition, note_object, search,
                                                     &plan->damaged_count)
                                  : QH_ENOMEM;

@@ -145,7 +145,6 @@ static void unpack(const struct listing_row *row, struct keyinfo *ret_info)
 
 QH_RESULT listing_add(struct listing *listing, struct quadhsm_object *const *objects, size_t count)
 {
-
     for (size_t i = 0; i < count; i++) {
         struct listing_row *row =
             ARRAY_GROW(listing->rows, listing->count) ? pack(objects[i]) : NULL;

@@ -68,7 +68,6 @@ QH_RESULT client_times_load(const struct keyring *keyring, const struct store *s
 {
     struct client_times *times = calloc(directory->client_count + 1, sizeof *times);
     MEMORY_SCOPED struct entry *entries = calloc(directory->client_count + 1, sizeof *entries);
-    struct record_key prefix = record_prefix("v");
     struct scan scan = {keyring, entries, directory->client_count, times};
 
     if (times == NULL || entries == NULL) {
@@ -81,7 +80,7 @@ QH_RESULT client_times_load(const struct keyring *keyring, const struct store *s
     }
     qsort(entries, directory->client_count, sizeof *entries, entry_order);
     if (keyring != NULL) {
-        store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, &scan);
+        record_scan(store, record_prefix("v"), visit, &scan);
     }
     *ret_times = times;
     return QH_OK;

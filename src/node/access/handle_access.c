@@ -311,11 +311,8 @@ static bool visit_deleted(void *data, const struct store_record *record)
 static void access_keep_deleted(const struct directory *directory, const struct store *store,
                                 const struct directory_client *client, struct access *access)
 {
-    struct record_key prefix = record_prefix("d");
-
     if (client->partition_count == 0) {
-        store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted,
-                   access);
+        record_scan(store, record_prefix("d"), visit_deleted, access);
     }
     for (unsigned i = 0; i < client->partition_count && access->count < PARTITIONS_MAX; i++) {
         if (directory_partition(directory, client->partitions[i]) == NULL &&
@@ -333,36 +330,27 @@ static QH_RESULT put_access(const struct keyring *keyring, const struct store *s
     ProtobufCBinaryData partitions[PARTITIONS_MAX];
     uint32_t roles[PARTITIONS_MAX];
     struct store_record record;
-    ProtobufCMessage *message;
-    Qhrec__Client *client, loaded;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    Qhrec__Client client;
     enum qh_err err =
         record_load(keyring, store, &key, &qhrec__client__descriptor, &message, &record);
 
     if (err != QH_OK) {
         return err;
     }
-    client = (Qhrec__Client *)message;
-    loaded = *client; /* the message owns its own lists */
     for (unsigned i = 0; i < after->count; i++) {
-        partitions[i] =
-            (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)after->partitions[i]};
+        partitions[i] = wire_lend((struct bytes){after->partitions[i], PARTITION_ID_SIZE});
         roles[i] = after->roles[i];
     }
     if (after->count == 0) {
-        partitions[0] =
-            (ProtobufCBinaryData){PARTITION_ID_SIZE, (uint8_t *)(uintptr_t)access_nowhere};
+        partitions[0] = wire_lend((struct bytes){access_nowhere, PARTITION_ID_SIZE});
     }
-    client->partitions = partitions;
-    client->n_partitions = after->count > 0 ? after->count : 1;
-    client->roles = roles;
-    client->n_roles = access_is_limited(after) ? after->count : 0;
-    err = change_put_record(list, keyring, &key, &record, message);
-    client->partitions = loaded.partitions;
-    client->n_partitions = loaded.n_partitions;
-    client->roles = loaded.roles;
-    client->n_roles = loaded.n_roles;
-    wire_message_free(message);
-    return err;
+    client = *(Qhrec__Client *)message; /* The message keeps its own lists. */
+    client.partitions = partitions;
+    client.n_partitions = after->count > 0 ? after->count : 1;
+    client.roles = roles;
+    client.n_roles = access_is_limited(after) ? after->count : 0;
+    return change_put_record(list, keyring, &key, &record, &client.base);
 }
 
 static enum qh_err build_access(struct request *request, const struct store *store,

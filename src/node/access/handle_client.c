@@ -120,7 +120,7 @@ static enum qh_err build_enroll(struct request *request, const struct store *sto
         *ret_detail = "there is a client of this name: revoke it first, or choose another name";
         return QH_EEXIST;
     }
-    if (store_count_prefix(store, record_key_bytes(&prefix)) >= CLIENTS_MAX) {
+    if (record_count(store, prefix) >= CLIENTS_MAX) {
         return explain_limit(ret_detail,
                              "the cluster has the maximum number of clients, %u, which cannot be "
                              "raised: revoke one first",

@@ -64,8 +64,7 @@ static QH_RESULT put_holder(const struct keyring *keyring, const struct holder *
                             struct change_list *list)
 {
     struct record_key key = record_key_client(answer->client.data);
-    Qhrec__Client *client = holder->client;
-    const ProtobufCBinaryData before = client->fingerprint, old = client->old_fingerprint;
+    Qhrec__Client client = *holder->client; /* The holder keeps its own fingerprints. */
     uint8_t fingerprint[FINGERPRINT_SIZE];
     struct pki_life life;
     enum qh_err err = pki_fingerprint(wire_span(answer->certificate), fingerprint);
@@ -76,16 +75,13 @@ static QH_RESULT put_holder(const struct keyring *keyring, const struct holder *
     if (err != QH_OK) {
         return err;
     }
-    client->fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
-    client->certificate_ends_unix_s = life.until_s;
+    client.fingerprint = (ProtobufCBinaryData){sizeof fingerprint, fingerprint};
+    client.certificate_ends_unix_s = life.until_s;
     if (with_old) {
-        client->old_fingerprint = before;
-        client->old_ends_unix_s = holder->ends_unix_s;
+        client.old_fingerprint = holder->client->fingerprint;
+        client.old_ends_unix_s = holder->ends_unix_s;
     }
-    err = change_put_record(list, keyring, &key, &holder->record, &client->base);
-    client->fingerprint = before; /* the message owns these */
-    client->old_fingerprint = old;
-    return err;
+    return change_put_record(list, keyring, &key, &holder->record, &client.base);
 }
 
 /* Let the new certificate name the client's newest one, @issued, and those before it. A restore may

@@ -217,28 +217,21 @@ QH_RESULT admin_put_address(const struct keyring *keyring, const struct store *s
                             const Quadhsm__Announce *announce, struct change_list *list)
 {
     struct record_key key = record_key_node(announce->raft_id);
-    char *old_peer, *old_client;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     struct store_record record;
-    ProtobufCMessage *message;
-    Qhrec__Node *node;
+    Qhrec__Node node;
     enum qh_err err =
         record_load(keyring, store, &key, &qhrec__node__descriptor, &message, &record);
 
     if (err != QH_OK) {
         return err;
     }
-    node = (Qhrec__Node *)message;
-    old_peer = node->peer_host;
-    old_client = node->client_host;
-    node->peer_host = announce->peer_host;
-    node->peer_port = announce->peer_port;
-    node->client_host = announce->client_host;
-    node->client_port = announce->client_port;
-    err = change_put_record(list, keyring, &key, &record, message);
-    node->peer_host = old_peer; /* the message owns these */
-    node->client_host = old_client;
-    wire_message_free(message);
-    return err;
+    node = *(Qhrec__Node *)message; /* The message keeps its own strings. */
+    node.peer_host = announce->peer_host;
+    node.peer_port = announce->peer_port;
+    node.client_host = announce->client_host;
+    node.client_port = announce->client_port;
+    return change_put_record(list, keyring, &key, &record, &node.base);
 }
 
 QH_RESULT admin_remove_node(const struct keyring *keyring, const struct store *store,

@@ -33,12 +33,10 @@ static bool visit(void *data, const struct store_record *record)
 
 static enum qh_err build(struct job *job, struct change_list *list)
 {
-    struct record_key prefix = record_prefix("q");
     struct search search = {.node = job->node, .unix_ms = job->unix_ms};
     char details[64] = "id=";
 
-    store_scan(control_store(job->control), record_key_bytes(&prefix), (struct bytes){NULL, 0},
-               visit, &search);
+    record_scan(control_store(job->control), record_prefix("q"), visit, &search);
     if (!search.any || search.found.key.size != 2 + 16) {
         return QH_ENOTFOUND;
     }

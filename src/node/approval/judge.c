@@ -103,14 +103,13 @@ static bool visit_object(void *data, const struct store_record *record)
 
 struct judgment judge_loss(const struct trial *trial, struct record_key prefix)
 {
-    uint64_t count = store_count_prefix(trial->store, record_key_bytes(&prefix));
+    uint64_t count = record_count(trial->store, prefix);
     struct mark_search search = {.trial = trial};
 
     if (trash_is_guarded(trial->directory) || count > JUDGE_OBJECTS_MAX) {
         return judge_loses_marked;
     }
-    store_scan(trial->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_object,
-               &search);
+    record_scan(trial->store, prefix, visit_object, &search);
     if (search.found) {
         return judge_loses_marked;
     }
@@ -134,7 +133,7 @@ bool judge_is_empty(const struct trial *trial)
 {
     struct record_key objects = record_prefix_objects(trial->message->partition.data);
 
-    if (store_count_prefix(trial->store, record_key_bytes(&objects)) > 0 ||
+    if (record_count(trial->store, objects) > 0 ||
         trash_has_objects(trial->store, trial->message->partition.data)) {
         return false;
     }

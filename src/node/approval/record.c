@@ -176,9 +176,8 @@ QH_RESULT approval_record_find(const struct request *request, const struct store
                                struct approval_officers *ret_officers)
 {
     struct search search = {.request = request, .store = store, .is_meant = is_meant, .data = data};
-    struct record_key prefix = record_prefix("q");
 
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, &search);
+    record_scan(store, record_prefix("q"), visit, &search);
     if (search.err != QH_OK || search.found.message == NULL) {
         approval_record_close(&search.found);
         return search.err != QH_OK ? search.err : QH_ENOTFOUND;
@@ -293,7 +292,7 @@ static QH_RESULT check_room(const struct request *request, const struct store *s
                             struct change_list *list, const char **ret_detail)
 {
     struct record_key prefix = record_prefix("q");
-    uint64_t count = store_count_prefix(store, record_key_bytes(&prefix));
+    uint64_t count = record_count(store, prefix);
     bool is_long = length > APPROVAL_SHORT_LENGTH_MAX;
     unsigned long_count = 0;
 
@@ -302,8 +301,7 @@ static QH_RESULT check_room(const struct request *request, const struct store *s
         return QH_OK;
     }
     if (is_long) {
-        store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, count_long,
-                   &long_count);
+        record_scan(store, prefix, count_long, &long_count);
     }
     if (count >= APPROVALS_MAX || long_count >= APPROVALS_LONG_MAX) {
         return explain_limit(

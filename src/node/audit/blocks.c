@@ -55,10 +55,8 @@ static bool visit_event(void *data, const struct store_record *record)
 
 static void find_first(const struct store *store, struct first *ret_first)
 {
-    struct record_key prefix = record_prefix("e");
-
     ret_first->count = 0;
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_event, ret_first);
+    record_scan(store, record_prefix("e"), visit_event, ret_first);
 }
 
 /* ---- the chain ---- */
@@ -73,8 +71,8 @@ static QH_RESULT load_chain(const struct keyring *keyring, const struct store *s
                             struct chain *ret_chain)
 {
     struct record_key key = record_key_audit();
-    const Quadhsm__AuditHead *head;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
+    Quadhsm__AuditHead *head;
     enum qh_err err =
         record_load(keyring, store, &key, &quadhsm__audit_head__descriptor, &message, NULL);
 
@@ -82,20 +80,18 @@ static QH_RESULT load_chain(const struct keyring *keyring, const struct store *s
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_OK : err;
     }
-    audit_jump_apply((Quadhsm__AuditHead *)message);
-    head = (const Quadhsm__AuditHead *)message;
-    if (head->link.len == AUDIT_LINK_SIZE) {
-        ret_chain->block = head->block;
-        ret_chain->event = head->event;
-        ret_chain->oldest_event = head->oldest_event;
-        ret_chain->jump_block = head->jump_block;
-        ret_chain->earlier = head->earlier;
-        memcpy(ret_chain->link, head->link.data, AUDIT_LINK_SIZE);
-    } else {
-        err = QH_EMALFORMED;
+    head = (Quadhsm__AuditHead *)message;
+    audit_jump_apply(head);
+    if (head->link.len != AUDIT_LINK_SIZE) {
+        return QH_EMALFORMED;
     }
-    wire_message_free(message);
-    return err;
+    ret_chain->block = head->block;
+    ret_chain->event = head->event;
+    ret_chain->oldest_event = head->oldest_event;
+    ret_chain->jump_block = head->jump_block;
+    ret_chain->earlier = head->earlier;
+    memcpy(ret_chain->link, head->link.data, AUDIT_LINK_SIZE);
+    return QH_OK;
 }
 
 struct beginning {
@@ -276,16 +272,13 @@ static bool visit_oldest(void *data, const struct store_record *record)
 static void find_oldest(const struct draft *draft, const struct keyring *keyring,
                         const struct store *store, struct oldest *ret_oldest)
 {
-    struct record_key prefix = record_prefix("h");
-
     ret_oldest->keyring = keyring;
     ret_oldest->last_event = draft->chain.event;
     ret_oldest->count = 0;
     ret_oldest->oldest_event = draft->chain.oldest_event;
     ret_oldest->earlier = draft->chain.earlier;
     if (draft->removes && draft->chain.event >= draft->chain.oldest_event + AUDIT_EVENTS_DEFAULT) {
-        store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_oldest,
-                   ret_oldest);
+        record_scan(store, record_prefix("h"), visit_oldest, ret_oldest);
     }
 }
 
@@ -390,9 +383,7 @@ QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct directo
 
 static uint64_t count_events(const struct store *store)
 {
-    struct record_key prefix = record_prefix("e");
-
-    return store_count_prefix(store, record_key_bytes(&prefix));
+    return record_count(store, record_prefix("e"));
 }
 
 static enum qh_err build(struct job *job, struct change_list *list)

@@ -134,8 +134,7 @@ static void remove_oldest(struct step *step, struct record_key prefix,
 {
     step->let_go = let_go;
     if (step->err == QH_OK) {
-        store_scan(step->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_block,
-                   step);
+        record_scan(step->store, prefix, visit_block, step);
     }
 }
 

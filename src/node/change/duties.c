@@ -216,7 +216,6 @@ static bool visit_deleted(void *data, const struct store_record *record)
 /* Returns NULL if no partition stands in the way of a new recovery secret. */
 static const char *why_secret_stays(const struct judging *judging)
 {
-    struct record_key prefix = record_prefix("d");
     struct search search = {.store = judging->store};
 
     for (unsigned i = 0; i < judging->directory->partition_count; i++) {
@@ -224,8 +223,7 @@ static const char *why_secret_stays(const struct judging *judging)
             return no_other_secret;
         }
     }
-    store_scan(judging->store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted,
-               &search);
+    record_scan(judging->store, record_prefix("d"), visit_deleted, &search);
     return search.found ? no_other_secret_yet : NULL;
 }
 

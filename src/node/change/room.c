@@ -67,7 +67,7 @@ QH_RESULT room_for_partition(const struct directory *directory, const struct sto
 {
     struct record_key prefix = record_prefix("p");
 
-    if (store_count_prefix(store, record_key_bytes(&prefix)) < directory->partitions_max) {
+    if (record_count(store, prefix) < directory->partitions_max) {
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix), directory->partitions_max);
         return QH_OK;
     }
@@ -110,7 +110,7 @@ QH_RESULT room_for_objects(struct request *request, const struct store *store,
     struct record_key key = record_key_partition(partition->id);
     struct record_key prefix = record_prefix_objects(partition->id);
     uint64_t most = partition->rules.objects_max > 0 ? partition->rules.objects_max : OBJECTS_MAX;
-    uint64_t present = store_count_prefix(store, record_key_bytes(&prefix));
+    uint64_t present = record_count(store, prefix);
     struct store_record record;
 
     if (!store_get(store, record_key_bytes(&key), &record)) {

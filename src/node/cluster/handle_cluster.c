@@ -119,19 +119,6 @@ static int compare_nodes(const void *left, const void *right)
                                     : (a->raft_id > b->raft_id) - (a->raft_id < b->raft_id);
 }
 
-static Quadhsm__PartitionInfo *make_partition(const struct view *view,
-                                              const struct directory_partition *partition)
-{
-    Quadhsm__PartitionInfo *info = wire_message_new(&quadhsm__partition_info__descriptor);
-
-    if (info == NULL) {
-        return NULL;
-    }
-    partition_info_fill(info, view, partition);
-    info->max_staleness_s = partition->rules.max_staleness_s;
-    return info;
-}
-
 /* Administrators, monitors and callers on the control socket see the whole cluster. */
 static bool sees_all(const struct request *request, const struct directory *directory)
 {
@@ -180,10 +167,12 @@ static QH_RESULT fill_lists(const struct request *request, const struct director
         if (!may_see(request, directory, &directory->partitions[i])) {
             continue;
         }
-        info = make_partition(request->node->view, &directory->partitions[i]);
+        info = wire_message_new(&quadhsm__partition_info__descriptor);
         if (info == NULL) {
             return QH_ENOMEM;
         }
+        partition_info_fill(info, request->node->view, &directory->partitions[i]);
+        info->max_staleness_s = directory->partitions[i].rules.max_staleness_s;
         state->partitions[state->n_partitions++] = info;
     }
     return QH_OK;

@@ -4,20 +4,6 @@
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 
-static Quadhsm__Endpoint *make_endpoint(const struct directory_node *node)
-{
-    Quadhsm__Endpoint *endpoint = wire_message_new(&quadhsm__endpoint__descriptor);
-
-    if (endpoint == NULL) {
-        return NULL;
-    }
-    endpoint->node = wire_string(node->name);
-    endpoint->region = wire_string(node->region);
-    endpoint->host = wire_string(node->client_host);
-    endpoint->port = node->client_port;
-    return endpoint;
-}
-
 /* Returns the most leading bits that a known address of @host has in common with @ip. */
 static unsigned likeness_of(const char *host, const uint8_t *ip, size_t size)
 {
@@ -84,19 +70,19 @@ static QH_RESULT fill_endpoints(struct request *request)
     list->endpoints_revision = directory->nodes_revision;
     list->cluster_name = wire_string(directory->cluster_name);
     list->cluster = wire_bytes((struct bytes){cluster, 16});
-    list->endpoints = wire_zalloc((count + 1) * sizeof(Quadhsm__Endpoint *));
-    if (list->endpoints == NULL || list->cluster_name == NULL) {
-        return QH_ENOMEM;
-    }
     for (unsigned i = 0; i < count; i++) {
-        Quadhsm__Endpoint *endpoint = make_endpoint(nodes[i]);
+        Quadhsm__Endpoint *endpoint = request_append_message(&list->endpoints, &list->n_endpoints,
+                                                             &quadhsm__endpoint__descriptor);
 
         if (endpoint == NULL) {
             return QH_ENOMEM;
         }
-        list->endpoints[list->n_endpoints++] = endpoint;
+        endpoint->node = wire_string(nodes[i]->name);
+        endpoint->region = wire_string(nodes[i]->region);
+        endpoint->host = wire_string(nodes[i]->client_host);
+        endpoint->port = nodes[i]->client_port;
     }
-    return QH_OK;
+    return list->cluster_name != NULL ? QH_OK : QH_ENOMEM;
 }
 
 const struct descriptor descriptor_endpoints = {.read = fill_endpoints};

@@ -17,7 +17,7 @@ static QH_RESULT set_limits(const Quadhsm__ClusterLimits *limits, const struct d
     uint64_t size_max = (uint64_t)limits->store_max_mib << 20;
 
     if (limits->partitions_max > 0) {
-        if (store_count_prefix(store, record_key_bytes(&partitions)) > limits->partitions_max) {
+        if (record_count(store, partitions) > limits->partitions_max) {
             *ret_detail = "the cluster has more partitions than this: delete some first";
             return QH_EREFUSED;
         }

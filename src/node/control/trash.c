@@ -50,10 +50,9 @@ static bool visit_deleted(void *data, const struct store_record *record)
 static bool has_record(const struct store *store, const char *letter, const uint8_t *id,
                        const uint8_t *object)
 {
-    struct record_key prefix = record_prefix(letter);
     struct search search = {id, object, false};
 
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_deleted, &search);
+    record_scan(store, record_prefix(letter), visit_deleted, &search);
     return search.found;
 }
 

@@ -28,12 +28,11 @@ QH_RESULT trash_index_open(struct trash_index *index, const struct store *store,
     struct record_key prefix = record_prefix("k");
 
     *index = (struct trash_index){.store = store, .partition = partition};
-    index->entries = reallocarray(NULL, store_count_prefix(store, record_key_bytes(&prefix)) + 1,
-                                  sizeof *index->entries);
+    index->entries = reallocarray(NULL, record_count(store, prefix) + 1, sizeof *index->entries);
     if (index->entries == NULL) {
         return QH_ENOMEM;
     }
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, index);
+    record_scan(store, prefix, visit, index);
     return QH_OK;
 }
 

@@ -220,8 +220,6 @@ static bool visit_worn(void *data, const struct store_record *record)
 
 void wear_list(const struct node *node, struct facts_worn *worn)
 {
-    struct record_key prefix = record_prefix(WORN);
-
-    store_scan(control_store(node->control), record_key_bytes(&prefix), (struct bytes){NULL, 0},
-               visit_worn, &(struct listing){node, worn});
+    record_scan(control_store(node->control), record_prefix(WORN), visit_worn,
+                &(struct listing){node, worn});
 }

@@ -109,7 +109,7 @@ static void compare_members(const struct store *store, const struct directory *d
     change_compare(list, TXN_FEWER_THAN, record_key_bytes(&nodes), directory->node_count + 1u);
     if (formats_allow(directory, FEATURE_REPLICAS)) {
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&removed),
-                       store_count_prefix(store, record_key_bytes(&removed)) + 1);
+                       record_count(store, removed) + 1);
         return;
     }
     for (unsigned i = 0; i < directory->node_count; i++) {

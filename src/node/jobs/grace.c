@@ -25,11 +25,10 @@ static bool visit(void *data, const struct store_record *record)
 /* Has the trash a record that ends until @until_unix_s and that existed at @revision? */
 static bool has_records(const struct store *store, uint64_t until_unix_s, uint64_t revision)
 {
-    struct record_key partitions = record_prefix("d"), objects = record_prefix("k");
     struct search search = {until_unix_s, revision, false};
 
-    store_scan(store, record_key_bytes(&partitions), (struct bytes){NULL, 0}, visit, &search);
-    store_scan(store, record_key_bytes(&objects), (struct bytes){NULL, 0}, visit, &search);
+    record_scan(store, record_prefix("d"), visit, &search);
+    record_scan(store, record_prefix("k"), visit, &search);
     return search.found;
 }
 

@@ -28,10 +28,9 @@ static bool visit_first(void *data, const struct store_record *record)
 /* Return the first key under "@letter/". Its size is 0 if there is none. */
 static struct record_key first_of(const struct store *store, const char *letter)
 {
-    struct record_key prefix = record_prefix(letter);
     struct record_key found = {.size = 0};
 
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_first, &found);
+    record_scan(store, record_prefix(letter), visit_first, &found);
     return found;
 }
 
@@ -215,8 +214,7 @@ QH_RESULT sweep_build_expired(const struct node *node, const struct store *store
 static QH_RESULT build_surplus(const struct node *node, const struct store *store,
                                struct change_list *list)
 {
-    struct record_key prefix = record_prefix("k");
-    uint64_t count = store_count_prefix(store, record_key_bytes(&prefix));
+    uint64_t count = record_count(store, record_prefix("k"));
     struct removal removal = {.list = list, .count_max = SWEEP_DELETES_MAX};
 
     /* An application must not push a key out of a guarded trash by destroying many others. */
@@ -287,7 +285,7 @@ static QH_RESULT build_orphans(const struct store *store, struct change_list *li
     key = record_key_partition(partition);
     prefix = record_prefix_objects(partition);
     change_compare(list, TXN_ABSENT, record_key_bytes(&key), 0);
-    store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_object, &removal);
+    record_scan(store, prefix, visit_object, &removal);
     return QH_OK;
 }
 

@@ -146,7 +146,7 @@ static QH_RESULT put_marked(const struct keyring *keyring, const struct store *s
 {
     struct record_key key = record_key_partition(partition);
     struct store_record record;
-    ProtobufCBinaryData before;
+    Qhrec__Partition changed;
     MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err =
         record_load(keyring, store, &key, &qhrec__partition__descriptor, &message, &record);
@@ -154,11 +154,9 @@ static QH_RESULT put_marked(const struct keyring *keyring, const struct store *s
     if (err != QH_OK) {
         return err;
     }
-    before = ((Qhrec__Partition *)message)->marked;
-    ((Qhrec__Partition *)message)->marked = wire_lend(marked);
-    err = change_put_record(changes, keyring, &key, &record, message);
-    ((Qhrec__Partition *)message)->marked = before;
-    return err;
+    changed = *(Qhrec__Partition *)message; /* The message keeps its own list. */
+    changed.marked = wire_lend(marked);
+    return change_put_record(changes, keyring, &key, &record, &changed.base);
 }
 
 /* Copies from before the mark may exist, and no node knows the session objects among them. The

@@ -133,12 +133,11 @@ static QH_RESULT fill_list(struct request *request)
                               .store = control_store(request->node->control),
                               .wanted = {id->data, id->len}};
 
-    listing.list =
-        begin_list(request, store_count_prefix(listing.store, record_key_bytes(&prefix)));
+    listing.list = begin_list(request, record_count(listing.store, prefix));
     if (listing.list == NULL) {
         return QH_ENOMEM;
     }
-    store_scan(listing.store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit, &listing);
+    record_scan(listing.store, prefix, visit, &listing);
     return listing.err == QH_OK && id->len > 0 && listing.list->n_approvals == 0 ? QH_ENOTFOUND
                                                                                  : listing.err;
 }

@@ -132,10 +132,9 @@ static QH_RESULT move_to_trash(const struct store *store, uint64_t until_unix_s,
                                const uint8_t id[PARTITION_ID_SIZE], struct bytes value,
                                struct change_list *list)
 {
-    struct record_key prefix = record_prefix("d");
     struct record_key in_trash = record_key_deleted(until_unix_s, id);
 
-    if (store_count_prefix(store, record_key_bytes(&prefix)) >= TRASH_PARTITIONS_MAX) {
+    if (record_count(store, record_prefix("d")) >= TRASH_PARTITIONS_MAX) {
         return explain_limit(NULL,
                              "%u deleted partitions are kept, which is the limit: remove one for "
                              "good with quadhsm partition purge",
@@ -152,7 +151,7 @@ static QH_RESULT delete_partition(struct request *request, const struct store *s
 {
     struct record_key key = record_key_partition(id);
     struct record_key objects = record_prefix_objects(id);
-    uint64_t count = store_count_prefix(store, record_key_bytes(&objects));
+    uint64_t count = record_count(store, objects);
     uint64_t until_unix_s = trash_until_unix_s(request->node);
     struct store_record record;
 

@@ -54,7 +54,7 @@ static QH_RESULT set_id(const struct request *request, const struct store *store
 
     wire_allocator.free(wire_allocator.allocator_data, message->init.data);
     message->init = (ProtobufCBinaryData){0, NULL};
-    if (store_count_prefix(store, record_key_bytes(&objects)) == 0) {
+    if (record_count(store, objects) == 0) {
         change_compare(list, TXN_FEWER_THAN, record_key_bytes(&objects), 1);
         return QH_OK;
     }
@@ -108,10 +108,7 @@ static bool is_claimable(const struct request *request)
 /* The view lacks objects that are damaged or not yet loaded, and those in the trash. */
 static bool has_objects(const struct store *store, const uint8_t id[PARTITION_ID_SIZE])
 {
-    struct record_key objects = record_prefix_objects(id);
-
-    return store_count_prefix(store, record_key_bytes(&objects)) > 0 ||
-           trash_has_objects(store, id);
+    return record_count(store, record_prefix_objects(id)) > 0 || trash_has_objects(store, id);
 }
 
 static QH_RESULT build_claim(const struct request *request, const struct store *store,

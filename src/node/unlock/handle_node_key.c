@@ -47,7 +47,7 @@ static QH_RESULT check_noted(const struct control *control, const Quadhsm__NodeK
     struct record_key key = record_key_member(ask->raft_id);
     const Quadhsm__UnlockMember *member;
     uint8_t hash[FINGERPRINT_SIZE];
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = pki_cert_pin(wire_span(ask->certificate), hash);
 
     if (err == QH_OK) {
@@ -58,12 +58,10 @@ static QH_RESULT check_noted(const struct control *control, const Quadhsm__NodeK
         return err;
     }
     member = (const Quadhsm__UnlockMember *)message;
-    if (member->key_hash.len != sizeof hash ||
-        sodium_memcmp(member->key_hash.data, hash, sizeof hash) != 0) {
-        err = QH_EPERM;
-    }
-    wire_message_free(message);
-    return err;
+    return member->key_hash.len == sizeof hash &&
+                   sodium_memcmp(member->key_hash.data, hash, sizeof hash) == 0
+               ? QH_OK
+               : QH_EPERM;
 }
 
 /* Inside view_enter(). */
