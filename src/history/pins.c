@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
-#include <time.h>
 
+#include "base/os/thread.h"
 #include "client/api/token.h"
 #include "history/splitmix.h"
 
@@ -187,13 +187,6 @@ static QH_RESULT step(struct pins *pins)
     return QH_OK;
 }
 
-static void pause_ms(long time_ms)
-{
-    struct timespec time = {.tv_sec = time_ms / 1000, .tv_nsec = time_ms % 1000 * 1000000};
-
-    (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &time, NULL);
-}
-
 /* A change that proves the old PIN needs no approval. It is not recorded, because no login follows
  * it. */
 static bool change_back(const struct pins *pins, const struct secret *old)
@@ -211,7 +204,7 @@ static void give_back(struct pins *pins)
         if (set_pin(pins, pins->options->cu_pin, record_new_tag(pins->record)) == LINE_OK) {
             return;
         }
-        pause_ms(INTERVAL_MS);
+        thread_sleep_us(INTERVAL_MS * 1000u);
     }
     if (pins->needs_approval &&
         (change_back(pins, pins->now.pin) || change_back(pins, pins->before.pin))) {
@@ -237,7 +230,7 @@ QH_RESULT pins_run(const struct pins_options *options, struct record *record,
     while (err == QH_OK && !pins.needs_approval && !atomic_load(stopping) &&
            !atomic_load(&record->failed)) {
         err = step(&pins);
-        pause_ms(INTERVAL_MS);
+        thread_sleep_us(INTERVAL_MS * 1000u);
     }
     if (pins.now.pin != NULL) {
         give_back(&pins);

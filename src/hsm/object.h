@@ -72,6 +72,8 @@ bool object_flag(const struct object *object, CK_ATTRIBUTE_TYPE type);
 CK_ULONG object_ulong(const struct object *object, CK_ATTRIBUTE_TYPE type, CK_ULONG otherwise);
 /* The CK_ULONG in the value of an attribute; 0 if it is too short. */
 CK_ULONG object_number_of(struct bytes value);
+/* NULL if the template lacks the attribute. */
+const struct attribute *template_find(struct attributes template, CK_ATTRIBUTE_TYPE type);
 /* CKA_QUADHSM_TAGS matches if the object has at least these tags. */
 bool object_matches(const struct object *object, struct attributes template);
 /* Are these a private key and its public key? */

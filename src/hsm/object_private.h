@@ -112,8 +112,6 @@ bool object_value_may_be_given(const struct attribute_rule *rule, struct bytes v
  * (4.1.1).
  * Errors: QH_ELIMIT, QH_ETEMPLATE. */
 QH_RESULT template_check(struct attributes template);
-/* NULL if the template lacks the attribute. */
-const struct attribute *template_find(struct attributes template, CK_ATTRIBUTE_TYPE type);
 /* Errors: QH_EATTRVALUE, QH_EINCOMPLETE (the template lacks it). */
 QH_RESULT template_ulong(struct attributes template, CK_ATTRIBUTE_TYPE type, CK_ULONG *ret_value);
 struct bytes template_bytes(struct attributes template, CK_ATTRIBUTE_TYPE type);

@@ -4,16 +4,6 @@
 #include "client/api/parameter_set.h"
 #include "crypto/mech/fips.h"
 
-static bool is_listed(const struct allowed *allowed, CK_MECHANISM_TYPE type)
-{
-    for (unsigned i = 0; i < allowed->mechanism_count; i++) {
-        if (allowed->mechanisms[i] == type) {
-            return true;
-        }
-    }
-    return allowed->mechanism_count == 0;
-}
-
 /* Curves of 255 bits count as 256. */
 static CK_ULONG least_size(const struct allowed *allowed, const struct mech_info *info)
 {
@@ -45,7 +35,7 @@ struct mech_info allowed_info(const struct allowed *allowed, const struct mech_i
         left.flags &= ~uses | info->approved;
     }
     if ((pq_set_is_type(info->key_type) && !allowed->post_quantum) ||
-        !is_listed(allowed, info->type) || left.key_min > info->key_max ||
+        !allowed_lists(allowed, info->type) || left.key_min > info->key_max ||
         (left.flags & uses) == 0) {
         left.flags = 0;
     }

@@ -3,11 +3,11 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/distance.h"
 #include "base/explain.h"
+#include "base/os/thread.h"
 
 /* For events that are in no block yet. The leader looks for them once a second, and a block takes
  * three round trips from there to this command. */
@@ -218,8 +218,6 @@ static int read_trail_page(struct audit_feed *feed)
  * end are awaited, because a busy cluster always has some. */
 static bool accept_end(struct audit_feed *feed, const Quadhsm__AuditPage *page)
 {
-    const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-
     if (feed->awaited_event == 0) {
         feed->awaited_event = page->end->first_event + page->pending_count;
         feed->until_ms = clock_monotonic_ms() + PATIENCE_MS;
@@ -228,7 +226,7 @@ static bool accept_end(struct audit_feed *feed, const Quadhsm__AuditPage *page)
         return true;
     }
     if (clock_monotonic_ms() < feed->until_ms) {
-        (void)nanosleep(&pause, NULL);
+        thread_sleep_us(POLL_MS * 1000u);
         return false;
     }
     (void)fprintf(feed->cli->output.err,

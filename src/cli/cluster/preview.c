@@ -1,9 +1,8 @@
 /* The cluster before and after a change of its nodes. */
 #include "cli/cluster/preview.h"
 
-#include <time.h>
-
 #include "base/clock.h"
+#include "base/os/thread.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/status/fill.h"
 #include "cli/term/progress.h"
@@ -27,9 +26,7 @@ int preview_ask_again(struct cli *cli, struct facts *ret_view)
 
 int preview_ask_later(struct cli *cli, struct facts *ret_view)
 {
-    const struct timespec pause = {.tv_nsec = AGAIN_MS * 1000000l};
-
-    (void)nanosleep(&pause, NULL);
+    thread_sleep_us(AGAIN_MS * 1000u);
     return preview_ask_again(cli, ret_view);
 }
 

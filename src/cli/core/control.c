@@ -9,6 +9,7 @@
 #include "base/os/socket.h"
 #include "base/os/thread.h"
 #include "base/text.h"
+#include "client/core/message.h"
 #include "wire/frame.h"
 
 #define STEPS 10u /* of a silence; a ping is sent after each, unless one is unanswered */
@@ -71,16 +72,12 @@ static QH_RESULT connect_to(struct call *call)
  * the connection, or -1. */
 static int begin_ping(const struct call *call)
 {
-    Quadhsm__Request request;
-    Quadhsm__Ping ping;
+    Quadhsm__Ping ping = QUADHSM__PING__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(PING, ping, &ping);
     SCOPED(wire_frame_free) struct buffer frame = {0};
     int fd = -1;
 
-    quadhsm__request__init(&request);
-    quadhsm__ping__init(&ping);
     request.id = 1;
-    request.op_case = QUADHSM__REQUEST__OP_PING;
-    request.ping = &ping;
     if (wire_pack(&request.base, &frame) == QH_OK &&
         socket_connect_local(call->path, false, &fd) == QH_OK) {
         (void)socket_send(fd, frame.base, frame.size); /* a failure shows in poll() */

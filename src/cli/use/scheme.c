@@ -105,16 +105,6 @@ static bool key_allows(const struct quadhsm_object *key, CK_MECHANISM_TYPE type)
     return list.size == 0;
 }
 
-static bool rules_allow(const struct allowed *rules, CK_MECHANISM_TYPE type)
-{
-    for (unsigned i = 0; i < rules->mechanism_count; i++) {
-        if (rules->mechanisms[i] == type) {
-            return true;
-        }
-    }
-    return rules->mechanism_count == 0;
-}
-
 /* The checks that a row must pass, in their order. */
 enum hurdle { HURDLE_TYPE, HURDLE_WISH, HURDLE_KEY, HURDLE_RULES, HURDLE_OTHER_HALF, HURDLE_NONE };
 
@@ -155,8 +145,8 @@ static enum hurdle try_row(const struct scheme_wish *wish, const struct row *row
         return HURDLE_KEY;
     }
     /* A rule that lists the whole mechanism also allows its hashes (crypto/mech/equivalent.h). */
-    if (!rules_allow(wish->rules, whole) &&
-        !rules_allow(wish->rules, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
+    if (!allowed_lists(wish->rules, whole) &&
+        !allowed_lists(wish->rules, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
         return HURDLE_RULES;
     }
     return wish->other_half == NULL || key_allows(wish->other_half, whole) ||

@@ -65,7 +65,7 @@ QH_RESULT login_user_text(const struct quadhsm *handle, const Quadhsm__Response 
 void login_user_request(const struct login_user *user, Quadhsm__UserLogin *login,
                         Quadhsm__Request *ret_request)
 {
-    quadhsm__request__init(ret_request);
+    *ret_request = MESSAGE_REQUEST(USER_LOGIN, user_login, login);
     quadhsm__user_login__init(login);
     login->name = (char *)(uintptr_t)user->name;
     login->role = user->role;
@@ -75,6 +75,4 @@ void login_user_request(const struct login_user *user, Quadhsm__UserLogin *login
         login->challenge = message_bytes(user->challenge, user->challenge_size);
         login->signature = message_bytes(user->signature, user->signature_size);
     }
-    ret_request->op_case = QUADHSM__REQUEST__OP_USER_LOGIN;
-    ret_request->user_login = login;
 }

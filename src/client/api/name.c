@@ -155,8 +155,8 @@ int impl_quadhsm_name_key(struct quadhsm_token *token, const struct quadhsm_obje
                           const struct quadhsm_object *public_key, const char *name,
                           struct quadhsm_object **ret_name)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__KeyName message;
+    Quadhsm__Request request = MESSAGE_REQUEST(KEY_NAME, key_name, &message);
     enum qh_err err = check_name(name);
 
     if (err != QH_OK) {
@@ -172,16 +172,14 @@ int impl_quadhsm_name_key(struct quadhsm_token *token, const struct quadhsm_obje
     if (public_key != NULL) {
         message.public_key = message_bytes(public_key->id, sizeof public_key->id);
     }
-    request.op_case = QUADHSM__REQUEST__OP_KEY_NAME;
-    request.key_name = &message;
     return object_call_first(token, &request, ret_name);
 }
 
 int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t revision,
                         struct quadhsm_object **ret_name)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__KeyRotate message;
+    Quadhsm__Request request = MESSAGE_REQUEST(KEY_ROTATE, key_rotate, &message);
     enum qh_err err = check_name(name);
 
     if (err != QH_OK) {
@@ -190,7 +188,5 @@ int impl_quadhsm_rotate(struct quadhsm_token *token, const char *name, uint64_t 
     quadhsm__key_rotate__init(&message);
     message.name = wire_borrow(name);
     message.if_revision = revision;
-    request.op_case = QUADHSM__REQUEST__OP_KEY_ROTATE;
-    request.key_rotate = &message;
     return object_call_first(token, &request, ret_name);
 }

@@ -107,26 +107,16 @@ struct found {
     size_t count;
 };
 
-static QH_RESULT append(struct found *found, const Quadhsm__Object *message)
-{
-    enum qh_err err;
-
-    if (!ARRAY_GROW(found->list, found->count)) {
-        return QH_ENOMEM;
-    }
-    err = message_to_object(message, &found->list[found->count]);
-    if (err == QH_OK) {
-        found->count++;
-    }
-    return err;
-}
-
 static QH_RESULT append_all(struct found *found, const Quadhsm__ObjectList *list)
 {
     enum qh_err err = QH_OK;
 
     for (size_t i = 0; i < list->n_objects && err == QH_OK; i++) {
-        err = append(found, list->objects[i]);
+        if (!ARRAY_GROW(found->list, found->count)) {
+            return QH_ENOMEM;
+        }
+        err = message_to_object(list->objects[i], &found->list[found->count]);
+        found->count += err == QH_OK;
     }
     return err;
 }
@@ -293,18 +283,13 @@ int impl_quadhsm_read(struct quadhsm_token *token, const uint8_t id[QUADHSM_OBJE
                       struct quadhsm_object **ret_object)
 {
     /* CKA_UNIQUE_ID is the id in hexadecimal digits. */
-    static const char digits[] = "0123456789abcdef";
-    char text[2 * QUADHSM_OBJECT_ID_SIZE];
-    struct quadhsm_attribute unique = {.type = 0x4, .value = text, .size = sizeof text};
+    char text[2 * QUADHSM_OBJECT_ID_SIZE + 1];
+    struct quadhsm_attribute unique =
+        quadhsm_text(0x4, sodium_bin2hex(text, sizeof text, id, QUADHSM_OBJECT_ID_SIZE));
     MEMORY_SCOPED struct quadhsm_object **list = NULL;
     size_t count;
-    int error;
+    int error = quadhsm_find(token, &unique, 1, 1, &list, &count);
 
-    for (size_t i = 0; i < QUADHSM_OBJECT_ID_SIZE; i++) {
-        text[2 * i] = digits[id[i] >> 4];
-        text[2 * i + 1] = digits[id[i] & 15];
-    }
-    error = quadhsm_find(token, &unique, 1, 1, &list, &count);
     if (error != QUADHSM_OK) {
         return error;
     }

@@ -8,6 +8,7 @@
 #include "client/call/call.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
+#include "client/core/message.h"
 #include "wire/frame.h"
 
 #define PASSES 3u
@@ -28,13 +29,11 @@ static QH_RESULT call_briefly(struct quadhsm *handle, Quadhsm__Request *request,
 /* A node judges the client and the partition before it misses the login. */
 static QH_RESULT check_partition(struct quadhsm *handle, const Quadhsm__Slot *slot, bool impatient)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__UserList list = QUADHSM__USER_LIST__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(USER_LIST, user_list, &list);
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
-    request.op_case = QUADHSM__REQUEST__OP_USER_LIST;
-    request.user_list = &list;
     request.partition = slot->partition;
     err = call_briefly(handle, &request, impatient, &response);
     return err == QH_ENOLOGIN ? QH_OK : err;
@@ -81,8 +80,8 @@ static bool certificate_has_ended(struct quadhsm *handle)
 
 int serving_check(struct quadhsm *handle, const char *name, atomic_size_t *asked)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(SLOTS, slots, &slots);
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err;
 
@@ -90,8 +89,6 @@ int serving_check(struct quadhsm *handle, const char *name, atomic_size_t *asked
         error_set_detail("this client's certificate has ended: run quadhsm client renew");
         return QUADHSM_ETLS;
     }
-    request.op_case = QUADHSM__REQUEST__OP_SLOTS;
-    request.slots = &slots;
     err = call_briefly(handle, &request, false, &response);
     if (err == QH_OK) {
         err = response->result_case == QUADHSM__RESPONSE__RESULT_SLOTS

@@ -600,16 +600,14 @@ static void find_user(struct quadhsm_token *token, enum quadhsm_role role,
 static QH_RESULT set_password(struct quadhsm_token *token, enum quadhsm_role role, char *user,
                               ProtobufCBinaryData old_password, ProtobufCBinaryData new_password)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__UserPasswd passwd;
+    Quadhsm__Request request = MESSAGE_REQUEST(USER_PASSWD, user_passwd, &passwd);
 
     quadhsm__user_passwd__init(&passwd);
     passwd.name = user;
     passwd.role = (Quadhsm__Role)role;
     passwd.old_password = old_password;
     passwd.new_password = new_password;
-    request.op_case = QUADHSM__REQUEST__OP_USER_PASSWD;
-    request.user_passwd = &passwd;
     return token_call(token, &request, NULL);
 }
 
@@ -663,8 +661,8 @@ int impl_quadhsm_set_pin(struct quadhsm_token *token, enum quadhsm_role role, co
 int impl_quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t pin_size,
                             const char *label)
 {
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     Quadhsm__PartitionInit init;
+    Quadhsm__Request request = MESSAGE_REQUEST(PARTITION_INIT, partition_init, &init);
     char name[PARTITION_NAME_LENGTH_MAX + 1] = "";
     enum qh_err err;
 
@@ -683,8 +681,6 @@ int impl_quadhsm_init_token(struct quadhsm_token *token, const void *pin, size_t
     quadhsm__partition_init__init(&init);
     init.pin = message_bytes(pin, pin_size);
     init.label = name;
-    request.op_case = QUADHSM__REQUEST__OP_PARTITION_INIT;
-    request.partition_init = &init;
     err = token_call(token, &request, NULL);
     if (err == QH_OK) {
         quadhsm_logout(token);

@@ -143,11 +143,11 @@ int use_item_call(struct quadhsm_token *token, const struct quadhsm_use *use, vo
                   size_t room, struct quadhsm_used *ret_used, struct use_item_key *ret_key)
 {
     struct quadhsm_item item = {.use = *use, .out = out, .room = room};
-    Quadhsm__Request request = QUADHSM__REQUEST__INIT;
+    struct use_item message;
+    Quadhsm__Request request = MESSAGE_REQUEST(USE, use, &message.use);
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     bool receipt = use_receipt_begin();
     struct client_ticket context;
-    struct use_item message;
     enum qh_err err;
 
     error_clear();
@@ -161,8 +161,6 @@ int use_item_call(struct quadhsm_token *token, const struct quadhsm_use *use, vo
     token_take_context(token, &context);
     message.use.context_ticket = message_bytes(context.ticket, context.ticket_size);
     message.use.receipt = receipt;
-    request.op_case = QUADHSM__REQUEST__OP_USE;
-    request.use = &message.use;
     request.min_revision = use_item_revision(token, &item);
     err = latest_call_if_absent(token, &request, &response);
     sodium_memzero(&context, sizeof context);

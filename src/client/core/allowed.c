@@ -19,3 +19,13 @@ void allowed_read(const Quadhsm__Rules *rules, uint32_t abilities, struct allowe
         ret_allowed->mechanisms[ret_allowed->mechanism_count++] = rules->mechanisms[i];
     }
 }
+
+bool allowed_lists(const struct allowed *allowed, uint64_t type)
+{
+    for (unsigned i = 0; i < allowed->mechanism_count; i++) {
+        if (allowed->mechanisms[i] == type) {
+            return true;
+        }
+    }
+    return allowed->mechanism_count == 0;
+}

@@ -23,5 +23,7 @@ struct allowed {
 /* @rules is NULL if there are none, or if the node runs an older version. @abilities is as in
  * Slot of the protocol. */
 void allowed_read(const Quadhsm__Rules *rules, uint32_t abilities, struct allowed *ret_allowed);
+/* Does the list of mechanisms have @type? An empty list has all. */
+bool allowed_lists(const struct allowed *allowed, uint64_t type);
 
 #endif

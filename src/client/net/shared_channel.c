@@ -8,6 +8,7 @@
 #include "base/os/fork.h"
 #include "base/shield.h"
 #include "base/spin.h"
+#include "client/core/message.h"
 #include "client/net/wakeup_pool.h"
 #include "wire/frame.h"
 
@@ -226,16 +227,12 @@ QH_RESULT shared_channel_begin(struct shared_channel *shared, struct exchange *e
 
 void shared_channel_ping(struct shared_channel *shared, uint64_t id)
 {
-    Quadhsm__Request request;
-    Quadhsm__Ping ping;
+    Quadhsm__Ping ping = QUADHSM__PING__INIT;
+    Quadhsm__Request request = MESSAGE_REQUEST(PING, ping, &ping);
     struct buffer frame;
     enum qh_err err = QH_EBUSY;
 
-    quadhsm__request__init(&request);
-    quadhsm__ping__init(&ping);
     request.id = id;
-    request.op_case = QUADHSM__REQUEST__OP_PING;
-    request.ping = &ping;
     if (wire_pack(&request.base, &frame) != QH_OK) {
         return;
     }

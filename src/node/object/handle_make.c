@@ -138,11 +138,9 @@ static unsigned modulus_bits(const Quadhsm__Generate *generate)
 {
     for (size_t i = 0; i < generate->n_template_; i++) {
         const Quadhsm__Attribute *attribute = generate->template_[i];
-        struct bytes_reader reader;
 
         if (attribute->type == CKA_MODULUS_BITS && attribute->value.len == sizeof(uint64_t)) {
-            bytes_reader_init(&reader, attribute->value.data, attribute->value.len);
-            return (unsigned)bytes_read_u64(&reader);
+            return (unsigned)object_number_of(wire_span(attribute->value));
         }
     }
     return 0;

@@ -384,10 +384,7 @@ static void sentence_key_rotate(struct draft *draft)
     const struct directory_partition *partition =
         directory_partition(draft->directory, draft->message->partition.data);
     const struct view_object *head =
-        partition != NULL
-            ? view_named_head(view, partition,
-                              (struct bytes){(const uint8_t *)rotate->name, strlen(rotate->name)})
-            : NULL;
+        partition != NULL ? view_named_head(view, partition, text_bytes(rotate->name)) : NULL;
     const struct view_object *last =
         head != NULL ? view_named_last(view, partition, head->object) : NULL;
 
@@ -407,10 +404,9 @@ static void sentence_key_rotate(struct draft *draft)
 static struct judgment judge_key_rotate(const struct trial *trial)
 {
     const char *name = trial->message->key_rotate->name;
-    const struct view_object *head =
-        view_named_head(trial->request->node->view,
-                        directory_partition(trial->directory, trial->message->partition.data),
-                        (struct bytes){(const uint8_t *)name, strlen(name)});
+    const struct view_object *head = view_named_head(
+        trial->request->node->view,
+        directory_partition(trial->directory, trial->message->partition.data), text_bytes(name));
 
     return judge_harmless_if(trial, head != NULL && !judge_is_name_marked(trial, head));
 }
@@ -426,9 +422,8 @@ static enum qh_err check_spelling(const Quadhsm__Request *message, const char **
                            ? message->key_name->name
                            : message->key_rotate->name;
 
-    return key_name_valid((struct bytes){(const uint8_t *)name, strlen(name)})
-               ? QH_OK
-               : shape_fail(QH_EINVAL, key_name_rule, ret_detail);
+    return key_name_valid(text_bytes(name)) ? QH_OK
+                                            : shape_fail(QH_EINVAL, key_name_rule, ret_detail);
 }
 
 const struct descriptor descriptor_key_name = {

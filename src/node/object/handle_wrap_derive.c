@@ -238,15 +238,9 @@ struct source {
 /* Returns 0 if the template does not have the attribute. */
 static uint64_t number_of(struct attributes template, CK_ATTRIBUTE_TYPE type)
 {
-    for (unsigned i = 0; i < template.count; i++) {
-        struct bytes_reader reader;
+    const struct attribute *found = template_find(template, type);
 
-        if (template.list[i].type == type) {
-            bytes_reader_init(&reader, template.list[i].value.base, template.list[i].value.size);
-            return bytes_read_u64(&reader);
-        }
-    }
-    return 0;
+    return found != NULL ? object_number_of(found->value) : 0;
 }
 
 /* Is the rest after @size bytes the padding of CKM_AES_KEY_WRAP? Nothing else may be cut off,
@@ -676,27 +670,15 @@ static void run_share(struct request *request)
 }
 
 /* Neither encapsulation nor decapsulation needs a worker, because ML-KEM is fast. */
-static void handle_decapsulate(struct request *request)
+static void handle_share(struct request *request)
 {
     struct sharing sharing = sharing_of(request);
     enum qh_err err = may_make(request, sharing.template, sharing.count);
 
     if (err != QH_OK) {
         object_context_answer(request, err);
-    } else if (approval_use_needed_ref(request, sharing.ref)) {
+    } else if (sharing.use == OBJECT_DECAPSULATE && approval_use_needed_ref(request, sharing.ref)) {
         take_if_allowed(request, sharing.ref, check_share, run_share);
-    } else {
-        run_share(request);
-    }
-}
-
-static void handle_encapsulate(struct request *request)
-{
-    struct sharing sharing = sharing_of(request);
-    enum qh_err err = may_make(request, sharing.template, sharing.count);
-
-    if (err != QH_OK) {
-        object_context_answer(request, err);
     } else {
         run_share(request);
     }
@@ -753,7 +735,7 @@ const struct descriptor descriptor_encapsulate = {
     .shape = SHAPE(SHAPE_REF(Encapsulate, key), SHAPE_MECHANISM(Encapsulate),
                    SHAPE_TEMPLATE(Encapsulate, template_)),
     .rated = true,
-    .handle = handle_encapsulate,
+    .handle = handle_share,
 };
 
 const struct descriptor descriptor_decapsulate = {
@@ -762,5 +744,5 @@ const struct descriptor descriptor_decapsulate = {
               FIELD(Decapsulate, ciphertext, AT_MOST(WRAPPED_SIZE_MAX, QH_ECIPHERTEXTSIZE, NULL)),
               SHAPE_TEMPLATE(Decapsulate, template_), SHAPE_CONTEXT_TICKET(Decapsulate)),
     .rated = true,
-    .handle = handle_decapsulate,
+    .handle = handle_share,
 };

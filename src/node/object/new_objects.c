@@ -143,8 +143,7 @@ static QH_RESULT put_made(const struct new_objects *new_objects,
             err = object_context_put_session(context, new_objects->objects[i], list);
             continue;
         }
-        QH_ASSERT(
-            object_unique_id(object_attribute(new_objects->objects[i], CKA_UNIQUE_ID)->value, id));
+        object_id(new_objects->objects[i], id);
         key = record_key_object(context->partition->id, id);
         change_compare(changes, TXN_ABSENT, record_key_bytes(&key), 0);
         err = object_context_put(context, new_objects->objects[i], id, 0, changes, list);
@@ -251,9 +250,8 @@ static enum qh_err build_made(struct request *request, const struct store *store
     struct object_context context;
     const struct versions versions = {request, &context, store, changes, &list, ret_detail};
     bool is_named = named_name(last_of(new_objects)).size > 0;
-    enum qh_err err;
+    enum qh_err err = object_context_open(request, &context);
 
-    err = object_context_open(request, &context);
     if (err == QH_OK) {
         err = new_objects_check(request, &context, ret_detail);
     }

@@ -89,7 +89,7 @@ QH_RESULT replaced_put(const struct versions *work, const struct object *success
     uint64_t counter;
     enum qh_err err;
 
-    QH_ASSERT(object_unique_id(object_attribute(successor, CKA_UNIQUE_ID)->value, successor_id));
+    object_id(successor, successor_id);
     if (!store_get(work->store, record_key_bytes(&key), &record)) {
         return QH_ENOTFOUND;
     }

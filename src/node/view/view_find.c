@@ -28,16 +28,6 @@ static bool excluded(const struct view_query *query)
     return false;
 }
 
-static const struct attribute *named(struct attributes template, CK_ATTRIBUTE_TYPE type)
-{
-    for (unsigned i = 0; i < template.count; i++) {
-        if (template.list[i].type == type) {
-            return &template.list[i];
-        }
-    }
-    return NULL;
-}
-
 /* The search for the shortest line that contains all objects that match the query. */
 struct choice {
     const struct view_index *index;
@@ -72,12 +62,12 @@ static const struct view_line *shortest_line(const struct view_index *index,
                             .query = query,
                             .shortest =
                                 view_index_line(index, query->partition, VIEW_LINE_ALL, no_bytes)};
-    const struct attribute *object_class = named(query->template, CKA_CLASS);
-    const struct attribute *key_type = named(query->template, CKA_KEY_TYPE);
+    const struct attribute *object_class = template_find(query->template, CKA_CLASS);
+    const struct attribute *key_type = template_find(query->template, CKA_KEY_TYPE);
     uint8_t both[VIEW_KEY_TYPE_SIZE];
 
     for (unsigned i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        const struct attribute *attribute = named(query->template, kinds[i].type);
+        const struct attribute *attribute = template_find(query->template, kinds[i].type);
 
         if (attribute != NULL) {
             consider(&choice, kinds[i].kind, attribute->value);
@@ -133,7 +123,7 @@ static QH_RESULT find_unique(const struct view *view, const struct view_query *q
 /* Get the first name in the tags that the query asks for. */
 static bool name_of(const struct view_query *query, struct bytes *ret_name)
 {
-    const struct attribute *tags = named(query->template, CKA_QUADHSM_TAGS);
+    const struct attribute *tags = template_find(query->template, CKA_QUADHSM_TAGS);
     struct bytes_reader reader;
 
     if (tags == NULL) {
@@ -216,7 +206,7 @@ QH_RESULT view_find(const struct view *view, const struct view_query *query,
                     struct view_page *ret_page)
 {
     const struct view_index *index = view_index_for(view, query->partition);
-    const struct attribute *unique = named(query->template, CKA_UNIQUE_ID);
+    const struct attribute *unique = template_find(query->template, CKA_UNIQUE_ID);
     const struct view_object *match;
     const struct view_line *line = NULL;
     struct view_page page = {.list = NULL};
