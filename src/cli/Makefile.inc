@@ -99,12 +99,13 @@ libqh_cli_a_SOURCES = \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \
 	src/cli/foreign/module_use.c \
-	src/cli/key/destroy.c src/cli/key/destroy.h \
-	src/cli/key/export.c src/cli/key/export.h \
-	src/cli/key/import.c src/cli/key/import.h \
+	src/cli/key/commands.h \
+	src/cli/key/destroy.c \
+	src/cli/key/export.c \
+	src/cli/key/import.c \
 	src/cli/key/key.c \
 	src/cli/key/names.c src/cli/key/names.h \
-	src/cli/key/state.c src/cli/key/state.h \
+	src/cli/key/state.c \
 	src/cli/key/present.c src/cli/key/present.h \
 	src/cli/key/report.c src/cli/key/report.h \
 	src/cli/key/wrapped.c src/cli/key/wrapped.h \
@@ -125,7 +126,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/keyfile/tsig.c \
 	src/cli/local/installed.c src/cli/local/installed.h \
 	src/cli/local/offline.c src/cli/local/offline.h \
-	src/cli/login/commands.c src/cli/login/commands.h \
+	src/cli/login/commands.c \
 	src/cli/login/kept.c src/cli/login/kept.h \
 	src/cli/login/login.c src/cli/login/login.h \
 	src/cli/login/manager.c src/cli/login/manager.h \
@@ -159,7 +160,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/reach/unreached.c src/cli/reach/unreached.h \
 	src/cli/shares/backup_input.c src/cli/shares/backup_input.h \
 	src/cli/shares/share_input.c src/cli/shares/share_input.h \
-	src/cli/shares/share_mend.c src/cli/shares/share_mend.h \
 	src/cli/shares/share_sheets.c src/cli/shares/share_sheets.h \
 	src/cli/status/check.c src/cli/status/check.h \
 	src/cli/status/check_values.c src/cli/status/check_values.h \
@@ -175,7 +175,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/table/groups.c src/cli/table/groups.h \
 	src/cli/table/groups_all.c \
 	src/cli/table/guess.c src/cli/table/guess.h \
-	src/cli/table/overview.c src/cli/table/overview.h \
 	src/cli/table/shells.h \
 	src/cli/term/newfile.c src/cli/term/newfile.h \
 	src/cli/term/options.c src/cli/term/options.h \

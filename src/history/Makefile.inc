@@ -27,7 +27,6 @@ libqh_history_a_SOURCES = \
 	src/history/signatures.c src/history/signatures.h \
 	src/history/splitmix.h \
 	src/history/stats.c src/history/stats.h \
-	src/history/stream.c src/history/stream.h \
 	src/history/tag.c src/history/tag.h \
 	src/history/tags.c src/history/tags.h \
 	src/history/trace.c src/history/trace.h \

@@ -2,20 +2,92 @@
 #include "history/run.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/types.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/os/file.h"
 #include "history/own.h"
 #include "history/pins.h"
-#include "history/stream.h"
 #include "base/os/process.h"
+
+/* ---- standard output ---- */
+
+/* Passes a history on to standard output while it is recorded. The processes of a run append to a
+ * file in memory, because long lines would mix in a pipe and a slow reader would delay their calls.
+ * Thread: one. */
+
+struct stream {
+    int file;
+    char path[32]; /* of the file, for record_open() */
+    off_t sent;    /* bytes */
+    bool broken;
+};
+
+/* Errors: QH_ESYSTEM, which is explained on standard error. Owns: stream_close(). */
+static QH_RESULT stream_open(struct stream *ret_stream)
+{
+    int file = memfd_create("history", MFD_CLOEXEC);
+
+    if (file < 0) {
+        (void)fprintf(stderr, "quadhsm-history: no file in memory: %s\n", strerror(errno));
+        return QH_ESYSTEM;
+    }
+    *ret_stream = (struct stream){.file = file};
+    (void)snprintf(ret_stream->path, sizeof ret_stream->path, "/proc/self/fd/%d", file);
+    return QH_OK;
+}
+
+static void stream_close(struct stream *stream)
+{
+    (void)close(stream->file);
+    stream->file = -1;
+}
+
+/* Write the new part of the file, and free its memory. Returns false if any part is lost. */
+static bool stream_flush(struct stream *stream)
+{
+    char bytes[65536];
+    ssize_t size;
+
+    while (!stream->broken &&
+           (size = pread(stream->file, bytes, sizeof bytes, stream->sent)) != 0) {
+        ssize_t written = size > 0 ? write(STDOUT_FILENO, bytes, (size_t)size) : -1;
+
+        if (written < 0) {
+            (void)fprintf(stderr, "quadhsm-history: the history cannot be passed on: %s\n",
+                          strerror(errno));
+            stream->broken = true;
+        } else {
+            stream->sent += written;
+            (void)fallocate(stream->file, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0,
+                            stream->sent);
+        }
+    }
+    return !stream->broken;
+}
+
+/* Has standard input ended? This call does not block. */
+static bool stream_input_ended(void)
+{
+    struct pollfd input = {.fd = STDIN_FILENO, .events = POLLIN};
+    char ignored[4096];
+
+    return poll(&input, 1, 0) > 0 && read(STDIN_FILENO, ignored, sizeof ignored) <= 0;
+}
+
+/* ---- a run ---- */
 
 struct pins_of_run {
     struct secret *co, *po, *cu; /* the last two may be NULL */

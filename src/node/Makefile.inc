@@ -157,20 +157,17 @@ libqh_node_a_SOURCES = \
 	src/node/object/mech_message.c src/node/object/mech_message.h \
 	src/node/object/handle_name.c \
 	src/node/object/use_many.c \
-	src/node/object/use_name.c src/node/object/use_name.h \
 	src/node/object/versions.c src/node/object/versions.h \
 	src/node/object/new_objects.c src/node/object/new_objects.h \
 	src/node/object/object_answer.c src/node/object/object_answer.h \
 	src/node/object/object_context.c src/node/object/object_context.h \
 	src/node/object/object_pack.c src/node/object/object_pack.h \
 	src/node/object/parts.c src/node/object/parts.h \
-	src/node/object/replaced.c src/node/object/replaced.h \
 	src/node/object/shapes.c src/node/object/shapes.h \
 	src/node/object/slot_list.c src/node/object/slot_list.h \
 	src/node/object/tag_names.c src/node/object/tag_names.h \
 	src/node/object/to_trash.c src/node/object/to_trash.h \
 	src/node/object/use_batch.c src/node/object/use_batch.h \
-	src/node/object/use_kind.h \
 	src/node/oversight/handle_approval.c \
 	src/node/oversight/handle_audit.c \
 	src/node/oversight/handle_monitor.c \

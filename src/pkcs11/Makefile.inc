@@ -16,7 +16,7 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/entry.c \
 	src/pkcs11/find.c src/pkcs11/find.h \
 	src/pkcs11/functions.h \
-	src/pkcs11/general.c src/pkcs11/general.h \
+	src/pkcs11/general.c \
 	src/pkcs11/interface.c \
 	src/pkcs11/keygen.c \
 	src/pkcs11/login.c src/pkcs11/login.h \

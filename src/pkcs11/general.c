@@ -1,24 +1,10 @@
 /* C_Initialize, C_Finalize, C_GetInfo, C_GetFunctionStatus, C_CancelFunction, C_AsyncComplete,
  * C_AsyncGetID, C_AsyncJoin. */
-#include "pkcs11/general.h"
-
-#include <stdlib.h>
 #include <string.h>
 
 #include "client/core/reason.h"
-#include "config.h"
 #include "pkcs11/module.h"
 #include "pkcs11/version32.h"
-
-CK_VERSION general_version(void)
-{
-    char *end = NULL;
-    unsigned long major = strtoul(PACKAGE_VERSION, &end, 10);
-    unsigned long minor = *end == '.' ? strtoul(end + 1, NULL, 10) : 0;
-    CK_VERSION version = {(CK_BYTE)major, (CK_BYTE)minor};
-
-    return version;
-}
 
 /* Always use the system's mutexes, even if the application supplies its own. They are always
  * correct, because its threads are system threads. */
@@ -62,7 +48,7 @@ CK_RV impl_C_Finalize(CK_VOID_PTR reserved)
 CK_RV impl_C_GetInfo(CK_INFO_PTR ret_info)
 {
     CK_INFO info = {.cryptokiVersion = {CRYPTOKI32_MAJOR, CRYPTOKI32_MINOR},
-                    .libraryVersion = general_version()};
+                    .libraryVersion = module_version()};
 
     if (ret_info == NULL) {
         return CKR_ARGUMENTS_BAD;

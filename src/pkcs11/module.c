@@ -12,6 +12,7 @@
 #include "base/shield.h"
 #include "client/core/guest.h"
 #include "client/core/reason.h"
+#include "config.h"
 #include "pkcs11/client/cluster.h"
 #include "pkcs11/table/digest_state.h"
 #include "pkcs11/search_cache.h"
@@ -42,6 +43,15 @@ static _Thread_local struct {
     unsigned calls;
     bool moving; /* it has made the state STARTING or STOPPING */
 } mine;
+
+CK_VERSION module_version(void)
+{
+    char *end = NULL;
+    unsigned long major = strtoul(PACKAGE_VERSION, &end, 10);
+    unsigned long minor = *end == '.' ? strtoul(end + 1, NULL, 10) : 0;
+
+    return (CK_VERSION){(CK_BYTE)major, (CK_BYTE)minor};
+}
 
 void module_pad(CK_UTF8CHAR *to, size_t size, const char *text)
 {

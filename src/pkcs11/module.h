@@ -90,6 +90,8 @@ struct session {
 
 /* Fill a PKCS#11 text field, which is padded with blanks. A text that is too long is cut off. */
 void module_pad(CK_UTF8CHAR *to, size_t size, const char *text);
+/* The product's version in PKCS#11's format. */
+CK_VERSION module_version(void);
 
 /* ---- calls ---- */
 

@@ -11,7 +11,6 @@
 #include "client/core/reason.h"
 #include "pkcs11/allowed_info.h"
 #include "pkcs11/client/cluster.h"
-#include "pkcs11/general.h"
 #include "pkcs11/mechanism.h"
 #include "pkcs11/template.h"
 
@@ -321,8 +320,8 @@ CK_RV impl_C_GetSlotInfo(CK_SLOT_ID id, CK_SLOT_INFO_PTR ret_info)
     module_pad(info.slotDescription, sizeof info.slotDescription, text);
     module_pad(info.manufacturerID, sizeof info.manufacturerID, MODULE_MANUFACTURER);
     info.flags |= cluster_current()->hardware ? CKF_HW_SLOT : 0;
-    info.hardwareVersion = general_version();
-    info.firmwareVersion = general_version();
+    info.hardwareVersion = module_version();
+    info.firmwareVersion = module_version();
     memcpy((void *)ret_info, &info, sizeof info);
     return CKR_OK;
 }
@@ -406,8 +405,8 @@ static void describe_token(const struct slot *slot, CK_TOKEN_INFO *ret_info)
     ret_info->ulFreePublicMemory = CK_UNAVAILABLE_INFORMATION;
     ret_info->ulTotalPrivateMemory = CK_UNAVAILABLE_INFORMATION;
     ret_info->ulFreePrivateMemory = CK_UNAVAILABLE_INFORMATION;
-    ret_info->hardwareVersion = general_version();
-    ret_info->firmwareVersion = general_version();
+    ret_info->hardwareVersion = module_version();
+    ret_info->firmwareVersion = module_version();
 }
 
 CK_RV impl_C_GetTokenInfo(CK_SLOT_ID id, CK_TOKEN_INFO_PTR ret_info)

@@ -57,6 +57,8 @@ extern const struct command zeroize_commands[];
 extern const struct command support_commands[];
 extern const struct command bench_commands[];
 extern const struct command deploy_commands[];
+extern const struct command login_commands[];
+extern const struct command logout_commands[];
 
 /* Options that many commands have. */
 #define OPT_YES OPT_FLAG("yes", "do not ask")

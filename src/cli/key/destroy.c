@@ -1,5 +1,5 @@
 /* Destroys a key, a version with all its parts, or a name with all its versions. */
-#include "cli/key/destroy.h"
+#include "cli/key/commands.h"
 
 #include <inttypes.h>
 

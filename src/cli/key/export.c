@@ -1,5 +1,6 @@
-/* `quadhsm key export`: --wrapped and --public. See export.h. */
-#include "cli/key/export.h"
+/* `quadhsm key export`: writes a key, wrapped by another one, if that is allowed, or a public key.
+ */
+#include "cli/key/commands.h"
 
 #include <stdlib.h>
 #include <unistd.h>

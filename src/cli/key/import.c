@@ -1,5 +1,5 @@
 /* `quadhsm key import`: a key from a file of this machine, wrapped here for the cluster. */
-#include "cli/key/import.h"
+#include "cli/key/commands.h"
 
 #include <stdio.h>
 #include <stdlib.h>

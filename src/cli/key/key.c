@@ -3,11 +3,8 @@
 
 #include "base/cryptoki.h"
 #include "cli/core/cli.h"
-#include "cli/key/destroy.h"
-#include "cli/key/export.h"
-#include "cli/key/import.h"
+#include "cli/key/commands.h"
 #include "cli/key/names.h"
-#include "cli/key/state.h"
 #include "cli/key/wrapped.h"
 #include "cli/object/attrlist.h"
 #include "cli/object/describe.h"

@@ -1,5 +1,5 @@
 /* Disables and enables keys, and changes their states and tags. */
-#include "cli/key/state.h"
+#include "cli/key/commands.h"
 
 #include <inttypes.h>
 #include <string.h>

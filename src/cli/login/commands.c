@@ -1,6 +1,4 @@
 /* `quadhsm login` and `quadhsm logout`: they keep, show and remove tickets. */
-#include "cli/login/commands.h"
-
 #include <sodium.h>
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 #include "cli/cluster/commands.h"
 #include "cli/core/cli.h"
 #include "cli/dev/dev.h"
-#include "cli/login/commands.h"
 #include "cli/partition/rules.h"
 #include "cli/status/check.h"
 #include "cli/table/groups.h"

@@ -16,7 +16,6 @@
 #include "node/object/key_use.h"
 #include "node/object/mech_message.h"
 #include "node/object/shapes.h"
-#include "node/object/use_kind.h"
 #include "node/request/streams.h"
 #include "wire/frame.h"
 
@@ -76,7 +75,7 @@ static QH_RESULT open_key(struct part *part, bool first)
     enum qh_err err;
 
     view_enter();
-    err = key_use_open(part->request, use->ref, use_kind_object(use->kind), &part->params,
+    err = key_use_open(part->request, use->ref, mech_message_uses[use->kind].use, &part->params,
                        first ? &use->context_ticket : NULL, &part->key, &object);
     view_leave();
     return err;
@@ -210,7 +209,7 @@ static void run_use_stream(struct request *request)
     struct part part = {.request = request,
                         .message = message,
                         .params = mech_message_params(message->use->mechanism),
-                        .wanted = {.flag = use_kind_flag(message->use->kind),
+                        .wanted = {.flag = mech_message_uses[message->use->kind].flag,
                                    .size = message->size,
                                    .signature = wire_span(message->use->signature)}};
     struct stream *use =

@@ -3,6 +3,13 @@
 
 #include "wire/frame.h"
 
+const struct mech_message_use mech_message_uses[] = {
+    [QUADHSM__USE_KIND__USE_SIGN] = {OBJECT_SIGN, CKF_SIGN},
+    [QUADHSM__USE_KIND__USE_VERIFY] = {OBJECT_VERIFY, CKF_VERIFY},
+    [QUADHSM__USE_KIND__USE_ENCRYPT] = {OBJECT_ENCRYPT, CKF_ENCRYPT},
+    [QUADHSM__USE_KIND__USE_DECRYPT] = {OBJECT_DECRYPT, CKF_DECRYPT},
+};
+
 struct mech_params mech_message_params(const Quadhsm__Mechanism *mechanism)
 {
     struct mech_params params = {
