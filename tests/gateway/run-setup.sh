@@ -53,7 +53,6 @@ check "a folder that is in use is refused" fails_with 1 "another folder" create 
 check "before its client is enrolled" not test -e used/client.crt
 check "one command makes a gateway" create gw --serve kmip:5697 --serve transit --serve xks --make-certificate
 check "whose folder is complete" "$bin/quadhsm-gateway" --config gw/gateway.yaml --check
-check "and whose client is no officer" prints '^gw .*apps: co, cu' "$quadhsm" client list
 process_start gateway "$bin/quadhsm-gateway" --config gw/gateway.yaml
 run process_soon gateway curl -fsS --cacert gw/tls-ca.crt "https://$host:8200/ready"
 
@@ -68,9 +67,9 @@ run approved connect shop --for transit --gateway gw --token
 check "the lines for Transit have a token" transit_as shop transit/keys/made
 run approved connect seal --for transit --gateway gw --make-certificate "$folder/seal"
 check "or a certificate" prints client_token transit_as seal auth/cert/login
-run openssl req -x509 -newkey ed25519 -noenc -subj /CN=der -keyout der.key -outform DER -out own.der
-run approved connect der --for kmip --gateway gw --certificate own.der
-check "a file that a program cannot read is not named" grep -qx 'certfile = CERTIFICATE' der.conf
+curl -s --cacert gw/tls-ca.crt -X DELETE -H "X-Vault-Token: $(sed -n 's/^export VAULT_TOKEN=//p' shop.conf)" \
+    "https://$host:8200/v1/transit/keys/made" >/dev/null
+check "the log has the cause of a refusal" soon grep -q 'deletion is not allowed' gateway.log
 curl -s "http://$host:8200/" >/dev/null
 check "the log explains a failed handshake" soon grep -q 'HTTP without TLS' gateway.log
 run approved connect aws --for xks --gateway gw --access-key

@@ -147,7 +147,6 @@ check_refused "it stands for one user" 1 "already" po_alone credential add shop 
 run officer partition create team
 run officer role init --partition team --role po --new-pin-file "$pins/po"
 run officer client grant gw --partition team
-run officer client grant gw2 --partition team
 run in_team user add rival --gateway gw
 cat root.crt db.crt middle.crt >chain.pem
 cat root.crt middle.crt other.crt >other.pem
@@ -185,10 +184,6 @@ check "and the status names both" soon prints "$loser of user rival in partition
     "$quadhsm" cluster status
 check_refused "the winner is not replaced by a credential that would lose" 1 "stands for one user" \
     approved po_alone credential add db --role cu --certificate server.der --replace "$(cat ca.id)"
-run in_team user gateways rival --gateway gw2
-check "users without a common gateway do not clash" soon not finds credential_clash
-run in_team user gateways rival --gateway gw
-check "and with one they do again" soon finds credential_clash
 run "$quadhsm" credential remove "$loser" --yes --partition team --pin-file "$pins/po"
 check "until one is removed" soon not finds credential_clash
 

@@ -218,8 +218,7 @@ static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__Creden
     return status != EXIT_DONE || *ret_answer != NULL
                ? status
                : output_fail(&cli->output, QH_EEXIST,
-                             "the user has one for each authority of the file already, so nothing "
-                             "is changed",
+                             "the user has all of them, so nothing is changed",
                              "adding the credentials");
 }
 
@@ -322,18 +321,9 @@ static int run_remove(struct cli *cli)
 
 /* ---- list ---- */
 
-static void cell_added(struct table *table, const json_t *value)
+static void cell_day(struct table *table, const json_t *value)
 {
     table_day(table, (uint64_t)json_integer_value(value));
-}
-
-static void cell_used(struct table *table, const json_t *value)
-{
-    if (json_is_integer(value)) {
-        cell_added(table, value);
-    } else {
-        table_cell(table, STYLE_DIM, "-");
-    }
 }
 
 static void cell_ends(struct table *table, const json_t *row)
@@ -387,18 +377,16 @@ static void print_credentials(const struct cli *cli, Quadhsm__CredentialInfoList
         {"user", "user", STYLE_BOLD, NULL},
         {"role", "role", STYLE_PLAIN, NULL},
         {"kind", "kind", STYLE_PLAIN, NULL},
-        {"added", "created_unix_s", STYLE_PLAIN, cell_added},
+        {"added", "created_unix_s", STYLE_PLAIN, cell_day},
         {"ends", NULL, STYLE_PLAIN, cell_ends},
-        {"used", "used_unix_s", STYLE_PLAIN, cell_used},
+        {"used", "used_unix_s", STYLE_PLAIN, cell_day},
         {"for", NULL, STYLE_PLAIN, cell_subject},
         {.head = NULL},
     };
     json_t *rows = json_array();
 
-    if (list->n_credentials > 1) {
-        qsort(list->credentials, list->n_credentials, sizeof(Quadhsm__CredentialInfo *),
-              compare_credentials);
-    }
+    cli_sort(list->credentials, list->n_credentials, sizeof(Quadhsm__CredentialInfo *),
+             compare_credentials);
     for (size_t i = 0; i < list->n_credentials; i++) {
         (void)json_array_append_new(rows, credential_json(cli, list->credentials[i]));
     }

@@ -49,12 +49,12 @@ static void remove_file(const char *dir, const char *name)
     }
 }
 
-static int write_file(struct cli *cli, const char *dir, const char *name, mode_t mode,
-                      const void *base, size_t size)
+int credentials_put(struct cli *cli, const char *dir, const char *name, struct bytes content,
+                    unsigned mode)
 {
     MEMORY_SCOPED char *path = cli_path(dir, name);
 
-    return path != NULL ? outfile_put(cli, path, (struct bytes){base, size}, mode)
+    return path != NULL ? outfile_put(cli, path, content, mode)
                         : output_fail(&cli->output, QH_ENOMEM, NULL, "writing %s", name);
 }
 
@@ -72,16 +72,14 @@ bool credentials_are_unfinished(const char *dir)
     return has_file(dir, MARK_FILE) && !has_file(dir, "client.yaml");
 }
 
-/* Check that none of the files to be written exists. */
-static int check_free(struct cli *cli, const char *dir, size_t count)
+int credentials_check_free(struct cli *cli, const char *dir, const char *const *files, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (has_file(dir, names[i])) {
+        if (has_file(dir, files[i])) {
             return output_fail(&cli->output, QH_EEXIST,
-                               "it exists already, and nothing is overwritten: name another folder "
-                               "with --out, or move "
-                               "that file away",
-                               "%s/%s", dir, names[i]);
+                               "it exists already, and nothing is overwritten: name another "
+                               "folder, or move that file away",
+                               "%s/%s", dir, files[i]);
         }
     }
     return EXIT_DONE;
@@ -99,7 +97,7 @@ static int make_dir(struct cli *cli, const char *dir, size_t free_count,
         ret_credentials->made_dir = true;
         return EXIT_DONE;
     }
-    return errno == EEXIST ? check_free(cli, dir, free_count)
+    return errno == EEXIST ? credentials_check_free(cli, dir, names, free_count)
                            : fail_errno(cli, "making the folder", dir, "");
 }
 
@@ -120,7 +118,7 @@ static int begin_dir(struct cli *cli, const char *dir, size_t free_count,
         status = probe(cli, dir);
     }
     if (status == EXIT_DONE && !ret_credentials->resumed) {
-        status = write_file(cli, dir, MARK_FILE, 0644, mark, sizeof mark - 1);
+        status = credentials_put(cli, dir, MARK_FILE, text_bytes(mark), 0644);
         ret_credentials->marked = status == EXIT_DONE;
     }
     return status;
@@ -138,33 +136,29 @@ static int check_name(struct cli *cli, const char *client_name)
 }
 
 /* Write a new key to the folder, and make a certificate request for it. */
-static int make_key(struct cli *cli, const char *client_name, struct credentials *ret_credentials)
+static int make_key(struct cli *cli, const char *common_name, struct credentials *ret_credentials)
 {
     SECRET_SCOPED struct secret *key = NULL;
     SECRET_SCOPED struct secret *pem = NULL;
-    char common_name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
-    enum qh_err err;
+    enum qh_err err = pki_request_new(common_name, &key, &ret_credentials->csr);
     int status;
 
-    (void)snprintf(common_name, sizeof common_name, PKI_CLIENT_PREFIX "%s", client_name);
-    err = pki_request_new(common_name, &key, &ret_credentials->csr);
     if (err == QH_OK) {
         err = pki_key_to_pem(key, &pem);
     }
     if (err != QH_OK) {
         return output_fail(&cli->output, err, NULL, "making a key");
     }
-    status = write_file(cli, ret_credentials->dir, KEY_FILE, 0600, secret_view(pem),
-                        strnlen((const char *)secret_view(pem), secret_size(pem)));
+    status = credentials_put(cli, ret_credentials->dir, KEY_FILE,
+                             (struct bytes){secret_view(pem), secret_size(pem) - 1}, 0600);
     ret_credentials->wrote_key = status == EXIT_DONE;
     return status;
 }
 
-static int request_for_key(struct cli *cli, const char *client_name,
+static int request_for_key(struct cli *cli, const char *common_name,
                            struct credentials *ret_credentials)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    char common_name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
     MEMORY_SCOPED char *path = cli_path(ret_credentials->dir, KEY_FILE);
     int status = path != NULL ? pemfile_read_key(cli, path, &key)
                               : output_fail(&cli->output, QH_ENOMEM, NULL, "reading the key");
@@ -173,7 +167,6 @@ static int request_for_key(struct cli *cli, const char *client_name,
     if (status != EXIT_DONE) {
         return status;
     }
-    (void)snprintf(common_name, sizeof common_name, PKI_CLIENT_PREFIX "%s", client_name);
     err = pki_request_for(common_name, key, &ret_credentials->csr);
     return err == QH_OK ? EXIT_DONE
                         : output_fail(&cli->output, err, NULL, "making a request for %s/" KEY_FILE,
@@ -183,9 +176,11 @@ static int request_for_key(struct cli *cli, const char *client_name,
 static int use_or_make_key(struct cli *cli, const char *client_name,
                            struct credentials *ret_credentials)
 {
-    return has_file(ret_credentials->dir, KEY_FILE)
-               ? request_for_key(cli, client_name, ret_credentials)
-               : make_key(cli, client_name, ret_credentials);
+    char name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX];
+
+    (void)snprintf(name, sizeof name, PKI_CLIENT_PREFIX "%s", client_name);
+    return has_file(ret_credentials->dir, KEY_FILE) ? request_for_key(cli, name, ret_credentials)
+                                                    : make_key(cli, name, ret_credentials);
 }
 
 int credentials_begin(struct cli *cli, const char *dir, const char *client_name,
@@ -218,7 +213,7 @@ static int check_holder(struct cli *cli, const char *dir, const char *client_nam
 {
     const size_t prefix = strlen(PKI_CLIENT_PREFIX);
     char name[sizeof PKI_CLIENT_PREFIX + CLIENT_NAME_LENGTH_MAX] = "";
-    char *path = cli_path(dir, "client.crt");
+    MEMORY_SCOPED char *path = cli_path(dir, "client.crt");
     FILE *file = path != NULL ? fopen(path, "re") : NULL;
     X509 *certificate = file != NULL ? PEM_read_X509(file, NULL, NULL, NULL) : NULL;
 
@@ -231,7 +226,6 @@ static int check_holder(struct cli *cli, const char *dir, const char *client_nam
     if (file != NULL) {
         (void)fclose(file);
     }
-    free(path);
     if (strncmp(name, PKI_CLIENT_PREFIX, prefix) != 0 || strcmp(name + prefix, client_name) == 0) {
         return EXIT_DONE;
     }
@@ -275,7 +269,7 @@ static int write_certificate(struct cli *cli, const char *dir, const char *name,
     if (err != QH_OK) {
         return output_fail(&cli->output, err, NULL, "reading the certificate that the node gave");
     }
-    return write_file(cli, dir, name, 0644, pem.base, pem.size);
+    return credentials_put(cli, dir, name, buffer_bytes(pem), 0644);
 }
 
 static int write_yaml(struct cli *cli, const char *dir, const char *const *endpoints, size_t count)
@@ -304,7 +298,7 @@ static int write_yaml(struct cli *cli, const char *dir, const char *const *endpo
                 (unsigned)YAML_ROOM),
             NULL, "writing client.yaml");
     }
-    return write_file(cli, dir, "client.yaml", 0644, text, yaml.length);
+    return credentials_put(cli, dir, "client.yaml", text_bytes(text), 0644);
 }
 
 int credentials_finish(struct cli *cli, struct credentials *credentials,

@@ -53,4 +53,10 @@ int client_enroll(struct cli *cli, bool gateway);
 /* HOST:PORT, with brackets around IPv6. */
 void credentials_endpoint(const char *host, unsigned port, char *ret_text, size_t room);
 
+/* Write a new file into @dir, or check that it has none of @files. Both return an exit status. */
+int credentials_put(struct cli *cli, const char *dir, const char *name, struct bytes content,
+                    unsigned mode);
+int credentials_check_free(struct cli *cli, const char *dir, const char *const *files,
+                           size_t count);
+
 #endif

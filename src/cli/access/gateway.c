@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -13,11 +12,12 @@
 #include "cli/access/credentials.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
-#include "cli/core/outfile.h"
 #include "config/gateway_config.h"
 
 #define TEXT_ROOM (4u * PATH_MAX)
 #define COMMON_NAME_SIZE_MAX 64u /* RFC 5280 */
+
+static const char *const files[] = {"gateway.yaml", "tls.key", "tls.crt", "tls-ca.crt"};
 
 enum protocol { TRANSIT, KMIP, XKS, AZURE, PROTOCOLS };
 static const struct {
@@ -61,25 +61,6 @@ static int read_service(struct cli *cli, const char *text, enum protocol *ret_pr
                          text);
 }
 
-static int put(struct cli *cli, const char *folder, const char *name, struct bytes content,
-               unsigned mode)
-{
-    MEMORY_SCOPED char *path = cli_path(folder, name);
-
-    return path != NULL ? outfile_put(cli, path, content, mode)
-                        : output_fail(&cli->output, QH_ENOMEM, NULL, "writing %s", name);
-}
-
-static int check_absent(struct cli *cli, const char *folder, const char *name)
-{
-    MEMORY_SCOPED char *path = cli_path(folder, name);
-
-    return path == NULL || access(path, F_OK) != 0
-               ? EXIT_DONE
-               : output_fail(&cli->output, QH_EEXIST, "name another folder", "the folder has %s",
-                             path);
-}
-
 /* Write tls.key and tls.crt, and for the @host of a server also tls-ca.crt. */
 static int make_certificate(struct cli *cli, const char *folder, const char *name, const char *host)
 {
@@ -98,12 +79,14 @@ static int make_certificate(struct cli *cli, const char *folder, const char *nam
     err = err == QH_OK ? pki_key_to_pem(made.key, &key) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.cert), &cert) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.ca_cert), &ca) : err;
-    status = err == QH_OK ? put(cli, folder, "tls.key",
-                                (struct bytes){secret_view(key), secret_size(key) - 1}, 0600)
-                          : output_fail(&cli->output, err, NULL, "making the certificate");
-    status = status == EXIT_DONE ? put(cli, folder, "tls.crt", buffer_bytes(cert), 0644) : status;
+    status = err == QH_OK
+                 ? credentials_put(cli, folder, "tls.key",
+                                   (struct bytes){secret_view(key), secret_size(key) - 1}, 0600)
+                 : output_fail(&cli->output, err, NULL, "making the certificate");
+    status = status == EXIT_DONE ? credentials_put(cli, folder, "tls.crt", buffer_bytes(cert), 0644)
+                                 : status;
     return status == EXIT_DONE && host != NULL
-               ? put(cli, folder, "tls-ca.crt", buffer_bytes(ca), 0644)
+               ? credentials_put(cli, folder, "tls-ca.crt", buffer_bytes(ca), 0644)
                : status;
 }
 
@@ -142,31 +125,8 @@ static int write_config(struct cli *cli, struct text *text)
     return status;
 }
 
-/* A client of all partitions cannot lose a role in future ones, and no control socket serves this.
- */
-static int deny_po(struct cli *cli, const char *name)
-{
-    Quadhsm__ClientAccess deny = {.name = wire_borrow(name),
-                                  .roles = 1u << QUADHSM_PO,
-                                  .change = QUADHSM__CLIENT_ACCESS_CHANGE__CLIENT_ACCESS_DENY};
-    const char *partition;
-    int status = EXIT_DONE;
-
-    cli->advice = NULL;
-    for (unsigned i = 0; status == EXIT_DONE && !cli->at_socket &&
-                         (partition = options_many(&cli->options, "partition", i)) != NULL;
-         i++) {
-        deny.partition = wire_borrow(partition);
-        status =
-            cli_ask(cli, CLI_OP(client_access, &deny), CLI_ANY_RESULT,
-                    "the folder is complete, but `quadhsm client deny --role po` has failed", NULL);
-    }
-    return status;
-}
-
 static int run_create(struct cli *cli)
 {
-    static const char *const files[] = {"gateway.yaml", "tls.key", "tls.crt", "tls-ca.crt"};
     const char *name = options_argument(&cli->options, 0),
                *out = options_text(&cli->options, "out");
     const char *host = options_text(&cli->options, "host");
@@ -175,16 +135,15 @@ static int run_create(struct cli *cli)
     struct text text = text_begin(config, sizeof config, "");
     int status = write_config(cli, &text);
 
-    for (unsigned i = 0; status == EXIT_DONE && i < (makes ? 4u : 1u); i++) {
-        status = check_absent(cli, out, files[i]);
-    }
+    status = status == EXIT_DONE ? credentials_check_free(cli, out, files, makes ? 4 : 1) : status;
     status = status == EXIT_DONE ? client_enroll(cli, true) : status;
-    status = status == EXIT_DONE ? put(cli, out, "gateway.yaml", text_bytes(config), 0644) : status;
+    status = status == EXIT_DONE
+                 ? credentials_put(cli, out, "gateway.yaml", text_bytes(config), 0644)
+                 : status;
     if (status == EXIT_DONE && makes) {
         status =
             make_certificate(cli, out, strlen(host) <= COMMON_NAME_SIZE_MAX ? host : name, host);
     }
-    status = status == EXIT_DONE ? deny_po(cli, name) : status;
     if (status != EXIT_DONE) {
         return status;
     }
@@ -264,17 +223,6 @@ static void add_file(struct text *text, const char *before, const char *path, co
     text_add(text, "%s\n", after);
 }
 
-/* Programs read only PEM, and DER begins with a SEQUENCE. */
-static bool may_be_pem(const char *path)
-{
-    struct stat info;
-    FILE *file =
-        path != NULL && stat(path, &info) == 0 && S_ISREG(info.st_mode) ? fopen(path, "re") : NULL;
-    bool is_text = file != NULL && fgetc(file) != 0x30;
-
-    return file != NULL && fclose(file) == 0 && is_text;
-}
-
 static void write_lines(struct cli *cli, enum protocol protocol,
                         const struct config_address *address, const json_t *added,
                         struct text *text)
@@ -282,8 +230,8 @@ static void write_lines(struct cli *cli, enum protocol protocol,
     const char *made = options_text(&cli->options, "make-certificate");
     const char *ca = options_text(&cli->options, "ca"),
                *partition = cli_json_field_text(added, "partition");
-    const char *given = options_text(&cli->options, "certificate");
-    const char *cert = may_be_pem(given) ? given : "CERTIFICATE";
+    const char *cert =
+        cli_given(cli, "certificate") ? options_text(&cli->options, "certificate") : "CERTIFICATE";
     MEMORY_SCOPED char *made_key = cli_path(made, "tls.key");
     const char *key = made_key != NULL ? made_key : "KEY";
     char server[CONFIG_HOST_LENGTH_MAX + 16u];
@@ -352,7 +300,8 @@ static int run_connect(struct cli *cli)
 
     status = status == EXIT_DONE ? check_kind(cli, protocol) : status;
     /* A gateway's folder has the server's key under the same name. */
-    status = status == EXIT_DONE && made != NULL ? check_absent(cli, made, "gateway.yaml") : status;
+    status =
+        status == EXIT_DONE && made != NULL ? credentials_check_free(cli, made, files, 1) : status;
     if (status == EXIT_DONE && cli_given(cli, "ca") &&
         access(options_text(&cli->options, "ca"), F_OK) != 0) {
         status =

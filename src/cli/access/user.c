@@ -44,7 +44,7 @@ static int read_role(struct cli *cli, Quadhsm__Role *ret_role)
 
 /* ---- what is told ---- */
 
-/* Format the key's hash in the style of OpenSSH, so that people can compare it. */
+/* Format the key's hash in the style of OpenSSH, so that people can compare it; "" for no key. */
 static void key_text(const ProtobufCBinaryData *key, char *ret_text, size_t room)
 {
     uint8_t digest[crypto_hash_sha256_BYTES];
@@ -54,16 +54,14 @@ static void key_text(const ProtobufCBinaryData *key, char *ret_text, size_t room
     (void)crypto_hash_sha256(digest, key->data, key->len);
     (void)sodium_bin2base64(base64, sizeof(base64), digest, sizeof(digest),
                             sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
-    (void)snprintf(ret_text, room, "SHA256:%s", base64);
+    (void)snprintf(ret_text, room, key->len > 0 ? "SHA256:%s" : "%.0s", base64);
 }
 
 static json_t *user_json(const Quadhsm__UserInfo *info)
 {
     char key[64] = "";
 
-    if (info->public_key.len > 0) {
-        key_text(&info->public_key, key, sizeof(key));
-    }
+    key_text(&info->public_key, key, sizeof(key));
     return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I, s:o, s:i}", "name",
                      cli_json_maybe_text(info->name), "role", name_of(info->role), "partition",
                      cli_json_maybe_text(info->partition), "password", (int)info->has_password,
@@ -102,17 +100,15 @@ static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list
     for (size_t i = 0; i < list->n_users; i++) {
         const Quadhsm__UserInfo *info = list->users[i];
 
-        (void)snprintf(key, sizeof(key), "-");
-        if (info->public_key.len > 0) {
-            key_text(&info->public_key, key, sizeof(key));
-        }
+        key_text(&info->public_key, key, sizeof(key));
         table_cell(&table, STYLE_PLAIN, "%s", name_of(info->role));
         table_cell(&table, STYLE_PLAIN, "%s", info->partition);
         table_cell(&table, info->name[0] != '\0' ? STYLE_BOLD : STYLE_DIM, "%s",
                    info->name[0] != '\0' ? info->name : "(shared)");
         table_day(&table, info->created_unix_s);
         table_cell(&table, STYLE_PLAIN, "%s", info->has_password ? "yes" : "-");
-        table_cell(&table, info->public_key.len > 0 ? STYLE_PLAIN : STYLE_DIM, "%s", key);
+        table_cell(&table, info->public_key.len > 0 ? STYLE_PLAIN : STYLE_DIM, "%s",
+                   key[0] != '\0' ? key : "-");
         table_cell(&table, STYLE_BAD, "%s", info->locked ? "locked" : "");
     }
     table_print(&table, &cli->output, 0, true);
@@ -322,18 +318,6 @@ static int run_unlock(struct cli *cli)
 
 /* ---- passwd, by the user ---- */
 
-static int send_passwd(struct cli *cli, Quadhsm__UserPasswd *passwd)
-{
-    TOKEN_SCOPED struct quadhsm_token *token = NULL;
-    struct cli_request request = CLI_OP(user_passwd, passwd);
-    int status = cli_role_is_of_partition(passwd->role) ? cli_open_token(cli, &token) : EXIT_DONE;
-
-    request.token = token;
-    return status == EXIT_DONE
-               ? cli_ask(cli, request, CLI_ANY_RESULT, "changing the password", NULL)
-               : status;
-}
-
 static int run_passwd(struct cli *cli)
 {
     static const struct cli_advice advice[] = {
@@ -346,6 +330,8 @@ static int run_passwd(struct cli *cli)
     const char *name = options_argument(&cli->options, 0);
     char prompt[USER_NAME_LENGTH_MAX + 32];
     Quadhsm__UserPasswd passwd = {.name = wire_borrow(name)};
+    struct cli_request request = CLI_OP(user_passwd, &passwd);
+    TOKEN_SCOPED struct quadhsm_token *token = NULL;
     int status = read_role(cli, &passwd.role);
 
     if (status == EXIT_DONE) {
@@ -369,7 +355,11 @@ static int run_passwd(struct cli *cli)
     passwd.new_password = cli_borrow(new_password);
     warn_of_end(cli, passwd.role, name);
     cli->advice = advice;
-    status = send_passwd(cli, &passwd);
+    status = cli_role_is_of_partition(passwd.role) ? cli_open_token(cli, &token) : EXIT_DONE;
+    request.token = token;
+    if (status == EXIT_DONE) {
+        status = cli_ask(cli, request, CLI_ANY_RESULT, "changing the password", NULL);
+    }
     return status == EXIT_DONE ? say_done(cli, "changed", passwd.role, name) : status;
 }
 

@@ -1,8 +1,6 @@
 /* The log of refusals. See refusal.h. */
 #include "gateway/core/refusal.h"
 
-#include <string.h>
-
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -19,20 +17,6 @@ static struct share_of_lines *share_of(const struct refusal *refusal, uint64_t s
         source = source * 31u + (uint8_t)*at;
     }
     return &shares[source % REFUSAL_SHARES];
-}
-
-static const char *without_arguments(const char *format, char *ret_text, size_t room)
-{
-    ret_text[0] = '\0';
-    while (*format != '\0') {
-        size_t length = strcspn(format, "%");
-
-        (void)text_append(ret_text, room, "%.*s%s", (int)length, format,
-                          format[length] != '\0' ? "..." : "");
-        format += length + strspn(format + length, "%.*0123456789hlz");
-        format += *format != '\0';
-    }
-    return ret_text;
 }
 
 /* A stranger chooses the subject, so it comes last. */
@@ -54,7 +38,7 @@ void refusal_log(const struct refusal *refusal, const char *protocol, const char
 {
     struct share_of_lines *share = share_of(refusal, source);
     uint64_t now_ms = clock_monotonic_ms();
-    char who[480], brief[200];
+    char who[480];
 
     (void)snprintf(who, sizeof who, "protocol=%s address=%s", protocol, address);
     describe(refusal, tls, who, sizeof who);
@@ -70,8 +54,6 @@ void refusal_log(const struct refusal *refusal, const char *protocol, const char
                  ++share->count == REFUSAL_LINES_MAX
                      ? " (further ones like it are not logged for up to a minute)"
                      : "",
-                 refusal->user != NULL ? without_arguments(refusal->brief, brief, sizeof brief)
-                                       : refusal->reason,
-                 who);
+                 refusal->user != NULL ? refusal->brief : refusal->reason, who);
     }
 }

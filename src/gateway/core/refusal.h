@@ -15,7 +15,7 @@ struct refusal {
     const char *operation;
     const char *reason; /* It may have names of keys if there is a @user. */
     const char *user;   /* NULL: the caller has no login */
-    const char *brief;  /* with a @user: the reason without names of keys, or its format */
+    const char *brief;  /* with a @user: the reason without names of keys */
 };
 
 /* @source is the number of the address (port.h). @tls may be NULL. */

@@ -71,7 +71,7 @@ bool fault_set(struct fault *fault, enum fault_reason reason, const char *format
         return false;
     }
     fault->reason = reason;
-    fault->format = format;
+    fault->plain = strchr(format, '%') == NULL;
     TEXT_FORMAT(fault->message, sizeof fault->message, format);
     /* The text quotes the caller, goes into the log, and may have been cut within a character. */
     text_make_printable(fault->message);

@@ -48,7 +48,7 @@ struct fault {
     enum fault_reason reason;
     int err; /* of quadhsm.h, if a call of the library has failed */
     char message[FAULT_MESSAGE_ROOM];
-    const char *format; /* of @message; static */
+    bool plain; /* @message has no values, so it names no key */
 };
 
 /* These three return false, so that a caller can return their result. */

@@ -112,16 +112,17 @@ static void respond(struct connection *connection)
     }
     if (envelope->fault.reason != FAULT_NONE) {
         const struct fault *fault = &envelope->fault;
-        char brief[200];
+        char brief[32];
 
-        (void)snprintf(brief, sizeof brief, "Result Reason 0x%x: %s", (unsigned)fault->reason,
-                       fault->format != NULL ? fault->format : "");
+        (void)snprintf(brief, sizeof brief, "Result Reason 0x%x", (unsigned)fault->reason);
         port_refuse(
             &connection->link,
             &(struct refusal){
                 envelope->count > 0 ? envelope->results[envelope->count - 1].operation : "other",
                 fault->message, connection->login != NULL ? connection->login->who.user : NULL,
-                fault->err != QUADHSM_OK ? quadhsm_error_message(fault->err) : brief});
+                fault->err != QUADHSM_OK ? quadhsm_error_message(fault->err)
+                : fault->plain           ? fault->message
+                                         : brief});
     }
     port_move(&connection->link, PORT_ANSWERING);
     port_uncount(&connection->link);

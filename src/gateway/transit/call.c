@@ -44,7 +44,7 @@ bool call_fail(struct call *call, unsigned status, const char *format, ...)
     }
     call->failed = true;
     call->status = status;
-    call->format = format;
+    call->plain = strchr(format, '%') == NULL;
     TEXT_FORMAT(call->error, sizeof call->error, format);
     /* The text may have been cut within a character, which JSON could not carry. */
     text_make_printable(call->error);

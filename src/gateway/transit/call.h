@@ -34,7 +34,7 @@ struct call {
     bool changed; /* the cluster has made the change, so the status is 200 in any case */
     int err;      /* of the library, or 0 if the gateway itself has refused */
     char error[CALL_ERROR_ROOM];
-    const char *format; /* of @error; static */
+    bool plain; /* @error has no values, so it names no key */
 };
 
 /* These return false, for the caller to return in turn. */

@@ -55,9 +55,8 @@ static void send_answer(struct request *request)
                         answer.operation, request->call.error,
                         request->login != NULL ? request->login->who.user : NULL,
                         request->call.err != QUADHSM_OK ? quadhsm_error_message(request->call.err)
-                        : request->call.format != NULL && request->call.format[0] != '%'
-                            ? request->call.format
-                            : http_status_str((enum http_status)answer.status)});
+                        : request->call.plain           ? request->call.error
+                                              : http_status_str((enum http_status)answer.status)});
     }
     server_answer(request->exchange, &answer);
     release(request);

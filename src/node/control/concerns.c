@@ -54,26 +54,14 @@ static bool has_number(struct directory_credential_match match, void *number)
     return directory_credential_number(match.credential) == *(const uint64_t *)number;
 }
 
-/* A clash is over when no gateway acts for both users. */
 static struct directory_credential_match rival_of(const struct survey *survey,
-                                                  struct directory_credential_match match)
+                                                  const struct directory_credential *credential)
 {
-    uint64_t number = match.credential->notes.rival;
-    struct directory_credential_match none = {NULL, NULL}, rival = none;
+    uint64_t rival = credential->notes.rival;
 
-    if (number != 0) {
-        rival =
-            directory_credential_find(survey->directory, survey->now_unix_ms, has_number, &number);
-    }
-    for (unsigned i = 0; rival.user != NULL && i < match.user->gateway_count; i++) {
-        const struct directory_client *gateway =
-            directory_credential_client(survey->directory, match.user->gateways[i]);
-
-        if (gateway != NULL && directory_credential_is_gateway(rival.user, gateway)) {
-            return rival;
-        }
-    }
-    return none;
+    return rival != 0 ? directory_credential_find(survey->directory, survey->now_unix_ms,
+                                                  has_number, &rival)
+                      : (struct directory_credential_match){NULL, NULL};
 }
 
 /* Count the credential, and remember the one that ends first. This finds none. */
@@ -85,7 +73,7 @@ static bool visit(struct directory_credential_match match, void *data)
     const bool concerns[FACTS_CONCERNS] = {
         [FACTS_CREDENTIAL_ENDS] = ends_alone(survey, match),
         [FACTS_CREDENTIAL_WEAK] = works && credential->notes.weak,
-        [FACTS_CREDENTIAL_CLASH] = works && rival_of(survey, match).user != NULL};
+        [FACTS_CREDENTIAL_CLASH] = works && rival_of(survey, credential).user != NULL};
 
     for (unsigned i = 0; i < FACTS_CONCERNS; i++) {
         if (concerns[i] && (survey->counts[i]++ == 0 ||
@@ -119,7 +107,7 @@ static void say(const struct survey *survey, enum facts_concern concern, struct 
     } else if (concern == FACTS_CREDENTIAL_WEAK) {
         text_add(text, " has a weak key");
     } else {
-        struct directory_credential_match rival = rival_of(survey, survey->first[concern]);
+        struct directory_credential_match rival = rival_of(survey, credential);
 
         text_add(text, " loses its logins to ");
         if (rival.user != NULL) { /* another thread may just have noted another rival */

@@ -40,7 +40,6 @@ struct search {
     uint64_t now_unix_ms;
     uint8_t hash[FINGERPRINT_SIZE]; /* of the token or of the first certificate */
     struct caller_chain *chain;     /* NULL: the login has none */
-    bool contested;                 /* credentials of several users accept the chain */
     bool any_client;                /* also find credentials that the client may not use */
     struct directory_credential_match found;
     bool (*fits)(struct directory_credential_match match, void *data); /* for explain(), or NULL */
@@ -150,30 +149,22 @@ static bool means_chain(struct directory_credential_match match, void *data)
                      caller_chain_leads_to(search->chain, buffer_bytes(credential->certificates));
 }
 
-/* Keep the oldest credential that fits, as look_for() does, but also try the younger ones. This
- * finds none. */
+/* Keep the oldest credential that fits, and mark each one of another user that loses against an
+ * older one. This finds none. */
 static bool weigh_chain(struct directory_credential_match match, void *data)
 {
     struct search *search = data, other = *search;
-    const struct directory_credential *best = search->found.credential;
 
-    if (fits_chain(match, &other)) {
-        search->contested = other.contested || (best != NULL && match.user != other.found.user);
-        if (best == NULL || match.credential->created_unix_ms < best->created_unix_ms) {
-            search->found = match;
-            search->until_unix_ms = other.until_unix_ms;
-        }
+    if (!fits_chain(match, &other)) {
+        return false;
     }
-    return false;
-}
-
-/* Mark each credential of another user that the found one has won against. This finds none. */
-static bool note_loser(struct directory_credential_match match, void *data)
-{
-    const struct search *search = data;
-    struct search other = *search;
-
-    if (match.user != search->found.user && fits_chain(match, &other)) {
+    if (other.found.user == NULL ||
+        match.credential->created_unix_ms < other.found.credential->created_unix_ms) {
+        search->found = match;
+        search->until_unix_ms = other.until_unix_ms;
+        match = other.found;
+    }
+    if (match.user != NULL && match.user != search->found.user) {
         directory_credential_note(match.user, match.credential->id, 0, false,
                                   directory_credential_number(search->found.credential));
     }
@@ -199,8 +190,6 @@ static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogi
     if (search->found.user == NULL) {
         search->any_client = true; /* only to choose the error */
         look_for(search, fits_chain);
-    } else if (search->contested) {
-        (void)directory_credential_find(search->directory, search->now_unix_ms, note_loser, search);
     }
     search->fits = means_chain;
     return QH_OK;
@@ -289,8 +278,7 @@ static QH_RESULT add_session(const struct search *search, uint64_t ends_unix_ms,
             search->now_unix_ms + session_lifetime_ms(search, user), ends_unix_ms)};
     char text[BEARER_SESSION_LENGTH + 1];
 
-    /* Only their ends tell tokens apart, so those that end with a certificate end a little early.
-     */
+    /* Only their ends tell tokens apart, so each one ends a little before its certificate. */
     if (session.ends_unix_ms == ends_unix_ms && ends_unix_ms > search->now_unix_ms) {
         uint64_t spread_ms = (ends_unix_ms - search->now_unix_ms) / 10;
 

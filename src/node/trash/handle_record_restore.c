@@ -142,20 +142,6 @@ static bool hold_user(struct restoring *restoring, const uint8_t *id)
     return true;
 }
 
-static QH_RESULT add_user(struct restoring *restoring, Qhrec__User *user, struct bytes key,
-                          struct bytes value)
-{
-    struct record_key own = record_key_user(key.base + 2);
-
-    if (credential_return_user(restoring->request, user)) {
-        return change_put_record(restoring->list, view_keyring(restoring->request->node->view),
-                                 &own, NULL, &user->base);
-    }
-    change_compare(restoring->list, TXN_ABSENT, key, 0);
-    change_put(restoring->list, key, value);
-    return QH_OK;
-}
-
 /* The answer names the users that the partition has afterwards. It omits a user whose name another
  * one has now, or who has ended because the partition was initialized. */
 static QH_RESULT put_user(struct restoring *restoring, Qhrec__User *user, struct bytes key,
@@ -182,7 +168,15 @@ static QH_RESULT put_user(struct restoring *restoring, Qhrec__User *user, struct
                                  "raised: remove some first",
                                  USERS_MAX);
         }
-        err = add_user(restoring, user, key, value);
+        if (credential_return_user(restoring->request, user)) {
+            struct record_key own = record_key_user(key.base + 2);
+
+            err = change_put_record(restoring->list, view_keyring(restoring->request->node->view),
+                                    &own, NULL, &user->base);
+        } else {
+            change_compare(restoring->list, TXN_ABSENT, key, 0);
+            change_put(restoring->list, key, value);
+        }
         restoring->names_change = added = true;
     }
     info = admin_items_add(restoring->answer, restoring->partition);

@@ -49,15 +49,6 @@ START_TEST(the_level_debug_has_each_whole_message)
 }
 END_TEST
 
-START_TEST(a_format_is_logged_without_its_values)
-{
-    log_set_sink(keep, NULL);
-    refusal_log(&(struct refusal){"get", "key cards has 3", "shop", "key %.*s has %zu"}, "kmip",
-                "192.0.2.1", 4, NULL);
-    ck_assert_ptr_nonnull(strstr(last, "refused: key ... has ... protocol=kmip"));
-}
-END_TEST
-
 TEST_MAIN()
 {
     Suite *suite = suite_create("refusal");
@@ -65,7 +56,6 @@ TEST_MAIN()
 
     tcase_add_test(tcase, a_flood_of_one_address_hides_no_other);
     tcase_add_test(tcase, the_level_debug_has_each_whole_message);
-    tcase_add_test(tcase, a_format_is_logged_without_its_values);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
