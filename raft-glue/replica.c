@@ -396,7 +396,7 @@ QH_RESULT replica_propose(struct replica *replica, struct bytes transaction, uns
     if (replica->stopping) {
         return QH_ECANCELED;
     }
-    if (replica->guard.withdrawn) {
+    if (replica->guard.withdrawn || replica->guard.outlier) {
         return QH_EBUSY;
     }
     return propose_submit(replica->propose, transaction, now_ms, now_ms + timeout_ms, cb, data);

@@ -176,7 +176,6 @@ struct replica_lag {
     bool behind;
     bool joining; /* It is behind, and is neither a voter nor a standby yet. */
     bool outlier; /* Its records differ from those of the others. */
-    bool led;     /* It knows a leader that can append. */
     unsigned percent;
     uint32_t left_s;        /* 0: no estimate */
     uint64_t idle_ms;       /* While it is behind, nothing has arrived for this long. */

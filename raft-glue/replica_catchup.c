@@ -104,14 +104,12 @@ void replica_catchup_tick(struct replica *replica, uint64_t now_ms)
 
 struct replica_lag replica_lag(const struct replica *replica)
 {
-    const struct raft_server *leader = members_find(&replica->raft, replica->guard.role.leader);
     const struct lag *lag = &replica->lag;
 
     return (struct replica_lag){
         .behind = lag->behind,
         .joining = lag->behind && !lag->last.joined,
         .outlier = replica->guard.outlier,
-        .led = leader != NULL && !replica_net_cannot_lead((void *)(uintptr_t)replica, leader),
         .percent = lag->percent,
         .left_s = lag->left_s,
         .idle_ms = lag->behind ? lag->last.now_ms - lag->moved_ms : 0,

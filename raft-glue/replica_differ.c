@@ -2,18 +2,22 @@
  * agree. This happens after a majority of the disks was rolled back, or through bad memory.
  *
  * A node that disagrees with a store digest of the leader is marked, until it agrees with a later
- * one. The marked node is normally the outlier. If most data voters are marked, the unmarked nodes
- * are the outliers, so a marked node then leads and its digest turns the marks round. An outlier
- * appends nothing, and serves clients only while no other data node leads. */
+ * one. The marked node is normally the outlier. If one digest marks most data voters, the unmarked
+ * nodes are the outliers, so a marked node then leads and its digest turns the marks round. Older
+ * marks never outvote a leader, because it has acknowledged changes since. An outlier
+ * serves no client, proposes and appends nothing, and gives no other node its own history. */
 #include "base/log.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
 #include "raft-glue/replica_private.h"
 
-/* It holds the node's id and generation, so the mark ends with a new join or a recovery. */
+/* It holds the node's id and generation, so the mark ends with a new join or a recovery, and then
+ * the index of the digest. */
 #define MARK_FILE "differs"
-#define MARK_SIZE 16u
+#define MARK_SIZE 24u
 /* The nodes apply a digest at different times, so a majority of marks must last for this long. */
-#define MOST_MARKED_MS 3000u
+#define MOST_MARKED_MS 2000u
+#define NEW_MARK_MS 10000u
 
 static struct bytes make_mark(const struct replica *replica, uint8_t ret_mark[MARK_SIZE])
 {
@@ -22,19 +26,23 @@ static struct bytes make_mark(const struct replica *replica, uint8_t ret_mark[MA
     bytes_writer_init(&writer, ret_mark, MARK_SIZE);
     bytes_write_u64(&writer, replica->identity.id);
     bytes_write_u64(&writer, replica->identity.generation);
+    bytes_write_u64(&writer, replica->guard.differs_index);
     return (struct bytes){ret_mark, MARK_SIZE};
 }
 
 void replica_differ_load(struct replica *replica)
 {
-    uint8_t mark[MARK_SIZE];
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
+    struct bytes_reader reader;
 
-    if (folder_read(replica->dir, MARK_FILE, MARK_SIZE, &file) == QH_OK) {
-        replica->difference.marked =
-            bytes_compare(buffer_bytes(file), make_mark(replica, mark)) == 0;
-        replica->guard.outlier = replica->difference.marked;
-        buffer_free(&file);
+    if (folder_read(replica->dir, MARK_FILE, MARK_SIZE, &file) != QH_OK) {
+        return;
+    }
+    bytes_reader_init(&reader, file.base, file.size);
+    if (bytes_read_u64(&reader) == replica->identity.id &&
+        bytes_read_u64(&reader) == replica->identity.generation) {
+        replica->guard.differs_index = bytes_read_u64(&reader);
+        replica->guard.outlier = replica->difference.marked = true;
     }
 }
 
@@ -46,6 +54,8 @@ static void set_mark(struct replica *replica, bool marked)
 
     replica->difference.marked = marked;
     replica->difference.most_ms = 0;
+    replica->difference.new_ms = marked ? uv_now(replica->loop) + NEW_MARK_MS : 0;
+    replica->difference.membership = replica->raft.configuration_index;
     replica->report_due_ms = 0;
     if (marked) {
         log_error("this node's records differ from the leader's node=%s revision=%llu dir=%s; "
@@ -75,6 +85,7 @@ void replica_differ_applied(struct replica *replica)
         replica->difference.due_index = 0;
     }
     if (store_digest_agrees(digest, index) == replica->difference.marked) {
+        replica->guard.differs_index = replica->difference.marked ? 0 : index;
         set_mark(replica, !replica->difference.marked);
     }
 }
@@ -95,14 +106,20 @@ void replica_differ_asked(struct replica *replica, uint64_t peer)
     }
 }
 
-static bool is_marked(const struct replica *replica, raft_id id)
+bool replica_differ_is_newly_marked(const struct replica *replica)
+{
+    return uv_now(replica->loop) < replica->difference.new_ms &&
+           replica->difference.membership == replica->raft.configuration_index;
+}
+
+static bool is_marked(const struct replica *replica, raft_id id, bool newly)
 {
     const struct peer_report *report = replica_reports_find(replica, id);
 
     if (id == replica->raft.id) {
-        return replica->difference.marked;
+        return newly ? replica_differ_is_newly_marked(replica) : replica->difference.marked;
     }
-    return report != NULL && report->says.history_damaged &&
+    return report != NULL && (newly ? report->says.newly_marked : report->says.history_damaged) &&
            !replica_pins_is_keyless(replica, TRANSPORT_RPC, id);
 }
 
@@ -110,7 +127,8 @@ bool replica_differ_is_outlier(const struct replica *replica, raft_id id)
 {
     uint64_t most_ms = replica->difference.most_ms;
 
-    return is_marked(replica, id) != (most_ms != 0 && uv_now(replica->loop) >= most_ms);
+    return most_ms != 0 && uv_now(replica->loop) >= most_ms ? !is_marked(replica, id, true)
+                                                            : is_marked(replica, id, false);
 }
 
 /* A node that is not heard counts as unmarked. */
@@ -125,7 +143,7 @@ static bool are_most_marked(const struct replica *replica)
         if (server->role == RAFT_VOTER &&
             node_kind_has_master_key(replica_net_kind(replica, server))) {
             voters++;
-            marked += is_marked(replica, server->id);
+            marked += is_marked(replica, server->id, true);
         }
     }
     return 2 * marked > voters;

@@ -125,7 +125,9 @@ struct replica_compact {
 struct replica_difference {
     bool marked;          /* The store has differed from the last digest of a leader. */
     raft_index due_index; /* No digest from this index on was compared yet; 0: one was. */
-    uint64_t most_ms;     /* Most data voters are marked, which counts from this time; 0: no. */
+    uint64_t new_ms;      /* The mark is new until this time, while the membership stays. */
+    raft_index membership;
+    uint64_t most_ms; /* Most data voters are marked, which counts from this time; 0: no. */
 };
 
 struct replica {
@@ -256,6 +258,7 @@ void replica_differ_applied(struct replica *replica);
 /* After an unlock or a snapshot, a node asks in its reports for a digest to compare. */
 bool replica_differ_wants_digest(const struct replica *replica);
 void replica_differ_asked(struct replica *replica, uint64_t peer);
+bool replica_differ_is_newly_marked(const struct replica *replica);
 bool replica_differ_is_outlier(const struct replica *replica, raft_id id);
 void replica_differ_tick(struct replica *replica, uint64_t now_ms);
 

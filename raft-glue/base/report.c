@@ -9,6 +9,7 @@
 #define FLAG_DAMAGED 8u
 #define FLAG_PATIENT 16u
 #define FLAG_WANTS_DIGEST 32u
+#define FLAG_NEWLY_MARKED 64u
 
 #define ROW_CONNECTED 1u
 #define ROW_HEARD 2u
@@ -20,7 +21,8 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
         (uint8_t)((report->locked ? FLAG_LOCKED : 0) | (report->space_few ? FLAG_SPACE_FEW : 0) |
                   (report->ended ? FLAG_ENDED : 0) | (report->history_damaged ? FLAG_DAMAGED : 0) |
                   (report->patient ? FLAG_PATIENT : 0) |
-                  (report->wants_digest ? FLAG_WANTS_DIGEST : 0)));
+                  (report->wants_digest ? FLAG_WANTS_DIGEST : 0) |
+                  (report->newly_marked ? FLAG_NEWLY_MARKED : 0)));
     bytes_write_u64(writer, report->compacted);
     if (report->condition_known) {
         condition_encode(&report->condition, writer);
@@ -48,6 +50,7 @@ bool report_decode(struct bytes body, struct report *ret_report)
     report.history_damaged = (flags & FLAG_DAMAGED) != 0;
     report.patient = (flags & FLAG_PATIENT) != 0;
     report.wants_digest = (flags & FLAG_WANTS_DIGEST) != 0;
+    report.newly_marked = (flags & FLAG_NEWLY_MARKED) != 0;
     report.compacted = reader.left >= sizeof report.compacted ? bytes_read_u64(&reader) : 0;
     report.condition_known = reader.left > 0;
     if ((report.condition_known && !condition_decode(&reader, &report.condition)) ||

@@ -167,6 +167,7 @@ struct guard {
     /* mac.c: */
     const struct secret *key; /* makes and checks MACs; NULL on a witness or a locked node */
     bool outlier;             /* see guard_set_outlier() */
+    raft_index differs_index; /* An outlier's log is the others' only after this index. */
     bool macs_required;       /* the cluster writes format version 2 or newer */
     raft_id refused_leader;   /* the server that sent forged data in refused_term; 0: none */
     raft_term refused_term;
@@ -222,7 +223,8 @@ bool guard_apply_committed(struct guard *guard, raft_index index, raft_term term
 /* Make and check MACs with @key from now on.
  * Owns: the caller keeps @key, which must stay valid. */
 void guard_set_key(struct guard *guard, const struct secret *key);
-/* Append nothing while this is set, because this node's records differ from the others'. */
+/* Append nothing, and send no snapshot and no old entries while this is set, because this node's
+ * records differ from the others'. */
 void guard_set_outlier(struct guard *guard, bool outlier);
 /* guard_macs_due() returns true if the next entry must have a MAC. guard_may_append() returns
  * true if this node could append that entry as leader: it is no outlier, and has the key if a MAC

@@ -299,6 +299,16 @@ static bool tells_of_unstored_change(const struct guard *guard, const struct raf
     return false;
 }
 
+/* An outlier may have to lead until another node has the end of its log. */
+static bool spreads_difference(const struct guard *guard, const struct raft_message *message)
+{
+    const struct raft_append_entries *args = &message->append_entries;
+
+    return guard->outlier && (message->type == RAFT_IO_INSTALL_SNAPSHOT ||
+                              (message->type == RAFT_IO_APPEND_ENTRIES && args->n_entries > 0 &&
+                               args->prev_log_index < guard->differs_index));
+}
+
 static bool shares_snapshots(const struct guard *guard)
 {
     return guard_has(guard, GUARD_R23_FLOW_CONTROL) && guard_has(guard, GUARD_R24_SNAPSHOT_PARTS);
@@ -335,6 +345,9 @@ static int io_send(struct raft_io *io, struct raft_io_send *request,
     if (guard_has(guard, GUARD_R3_NO_VOTE_UNPERSISTED) && message->type == RAFT_IO_REQUEST_VOTE &&
         guard->writes_inflight > 0) {
         guard->counters.votes_held++;
+        return RAFT_NOCONNECTION;
+    }
+    if (spreads_difference(guard, message)) {
         return RAFT_NOCONNECTION;
     }
     if (tells_of_unstored_change(guard, message)) {

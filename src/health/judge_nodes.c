@@ -370,9 +370,9 @@ static void judge_log(const struct judge *judge, int index)
                        "has a history that differs from the leader's", "has another history");
         finding->level = FINDING_CRITICAL;
         findings_advise(finding,
-                        "read its log and keep its data directory, which may have changes that the "
-                        "others lack; then run `quadhsm node replace %s`, or `quadhsm cluster "
-                        "recover` if no other data node is left",
+                        "read its log, and keep a copy of its data directory, which may have "
+                        "changes that the others lack; then run `quadhsm node remove %s` and let "
+                        "it join anew, or `quadhsm cluster recover` if no other data node is left",
                         node->name);
     }
     if (has_stalled_disk(node) || node->condition.catching_up) {

@@ -15,10 +15,12 @@ struct parts {
     uint64_t links[NODES_MAX];
 };
 
+/* A node that serves another history has stopped voting (R20). */
 bool outlook_can_store(const struct facts_node *node)
 {
-    return !node->hangs && !node->disk_blocks && !node->left_out &&
-           node->condition.disk_wait_ms == 0 && !node->condition.catching_up;
+    return !(node->history_damaged && node->state == FACTS_READY) && !node->hangs &&
+           !node->disk_blocks && !node->left_out && node->condition.disk_wait_ms == 0 &&
+           !node->condition.catching_up;
 }
 
 static bool serves(const struct facts_node *node, bool heard)

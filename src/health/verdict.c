@@ -71,15 +71,20 @@ static uint64_t find_side(const struct judge *judge, uint64_t alive)
     return best != 0 ? best : alive;
 }
 
-/* A leader that cannot store changes is about to be replaced. */
-static bool has_leader(const struct facts *facts)
+/* A leader that cannot store changes is about to be replaced. No leader appends unless a data node
+ * of @alive has the cluster's history. */
+static bool has_leader(const struct facts *facts, uint64_t alive)
 {
+    bool leader = false, sound = false;
+
     for (unsigned i = 0; i < facts->node_count; i++) {
-        if (facts->nodes[i].leader && outlook_can_store(&facts->nodes[i])) {
-            return true;
-        }
+        const struct facts_node *node = &facts->nodes[i];
+
+        leader = leader || (node->leader && outlook_can_store(node));
+        sound = sound || ((alive & FACTS_BIT(i)) != 0 && node_kind_has_master_key(node->kind) &&
+                          !node->history_damaged);
     }
-    return false;
+    return leader && sound;
 }
 
 /* Returns the node that gave the facts if it is a replica, or NULL. */
@@ -318,7 +323,7 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     side = find_side(&judge, find_alive(&judge));
     alive = facts_count(side);
     verdict->health = alive <= verdict->outlook.voters / 2 ? VERDICT_NO_QUORUM
-                      : !has_leader(facts)                 ? VERDICT_NO_LEADER
+                      : !has_leader(facts, side)           ? VERDICT_NO_LEADER
                                                            : VERDICT_HEALTHY;
     if (verdict_changes_wait(verdict)) {
         outlook_deny_changes(&verdict->outlook);

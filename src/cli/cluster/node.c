@@ -127,7 +127,10 @@ static void print_history(const struct cli *cli, const Quadhsm__NodeState *state
             state->forged_by);
     }
     if (state->differs) {
-        output_say(&cli->output, "its records differ from the leader's: see the node's log");
+        output_say(
+            &cli->output,
+            "its records differ from the leader's, so it serves no clients: do what `quadhsm "
+            "cluster status` says, or run `quadhsm cluster recover` if no other data node is left");
     }
 }
 

@@ -57,14 +57,19 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
                            const char **ret_detail)
 {
     const struct replica_peer_status *member = replica_status_peer(status, node->raft_id);
-    unsigned voters = 0, answering = 0;
+    unsigned voters = 0, answering = 0, damaged = 0, sound = 0;
 
     for (unsigned i = 0; i < status->peer_count; i++) {
         const struct replica_peer_status *peer = &status->peers[i];
 
         if (peer->id != node->raft_id && keeps_vote(directory, peer)) {
+            const struct directory_node *other = directory_node(directory, peer->id);
+
             voters++;
             answering += votes_can_store(control, peer);
+            damaged += peer->history_damaged;
+            sound +=
+                !peer->history_damaged && other != NULL && node_kind_has_master_key(other->kind);
         }
     }
     if (voters > 0 && answering <= voters / 2) {
@@ -74,6 +79,11 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
     }
     if (member == NULL || !member->voter || !has_other_data_node(directory, node)) {
         return QH_OK;
+    }
+    if (damaged > 0 && sound == 0) {
+        *ret_detail = "no other voter with keys has the cluster's history: first remove the nodes "
+                      "that `quadhsm cluster status` names, and let them join anew";
+        return QH_EREFUSED;
     }
     if (voters == 0) {
         *ret_detail = "it is the only voter: first promote a replica with `quadhsm node promote`, "

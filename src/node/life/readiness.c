@@ -35,7 +35,7 @@ static bool is_reading_log(struct control *control)
 /* A node that catches up is not ready, so clients prefer every other node. It still serves them,
  * because it may be the only node that they reach. A node that is joining passes through old
  * states of the records, and serves these only while it has no leader. A node whose records
- * differ from the others' also serves them under a leader that cannot append. */
+ * differ from the others' serves nobody, because the cluster may never know a key that it has. */
 void readiness_publish(struct control *control)
 {
     Quadhsm__Readiness readiness = QUADHSM__READINESS__READINESS_READY;
@@ -58,8 +58,7 @@ void readiness_publish(struct control *control)
     } else if (is_reading_log(control)) {
         readiness = QUADHSM__READINESS__READINESS_STARTING;
     } else {
-        serves_behind =
-            !(lag.joining || (lag.outlier && lag.led)) || !atomic_load(&control->node->has_leader);
+        serves_behind = !lag.outlier && (!lag.joining || !atomic_load(&control->node->has_leader));
         readiness = lag.behind || lag.outlier ? QUADHSM__READINESS__READINESS_STARTING : readiness;
     }
     atomic_store(&control->node->serves_behind, serves_behind);

@@ -335,6 +335,22 @@ START_TEST(advice_names_a_replica_only_if_one_can_help)
 }
 END_TEST
 
+START_TEST(another_history_is_no_reserve)
+{
+    make_world("hhh");
+    world.nodes[2].history_damaged = true;
+    world.nodes[2].state = FACTS_READY; /* It has refused the leader, and does not vote. */
+    observe(0);
+    ck_assert_uint_eq(verdict.outlook.spare, 0);
+    make_world("whh");
+    world.nodes[1].history_damaged = true;
+    world.nodes[1].state = FACTS_STARTING;
+    add_faults("Kc");
+    observe(0);
+    ck_assert_int_eq(verdict.health, VERDICT_NO_LEADER);
+}
+END_TEST
+
 START_TEST(a_replica_keeps_the_keys_but_not_the_changes_of_a_lost_region)
 {
     make_world("hr");
@@ -650,6 +666,7 @@ TEST_MAIN()
                         (int)(sizeof(rows) / sizeof(rows[0])));
     tcase_add_loop_test(tcase, advice_names_a_replica_only_if_one_can_help, 0,
                         (int)(sizeof(advices) / sizeof(advices[0])));
+    tcase_add_test(tcase, another_history_is_no_reserve);
     tcase_add_test(tcase, a_replica_keeps_the_keys_but_not_the_changes_of_a_lost_region);
     tcase_add_test(tcase, a_command_that_reaches_only_replicas_counts_the_voters_that_they_hear);
     tcase_add_test(tcase, the_command_says_why_it_does_not_reach_a_node);

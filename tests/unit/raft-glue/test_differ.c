@@ -1,4 +1,5 @@
 /* Tests which of three voters steps back when their records differ. */
+#include "base/os/folder.h"
 #include "tests/lib/test.h"
 #include "tests/unit/raft-glue/replicas.h"
 
@@ -51,13 +52,13 @@ static void mark_gamma(void)
     gamma = replicas[GAMMA];
     spoil(gamma);
     (void)compare();
-    WAIT(only_marked(gamma) && replica_lag(gamma).led);
+    WAIT(only_marked(gamma));
+    ck_assert_int_eq(replica_propose(gamma, (struct bytes){0}, 1, NULL, NULL), QH_EBUSY);
     WAIT(!replica_hears_unlocked(replicas[ALPHA], members[GAMMA].id));
     term = gamma->raft.current_term;
     UNTIL(gamma->raft.state == RAFT_LEADER,
           (void)((leader = find_leader()) != NULL &&
                  failover_hand_over(&leader->failover, members[GAMMA].id)));
-    ck_assert(!replica_lag(gamma).led);
     put(ALPHA, 'b');
     WAIT(has_record(BETA, 'b') && has_record(GAMMA, 'b'));
     ck_assert(gamma->raft.current_term > term + 1 && only_marked(gamma));
@@ -73,6 +74,12 @@ static void restart_marked(void)
     put(ALPHA, 'c');
     put(BETA, 'd');
     WAIT(has_record(GAMMA, 'd') && only_marked(replicas[GAMMA]));
+    /* Old marks outvote nobody. */
+    WAIT(view(replicas[BETA], GAMMA).history_damaged);
+    replicas[BETA]->difference.marked = true;
+    replica_differ_tick(replicas[BETA], uv_now(&loop));
+    ck_assert(replicas[BETA]->guard.outlier && replicas[BETA]->difference.most_ms == 0);
+    replicas[BETA]->difference.marked = false;
     unlock(GAMMA);
     WAIT(only_marked(NULL));
 }
@@ -81,6 +88,43 @@ START_TEST(a_marked_node_appends_nothing_until_a_digest_agrees)
 {
     run(mark_gamma);
     run(restart_marked);
+}
+END_TEST
+
+/* The follower is marked. Beta was down before that, so the follower's entries may be wrong for it.
+ */
+static void mark_without_beta(void)
+{
+    for (unsigned i = 0; i < VOTERS; i++) {
+        ck_assert_int_eq(replica_bootstrap(dirs[i], members, VOTERS), QH_OK);
+    }
+    start(ALPHA);
+    start(GAMMA);
+    put(GAMMA, 'a');
+    spoil(replicas[GAMMA]);
+    UNTIL(replicas[ALPHA]->guard.outlier || replicas[GAMMA]->guard.outlier, (void)compare());
+}
+
+static void lead_while_marked(void)
+{
+    unsigned marked = folder_has(dirs[GAMMA], "differs") ? GAMMA : ALPHA;
+    raft_term term;
+
+    locked[marked] = true; /* Otherwise it would count its records again, and agree. */
+    start(marked);
+    start(BETA);
+    WAIT(replicas[marked]->raft.state == RAFT_LEADER);
+    term = replicas[marked]->raft.current_term;
+    WAIT(replicas[marked]->raft.current_term > term || raft_last_index(&replicas[BETA]->raft) > 1);
+    ck_assert_uint_eq(raft_last_index(&replicas[BETA]->raft), 1);
+    start(marked == GAMMA ? ALPHA : GAMMA);
+    put(BETA, 'b');
+}
+
+START_TEST(a_marked_leader_gives_no_node_its_old_entries)
+{
+    run(mark_without_beta);
+    run(lead_while_marked);
 }
 END_TEST
 
@@ -93,7 +137,7 @@ static void spoil_the_leader(void)
     spoil(leader);
     (void)compare();
     WAIT(only_marked(leader));
-    put(ALPHA, 'b');
+    put(leader == replicas[ALPHA] ? BETA : ALPHA, 'b');
     ck_assert(only_marked(leader));
 }
 
@@ -112,6 +156,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_marked_node_appends_nothing_until_a_digest_agrees);
     tcase_add_test(tcase, two_voters_outvote_a_leader_whose_records_differ);
+    tcase_add_test(tcase, a_marked_leader_gives_no_node_its_old_entries);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

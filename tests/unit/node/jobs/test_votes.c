@@ -217,6 +217,15 @@ START_TEST(a_vote_moves_only_if_changes_can_go_on)
 }
 END_TEST
 
+START_TEST(the_last_voter_with_the_history_keeps_its_vote)
+{
+    make_cluster("ah ah ah");
+    peer(2)->history_damaged = peer(3)->history_damaged = true;
+    ck_assert_int_eq(ask_vote("1", false), QH_EREFUSED);
+    ck_assert_int_eq(ask_vote("3", false), QH_OK);
+}
+END_TEST
+
 START_TEST(the_last_place_for_a_voter_is_given_once)
 {
     _Static_assert(VOTERS_MAX == 16, "the layout has one voter less");
@@ -430,6 +439,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_loop_test(tcase, a_vote_moves_only_if_changes_can_go_on, 0,
                         sizeof commands / sizeof commands[0]);
+    tcase_add_test(tcase, the_last_voter_with_the_history_keeps_its_vote);
     tcase_add_test(tcase, the_last_place_for_a_voter_is_given_once);
     tcase_add_test(tcase, a_second_demotion_counts_the_first_before_its_vote_is_gone);
     tcase_add_test(tcase, an_older_format_refuses_every_command);
