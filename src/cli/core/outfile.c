@@ -2,7 +2,6 @@
 #include "cli/core/outfile.h"
 
 #include <errno.h>
-#include <openssl/pem.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,6 +9,7 @@
 #include "base/explain.h"
 #include "base/os/stream.h"
 #include "cli/term/newfile.h"
+#include "crypto/pki/pki.h"
 
 #define PROBE_SIZE 32768u /* bytes; more than a client's folder or a wrapped key takes */
 
@@ -101,19 +101,11 @@ int outfile_write(const struct cli *cli, struct bytes content, unsigned mode)
 
 int outfile_write_public(const struct cli *cli, struct bytes spki)
 {
-    BIO *bio = BIO_new(BIO_s_mem());
-    char *text = NULL;
-    long size = 0;
-    int status;
+    SCOPED(buffer_free) struct buffer pem = {0};
+    enum qh_err err = pki_to_pem("PUBLIC KEY", spki, &pem);
 
-    if (bio != NULL && PEM_write_bio(bio, "PUBLIC KEY", "", spki.base, (long)spki.size) > 0) {
-        size = BIO_get_mem_data(bio, &text);
-    }
-    status = size > 0
-                 ? outfile_write(cli, (struct bytes){(const uint8_t *)text, (size_t)size}, 0644)
-                 : output_fail(&cli->output, QH_ENOMEM, NULL, "writing the public key");
-    (void)BIO_free(bio);
-    return status;
+    return err == QH_OK ? outfile_write(cli, buffer_bytes(pem), 0644)
+                        : output_fail(&cli->output, err, NULL, "writing the public key");
 }
 
 void outfile_warn_open(const struct cli *cli, const char *what)

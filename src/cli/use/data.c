@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <openssl/pem.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +16,7 @@
 #include "base/os/system.h"
 #include "base/os/terminal.h"
 #include "base/utf8.h"
+#include "crypto/pki/pki.h"
 
 static int fail_errno(const struct output *output, const char *verb, const char *name)
 {
@@ -334,18 +334,11 @@ int data_out_write(struct data_out *out, struct bytes bytes)
 
 int data_out_pem(struct data_out *out, const char *label, struct bytes der)
 {
-    BIO *bio = BIO_new(BIO_s_mem());
-    char *text = NULL;
-    long size = 0;
-    int status;
+    SCOPED(buffer_free) struct buffer pem = {0};
+    enum qh_err err = pki_to_pem(label, der, &pem);
 
-    if (bio != NULL && PEM_write_bio(bio, label, "", der.base, (long)der.size) > 0) {
-        size = BIO_get_mem_data(bio, &text);
-    }
-    status = size > 0 ? data_out_write(out, (struct bytes){(const uint8_t *)text, (size_t)size})
-                      : output_fail(&out->cli->output, QH_ENOMEM, NULL, "writing PEM");
-    (void)BIO_free(bio);
-    return status;
+    return err == QH_OK ? data_out_write(out, buffer_bytes(pem))
+                        : output_fail(&out->cli->output, err, NULL, "writing PEM");
 }
 
 /* Is it UTF-8 whose only control characters are tabs and line ends? */

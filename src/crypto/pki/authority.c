@@ -1,6 +1,5 @@
 /* Makes, imports and renews the authority's own certificate. */
 #include <openssl/ec.h>
-#include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <string.h>
 
@@ -28,11 +27,10 @@ static bool authority_fill(X509 *cert, EVP_PKEY *key, const char *cluster_name)
 QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struct buffer *ret_cert,
                             struct secret **ret_key)
 {
-    struct buffer der = {0};
-    struct secret *secret = NULL;
-    EVP_PKEY *key = NULL;
-    X509 *cert = NULL;
-    enum qh_err err = QH_ESYSTEM;
+    SECRET_SCOPED struct secret *secret = NULL;
+    PKI_KEY_SCOPED EVP_PKEY *key = NULL;
+    PKI_CERT_SCOPED X509 *cert = NULL;
+    enum qh_err err;
 
     if (strnlen(cluster_name, PKI_ORGANIZATION_MAX + 1) > PKI_ORGANIZATION_MAX ||
         cluster_name[0] == '\0') {
@@ -41,23 +39,14 @@ QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struc
     key = EVP_EC_gen(SN_X9_62_prime256v1);
     cert = key != NULL ? pki_cert_begin(key, now_unix_s, PKI_AUTHORITY_DAYS) : NULL;
     if (cert == NULL || !authority_fill(cert, key, cluster_name)) {
-        goto out;
+        return QH_ESYSTEM;
     }
     err = pki_key_to_secret(key, &secret);
-    if (err != QH_OK) {
-        goto out;
+    err = err == QH_OK ? pki_cert_to_der(cert, ret_cert) : err;
+    if (err == QH_OK) {
+        *ret_key = secret;
+        secret = NULL;
     }
-    err = pki_cert_to_der(cert, &der);
-    if (err != QH_OK) {
-        secret_free(secret);
-        goto out;
-    }
-    *ret_cert = der;
-    *ret_key = secret;
-out:
-    X509_free(cert);
-    EVP_PKEY_free(key);
-    ERR_clear_error();
     return err;
 }
 
@@ -78,23 +67,19 @@ static bool validity_widen(X509 *cert, const X509 *other)
 QH_RESULT pki_authority_renew(struct bytes ca_cert, const struct secret *ca_key,
                               uint64_t now_unix_s, struct buffer *ret_cert)
 {
-    X509 *cert = pki_cert_from_der(ca_cert);
-    EVP_PKEY *key = pki_key_from_secret(ca_key);
-    X509 *life = key != NULL ? pki_cert_begin(key, now_unix_s, PKI_AUTHORITY_DAYS) : NULL;
-    enum qh_err err = QH_ESYSTEM;
+    PKI_CERT_SCOPED X509 *cert = pki_cert_from_der(ca_cert);
+    PKI_KEY_SCOPED EVP_PKEY *key = pki_key_from_secret(ca_key);
+    PKI_CERT_SCOPED X509 *life =
+        key != NULL ? pki_cert_begin(key, now_unix_s, PKI_AUTHORITY_DAYS) : NULL;
 
     /* Only validity and serial number change, so either certificate verifies what the other
      * issued. */
     if (cert != NULL && life != NULL && X509_check_private_key(cert, key) == 1 &&
         pki_serial_set(cert) && validity_widen(cert, life) &&
         X509_sign(cert, key, pki_digest(key)) > 0) {
-        err = pki_cert_to_der(cert, ret_cert);
+        return pki_cert_to_der(cert, ret_cert);
     }
-    X509_free(life);
-    X509_free(cert);
-    EVP_PKEY_free(key);
-    ERR_clear_error();
-    return err;
+    return QH_ESYSTEM;
 }
 
 /* ---- taken over ---- */
@@ -154,23 +139,17 @@ static X509 *make_root(X509 *cert, EVP_PKEY *key)
 QH_RESULT pki_authority_adopt(struct bytes ca_cert, const struct secret *ca_key,
                               uint64_t now_unix_s, struct buffer *ret_cert, const char **ret_detail)
 {
-    X509 *cert = pki_cert_from_der(ca_cert);
-    EVP_PKEY *key = pki_key_from_secret(ca_key);
-    X509 *root = NULL;
+    PKI_CERT_SCOPED X509 *cert = pki_cert_from_der(ca_cert);
+    PKI_KEY_SCOPED EVP_PKEY *key = pki_key_from_secret(ca_key);
+    PKI_CERT_SCOPED X509 *root = NULL;
     const char *lack = cert == NULL  ? "the authority's certificate is no X.509 certificate"
                        : key == NULL ? "the authority's private key cannot be read"
                                      : find_lack(cert, key, now_unix_s);
-    enum qh_err err = QH_EINVAL;
 
     if (lack != NULL) {
         *ret_detail = lack;
-    } else {
-        root = make_root(cert, key);
-        err = root != NULL ? pki_cert_to_der(root, ret_cert) : QH_ESYSTEM;
+        return QH_EINVAL;
     }
-    X509_free(root);
-    X509_free(cert);
-    EVP_PKEY_free(key);
-    ERR_clear_error();
-    return err;
+    root = make_root(cert, key);
+    return root != NULL ? pki_cert_to_der(root, ret_cert) : QH_ESYSTEM;
 }

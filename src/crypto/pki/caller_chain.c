@@ -180,11 +180,9 @@ static int validate(const struct caller_chain *chain, X509 *anchor, uint64_t now
 const char *caller_chain_verify(const struct caller_chain *chain, struct bytes authority,
                                 uint64_t now_unix_s, uint64_t *ret_until_unix_s)
 {
-    X509 *anchor = pki_cert_from_der(authority);
+    PKI_CERT_SCOPED X509 *anchor = pki_cert_from_der(authority);
     int code = validate(chain, anchor, now_unix_s, ret_until_unix_s);
 
-    X509_free(anchor);
-    ERR_clear_error();
     if (code == X509_V_ERR_INVALID_PURPOSE) {
         return "its key usage does not allow TLS clients (clientAuth)";
     }
@@ -193,14 +191,10 @@ const char *caller_chain_verify(const struct caller_chain *chain, struct bytes a
 
 bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority)
 {
-    X509 *anchor = pki_cert_from_der(authority);
-    bool leads =
-        anchor != NULL &&
-        (X509_PUBKEY_eq(X509_get_X509_PUBKEY(anchor),
-                        X509_get_X509_PUBKEY(sk_X509_value(chain->certificates, 0))) == 1 ||
-         validate(chain, anchor, 0, NULL) == X509_V_OK);
+    PKI_CERT_SCOPED X509 *anchor = pki_cert_from_der(authority);
 
-    X509_free(anchor);
-    ERR_clear_error();
-    return leads;
+    return anchor != NULL &&
+           (X509_PUBKEY_eq(X509_get_X509_PUBKEY(anchor),
+                           X509_get_X509_PUBKEY(sk_X509_value(chain->certificates, 0))) == 1 ||
+            validate(chain, anchor, 0, NULL) == X509_V_OK);
 }

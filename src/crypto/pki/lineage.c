@@ -1,7 +1,6 @@
 /* Writes and reads the lineage of a certificate. See lineage.h. */
 #include "crypto/pki/lineage.h"
 
-#include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <sodium.h>
 #include <string.h>
@@ -35,23 +34,19 @@ QH_RESULT lineage_add(struct bytes cert, const struct secret *ca_key, const stru
 {
     size_t size = SEAL_MAC_SIZE + (size_t)lineage->count * FINGERPRINT_SIZE;
     char text[sizeof "URI:" PREFIX + 2 * sizeof(struct block)] = "URI:" PREFIX;
-    X509 *parsed = pki_cert_from_der(cert);
-    EVP_PKEY *key = pki_key_from_secret(ca_key);
+    PKI_CERT_SCOPED X509 *parsed = pki_cert_from_der(cert);
+    PKI_KEY_SCOPED EVP_PKEY *key = pki_key_from_secret(ca_key);
     struct block block = {.head = {0}};
-    enum qh_err err = QH_ESYSTEM;
 
     memcpy(block.fingerprints, lineage->fingerprints, sizeof block.fingerprints);
     if (parsed != NULL && key != NULL && make_mac(parsed, mac_key, block, size, block.head)) {
         (void)sodium_bin2hex(text + strlen(text), 2 * size + 1, (const uint8_t *)&block, size);
         if (pki_extension_add(parsed, NULL, NID_subject_alt_name, text) &&
             X509_sign(parsed, key, pki_digest(key)) > 0) {
-            err = pki_cert_to_der(parsed, ret_cert);
+            return pki_cert_to_der(parsed, ret_cert);
         }
     }
-    EVP_PKEY_free(key);
-    X509_free(parsed);
-    ERR_clear_error();
-    return err;
+    return QH_ESYSTEM;
 }
 
 /* Returns the size of the block in the certificate's first name, or 0. */
@@ -77,7 +72,7 @@ static size_t read_block(const X509 *cert, struct block *ret_block)
 
 struct lineage lineage_read(struct bytes cert, const struct secret *mac_key)
 {
-    X509 *parsed = pki_cert_from_der(cert);
+    PKI_CERT_SCOPED X509 *parsed = pki_cert_from_der(cert);
     struct lineage lineage = {.count = 0};
     struct block block = {.head = {0}};
     size_t size = parsed != NULL ? read_block(parsed, &block) : 0;
@@ -88,19 +83,14 @@ struct lineage lineage_read(struct bytes cert, const struct secret *mac_key)
         lineage.count = (unsigned)((size - SEAL_MAC_SIZE) / FINGERPRINT_SIZE);
         memcpy(lineage.fingerprints, block.fingerprints, sizeof lineage.fingerprints);
     }
-    X509_free(parsed);
-    ERR_clear_error();
     return lineage;
 }
 
 bool lineage_same_key(struct bytes left, struct bytes right)
 {
-    X509 *one = pki_cert_from_der(left), *two = pki_cert_from_der(right);
-    bool same = one != NULL && two != NULL &&
-                EVP_PKEY_eq(X509_get0_pubkey(one), X509_get0_pubkey(two)) == 1;
+    PKI_CERT_SCOPED X509 *one = pki_cert_from_der(left);
+    PKI_CERT_SCOPED X509 *two = pki_cert_from_der(right);
 
-    X509_free(one);
-    X509_free(two);
-    ERR_clear_error();
-    return same;
+    return one != NULL && two != NULL &&
+           EVP_PKEY_eq(X509_get0_pubkey(one), X509_get0_pubkey(two)) == 1;
 }

@@ -1,6 +1,5 @@
 /* Makes a TLS certificate with an authority of its own. */
 #include <openssl/ec.h>
-#include <openssl/err.h>
 #include <openssl/x509v3.h>
 
 #include "crypto/pki/pki_private.h"
@@ -27,10 +26,12 @@ QH_RESULT pki_lone_new(const char *name, const char *hosts, uint64_t now_unix_s,
     struct pki_lone made = {.key = NULL};
     SECRET_SCOPED struct secret *ca_key = NULL;
     enum qh_err err = pki_authority_new("gateway", now_unix_s, &made.ca_cert, &ca_key);
-    X509 *issuer = err == QH_OK ? pki_cert_from_der(buffer_bytes(made.ca_cert)) : NULL;
-    EVP_PKEY *issuer_key = issuer != NULL ? pki_key_from_secret(ca_key) : NULL;
-    EVP_PKEY *key = issuer_key != NULL ? EVP_EC_gen(SN_X9_62_prime256v1) : NULL;
-    X509 *cert = key != NULL ? pki_cert_begin(key, now_unix_s, PKI_LEAF_DAYS) : NULL;
+    PKI_CERT_SCOPED X509 *issuer =
+        err == QH_OK ? pki_cert_from_der(buffer_bytes(made.ca_cert)) : NULL;
+    PKI_KEY_SCOPED EVP_PKEY *issuer_key = issuer != NULL ? pki_key_from_secret(ca_key) : NULL;
+    PKI_KEY_SCOPED EVP_PKEY *key = issuer_key != NULL ? EVP_EC_gen(SN_X9_62_prime256v1) : NULL;
+    PKI_CERT_SCOPED X509 *cert =
+        key != NULL ? pki_cert_begin(key, now_unix_s, PKI_LEAF_DAYS) : NULL;
 
     if (err == QH_OK) {
         err = cert != NULL && fill(cert, issuer, issuer_key, name, hosts)
@@ -43,11 +44,6 @@ QH_RESULT pki_lone_new(const char *name, const char *hosts, uint64_t now_unix_s,
     } else {
         pki_lone_free(&made);
     }
-    X509_free(cert);
-    X509_free(issuer);
-    EVP_PKEY_free(key);
-    EVP_PKEY_free(issuer_key);
-    ERR_clear_error();
     return err;
 }
 

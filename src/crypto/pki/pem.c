@@ -3,87 +3,81 @@
 #include <openssl/pem.h>
 #include <sodium.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/text.h"
 #include "crypto/pki/parse.h"
 #include "crypto/pki/pki_private.h"
 
 #define PEM_LINE_SIZE 48u /* bytes, which are 64 characters */
 #define PEM_LINE_LENGTH 64u
-#define PEM_CERT_BEGIN "-----BEGIN CERTIFICATE-----\n"
-#define PEM_CERT_END "-----END CERTIFICATE-----\n"
-#define PEM_REQUEST_BEGIN "-----BEGIN CERTIFICATE REQUEST-----\n"
-#define PEM_REQUEST_END "-----END CERTIFICATE REQUEST-----\n"
-#define PEM_KEY_BEGIN "-----BEGIN PRIVATE KEY-----\n"
-#define PEM_KEY_END "-----END PRIVATE KEY-----\n"
+#define PEM_BEGIN "-----BEGIN %s-----\n"
+#define PEM_END "-----END %s-----\n"
+#define PEM_KEY_LABEL "PRIVATE KEY"
 
-static size_t pem_size(size_t der_size, const char *begin, const char *end)
+static size_t pem_size(const char *label, size_t der_size)
 {
     size_t lines = (der_size + PEM_LINE_SIZE - 1) / PEM_LINE_SIZE;
 
-    return strlen(begin) + (der_size + 2) / 3 * 4 + lines + strlen(end);
+    return (size_t)snprintf(NULL, 0, PEM_BEGIN PEM_END, label, label) + (der_size + 2) / 3 * 4 +
+           lines;
 }
 
 /* Writes pem_size() bytes and a zero. */
-static void pem_write(struct bytes der, const char *begin, const char *end, uint8_t *out)
+static void pem_write(const char *label, struct bytes der, uint8_t *out)
 {
-    size_t size = pem_size(der.size, begin, end);
-    struct bytes_writer writer;
+    struct text text = text_begin((char *)out, pem_size(label, der.size) + 1, "");
 
-    bytes_writer_init(&writer, out, size + 1);
-    bytes_write_span(&writer, begin, strlen(begin));
+    text_add(&text, PEM_BEGIN, label);
     for (size_t at = 0; at < der.size; at += PEM_LINE_SIZE) {
         size_t part = der.size - at < PEM_LINE_SIZE ? der.size - at : PEM_LINE_SIZE;
         char line[PEM_LINE_LENGTH + 1];
 
         (void)sodium_bin2base64(line, sizeof line, der.base + at, part,
                                 sodium_base64_VARIANT_ORIGINAL);
-        bytes_write_span(&writer, line, strlen(line));
-        bytes_write_u8(&writer, '\n');
+        text_put(&text, line, strlen(line));
+        text_put(&text, "\n", 1);
         sodium_memzero(line, sizeof line);
     }
-    bytes_write_span(&writer, end, strlen(end) + 1);
-    QH_ASSERT(!writer.failed);
-    QH_ASSERT(writer.size == size + 1);
+    text_add(&text, PEM_END, label);
+    QH_ASSERT(!text.cut);
 }
 
-static QH_RESULT to_pem(struct bytes der, const char *begin, const char *end,
-                        struct buffer *ret_pem)
+QH_RESULT pki_to_pem(const char *label, struct bytes der, struct buffer *ret_pem)
 {
-    size_t size = pem_size(der.size, begin, end);
-    uint8_t *base = malloc(size + 1);
+    enum qh_err err = buffer_new(pem_size(label, der.size) + 1, ret_pem);
 
-    if (base == NULL) {
-        return QH_ENOMEM;
+    if (err == QH_OK) {
+        pem_write(label, der, ret_pem->base);
+        ret_pem->size--;
     }
-    pem_write(der, begin, end, base);
-    *ret_pem = (struct buffer){base, size};
-    return QH_OK;
+    return err;
 }
 
 QH_RESULT pki_cert_to_pem(struct bytes cert, struct buffer *ret_pem)
 {
-    return to_pem(cert, PEM_CERT_BEGIN, PEM_CERT_END, ret_pem);
+    return pki_to_pem("CERTIFICATE", cert, ret_pem);
 }
 
 QH_RESULT pki_request_to_pem(struct bytes csr, struct buffer *ret_pem)
 {
-    return to_pem(csr, PEM_REQUEST_BEGIN, PEM_REQUEST_END, ret_pem);
+    return pki_to_pem("CERTIFICATE REQUEST", csr, ret_pem);
 }
 
 QH_RESULT pki_key_to_pem(const struct secret *key, struct secret **ret_pem)
 {
     struct bytes der = {secret_view(key), secret_size(key)};
     struct secret *pem;
-    enum qh_err err = secret_new(pem_size(der.size, PEM_KEY_BEGIN, PEM_KEY_END) + 1, &pem);
+    enum qh_err err = secret_new(pem_size(PEM_KEY_LABEL, der.size) + 1, &pem);
 
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_ESYSTEM : err;
     }
-    pem_write(der, PEM_KEY_BEGIN, PEM_KEY_END, secret_bytes(pem));
+    pem_write(PEM_KEY_LABEL, der, secret_bytes(pem));
     *ret_pem = pem;
     return QH_OK;
 }
@@ -135,14 +129,11 @@ QH_RESULT pki_cert_from_pem(struct bytes pem, struct buffer *ret_cert)
 QH_RESULT pki_key_from_pem(struct bytes pem, struct secret **ret_key)
 {
     BIO *file = pem.size <= INT_MAX ? BIO_new_mem_buf(pem.base, (int)pem.size) : NULL;
-    EVP_PKEY *key =
+    PKI_KEY_SCOPED EVP_PKEY *key =
         file != NULL ? PEM_read_bio_PrivateKey(file, NULL, pki_refuse_password, NULL) : NULL;
-    enum qh_err err = key != NULL ? pki_key_to_secret(key, ret_key) : QH_EMALFORMED;
 
-    EVP_PKEY_free(key);
     (void)BIO_free(file);
-    ERR_clear_error();
-    return err;
+    return key != NULL ? pki_key_to_secret(key, ret_key) : QH_EMALFORMED;
 }
 
 QH_RESULT pki_request_from_file(struct bytes file, struct buffer *ret_csr)

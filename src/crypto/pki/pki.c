@@ -2,12 +2,9 @@
 #include "crypto/pki/pki.h"
 
 #include <openssl/ec.h>
-#include <openssl/err.h>
-#include <openssl/evp.h>
-#include <openssl/x509.h>
 #include <openssl/x509v3.h>
 #include <sodium.h>
-#include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -34,27 +31,14 @@ bool pki_client_name_valid(const char *name)
 QH_RESULT pki_key_to_secret(EVP_PKEY *key, struct secret **ret_key)
 {
     PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(key);
-    struct secret *secret = NULL;
-    unsigned char *next;
-    enum qh_err err = QH_ENOMEM;
-    int size;
+    int size = info != NULL ? i2d_PKCS8_PRIV_KEY_INFO(info, NULL) : 0;
+    enum qh_err err = size > 0 ? secret_new((size_t)size, ret_key) : QH_ESYSTEM;
 
-    if (info == NULL) {
-        return QH_ESYSTEM;
+    if (err == QH_OK) {
+        unsigned char *next = secret_bytes(*ret_key);
+
+        QH_ASSERT(i2d_PKCS8_PRIV_KEY_INFO(info, &next) == size);
     }
-    size = i2d_PKCS8_PRIV_KEY_INFO(info, NULL);
-    if (size <= 0) {
-        err = QH_ESYSTEM;
-        goto out;
-    }
-    err = secret_new((size_t)size, &secret);
-    if (err != QH_OK) {
-        goto out;
-    }
-    next = secret_bytes(secret);
-    QH_ASSERT(i2d_PKCS8_PRIV_KEY_INFO(info, &next) == size);
-    *ret_key = secret;
-out:
     PKCS8_PRIV_KEY_INFO_free(info); /* wipes the key */
     return err;
 }
@@ -188,6 +172,11 @@ X509 *pki_cert_begin(EVP_PKEY *key, uint64_t now_unix_s, uint32_t days)
 
 /* ---- requests ---- */
 
+static void request_release(X509_REQ **request)
+{
+    X509_REQ_free(*request);
+}
+
 static X509_REQ *request_make(EVP_PKEY *key, const char *common_name)
 {
     X509_REQ *request = X509_REQ_new();
@@ -209,72 +198,52 @@ static bool common_name_valid(const char *name)
 
 QH_RESULT pki_request_for(const char *common_name, const struct secret *key, struct buffer *ret_csr)
 {
-    EVP_PKEY *pair = pki_key_from_secret(key);
-    X509_REQ *request = NULL;
-    enum qh_err err = pair == NULL                     ? QH_EMALFORMED
-                      : common_name_valid(common_name) ? QH_ESYSTEM
-                                                       : QH_EINVAL;
+    PKI_KEY_SCOPED EVP_PKEY *pair = pki_key_from_secret(key);
+    SCOPED(request_release) X509_REQ *request = NULL;
 
-    if (err == QH_ESYSTEM) {
-        request = request_make(pair, common_name);
+    if (pair == NULL) {
+        return QH_EMALFORMED;
     }
-    if (request != NULL) {
-        err = to_der(request, ASN1_ITEM_rptr(X509_REQ), ret_csr);
+    if (!common_name_valid(common_name)) {
+        return QH_EINVAL;
     }
-    X509_REQ_free(request);
-    EVP_PKEY_free(pair);
-    ERR_clear_error();
-    return err;
+    request = request_make(pair, common_name);
+    return request != NULL ? to_der(request, ASN1_ITEM_rptr(X509_REQ), ret_csr) : QH_ESYSTEM;
 }
 
 QH_RESULT pki_request_new(const char *common_name, struct secret **ret_key, struct buffer *ret_csr)
 {
-    EVP_PKEY *key = EVP_EC_gen(SN_X9_62_prime256v1);
-    struct secret *secret = NULL;
+    PKI_KEY_SCOPED EVP_PKEY *key = EVP_EC_gen(SN_X9_62_prime256v1);
+    SECRET_SCOPED struct secret *secret = NULL;
     enum qh_err err = key != NULL ? pki_key_to_secret(key, &secret) : QH_ESYSTEM;
 
-    EVP_PKEY_free(key);
-    ERR_clear_error();
+    err = err == QH_OK ? pki_request_for(common_name, secret, ret_csr) : err;
     if (err == QH_OK) {
-        err = pki_request_for(common_name, secret, ret_csr);
+        *ret_key = secret;
+        secret = NULL;
     }
-    if (err != QH_OK) {
-        secret_free(secret);
-        return err;
-    }
-    *ret_key = secret;
-    return QH_OK;
+    return err;
 }
 
 /* Check the key's type first, because a huge key could make the signature check slow.
- * Errors: QH_EMALFORMED, QH_EKEYTYPE. */
-static QH_RESULT request_parse(struct bytes csr, X509_REQ **ret_request)
+ * Errors: QH_EMALFORMED, QH_EKEYTYPE. Owns: X509_REQ_free(), also after an error. */
+static QH_RESULT request_parse(struct bytes csr, X509_REQ **request)
 {
     const unsigned char *next = csr.base;
-    X509_REQ *request;
     EVP_PKEY *key;
-    enum qh_err err = QH_EMALFORMED;
 
     if (csr.size == 0 || csr.size > PKI_DER_SIZE_MAX) {
         return QH_EMALFORMED;
     }
-    request = d2i_X509_REQ(NULL, &next, (long)csr.size);
-    key = request != NULL ? X509_REQ_get0_pubkey(request) : NULL;
+    *request = d2i_X509_REQ(NULL, &next, (long)csr.size);
+    key = *request != NULL ? X509_REQ_get0_pubkey(*request) : NULL;
     if (key == NULL || next != csr.base + csr.size) {
-        goto out;
+        return QH_EMALFORMED;
     }
     if (!pki_key_accepted(key)) {
-        err = QH_EKEYTYPE;
-        goto out;
+        return QH_EKEYTYPE;
     }
-    if (X509_REQ_verify(request, key) != 1) {
-        goto out;
-    }
-    *ret_request = request;
-    return QH_OK;
-out:
-    X509_REQ_free(request);
-    return err;
+    return X509_REQ_verify(*request, key) == 1 ? QH_OK : QH_EMALFORMED;
 }
 
 /* ---- issuing ---- */
@@ -318,46 +287,24 @@ static bool end_with(X509 *cert, const X509 *issuer, uint64_t now_unix_s)
 static QH_RESULT leaf_issue(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
                             const struct leaf *leaf, uint64_t now_unix_s, struct buffer *ret_cert)
 {
-    X509_REQ *request = NULL;
-    X509 *issuer = NULL;
-    X509 *cert = NULL;
-    EVP_PKEY *issuer_key = NULL;
+    SCOPED(request_release) X509_REQ *request = NULL;
+    PKI_CERT_SCOPED X509 *issuer = pki_cert_from_der(ca_cert);
+    PKI_KEY_SCOPED EVP_PKEY *issuer_key = pki_key_from_secret(ca_key);
+    PKI_CERT_SCOPED X509 *cert = NULL;
     enum qh_err err = request_parse(csr, &request);
 
     if (err != QH_OK) {
-        goto out;
+        return err;
     }
-    issuer = pki_cert_from_der(ca_cert);
-    issuer_key = pki_key_from_secret(ca_key);
     if (issuer == NULL || issuer_key == NULL || X509_check_private_key(issuer, issuer_key) != 1) {
-        err = QH_ESYSTEM;
-        goto out;
+        return QH_ESYSTEM;
     }
     cert = pki_cert_begin(X509_REQ_get0_pubkey(request), now_unix_s, PKI_LEAF_DAYS);
     if (cert == NULL || !end_with(cert, issuer, now_unix_s) ||
         !leaf_fill(cert, issuer, issuer_key, leaf)) {
-        err = QH_ESYSTEM;
-        goto out;
+        return QH_ESYSTEM;
     }
-    err = pki_cert_to_der(cert, ret_cert);
-out:
-    X509_free(cert);
-    X509_free(issuer);
-    EVP_PKEY_free(issuer_key);
-    X509_REQ_free(request);
-    ERR_clear_error();
-    return err;
-}
-
-/* Concatenate @prefix and @name, which must fit. */
-static void join_text(char *ret_text, size_t room, const char *prefix, const char *name)
-{
-    struct bytes_writer writer;
-
-    bytes_writer_init(&writer, ret_text, room);
-    bytes_write_span(&writer, prefix, strlen(prefix));
-    bytes_write_span(&writer, name, strlen(name) + 1);
-    QH_ASSERT(!writer.failed);
+    return pki_cert_to_der(cert, ret_cert);
 }
 
 /* On the peer port, hsm nodes and witnesses act as both TLS server and client. */
@@ -369,7 +316,7 @@ static QH_RESULT issue_peer(struct bytes ca_cert, const struct secret *ca_key, s
     if (!text_is_name(leaf->common_name, NODE_NAME_LENGTH_MAX, "-.")) {
         return QH_EINVAL;
     }
-    join_text(alt_name, sizeof alt_name, "DNS:", leaf->common_name);
+    (void)snprintf(alt_name, sizeof alt_name, "DNS:%s", leaf->common_name);
     leaf->usage = "serverAuth,clientAuth";
     leaf->alt_name = alt_name;
     return leaf_issue(ca_cert, ca_key, csr, leaf, now_unix_s, ret_cert);
@@ -400,18 +347,15 @@ QH_RESULT pki_issue_client(struct bytes ca_cert, const struct secret *ca_key, st
     if (!pki_client_name_valid(client_name)) {
         return QH_EINVAL;
     }
-    join_text(common_name, sizeof common_name, PKI_CLIENT_PREFIX, client_name);
+    (void)snprintf(common_name, sizeof common_name, PKI_CLIENT_PREFIX "%s", client_name);
     return leaf_issue(ca_cert, ca_key, csr, &leaf, now_unix_s, ret_cert);
 }
 
 bool pki_cert_valid(struct bytes cert)
 {
-    X509 *parsed = pki_cert_from_der(cert);
-    bool valid = parsed != NULL;
+    PKI_CERT_SCOPED X509 *parsed = pki_cert_from_der(cert);
 
-    X509_free(parsed);
-    ERR_clear_error();
-    return valid;
+    return parsed != NULL;
 }
 
 /* Returns 0 if @time is invalid or before 1970. */
@@ -428,39 +372,30 @@ static uint64_t unix_s(const ASN1_TIME *time)
 
 QH_RESULT pki_cert_life(struct bytes cert, struct pki_life *ret_life)
 {
-    X509 *parsed = pki_cert_from_der(cert);
+    PKI_CERT_SCOPED X509 *parsed = pki_cert_from_der(cert);
 
     if (parsed == NULL) {
-        ERR_clear_error();
         return QH_EMALFORMED;
     }
     *ret_life =
         (struct pki_life){unix_s(X509_get0_notBefore(parsed)), unix_s(X509_get0_notAfter(parsed))};
-    X509_free(parsed);
     return QH_OK;
 }
 
 QH_RESULT pki_cert_pin(struct bytes cert, uint8_t ret_pin[FINGERPRINT_SIZE])
 {
-    X509 *parsed = pki_cert_from_der(cert);
-    bool done = parsed != NULL && pki_pin(parsed, ret_pin);
+    PKI_CERT_SCOPED X509 *parsed = pki_cert_from_der(cert);
 
-    X509_free(parsed);
-    ERR_clear_error();
-    return done ? QH_OK : QH_EMALFORMED;
+    return parsed != NULL && pki_pin(parsed, ret_pin) ? QH_OK : QH_EMALFORMED;
 }
 
 bool pki_cert_fits(struct bytes cert, struct bytes csr)
 {
-    X509 *parsed = pki_cert_from_der(cert);
-    X509_REQ *request = NULL;
-    bool fits = parsed != NULL && request_parse(csr, &request) == QH_OK &&
-                EVP_PKEY_eq(X509_get0_pubkey(parsed), X509_REQ_get0_pubkey(request)) == 1;
+    PKI_CERT_SCOPED X509 *parsed = pki_cert_from_der(cert);
+    SCOPED(request_release) X509_REQ *request = NULL;
 
-    X509_REQ_free(request);
-    X509_free(parsed);
-    ERR_clear_error();
-    return fits;
+    return parsed != NULL && request_parse(csr, &request) == QH_OK &&
+           EVP_PKEY_eq(X509_get0_pubkey(parsed), X509_REQ_get0_pubkey(request)) == 1;
 }
 
 QH_RESULT pki_fingerprint(struct bytes cert, uint8_t ret_fingerprint[FINGERPRINT_SIZE])

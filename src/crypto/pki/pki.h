@@ -94,8 +94,9 @@ QH_RESULT pki_fingerprint(struct bytes cert, uint8_t ret_fingerprint[FINGERPRINT
  * Errors: QH_EMALFORMED. */
 QH_RESULT pki_cert_pin(struct bytes cert, uint8_t ret_pin[FINGERPRINT_SIZE]);
 
-/* PEM for files: "CERTIFICATE" or "PRIVATE KEY". The text ends with a newline and a zero byte,
- * which ret_pem->size does not count. The text of a key is in secret memory. */
+/* PEM for files, with a @label such as "PUBLIC KEY". The text ends with a newline and a zero byte,
+ * which ret_pem->size does not count. The text of a private key is in secret memory. */
+QH_RESULT pki_to_pem(const char *label, struct bytes der, struct buffer *ret_pem);
 QH_RESULT pki_cert_to_pem(struct bytes cert, struct buffer *ret_pem);
 QH_RESULT pki_key_to_pem(const struct secret *key, struct secret **ret_pem);
 /* The first certificate of a PEM text. Errors: QH_EMALFORMED. */

@@ -5,10 +5,29 @@
 #ifndef QH_CRYPTO_PKI_PKI_PRIVATE_H
 #define QH_CRYPTO_PKI_PKI_PRIVATE_H
 
+#include <openssl/err.h>
 #include <openssl/evp.h>
 #include <openssl/x509.h>
 
+#include "base/scoped.h"
 #include "crypto/pki/pki.h"
+
+/* These variables are freed at the end of their scope. That also empties the thread's queue of
+ * OpenSSL errors, which a later TLS call would otherwise take for its own. */
+#define PKI_CERT_SCOPED SCOPED(pki_cert_release)
+#define PKI_KEY_SCOPED SCOPED(pki_key_release)
+
+static inline void pki_cert_release(X509 **cert)
+{
+    X509_free(*cert);
+    ERR_clear_error();
+}
+
+static inline void pki_key_release(EVP_PKEY **key)
+{
+    EVP_PKEY_free(*key);
+    ERR_clear_error();
+}
 
 /* PKCS#8 DER in secret memory. Errors: QH_ENOMEM, QH_ESYSTEM. Owns: secret_free(). */
 QH_RESULT pki_key_to_secret(EVP_PKEY *key, struct secret **ret_key);
