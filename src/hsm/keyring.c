@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/explain.h"
+#include "base/scoped.h"
 #include "crypto/core/seal.h"
 
 #define KEYRING_CLUSTER_SIZE 16u
@@ -169,30 +170,22 @@ static QH_RESULT signed_data(const struct keyring *keyring, struct bytes record_
 QH_RESULT keyring_sign(const struct keyring *keyring, struct bytes record_key, struct bytes plain,
                        struct buffer *ret_value)
 {
-    struct buffer data;
-    uint8_t *base;
+    SCOPED(buffer_free) struct buffer data = {0};
     enum qh_err err;
 
     if (plain.size > STORE_VALUE_SIZE_MAX - SEAL_MAC_SIZE) {
         return explain_limit(NULL, "a record has at most %u bytes", STORE_VALUE_SIZE_MAX);
     }
     err = signed_data(keyring, record_key, plain, &data);
+    err = err == QH_OK ? buffer_new(SEAL_MAC_SIZE + plain.size, ret_value) : err;
     if (err != QH_OK) {
         return err;
     }
-    base = malloc(SEAL_MAC_SIZE + plain.size);
-    if (base == NULL) {
-        err = QH_ENOMEM;
-        goto out;
-    }
-    seal_mac(keyring->keys[MEMBERS], buffer_bytes(data), base);
+    seal_mac(keyring->keys[MEMBERS], buffer_bytes(data), ret_value->base);
     if (plain.size > 0) {
-        memcpy(base + SEAL_MAC_SIZE, plain.base, plain.size);
+        memcpy(ret_value->base + SEAL_MAC_SIZE, plain.base, plain.size);
     }
-    *ret_value = (struct buffer){base, SEAL_MAC_SIZE + plain.size};
-out:
-    buffer_free(&data);
-    return err;
+    return QH_OK;
 }
 
 QH_RESULT keyring_open_signed(const struct keyring *keyring, struct bytes record_key,

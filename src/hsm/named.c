@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/explain.h"
+#include "base/scoped.h"
 #include "crypto/key/material.h"
 #include "hsm/lifecycle.h"
 #include "hsm/object_private.h"
@@ -304,15 +305,6 @@ static void put_all(struct draft *draft, const struct amendment *amendment)
     }
 }
 
-static QH_RESULT finish(struct draft *draft, enum qh_err err, struct object **ret_object)
-{
-    if (err == QH_OK) {
-        err = draft_finish(draft, ret_object);
-    }
-    draft_close(draft);
-    return err;
-}
-
 QH_RESULT named_begin(const struct secret *partition_key, struct bytes name,
                       const struct object *first, const struct object *public, bool keeps_series,
                       uint64_t now_unix_s, struct object **ret_head)
@@ -322,7 +314,7 @@ QH_RESULT named_begin(const struct secret *partition_key, struct bytes name,
     const struct object *parts[] = {[KEY_NAME_KEY] = first, [KEY_NAME_PUBLIC] = public};
     struct amendment naming = {.object = &nothing};
     uint8_t series[HEAD_SERIES_SIZE];
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft = {0};
 
     randombytes_buf(series, sizeof series);
     for (size_t i = 0; i < 2 && parts[i] != NULL; i++) {
@@ -349,7 +341,7 @@ QH_RESULT named_begin(const struct secret *partition_key, struct bytes name,
             draft_put(&draft, settings[i], object_bytes(first, settings[i]));
         }
     }
-    return finish(&draft, QH_OK, ret_head);
+    return draft_finish(&draft, ret_head);
 }
 
 QH_RESULT named_make_part(const struct object *key, struct named_place place, const uint8_t *id,
@@ -357,7 +349,7 @@ QH_RESULT named_make_part(const struct object *key, struct named_place place, co
 {
     struct amendment amendment = {.object = key};
     struct object *joined = NULL;
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft = {0};
     enum qh_err err = draft_init_from(&draft, key);
 
     named_join(&amendment, place);
@@ -373,7 +365,7 @@ QH_RESULT named_make_part(const struct object *key, struct named_place place, co
     for (size_t i = 0; i < SETTING_COUNT; i++) {
         draft_remove(&draft, settings[i]);
     }
-    err = finish(&draft, err, &joined);
+    err = err == QH_OK ? draft_finish(&draft, &joined) : err;
     if (err == QH_OK) {
         err = lifecycle_stamp(&joined, true, now_unix_s);
     }

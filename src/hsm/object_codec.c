@@ -64,9 +64,9 @@ static QH_RESULT check_attributes(struct object *object)
 QH_RESULT object_from_block(uint8_t *block, size_t block_size, unsigned count,
                             struct object **ret_object)
 {
-    enum qh_err err = QH_ENOMEM;
     struct bytes_reader reader;
     struct object *object;
+    enum qh_err err;
 
     if (count == 0 || count > ATTRIBUTES_MAX) {
         return QH_EMALFORMED;
@@ -76,24 +76,19 @@ QH_RESULT object_from_block(uint8_t *block, size_t block_size, unsigned count,
         return QH_ENOMEM;
     }
     object->attributes = calloc(count, sizeof *object->attributes);
-    if (object->attributes == NULL) {
-        goto out;
-    }
     bytes_reader_init(&reader, block, block_size);
-    err = read_attributes(object, &reader, count);
+    err = object->attributes != NULL ? read_attributes(object, &reader, count) : QH_ENOMEM;
     if (err == QH_OK) {
         err = check_attributes(object);
     }
     if (err != QH_OK) {
-        goto out;
+        object_free(object);
+        return err;
     }
     object->block = block;
     object->block_size = block_size;
     *ret_object = object;
     return QH_OK;
-out:
-    object_free(object);
-    return err;
 }
 
 static size_t attributes_size(const struct object *object, enum object_form form)
@@ -193,23 +188,20 @@ static QH_RESULT decode_parts(const struct object_parts *parts, bool with_materi
     }
     if (with_material && material.size > 0) {
         err = secret_from(material.base, material.size, &copy);
-        if (err != QH_OK) {
-            goto out;
-        }
     }
-    err = object_from_block(block, size, parts->count, &object);
+    if (err == QH_OK) {
+        err = object_from_block(block, size, parts->count, &object);
+    }
     if (err != QH_OK) {
-        goto out;
+        secret_free(copy);
+        sodium_memzero(block, size);
+        free(block);
+        return err;
     }
     object->material = copy;
     object->was_compact = parts->form == OBJECT_COMPACT;
     *ret_object = object;
     return QH_OK;
-out:
-    secret_free(copy);
-    sodium_memzero(block, size);
-    free(block);
-    return err;
 }
 
 QH_RESULT object_read_parts(struct bytes plain, struct object_parts *ret_parts)

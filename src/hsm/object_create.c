@@ -198,14 +198,12 @@ QH_RESULT object_create(struct attributes template, bool officer, struct object 
     if (err == QH_OK) {
         err = create_material(&draft, template, &public);
     }
-    if (err != QH_OK) {
-        goto out;
+    if (err == QH_OK) {
+        if (object_class_is_key(object_class)) {
+            draft_put_foreign(&draft);
+        }
+        err = draft_finish(&draft, ret_object);
     }
-    if (object_class_is_key(object_class)) {
-        draft_put_foreign(&draft);
-    }
-    err = draft_finish(&draft, ret_object);
-out:
     draft_close(&draft);
     free(public.block);
     return err;

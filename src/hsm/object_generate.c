@@ -190,12 +190,11 @@ static QH_RESULT generate_pair(const struct generator *generator, struct attribu
     if (err == QH_OK) {
         err = put_id(&public, &private, &parts, id);
     }
-    if (err != QH_OK) {
-        goto out;
+    if (err == QH_OK) {
+        put_origin(&public, generator->mechanism);
+        put_origin(&private, generator->mechanism);
+        err = draft_finish(&public, &public_object);
     }
-    put_origin(&public, generator->mechanism);
-    put_origin(&private, generator->mechanism);
-    err = draft_finish(&public, &public_object);
     if (err == QH_OK) {
         err = draft_finish(&private, ret_private);
     }
@@ -203,7 +202,6 @@ static QH_RESULT generate_pair(const struct generator *generator, struct attribu
         *ret_public = public_object;
         public_object = NULL;
     }
-out:
     object_free(public_object);
     draft_close(&public);
     draft_close(&private);

@@ -163,8 +163,7 @@ QH_RESULT store_snapshot_encode_within(const struct store_view *view, uint64_t s
 {
     struct snapshot_plan plan = plan_snapshot(view);
     struct snapshot_encoder encoder = {0};
-    uint8_t *arena = NULL;
-    enum qh_err err = QH_OK;
+    uint8_t *arena;
 
     if (plan.size > size_max) {
         return QH_ELIMIT;
@@ -172,8 +171,9 @@ QH_RESULT store_snapshot_encode_within(const struct store_view *view, uint64_t s
     encoder.pieces = calloc(plan.piece_count, sizeof *encoder.pieces);
     arena = malloc(plan.arena_size);
     if (encoder.pieces == NULL || arena == NULL) {
-        err = QH_ENOMEM;
-        goto out;
+        free(arena);
+        free(encoder.pieces);
+        return QH_ENOMEM;
     }
     bytes_writer_init(&encoder.arena, arena, plan.arena_size);
     encoder.piece_begin = arena;
@@ -182,12 +182,7 @@ QH_RESULT store_snapshot_encode_within(const struct store_view *view, uint64_t s
     ret_snapshot->piece_count = encoder.piece_count;
     ret_snapshot->size = plan.size;
     ret_snapshot->arena = arena;
-out:
-    if (err != QH_OK) {
-        free(arena);
-        free(encoder.pieces);
-    }
-    return err;
+    return QH_OK;
 }
 
 QH_RESULT store_snapshot_encode(const struct store_view *view, struct store_snapshot *ret_snapshot)

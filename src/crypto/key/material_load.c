@@ -155,17 +155,14 @@ static enum qh_err read_value(const EC_GROUP *group, struct bytes value, BIGNUM 
     BIGNUM *number = BN_secure_new();
     enum qh_err err = QH_ENOMEM;
 
-    if (number == NULL || BN_bin2bn(value.base, (int)value.size, number) == NULL) {
-        goto out;
+    if (number != NULL && BN_bin2bn(value.base, (int)value.size, number) != NULL) {
+        BN_set_flags(number, BN_FLG_CONSTTIME);
+        if (!BN_is_zero(number) && BN_cmp(number, EC_GROUP_get0_order(group)) < 0) {
+            *ret_number = number;
+            return QH_OK;
+        }
+        err = QH_EATTRVALUE;
     }
-    BN_set_flags(number, BN_FLG_CONSTTIME);
-    err = QH_EATTRVALUE;
-    if (BN_is_zero(number) || BN_cmp(number, EC_GROUP_get0_order(group)) >= 0) {
-        goto out;
-    }
-    *ret_number = number;
-    return QH_OK;
-out:
     BN_clear_free(number);
     return material_error(err);
 }
@@ -217,28 +214,21 @@ QH_RESULT material_derive_point(const struct curve *curve, struct bytes value,
                                 uint8_t ret_point[CURVE_POINT_SIZE_MAX])
 {
     const EC_GROUP *group;
-    EC_POINT *point = NULL;
+    EC_POINT *point;
     BIGNUM *number = NULL;
-    enum qh_err err = QH_ENOMEM;
+    enum qh_err err;
 
     if (curve->type != CKK_EC) {
         return derive_raw(curve, value, ret_point);
     }
     group = curve_group(curve);
     point = group == NULL ? NULL : EC_POINT_new(group);
-    if (point == NULL) {
-        goto out;
-    }
-    err = read_value(group, value, &number);
-    if (err != QH_OK) {
-        goto out;
-    }
-    if (EC_POINT_mul(group, point, number, NULL, NULL, NULL) != 1 ||
-        EC_POINT_point2oct(group, point, POINT_CONVERSION_UNCOMPRESSED, ret_point,
-                           curve->point_size, NULL) != curve->point_size) {
+    err = point != NULL ? read_value(group, value, &number) : QH_ENOMEM;
+    if (err == QH_OK && (EC_POINT_mul(group, point, number, NULL, NULL, NULL) != 1 ||
+                         EC_POINT_point2oct(group, point, POINT_CONVERSION_UNCOMPRESSED, ret_point,
+                                            curve->point_size, NULL) != curve->point_size)) {
         err = material_error(QH_ESYSTEM);
     }
-out:
     BN_clear_free(number);
     EC_POINT_clear_free(point);
     return err;
@@ -248,8 +238,8 @@ QH_RESULT material_check_point(const struct curve *curve, struct bytes point,
                                uint8_t ret_point[CURVE_POINT_SIZE_MAX])
 {
     const EC_GROUP *group;
-    EC_POINT *parsed = NULL;
-    enum qh_err err = QH_ENOMEM;
+    EC_POINT *parsed;
+    enum qh_err err = QH_OK;
 
     if (curve->type != CKK_EC) {
         if (point.size != curve->point_size) {
@@ -261,16 +251,14 @@ QH_RESULT material_check_point(const struct curve *curve, struct bytes point,
     group = curve_group(curve);
     parsed = group == NULL ? NULL : EC_POINT_new(group);
     if (parsed == NULL) {
-        goto out;
+        return QH_ENOMEM;
     }
-    err = QH_OK;
     if (EC_POINT_oct2point(group, parsed, point.base, point.size, NULL) != 1 ||
         EC_POINT_is_at_infinity(group, parsed) != 0 ||
         EC_POINT_point2oct(group, parsed, POINT_CONVERSION_UNCOMPRESSED, ret_point,
                            curve->point_size, NULL) != curve->point_size) {
         err = material_error(QH_EATTRVALUE);
     }
-out:
     EC_POINT_free(parsed);
     return err;
 }

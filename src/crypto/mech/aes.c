@@ -46,22 +46,18 @@ static enum qh_err fill_op(const struct mech_call *call, struct key_op *op)
     EVP_CIPHER *cipher = EVP_CIPHER_fetch(library_context(), name, NULL);
     EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
     int encrypting = op->id.use == KEY_ENCRYPT, iv_size = (int)op->id.size;
-    enum qh_err err = QH_ENOMEM;
+    enum qh_err err = QH_OK;
 
     op->cipher = ctx;
     if (cipher == NULL || ctx == NULL) {
-        goto out;
+        err = QH_ENOMEM;
+    } else if (EVP_CipherInit_ex2(ctx, cipher, NULL, NULL, encrypting, NULL) != 1 ||
+               (op->id.type == CKM_AES_GCM &&
+                EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_IVLEN, iv_size, NULL) != 1) ||
+               EVP_CipherInit_ex2(ctx, NULL, secret, NULL, encrypting, NULL) != 1 ||
+               (sets_padding(&op->id) && EVP_CIPHER_CTX_set_padding(ctx, 0) != 1)) {
+        err = QH_ESYSTEM;
     }
-    err = QH_ESYSTEM;
-    if (EVP_CipherInit_ex2(ctx, cipher, NULL, NULL, encrypting, NULL) != 1 ||
-        (op->id.type == CKM_AES_GCM &&
-         EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_IVLEN, iv_size, NULL) != 1) ||
-        EVP_CipherInit_ex2(ctx, NULL, secret, NULL, encrypting, NULL) != 1 ||
-        (sets_padding(&op->id) && EVP_CIPHER_CTX_set_padding(ctx, 0) != 1)) {
-        goto out;
-    }
-    err = QH_OK;
-out:
     EVP_CIPHER_free(cipher);
     return err == QH_OK ? QH_OK : material_error(err);
 }
