@@ -83,21 +83,6 @@ static enum qh_err admit_replace(struct request *request, const char **ret_detai
 
 /* ---- draining a node ---- */
 
-/* Is there another hsm node that answers, and is neither locked nor drained? */
-static bool others_serve(const struct control *control, const struct directory *directory,
-                         const struct directory_node *node)
-{
-    for (unsigned i = 0; i < directory->node_count; i++) {
-        const struct directory_node *other = &directory->nodes[i];
-
-        if (other != node && node_kind_serves(other->kind) && !other->drained &&
-            replica_hears_unlocked(control_replica(control), other->raft_id)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static QH_RESULT check_drain(const struct request *request, const struct directory_node *node,
                              const char **ret_detail)
 {
@@ -110,7 +95,8 @@ static QH_RESULT check_drain(const struct request *request, const struct directo
         return QH_EINVAL;
     }
     if (!request->message->node_drain->undo &&
-        !others_serve(request->node->control, view_directory(request->node->view), node)) {
+        !membership_others_serve(request->node->control, view_directory(request->node->view),
+                                 node)) {
         *ret_detail = "no other hsm node would serve clients: start, unlock or undrain one, or "
                       "look for a cut link or a stalled disk with `quadhsm cluster status`";
         return QH_EREFUSED;

@@ -48,23 +48,16 @@ static bool find_outlook(const struct job *job, struct outlook *ret_outlook)
     return true;
 }
 
-static void tell_reachable(const struct outlook *outlook, const struct member *member)
+/* @advice is empty, or begins with a semicolon. */
+static void tell_member(enum log_level level, enum log_event event, const struct outlook *outlook,
+                        const struct member *member, const char *what, const char *advice)
 {
     const struct log_field *fields = LOG_FIELDS(
         LOG_TEXT("peer", member->name), LOG_NUMBER("voters", outlook->voters),
         LOG_NUMBER("answering", outlook->answering), LOG_NUMBER("can_lose", outlook->spare));
 
-    if (member->reachable) {
-        log_event(LOG_LEVEL_INFO, LOG_EVENT_MEMBER_REACHABLE, fields,
-                  "a member answers again: peer=%s voters=%u answering=%u can_lose=%u",
-                  member->name, outlook->voters, outlook->answering, outlook->spare);
-    } else {
-        log_event(
-            LOG_LEVEL_WARNING, LOG_EVENT_MEMBER_LOST, fields,
-            "a member does not answer: peer=%s voters=%u answering=%u can_lose=%u; start that "
-            "node, or see why it cannot be reached",
-            member->name, outlook->voters, outlook->answering, outlook->spare);
-    }
+    log_event(level, event, fields, "%s: peer=%s voters=%u answering=%u can_lose=%u%s", what,
+              member->name, outlook->voters, outlook->answering, outlook->spare, advice);
 }
 
 static void look_at_member(const struct job *job, const struct replica_status *status,
@@ -82,29 +75,18 @@ static void look_at_member(const struct job *job, const struct replica_status *s
                find_outlook(job, &outlook)) {
         member->differs_ms = 0;
         member->reachable = !member->reachable;
-        tell_reachable(&outlook, member);
+        if (member->reachable) {
+            tell_member(LOG_LEVEL_INFO, LOG_EVENT_MEMBER_REACHABLE, &outlook, member,
+                        "a member answers again", "");
+        } else {
+            tell_member(LOG_LEVEL_WARNING, LOG_EVENT_MEMBER_LOST, &outlook, member,
+                        "a member does not answer",
+                        "; start that node, or see why it cannot be reached");
+        }
     }
 }
 
 /* ---- a stalled disk ---- */
-
-static void tell_disk(const struct outlook *outlook, const struct member *member)
-{
-    const struct log_field *fields = LOG_FIELDS(
-        LOG_TEXT("peer", member->name), LOG_NUMBER("voters", outlook->voters),
-        LOG_NUMBER("answering", outlook->answering), LOG_NUMBER("can_lose", outlook->spare));
-
-    if (member->stalled) {
-        log_event(LOG_LEVEL_WARNING, LOG_EVENT_DISK_STALLED, fields,
-                  "the disk of a member has stalled: peer=%s voters=%u answering=%u can_lose=%u; "
-                  "check the disk of that node",
-                  member->name, outlook->voters, outlook->answering, outlook->spare);
-    } else {
-        log_event(LOG_LEVEL_INFO, LOG_EVENT_DISK_RECOVERED, fields,
-                  "the disk of a member works again: peer=%s voters=%u answering=%u can_lose=%u",
-                  member->name, outlook->voters, outlook->answering, outlook->spare);
-    }
-}
 
 static void look_at_disk(const struct job *job, const struct replica_status *status,
                          struct member *member)
@@ -116,7 +98,13 @@ static void look_at_disk(const struct job *job, const struct replica_status *sta
         replica_hears(control_replica(job->control), peer->id) &&
         (peer->condition.disk_wait_ms > 0) != member->stalled && find_outlook(job, &outlook)) {
         member->stalled = !member->stalled;
-        tell_disk(&outlook, member);
+        if (member->stalled) {
+            tell_member(LOG_LEVEL_WARNING, LOG_EVENT_DISK_STALLED, &outlook, member,
+                        "the disk of a member has stalled", "; check the disk of that node");
+        } else {
+            tell_member(LOG_LEVEL_INFO, LOG_EVENT_DISK_RECOVERED, &outlook, member,
+                        "the disk of a member works again", "");
+        }
     }
 }
 

@@ -68,6 +68,20 @@ static void forget_removed(struct replica *replica, const struct directory *dire
     }
 }
 
+bool membership_others_serve(const struct control *control, const struct directory *directory,
+                             const struct directory_node *node)
+{
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        const struct directory_node *other = &directory->nodes[i];
+
+        if (other != node && node_kind_serves(other->kind) && !other->drained &&
+            replica_hears_unlocked(control_replica(control), other->raft_id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A drained node reports the same readiness as a stopping node, so that clients of every build go
  * elsewhere. It keeps serving clients while no other node can. */
 static void apply_drain(struct node *node, const struct directory *directory)
@@ -75,18 +89,9 @@ static void apply_drain(struct node *node, const struct directory *directory)
     const struct directory_node *self = directory_node_by_name(directory, node->config->node);
     int ready = QUADHSM__READINESS__READINESS_READY;
 
-    if (self == NULL || !self->drained) {
-        return;
-    }
-    for (unsigned i = 0; i < directory->node_count; i++) {
-        const struct directory_node *other = &directory->nodes[i];
-
-        if (other != self && node_kind_serves(other->kind) && !other->drained &&
-            replica_hears_unlocked(control_replica(node->control), other->raft_id)) {
-            (void)atomic_compare_exchange_strong(&node->readiness, &ready,
-                                                 QUADHSM__READINESS__READINESS_DRAINING);
-            return;
-        }
+    if (self != NULL && self->drained && membership_others_serve(node->control, directory, self)) {
+        (void)atomic_compare_exchange_strong(&node->readiness, &ready,
+                                             QUADHSM__READINESS__READINESS_DRAINING);
     }
 }
 

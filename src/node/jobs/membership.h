@@ -15,6 +15,10 @@ bool membership_is_changing(const struct control *control);
 /* As leader, hand over to the voter @id. Errors: those of replica_transfer(). */
 QH_RESULT membership_transfer(struct control *control, uint64_t id);
 
+/* Does a node other than @node serve clients, which answers and is neither locked nor drained? */
+bool membership_others_serve(const struct control *control, const struct directory *directory,
+                             const struct directory_node *node);
+
 /* The node that should lead instead of this one. It is not a witness, answers, has the whole log
  * and is not drained. Nodes of the preferred regions come first. 0: none. Inside view_enter(). */
 uint64_t membership_heir(const struct control *control, const struct directory *directory,
