@@ -29,14 +29,8 @@ _Static_assert(JOIN_TOKEN_PROOF_SIZE == SEAL_MAC_SIZE, "a proof is a MAC");
 
 static bool host_valid(struct bytes host)
 {
-    static const char others[] = ".-_:%";
-
     for (size_t i = 0; i < host.size; i++) {
-        uint8_t byte = host.base[i];
-        bool letter = (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z');
-        bool digit = byte >= '0' && byte <= '9';
-
-        if (!letter && !digit && memchr(others, byte, strlen(others)) == NULL) {
+        if (!text_is_alnum(host.base[i], ".-_:%")) {
             return false;
         }
     }

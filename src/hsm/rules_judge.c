@@ -50,14 +50,10 @@ static bool is_listed(const struct rules *rules, CK_FLAGS flag, const struct mec
                       struct bytes data)
 {
     for (unsigned i = 0; i < rules->mechanism_count; i++) {
-        if (rules->mechanisms[i] == params->type) {
-            return true;
-        }
-    }
-    for (unsigned i = 0; i < rules->mechanism_count; i++) {
         const struct mech_info *info = mech_find(rules->mechanisms[i]);
 
-        if (info != NULL && mech_equivalent(info, flag, params, data)) {
+        if (rules->mechanisms[i] == params->type ||
+            (info != NULL && mech_equivalent(info, flag, params, data))) {
             return true;
         }
     }

@@ -11,10 +11,8 @@
 /* The cluster can drop events after it has signed its last block, but fewer than a jump skips. */
 #define REMOVED_AT_ONCE_MAX (2u * AUDIT_RETENTION_MAX)
 
-static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static QH_RESULT found(struct audit_checker *checker, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static QH_RESULT found(struct audit_checker *checker,
+                                                             const char *format, ...)
 {
     size_t used = 0;
 

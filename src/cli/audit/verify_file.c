@@ -20,10 +20,8 @@ void audit_chains_close(struct audit_chains *chains)
     spool_close(&chains->anchors);
 }
 
-static QH_RESULT found(struct audit_chains *chains, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static QH_RESULT found(struct audit_chains *chains, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static QH_RESULT found(struct audit_chains *chains,
+                                                             const char *format, ...)
 {
     TEXT_FORMAT(chains->problem, sizeof chains->problem, format);
     return QH_ECORRUPT;

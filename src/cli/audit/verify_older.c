@@ -9,10 +9,8 @@
 #include "hsm/record.h"
 #include "wire/frame.h"
 
-static QH_RESULT found(struct audit_older *older, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static QH_RESULT found(struct audit_older *older, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static QH_RESULT found(struct audit_older *older,
+                                                             const char *format, ...)
 {
     TEXT_FORMAT(older->problem, sizeof older->problem, format);
     return QH_ECORRUPT;

@@ -5,10 +5,10 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/array.h"
+#include "base/text.h"
 #include "cli/core/cli.h"
 #include "crypto/recovery/backup_file.h"
 
@@ -18,26 +18,19 @@
 
 static void plain_cluster(const char *cluster, char *ret_name, size_t room)
 {
-    static const char allowed[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
-
     (void)snprintf(ret_name, room, "%s", cluster);
     for (char *at = ret_name; *at != '\0'; at++) {
-        *at = (char)(strchr(allowed, *at) != NULL ? *at : '_');
+        *at = (char)(text_is_alnum(*at, "-_") ? *at : '_');
     }
 }
 
 void backup_keep_name(const char *cluster, uint64_t unix_s, char ret_name[BACKUP_KEEP_NAME_ROOM])
 {
-    char plain[BACKUP_FILE_NAME_ROOM];
-    time_t seconds = (time_t)unix_s;
-    struct tm parts = {0};
+    char plain[BACKUP_FILE_NAME_ROOM], time[sizeof "YYYYMMDDTHHMMSSZ"];
 
     plain_cluster(cluster, plain, sizeof plain);
-    (void)gmtime_r(&seconds, &parts);
-    (void)snprintf(ret_name, BACKUP_KEEP_NAME_ROOM, "%s-%04d%02d%02dT%02d%02d%02dZ" SUFFIX, plain,
-                   (parts.tm_year + 1900) % 10000, (parts.tm_mon + 1) % 100, parts.tm_mday % 100,
-                   parts.tm_hour % 100, parts.tm_min % 100, parts.tm_sec % 100);
+    (void)snprintf(ret_name, BACKUP_KEEP_NAME_ROOM, "%s-%s" SUFFIX, plain,
+                   text_time(unix_s, "%Y%m%dT%H%M%SZ", time, sizeof time));
 }
 
 bool backup_keep_is_name(const char *name, const char *cluster)

@@ -1,18 +1,11 @@
 /* Parses the PKCS#11 URIs of keys in tokens. See signer_uri.h. */
 #include "cli/login/signer_uri.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/explain.h"
-
-static int digit(char c)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *at = c != '\0' ? strchr(digits, c >= 'A' && c <= 'F' ? c + ('a' - 'A') : c) : NULL;
-
-    return at != NULL ? (int)(at - digits) : -1;
-}
 
 /* Decode percent escapes, and append a zero byte that *ret_size does not count. Returns false for a
  * wrong escape or an overlong value. */
@@ -27,10 +20,10 @@ static bool decode(const char *text, size_t length, uint8_t ret_bytes[SIGNER_URI
         }
         ret_bytes[size] = (uint8_t)text[i];
         if (text[i] == '%') {
-            if (length - i < 3 || digit(text[i + 1]) < 0 || digit(text[i + 2]) < 0) {
+            if (length - i < 3 ||
+                sodium_hex2bin(&ret_bytes[size], 1, &text[i + 1], 2, NULL, NULL, NULL) != 0) {
                 return false;
             }
-            ret_bytes[size] = (uint8_t)(16 * digit(text[i + 1]) + digit(text[i + 2]));
             i += 2;
         }
     }

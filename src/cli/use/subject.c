@@ -11,9 +11,8 @@
 
 #define EXAMPLE "write it like /O=Example/CN=www.example.com"
 
-static enum qh_err refuse(char *ret_problem, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-static enum qh_err refuse(char *ret_problem, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static enum qh_err refuse(char *ret_problem,
+                                                                const char *format, ...)
 {
     TEXT_FORMAT(ret_problem, SUBJECT_PROBLEM_ROOM, format);
     return QH_EINVAL;

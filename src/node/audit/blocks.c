@@ -133,11 +133,6 @@ static QH_RESULT find_beginning(const struct keyring *keyring, const struct stor
     return beginning.err == QH_ENOMEM || beginning.err == QH_ESYSTEM ? beginning.err : QH_OK;
 }
 
-static ProtobufCBinaryData borrow(uint8_t *base, size_t size)
-{
-    return (ProtobufCBinaryData){.data = base, .len = size};
-}
-
 /* A block that is being built. Its events are packed consecutively in @packed. */
 struct draft {
     Quadhsm__AuditBlock message;
@@ -168,12 +163,12 @@ static void begin_draft(struct draft *draft, const struct keyring *keyring, uint
     Quadhsm__AuditBlock *message = &draft->message;
 
     quadhsm__audit_block__init(message);
-    message->cluster = borrow((uint8_t *)(uintptr_t)keyring_cluster(keyring), 16);
+    message->cluster = wire_lend((struct bytes){keyring_cluster(keyring), 16});
     message->first_event = draft->chain.event + 1;
     message->unix_ms = now_unix_ms;
     message->events = draft->events;
     memcpy(draft->before, draft->chain.link, sizeof draft->before);
-    message->before = borrow(draft->before, sizeof draft->before);
+    message->before = wire_lend((struct bytes){draft->before, sizeof draft->before});
 }
 
 /* Errors: QH_ELIMIT if the block has no room for the event. */
@@ -204,7 +199,7 @@ static QH_RESULT add_event(struct draft *draft, const struct keyring *keyring,
         (void)protobuf_c_message_pack(message, packed);
         audit_link(chain->link, (struct bytes){packed, size}, link);
         memcpy(chain->link, link, sizeof chain->link);
-        draft->events[draft->message.n_events++] = borrow(packed, size);
+        draft->events[draft->message.n_events++] = wire_lend((struct bytes){packed, size});
         draft->size += size;
         chain->event++;
     }
@@ -221,8 +216,8 @@ static QH_RESULT sign_draft(struct draft *draft, const struct keyring *keyring, 
     message->number = head.block = draft->chain.block;
     message->end = end;
     message->oldest_event = head.oldest_event;
-    message->links = borrow(draft->links, message->n_events * AUDIT_LINK_SIZE);
-    message->signature = borrow(draft->signature, sizeof draft->signature);
+    message->links = wire_lend((struct bytes){draft->links, message->n_events * AUDIT_LINK_SIZE});
+    message->signature = wire_lend((struct bytes){draft->signature, sizeof draft->signature});
     head.next_event = draft->chain.event + 1;
     memcpy(head.cluster, keyring_cluster(keyring), sizeof head.cluster);
     if (message->with_older) {
@@ -294,7 +289,7 @@ static QH_RESULT build_transaction(struct draft *draft, const struct keyring *ke
     quadhsm__audit_head__init(&head);
     head.block = draft->chain.block;
     head.event = draft->chain.event;
-    head.link = borrow(draft->chain.link, sizeof draft->chain.link);
+    head.link = wire_lend((struct bytes){draft->chain.link, sizeof draft->chain.link});
     head.oldest_event = oldest->oldest_event;
     head.jump_block = draft->chain.jump_block;
     head.earlier = oldest->earlier;

@@ -5,6 +5,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "base/clock.h"
 #include "node/view/key_memory.h"
@@ -22,7 +23,7 @@ struct entry {
     bool secret;           /* the key is an AES or HMAC key */
     struct object *object; /* of a session object, without material */
     struct entry *bucket_next;
-    struct entry *older, *newer; /* unused entries are linked through @older */
+    TAILQ_ENTRY(entry) link; /* in the cache's @used or @unused */
 };
 
 struct keycache {
@@ -30,7 +31,7 @@ struct keycache {
     uint64_t removals;             /* view_removals() at the last check */
     unsigned count;
     unsigned secret_count;
-    struct entry *oldest, *newest, *unused;
+    TAILQ_HEAD(, entry) used, unused; /* @used begins with the oldest */
     struct entry *buckets[KEYCACHE_BUCKETS];
     struct entry entries[KEYCACHE_ENTRIES];
 };
@@ -51,9 +52,10 @@ static struct keycache *cache_new(void)
     if (cache == NULL) {
         return NULL;
     }
+    TAILQ_INIT(&cache->used);
+    TAILQ_INIT(&cache->unused);
     for (unsigned i = 0; i < KEYCACHE_ENTRIES; i++) {
-        cache->entries[i].older = cache->unused;
-        cache->unused = &cache->entries[i];
+        TAILQ_INSERT_HEAD(&cache->unused, &cache->entries[i], link);
     }
     return cache;
 }
@@ -71,34 +73,6 @@ void keycache_close(void)
     keycache_clear(keycache_of_thread);
     free(keycache_of_thread);
     keycache_of_thread = NULL;
-}
-
-/* ---- The order of use. */
-
-static void order_remove(struct keycache *cache, struct entry *entry)
-{
-    if (entry->older != NULL) {
-        entry->older->newer = entry->newer;
-    } else {
-        cache->oldest = entry->newer;
-    }
-    if (entry->newer != NULL) {
-        entry->newer->older = entry->older;
-    } else {
-        cache->newest = entry->older;
-    }
-}
-
-static void order_add(struct keycache *cache, struct entry *entry)
-{
-    entry->older = cache->newest;
-    entry->newer = NULL;
-    if (cache->newest != NULL) {
-        cache->newest->newer = entry;
-    } else {
-        cache->oldest = entry;
-    }
-    cache->newest = entry;
 }
 
 /* ---- Entries. */
@@ -120,12 +94,12 @@ static void entry_drop(struct keycache *cache, struct entry *entry)
         at = &(*at)->bucket_next;
     }
     *at = entry->bucket_next;
-    order_remove(cache, entry);
+    TAILQ_REMOVE(&cache->used, entry, link);
     key_free(entry->key);
     object_free(entry->object);
     cache->secret_count -= entry->secret;
-    *entry = (struct entry){.older = cache->unused};
-    cache->unused = entry;
+    *entry = (struct entry){0};
+    TAILQ_INSERT_HEAD(&cache->unused, entry, link);
     cache->count--;
 }
 
@@ -149,7 +123,7 @@ static struct entry *entry_find(struct keycache *cache, const struct entry *want
 static void free_reserve(struct keycache *cache)
 {
     while (cache != NULL && cache->count > 1 && key_memory_is_short()) {
-        entry_drop(cache, cache->oldest);
+        entry_drop(cache, TAILQ_FIRST(&cache->used));
     }
 }
 
@@ -169,17 +143,15 @@ static struct entry *entry_use(struct keycache *cache, const struct entry *wante
         return NULL;
     }
     entry->used_ms = now_ms;
-    if (cache->newest != entry) {
-        order_remove(cache, entry);
-        order_add(cache, entry);
-    }
+    TAILQ_REMOVE(&cache->used, entry, link);
+    TAILQ_INSERT_TAIL(&cache->used, entry, link);
     return entry;
 }
 
 static void make_room(struct keycache *cache, bool secret)
 {
-    while (cache->unused == NULL || (secret && cache->secret_count >= secrets_max)) {
-        entry_drop(cache, cache->oldest);
+    while (TAILQ_EMPTY(&cache->unused) || (secret && cache->secret_count >= secrets_max)) {
+        entry_drop(cache, TAILQ_FIRST(&cache->used));
     }
 }
 
@@ -190,15 +162,15 @@ static struct entry *entry_add(struct keycache *cache, const struct entry *wante
     struct entry *entry;
 
     make_room(cache, secret);
-    entry = cache->unused;
-    cache->unused = entry->older;
+    entry = TAILQ_FIRST(&cache->unused);
+    TAILQ_REMOVE(&cache->unused, entry, link);
     *entry = *wanted;
     entry->secret = secret;
     cache->secret_count += secret;
     entry->used_ms = now_ms;
     entry->bucket_next = *bucket;
     *bucket = entry;
-    order_add(cache, entry);
+    TAILQ_INSERT_TAIL(&cache->used, entry, link);
     cache->count++;
     return entry;
 }
@@ -248,7 +220,7 @@ static QH_RESULT open_with_room(struct keycache *cache, const struct keyring *ke
 
     while ((err == QH_ENOMEM || err == QH_ESYSTEM) && cache->count > 0) {
         for (unsigned left = cache->count / 2; cache->count > left;) {
-            entry_drop(cache, cache->oldest);
+            entry_drop(cache, TAILQ_FIRST(&cache->used));
         }
         err = open_object(keyring, partition, id, sealed, entry);
     }
@@ -324,16 +296,16 @@ QH_RESULT keycache_get_session(struct keycache *cache, const struct keyring *key
 
 void keycache_clear(struct keycache *cache)
 {
-    while (cache != NULL && cache->oldest != NULL) {
-        entry_drop(cache, cache->oldest);
+    while (cache != NULL && cache->count > 0) {
+        entry_drop(cache, TAILQ_FIRST(&cache->used));
     }
 }
 
 void keycache_expire(struct keycache *cache, uint64_t now_ms)
 {
-    while (cache != NULL && cache->oldest != NULL &&
-           now_ms - cache->oldest->used_ms >= KEYCACHE_IDLE_MS) {
-        entry_drop(cache, cache->oldest);
+    while (cache != NULL && cache->count > 0 &&
+           now_ms - TAILQ_FIRST(&cache->used)->used_ms >= KEYCACHE_IDLE_MS) {
+        entry_drop(cache, TAILQ_FIRST(&cache->used));
     }
 }
 
@@ -354,8 +326,8 @@ static void drop_removed(struct keycache *cache, const struct view *view)
         return;
     }
     cache->removals = removals;
-    for (struct entry *entry = cache->oldest; entry != NULL; entry = next) {
-        next = entry->newer;
+    for (struct entry *entry = TAILQ_FIRST(&cache->used); entry != NULL; entry = next) {
+        next = TAILQ_NEXT(entry, link);
         if (is_gone(view, entry)) {
             entry_drop(cache, entry);
         }
