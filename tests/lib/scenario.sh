@@ -29,7 +29,7 @@ host=$net.250
 scenario_pid=$BASHPID
 passed=0
 failed=0
-declare -A process_pid=()
+declare -A process_pid=() process_parent=()
 at_end_functions=()
 commands_begun=()          # by attempt, and not yet ended
 uncounted=$work/.uncounted # failures that $failed lacks, one a line
@@ -354,6 +354,7 @@ soon() { # COMMAND...
 process_start() { # NAME PROGRAM [ARGUMENT...]
     setpriv --pdeathsig KILL "${@:2}" >>"$work/$1.log" 2>&1 </dev/null &
     process_pid[$1]=$!
+    process_parent[$1]=$BASHPID
 }
 
 # After STOP, the threads of a process go on until one of them has taken the signal. A thread that
@@ -383,8 +384,11 @@ process_stop() { # NAME [SIGNAL]
     local pid=${process_pid[$1]:-}
 
     [ -n "$pid" ] || return 0
-    kill -s "${2:-TERM}" "$pid" 2>/dev/null
-    kill -s CONT "$pid" 2>/dev/null
+    # If the process ended long ago, another one may have its id.
+    if grep -qs "^PPid:\s*${process_parent[$1]}\$" "/proc/$pid/status"; then
+        kill -s "${2:-TERM}" "$pid" 2>/dev/null
+        kill -s CONT "$pid" 2>/dev/null
+    fi
     process_wait "$1"
 }
 
