@@ -57,7 +57,7 @@ static bool verifier_parse(const char *verifier, uint8_t ret_salt[PASSWORD_SALT_
 
 /* Avoid crypto_pwhash_str_verify(), because it reports a lack of memory as a mismatch, which would
  * count as a wrong PIN. */
-QH_RESULT password_check(const struct secret *password, const char *verifier)
+static QH_RESULT check_first(const struct secret *password, size_t size, const char *verifier)
 {
     uint8_t salt[PASSWORD_SALT_SIZE];
     uint8_t expected[PASSWORD_HASH_SIZE];
@@ -68,8 +68,8 @@ QH_RESULT password_check(const struct secret *password, const char *verifier)
         goto out;
     }
     err = QH_ENOMEM;
-    if (crypto_pwhash(hash, sizeof hash, text_of(password), secret_size(password), salt,
-                      PASSWORD_PASSES, PASSWORD_MEMORY_SIZE, crypto_pwhash_ALG_ARGON2ID13) != 0) {
+    if (crypto_pwhash(hash, sizeof hash, text_of(password), size, salt, PASSWORD_PASSES,
+                      PASSWORD_MEMORY_SIZE, crypto_pwhash_ALG_ARGON2ID13) != 0) {
         goto out;
     }
     err = sodium_memcmp(hash, expected, sizeof hash) == 0 ? QH_OK : QH_EPIN;
@@ -77,6 +77,18 @@ out:
     sodium_memzero(hash, sizeof hash);
     sodium_memzero(expected, sizeof expected);
     return err;
+}
+
+QH_RESULT password_check(const struct secret *password, const char *verifier)
+{
+    const char *text = text_of(password);
+    size_t size = secret_size(password);
+    enum qh_err err = check_first(password, size, verifier);
+
+    if (err != QH_EPIN || size < 2 || text[size - 1] != '\n') {
+        return err;
+    }
+    return check_first(password, size - (text[size - 2] == '\r' ? 2 : 1), verifier);
 }
 
 QH_RESULT password_derive(const struct secret *passphrase, const uint8_t salt[PASSWORD_SALT_SIZE],

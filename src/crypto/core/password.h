@@ -18,7 +18,9 @@
 /* Errors: QH_ENOMEM. */
 QH_RESULT password_make(const struct secret *password, char ret_verifier[PASSWORD_VERIFIER_SIZE]);
 
-/* The time does not depend on the password. Errors: QH_EPIN, QH_EMALFORMED (not a verifier),
+/* A password that ends in a line end also matches without it, because programs pass on the line
+ * end of a PIN file. Otherwise the time does not depend on the password.
+ * Errors: QH_EPIN, QH_EMALFORMED (not a verifier),
  * QH_ENOMEM. */
 QH_RESULT password_check(const struct secret *password, const char *verifier);
 

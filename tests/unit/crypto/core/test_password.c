@@ -52,6 +52,27 @@ START_TEST(the_right_pin_passes_and_a_wrong_one_does_not)
 }
 END_TEST
 
+START_TEST(one_line_end_may_follow_the_pin)
+{
+    static const struct {
+        const char *set, *given;
+        enum qh_err err;
+    } rows[] = {{"1234", "1234\n", QH_OK},
+                {"1234", "1234\r\n", QH_OK},
+                {"1234", "1234\n\n", QH_EPIN},
+                {"1234\n", "1234\n", QH_OK},
+                {"1234\n", "1234", QH_EPIN}};
+    SECRET_SCOPED struct secret *set = NULL;
+    SECRET_SCOPED struct secret *given = NULL;
+    char verifier[PASSWORD_VERIFIER_SIZE];
+
+    ck_assert_int_eq(secret_from(rows[_i].set, strlen(rows[_i].set), &set), QH_OK);
+    ck_assert_int_eq(secret_from(rows[_i].given, strlen(rows[_i].given), &given), QH_OK);
+    ck_assert_int_eq(password_make(set, verifier), QH_OK);
+    ck_assert_int_eq(password_check(given, verifier), rows[_i].err);
+}
+END_TEST
+
 START_TEST(two_verifiers_of_one_pin_differ)
 {
     char one[PASSWORD_VERIFIER_SIZE], two[PASSWORD_VERIFIER_SIZE];
@@ -138,6 +159,7 @@ TEST_MAIN()
     tcase_set_timeout(tcase, TIMEOUT_S);
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, the_right_pin_passes_and_a_wrong_one_does_not);
+    tcase_add_loop_test(tcase, one_line_end_may_follow_the_pin, 0, 5);
     tcase_add_test(tcase, two_verifiers_of_one_pin_differ);
     tcase_add_test(tcase, what_is_no_verifier_is_told_from_a_wrong_pin);
     tcase_add_test(tcase, a_verifier_of_other_costs_is_refused);
