@@ -436,3 +436,36 @@ groups:
         annotations:
           summary: The hardware of node {{ $labels.member }} reports a fault
           action: Look at the machine's temperatures, fans and power supplies.
+
+  - name: quadhsm-gateway
+    rules:
+      - alert: QuadhsmGatewayDown
+        expr: |
+          max by (cluster, instance) (
+            up{service="quadhsm-gateway"} or (up and on (cluster, instance) last_over_time(quadhsm_gateway_info[1d]))) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Gateway {{ $labels.instance }} does not answer
+          action: Start quadhsm-gateway there, and read its log.
+
+      - alert: QuadhsmGatewayCutOff
+        expr: |
+          max by (cluster, instance) (quadhsm_gateway_healthy) == 0
+            unless on (cluster) (quadhsm:finding{finding="no_keys"} or (quadhsm:cluster unless on (cluster) quadhsm_node_info))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Gateway {{ $labels.instance }} reaches no node
+          action: Run "quadhsm client check" with the gateway's client on its machine.
+
+      - alert: QuadhsmGatewayCertificate
+        expr: |
+          max by (cluster, instance, protocol) (
+            quadhsm_gateway_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+              or quadhsm_gateway_certificate_reload_failed == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The {{ $labels.protocol }} certificate of gateway {{ $labels.instance }} ends within 30 days, or cannot be loaded
+          action: Give the gateway a new certificate and its key, and reload it.

@@ -1,15 +1,15 @@
 """Writes what the Grafana dashboard asks Prometheus as recording rules, so that "promtool check rules" can read them, and
 fails if it names a metric that the guide does not have, or if it can show two clusters as one.
 
-usage: dashboard.py DASHBOARD GUIDE RULES >RULES-FILE"""
+usage: dashboard.py DASHBOARD RULES GUIDE... >RULES-FILE"""
 
 import json
 import re
 import sys
 
-dashboard, guide, rules = (open(path, encoding="utf-8").read() for path in sys.argv[1:])
+dashboard, rules, *guides = (open(path, encoding="utf-8").read() for path in sys.argv[1:])
 dashboard = json.loads(dashboard)
-known = set(re.findall(r"^\| `([a-z_]+)`", guide, re.M)) | set(re.findall(r"record: (\S+)", rules))
+known = set(re.findall(r"^\| `([a-z_]+)`", "\n".join(guides), re.M)) | set(re.findall(r"record: (\S+)", rules))
 queries = [target["expr"] for panel in dashboard["panels"] for target in panel["targets"]]
 queries += [annotation["expr"] for annotation in dashboard["annotations"]["list"]]
 

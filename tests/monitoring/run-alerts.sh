@@ -24,7 +24,7 @@ rules_fit() {
 
 # The queries of the dashboard are read as rules.
 dashboard_fits() {
-    python3 "$here/dashboard.py" "${rules%/*}/grafana-dashboard.json" "$top_srcdir/doc/guides/monitoring.md" "$rules" \
+    python3 "$here/dashboard.py" "${rules%/*}/grafana-dashboard.json" "$rules" "$top_srcdir"/doc/guides/{monitoring,gateway}.md \
         >"$work/dashboard.yml" && promtool check rules "$work/dashboard.yml"
 }
 
