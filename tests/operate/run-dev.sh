@@ -289,12 +289,13 @@ restart_nodes() { # NAME...
 
 run client_make shop dev
 QUADHSM_CONFIG=$work/shop/client.yaml check "an application's client cannot tell all" soon doctor_finds \
-    {recovery_secret,recent_backup}=lacking second_officer=unknown third_place=lacking unlock_key=unknown
-lacks=({recovery_secret,recent_backup,second_officer,third_place,unlock_key}"=lacking")
-check "a new quad lacks five things" soon doctor_finds "${lacks[@]}"
+    {recovery_secret,recent_backup,deleted_keys}=lacking second_officer=unknown third_place=lacking unlock_key=unknown
+lacks=({recovery_secret,recent_backup,deleted_keys,second_officer,third_place,unlock_key}"=lacking")
+check "a new quad lacks six things" soon doctor_finds "${lacks[@]}"
 check_refused "the text has each with its command" 1 '^ +quadhsm cluster token --witness' "$quadhsm" doctor
 check "a recovery secret is made" cure recovery_secret 0 -
 check "a backup is made" cure recent_backup 0 -
+check "deleted keys are kept" cure deleted_keys 0 -
 check "an officer is added" cure second_officer 0 ann --new-password-file "$so_password"
 node_config omega north witness
 run node_start omega

@@ -88,11 +88,25 @@ static void ask_recovery(struct cli *cli, struct needs_facts *facts, unsigned in
     err = cli_try(cli, request, CLI_RESULT(KEPT), &answer);
     if (err == QH_OK) {
         facts->recovery_unknown = NULL;
+        facts->keep_s = answer->kept->keep_s;
         facts->has_recovery = answer->kept->backup_key_id.len > 0;
     } else if (facts->recovery_unknown != NULL) {
         facts->recovery_unknown = err == QH_EUNSUPPORTED ? older
                                   : err == QH_EPERM      ? withheld
                                                          : silent;
+    }
+}
+
+/* A cluster that cannot tell has no approvals, or withholds its officers too. */
+static void ask_approvals(struct cli *cli, struct needs_facts *facts)
+{
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__ApprovalList list = {0};
+
+    if (cli_try(cli, CLI_OP(approval_list, &list), CLI_RESULT(APPROVALS), &answer) == QH_OK &&
+        answer->approvals->policy != NULL) {
+        facts->approvers = answer->approvals->policy->officers;
+        facts->approvals_needed = answer->approvals->policy->needed;
     }
 }
 
@@ -144,6 +158,8 @@ static int gather(struct cli *cli, struct needs_facts *facts)
             ask_recovery(cli, facts, i);
         }
     }
+    facts->keep_unknown = facts->recovery_unknown;
+    ask_approvals(cli, facts);
     if (facts->cluster.backup_unix_s != 0) { /* a backup proves a recovery secret to any client */
         facts->has_recovery |= facts->recovery_unknown != NULL;
         facts->backup_unknown = facts->recovery_unknown = NULL;
@@ -240,10 +256,11 @@ const struct command doctor_commands[] = {
      .arguments = "",
      .summary = "Say what the cluster lacks for production.",
      .text =
-         "Checks for good health, a recovery secret, a recent backup, a second security officer,\n"
-         "a third place, and unlock keys that are off the data disks. Prints the commands that\n"
-         "cure each lack, and changes nothing. The exit status is 1 if something is lacking or\n"
-         "cannot be checked.\n"
+         "Checks for good health, a recovery secret, a recent backup, the retention of deleted "
+         "keys,\n"
+         "a spare security officer, a third place, and unlock keys that are off the data disks.\n"
+         "Prints the commands that cure each lack, and changes nothing. The exit status is 1 if\n"
+         "something is lacking or cannot be checked.\n"
          "\n"
          "Use an administrator's client. A login is needed only to count the officers of nodes\n"
          "that run an older version. For that it uses a kept login, --password-file or --user,\n"

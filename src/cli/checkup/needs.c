@@ -64,11 +64,33 @@ static void judge_backup(const struct needs_facts *facts, struct need_result *re
          "quadhsm backup create .", NULL);
 }
 
+static void judge_keep(const struct needs_facts *facts, struct need_result *result)
+{
+    char period[DURATION_TEXT_ROOM];
+
+    duration_text(facts->keep_s, period);
+    if (facts->keep_unknown != NULL) {
+        say(result, NEED_UNKNOWN, "cannot tell whether deleted keys are kept: %s",
+            facts->keep_unknown);
+    } else if (facts->keep_s > 0) {
+        say(result, NEED_MET, "deleted keys can be restored for %s", period);
+    } else {
+        say(result, NEED_LACKING,
+            "deleted keys are not kept, so one wrong command loses a key that is in no backup");
+        cure(result, "keep them for some days", "quadhsm backup keep 7d", NULL);
+    }
+}
+
 static void judge_officers(const struct needs_facts *facts, struct need_result *result)
 {
     if (facts->officers_unknown != NULL) {
         say(result, NEED_UNKNOWN, "cannot tell whether there is a second officer: %s",
             facts->officers_unknown);
+    } else if (facts->approvals_needed > 0 && facts->approvals_needed >= facts->approvers) {
+        say(result, NEED_LACKING,
+            "approvals need all %u officers, so one lost key ends them for good", facts->approvers);
+        cure(result, "add an officer with a key, and have that approved",
+             "quadhsm user add NAME --role so --key KEY", NULL);
     } else if (facts->officers > 1) {
         say(result, NEED_MET, "there are %u security officers", facts->officers);
     } else {
@@ -256,11 +278,8 @@ static void judge_health(const struct needs_facts *facts, struct need_result *re
 }
 
 const struct need needs[] = {
-    {"health", judge_health},
-    {"recovery_secret", judge_recovery},
-    {"recent_backup", judge_backup},
-    {"second_officer", judge_officers},
-    {"third_place", judge_places},
-    {"unlock_key", judge_unlock},
-    {NULL, NULL},
+    {"health", judge_health},           {"recovery_secret", judge_recovery},
+    {"recent_backup", judge_backup},    {"deleted_keys", judge_keep},
+    {"second_officer", judge_officers}, {"third_place", judge_places},
+    {"unlock_key", judge_unlock},       {NULL, NULL},
 };

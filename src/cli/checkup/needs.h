@@ -16,9 +16,12 @@ struct needs_facts {
     struct verdict verdict;
     const char *recovery_unknown;
     bool has_recovery;
+    const char *keep_unknown;
+    uint32_t keep_s;
     const char *backup_unknown; /* about cluster.backup_unix_s */
     const char *officers_unknown;
     unsigned officers;
+    unsigned approvers, approvals_needed; /* officers with a key; 0: approvals are off */
     struct {
         const char *place_unknown;
         Quadhsm__UnlockPlace place;

@@ -134,6 +134,17 @@ START_TEST(an_unknown_fact_gives_its_reason_and_no_command)
 }
 END_TEST
 
+START_TEST(approvals_need_a_spare_officer)
+{
+    lay_out("a");
+    facts.officers = 3;
+    facts.approvers = facts.approvals_needed = 2;
+    ck_assert_int_eq(judge("second_officer"), NEED_LACKING);
+    facts.approvers = 3;
+    ck_assert_int_eq(judge("second_officer"), NEED_MET);
+}
+END_TEST
+
 START_TEST(one_exposed_unlock_key_is_a_lack_and_a_witness_has_none)
 {
     lay_out("abC");
@@ -161,6 +172,7 @@ TEST_MAIN()
     tcase_add_test(tests, a_backup_is_recent_as_long_as_the_status_accepts_it);
     tcase_add_test(tests, an_unknown_fact_gives_its_reason_and_no_command);
     tcase_add_test(tests, one_exposed_unlock_key_is_a_lack_and_a_witness_has_none);
+    tcase_add_test(tests, approvals_need_a_spare_officer);
     suite_add_tcase(suite, tests);
     return test_main(suite);
 }
