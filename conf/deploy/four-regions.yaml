@@ -10,7 +10,7 @@
 cluster: example
 admin: ops
 output: example
-packages: ../../build/package
+packages: packages
 
 regions: [east, west, europe, asia]
 
@@ -30,9 +30,23 @@ hosts:
   - {name: asia-1, region: asia, address: 10.0.3.1, role: replica}
   - {name: asia-2, region: asia, address: 10.0.3.2, role: replica}
 
+# What `quadhsm doctor` wants for production. Hand the shares and the recovery secret to people, and delete them here.
+metrics_port: 7602
+unlock: {method: member}
+shares: {need: 2, of: 3, out: shares}
+recovery: {out: recovery.txt}
+backup_timer: true
+keep_deleted: 7d
+# Each officer gives you a certificate or public key (doc/guides/people.md).
+officers:
+  - {name: ann, key: ann.crt}
+  - {name: bob, key: bob.crt}
+
 partitions:
   - name: web
 
 clients:
   - name: www1
     partitions: [web]
+  - name: prometheus
+    monitor: true

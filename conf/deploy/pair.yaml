@@ -13,8 +13,8 @@ admin: ops
 # This folder gets a folder for each client, with its certificate and key. The default is a folder with the cluster's
 # name, beside this file.
 output: example
-# The Debian packages that scripts/package made.
-packages: ../../build/package
+# A folder with the Debian packages, which scripts/package makes in build/package.
+packages: packages
 # For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
 # chaos: true
 
@@ -32,9 +32,23 @@ hosts:
     role: witness
     address: 10.0.2.1
 
+# What `quadhsm doctor` wants for production. Hand the shares and the recovery secret to people, and delete them here.
+metrics_port: 7602
+unlock: {method: member}
+shares: {need: 2, of: 3, out: shares}
+recovery: {out: recovery.txt}
+backup_timer: true
+keep_deleted: 7d
+# Each officer gives you a certificate or public key (doc/guides/people.md).
+officers:
+  - {name: ann, key: ann.crt}
+  - {name: bob, key: bob.crt}
+
 partitions:
   - name: web
 
 clients:
   - name: www1
     partitions: [web]
+  - name: prometheus
+    monitor: true

@@ -9,7 +9,7 @@
 cluster: example
 admin: ops
 output: example
-packages: ../../build/package
+packages: packages
 # For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
 # chaos: true
 
@@ -34,9 +34,23 @@ hosts:
     role: witness
     address: 10.0.2.1
 
+# What `quadhsm doctor` wants for production. Hand the shares and the recovery secret to people, and delete them here.
+metrics_port: 7602
+unlock: {method: member}
+shares: {need: 2, of: 3, out: shares}
+recovery: {out: recovery.txt}
+backup_timer: true
+keep_deleted: 7d
+# Each officer gives you a certificate or public key (doc/guides/people.md).
+officers:
+  - {name: ann, key: ann.crt}
+  - {name: bob, key: bob.crt}
+
 partitions:
   - name: web
 
 clients:
   - name: www1
     partitions: [web]
+  - name: prometheus
+    monitor: true

@@ -1,6 +1,6 @@
 # Four nodes in two regions. When any one node is lost, everything continues to work. When a whole region is lost, keys
-# stay usable, but changes wait. With a witness in a third place (quad-witness.yaml), which is recommended, changes also
-# continue.
+# stay usable, but changes wait. With a witness in a third place (quad-witness.yaml), changes also continue. `quadhsm doctor`
+# asks for that witness.
 #
 #   quadhsm deploy plan quad.yaml
 #   quadhsm deploy apply quad.yaml
@@ -10,7 +10,7 @@
 cluster: example
 admin: ops
 output: example
-packages: ../../build/package
+packages: packages
 # For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
 # chaos: true
 
@@ -34,6 +34,38 @@ regions: [east, west]
 # prefer: [east, west]
 # repair_after: 10m
 
+# Serve metrics on each node. A witness serves them only on its own machine.
+metrics_port: 7602
+
+# No disk has a key that unlocks its node. After an outage of all nodes, two of three people unlock one with their shares.
+unlock:
+  method: member
+  # With `method: file`, the key file should be on another disk than /var/lib/quadhsm.
+  # file: /mnt/keys/unlock.key
+shares:
+  out: shares
+  need: 2
+  of: 3
+
+# The secret that opens backups is made once, as one file or in shares. Hand it to people, and delete it here.
+recovery:
+  out: recovery.txt
+  # need: 2
+  # of: 3
+backup_timer: true
+keep_deleted: 7d
+
+# Each officer gives you a certificate or public key (doc/guides/people.md).
+officers:
+  - name: ann
+    key: ann.crt
+  - name: bob
+    key: bob.crt
+# This needs a third officer, so that one can be lost.
+# approvals:
+#   need: 2
+#   for: [delete, export]
+
 hosts:
   - name: alpha
     region: east
@@ -45,6 +77,13 @@ hosts:
   - name: gamma
     region: west
     address: 10.0.1.1
+    # These sections override the settings for all hosts.
+    # unlock:
+    #   method: file
+    #   file: /mnt/keys/unlock.key
+    # metrics:
+    #   listen: 10.0.1.1:7602
+    #   local: 127.0.0.1:7602
   - name: delta
     region: west
     # The other hosts reach this host at `address`, and ssh connects to `host`. Without `listen`, a host
@@ -76,6 +115,8 @@ clients:
   - name: shop
     partitions: [web, payments]
     # admin: false
+  - name: prometheus
+    monitor: true
 
 # Hosts that serve the Transit API, KMIP, the clouds or Kubernetes; quadhsm-gateway(8) explains their sections. The
 # certificate and its key are copied from this machine.
@@ -87,10 +128,13 @@ clients:
 #       listen: 0.0.0.0:8200
 #       certificate: gateway1.crt
 #       key: gateway1.key
+#       mounts: [team/transit]
+#       allow_deletion: false
 #     kmip:
 #       listen: 0.0.0.0:5696
 #       certificate: gateway1.crt
 #       key: gateway1.key
+#       legacy_ciphers: false
 #     xks:
 #       listen: 0.0.0.0:8443
 #       certificate: xks.crt

@@ -75,6 +75,8 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/pemfile.c src/cli/core/pemfile.h \
 	src/cli/core/variables.c src/cli/core/variables.h \
 	src/cli/deploy/apply.c \
+	src/cli/deploy/controls.c src/cli/deploy/controls.h \
+	src/cli/deploy/edits.c src/cli/deploy/edits.h \
 	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
 	src/cli/deploy/gateway.c src/cli/deploy/gateway.h src/cli/deploy/gateway_scripts.h \
 	src/cli/deploy/host.c src/cli/deploy/host.h \
@@ -87,6 +89,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/session.c src/cli/deploy/session.h \
 	src/cli/deploy/ssh.c src/cli/deploy/ssh.h \
 	src/cli/deploy/status.c \
+	src/cli/deploy/steps.c \
 	src/cli/deploy/upgrade.c \
 	src/cli/dev/children.c \
 	src/cli/dev/clouds.c \

@@ -8,11 +8,23 @@
 #include "base/duration.h"
 #include "base/host.h"
 #include "base/scoped.h"
+#include "base/text.h"
 #include "base/utf8.h"
 #include "config/values.h"
 
 static const char *const timings[] = {"region", "cross-region", NULL};
 const char *const deploy_export_names[] = {"wrapped", "never", "clear", NULL};
+static const char *const methods[] = {[CONFIG_UNLOCK_FILE] = "file",
+                                      [CONFIG_UNLOCK_PASSPHRASE] = "",
+                                      [CONFIG_UNLOCK_MEMBER] = "member",
+                                      NULL};
+const char *const deploy_kind_names[] = {"delete",  "loosen", "export", "restore",
+                                         "recover", "nodes",  "all",    NULL};
+
+/* The cluster checks these limits again. */
+#define SHARES_MAX 32u
+#define KEEP_MAX_S (365u * 86400u)
+#define KEEP_WITH_APPROVALS_S (7u * 86400u)
 
 /* An invalid name is stored as "". It equals no other name, because it was already reported. */
 static bool same_name(const char *a, const char *b)
@@ -110,6 +122,63 @@ static void inherit_ssh(const struct config_value *section, const struct deploy_
     }
 }
 
+/* The path appears in YAML and in a script without quotes. */
+static void read_key_file(const struct config_value *value)
+{
+    if (value->text[0] != '/' ||
+        !text_is_name(value->text + 1, DEPLOY_PATH_LENGTH_MAX - 1, "-._/")) {
+        config_refuse(
+            value,
+            "is not a path for a key file; write / and at most %u letters, digits, -, ., _ and /, "
+            "as in /mnt/keys/unlock.key",
+            DEPLOY_PATH_LENGTH_MAX - 1);
+        return;
+    }
+    value_store(value);
+}
+
+static void check_unlock(const struct config_value *section)
+{
+    const struct deploy_unlock *unlock = section->field;
+
+    if (unlock->method == CONFIG_UNLOCK_MEMBER && config_has(section, "file")) {
+        config_complain(section, "file", "is not used with method: member; remove one of them");
+    }
+}
+
+/* The host gets the shared unlock: and metrics_port:, unless it has sections of its own. */
+static void inherit_node(const struct config_value *section, const struct deploy_config *config)
+{
+    struct deploy_host *host = section->field;
+    bool has_keys = node_kind_has_master_key(host->kind);
+    struct config_address *metrics = has_keys ? &host->metrics_listen : &host->metrics_local;
+
+    if (!has_keys && (config_has(section, "unlock") || config_has(section, "metrics.listen"))) {
+        config_complain(section, NULL,
+                        "is a witness, which has neither unlock: nor metrics.listen; remove them");
+    }
+    if (has_keys && !config_has(section, "unlock")) {
+        host->unlock = config->unlock;
+    }
+    if (host->unlock.method == CONFIG_UNLOCK_FILE && host->unlock.file[0] == '\0') {
+        host->unlock = (struct deploy_unlock){.file = DEPLOY_UNLOCK_FILE};
+    }
+    if (!config_has(section, "metrics") && config->metrics_port != 0) {
+        config_host_copy(has_keys ? host->listen : "127.0.0.1", metrics->host);
+        metrics->port = (uint16_t)config->metrics_port;
+    }
+    if (metrics->port != 0 &&
+        (metrics->port == config->client_port || metrics->port == config->peer_port)) {
+        config_complain(
+            section, NULL,
+            "has the port of clients or peers for its metrics; write another one, such as 7602");
+    }
+    if (host->metrics_local.port != 0 && !config_host_is_loopback(host->metrics_local.host)) {
+        config_complain(section, "metrics.local",
+                        "needs no certificate; write a loopback address, such as 127.0.0.1:7602");
+    }
+}
+
 static void check_host(const struct config_value *section)
 {
     const struct deploy_config *config = section->file->config;
@@ -121,6 +190,7 @@ static void check_host(const struct config_value *section)
         config_host_copy(host->listens_anywhere ? "::" : host->address, host->listen);
     }
     inherit_ssh(section, &config->ssh);
+    inherit_node(section, config);
     for (unsigned i = 0; i < section->index; i++) {
         if (strcasecmp(config->hosts[i].name, host->name) == 0 && host->name[0] != '\0') {
             config_complain(section, "name", "\"%s\" is the name of two hosts; give each its own",
@@ -306,6 +376,16 @@ static void check_client_name(const struct config_value *value)
     }
 }
 
+static void check_client(const struct config_value *section)
+{
+    const struct deploy_client *client = section->field;
+
+    if (client->monitor && (client->admin || client->partition_count > 0)) {
+        config_complain(section, "monitor",
+                        "sees only the health of the cluster; remove admin: and partitions:");
+    }
+}
+
 static void check_gateway(const struct config_value *section)
 {
     const struct deploy_config *config = section->file->config;
@@ -340,6 +420,75 @@ static void check_gateway(const struct config_value *section)
     }
 }
 
+/* ---- secrets and officers ---- */
+
+static void check_secret(const struct config_value *section)
+{
+    const struct deploy_secret *secret = section->field;
+
+    if (config_has(section, "need") || config_has(section, "of") ||
+        strcmp(section->key->name, "shares") == 0) {
+        config_require(section, "need");
+        config_require(section, "of");
+    }
+    if (secret->of != 0 && secret->need > secret->of) {
+        config_complain(section, "need", "is more than the number of shares; write at most %u",
+                        secret->of);
+    }
+}
+
+static void check_officer_name(const struct config_value *value)
+{
+    const struct deploy_config *config = value->file->config;
+
+    for (unsigned i = 0; i < value->section->index; i++) {
+        if (same_name(config->officers[i].name, value->text)) {
+            config_refuse(value, "is the name of two officers; give each their own");
+        }
+    }
+}
+
+static void read_keep(const struct config_value *value)
+{
+    uint32_t *seconds = value->field;
+
+    if (strcmp(value->text, "none") != 0 &&
+        (!duration_parse(value->text, seconds) || *seconds > KEEP_MAX_S)) {
+        config_refuse(value, "is not a period; write none, or at most 365 days as in 12h or 7d");
+    }
+}
+
+static void check_controls(const struct config_value *root)
+{
+    struct deploy_config *config = root->field;
+    bool deletes = false, members = false;
+
+    config->has_keep = config_has(root, "keep_deleted");
+    config->has_timer = config_has(root, "backup_timer");
+    config->has_approvals = config_has(root, "approvals");
+    for (unsigned i = 0; i < config->kind_count; i++) {
+        deletes = deletes || config->kinds[i] == 0 || config->kinds[i] == DEPLOY_KINDS - 1;
+    }
+    if (config->approvals_need > 0 && (deletes || config->kind_count == 0) && config->has_keep &&
+        config->keep_s < KEEP_WITH_APPROVALS_S) {
+        config_complain(root, "keep_deleted",
+                        "is too short while deletions need approvals; write at least 7d");
+    }
+    if (config->officer_count > 0 && config->approvals_need >= config->officer_count) {
+        config_complain(
+            root, "approvals.need",
+            "leaves nobody to replace a lost officer; name more officers, or need fewer");
+    }
+    for (unsigned i = 0; i < config->host_count; i++) {
+        members = members || config->hosts[i].unlock.method == CONFIG_UNLOCK_MEMBER;
+    }
+    if (members && config->host_count - deploy_config_count(config, NODE_KIND_WITNESS, NULL) < 2) {
+        config_complain(
+            root, "hosts",
+            "have no second node that could unlock the first; add one, or write method: file");
+    }
+}
+
 static void check_cluster(const struct config_value *root)
 {
     struct deploy_config *config = root->field;
@@ -358,6 +507,7 @@ static void check_cluster(const struct config_value *root)
                         "as 7600 and 7601");
     }
     check_layout(root);
+    check_controls(root);
 }
 
 /* ---- the keys ---- */
@@ -379,6 +529,46 @@ static const struct config_key ssh_keys[] = {
     {0},
 };
 
+static const struct config_key unlock_keys[] = {
+    {"method", value_choice, CONFIG_FIELD(struct deploy_unlock, method), .choices = methods,
+     .preset = "file"},
+    {"file", read_key_file, CONFIG_FIELD(struct deploy_unlock, file),
+     .example = "/mnt/keys/unlock.key"},
+    {0},
+};
+
+static const struct config_key node_metrics_keys[] = {
+    {"listen", value_address, HOST(metrics_listen), .example = "10.0.0.1:7602"},
+    {"local", value_address, HOST(metrics_local), .example = "127.0.0.1:7602"},
+    {0},
+};
+
+static const struct config_key secret_keys[] = {
+    {"out", value_home_path, CONFIG_FIELD(struct deploy_secret, out), .required = true,
+     .example = "secrets"},
+    {"need", value_number, CONFIG_FIELD(struct deploy_secret, need), .min = 2, .max = SHARES_MAX,
+     .example = "2"},
+    {"of", value_number, CONFIG_FIELD(struct deploy_secret, of), .min = 2, .max = SHARES_MAX,
+     .example = "3"},
+    {0},
+};
+
+static const struct config_key officer_keys[] = {
+    {"name", value_client_name, CONFIG_FIELD(struct deploy_officer, name), .required = true,
+     .example = "ann", .check = check_officer_name},
+    {"key", value_home_path, CONFIG_FIELD(struct deploy_officer, key), .required = true,
+     .example = "ann.crt"},
+    {0},
+};
+
+static const struct config_key approval_keys[] = {
+    {"need", value_number, CLUSTER(approvals_need), .max = APPROVAL_OFFICERS_MAX, .required = true,
+     .example = "2"},
+    {"for", value_choice, CONFIG_LIST(struct deploy_config, kinds, kind_count),
+     .choices = deploy_kind_names, .example = "delete, export"},
+    {0},
+};
+
 static const struct config_key host_keys[] = {
     {"name", value_name, HOST(name), .required = true, .example = "alpha"},
     {"region", value_name, HOST(region), .required = true, .example = "east",
@@ -387,6 +577,8 @@ static const struct config_key host_keys[] = {
     {"address", read_reachable_host, HOST(address), .required = true, .example = "10.0.0.1"},
     {"listen", read_host, HOST(listen), .example = "10.0.0.1"},
     {"ssh", .keys = ssh_keys, HOST(ssh)},
+    {"unlock", .keys = unlock_keys, HOST(unlock), .check = check_unlock},
+    {"metrics", .keys = node_metrics_keys},
     {0},
 };
 
@@ -403,6 +595,7 @@ static const struct config_key client_keys[] = {
     {"name", value_client_name, CLIENT(name), .required = true, .example = "www1",
      .check = check_client_name},
     {"admin", value_bool, CLIENT(admin), .preset = "false"},
+    {"monitor", value_bool, CLIENT(monitor), .preset = "false"},
     {"partitions", read_partition_index,
      CONFIG_LIST(struct deploy_client, partitions, partition_count), .example = "web"},
     {0},
@@ -417,6 +610,9 @@ static const struct config_key transit_keys[] = {
     {"certificate", value_home_path, GATEWAY(transit.certificate), .required = true,
      .example = "gateway.crt"},
     {"key", value_home_path, GATEWAY(transit.key), .required = true, .example = "gateway.key"},
+    {"mounts", gateway_config_read_mount, CONFIG_LIST(struct deploy_gateway, mounts, mount_count),
+     .example = "team/transit"},
+    {"allow_deletion", value_bool, GATEWAY(allow_deletion), .preset = "false"},
     {0},
 };
 
@@ -425,6 +621,7 @@ static const struct config_key kmip_keys[] = {
     {"certificate", value_home_path, GATEWAY(kmip.certificate), .required = true,
      .example = "gateway.crt"},
     {"key", value_home_path, GATEWAY(kmip.key), .required = true, .example = "gateway.key"},
+    {"legacy_ciphers", value_bool, GATEWAY(kmip.legacy_ciphers), .preset = "false"},
     {0},
 };
 
@@ -450,8 +647,7 @@ static const struct config_key azure_keys[] = {
 };
 
 static const struct config_key metrics_keys[] = {
-    {"listen", value_address, GATEWAY(metrics_listen), .required = true,
-     .example = "127.0.0.1:8202"},
+    {"listen", value_address, HOST(metrics_listen), .required = true, .example = "127.0.0.1:8202"},
     {0},
 };
 
@@ -480,7 +676,16 @@ static const struct config_key cluster_keys[] = {
     {"client_port", value_number, CLUSTER(client_port), .min = 1, .max = UINT16_MAX,
      .preset = "7600"},
     {"peer_port", value_number, CLUSTER(peer_port), .min = 1, .max = UINT16_MAX, .preset = "7601"},
+    {"metrics_port", value_number, CLUSTER(metrics_port), .min = 1, .max = UINT16_MAX,
+     .example = "7602"},
     {"ssh", .keys = &ssh_keys[1], CLUSTER(ssh)},
+    {"unlock", .keys = unlock_keys, CLUSTER(unlock), .check = check_unlock},
+    {"shares", .keys = secret_keys, CLUSTER(shares), .check = check_secret},
+    {"recovery", .keys = secret_keys, CLUSTER(recovery), .check = check_secret},
+    {"backup_timer", value_bool, CLUSTER(backup_timer), .example = "true"},
+    {"keep_deleted", read_keep, CLUSTER(keep_s), .example = "7d"},
+    {"officers", .keys = officer_keys, CONFIG_LIST(struct deploy_config, officers, officer_count)},
+    {"approvals", .keys = approval_keys},
     {"regions", value_name, CONFIG_LIST(struct deploy_config, regions, region_count),
      .entries_min = 1, .required = true, .example = "east, west", .check = check_region},
     {"hosts", .keys = host_keys, CONFIG_LIST(struct deploy_config, hosts, host_count),
@@ -491,7 +696,7 @@ static const struct config_key cluster_keys[] = {
     {"partitions", .keys = partition_keys,
      CONFIG_LIST(struct deploy_config, partitions, partition_count)},
     {"clients", .keys = client_keys, CONFIG_LIST(struct deploy_config, clients, client_count),
-     .advice = ", and enroll others with `quadhsm client enroll`"},
+     .advice = ", and enroll others with `quadhsm client enroll`", .check = check_client},
     {"gateways", .keys = gateway_keys, CONFIG_LIST(struct deploy_config, gateways, gateway_count),
      .check = check_gateway},
     {0},
@@ -549,6 +754,11 @@ void deploy_config_free(struct deploy_config *config)
         free(gateway->azure.key);
         free(gateway->kubernetes.socket);
     }
+    for (unsigned i = 0; i < config->officer_count; i++) {
+        free(config->officers[i].key);
+    }
+    free(config->shares.out);
+    free(config->recovery.out);
     free(config->ssh.identity);
     free(config->ssh.config);
     free(config->output);

@@ -14,6 +14,7 @@
 #include "config/address.h"
 #include "config/gateway_config.h"
 #include "config/keys.h"
+#include "config/node_config.h"
 
 #define DEPLOY_CLIENTS_MAX 64u
 #define DEPLOY_GATEWAYS_MAX 32u
@@ -28,6 +29,15 @@ struct deploy_ssh {
     bool sudo;
 };
 
+#define DEPLOY_OFFICERS_MAX 32u
+#define DEPLOY_PATH_LENGTH_MAX 255u /* of a key file on a host */
+#define DEPLOY_UNLOCK_FILE "/etc/quadhsm/unlock.key"
+
+struct deploy_unlock {
+    enum config_unlock method;             /* never a passphrase */
+    char file[DEPLOY_PATH_LENGTH_MAX + 1]; /* "" for the method member */
+};
+
 struct deploy_host {
     char name[NODE_NAME_LENGTH_MAX + 1];
     char region[REGION_NAME_LENGTH_MAX + 1];
@@ -36,6 +46,8 @@ struct deploy_host {
     bool listens_anywhere; /* @address is a name, and the file has no listen: */
     enum node_kind kind;
     struct deploy_ssh ssh;
+    struct deploy_unlock unlock;                         /* of a data node */
+    struct config_address metrics_listen, metrics_local; /* port 0: not used */
 };
 
 /* In the order of `quadhsm partition create --export`. */
@@ -51,20 +63,37 @@ struct deploy_partition {
 
 struct deploy_client {
     char name[CLIENT_NAME_LENGTH_MAX + 1];
-    bool admin;
+    bool admin, monitor;
     unsigned partition_count;            /* 0: all */
     unsigned partitions[PARTITIONS_MAX]; /* indexes */
 };
 
 /* Its name is also that of its client. It may share a machine with a node. */
 struct deploy_gateway {
-    struct deploy_host host;                              /* only the name, the address and ssh */
+    struct deploy_host host;                              /* name, address, ssh, metrics_listen */
     unsigned partition_count;                             /* 0: all */
     unsigned partitions[PARTITIONS_MAX];                  /* indexes */
     struct gateway_config_port transit, kmip, xks, azure; /* with files of this machine */
+    char mounts[GATEWAY_MOUNTS_MAX][GATEWAY_MOUNT_LENGTH_MAX + 1];
+    unsigned mount_count;
+    bool allow_deletion;
     struct gateway_config_kubernetes kubernetes;
-    struct config_address metrics_listen;
 };
+
+struct deploy_officer {
+    char name[USER_NAME_LENGTH_MAX + 1];
+    char *key; /* a file of this machine */
+};
+
+/* A secret that is written to this machine once, whole or in shares. */
+struct deploy_secret {
+    char *out;         /* NULL: the file does not ask for the secret */
+    unsigned need, of; /* 0: it is written whole */
+};
+
+/* The kinds of `quadhsm approval policy --for`. The last one stands for all. */
+#define DEPLOY_KINDS 7u
+extern const char *const deploy_kind_names[DEPLOY_KINDS + 1]; /* ends with NULL */
 
 struct deploy_config {
     char cluster[64];
@@ -81,7 +110,17 @@ struct deploy_config {
     bool has_prefer, has_repair; /* false: the cluster keeps its own setting */
     unsigned preferred_count;
     char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1];
-    uint32_t repair_after_s; /* 0: off */
+    uint32_t repair_after_s;     /* 0: off */
+    struct deploy_unlock unlock; /* the default of the data nodes */
+    unsigned metrics_port;       /* the default of all nodes; 0: none */
+    struct deploy_secret shares, recovery;
+    unsigned officer_count;
+    struct deploy_officer officers[DEPLOY_OFFICERS_MAX];
+    bool has_keep, has_timer, has_approvals; /* like has_prefer */
+    uint32_t keep_s;
+    bool backup_timer;
+    unsigned approvals_need, kind_count; /* no kinds: the policy keeps its own */
+    unsigned kinds[DEPLOY_KINDS];        /* indexes of deploy_kind_names */
     struct deploy_partition partitions[PARTITIONS_MAX];
     struct deploy_client clients[DEPLOY_CLIENTS_MAX];
     unsigned gateway_count;
@@ -114,9 +153,10 @@ void deploy_config_survives(const struct deploy_config *config,
  * this line. */
 #define DEPLOY_NODE_MARK \
     "# Written by `quadhsm deploy apply`, which replaces it. Delete this line to keep changes."
-/* The node.yaml of a host. Owns: free(). Errors: QH_ENOMEM. */
+/* The node.yaml of a host, with @unlock in place of the host's own.
+ * Owns: free(). Errors: QH_ENOMEM. */
 QH_RESULT deploy_config_node(const struct deploy_config *config, const struct deploy_host *host,
-                             char **ret_text);
+                             const struct deploy_unlock *unlock, char **ret_text);
 /* The same for the gateway.yaml of a gateway. */
 QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret_text);
 

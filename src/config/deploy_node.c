@@ -41,8 +41,33 @@ static QH_RESULT end_text(FILE *file, char **text, char **ret_text)
     return QH_OK;
 }
 
+/* @text has no control characters. */
+static void write_quoted(FILE *file, const char *key, const char *text)
+{
+    (void)fprintf(file, "  %s: '", key);
+    for (; *text != '\0'; text++) {
+        (void)fprintf(file, *text == '\'' ? "'%c" : "%c", *text);
+    }
+    (void)fputs("'\n", file);
+}
+
+static void write_metrics(FILE *file, const struct deploy_host *host)
+{
+    const struct config_address *const addresses[] = {&host->metrics_listen, &host->metrics_local};
+    const char *head = "metrics:\n";
+    char text[ADDRESS_ROOM];
+
+    for (unsigned i = 0; i < 2; i++) {
+        if (addresses[i]->port != 0) {
+            write_address(addresses[i]->host, addresses[i]->port, text);
+            (void)fprintf(file, "%s  %s: \"%s\"\n", head, i == 0 ? "listen" : "local", text);
+            head = "";
+        }
+    }
+}
+
 QH_RESULT deploy_config_node(const struct deploy_config *config, const struct deploy_host *host,
-                             char **ret_text)
+                             const struct deploy_unlock *unlock, char **ret_text)
 {
     char *text = NULL;
     size_t size = 0;
@@ -62,20 +87,13 @@ QH_RESULT deploy_config_node(const struct deploy_config *config, const struct de
         write_port(file, "client", host, config->client_port);
     }
     write_port(file, "peer", host, config->peer_port);
-    if (node_kind_has_master_key(host->kind)) {
-        (void)fputs("\nunlock:\n  method: file\n  file: /etc/quadhsm/unlock.key\n", file);
+    if (node_kind_has_master_key(host->kind) && unlock->method == CONFIG_UNLOCK_MEMBER) {
+        (void)fputs("\nunlock:\n  method: member\n", file);
+    } else if (node_kind_has_master_key(host->kind)) {
+        (void)fprintf(file, "\nunlock:\n  method: file\n  file: %s\n", unlock->file);
     }
+    write_metrics(file, host);
     return end_text(file, &text, ret_text);
-}
-
-/* @text has no control characters. */
-static void write_quoted(FILE *file, const char *key, const char *text)
-{
-    (void)fprintf(file, "  %s: '", key);
-    for (; *text != '\0'; text++) {
-        (void)fprintf(file, *text == '\'' ? "'%c" : "%c", *text);
-    }
-    (void)fputs("'\n", file);
 }
 
 static void write_clients(FILE *file, const struct gateway_config_port *port)
@@ -87,6 +105,14 @@ static void write_clients(FILE *file, const struct gateway_config_port *port)
     }
     for (unsigned i = 0; i < port->client_name_count; i++) {
         (void)fprintf(file, "    - '%s'\n", port->client_names[i]);
+    }
+}
+
+static void write_transit(FILE *file, const struct deploy_gateway *gateway)
+{
+    (void)fputs(gateway->allow_deletion ? "  allow_deletion: true\n" : "", file);
+    for (unsigned i = 0; i < gateway->mount_count; i++) {
+        (void)fprintf(file, "%s    - '%s'\n", i == 0 ? "  mounts:\n" : "", gateway->mounts[i]);
     }
 }
 
@@ -129,6 +155,10 @@ QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret
                           port.section, listen, DEPLOY_GATEWAY_HOME, port.stem, DEPLOY_GATEWAY_HOME,
                           port.stem);
             write_clients(file, port.config);
+            (void)fputs(port.config->legacy_ciphers ? "  legacy_ciphers: true\n" : "", file);
+            if (port.config == &gateway->transit) {
+                write_transit(file, gateway);
+            }
         }
     }
     if (kubernetes->socket != NULL) {
@@ -139,10 +169,7 @@ QH_RESULT deploy_config_gateway(const struct deploy_gateway *gateway, char **ret
         write_quoted(file, "user", kubernetes->user);
         write_quoted(file, "key", kubernetes->key);
     }
-    if (gateway->metrics_listen.port != 0) {
-        write_address(gateway->metrics_listen.host, gateway->metrics_listen.port, listen);
-        (void)fprintf(file, "metrics:\n  listen: \"%s\"\n", listen);
-    }
+    write_metrics(file, &gateway->host);
     return end_text(file, &text, ret_text);
 }
 

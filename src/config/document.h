@@ -9,7 +9,7 @@
 #include "base/err.h"
 #include "config/problems.h"
 
-#define DOCUMENT_ENTRIES_MAX 2048u  /* keys and entries of lists; a host has up to 13 */
+#define DOCUMENT_ENTRIES_MAX 2048u  /* keys and entries of lists; a host has up to 19 */
 #define DOCUMENT_DEPTH_MAX 5u       /* sections within sections */
 #define DOCUMENT_KEY_LENGTH_MAX 63u /* characters */
 #define DOCUMENT_PATH_ROOM 320u     /* of a key with its sections: client.listen, endpoints[2] */

@@ -47,15 +47,16 @@ static bool is_inside(const char *path, const char *mount)
     return strncmp(path, mount, strlen(mount)) == 0 && path[strlen(mount)] == '/';
 }
 
-static void read_mount(const struct config_value *value)
+void gateway_config_read_mount(const struct config_value *value)
 {
-    const struct gateway_config *config = value->file->config;
     const char *text = value->text;
     bool nested = is_inside(text, "transit") || is_inside(text, "sys") || is_inside(text, "auth") ||
                   strcmp(text, "sys") == 0 || strcmp(text, "auth") == 0;
 
     for (unsigned i = 0; i < value->index; i++) {
-        nested = nested || is_inside(text, config->mounts[i]) || is_inside(config->mounts[i], text);
+        const char *earlier = (const char *)value->field - (i + 1) * value->key->size;
+
+        nested = nested || is_inside(text, earlier) || is_inside(earlier, text);
     }
     if (!text_is_name(text, GATEWAY_MOUNT_LENGTH_MAX, "-._/") || strstr(text, "//") != NULL ||
         strstr(text, "/./") != NULL || strstr(text, "/../") != NULL) {
@@ -87,7 +88,7 @@ static void read_mount(const struct config_value *value)
 
 static const struct config_key transit_keys[] = {
     PORT_KEYS(FIELD, transit, "0.0.0.0:8200"),
-    {"mounts", read_mount, CONFIG_LIST(struct gateway_config, mounts, mount_count),
+    {"mounts", gateway_config_read_mount, CONFIG_LIST(struct gateway_config, mounts, mount_count),
      .example = "team/transit"},
     {"allow_deletion", value_bool, FIELD(allow_deletion), .preset = "false"},
     {0},

@@ -59,6 +59,8 @@ struct gateway_config {
 extern const struct config_key gateway_config_root;
 /* The keys of struct gateway_config_kubernetes, which a deploy file also has. */
 extern const struct config_key gateway_config_kubernetes_keys[];
+/* The type of an entry of transit.mounts, also in a deploy file. */
+void gateway_config_read_mount(const struct config_value *value);
 /* The check of a section with client_authority and client_names, also in a deploy file. */
 void gateway_config_check_clients(const struct config_value *section);
 

@@ -32,7 +32,7 @@ static void check_host(const struct deploy_config *config, const struct deploy_h
 
     QH_ASSERT(host->ssh.host[0] != '\0' && host->ssh.host[0] != '-');
     QH_ASSERT(host->ssh.user[0] != '-');
-    QH_ASSERT(deploy_config_node(config, host, &text) == QH_OK);
+    QH_ASSERT(deploy_config_node(config, host, &host->unlock, &text) == QH_OK);
     QH_ASSERT(node_config_parse("n", (struct bytes){(const uint8_t *)text, strlen(text)}, 1, &node,
                                 &error) == QH_OK);
     QH_ASSERT(strcmp(node->node, host->name) == 0);

@@ -1,6 +1,7 @@
 # The Debian packages, installed into systems of their own. The scenarios of deploy use those that run-package.sh made.
 PACKAGE_SCENARIOS = \
 	tests/package/run-package.sh tests/package/run-quickstart.sh \
+	tests/package/run-deploy-production.sh \
 	tests/package/run-deploy.sh \
 	tests/package/run-deploy-pair.sh
 dist_check_SCRIPTS += $(PACKAGE_SCENARIOS)

@@ -45,7 +45,7 @@ run mv known_hosts.later known_hosts
 check "a pair is made" deploy_officer apply
 run packages_copy broken "${version/git20/git22}"
 check_refused "an upgrade to a broken build stops" 1 'stopped at (alpha|beta)' deploy_officer upgrade --packages broken
-check "the status tells that changes wait" soon prints 'no quorum: .*(alpha|beta) unreachable' deploy status
+check "the status tells that changes wait" soon fails_with 1 'no quorum: .*(alpha|beta) unreachable' deploy status
 check "the way back mends it" deploy_officer upgrade --back packages
 check "all nodes run the first build" soon all_run "$version"
 

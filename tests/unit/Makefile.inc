@@ -137,6 +137,7 @@ tests_unit_cli_deploy_unit_SOURCES = \
 	tests/unit/cli/deploy/test_deploy_listen.c \
 	tests/unit/cli/deploy/test_deploy_packages.c \
 	tests/unit/cli/deploy/test_deploy_plan.c \
+	tests/unit/cli/deploy/test_edits.c \
 	tests/unit/cli/deploy/test_rolling.c \
 	tests/unit/cli/deploy/test_ssh.c \
 	tests/unit/fixture/name_server.c

@@ -44,24 +44,11 @@ static int read_role(struct cli *cli, Quadhsm__Role *ret_role)
 
 /* ---- what is told ---- */
 
-/* Format the key's hash in the style of OpenSSH, so that people can compare it; "" for no key. */
-static void key_text(const ProtobufCBinaryData *key, char *ret_text, size_t room)
-{
-    uint8_t digest[crypto_hash_sha256_BYTES];
-    char base64[sodium_base64_ENCODED_LEN(sizeof(digest),
-                                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING)];
-
-    (void)crypto_hash_sha256(digest, key->data, key->len);
-    (void)sodium_bin2base64(base64, sizeof(base64), digest, sizeof(digest),
-                            sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
-    (void)snprintf(ret_text, room, key->len > 0 ? "SHA256:%s" : "%.0s", base64);
-}
-
 static json_t *user_json(const Quadhsm__UserInfo *info)
 {
-    char key[64] = "";
+    char key[CLI_SIGNER_HASH_ROOM] = "";
 
-    key_text(&info->public_key, key, sizeof(key));
+    cli_signer_hash(wire_span(info->public_key), key);
     return json_pack("{s:o, s:s, s:o, s:b, s:o, s:b, s:I, s:o, s:i}", "name",
                      cli_json_maybe_text(info->name), "role", name_of(info->role), "partition",
                      cli_json_maybe_text(info->partition), "password", (int)info->has_password,
@@ -94,13 +81,13 @@ static void print_users(const struct cli *cli, const Quadhsm__UserInfoList *list
     static const char *const heads[] = {"role",     "partition", "user", "added",
                                         "password", "key",       "",     NULL};
     struct table table;
-    char key[64];
+    char key[CLI_SIGNER_HASH_ROOM];
 
     table_init(&table, heads);
     for (size_t i = 0; i < list->n_users; i++) {
         const Quadhsm__UserInfo *info = list->users[i];
 
-        key_text(&info->public_key, key, sizeof(key));
+        cli_signer_hash(wire_span(info->public_key), key);
         table_cell(&table, STYLE_PLAIN, "%s", name_of(info->role));
         table_cell(&table, STYLE_PLAIN, "%s", info->partition);
         table_cell(&table, info->name[0] != '\0' ? STYLE_BOLD : STYLE_DIM, "%s",

@@ -2,9 +2,12 @@
  * hosts first, so it continues where an earlier run stopped. */
 #include "cli/deploy/deploy.h"
 
+#include <unistd.h>
+
 #include "base/os/ssh.h"
 #include "base/os/staged.h"
 #include "base/text.h"
+#include "cli/deploy/controls.h"
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
@@ -46,6 +49,40 @@ static int fail_conflicts(const struct deploy *deploy, const struct deploy_plan 
     return deploy_fail(deploy, EXIT_FAILED, detail, "the hosts do not fit the file");
 }
 
+static void free_cluster(struct deploy_cluster *cluster)
+{
+    json_t *const all[] = {cluster->status,  cluster->partitions, cluster->clients,
+                           cluster->backups, cluster->unlocking,  cluster->approvals,
+                           cluster->users,   cluster->removals,   cluster->officer_keys};
+
+    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+        json_decref(all[i]);
+    }
+}
+
+static void note_missing(const char *path, struct deploy_plan *plan)
+{
+    if (path != NULL && access(path, R_OK) != 0) {
+        NOTE(plan, "%s cannot be read: put that file there before `quadhsm deploy apply`", path);
+    }
+}
+
+static void note_missing_files(const struct deploy_config *config, struct deploy_plan *plan)
+{
+    struct deploy_config_port port;
+
+    for (unsigned i = 0; i < config->officer_count; i++) {
+        note_missing(config->officers[i].key, plan);
+    }
+    for (unsigned i = 0; i < config->gateway_count; i++) {
+        for (unsigned k = 0; deploy_config_port(&config->gateways[i], k, &port); k++) {
+            note_missing(port.config->certificate, plan);
+            note_missing(port.config->key, plan);
+            note_missing(port.config->client_authority, plan);
+        }
+    }
+}
+
 /* With @offline, no host is contacted and all hosts are assumed to be empty. */
 static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret_plan)
 {
@@ -66,17 +103,20 @@ static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *re
         if (status == EXIT_DONE) {
             status = ask_cluster(deploy, seen, &cluster);
         }
+        if (status == EXIT_DONE) {
+            status = deploy_controls_ask(deploy, cluster.status != NULL, &cluster);
+        }
     }
     if (status == EXIT_DONE) {
         deploy_plan_make(deploy->config, seen, &cluster, deploy->packages.version,
                          !offline && deploy_has_client(deploy), ret_plan);
-        if (ret_plan->conflict_count > 0 && !offline) {
+        if (offline) {
+            note_missing_files(deploy->config, ret_plan);
+        } else if (ret_plan->conflict_count > 0) {
             status = fail_conflicts(deploy, ret_plan);
         }
     }
-    json_decref(cluster.status);
-    json_decref(cluster.partitions);
-    json_decref(cluster.clients);
+    free_cluster(&cluster);
     return status;
 }
 
@@ -164,7 +204,7 @@ static bool choose(const struct deploy_plan *plan, enum deploy_step_kind kind,
 static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
 {
     bool installed[NODES_MAX] = {false};
-    bool configured[NODES_MAX] = {false};
+    const struct deploy_unlock *unlocks[NODES_MAX] = {NULL};
     bool started[NODES_MAX] = {false};
     bool chaos = choose(plan, STEP_CHAOS, installed);
     struct progress *progress;
@@ -175,11 +215,13 @@ static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
         status = deploy_install(deploy, installed);
         progress_end(progress);
     }
-    (void)choose(plan, STEP_START, configured);
-    (void)choose(plan, STEP_START_OLD, started);
     (void)choose(plan, STEP_START, started);
+    for (unsigned i = 0; i < NODES_MAX; i++) {
+        unlocks[i] = started[i] ? &plan->edits[i].unlock : NULL;
+    }
+    (void)choose(plan, STEP_START_OLD, started);
     if (status == EXIT_DONE) {
-        status = deploy_start(deploy, started, configured);
+        status = deploy_start(deploy, started, unlocks);
     }
     for (unsigned i = 0; status == EXIT_DONE && i < plan->count; i++) {
         if (plan->steps[i].kind <= STEP_START_OLD) {
@@ -189,13 +231,39 @@ static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
     return status;
 }
 
+/* @data is the unlock section that the node has now. */
 static int reconfigure(struct deploy *deploy, unsigned index, void *data)
 {
+    const struct deploy_unlock *unlocks[NODES_MAX] = {NULL};
     bool chosen[NODES_MAX] = {false};
 
-    (void)data;
     chosen[index] = true;
-    return deploy_start(deploy, chosen, chosen);
+    unlocks[index] = data;
+    return deploy_start(deploy, chosen, unlocks);
+}
+
+static int rekey(struct deploy *deploy, unsigned index, void *data)
+{
+    (void)data;
+    return deploy_rekey(deploy, index);
+}
+
+/* A node that has failed to start normally runs again with its old file, and need not stay
+ * drained. */
+static int restart(struct deploy *deploy, const struct deploy_plan *plan,
+                   const struct deploy_step *step)
+{
+    struct deploy_unlock unlock = plan->edits[step->index].unlock;
+    int status =
+        deploy_cycle(deploy, step->index, step->kind == STEP_REKEY ? rekey : reconfigure, &unlock);
+    struct deploy_seen seen;
+    unsigned changed = 0;
+
+    if (status != EXIT_DONE && deploy_is_interrupted(deploy, step->index) &&
+        deploy_look_at(deploy, step->index, &seen) == EXIT_DONE && seen.state[0] != '\0') {
+        (void)deploy_end_cycles(deploy, &changed);
+    }
+    return status;
 }
 
 /* Waiting for all nodes lets the previous change of the voters end, and keeps a demotion from
@@ -267,8 +335,8 @@ static int enroll(struct deploy *deploy, unsigned index)
         return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "enrolling %s", client->name);
     }
     arguments_add_option(&arguments, "--out", folder);
-    if (client->admin) {
-        arguments_add(&arguments, "--admin");
+    if (client->admin || client->monitor) {
+        arguments_add(&arguments, client->admin ? "--admin" : "--monitor");
     }
     for (unsigned i = 0; i < client->partition_count; i++) {
         arguments_add_option(&arguments, "--partition",
@@ -279,7 +347,8 @@ static int enroll(struct deploy *deploy, unsigned index)
     return deploy_command(deploy, true, arguments.list, "enrolling the client", NULL);
 }
 
-static int do_step(struct deploy *deploy, const struct deploy_step *step)
+static int do_step(struct deploy *deploy, const struct deploy_plan *plan,
+                   const struct deploy_step *step)
 {
     switch (step->kind) {
     case STEP_INSTALL:
@@ -291,12 +360,23 @@ static int do_step(struct deploy *deploy, const struct deploy_step *step)
         (void)staged_make_folders(deploy->config->output);
         return deploy_init(deploy, step->index);
     case STEP_JOIN:
-        return deploy_join(deploy, step->index);
+    case STEP_REJOIN:
+        return deploy_join(deploy, step->index, step->kind == STEP_REJOIN);
     case STEP_PROMOTE:
     case STEP_DEMOTE:
         return change_role(deploy, step->index, step->kind == STEP_PROMOTE);
     case STEP_RECONFIGURE:
-        return deploy_cycle(deploy, step->index, reconfigure, NULL);
+    case STEP_REKEY:
+        return restart(deploy, plan, step);
+    case STEP_SHARES:
+    case STEP_MEMBERS:
+    case STEP_RECOVERY:
+    case STEP_KEEP:
+    case STEP_OFFICER:
+    case STEP_TIMER:
+    case STEP_APPROVALS:
+    case STEP_BACKUP:
+        return deploy_controls_do(deploy, step);
     case STEP_PREFER:
         return set_preference(deploy);
     case STEP_REPAIR:
@@ -312,6 +392,8 @@ static int do_step(struct deploy *deploy, const struct deploy_step *step)
     case STEP_GATEWAY_ENROLL:
         (void)staged_make_folders(deploy->config->output);
         return deploy_gateway_enroll(deploy, step->index);
+    case STEP_GATEWAY_GRANT:
+        return deploy_gateway_grant(deploy, step->index, step->partition);
     case STEP_GATEWAY_DELIVER:
         return deploy_gateway_deliver(deploy, step->index);
     case STEP_GATEWAY_CONFIGURE:
@@ -324,17 +406,13 @@ static int do_step(struct deploy *deploy, const struct deploy_step *step)
     return EXIT_FAILED;
 }
 
-/* Only steps after the start of the nodes need the officer, and of a gateway only its enrolment. */
 static int ask_officer(struct deploy *deploy, const struct deploy_plan *plan)
 {
     bool needed = false;
     bool fresh = false;
 
     for (unsigned i = 0; i < plan->count; i++) {
-        enum deploy_step_kind kind = plan->steps[i].kind;
-
-        needed =
-            needed || (kind >= STEP_INIT && kind <= STEP_CLIENT) || kind == STEP_GATEWAY_ENROLL;
+        needed = needed || deploy_step_needs_officer(&plan->steps[i]);
         fresh = fresh || plan->steps[i].kind == STEP_INIT;
     }
     return needed ? deploy_ask_password(deploy, fresh) : EXIT_DONE;
@@ -357,7 +435,7 @@ static int do_steps(struct deploy *deploy, const struct deploy_plan *plan)
         }
         deploy_step_text(deploy->config, step, deploy->packages.version, text);
         progress = progress_begin(&deploy->cli->output, true, text);
-        status = do_step(deploy, step);
+        status = do_step(deploy, plan, step);
         progress_end(progress);
         if (status == EXIT_DONE) {
             say_done(deploy, step);
@@ -378,6 +456,12 @@ static void say_next(const struct deploy *deploy, const struct deploy_plan *plan
 
         if (step->kind == STEP_PARTITION && !partitions[step->index].claimable) {
             name = ssh_quote(partitions[step->index].name);
+        }
+        if (step->kind == STEP_SHARES || step->kind == STEP_RECOVERY) {
+            output_say(&deploy->cli->output,
+                       "next: hand out %s and delete it here; the cluster has no copy",
+                       step->kind == STEP_SHARES ? deploy->config->shares.out
+                                                 : deploy->config->recovery.out);
         }
         if (name != NULL) {
             output_say(&deploy->cli->output,

@@ -9,7 +9,6 @@
     OPT_TEXT("config", "FILE", \
              "the client.yaml of an administrator (default: the admin in the file)")
 
-static const struct option_spec client_options[] = {CLIENT_OPTION, OPT_END};
 static const struct option_spec officer_options[] = {
     OPT_SO_PASSWORD,
     CLI_USER_OPTIONS,
@@ -31,10 +30,11 @@ static const struct option_spec upgrade_options[] = {
 const struct command deploy_commands[] = {
     {"deploy", "plan", "FILE", 1, 1, "Show what `deploy apply` would do, and change nothing.",
      "FILE describes the hosts, partitions and clients of a cluster; conf/deploy/ has examples.\n"
-     "The hosts are reached with ssh, which must work without a prompt.\n\n"
+     "The hosts are reached with ssh, which must work without a prompt. The command logs in\n"
+     "only if the file has officers or shares, or unlocks a node by members.\n\n"
      "The Debian package installs the examples in /usr/share/doc/quadhsm/examples. ssh\n"
      "uses its own configuration, keys and known hosts. quadhsm.yaml(5) describes FILE.",
-     "quadhsm deploy plan quad.yaml", plan_options, client_options, deploy_run_plan},
+     "quadhsm deploy plan quad.yaml", plan_options, officer_options, deploy_run_plan},
     {"deploy", "apply", "FILE", 1, 1, "Make the cluster that a file describes.",
      "Installs the packages, writes the configurations, starts the nodes, makes the cluster,\n"
      "joins the other nodes, makes partitions and enrolls clients. The clients' folders are\n"
@@ -46,7 +46,8 @@ const struct command deploy_commands[] = {
      "once. With chaos: true in the file, this command and `quadhsm deploy upgrade` also\n"
      "install quadhsm-chaos(1). A node whose role in the file has changed between hsm and\n"
      "replica is promoted or demoted, unless repair is on. Gateways are installed, enrolled\n"
-     "and started last, one after the other.",
+     "and started one after the other. The approval policy comes last. A configuration that\n"
+     "was edited on its host is kept. A service that does not start gets its old one back.",
      "quadhsm deploy apply quad.yaml --packages build/package", apply_options, officer_options,
      deploy_run_apply},
     {"deploy", "upgrade", "FILE", 1, 1, "Install other packages, one node after the other.",
@@ -59,9 +60,8 @@ const struct command deploy_commands[] = {
      "quadhsm deploy upgrade quad.yaml --packages build/package", upgrade_options, officer_options,
      deploy_run_upgrade},
     {"deploy", "status", "FILE", 1, 1, "Show each host's packages, service and node.",
-     "The exit status is 3 if a host was not reached. It logs in only with --user, as a monitor "
-     "or\n"
-     "a security officer.",
+     "The exit status is 3 if a host was not reached, and 1 if a node or a gateway is down. It\n"
+     "logs in only with --user, as a monitor or a security officer.",
      "quadhsm deploy status quad.yaml", NULL, officer_options, deploy_run_status},
     {"deploy", "relay", "", 0, 0, "Connect standard input and output with this machine's node.",
      "`deploy apply` runs this on the first host, through ssh. It has no other use.",

@@ -99,14 +99,11 @@ int deploy_gateway_look(const struct deploy *deploy, bool needed,
 
         status = read_wanted(deploy, gateway, &wanted, &certificate);
         if (status == EXIT_DONE) {
-            const struct deploy_variable variables[] = {{"version", deploy->packages.version},
-                                                        {"mark", DEPLOY_NODE_MARK},
-                                                        {"wanted", wanted},
-                                                        {"certificate", certificate},
-                                                        {NULL, NULL}};
+            const struct deploy_variable variables[] = {
+                {"version", deploy->packages.version}, {"certificate", certificate}, {NULL, NULL}};
 
             status = deploy_look_with(deploy, &gateway->host, GATEWAY_SCRIPT_LOOK, variables,
-                                      &ret_seen[i]);
+                                      wanted, &ret_seen[i]);
         }
         if (status == EXIT_DONE && needed && !ret_seen[i].reached) {
             status = deploy_fail(deploy, EXIT_UNREACHABLE, ret_seen[i].error,
@@ -150,6 +147,20 @@ int deploy_gateway_enroll(struct deploy *deploy, unsigned index)
     return status == EXIT_DONE
                ? deploy_command(deploy, true, arguments.list, "enrolling the gateway", NULL)
                : status;
+}
+
+int deploy_gateway_grant(struct deploy *deploy, unsigned index, unsigned partition)
+{
+    const char *const arguments[] = {"client",
+                                     "grant",
+                                     "--json",
+                                     "--partition",
+                                     deploy->config->partitions[partition].name,
+                                     "--",
+                                     deploy->config->gateways[index].host.name,
+                                     NULL};
+
+    return deploy_command(deploy, true, arguments, "granting the partition", NULL);
 }
 
 int deploy_gateway_deliver(const struct deploy *deploy, unsigned index)

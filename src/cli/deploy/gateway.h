@@ -12,6 +12,7 @@ int deploy_gateway_look(const struct deploy *deploy, bool needed,
 
 /* Make a key on the host, and enroll a client for it. The answer stays in the output folder. */
 int deploy_gateway_enroll(struct deploy *deploy, unsigned index);
+int deploy_gateway_grant(struct deploy *deploy, unsigned index, unsigned partition);
 /* Copy that answer to the host. */
 int deploy_gateway_deliver(const struct deploy *deploy, unsigned index);
 

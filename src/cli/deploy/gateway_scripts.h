@@ -3,6 +3,7 @@
 #ifndef QH_CLI_DEPLOY_GATEWAY_SCRIPTS_H
 #define QH_CLI_DEPLOY_GATEWAY_SCRIPTS_H
 
+#include "cli/deploy/scripts.h"
 #include "config/deploy_config.h"
 
 #define GATEWAY_SCRIPT_BEGIN                                                                  \
@@ -20,15 +21,11 @@
     "stems=$(printf %s \"$certificate\" | sed -n 's/^#port \\([a-z]*\\)$/\\1/p')\n" \
     "part() { printf '%s\\n' \"$2\" | sed -n \"/^#port $1\\$/,/^#port\\$/{/^#port/!p}\"; }\n"
 
-/* It prints the lines of DEPLOY_SCRIPT_LOOK. $wanted is the configuration. */
+/* It prints the lines of DEPLOY_SCRIPT_LOOK. */
 #define GATEWAY_SCRIPT_LOOK                                                                  \
     GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS                                                \
         "command -v dpkg-query >/dev/null && command -v systemctl >/dev/null ||\n"           \
-        "    fail 'this is no Debian with systemd'\n"                                        \
-        "if [ ! -e $file ]; then echo config=none\n"                                         \
-        "elif printf %s \"$wanted\" | cmp -s - $file; then echo config=same\n"               \
-        "elif head -n 1 $file | grep -qxF -- \"$mark\"; then echo config=old\n"              \
-        "else echo config=foreign; fi\n"                                                     \
+        "    fail 'this is no Debian with systemd'\n" DEPLOY_SCRIPT_SHOW                     \
         "installed=$(dpkg-query -W -f '${db:Status-Abbrev} ${Version}' quadhsm-gateway |\n"  \
         "    sed -n 's/^.i[^ ]* *//p')\n"                                                    \
         "echo \"version=$installed\"\n"                                                      \
@@ -64,7 +61,7 @@
  * the same form. $action is restart or reload. A gateway that runs goes on if the new files are
  * wrong. */
 #define GATEWAY_SCRIPT_START                                                             \
-    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS                                            \
+    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS DEPLOY_SCRIPT_REPLACE                      \
         "keys=$(cat)\n"                                                                  \
         "[ -d ${file%/*} ] || mkdir -m 755 ${file%/*} || exit\n"                         \
         "new=$(mktemp $file.XXXXXX) && chmod 644 \"$new\" || exit\n"                     \
@@ -78,15 +75,14 @@
         "$home/#&next-#\" "                                                              \
         ">\"$new\"\n"                                                                    \
         "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"         \
-        "    printf %s \"$wanted\" >\"$new\" && mv -fT \"$new\" $file || exit\n"         \
+        "    replace\n"                                                                  \
         "fi\n"                                                                           \
         "for stem in $stems; do\n"                                                       \
         "    [ $stem = " DEPLOY_GATEWAY_CLIENTS_STEM " ] ||\n"                           \
         "        own mv -f $home/next-$stem.key $home/$stem.key || exit\n"               \
         "    own mv -f $home/next-$stem.crt $home/$stem.crt || exit\n"                   \
         "done\n"                                                                         \
-        "systemctl \"$action\" quadhsm-gateway </dev/null 2>/dev/null ||\n"              \
-        "    fail \"its log ends with\n"                                                 \
-        "$(journalctl --identifier=quadhsm-gateway --lines=4 --output=cat --no-pager)\"\n"
+        "start() { systemctl $action quadhsm-gateway </dev/null >/dev/null 2>&1; }\n"    \
+        "finish quadhsm-gateway\n"
 
 #endif

@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/text.h"
 #include "cli/deploy/scripts.h"
 #include "cli/deploy/ssh.h"
@@ -39,7 +40,6 @@ struct round {
     struct deploy_remote remotes[NODES_MAX];
     struct process_run jobs[NODES_MAX];
     const struct deploy_host *hosts[NODES_MAX]; /* each job's host */
-    char *configs[NODES_MAX];                   /* each job's configuration, or NULL */
 };
 
 static void round_close(struct round *round)
@@ -47,7 +47,6 @@ static void round_close(struct round *round)
     for (unsigned i = 0; i < round->count; i++) {
         process_run_close(&round->jobs[i]);
         deploy_remote_free(&round->remotes[i]);
-        free(round->configs[i]);
     }
 }
 
@@ -62,9 +61,8 @@ static void round_feed(struct round *round, struct process_input input)
 }
 
 static void round_add(struct round *round, const struct deploy_host *host, const char *script,
-                      const struct deploy_variable *variables, bool with_config)
+                      const struct deploy_variable *variables)
 {
-    const struct deploy_config *config = round->deploy->config;
     unsigned at = round->count;
 
     if (round->err != QH_OK) {
@@ -73,13 +71,6 @@ static void round_add(struct round *round, const struct deploy_host *host, const
     round->hosts[round->count++] = host;
     round->err =
         deploy_remote_prepare(host, script, variables, &round->remotes[at], &round->jobs[at]);
-    if (round->err == QH_OK && with_config) {
-        round->err = deploy_config_node(config, host, &round->configs[at]);
-    }
-    if (round->configs[at] != NULL) {
-        round_feed(round, (struct process_input){.base = round->configs[at],
-                                                 .size = strlen(round->configs[at])});
-    }
 }
 
 /* Run the jobs. The failure of a job is not an error here. */
@@ -192,7 +183,7 @@ int deploy_script(const struct deploy *deploy, const struct deploy_host *host, c
     SCOPED(round_close) struct round round = {.deploy = deploy};
     int status;
 
-    round_add(&round, host, script, variables, false);
+    round_add(&round, host, script, variables);
     if (input[0] != '\0') {
         round_feed(&round, (struct process_input){.base = input, .size = strlen(input)});
     }
@@ -252,8 +243,8 @@ static void copy_json(const json_t *object, const char *key, char *ret_text, siz
 
 static void read_node(const char *text, struct deploy_seen *seen)
 {
-    const char *status = strstr(text, "status=\n");
-    JSON_SCOPED json_t *node = status != NULL ? json_loads(status + 8, 0, NULL) : NULL;
+    const char *status = strstr(text, "\nstatus=\n");
+    JSON_SCOPED json_t *node = status != NULL ? json_loads(status + 9, 0, NULL) : NULL;
 
     copy_json(node, "state", seen->state, sizeof(seen->state));
     copy_json(node, "node", seen->node, sizeof(seen->node));
@@ -264,9 +255,29 @@ static void read_node(const char *text, struct deploy_seen *seen)
     seen->leading = json_is_true(json_object_get(node, "leading"));
 }
 
-static void read_seen(const struct process_run *job, struct deploy_seen *seen)
+/* Join the rest of all lines that begin with @prefix. Returns NULL if there is none. */
+static char *collect_lines(const char *text, const char *prefix)
 {
-    static const char *const configs[] = {"none", "same", "old", "foreign"};
+    char *all = NULL;
+    size_t size = 0;
+
+    for (size_t length; *text != '\0'; text += length + (text[length] != '\0')) {
+        length = strcspn(text, "\n");
+        if (strncmp(text, prefix, strlen(prefix)) == 0) {
+            all = all != NULL ? all : calloc(1, strlen(text) + 1);
+            QH_ASSERT(all != NULL); /* Otherwise the file would seem to be missing. */
+            memcpy(all + size, text + strlen(prefix), length - strlen(prefix));
+            size += length - strlen(prefix);
+            all[size++] = '\n';
+        }
+    }
+    return all;
+}
+
+static void read_seen(const struct process_run *job, const char *wanted, struct deploy_seen *seen)
+{
+    MEMORY_SCOPED char *present = NULL;
+    MEMORY_SCOPED char *applied = NULL;
     const char *text = job->out;
     char detail[DEPLOY_DETAIL_ROOM];
 
@@ -276,11 +287,6 @@ static void read_seen(const struct process_run *job, struct deploy_seen *seen)
         (void)snprintf(seen->error, sizeof(seen->error), "%.599s", detail);
         return;
     }
-    for (unsigned i = 0; i < sizeof(configs) / sizeof(configs[0]); i++) {
-        if (says(text, "config", configs[i])) {
-            seen->config = (enum deploy_seen_config)i;
-        }
-    }
     find_line(text, "version", seen->version, sizeof(seen->version));
     find_line(text, "service", seen->service, sizeof(seen->service));
     seen->former_build = says(text, "former", "yes");
@@ -289,23 +295,33 @@ static void read_seen(const struct process_run *job, struct deploy_seen *seen)
     seen->other_certificate = says(text, "certificate", "other");
     seen->has_chaos = says(text, "chaos", "yes");
     seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;
+    seen->has_timer = says(text, "timer", "enabled");
     read_node(text, seen);
+    present = collect_lines(text, "present=");
+    applied = collect_lines(text, "applied=");
+    deploy_edits_judge(present, applied, wanted, seen->has_data, &seen->edits);
 }
 
 static int look(const struct deploy *deploy, unsigned first, unsigned count,
                 struct deploy_seen *ret_seen)
 {
-    const struct deploy_variable variables[] = {
-        {"version", deploy->packages.version}, {"mark", DEPLOY_NODE_MARK}, {NULL, NULL}};
+    const struct deploy_variable variables[] = {{"version", deploy->packages.version},
+                                                {NULL, NULL}};
     SCOPED(round_close) struct round round = {.deploy = deploy};
     int status;
 
     for (unsigned i = 0; i < count; i++) {
-        round_add(&round, &deploy->config->hosts[first + i], DEPLOY_SCRIPT_LOOK, variables, true);
+        round_add(&round, &deploy->config->hosts[first + i], DEPLOY_SCRIPT_LOOK, variables);
     }
     status = round_run(&round, "looking at the hosts");
     for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
-        read_seen(&round.jobs[i], &ret_seen[i]);
+        const struct deploy_host *host = round.hosts[i];
+        MEMORY_SCOPED char *wanted = NULL;
+
+        if (deploy_config_node(deploy->config, host, &host->unlock, &wanted) != QH_OK) {
+            return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "looking at the hosts");
+        }
+        read_seen(&round.jobs[i], wanted, &ret_seen[i]);
     }
     return status;
 }
@@ -322,15 +338,15 @@ int deploy_look_at(const struct deploy *deploy, unsigned index, struct deploy_se
 
 int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host,
                      const char *script, const struct deploy_variable *variables,
-                     struct deploy_seen *ret_seen)
+                     const char *wanted, struct deploy_seen *ret_seen)
 {
     SCOPED(round_close) struct round round = {.deploy = deploy};
     int status;
 
-    round_add(&round, host, script, variables, false);
+    round_add(&round, host, script, variables);
     status = round_run(&round, "looking at the hosts");
     if (status == EXIT_DONE) {
-        read_seen(&round.jobs[0], ret_seen);
+        read_seen(&round.jobs[0], wanted, ret_seen);
     }
     return status;
 }
@@ -359,7 +375,7 @@ static void round_add_install(struct round *round, const struct deploy_host *hos
                                                 {NULL, NULL}};
 
     list_files(packages, files, sizeof(files));
-    round_add(round, host, DEPLOY_SCRIPT_INSTALL, variables, false);
+    round_add(round, host, DEPLOY_SCRIPT_INSTALL, variables);
     for (unsigned k = 0; k < packages->count; k++) {
         round_feed(round, (struct process_input){.fd = packages->files[k].fd,
                                                  .size = packages->files[k].size});
@@ -392,21 +408,51 @@ int deploy_install_gateway(const struct deploy *deploy, unsigned index)
     return round_finish(&round, "installing the packages");
 }
 
+static void round_add_start(struct round *round, const struct deploy_host *host,
+                            const struct deploy_unlock *unlock, const char *rekey)
+{
+    bool has_key = unlock != NULL && node_kind_has_master_key(host->kind);
+    MEMORY_SCOPED char *wanted = NULL;
+
+    if (round->err == QH_OK && unlock != NULL) {
+        round->err = deploy_config_node(round->deploy->config, host, unlock, &wanted);
+    }
+    round_add(round, host, DEPLOY_SCRIPT_START,
+              (const struct deploy_variable[]){{"wanted", wanted != NULL ? wanted : ""},
+                                               {"key", has_key ? unlock->file : ""},
+                                               {"rekey", rekey},
+                                               {NULL, NULL}});
+}
+
 int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
-                 const bool configs[NODES_MAX])
+                 const struct deploy_unlock *const unlocks[NODES_MAX])
 {
     struct round round = {.deploy = deploy};
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        const struct deploy_variable variables[] = {{"write", configs[i] ? "yes" : "no"},
-                                                    {NULL, NULL}};
-
         if (chosen[i]) {
-            round_add(&round, &deploy->config->hosts[i], DEPLOY_SCRIPT_START, variables,
-                      configs[i]);
+            round_add_start(&round, &deploy->config->hosts[i], unlocks[i], "");
         }
     }
     return round_finish(&round, "starting the node");
+}
+
+int deploy_rekey(const struct deploy *deploy, unsigned index)
+{
+    const struct deploy_host *host = &deploy->config->hosts[index];
+    struct round round = {.deploy = deploy};
+
+    round_add_start(&round, host, &host->unlock,
+                    host->unlock.method == CONFIG_UNLOCK_MEMBER ? "member" : "file");
+    return round_finish(&round, "changing how the node is unlocked");
+}
+
+int deploy_systemctl(const struct deploy *deploy, unsigned index, const char *words)
+{
+    const struct deploy_variable variables[] = {{"words", words}, {NULL, NULL}};
+
+    return deploy_script(deploy, &deploy->config->hosts[index], DEPLOY_SCRIPT_SYSTEMCTL, variables,
+                         "", "setting up the backups", NULL);
 }
 
 /* ---- the first node ---- */
@@ -497,16 +543,18 @@ static QH_RESULT run_token(struct deploy *deploy, const struct deploy_host *host
 }
 
 /* The token goes from one command to the other, and is wiped. */
-int deploy_join(struct deploy *deploy, unsigned index)
+int deploy_join(struct deploy *deploy, unsigned index, bool again)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
     struct round round = {.deploy = deploy};
     struct process_run token;
-    enum qh_err err = run_token(deploy, host, true, &token);
+    const char *const replace[] = {"node", "replace", "--yes", "--", host->name, NULL};
+    enum qh_err err = again ? deploy_command_run(deploy, true, replace, &token)
+                            : run_token(deploy, host, true, &token);
     int status;
 
     /* A cluster with older nodes makes only tokens for any node. */
-    if (err == QH_OK && token.status != 0 &&
+    if (err == QH_OK && token.status != 0 && !again &&
         strstr(token.err, "all nodes must run the new version") != NULL) {
         process_run_close(&token);
         err = run_token(deploy, host, false, &token);
@@ -517,7 +565,7 @@ int deploy_join(struct deploy *deploy, unsigned index)
                              "%s: making a token failed", host->name);
     }
     if (status == EXIT_DONE) {
-        round_add(&round, host, DEPLOY_SCRIPT_JOIN, NULL, false);
+        round_add(&round, host, DEPLOY_SCRIPT_JOIN, NULL);
         round_feed(&round, (struct process_input){.base = token.out, .size = token.out_size});
         status = round_finish(&round, "joining the cluster");
     }

@@ -3,17 +3,11 @@
 #ifndef QH_CLI_DEPLOY_HOST_H
 #define QH_CLI_DEPLOY_HOST_H
 
+#include "cli/deploy/edits.h"
 #include "cli/deploy/session.h"
 #include "cli/deploy/ssh.h"
 
 #define DEPLOY_PARALLEL_MAX 16u /* ssh processes at the same time */
-
-enum deploy_seen_config {
-    SEEN_CONFIG_NONE,
-    SEEN_CONFIG_SAME,    /* equal to the description */
-    SEEN_CONFIG_OLD,     /* written by an earlier apply */
-    SEEN_CONFIG_FOREIGN, /* written or changed by somebody else */
-};
 
 /* The state of a host. Unknown texts are "". */
 struct deploy_seen {
@@ -21,16 +15,17 @@ struct deploy_seen {
     char error[600];                           /* why it was not reached */
     char version[DEPLOY_PACKAGE_NAME_MAX + 1]; /* of the package quadhsm-node */
     int compared; /* this version with that of the packages here: negative if it is older */
-    enum deploy_seen_config config;
-    char service[24];  /* the output of systemctl is-active */
-    bool former_build; /* the daemon was not restarted after an upgrade of the package */
-    char state[24];    /* of the node: ready, uninitialized, ...; "": it does not answer */
+    struct deploy_edits edits; /* of its configuration */
+    char service[24];          /* the output of systemctl is-active */
+    bool former_build;         /* the daemon was not restarted after an upgrade of the package */
+    char state[24];            /* of the node: ready, uninitialized, ...; "": it does not answer */
     char node[NODE_NAME_LENGTH_MAX + 1];
     char cluster_id[64];
     char cluster[64];
     char build[VERSION_LENGTH_MAX + 1]; /* reported by the node */
     enum node_kind kind;                /* reported by the node, if it answers */
     bool leading;
+    bool has_timer; /* quadhsm-backup.timer is enabled */
     bool has_chaos; /* the program quadhsm-chaos is installed */
     bool has_data;  /* the node's data directory has data of a cluster; a gateway has its client */
     bool has_request;       /* a gateway has made a key and a certificate request */
@@ -59,15 +54,19 @@ int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX]);
 /* Install quadhsm-gateway on the host of the gateway @index, and the command unless a node there
  * determines its version. */
 int deploy_install_gateway(const struct deploy *deploy, unsigned index);
-/* Start the nodes of the @chosen hosts. Write the configuration where @configs is true, restart the
- * service, and wait until the node answers. */
+/* Restart the nodes of the @chosen hosts, and wait until they answer. Where @unlocks has an entry,
+ * first write the configuration with it. If a node does not start, it gets its old file back. */
 int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
-                 const bool configs[NODES_MAX]);
+                 const struct deploy_unlock *const unlocks[NODES_MAX]);
+/* Seal the running node for the unlock section of its host, and restart it with that. */
+int deploy_rekey(const struct deploy *deploy, unsigned index);
+/* Run systemctl with @words, for the backups of the host @index. */
+int deploy_systemctl(const struct deploy *deploy, unsigned index, const char *words);
 
-/* Inspect @host with another @script, which prints the same lines. */
+/* Inspect @host with another @script, which prints the same lines. @wanted is its configuration. */
 int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host,
                      const char *script, const struct deploy_variable *variables,
-                     struct deploy_seen *ret_seen);
+                     const char *wanted, struct deploy_seen *ret_seen);
 /* Run @script on @host with the standard input @input. @ret_output may be NULL. Owns: free(). */
 int deploy_script(const struct deploy *deploy, const struct deploy_host *host, const char *script,
                   const struct deploy_variable *variables, const char *input, const char *doing,
@@ -75,6 +74,7 @@ int deploy_script(const struct deploy *deploy, const struct deploy_host *host, c
 
 /* Found the cluster with this host's new node. The first client's key is made on this machine. */
 int deploy_init(struct deploy *deploy, unsigned index);
-int deploy_join(struct deploy *deploy, unsigned index);
+/* With @again, the node takes the place of its own earlier attempt. */
+int deploy_join(struct deploy *deploy, unsigned index, bool again);
 
 #endif

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "base/duration.h"
 #include "base/text.h"
+#include "cli/deploy/controls.h"
 
 /* The described state and the observed state. */
 struct view {
@@ -16,15 +16,14 @@ struct view {
     unsigned member; /* a host that is part of the cluster; host_count: there is none */
 };
 
-static void add_step(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index)
+void deploy_plan_add(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index)
 {
     QH_ASSERT(plan->count < DEPLOY_STEPS_MAX);
     plan->steps[plan->count++] = (struct deploy_step){.kind = kind, .index = index};
 }
 
-/* Lines beyond DEPLOY_NOTES_MAX are dropped. */
-__attribute__((format(printf, 3, 4))) static void
-add_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *count, const char *format, ...)
+void deploy_plan_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *count,
+                      const char *format, ...)
 {
     if (*count < DEPLOY_NOTES_MAX) {
         TEXT_FORMAT(lines[*count], DEPLOY_NOTE_ROOM, format);
@@ -32,8 +31,21 @@ add_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *count, const 
     }
 }
 
-#define NOTE(plan, ...) add_line((plan)->notes, &(plan)->note_count, __VA_ARGS__)
-#define CONFLICT(plan, ...) add_line((plan)->conflicts, &(plan)->conflict_count, __VA_ARGS__)
+/* Note the edits that keep the configuration @path from being replaced. */
+static void note_edits(const char *name, const char *path, const struct deploy_edits *edits,
+                       struct deploy_plan *plan)
+{
+    char list[DEPLOY_CHANGES_ROOM + 64u] = "";
+
+    for (const char *line = edits->changes; *line != '\0'; line += strspn(line, "\n")) {
+        (void)text_join(list, sizeof list, "; ", "%.*s", (int)strcspn(line, "\n"), line);
+        line += strcspn(line, "\n");
+    }
+    NOTE(plan,
+         "%s keeps its %s, which was written or changed by hand: %s. Write the same settings for "
+         "this host in the deploy file, or undo them. The first line must be that of deploy",
+         name, path, list);
+}
 
 /* ---- hosts ---- */
 
@@ -72,7 +84,7 @@ static void plan_package(const struct view *view, unsigned index, struct deploy_
     bool chaos = view->config->chaos && !seen->has_chaos && seen->compared == 0;
 
     if (chaos) {
-        add_step(plan, STEP_CHAOS, index);
+        deploy_plan_add(plan, STEP_CHAOS, index);
     }
     if ((empty || chaos) && view->version[0] == '\0') {
         CONFLICT(plan,
@@ -82,7 +94,7 @@ static void plan_package(const struct view *view, unsigned index, struct deploy_
                  empty ? "has no packages, and none" : "lacks quadhsm-chaos, and no packages");
     }
     if (empty) {
-        add_step(plan, STEP_INSTALL, index);
+        deploy_plan_add(plan, STEP_INSTALL, index);
     } else if (seen->compared != 0) {
         NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
              name, seen->version, view->version);
@@ -94,19 +106,34 @@ static void plan_package(const struct view *view, unsigned index, struct deploy_
     }
 }
 
-static void plan_start(const struct view *view, unsigned index, struct deploy_plan *plan)
+/* The node that makes the cluster has nobody to unlock it, so it begins with a key file. */
+static void plan_start(const struct view *view, unsigned index, bool founds,
+                       struct deploy_plan *plan)
 {
+    const struct deploy_host *host = &view->config->hosts[index];
     const struct deploy_seen *seen = &view->seen[index];
-    const char *name = view->config->hosts[index].name;
+    struct deploy_edits *edits = &plan->edits[index];
+    bool is_member = deploy_seen_member(seen), writes;
 
-    if (seen->config == SEEN_CONFIG_FOREIGN) {
-        NOTE(plan, "%s keeps its /etc/quadhsm/node.yaml, which was written or changed by hand",
-             name);
+    *edits = seen->edits;
+    writes = edits->config == SEEN_CONFIG_NONE || edits->config == SEEN_CONFIG_OLD;
+    if (edits->config == SEEN_CONFIG_FOREIGN) {
+        note_edits(host->name, "/etc/quadhsm/node.yaml", edits, plan);
+    } else if (founds && host->unlock.method == CONFIG_UNLOCK_MEMBER) {
+        edits->unlock = (struct deploy_unlock){.file = DEPLOY_UNLOCK_FILE};
+        edits->other_unlock = writes = true;
+    } else if (!is_member || edits->config == SEEN_CONFIG_NONE) {
+        writes = writes || edits->other_unlock;
+        edits->unlock = host->unlock;
+        edits->other_unlock = false;
     }
-    if (seen->config == SEEN_CONFIG_NONE || seen->config == SEEN_CONFIG_OLD) {
-        add_step(plan, deploy_seen_member(seen) ? STEP_RECONFIGURE : STEP_START, index);
+    if (writes) {
+        deploy_plan_add(plan, is_member ? STEP_RECONFIGURE : STEP_START, index);
     } else if (seen->state[0] == '\0') {
-        add_step(plan, STEP_START_OLD, index);
+        deploy_plan_add(plan, STEP_START_OLD, index);
+    }
+    if (edits->other_unlock && (!is_member || view->cluster->status != NULL)) {
+        deploy_plan_add(plan, STEP_REKEY, index);
     }
 }
 
@@ -141,8 +168,24 @@ static void plan_role(const struct view *view, unsigned index, struct deploy_pla
              host->name, node_kind_label(kind), node_kind_name(host->kind),
              votes ? "promote" : "demote", host->name);
     } else {
-        add_step(plan, votes ? STEP_PROMOTE : STEP_DEMOTE, index);
+        deploy_plan_add(plan, votes ? STEP_PROMOTE : STEP_DEMOTE, index);
     }
+}
+
+/* The cluster lists the node, but has never had it as a member. */
+static bool is_unfinished(const struct view *view, const char *name)
+{
+    const json_t *findings = json_object_get(view->cluster->status, "findings");
+
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        const json_t *finding = json_array_get(findings, i);
+
+        if (strcmp(cli_json_field_text(finding, "finding"), "joining") == 0 &&
+            strcmp(cli_json_field_text(finding, "node"), name) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void plan_membership(const struct view *view, unsigned index, struct deploy_plan *plan)
@@ -156,7 +199,9 @@ static void plan_membership(const struct view *view, unsigned index, struct depl
     } else if (view->member < view->config->host_count && view->cluster->status == NULL) {
         return; /* a new host is planned when the cluster runs */
     } else if (find_node(view, index) == NULL) {
-        add_step(plan, STEP_JOIN, index);
+        deploy_plan_add(plan, STEP_JOIN, index);
+    } else if (is_unfinished(view, name)) {
+        deploy_plan_add(plan, STEP_REJOIN, index);
     } else {
         CONFLICT(plan,
                  "%s: belongs to the cluster, but this host has an empty data directory; run "
@@ -174,10 +219,12 @@ static void plan_hosts(const struct view *view, struct deploy_plan *plan)
         first++;
     }
     for (unsigned i = 0; i < config->host_count; i++) {
+        bool founds = view->member == config->host_count && i == first;
+
         plan_package(view, i, plan);
-        plan_start(view, i, plan);
-        if (view->member == config->host_count && i == first) {
-            add_step(plan, STEP_INIT, i);
+        plan_start(view, i, founds, plan);
+        if (founds) {
+            deploy_plan_add(plan, STEP_INIT, i);
         } else {
             plan_membership(view, i, plan);
         }
@@ -204,11 +251,11 @@ static void plan_placement(const struct view *view, struct deploy_plan *plan)
     const struct deploy_config *config = view->config;
 
     if (config->has_prefer && !same_preference(view)) {
-        add_step(plan, STEP_PREFER, 0);
+        deploy_plan_add(plan, STEP_PREFER, 0);
     }
     if (config->has_repair && cli_json_field(view->cluster->status, "repair_after_s") !=
                                   (json_int_t)config->repair_after_s) {
-        add_step(plan, config->repair_after_s > 0 ? STEP_REPAIR : STEP_REPAIR_OFF, 0);
+        deploy_plan_add(plan, config->repair_after_s > 0 ? STEP_REPAIR : STEP_REPAIR_OFF, 0);
     }
 }
 
@@ -219,39 +266,27 @@ static void plan_partitions(const struct view *view, struct deploy_plan *plan)
         const json_t *found = deploy_json_find(view->cluster->partitions, "name", partition->name);
 
         if (found == NULL) {
-            add_step(plan, STEP_PARTITION, i);
+            deploy_plan_add(plan, STEP_PARTITION, i);
         } else if (strcmp(cli_json_field_text(found, "export"),
                           deploy_export_names[partition->export]) != 0 ||
                    cli_json_field(found, "max_staleness_s") !=
                        (json_int_t)partition->max_staleness_s) {
-            add_step(plan, STEP_POLICY, i);
+            deploy_plan_add(plan, STEP_POLICY, i);
         }
     }
 }
 
 /* Return true if the client may use exactly the partitions that the file lists. */
-static bool same_uses(const struct view *view, const struct deploy_client *client,
+static bool same_uses(const struct view *view, const unsigned *indexes, unsigned count,
                       const json_t *found)
 {
     const json_t *partitions = json_object_get(found, "partitions");
+    bool same = json_array_size(partitions) == count;
 
-    if (json_array_size(partitions) != client->partition_count) {
-        return false;
+    for (unsigned i = 0; i < count; i++) {
+        same = same && deploy_json_has(partitions, view->config->partitions[indexes[i]].name);
     }
-    for (unsigned i = 0; i < client->partition_count; i++) {
-        const char *name = view->config->partitions[client->partitions[i]].name;
-        bool has = false;
-
-        for (size_t k = 0; k < json_array_size(partitions) && !has; k++) {
-            const char *text = json_string_value(json_array_get(partitions, k));
-
-            has = text != NULL && strcmp(text, name) == 0;
-        }
-        if (!has) {
-            return false;
-        }
-    }
-    return true;
+    return same;
 }
 
 static void plan_clients(const struct view *view, struct deploy_plan *plan)
@@ -261,10 +296,13 @@ static void plan_clients(const struct view *view, struct deploy_plan *plan)
         const json_t *found = deploy_json_find(view->cluster->clients, "name", client->name);
 
         if (found == NULL) {
-            add_step(plan, STEP_CLIENT, i);
-        } else if (!same_uses(view, client, found) ||
+            deploy_plan_add(plan, STEP_CLIENT, i);
+        } else if (!same_uses(view, client->partitions, client->partition_count, found) ||
+                   json_is_true(json_object_get(found, "monitor")) != client->monitor ||
                    json_is_true(json_object_get(found, "admin")) != client->admin) {
-            NOTE(plan, "client %s is enrolled with other rights than the file says, and keeps them",
+            NOTE(plan,
+                 "client %s is enrolled with other rights than the file says, and keeps them: "
+                 "correct the file, or run `quadhsm client grant`, `deny` or `revoke`",
                  client->name);
         }
     }
@@ -292,12 +330,44 @@ static void note_others(const struct view *view, struct deploy_plan *plan)
 
 /* ---- gateways ---- */
 
+/* An officer may have granted more by hand, and programs may depend on it, so nothing is denied. */
+static void plan_grants(const struct view *view, unsigned index, const json_t *found,
+                        struct deploy_plan *plan)
+{
+    const struct deploy_gateway *gateway = &view->config->gateways[index];
+    const json_t *has = json_object_get(found, "partitions"); /* empty: all */
+    size_t kept = json_array_size(json_object_get(found, "access")) == 0 ? json_array_size(has) : 0;
+
+    for (unsigned i = 0; i < gateway->partition_count && json_array_size(has) > 0; i++) {
+        if (deploy_json_has(has, view->config->partitions[gateway->partitions[i]].name)) {
+            kept++;
+        } else {
+            deploy_plan_add(plan, STEP_GATEWAY_GRANT, index);
+            plan->steps[plan->count - 1].partition = gateway->partitions[i];
+        }
+    }
+    if (gateway->partition_count == 0 && json_array_size(has) > 0) {
+        NOTE(plan, "%s may use only some partitions, and the file says all: list them in the file",
+             gateway->host.name);
+    } else if (gateway->partition_count > 0 &&
+               (kept < json_array_size(has) || json_array_size(has) == 0)) {
+        NOTE(plan,
+             "%s may use more partitions than the file says: list them in the file, or run "
+             "`quadhsm client deny %s --partition P`",
+             gateway->host.name, gateway->host.name);
+    }
+}
+
 static void plan_gateway_client(const struct view *view, unsigned index,
                                 const struct deploy_seen *seen, struct deploy_plan *plan)
 {
     const char *name = view->config->gateways[index].host.name;
-    bool enrolled = deploy_json_find(view->cluster->clients, "name", name) != NULL;
+    const json_t *found = deploy_json_find(view->cluster->clients, "name", name);
+    bool enrolled = found != NULL;
 
+    if (enrolled) {
+        plan_grants(view, index, found, plan);
+    }
     if (!enrolled && seen->has_data) {
         CONFLICT(plan,
                  "%s: has a client that the cluster does not know; empty " DEPLOY_GATEWAY_HOME
@@ -310,9 +380,9 @@ static void plan_gateway_client(const struct view *view, unsigned index,
                  name, name, view->config->output, name);
     } else if (!seen->has_data) {
         if (!enrolled) {
-            add_step(plan, STEP_GATEWAY_ENROLL, index);
+            deploy_plan_add(plan, STEP_GATEWAY_ENROLL, index);
         }
-        add_step(plan, STEP_GATEWAY_DELIVER, index);
+        deploy_plan_add(plan, STEP_GATEWAY_DELIVER, index);
     }
 }
 
@@ -325,22 +395,22 @@ static void plan_gateway(const struct view *view, unsigned index, struct deploy_
     bool runs = strcmp(seen->service, "active") == 0 && seen->has_data;
 
     if (seen->version[0] == '\0') {
-        add_step(plan, STEP_GATEWAY_INSTALL, index);
+        deploy_plan_add(plan, STEP_GATEWAY_INSTALL, index);
     } else if (seen->compared != 0) {
         NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
              name, seen->version, view->version);
     }
     plan_gateway_client(view, index, seen, plan);
-    if (seen->config == SEEN_CONFIG_FOREIGN) {
-        NOTE(plan, "%s keeps its " GATEWAY_CONFIG_PATH ", which was written or changed by hand",
-             name);
+    plan->edits[NODES_MAX + index] = seen->edits;
+    if (seen->edits.config == SEEN_CONFIG_FOREIGN) {
+        note_edits(name, GATEWAY_CONFIG_PATH, &seen->edits, plan);
     }
-    if (seen->config == SEEN_CONFIG_NONE || seen->config == SEEN_CONFIG_OLD) {
-        add_step(plan, STEP_GATEWAY_CONFIGURE, index);
-    } else if (seen->config == SEEN_CONFIG_SAME && seen->other_certificate) {
-        add_step(plan, runs ? STEP_GATEWAY_RELOAD : STEP_GATEWAY_CONFIGURE, index);
+    if (seen->edits.config == SEEN_CONFIG_NONE || seen->edits.config == SEEN_CONFIG_OLD) {
+        deploy_plan_add(plan, STEP_GATEWAY_CONFIGURE, index);
+    } else if (seen->edits.config == SEEN_CONFIG_SAME && seen->other_certificate) {
+        deploy_plan_add(plan, runs ? STEP_GATEWAY_RELOAD : STEP_GATEWAY_CONFIGURE, index);
     } else if (!runs) {
-        add_step(plan, STEP_GATEWAY_START, index);
+        deploy_plan_add(plan, STEP_GATEWAY_START, index);
     }
 }
 
@@ -350,7 +420,7 @@ static void plan_gateway(const struct view *view, unsigned index, struct deploy_
  * hsm nodes. */
 static unsigned rank(const struct deploy_config *config, const struct deploy_step *step)
 {
-    bool late = (step->kind == STEP_JOIN || step->kind == STEP_PROMOTE) &&
+    bool late = step->kind >= STEP_JOIN && step->kind <= STEP_PROMOTE &&
                 !node_kind_has_master_key(config->hosts[step->index].kind);
 
     return late ? 2u * STEP_PROMOTE + 1 : 2u * step->kind;
@@ -438,6 +508,7 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
         plan_placement(&view, ret_plan);
         plan_partitions(&view, ret_plan);
         plan_clients(&view, ret_plan);
+        deploy_controls_plan(config, seen, cluster, ret_plan);
     }
     note_others(&view, ret_plan);
     sort_steps(config, ret_plan);
@@ -445,157 +516,7 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     for (unsigned i = 0; i < config->gateway_count && !ret_plan->partial; i++) {
         plan_gateway(&view, i, ret_plan);
     }
-}
-
-/* ---- showing ---- */
-
-const char *deploy_step_place(const struct deploy_config *config, const struct deploy_step *step)
-{
-    if (step->kind >= STEP_GATEWAY_INSTALL) {
-        return config->gateways[step->index].host.name;
+    if (!ret_plan->partial) {
+        deploy_controls_plan_last(config, cluster, ret_plan);
     }
-    return step->kind < STEP_PREFER && step->kind != STEP_REPAIR_OFF
-               ? config->hosts[step->index].name
-               : "cluster";
-}
-
-static void partition_text(const struct deploy_partition *partition, const char *verb,
-                           char ret_text[DEPLOY_NOTE_ROOM])
-{
-    char staleness[DURATION_TEXT_ROOM] = "none";
-
-    if (partition->max_staleness_s > 0) {
-        duration_text(partition->max_staleness_s, staleness);
-    }
-    (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "%s partition %s: export %s, max staleness %s", verb,
-                   partition->name, deploy_export_names[partition->export], staleness);
-}
-
-_Static_assert((REGION_NAME_LENGTH_MAX + 8u) * PREFERRED_REGIONS_MAX + 32u < DEPLOY_NOTE_ROOM,
-               "all preferred regions fit");
-
-static void prefer_text(const struct deploy_config *config, char ret_text[DEPLOY_NOTE_ROOM])
-{
-    (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,
-                   config->preferred_count > 0 ? "keep the leader in"
-                                               : "prefer no region for the leader");
-    for (unsigned i = 0; i < config->preferred_count; i++) {
-        (void)text_append(ret_text, DEPLOY_NOTE_ROOM, "%s %s", i > 0 ? ", else" : "",
-                          config->preferred[i]);
-    }
-}
-
-static void repair_text(const struct deploy_config *config, char ret_text[DEPLOY_NOTE_ROOM])
-{
-    char after[DURATION_TEXT_ROOM];
-
-    duration_text(config->repair_after_s, after);
-    (void)snprintf(ret_text, DEPLOY_NOTE_ROOM,
-                   "let a replica take the vote of a node that is dead for %s", after);
-}
-
-/* The steps whose text is always the same. */
-static const char *const step_texts[] = {
-    [STEP_CHAOS] = "install quadhsm-chaos",
-    [STEP_START] = "write /etc/quadhsm/node.yaml, start the node",
-    [STEP_START_OLD] = "start the node",
-    [STEP_DEMOTE] = "demote the node to a replica",
-    [STEP_RECONFIGURE] = "replace /etc/quadhsm/node.yaml, restart the node while it is drained",
-    [STEP_REPAIR_OFF] = "switch repair off",
-    [STEP_GATEWAY_INSTALL] = "install quadhsm-gateway",
-    [STEP_GATEWAY_ENROLL] = "enroll the gateway's client, with a key that stays on its host",
-    [STEP_GATEWAY_DELIVER] = "copy the client's certificate to the host",
-    [STEP_GATEWAY_CONFIGURE] = ("write " GATEWAY_CONFIG_PATH ", start the gateway"),
-    [STEP_GATEWAY_RELOAD] = "replace the server's certificate, reload the gateway",
-    [STEP_GATEWAY_START] = "start the gateway",
-};
-
-void deploy_step_text(const struct deploy_config *config, const struct deploy_step *step,
-                      const char *version, char ret_text[DEPLOY_NOTE_ROOM])
-{
-    switch ((int)step->kind) {
-    case STEP_INSTALL:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "install %s%s",
-                       version[0] != '\0' ? "quadhsm-node " : "the packages", version);
-        break;
-    case STEP_INIT:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "make the cluster %s, its first client in %s/%s",
-                       config->cluster, config->output, config->admin);
-        break;
-    case STEP_JOIN:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "join the cluster as %s",
-                       node_kind_name(config->hosts[step->index].kind));
-        break;
-    case STEP_PROMOTE:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "promote the %s",
-                       node_kind_serves(config->hosts[step->index].kind)
-                           ? "replica to an hsm node"
-                           : "spare witness, so that it votes again");
-        break;
-    case STEP_PREFER:
-        prefer_text(config, ret_text);
-        break;
-    case STEP_REPAIR:
-        repair_text(config, ret_text);
-        break;
-    case STEP_PARTITION:
-        partition_text(&config->partitions[step->index], "make", ret_text);
-        break;
-    case STEP_POLICY:
-        partition_text(&config->partitions[step->index], "change", ret_text);
-        break;
-    case STEP_CLIENT:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "enroll client %s in %s/%s",
-                       config->clients[step->index].name, config->output,
-                       config->clients[step->index].name);
-        break;
-    default:
-        (void)snprintf(ret_text, DEPLOY_NOTE_ROOM, "%s", step_texts[step->kind]);
-        break;
-    }
-}
-
-void deploy_plan_print(const struct deploy_config *config, const struct deploy_plan *plan,
-                       const char *version, const struct output *output)
-{
-    char text[DEPLOY_NOTE_ROOM];
-    int width = (int)strlen("cluster");
-
-    for (unsigned i = 0; i < config->host_count + config->gateway_count; i++) {
-        int length = (int)strlen(i < config->host_count
-                                     ? config->hosts[i].name
-                                     : config->gateways[i - config->host_count].host.name);
-
-        width = length > width ? length : width;
-    }
-    for (unsigned i = 0; i < plan->count; i++) {
-        deploy_step_text(config, &plan->steps[i], version, text);
-        output_say(output, "  %-*s  %s", width, deploy_step_place(config, &plan->steps[i]), text);
-    }
-    for (unsigned i = 0; i < plan->note_count; i++) {
-        output_say(output, "note: %s", plan->notes[i]);
-    }
-}
-
-json_t *deploy_plan_json(const struct deploy_config *config, const struct deploy_plan *plan,
-                         const char *version)
-{
-    char survives[DEPLOY_SURVIVES_ROOM];
-    json_t *steps = json_array();
-    json_t *notes = json_array();
-    char text[DEPLOY_NOTE_ROOM];
-
-    for (unsigned i = 0; i < plan->count; i++) {
-        deploy_step_text(config, &plan->steps[i], version, text);
-        (void)json_array_append_new(
-            steps,
-            json_pack("{s:o, s:o}", "at", cli_json_text(deploy_step_place(config, &plan->steps[i])),
-                      "step", cli_json_text(text)));
-    }
-    for (unsigned i = 0; i < plan->note_count; i++) {
-        (void)json_array_append_new(notes, cli_json_text(plan->notes[i]));
-    }
-    deploy_config_survives(config, survives);
-    return json_pack("{s:o, s:s, s:o, s:o}", "cluster", cli_json_text(config->cluster), "survives",
-                     survives, "steps", steps, "notes", notes);
 }

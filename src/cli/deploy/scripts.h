@@ -3,10 +3,36 @@
 #ifndef QH_CLI_DEPLOY_SCRIPTS_H
 #define QH_CLI_DEPLOY_SCRIPTS_H
 
-/* $version is that of the packages here, or empty. $mark is the first line of generated files. The
- * wanted node.yaml comes on standard input. It has a key file, which opens nothing after `node
- * rekey`, so a file with another unlock method is never replaced. The choice between hsm and
- * replica counts only for joining, so it is no reason to restart a member. */
+/* Print $file, and the copy of what was last written there, for edits.h. */
+#define DEPLOY_SCRIPT_SHOW                                                        \
+    "[ ! -e $file ] || { sed 's/^/present=/' $file; printf '\\npresent=\\n'; }\n" \
+    "[ ! -e $file.applied ] || { sed 's/^/applied=/' $file.applied; echo; }\n"
+
+/* replace() writes $wanted to $file. finish() runs the function start() of the script, and puts the
+ * old file back if that fails. It prints last, because its caller may have been killed. */
+#define DEPLOY_SCRIPT_REPLACE                                                                   \
+    "old=\n"                                                                                    \
+    "replace() {\n"                                                                             \
+    "    [ ! -e $file ] || { cp -p $file $file.old && old=yes; } || exit\n"                     \
+    "    printf %s \"$wanted\" >$file.new && chmod 644 $file.new && mv -fT $file.new $file || " \
+    "exit\n"                                                                                    \
+    "}\n"                                                                                       \
+    "finish() {\n"                                                                              \
+    "    if start; then\n"                                                                      \
+    "        [ -z \"$wanted\" ] || cp -p $file $file.applied\n"                                 \
+    "        exit\n"                                                                            \
+    "    fi\n"                                                                                  \
+    "    log=$(journalctl --identifier=$1 --lines=4 --output=cat --no-pager)\n"                 \
+    "    back=\n"                                                                               \
+    "    if [ -n \"$old\" ] && mv -fT $file.old $file; then\n"                                  \
+    "        back='; its former configuration is back'\n"                                       \
+    "        ! start || back=\"$back, and it runs again\"\n"                                    \
+    "    fi\n"                                                                                  \
+    "    printf '%s does not start%s. Its log ended with\\n%s\\n' $1 \"$back\" \"$log\" >&2\n"  \
+    "    exit 1\n"                                                                              \
+    "}\n"
+
+/* $version is that of the packages here, or empty. */
 #define DEPLOY_SCRIPT_LOOK                                                                       \
     "set -u\n"                                                                                   \
     "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                       \
@@ -14,14 +40,7 @@
     "[ \"$(id -u)\" = 0 ] || fail 'only root can do this: write user: root, or sudo: true'\n"    \
     "command -v dpkg-query >/dev/null && command -v systemctl >/dev/null ||\n"                   \
     "    fail 'this is no Debian with systemd'\n"                                                \
-    "file=/etc/quadhsm/node.yaml\n"                                                              \
-    "alike=\n"                                                                                   \
-    "[ ! -e /var/lib/quadhsm/identity ] || alike='s/^role: replica$/role: hsm/'\n"               \
-    "if [ ! -e $file ]; then config=none\n"                                                      \
-    "elif [ \"$(sed \"$alike\")\" = \"$(sed \"$alike\" $file)\" ]; then config=same\n"           \
-    "elif grep -Eq '^[^#]*method: *.?(member|passphrase)' $file; then config=foreign\n"          \
-    "elif head -n 1 $file | grep -qxF -- \"$mark\"; then config=old\n"                           \
-    "else config=foreign; fi\n"                                                                  \
+    "file=/etc/quadhsm/node.yaml\n" DEPLOY_SCRIPT_SHOW                                           \
     "installed=$(dpkg-query -W -f '${db:Status-Abbrev} ${Version}' quadhsm-node 2>/dev/null |\n" \
     "    sed -n 's/^.i[^ ]* *//p')\n"                                                            \
     "compared=0\n"                                                                               \
@@ -32,7 +51,7 @@
     "pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)\n"                    \
     "former=no\n"                                                                                \
     "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') former=yes ;; esac\n"            \
-    "echo \"config=$config\"\n"                                                                  \
+    "echo \"timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)\"\n"                  \
     "echo \"version=$installed\"\n"                                                              \
     "echo \"compared=$compared\"\n"                                                              \
     "echo \"service=$(systemctl is-active quadhsmd 2>/dev/null)\"\n"                             \
@@ -87,31 +106,43 @@
     "    exit 1\n"                                                                                \
     "}\n"
 
-/* $write is yes or no. The configuration comes on standard input. */
-#define DEPLOY_SCRIPT_START                                                                        \
-    "set -eu\n"                                                                                    \
-    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                         \
-    "fail() {\n"                                                                                   \
-    "    [ -z \"${1:-}\" ] || echo \"$1\" >&2\n"                                                   \
-    "    echo 'the node does not start; its log ends with' >&2\n"                                  \
-    "    journalctl --unit=quadhsmd --identifier=quadhsmd --lines=4 --output=cat --no-pager >&2\n" \
-    "    exit 1\n"                                                                                 \
-    "}\n"                                                                                          \
-    "file=/etc/quadhsm/node.yaml\n"                                                                \
-    "if [ \"$write\" = yes ]; then\n"                                                              \
-    "    new=$(mktemp $file.XXXXXX)\n"                                                             \
-    "    cat >\"$new\"\n"                                                                          \
-    "    chmod 644 \"$new\"\n"                                                                     \
-    "    [ ! -e $file ] || mv -fT $file $file.old\n"                                               \
-    "    mv -fT \"$new\" $file\n"                                                                  \
-    "fi\n"                                                                                         \
-    "error=$(systemctl restart quadhsmd 2>&1 </dev/null) || fail \"$error\"\n"                     \
-    "tries=0\n"                                                                                    \
-    "until quadhsm node status >/dev/null 2>&1; do\n"                                              \
-    "    tries=$((tries + 1))\n"                                                                   \
-    "    [ $tries -lt 150 ] || fail\n"                                                             \
-    "    sleep 0.2\n"                                                                              \
-    "done\n"
+/* $wanted is the new configuration, or empty. $key is its key file, or empty. With $rekey, the
+ * running node is first sealed for that method. The unit lets the node write only below
+ * /etc/quadhsm, so root makes a key file elsewhere, but never in place of one that was lost. */
+#define DEPLOY_SCRIPT_START                                                                      \
+    "set -u\n"                                                                                   \
+    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                       \
+    "file=/etc/quadhsm/node.yaml\n" DEPLOY_SCRIPT_REPLACE "start() {\n"                          \
+    "    systemctl restart quadhsmd </dev/null >/dev/null 2>&1 || return\n"                      \
+    "    tries=0\n"                                                                              \
+    "    until quadhsm node status >/dev/null 2>&1; do\n"                                        \
+    "        tries=$((tries + 1))\n"                                                             \
+    "        [ $tries -lt 150 ] || return\n"                                                     \
+    "        sleep 0.2\n"                                                                        \
+    "    done\n"                                                                                 \
+    "}\n"                                                                                        \
+    "case ${key%/*} in '' | /etc/quadhsm | /etc/quadhsm/node-keys) ;; *)\n"                      \
+    "    if [ ! -e \"$key\" ] && { [ -n \"$rekey\" ] || [ ! -e /var/lib/quadhsm/identity ]; }; " \
+    "then\n"                                                                                     \
+    "        [ -d \"${key%/*}\" ] || { echo \"${key%/*} is missing; mount its disk\" >&2; exit " \
+    "1; }\n"                                                                                     \
+    "        od -An -N32 -tx1 /dev/urandom | install -m 400 -o quadhsm /dev/stdin \"$key\" || "  \
+    "exit\n"                                                                                     \
+    "        sync \"$key\" \"${key%/*}\" || exit\n"                                              \
+    "    fi\n"                                                                                   \
+    "esac\n"                                                                                     \
+    "[ -z \"$rekey\" ] || quadhsm node rekey --method $rekey ${key:+--file $key} >/dev/null || " \
+    "exit\n"                                                                                     \
+    "[ -z \"$wanted\" ] || replace\n"                                                            \
+    "finish quadhsmd\n"
+
+/* $words are the arguments. A backup's reason to fail is in its log. */
+#define DEPLOY_SCRIPT_SYSTEMCTL                                                                \
+    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                     \
+    "systemctl --quiet $words </dev/null && exit\n"                                            \
+    "journalctl --unit=quadhsm-backup --identifier=quadhsm --lines=4 --output=cat --no-pager " \
+    ">&2\n"                                                                                    \
+    "exit 1\n"
 
 /* The token comes on standard input. */
 #define DEPLOY_SCRIPT_JOIN                                 \

@@ -86,7 +86,7 @@ int deploy_ask_password(struct deploy *deploy, bool fresh)
     if (fresh && deploy_has_user(deploy)) {
         return output_misuse(&cli->output,
                              "a new cluster has no users yet: leave --user and --user-key out, and "
-                             "add the officers afterwards with `quadhsm user add`");
+                             "name the officers in the file");
     }
     status = fresh ? cli_password(cli, "password-file", "new password of the security officer",
                                   true, PASSWORD_SIZE_MIN, &deploy->password)
@@ -142,6 +142,18 @@ enum node_kind deploy_json_kind(const json_t *node)
     return json_is_true(json_object_get(node, "spare"))
                ? NODE_KIND_SPARE
                : node_kind_from_name(cli_json_field_text(node, "role"));
+}
+
+bool deploy_json_has(const json_t *list, const char *text)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *item = json_string_value(json_array_get(list, i));
+
+        if (item != NULL && strcmp(item, text) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 const json_t *deploy_json_find(const json_t *list, const char *key, const char *name)

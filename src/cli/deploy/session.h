@@ -70,6 +70,8 @@ void deploy_job_detail(const struct process_run *job, char ret_text[DEPLOY_DETAI
 
 /* The present kind of a node of `cluster status` or `node status`. */
 enum node_kind deploy_json_kind(const json_t *node);
+/* Does @list have the text @text? */
+bool deploy_json_has(const json_t *list, const char *text);
 /* Return the element of @list whose text @key is @name, or NULL. */
 const json_t *deploy_json_find(const json_t *list, const char *key, const char *name);
 

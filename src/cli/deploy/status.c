@@ -128,6 +128,7 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
 {
     JSON_SCOPED json_t *state = NULL;
     int status = deploy_can_ask(deploy, seen) ? deploy_ask_cluster(deploy, &state) : EXIT_DONE;
+    bool down = false;
 
     if (deploy->cli->output.json) {
         output_json(&deploy->cli->output,
@@ -146,11 +147,13 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
     }
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
         status = seen[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
+        down = down || seen[i].state[0] == '\0';
     }
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
         status = gateways[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
+        down = down || strcmp(gateways[i].service, "active") != 0;
     }
-    return status;
+    return status == EXIT_DONE && down ? EXIT_FAILED : status;
 }
 
 static int look(struct deploy *deploy)

@@ -112,7 +112,7 @@ static int change_host(struct deploy *deploy, unsigned index, void *data)
 {
     struct upgrade *upgrade = data;
     bool chosen[NODES_MAX] = {false};
-    const bool no_configs[NODES_MAX] = {false};
+    const struct deploy_unlock *const no_configs[NODES_MAX] = {NULL};
     const char *name = deploy->config->hosts[index].name;
     int status = EXIT_DONE;
 
@@ -186,7 +186,7 @@ static int change_gateways(struct upgrade *upgrade)
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
         const char *name = deploy->config->gateways[i].host.name;
 
-        if (!seen[i].has_data || seen[i].config == SEEN_CONFIG_NONE ||
+        if (!seen[i].has_data || seen[i].edits.config == SEEN_CONFIG_NONE ||
             (seen[i].compared == 0 && strcmp(seen[i].service, "active") == 0)) {
             continue;
         }

@@ -1,6 +1,7 @@
 /* Signs with a person's key from a file or a token. See signer.h. */
 #include "cli/login/signer.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -260,4 +261,17 @@ int cli_signer_read_public(struct cli *cli, const struct cli_signer_place *place
     }
     *ret_public_key = public_key;
     return EXIT_DONE;
+}
+
+void cli_signer_hash(struct bytes public_key, char ret_text[CLI_SIGNER_HASH_ROOM])
+{
+    uint8_t digest[crypto_hash_sha256_BYTES];
+    char base64[sodium_base64_ENCODED_LEN(sizeof(digest),
+                                          sodium_base64_VARIANT_ORIGINAL_NO_PADDING)];
+
+    (void)crypto_hash_sha256(digest, public_key.base, public_key.size);
+    (void)sodium_bin2base64(base64, sizeof(base64), digest, sizeof(digest),
+                            sodium_base64_VARIANT_ORIGINAL_NO_PADDING);
+    (void)snprintf(ret_text, CLI_SIGNER_HASH_ROOM, public_key.size > 0 ? "SHA256:%s" : "%.0s",
+                   base64);
 }

@@ -36,4 +36,9 @@ int cli_signer_sign(struct cli *cli, const struct cli_signer *signer, struct byt
 int cli_signer_read_public(struct cli *cli, const struct cli_signer_place *place,
                            struct buffer *ret_public_key);
 
+/* Format the hash of a public key in the style of OpenSSH, so that people can compare it; "" for
+ * no key. */
+#define CLI_SIGNER_HASH_ROOM 64u
+void cli_signer_hash(struct bytes public_key, char ret_text[CLI_SIGNER_HASH_ROOM]);
+
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "config/deploy_config.h"
 #include "config/node_config.h"
 #include "tests/lib/test.h"
@@ -73,7 +74,8 @@ START_TEST(examples_load_and_their_hosts_get_valid_configurations)
         struct node_config *node = NULL;
         char *text = NULL;
 
-        ck_assert_int_eq(deploy_config_node(config, &config->hosts[i], &text), QH_OK);
+        ck_assert_int_eq(
+            deploy_config_node(config, &config->hosts[i], &config->hosts[i].unlock, &text), QH_OK);
         ck_assert_int_eq(strncmp(text, DEPLOY_NODE_MARK "\n", strlen(DEPLOY_NODE_MARK) + 1), 0);
         ck_assert_msg(node_config_parse("node.yaml", bytes_of(text), 1, &node, &error) == QH_OK,
                       "%s", error != NULL ? error : text);
@@ -314,6 +316,37 @@ START_TEST(gateway_gets_a_valid_configuration)
 }
 END_TEST
 
+START_TEST(controls_that_contradict_each_other_are_refused)
+{
+    static const char *const rows[][2] = {
+        {"unlock: {method: member, file: /k}", "is not used with method: member"},
+        {"unlock: {method: passphrase}", "unlock.method"},
+        {"unlock: {file: '/a b'}", "is not a path for a key file"},
+        {"metrics_port: 7601", "has the port of clients or peers"},
+        {"shares: {out: s}", "shares.need: is missing"},
+        {"recovery: {out: r, need: 3, of: 2}", "is more than the number of shares"},
+        {"approvals: {need: 1}\nkeep_deleted: 6d", "write at least 7d"},
+        {"approvals: {need: 1}\nofficers: [{name: a, key: a}]", "leaves nobody to replace"},
+        {"officers: [{name: a, key: a}, {name: a, key: b}]", "is the name of two officers"},
+        {"clients: [{name: c, monitor: true, admin: true}]", "sees only the health"},
+    };
+    char text[4096];
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        (void)snprintf(text, sizeof text, HEAD ALPHA BETA "%s\n", rows[i][0]);
+        REFUSES(text, rows[i][1]);
+    }
+    REFUSES(HEAD ALPHA "unlock: {method: member}\n", "have no second node");
+    (void)snprintf(text, sizeof text, HEAD ALPHA "officers:\n");
+    for (unsigned i = 0; i < DEPLOY_OFFICERS_MAX; i++) {
+        (void)text_append(text, sizeof text, "- {name: o%u, key: k}\n", i);
+    }
+    deploy_config_free(takes("d.yaml", text));
+    (void)text_append(text, sizeof text, "- {name: last, key: k}\n");
+    REFUSES(text, "32");
+}
+END_TEST
+
 START_TEST(gateways_need_a_protocol_a_name_and_a_machine_and_have_a_limit)
 {
     char text[8192] = HEAD ALPHA "gateways:\n";
@@ -354,6 +387,7 @@ TEST_MAIN()
     tcase_add_test(tcase, preferred_regions_must_be_able_to_lead);
     tcase_add_test(tcase, gateway_gets_a_valid_configuration);
     tcase_add_test(tcase, gateways_need_a_protocol_a_name_and_a_machine_and_have_a_limit);
+    tcase_add_test(tcase, controls_that_contradict_each_other_are_refused);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

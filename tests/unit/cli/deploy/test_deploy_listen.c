@@ -40,7 +40,8 @@ START_TEST(a_host_advertises_its_name_and_does_not_listen_on_it)
                    hosts[_i].keys);
     ck_assert_int_eq(deploy_config_parse("/d.yaml", bytes_of(file), &config, &error), QH_OK);
     deploy_listen_choose(config);
-    ck_assert_int_eq(deploy_config_node(config, &config->hosts[0], &text), QH_OK);
+    ck_assert_int_eq(deploy_config_node(config, &config->hosts[0], &config->hosts[0].unlock, &text),
+                     QH_OK);
     ck_assert_int_eq(node_config_parse("n.yaml", bytes_of(text), 1, &node, &error), QH_OK);
     ck_assert_str_eq(node->client_listen.host, hosts[_i].listen);
     ck_assert_str_eq(node->peer_listen.host, hosts[_i].listen);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/deploy/plan.h"
 #include "tests/lib/test.h"
 
@@ -37,6 +38,12 @@ static void teardown(void)
     json_decref(cluster.status);
     json_decref(cluster.partitions);
     json_decref(cluster.clients);
+    json_decref(cluster.unlocking);
+    json_decref(cluster.backups);
+    json_decref(cluster.approvals);
+    json_decref(cluster.users);
+    json_decref(cluster.removals);
+    json_decref(cluster.officer_keys);
     deploy_config_free(config);
 }
 
@@ -49,7 +56,7 @@ static void be_complete(void)
         seen[i] = (struct deploy_seen){
             .reached = true,
             .version = "2",
-            .config = SEEN_CONFIG_SAME,
+            .edits.config = SEEN_CONFIG_SAME,
             .service = "active",
             .state = "ready",
             .cluster_id = "ab",
@@ -119,7 +126,7 @@ START_TEST(stopped_cluster_is_started_before_it_is_compared)
     setup();
     for (unsigned i = 0; i < config->host_count; i++) {
         seen[i].has_data = true;
-        seen[i].config = SEEN_CONFIG_SAME;
+        seen[i].edits.config = SEEN_CONFIG_SAME;
         (void)snprintf(seen[i].version, sizeof(seen[i].version), "2");
     }
     make(true);
@@ -133,8 +140,8 @@ END_TEST
 START_TEST(changed_file_changes_members_one_by_one_and_policies)
 {
     be_complete();
-    seen[1].config = SEEN_CONFIG_OLD;
-    seen[2].config = SEEN_CONFIG_FOREIGN;
+    seen[1].edits.config = SEEN_CONFIG_OLD;
+    seen[2].edits.config = SEEN_CONFIG_FOREIGN;
     (void)json_object_set_new(json_array_get(cluster.partitions, 0), "export",
                               json_string("never"));
     make(true);
@@ -348,6 +355,112 @@ START_TEST(largest_cluster_has_room_for_its_steps)
 }
 END_TEST
 
+/* ---- controls ---- */
+
+static void describe_production(void)
+{
+    char text[sizeof file + 512];
+    char *error = NULL;
+
+    (void)snprintf(text, sizeof text,
+                   "%sunlock: {method: member}\nshares: {need: 2, of: 3, out: s}\n"
+                   "recovery: {out: r}\nbackup_timer: true\nkeep_deleted: 7d\n"
+                   "officers: [{name: ann, key: a}, {name: bob, key: b}]\n"
+                   "approvals: {need: 1, for: [export, loosen]}\n",
+                   file);
+    deploy_config_free(config);
+    ck_assert_int_eq(deploy_config_parse("d.yaml", text_bytes(text), &config, &error), QH_OK);
+}
+
+static void be_in_production(void)
+{
+    describe_production();
+    be_complete();
+    for (unsigned i = 1; i <= 2; i++) {
+        seen[i].has_data = seen[i].has_timer = true;
+        seen[i].edits.unlock.method = CONFIG_UNLOCK_MEMBER;
+    }
+    cluster.unlocking =
+        json_pack("{s:s, s:i, s:i, s:b}", "shares", "X", "needed", 2, "of", 3, "members", 1);
+    cluster.backups = json_pack("{s:s, s:i, s:i}", "recovery_key", "X", "keep_s", 604800,
+                                "last_backup_unix_s", 1);
+    cluster.approvals = json_pack("{s:i, s:[ss], s:[{s:s}]}", "needed", 1, "for", "export",
+                                  "officers", "implied", "kind", "loosen");
+    cluster.users = json_pack("[{s:s, s:s, s:s}, {s:s, s:s, s:s}]", "name", "ann", "role", "so",
+                              "key", "A", "name", "bob", "role", "so", "key", "B");
+    cluster.officer_keys = json_pack("[ss]", "A", "B");
+    make(true);
+    ck_assert_uint_eq(plan.count + plan.note_count + plan.conflict_count, 0);
+}
+
+START_TEST(the_founder_begins_with_a_key_file_and_approvals_come_last)
+{
+    static const enum deploy_step_kind kinds[] = {
+        STEP_INIT,     STEP_SHARES, STEP_MEMBERS,   STEP_JOIN,    STEP_JOIN,      STEP_REKEY,
+        STEP_RECOVERY, STEP_KEEP,   STEP_OFFICER,   STEP_OFFICER, STEP_PARTITION, STEP_CLIENT,
+        STEP_TIMER,    STEP_TIMER,  STEP_APPROVALS, STEP_BACKUP};
+
+    describe_production();
+    make(false);
+    ck_assert_uint_eq(plan.count, 6 + sizeof kinds / sizeof kinds[0]);
+    for (unsigned i = 6; i < plan.count; i++) {
+        ck_assert_int_eq(plan.steps[i].kind, kinds[i - 6]);
+    }
+    ck_assert_str_eq(plan.edits[1].unlock.file, DEPLOY_UNLOCK_FILE);
+    ck_assert_int_eq(plan.edits[2].unlock.method, CONFIG_UNLOCK_MEMBER);
+}
+END_TEST
+
+START_TEST(a_removed_officer_is_not_added_again)
+{
+    be_in_production();
+    (void)json_array_remove(cluster.users, 1);
+    cluster.removals = json_pack("[{s:s, s:s}]", "result", _i == 0 ? "done" : "refused", "details",
+                                 "name=\"bob\", role=so");
+    make(true);
+    ck_assert_uint_eq(plan.count, (unsigned)_i);
+    ck_assert(_i == 1 || strstr(plan.notes[0], "bob was removed") != NULL);
+}
+END_TEST
+
+START_TEST(other_officers_keys_and_shares_are_noted)
+{
+    be_in_production();
+    (void)json_array_set_new(cluster.officer_keys, 0, json_string("C"));
+    (void)json_array_append_new(cluster.users,
+                                json_pack("{s:s, s:s}", "name", "eve", "role", "so"));
+    (void)json_object_set_new(cluster.unlocking, "of", json_integer(5));
+    make(true);
+    ck_assert_uint_eq(plan.count, 0);
+    ck_assert_uint_eq(plan.note_count, 3);
+}
+END_TEST
+
+START_TEST(a_denial_of_the_key_stays_and_stops_restarts)
+{
+    be_in_production();
+    (void)json_object_set_new(cluster.unlocking, "members", json_false());
+    make(true);
+    ck_assert_uint_eq(plan.count + plan.conflict_count, 0);
+    ck_assert_uint_eq(plan.note_count, 1);
+    seen[1].edits.config = SEEN_CONFIG_OLD;
+    make(true);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "alpha: would stay locked"));
+}
+END_TEST
+
+START_TEST(a_join_that_failed_is_repeated)
+{
+    be_complete();
+    (void)snprintf(seen[2].state, sizeof(seen[2].state), "uninitialized");
+    (void)json_object_set_new(cluster.status, "findings",
+                              json_pack("[{s:s, s:s}]", "finding", "joining", "node", "beta"));
+    make(true);
+    ck_assert_uint_eq(plan.count, 1);
+    ck_assert_int_eq(plan.steps[0].kind, STEP_REJOIN);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("deploy_plan");
@@ -373,6 +486,11 @@ TEST_MAIN()
     tcase_add_test(tcase, witness_never_changes_its_role);
     tcase_add_test(tcase, spare_witness_votes_again_after_the_other_promotions);
     tcase_add_test(tcase, largest_cluster_has_room_for_its_steps);
+    tcase_add_test(tcase, the_founder_begins_with_a_key_file_and_approvals_come_last);
+    tcase_add_loop_test(tcase, a_removed_officer_is_not_added_again, 0, 2);
+    tcase_add_test(tcase, other_officers_keys_and_shares_are_noted);
+    tcase_add_test(tcase, a_denial_of_the_key_stays_and_stops_restarts);
+    tcase_add_test(tcase, a_join_that_failed_is_repeated);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,0 +1,349 @@
+/* Asks for, plans and sets the controls of a cluster. See controls.h. */
+#include "cli/deploy/controls.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/login/signer.h"
+
+#define NUMBER_ROOM 16u
+
+static bool wants_members(const struct deploy_config *config)
+{
+    for (unsigned i = 0; i < config->host_count; i++) {
+        if (config->hosts[i].unlock.method == CONFIG_UNLOCK_MEMBER) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const json_t *find_officer(const json_t *users, const char *name)
+{
+    for (size_t i = 0; i < json_array_size(users); i++) {
+        const json_t *user = json_array_get(users, i);
+
+        if (strcmp(cli_json_field_text(user, "name"), name) == 0 &&
+            strcmp(cli_json_field_text(user, "role"), "so") == 0) {
+            return user;
+        }
+    }
+    return NULL;
+}
+
+/* ---- asking ---- */
+
+static int read_officer_keys(struct deploy *deploy, json_t *hashes)
+{
+    int status = EXIT_DONE;
+
+    for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->officer_count; i++) {
+        const struct cli_signer_place place = {.key = deploy->config->officers[i].key,
+                                               .key_option = "user-key",
+                                               .module_option = "user-module",
+                                               .pin_option = "password-file"};
+        SCOPED(buffer_free) struct buffer key = {NULL, 0};
+        char hash[CLI_SIGNER_HASH_ROOM];
+
+        status = cli_signer_read_public(deploy->cli, &place, &key);
+        cli_signer_hash(buffer_bytes(key), hash);
+        (void)json_array_append_new(hashes, json_string(hash));
+    }
+    return status;
+}
+
+static int ask(struct deploy *deploy, bool officer, const char *const *arguments,
+               json_t **ret_answer)
+{
+    int status = officer ? deploy_ask_password(deploy, false) : EXIT_DONE;
+
+    return status == EXIT_DONE ? deploy_command(deploy, officer, arguments,
+                                                "asking for the cluster's controls", ret_answer)
+                               : status;
+}
+
+int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_cluster *cluster)
+{
+    static const char *const backups[] = {"backup", "show", "--json", NULL};
+    static const char *const approvals[] = {"approval", "policy", "--json", NULL};
+    static const char *const unlocking[] = {"cluster", "unlock-policy", "--json", NULL};
+    static const char *const users[] = {"user", "list", "--json", NULL};
+    static const char *const removals[] = {"audit",       "list",        "--json",
+                                           "--operation", "user_remove", NULL};
+    const struct deploy_config *config = deploy->config;
+    int status = read_officer_keys(deploy, cluster->officer_keys = json_array());
+    bool missing = false;
+
+    if (status != EXIT_DONE || !running) {
+        return status;
+    }
+    if (config->recovery.out != NULL || config->has_keep || config->backup_timer) {
+        status = ask(deploy, false, backups, &cluster->backups);
+    }
+    if (status == EXIT_DONE && config->has_approvals) {
+        status = ask(deploy, false, approvals, &cluster->approvals);
+    }
+    if (status == EXIT_DONE && (config->shares.out != NULL || wants_members(config))) {
+        status = ask(deploy, true, unlocking, &cluster->unlocking);
+    }
+    if (status == EXIT_DONE && config->officer_count > 0) {
+        status = ask(deploy, true, users, &cluster->users);
+    }
+    for (unsigned i = 0; i < config->officer_count; i++) {
+        missing = missing || find_officer(cluster->users, config->officers[i].name) == NULL;
+    }
+    return status == EXIT_DONE && missing ? ask(deploy, true, removals, &cluster->removals)
+                                          : status;
+}
+
+/* ---- planning ---- */
+
+static bool has_text(const json_t *object, const char *key)
+{
+    return cli_json_field_text(object, key)[0] != '\0';
+}
+
+/* After a theft, an officer denies the key to restarted nodes. That must stay so, and a node that
+ * is restarted meanwhile stays locked. */
+static void plan_members(const struct deploy_config *config, const struct deploy_seen *seen,
+                         struct deploy_plan *plan)
+{
+    bool denied = false;
+
+    for (unsigned i = 0; i < config->host_count; i++) {
+        denied =
+            denied || (seen[i].has_data && seen[i].edits.unlock.method == CONFIG_UNLOCK_MEMBER);
+    }
+    if (!denied) {
+        deploy_plan_add(plan, STEP_MEMBERS, 0);
+        return;
+    }
+    NOTE(plan, "running nodes do not give the key to restarted ones: when that is safe again, run "
+               "`quadhsm cluster unlock-policy --members allow`");
+    for (unsigned i = 0; i < plan->count; i++) {
+        const struct deploy_step *step = &plan->steps[i];
+        const struct deploy_host *host = &config->hosts[step->index];
+
+        if ((step->kind == STEP_RECONFIGURE &&
+             plan->edits[step->index].unlock.method == CONFIG_UNLOCK_MEMBER) ||
+            (step->kind == STEP_REKEY && host->unlock.method == CONFIG_UNLOCK_MEMBER)) {
+            CONFLICT(plan,
+                     "%s: would stay locked after its restart; first run `quadhsm cluster "
+                     "unlock-policy --members allow`",
+                     host->name);
+        }
+    }
+}
+
+static void plan_unlocking(const struct deploy_config *config, const struct deploy_seen *seen,
+                           const json_t *policy, struct deploy_plan *plan)
+{
+    const struct deploy_secret *shares = &config->shares;
+
+    if (has_text(policy, "shares")) {
+        if (shares->out != NULL && (cli_json_field(policy, "needed") != shares->need ||
+                                    cli_json_field(policy, "of") != shares->of)) {
+            NOTE(plan, "the cluster has another number of shares than the file says: correct the "
+                       "file, or run `quadhsm cluster unlock-shares --replace`");
+        }
+    } else if (shares->out != NULL) {
+        deploy_plan_add(plan, STEP_SHARES, 0);
+    } else if (wants_members(config)) {
+        CONFLICT(plan, "nobody could unlock the nodes of the method member after all were down; "
+                       "add shares: to the file");
+    }
+    if (wants_members(config) && !json_is_true(json_object_get(policy, "members"))) {
+        plan_members(config, seen, plan);
+    }
+}
+
+static bool was_removed(const json_t *events, const char *name)
+{
+    char details[USER_NAME_LENGTH_MAX + 32];
+
+    (void)snprintf(details, sizeof details, "name=\"%s\", role=so", name);
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+
+        if (strcmp(cli_json_field_text(event, "result"), "done") == 0 &&
+            strncmp(cli_json_field_text(event, "details"), details, strlen(details)) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void plan_officers(const struct deploy_config *config, const struct deploy_cluster *cluster,
+                          struct deploy_plan *plan)
+{
+    JSON_SCOPED json_t *named = json_array();
+
+    for (unsigned i = 0; i < config->officer_count; i++) {
+        const char *name = config->officers[i].name;
+        const json_t *user = find_officer(cluster->users, name);
+
+        (void)json_array_append_new(named, json_string(name));
+        if (user == NULL && was_removed(cluster->removals, name)) {
+            NOTE(plan,
+                 "the officer %s was removed, and is not added again: take the name out of the "
+                 "file, or run `quadhsm user add`",
+                 name);
+        } else if (user == NULL) {
+            deploy_plan_add(plan, STEP_OFFICER, i);
+        } else if (!json_equal(json_object_get(user, "key"),
+                               json_array_get(cluster->officer_keys, i))) {
+            NOTE(plan,
+                 "the officer %s has another key than the file says, and keeps it: correct the "
+                 "file, or run `quadhsm user reset`",
+                 name);
+        }
+    }
+    for (size_t i = 0; i < json_array_size(cluster->users); i++) {
+        const char *name = cli_json_field_text(json_array_get(cluster->users, i), "name");
+
+        if (name[0] != '\0' &&
+            find_officer(cluster->users, name) == json_array_get(cluster->users, i) &&
+            !deploy_json_has(named, name)) {
+            NOTE(plan,
+                 "the cluster has an officer %s that the file does not name: `quadhsm user remove "
+                 "%s --role so` removes that login",
+                 name, name);
+        }
+    }
+}
+
+void deploy_controls_plan(const struct deploy_config *config, const struct deploy_seen *seen,
+                          const struct deploy_cluster *cluster, struct deploy_plan *plan)
+{
+    plan_unlocking(config, seen, cluster->unlocking, plan);
+    if (config->recovery.out != NULL && !has_text(cluster->backups, "recovery_key")) {
+        deploy_plan_add(plan, STEP_RECOVERY, 0);
+    } else if (config->backup_timer && !has_text(cluster->backups, "recovery_key")) {
+        CONFLICT(plan,
+                 "no backup can be made without a recovery secret; add recovery: to the file");
+    }
+    if (config->has_keep && cli_json_field(cluster->backups, "keep_s") != config->keep_s) {
+        deploy_plan_add(plan, STEP_KEEP, 0);
+    }
+    plan_officers(config, cluster, plan);
+    for (unsigned i = 0; config->has_timer && i < config->host_count; i++) {
+        if (node_kind_has_master_key(config->hosts[i].kind) &&
+            seen[i].has_timer != config->backup_timer) {
+            deploy_plan_add(plan, STEP_TIMER, i);
+        }
+    }
+}
+
+/* A kind that the policy implies may be in the file or not. */
+static bool same_kinds(const struct deploy_config *config, const json_t *policy)
+{
+    for (unsigned kind = 0; config->kind_count > 0 && kind < DEPLOY_KINDS - 1; kind++) {
+        const char *name = deploy_kind_names[kind];
+        bool wanted = false;
+
+        for (unsigned i = 0; i < config->kind_count; i++) {
+            wanted = wanted || config->kinds[i] == kind || config->kinds[i] == DEPLOY_KINDS - 1;
+        }
+        if (wanted != deploy_json_has(json_object_get(policy, "for"), name) &&
+            deploy_json_find(json_object_get(policy, "implied"), "kind", name) == NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void deploy_controls_plan_last(const struct deploy_config *config,
+                               const struct deploy_cluster *cluster, struct deploy_plan *plan)
+{
+    unsigned host = 0;
+
+    if (config->has_approvals &&
+        (cli_json_field(cluster->approvals, "needed") != config->approvals_need ||
+         (config->approvals_need > 0 && !same_kinds(config, cluster->approvals)))) {
+        deploy_plan_add(plan, STEP_APPROVALS, 0);
+    }
+    while (!node_kind_may_lead(config->hosts[host].kind)) {
+        host++;
+    }
+    if (config->backup_timer && cli_json_field(cluster->backups, "last_backup_unix_s") == 0) {
+        deploy_plan_add(plan, STEP_BACKUP, host);
+    }
+}
+
+/* ---- doing ---- */
+
+/* The files exist if an earlier run was interrupted, or has waited for an approval. */
+static int make_secret(struct deploy *deploy, const char *group, const char *name,
+                       const struct deploy_secret *secret)
+{
+    struct arguments arguments = {.list = {group, name, "--json", "--out", secret->out}};
+    char need[NUMBER_ROOM], of[NUMBER_ROOM];
+
+    (void)snprintf(need, sizeof need, "%u", secret->need);
+    (void)snprintf(of, sizeof of, "%u", secret->of);
+    arguments_add_option(&arguments, "--need", secret->of > 0 ? need : NULL);
+    arguments_add_option(&arguments, "--of", secret->of > 0 ? of : NULL);
+    if (access(secret->out, F_OK) == 0) {
+        arguments_add(&arguments, "--again");
+    }
+    return deploy_command(deploy, true, arguments.list, "making the secret", NULL);
+}
+
+static int set_approvals(struct deploy *deploy)
+{
+    const struct deploy_config *config = deploy->config;
+    char need[NUMBER_ROOM];
+    struct arguments arguments = {.list = {"approval", "policy", "--json", "--need", need}};
+
+    (void)snprintf(need, sizeof need, "%u", config->approvals_need);
+    for (unsigned i = 0; config->approvals_need > 0 && i < config->kind_count; i++) {
+        arguments_add_option(&arguments, "--for", deploy_kind_names[config->kinds[i]]);
+    }
+    return deploy_command(deploy, true, arguments.list, "setting the approval policy", NULL);
+}
+
+static int set_keep(struct deploy *deploy)
+{
+    char period[NUMBER_ROOM];
+    const char *const arguments[] = {"backup", "keep", "--json",
+                                     deploy->config->keep_s > 0 ? period : "none", NULL};
+
+    (void)snprintf(period, sizeof period, "%us", deploy->config->keep_s);
+    return deploy_command(deploy, true, arguments, "setting the retention of deleted keys", NULL);
+}
+
+static int add_officer(struct deploy *deploy, const struct deploy_officer *officer)
+{
+    const char *const arguments[] = {"user",  "add",        "--json", "--role",      "so",
+                                     "--key", officer->key, "--",     officer->name, NULL};
+
+    return deploy_command(deploy, true, arguments, "adding the officer", NULL);
+}
+
+int deploy_controls_do(struct deploy *deploy, const struct deploy_step *step)
+{
+    static const char *const members[] = {"cluster",   "unlock-policy", "--json",
+                                          "--members", "allow",         NULL};
+    const struct deploy_config *config = deploy->config;
+
+    switch ((int)step->kind) {
+    case STEP_SHARES:
+        return make_secret(deploy, "cluster", "unlock-shares", &config->shares);
+    case STEP_MEMBERS:
+        return deploy_command(deploy, true, members, "setting the unlock policy", NULL);
+    case STEP_RECOVERY:
+        return make_secret(deploy, "backup", "secret", &config->recovery);
+    case STEP_KEEP:
+        return set_keep(deploy);
+    case STEP_OFFICER:
+        return add_officer(deploy, &config->officers[step->index]);
+    case STEP_TIMER:
+        return deploy_systemctl(deploy, step->index,
+                                config->backup_timer ? "enable --now quadhsm-backup.timer"
+                                                     : "disable --now quadhsm-backup.timer");
+    case STEP_BACKUP:
+        return deploy_systemctl(deploy, step->index, "start quadhsm-backup.service");
+    default:
+        return set_approvals(deploy);
+    }
+}
