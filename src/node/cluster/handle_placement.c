@@ -21,6 +21,11 @@ static QH_RESULT check_promotion(const struct control *control, const struct dir
                       "missing: `quadhsm cluster status` shows what to do";
         return QH_EREFUSED;
     }
+    if (peer->history_damaged) {
+        *ret_detail =
+            "the node's history differs from the leader's: remove it, and let it join anew";
+        return QH_EREFUSED;
+    }
     return votes_check_room(directory, node_kind_with_vote(node->kind, true), node, ret_detail);
 }
 

@@ -219,8 +219,9 @@ END_TEST
 
 START_TEST(the_last_voter_with_the_history_keeps_its_vote)
 {
-    make_cluster("ah ah ah");
-    peer(2)->history_damaged = peer(3)->history_damaged = true;
+    make_cluster("ah ah ah ar");
+    peer(2)->history_damaged = peer(3)->history_damaged = peer(4)->history_damaged = true;
+    ck_assert_int_eq(ask_vote("4", true), QH_EREFUSED);
     ck_assert_int_eq(ask_vote("1", false), QH_EREFUSED);
     ck_assert_int_eq(ask_vote("3", false), QH_OK);
 }
