@@ -17,7 +17,8 @@ static bool copy_if_set(uint8_t *ret_bytes, size_t size, ProtobufCBinaryData dat
 static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_credential *credential)
 {
     bool single = message->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE);
-    ProtobufCBinaryData certificates = single ? message->path : message->authority;
+    size_t size = message->authority.len + message->path.len;
+    struct bytes_writer writer;
 
     if (!directory_copy_bytes(credential->id, CREDENTIAL_ID_SIZE, message->id) ||
         !copy_if_set(credential->hash, FINGERPRINT_SIZE, message->hash) ||
@@ -33,9 +34,14 @@ static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_cre
     atomic_init(&credential->notes.used_unix_s, message->used_unix_s);
     atomic_init(&credential->notes.rival, message->rival);
     atomic_init(&credential->notes.weak, message->weak);
-    return certificates.len > 0 ? buffer_copy((struct bytes){certificates.data, certificates.len},
-                                              &credential->certificates)
-                                : QH_OK;
+    /* The path of an authority has only its issuers. */
+    if (buffer_new(size, &credential->certificates) != QH_OK) {
+        return QH_ENOMEM;
+    }
+    bytes_writer_init(&writer, credential->certificates.base, size);
+    bytes_write_span(&writer, message->authority.data, message->authority.len);
+    bytes_write_span(&writer, message->path.data, message->path.len);
+    return QH_OK;
 }
 
 static QH_RESULT read_gateways(const Qhrec__User *message, struct directory_user *user)
@@ -126,10 +132,9 @@ void directory_credential_id_text(const uint8_t id[CREDENTIAL_ID_SIZE],
     (void)sodium_bin2hex(ret_text, DIRECTORY_CREDENTIAL_ID_LENGTH + 1, id, CREDENTIAL_ID_SIZE);
 }
 
-struct directory_credential_match
-directory_credential_find(const struct directory *directory, uint64_t now_unix_ms,
-                          bool (*fits)(struct directory_credential_match match, void *data),
-                          void *data)
+struct directory_credential_match directory_credential_find(
+    const struct directory *directory, uint64_t now_unix_ms, bool with_deleted,
+    bool (*fits)(struct directory_credential_match match, void *data), void *data)
 {
     struct directory_credential_match best = {NULL, NULL};
 
@@ -137,7 +142,7 @@ directory_credential_find(const struct directory *directory, uint64_t now_unix_m
         const struct directory_user *user = &directory->users[i];
 
         if (user->credential_count == 0 ||
-            directory_partition(directory, user->partition) == NULL) {
+            (!with_deleted && directory_partition(directory, user->partition) == NULL)) {
             continue;
         }
         for (unsigned j = 0; j < user->credential_count; j++) {

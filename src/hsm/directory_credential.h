@@ -50,13 +50,12 @@ directory_credential_named(const struct directory *directory,
 void directory_credential_id_text(const uint8_t id[CREDENTIAL_ID_SIZE],
                                   char ret_text[DIRECTORY_CREDENTIAL_ID_LENGTH + 1]);
 
-/* Find the oldest credential for which @fits returns true. Ended credentials and those of deleted
- * partitions are left out. The oldest one wins, because certificates are public: the officer of
- * another partition must not be able to divert a program by adding its certificate again. */
-struct directory_credential_match
-directory_credential_find(const struct directory *directory, uint64_t now_unix_ms,
-                          bool (*fits)(struct directory_credential_match match, void *data),
-                          void *data);
+/* Find the oldest credential for which @fits returns true. Ended credentials are left out, and so
+ * are those of deleted partitions, except @with_deleted. The oldest one wins, because certificates
+ * are public: another partition's officer must not divert a program by adding its certificate. */
+struct directory_credential_match directory_credential_find(
+    const struct directory *directory, uint64_t now_unix_ms, bool with_deleted,
+    bool (*fits)(struct directory_credential_match match, void *data), void *data);
 
 /* Note that @user's credential @id is used now, and also that it is @weak, or that it has lost
  * against the credential @rival. Zero adds nothing. */

@@ -72,6 +72,7 @@ check "a load balancer needs no signature" prints '^ok' curl -fsS --cacert web.c
 
 check "XKS agrees with another AES-GCM, and refuses what was changed" steps xks_ciphers
 check "wrong signatures reach no key and leave no login" steps xks_signatures
+check "and the log names their user" grep -q 'signature is wrong for credential [0-9a-f]* of user aws' gateway.log
 check "bad requests to XKS get the errors of the specification" steps xks_bad_input
 check "Azure's four algorithms agree with another implementation" steps azure_ciphers
 before=$(reads)

@@ -92,7 +92,9 @@ run gateway_credential add shop --role co --certificate "$work/unknown.crt"
 run nodes_catch_up alpha beta
 run python3 "$steps" certificate unknown
 check "a session token revokes itself" python3 "$steps" revoke unknown
-check "but a credential does not" gateway_answers 400 'credential remove' shop POST auth/token/revoke-self
+check "and the log names its user" grep -q 'it was revoked.* user=shop' "$work/gateway.log"
+check "simultaneous logins get tokens of their own" python3 "$steps" crowd unknown
+check "a credential does not revoke itself" gateway_answers 400 'credential remove' shop POST auth/token/revoke-self
 
 # ---- the cluster decides
 

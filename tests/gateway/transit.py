@@ -4,6 +4,7 @@ import hashlib
 import os
 import subprocess
 import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import hvac  # type: ignore
@@ -125,6 +126,16 @@ def revoke(name: str) -> None:
     caller.adapter.login("/v1/auth/cert/login")
     assert caller.adapter.post("/v1/auth/token/revoke-self").status_code == 204
     assert not caller.is_authenticated() and client(token_of(name)).is_authenticated()
+
+
+def crowd(name: str) -> None:
+    """Workers with one certificate log in at the same time."""
+    def work(_: int) -> list[str]:
+        caller = client(cert=(f"{WORK}/{name}.crt", f"{WORK}/{name}.key"))
+        return [caller.adapter.login("/v1/auth/cert/login")["auth"]["client_token"] for _ in range(20)]
+
+    with ThreadPoolExecutor(8) as pool:
+        assert len({token for tokens in pool.map(work, range(8)) for token in tokens}) == 160
 
 
 def steady() -> None:

@@ -54,8 +54,21 @@ in_team() { # ARGUMENT...: as the officer of another partition
     "$quadhsm" "$@" --role cu --partition team --pin-file "$pins/po"
 }
 
+team_id() { # USER OPTION...: adds a credential, and prints its id
+    in_team credential add "$@" --json | sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p'
+}
+
 finds() { # FINDING
     prints "\"$1\"" "$quadhsm" cluster status --json
+}
+
+# A node can lose the note of a login that meets a change of the users, so these log in again.
+names_clash() { # TEXT
+    at gw chain db.der middle.der && prints "$1" "$quadhsm" cluster status
+}
+
+renews_after_login() { # ID
+    fails_with 1 "^first cu team" at gw chain pair.der middle.der && in_team credential add first --certificate next.crt --replace "$1"
 }
 
 as_auditor() { # ARGUMENT...
@@ -94,6 +107,10 @@ run issue self db.example - extendedKeyUsage=clientAuth
 printf 'qht_%043d\n' 0 | tr 0 A >wrong.token
 
 # ---- refusals before a login
+run as_po user add bob --role cu --new-password-file "$pins/po"
+run nodes_catch_up alpha beta
+run "$quadhsm" key list --partition apps --user bob --pin-file "$pins/po"
+check "the search for a user's role is no refused login" not prints user_login officer audit list --refused --operation user_login
 check_refused "an unknown user is refused" 4 "no user of this name" "$quadhsm" key list --partition apps --user nobody --pin-file "$pins/po"
 check "which is an event" soon prints user_login officer audit list --partition apps --operation user_login
 check "a partition with keys is not deleted" fails_with 1 force officer partition delete apps --yes
@@ -127,6 +144,9 @@ check "the end of an overlap ends a login" has_ended second
 run add brief shop --token --lifetime 1s
 check "a token ends at its time" soon fails_with 1 '^EPIN.*has expired' at gw token brief.token
 check "and the status names it" prints "credential $(cat brief.id) of user shop in partition apps has ended" "$quadhsm" cluster status
+run add ending shop --token --lifetime 1d
+run add unused shop --token
+check "a successor that nobody has used ends no warning" soon prints "credential $(cat ending.id) of user shop" "$quadhsm" cluster status
 
 # ---- certificates and clients
 run po_alone user add db --role cu --gateway gw
@@ -168,7 +188,7 @@ check_refused "an authority that covers it is refused" 1 "stands for one user" \
 check "the same name from another authority is free" in_team credential add rival --authority second.crt --common-name db.example
 check "each authority of a bundle is added" prints "is for Third" in_team credential add rival --authority bundle.p7b --common-name far.example
 check "but not twice" fails_with 1 "nothing is changed" in_team credential add rival --authority bundle.p7b --common-name far.example
-second=$(in_team credential add rival --authority second.crt --common-name next.example --json | sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p')
+second=$(team_id rival --authority second.crt --common-name next.example)
 check "also one whose credential is replaced" prints "is for Second" \
     in_team credential add rival --authority bundle.p7b --common-name next.example --replace "$second"
 check "a certificate of the bundle logs in" soon fails_with 1 "^rival cu team" at gw chain far.der
@@ -176,16 +196,50 @@ cat far.crt self.crt >two.pem
 check_refused "two programs in one file are refused" 1 "one chain" in_team credential add rival --certificate two.pem
 check_refused "a weak key is refused" 1 "too weak" in_team credential add rival --certificate weak.crt
 check "RSA of 112 bits of strength is not" in_team credential add rival --certificate strong.crt
-check "a certificate without its issuers hides an overlap" prints '"id"' in_team credential add rival --certificate db.der --json
+check_refused "a certificate without its issuers might overlap" 1 "all issuers" in_team credential add rival --certificate db.der
+run openssl req -x509 -key middle.key -subj /CN=Middle -config /dev/null -addext basicConstraints=critical,CA:TRUE -out cross.crt
+cat db.crt cross.crt >crossed.pem
+cat server.crt cross.crt >crossed-server.pem
+check "only a cross-signed issuer hides an overlap" prints '"id"' in_team credential add rival --certificate crossed.pem --json
 loser=$(sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p' printed)
 run nodes_catch_up alpha beta
 check "the older credential then wins" prints "^db cu apps" at gw chain db.der middle.der
-check "and the status names both" soon prints "$loser of user rival in partition team loses its logins to credential $(cat ca.id)" \
-    "$quadhsm" cluster status
+check "and the status names both" soon names_clash "$loser of user rival in partition team loses its logins to credential $(cat ca.id)"
 check_refused "the winner is not replaced by a credential that would lose" 1 "stands for one user" \
-    approved po_alone credential add db --role cu --certificate server.der --replace "$(cat ca.id)"
+    approved po_alone credential add db --role cu --certificate crossed-server.pem --replace "$(cat ca.id)"
 run "$quadhsm" credential remove "$loser" --yes --partition team --pin-file "$pins/po"
 check "until one is removed" soon not finds credential_clash
+
+# ---- the other order, and renewals
+run in_team user add first --gateway gw
+run in_team user add later --gateway gw
+run issue pair pair.example middle extendedKeyUsage=clientAuth
+run issue next pair.example middle extendedKeyUsage=clientAuth
+cat root.crt middle.crt >middle.pem
+cat pair.crt cross.crt >pair.pem
+run in_team credential add first --authority middle.pem --common-name whole.example
+check "an authority keeps its issuers, which rule out another one" in_team credential add later --authority second.crt --common-name whole.example
+bare=$(team_id first --certificate pair.crt)
+check_refused "an authority might cover a certificate without issuers" 1 "all issuers" \
+    in_team credential add later --authority root.crt --common-name pair.example
+winner=$(team_id first --certificate pair.pem --replace "$bare")
+covering=$(team_id later --authority root.crt --common-name pair.example)
+check_refused "a renewal that might lose is refused" 1 "all issuers" in_team credential add first --certificate next.crt --replace "$winner"
+run nodes_catch_up alpha beta
+check "unless a login has shown that it wins" soon renews_after_login "$winner"
+check "an authority is renewed in spite of an overlap" in_team credential add later --authority root.crt --common-name pair.example --replace "$covering"
+run nodes_catch_up alpha beta
+check "and the same user goes on winning" fails_with 1 "^first cu team" at gw chain next.der middle.der
+run in_team user remove later --yes
+
+# ---- a bundle that needs an approval for each authority
+run add fleet db --authority second.crt --common-name fleet.example
+cat second.crt third.crt >fleet.pem
+fleet=(credential add db --role cu --authority fleet.pem --common-name fleet.example --replace "$(cat fleet.id)")
+check "the first approval adds the new authority" fails_with 1 "is for Third" as_po "${fleet[@]}"
+check "and the replaced credential stays" prints "^$(cat fleet.id)" po_alone credential list
+check "until the last one is added" prints "is for Second" as_po "${fleet[@]}"
+check_refused "a bundle replaces no unknown credential" 1 "no valid credential" po_alone "${fleet[@]}"
 
 # ---- what comes back takes no program's logins
 run officer backup keep 7d
@@ -194,16 +248,21 @@ run in_team user add old --gateway gw
 run in_team credential add old --authority root.crt --common-name moved.example
 run "$quadhsm" backup create team.backup
 run officer partition delete team --yes
+run nodes_catch_up alpha beta
+check_refused "a program learns that its partition is deleted" 1 '^EPIN.*partition is deleted' at gw chain other.der
 cat moved.crt middle.crt >moved.pem
 check_refused "a deleted partition keeps its claim" 1 "until it is purged" approved po_alone credential add db --role cu --certificate moved.pem
-run add moved db --certificate moved.crt
+cat moved.crt cross.crt >moved.pem
+run add moved db --certificate moved.pem
+run nodes_catch_up alpha beta
+check_refused "and its logins go to nobody else" 1 '^EPIN.*partition is deleted' at gw chain moved.der middle.der
 run officer partition undelete team
 run nodes_catch_up alpha beta
-check "a credential that is undeleted is the younger one" prints "^db cu apps" at gw chain moved.der middle.der
+check "an undeleted credential wins as before" soon fails_with 1 "^old cu team" at gw chain moved.der middle.der
 run in_team user remove old --yes
 run officer backup restore-partition team.backup team --recovery "$recovery_secret" --yes --users
 run nodes_catch_up alpha beta
-check "and so is one from a backup" prints "^db cu apps" at gw chain moved.der middle.der
+check "one from a backup is the younger one" prints "^db cu apps" at gw chain moved.der middle.der
 run as_po credential remove "$(cat moved.id)" --yes
 check "which works when the other is gone" soon fails_with 1 "^old cu team" at gw chain moved.der middle.der
 
@@ -211,7 +270,7 @@ check "which works when the other is gone" soon fails_with 1 "^old cu team" at g
 run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 1 -subj /CN=day -keyout day.key -outform DER -out day.der
 run add day db --certificate day.der
 for _ in 1 2 3; do at gw chain day.der; done 2>&1 | grep '^qhs_' | sort -u >day.tokens
-check "logins get tokens of their own" prints '^[23]$' grep -c . day.tokens
+check "logins get tokens of their own" prints '^3$' grep -c . day.tokens
 
 # ---- an auditor
 run officer user add iris --role auditor --new-password-file "$pins/po"
@@ -232,7 +291,7 @@ run "$quadhsm" logout
 run hold session gw token session.token
 run as_po credential remove "$(cat ca.id)" --yes
 check "a removal ends the logins of session tokens" has_ended session
-check_refused "and the session tokens" 1 ^EPIN at gw token session.token
+check_refused "and the session tokens" 1 '^EPIN.*session token has expired' at gw token session.token
 run po_alone user add kms --role cu --program
 run add own kms --client plugin
 check "a client logs in by its own certificate" prints "^kms cu apps" at plugin client apps kms
@@ -287,4 +346,12 @@ if command -v pkcs11-tool >/dev/null; then
 else
     skip_part "C_InitToken" "pkcs11-tool is not installed"
 fi
+
+# ---- a node writes its counts when it stops
+run fails_with 1 ^EPIN at gw --times 60 token wrong.token
+for node in alpha beta; do
+    run node_stop "$node"
+    run node_restart "$node"
+done
+check "the list shows how often a login was refused" soon prints 'credential_login .* [0-9]+ times' officer audit list --refused
 finish

@@ -119,7 +119,7 @@ int certfile_read(struct cli *cli, const char *path, bool authorities, struct ce
     }
     if (err == QH_OK && ret_file->count == 0) {
         err = QH_EINVAL;
-        detail = authorities ? "it has no certificate of an authority; give a file with one"
+        detail = authorities ? "it has no usable authority; give a valid one by itself"
                              : "it has no certificate; give the program's, as PEM or DER";
     } else if (err == QH_OK && ret_file->count > 1 && !authorities) {
         err = QH_EINVAL;

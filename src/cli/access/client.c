@@ -1,5 +1,4 @@
 /* `quadhsm client`: who may use the cluster. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"

@@ -2,7 +2,6 @@
  * named users. The folder of a new client is made in credentials.c. */
 #include "cli/access/credential.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -161,65 +160,97 @@ static json_t *describe_added(struct cli *cli, const Quadhsm__CredentialInfo *in
     return json;
 }
 
-static bool has_authority(const Quadhsm__CredentialInfoList *list, const struct certfile_end *end,
-                          const Quadhsm__CredentialAdd *add, const char *replaced)
+/* Is @info a credential for this authority and common name? */
+static bool is_for(const Quadhsm__CredentialInfo *info, const struct certfile_end *end,
+                   const Quadhsm__CredentialAdd *add)
 {
     uint8_t fingerprint[FINGERPRINT_SIZE];
-    bool known = pki_fingerprint(end->certificate, fingerprint) == QH_OK;
 
-    for (size_t i = 0; known && i < list->n_credentials; i++) {
-        const Quadhsm__CredentialInfo *info = list->credentials[i];
-
-        if (!info->ended && info->role == add->role && strcasecmp(info->id, replaced) != 0 &&
-            strcmp(info->common_name, add->common_name) == 0 &&
-            bytes_compare(wire_span(info->fingerprint),
-                          (struct bytes){fingerprint, sizeof fingerprint}) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return !info->ended && info->role == add->role &&
+           strcmp(info->common_name, add->common_name) == 0 &&
+           pki_fingerprint(end->certificate, fingerprint) == QH_OK &&
+           bytes_compare(wire_span(info->fingerprint),
+                         (struct bytes){fingerprint, sizeof fingerprint}) == 0;
 }
 
-/* The first credential is the result. A bundle of authorities adds further ones, and a command that
- * is run again for the next approval passes over those that it has added. */
-static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__CredentialAdd *add,
-                   const struct certfile *file, Quadhsm__Response **ret_answer)
+/* Leave out the authorities that the user has, because the command is run again for each approval.
+ * The authority of the replaced credential comes last, because only its replacement may have it. */
+static int plan_bundle(struct cli *cli, struct quadhsm_token *token, Quadhsm__CredentialAdd *add,
+                       const struct certfile *file, const struct certfile_end **ret_ends)
 {
     ANSWER_SCOPED Quadhsm__Response *known = NULL;
     Quadhsm__CredentialList list = {.user = add->user};
     struct cli_request request = CLI_OP(credential_list, &list);
-    const char *replaced = add->replaces != NULL ? add->replaces : "";
-    int status = EXIT_DONE;
+    const char *replaces = options_maybe_text(&cli->options, "replace");
+    const Quadhsm__CredentialInfo *replaced = NULL;
+    const struct certfile_end *last = NULL;
+    unsigned count = 0;
+    int status;
 
     request.token = token;
-    if (file->count > 1) {
-        status = cli_ask(cli, request, CLI_RESULT(CREDENTIALS), "listing the credentials", &known);
-    }
+    status = cli_ask(cli, request, CLI_RESULT(CREDENTIALS), "listing the credentials", &known);
     for (unsigned i = 0; status == EXIT_DONE && i < file->count; i++) {
-        ANSWER_SCOPED Quadhsm__Response *answer = NULL;
         const struct certfile_end *end = &file->ends[i];
+        bool present = false;
 
-        if (known != NULL && has_authority(known->credentials, end, add, replaced)) {
-            cli_notice(cli, "%s already has a credential for %s", add->user, end->name);
-            continue;
+        for (size_t j = 0; j < known->credentials->n_credentials; j++) {
+            const Quadhsm__CredentialInfo *info = known->credentials->credentials[j];
+
+            if (replaces != NULL && info->role == add->role &&
+                strcasecmp(info->id, replaces) == 0) {
+                replaced = info;
+            }
+            present = present || (info != replaced && is_for(info, end, add));
         }
-        add->certificate = wire_lend(end->certificate);
-        add->issuers = wire_lend(buffer_bytes(end->issuers));
-        status = ask_one(cli, token, CLI_OP(credential_add, add), "adding the credential",
-                         *ret_answer == NULL ? ret_answer : &answer);
+        if (present) {
+            cli_notice(cli, "%s already has a credential for %s", add->user, end->name);
+        } else if (replaced != NULL && is_for(replaced, end, add)) {
+            last = end;
+        } else {
+            ret_ends[count++] = end;
+        }
+    }
+    ret_ends[count] = last;
+    if (status == EXIT_DONE && replaces != NULL && (replaced == NULL || replaced->ended)) {
+        status = output_fail(
+            &cli->output, QH_ENOTFOUND,
+            "the user has no valid credential with this id: see quadhsm credential list",
+            "replacing %s", replaces);
+    } else if (status == EXIT_DONE && ret_ends[0] == NULL) {
+        status =
+            output_fail(&cli->output, QH_EEXIST, "the user has all of them, so nothing is changed",
+                        "adding the credentials");
+    }
+    return status;
+}
+
+/* The first credential is the result. Only the last one replaces another, so that the old one ends
+ * when all new ones are there. */
+static int add_all(struct cli *cli, struct quadhsm_token *token, Quadhsm__CredentialAdd *add,
+                   const struct certfile *file, Quadhsm__Response **ret_answer)
+{
+    const struct certfile_end *ends[sizeof file->ends / sizeof file->ends[0] + 1] = {file->ends};
+    int status = file->count > 1 ? plan_bundle(cli, token, add, file, ends) : EXIT_DONE;
+
+    for (unsigned i = 0; status == EXIT_DONE && ends[i] != NULL; i++) {
+        ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+        Quadhsm__CredentialAdd one = *add;
+
+        one.certificate = wire_lend(ends[i]->certificate);
+        one.issuers = wire_lend(buffer_bytes(ends[i]->issuers));
+        if (ends[i + 1] != NULL) {
+            one.replaces = wire_borrow(NULL);
+            one.overlap_s = 0;
+        }
+        status = ask_one(cli, token, CLI_OP(credential_add, &one), "adding the credential",
+                         i == 0 ? ret_answer : &answer);
         if (status == EXIT_DONE && file->count > 1) {
             cli_notice(cli, "credential %s is for %s",
-                       (answer != NULL ? answer : *ret_answer)->credentials->credentials[0]->id,
-                       end->name);
+                       (i == 0 ? *ret_answer : answer)->credentials->credentials[0]->id,
+                       ends[i]->name);
         }
-        add->replaces = wire_borrow(NULL);
-        add->overlap_s = 0;
     }
-    return status != EXIT_DONE || *ret_answer != NULL
-               ? status
-               : output_fail(&cli->output, QH_EEXIST,
-                             "the user has all of them, so nothing is changed",
-                             "adding the credentials");
+    return status;
 }
 
 int credential_add(struct cli *cli, int (*prepare)(struct cli *cli, struct quadhsm_token *token),

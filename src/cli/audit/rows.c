@@ -168,7 +168,8 @@ static void cell_what(struct table *table, const Quadhsm__AuditEvent *event)
                    event->n_objects > 1 ? " ..." : "", mechanism[0] != '\0' ? " " : "", mechanism,
                    times);
     } else {
-        table_cell(table, STYLE_PLAIN, "%s", event->details);
+        table_cell(table, STYLE_PLAIN, "%s%s", event->details,
+                   event->details[0] == '\0' && times[0] != '\0' ? times + 2 : times);
     }
 }
 

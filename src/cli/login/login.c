@@ -3,7 +3,6 @@
 #include "cli/login/login.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/limits.h"

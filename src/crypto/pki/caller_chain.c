@@ -180,7 +180,7 @@ static int validate(const struct caller_chain *chain, X509 *anchor, uint64_t now
 const char *caller_chain_verify(const struct caller_chain *chain, struct bytes authority,
                                 uint64_t now_unix_s, uint64_t *ret_until_unix_s)
 {
-    PKI_CERT_SCOPED X509 *anchor = pki_cert_from_der(authority);
+    PKI_CERT_SCOPED X509 *anchor = d2i_X509(NULL, &authority.base, (long)authority.size);
     int code = validate(chain, anchor, now_unix_s, ret_until_unix_s);
 
     if (code == X509_V_ERR_INVALID_PURPOSE) {
@@ -191,10 +191,21 @@ const char *caller_chain_verify(const struct caller_chain *chain, struct bytes a
 
 bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority)
 {
-    PKI_CERT_SCOPED X509 *anchor = pki_cert_from_der(authority);
+    PKI_CERT_SCOPED X509 *anchor = d2i_X509(NULL, &authority.base, (long)authority.size);
 
     return anchor != NULL &&
            (X509_PUBKEY_eq(X509_get_X509_PUBKEY(anchor),
                            X509_get_X509_PUBKEY(sk_X509_value(chain->certificates, 0))) == 1 ||
             validate(chain, anchor, 0, NULL) == X509_V_OK);
+}
+
+bool caller_chain_is_whole(const struct caller_chain *chain)
+{
+    int count = sk_X509_num(chain->certificates);
+    X509 *last = sk_X509_value(chain->certificates, count - 1);
+    bool is_whole = X509_self_signed(last, 0) == 1 &&
+                    (count == 1 || validate(chain, last, 0, NULL) == X509_V_OK);
+
+    ERR_clear_error();
+    return is_whole;
 }

@@ -25,10 +25,12 @@ bool caller_chain_is_authority(const struct caller_chain *chain);
 /* Check that the chain leads to @authority, which may be an intermediate one. Each certificate must
  * be valid at @now_unix_s, be allowed for TLS clients, and have the strength of 112 bits. Returns
  * NULL, or a static text that says what is wrong. *ret_until_unix_s is the time at which the first
- * of them expires. */
+ * of them expires. Here and below, any certificates after the first in @authority are ignored. */
 const char *caller_chain_verify(const struct caller_chain *chain, struct bytes authority,
                                 uint64_t now_unix_s, uint64_t *ret_until_unix_s);
 /* Does the chain lead to @authority, or begin with its key, whatever else is wrong with it? */
 bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority);
+/* Does the chain lead to its last certificate, and is that one self-signed? */
+bool caller_chain_is_whole(const struct caller_chain *chain);
 
 #endif

@@ -206,6 +206,8 @@ static void admit(struct request *request)
     if (proxy->cloud->verify != NULL &&
         !proxy->cloud->verify(server_message(request->exchange), login->who.signing_key)) {
         (void)proxy_call_fail_login(&request->call, QUADHSM_EPIN, "the signature is wrong");
+        (void)text_append(request->call.cause, sizeof request->call.cause,
+                          " for credential %s of user %s", login->who.id, login->who.user);
         finish(request);
         return;
     }

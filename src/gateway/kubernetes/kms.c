@@ -1,7 +1,6 @@
 /* Status, Encrypt and Decrypt on the client library. See kms.h. */
 #include "gateway/kubernetes/kms.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -176,8 +176,15 @@ static bool check_share(struct request *request, enum qh_err err, const char *re
     return err == QH_OK;
 }
 
+/* A revoked token is refused only after its login, so that the log names its user. */
 static void admit(struct request *request)
 {
+    if (auth_is_revoked(request->gateway, auth_token(server_message(request->exchange)))) {
+        (void)call_fail(&request->call, 403,
+                        "permission denied: invalid token: it was revoked; log in again");
+        finish(request);
+        return;
+    }
     if (check_share(request, server_admit(request->exchange, request->login->caller, request),
                     "this user has its share of the requests in progress; send fewer at once") &&
         server_message(request->exchange)->state != MESSAGE_BODY) {
@@ -213,8 +220,6 @@ static void authenticate(struct request *request)
 
     if (token.size == 0) {
         refuse(request, 403, "permission denied: missing client token");
-    } else if (auth_is_revoked(request->gateway, token)) {
-        refuse(request, 403, "permission denied: invalid token: it was revoked; log in again");
     } else if ((request->login = logins_find(logins, token)) != NULL) {
         admit(request);
     } else if (admit_stranger(request)) {

@@ -374,8 +374,10 @@ void audit_object_changes(const struct object *before, const struct object *afte
                 audit_tags_beyond(to, from, &text);
                 continue;
             }
-            add_text(&text, " from ");
-            add_value(&text, attribute->form, from);
+            if (attribute->type != CKA_CHECK_VALUE) { /* it would give a short secret away */
+                add_text(&text, " from ");
+                add_value(&text, attribute->form, from);
+            }
             add_text(&text, " to ");
             add_value(&text, attribute->form, to);
         }

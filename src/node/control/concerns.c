@@ -43,8 +43,8 @@ static bool ends_alone(const struct survey *survey, struct directory_credential_
     for (const struct directory_credential *newer = credential + 1;
          alone && newer < match.user->credentials + match.user->credential_count; newer++) {
         alone = family_of(newer) != family_of(credential) ||
-                directory_credential_has_ended(newer, ends_ms) ||
-                (used_day != 0 && newer->notes.used_unix_s / DAY_S < used_day + !ended);
+                directory_credential_has_ended(newer, ends_ms) || newer->notes.used_unix_s == 0 ||
+                newer->notes.used_unix_s / DAY_S < used_day + !ended;
     }
     return alone;
 }
@@ -59,7 +59,7 @@ static struct directory_credential_match rival_of(const struct survey *survey,
 {
     uint64_t rival = credential->notes.rival;
 
-    return rival != 0 ? directory_credential_find(survey->directory, survey->now_unix_ms,
+    return rival != 0 ? directory_credential_find(survey->directory, survey->now_unix_ms, false,
                                                   has_number, &rival)
                       : (struct directory_credential_match){NULL, NULL};
 }
@@ -194,7 +194,7 @@ void concerns_list(const struct node *node, struct facts_concerns *ret_concerns)
     if (survey.directory == NULL || control_keyring(node->control) == NULL) {
         return;
     }
-    (void)directory_credential_find(survey.directory, 0, visit, &survey);
+    (void)directory_credential_find(survey.directory, 0, false, visit, &survey);
     for (unsigned i = 0; i < FACTS_CONCERNS; i++) {
         struct text text = text_begin(ret_concerns->texts[i], sizeof ret_concerns->texts[i], "...");
 

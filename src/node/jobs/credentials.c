@@ -15,7 +15,8 @@ static bool has_unwritten(struct directory_credential_match match, void *data)
 static enum qh_err build(struct job *job, struct change_list *list)
 {
     const struct directory_user *user =
-        directory_credential_find(view_directory(job->node->view), 0, has_unwritten, NULL).user;
+        directory_credential_find(view_directory(job->node->view), 0, false, has_unwritten, NULL)
+            .user;
     ProtobufCMessage *message;
     struct record_key key;
     Qhrec__User *record;

@@ -16,6 +16,17 @@ static bool is_of_certificates(unsigned kind)
            kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY);
 }
 
+static bool is_younger_copy(struct directory_credential_match match, void *data)
+{
+    const Qhrec__Credential *back = data;
+    const struct directory_credential *other = match.credential;
+
+    return other->kind == back->kind && other->created_unix_ms >= back->created_unix_ms &&
+           back->hash.len == FINGERPRINT_SIZE &&
+           memcmp(back->hash.data, other->hash, FINGERPRINT_SIZE) == 0 &&
+           (back->common_name[0] == '\0' || strcmp(back->common_name, other->common_name) == 0);
+}
+
 /* Find a credential that would lose against the returning one. Unknown issuers can link any two
  * with the same common name, and the record of a single certificate can lack that name. */
 static bool would_lose(struct directory_credential_match match, void *data)
@@ -29,14 +40,13 @@ static bool would_lose(struct directory_credential_match match, void *data)
         return false;
     }
     if (single && other->kind == back->kind) {
-        return bytes_compare(wire_span(back->hash),
-                             (struct bytes){other->hash, sizeof other->hash}) == 0;
+        return is_younger_copy(match, data);
     }
     return name[0] == '\0' || other->common_name[0] == '\0' ||
            strcmp(name, other->common_name) == 0;
 }
 
-bool credential_return_user(const struct request *request, Qhrec__User *user)
+bool credential_return_user(const struct request *request, Qhrec__User *user, bool undeleted)
 {
     const struct directory *directory = view_directory(request->node->view);
     uint64_t now_unix_ms = node_unix_ms(request->node);
@@ -44,14 +54,13 @@ bool credential_return_user(const struct request *request, Qhrec__User *user)
 
     for (size_t i = 0; i < user->n_credentials; i++) {
         Qhrec__Credential *back = user->credentials[i];
-        const struct directory_credential *other;
+        struct directory_credential_match other;
 
-        while (
-            is_of_certificates(back->kind) &&
-            (other =
-                 directory_credential_find(directory, now_unix_ms, would_lose, back).credential) !=
-                NULL) {
-            back->created_unix_ms = other->created_unix_ms + 1;
+        while (is_of_certificates(back->kind) &&
+               (other = directory_credential_find(directory, now_unix_ms, false,
+                                                  undeleted ? is_younger_copy : would_lose, back))
+                       .user != NULL) {
+            back->created_unix_ms = other.credential->created_unix_ms + 1;
             changed = true;
         }
     }
@@ -80,7 +89,7 @@ QH_RESULT credential_return_partition(const struct request *request, const struc
             continue;
         }
         err = record_load(keyring, store, &key, &qhrec__user__descriptor, &message, &record);
-        if (err == QH_OK && credential_return_user(request, (Qhrec__User *)message)) {
+        if (err == QH_OK && credential_return_user(request, (Qhrec__User *)message, true)) {
             err = change_put_record(list, keyring, &key, &record, message);
             count++;
             size += record.value.size;

@@ -2,7 +2,6 @@
  * does this. No change raises the user's epoch, because each ticket is checked against its own
  * credential and gateway (hsm/ticket.h). */
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
@@ -153,6 +152,8 @@ struct addition {
     struct directory_credential fresh; /* It owns its certificates, which include all issuers. */
     struct caller_chain *chain;        /* of these certificates; owned; NULL for other kinds */
     const struct directory_credential *replaced; /* NULL: none */
+    const char *refusal;                         /* set by stands_against() */
+    bool keeps_place; /* It gets the age of the replaced one, so that the same user wins. */
 };
 
 static const char *find_flaw(const Quadhsm__CredentialAdd *add, const struct caller_chain *chain)
@@ -173,18 +174,16 @@ static QH_RESULT read_certificate(const Quadhsm__CredentialAdd *add, struct addi
     struct directory_credential *fresh = &addition->fresh;
     struct bytes certificate = wire_span(add->certificate), name = text_bytes(add->common_name);
     struct buffer *path = &fresh->certificates;
+    struct bytes_writer writer;
     struct pki_life life;
     enum qh_err err;
 
-    path->size = certificate.size + add->issuers.len;
-    path->base = malloc(path->size);
-    if (path->base == NULL) {
+    if (buffer_new(certificate.size + add->issuers.len, path) != QH_OK) {
         return QH_ENOMEM;
     }
-    memcpy(path->base, certificate.base, certificate.size);
-    if (add->issuers.len > 0) {
-        memcpy(path->base + certificate.size, add->issuers.data, add->issuers.len);
-    }
+    bytes_writer_init(&writer, path->base, path->size);
+    bytes_write_span(&writer, certificate.base, certificate.size);
+    bytes_write_span(&writer, add->issuers.data, add->issuers.len);
     err = pki_cert_life(certificate, &life) == QH_OK
               ? caller_chain_of_path(buffer_bytes(*path), &addition->chain)
               : QH_EMALFORMED;
@@ -246,9 +245,8 @@ static QH_RESULT read_new(const struct request *request, struct addition *additi
 
 /* A client can be several users, because its login names the user. An access key is found by its
  * random id. */
-static bool is_twin(struct directory_credential_match match, void *data)
+static bool is_twin(const struct addition *addition, struct directory_credential_match match)
 {
-    const struct addition *addition = data;
     const struct directory_credential *fresh = &addition->fresh, *other = match.credential;
 
     if (other == addition->replaced || other->kind != fresh->kind ||
@@ -265,58 +263,90 @@ static bool is_twin(struct directory_credential_match match, void *data)
             strcmp(other->common_name, fresh->common_name) == 0);
 }
 
-/* Could one certificate log in with the new credential and with this one of another user? A login
- * finds the overlaps that only unknown issuers make (handle_credential_login.c). */
-static bool overlaps(struct directory_credential_match match, void *data)
-{
-    const struct addition *addition = data;
-    const struct directory_credential *fresh = &addition->fresh, *other = match.credential;
-    const struct request *request = addition->request;
-    struct caller_chain *chain = NULL;
-    bool found;
+static const char twin_found[] =
+    "a user of this or another partition has this credential already, and a credential stands for "
+    "one user: remove it there, or take another one; a deleted partition counts until it is purged";
+static const char overlap_found[] =
+    "another user, of this or another partition, has a credential with the same authority and "
+    "common name, and a certificate stands for one user: take another common name, or have that "
+    "credential removed; each partition in quadhsm partition deleted counts until it is purged";
+static const char overlap_open[] =
+    "another user, of this or another partition, has a credential with the same common name, and "
+    "only the issuers of both can rule out an overlap: give a file with all issuers up to the "
+    "root; if it has them, take another common name, or have the other one replaced with issuers";
 
-    if (match.user == addition->user || fresh->common_name[0] == '\0' ||
-        strcmp(other->common_name, fresh->common_name) != 0) {
+static bool is_authority_for(const struct directory_credential *credential, const char *name)
+{
+    return credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
+           strcmp(credential->common_name, name) == 0;
+}
+
+/* Return why one certificate might log in with the new credential and with @other, or NULL. Only a
+ * whole chain rules that out. Older builds have kept no issuers, so the lack of those of @other
+ * does not count against a user who already has an authority with this name. */
+static const char *find_overlap(const struct addition *addition,
+                                const struct directory_credential *other)
+{
+    const char *name = addition->fresh.common_name;
+    bool found = false, open = false, renews = false, same = strcmp(other->common_name, name) == 0;
+    struct caller_chain *chain = NULL;
+
+    for (unsigned i = 0; i < addition->user->credential_count; i++) {
+        const struct directory_credential *own = &addition->user->credentials[i];
+
+        /* A login has shown that the user's credential wins, and a new one would lose. */
+        found = found || (other->notes.rival == directory_credential_number(own) &&
+                          (same || is_authority_for(own, name)));
+        renews = renews || is_authority_for(own, name);
+    }
+    if (is_authority_for(other, name)) {
+        found = found || caller_chain_leads_to(addition->chain, buffer_bytes(other->certificates));
+        open = !caller_chain_is_whole(addition->chain);
+    }
+    if (same && is_authority_for(&addition->fresh, name) &&
+        caller_chain_of_path(buffer_bytes(other->certificates), &chain) == QH_OK) {
+        found = found || caller_chain_leads_to(chain, buffer_bytes(addition->fresh.certificates));
+        open = open || (!renews && !caller_chain_is_whole(chain));
+    }
+    caller_chain_free(chain);
+    return found ? overlap_found : open ? overlap_open : NULL;
+}
+
+/* An overlap that exists must not stop a renewal. That is a replacement which the old authority
+ * covers, or the next certificate of a program that has won a login against @other. */
+static bool only_renews(const struct addition *addition, const struct directory_credential *other)
+{
+    const struct directory_credential *old = addition->replaced, *fresh = &addition->fresh;
+
+    if (old == NULL || directory_credential_has_ended(old, fresh->created_unix_ms)) {
         return false;
     }
-    /* The user's older credential wins against this one, and a new one would lose. */
-    for (unsigned i = 0; i < addition->user->credential_count; i++) {
-        if (other->notes.rival == directory_credential_number(&addition->user->credentials[i])) {
-            return true;
-        }
-    }
-    found =
-        (other->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
-         caller_chain_leads_to(addition->chain, buffer_bytes(other->certificates))) ||
-        (fresh->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY) &&
-         caller_chain_of_path(buffer_bytes(other->certificates), &chain) == QH_OK &&
-         caller_chain_leads_to(chain, wire_span(request->message->credential_add->certificate)));
-    caller_chain_free(chain);
-    return found;
+    return is_authority_for(old, fresh->common_name)
+               ? caller_chain_leads_to(addition->chain, buffer_bytes(old->certificates))
+               : old->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE) && fresh->kind == old->kind &&
+                     other->notes.rival == directory_credential_number(old);
 }
 
 /* A deleted partition keeps its claims for as long as it can be undeleted. */
-static bool is_claimed(struct addition *addition,
-                       bool (*fits)(struct directory_credential_match match, void *data))
+static bool stands_against(struct directory_credential_match match, void *data)
 {
+    struct addition *addition = data;
     const struct directory *directory = view_directory(addition->request->node->view);
+    const char *refusal = is_twin(addition, match) ? twin_found
+                          : match.user != addition->user && addition->fresh.common_name[0] != '\0'
+                              ? find_overlap(addition, match.credential)
+                              : NULL;
 
-    for (unsigned i = 0; i < directory->user_count; i++) {
-        const struct directory_user *user = &directory->users[i];
-
-        for (unsigned j = 0; j < user->credential_count; j++) {
-            struct directory_credential_match match = {user, &user->credentials[j]};
-
-            if (!directory_credential_has_ended(match.credential,
-                                                addition->fresh.created_unix_ms) &&
-                fits(match, addition) &&
-                (directory_partition(directory, user->partition) != NULL ||
-                 trash_has_partition(addition->store, user->partition))) {
-                return true;
-            }
-        }
+    if (refusal == NULL || (directory_partition(directory, match.user->partition) == NULL &&
+                            !trash_has_partition(addition->store, match.user->partition))) {
+        return false;
     }
-    return false;
+    if (refusal != twin_found && only_renews(addition, match.credential)) {
+        addition->keeps_place = true;
+        return false;
+    }
+    addition->refusal = refusal;
+    return true;
 }
 
 static QH_RESULT plan_addition(const struct request *request, struct addition *addition,
@@ -343,20 +373,10 @@ static QH_RESULT plan_addition(const struct request *request, struct addition *a
         }
         addition->replaced = old.credential;
     }
-    if (is_claimed(addition, is_twin)) {
-        *ret_detail = "a user of this or another partition has this credential already, and a "
-                      "credential stands for one user: remove it there, or take another one; a "
-                      "deleted partition counts until it is purged";
-        return QH_EEXIST;
-    }
-    if (is_claimed(addition, overlaps)) {
-        *ret_detail = "another user, of this or another partition, has a credential with the same "
-                      "authority and common name, and a certificate stands for one user: take "
-                      "another common name, or ask the security officer to find that credential; a "
-                      "deleted partition counts until it is purged";
-        return QH_EEXIST;
-    }
-    return QH_OK;
+    (void)directory_credential_find(directory, addition->fresh.created_unix_ms, true,
+                                    stands_against, addition);
+    *ret_detail = addition->refusal;
+    return addition->refusal != NULL ? QH_EEXIST : QH_OK;
 }
 
 /* Keep the credentials that can still be used, and shorten the replaced one. The record has them in
@@ -388,6 +408,8 @@ static void keep_valid(const struct request *request, const struct addition *add
 static void write_new(const Quadhsm__CredentialAdd *add, const struct directory_credential *fresh,
                       Qhrec__Credential *ret_message)
 {
+    bool fits = fresh->certificates.size <= CREDENTIAL_AUTHORITY_SIZE_MAX;
+
     qhrec__credential__init(ret_message);
     ret_message->id = wire_lend((struct bytes){fresh->id, sizeof fresh->id});
     ret_message->kind = fresh->kind;
@@ -404,15 +426,14 @@ static void write_new(const Quadhsm__CredentialAdd *add, const struct directory_
     if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
         ret_message->authority = add->certificate;
         ret_message->common_name = add->common_name;
+        ret_message->path = fits ? add->issuers : ret_message->path;
     } else if (add->certificate.len <= CREDENTIAL_AUTHORITY_SIZE_MAX) {
-        ret_message->path = fresh->certificates.size <= CREDENTIAL_AUTHORITY_SIZE_MAX
-                                ? wire_lend(buffer_bytes(fresh->certificates))
-                                : add->certificate;
+        ret_message->path = fits ? wire_lend(buffer_bytes(fresh->certificates)) : add->certificate;
         ret_message->subject = wire_borrow(fresh->common_name);
     }
 }
 
-static QH_RESULT put_addition(const struct request *request, const struct addition *addition,
+static QH_RESULT put_addition(const struct request *request, struct addition *addition,
                               const struct role_record *record, struct change_list *list,
                               const char **ret_detail)
 {
@@ -426,6 +447,9 @@ static QH_RESULT put_addition(const struct request *request, const struct additi
                              "a user has at most %u credentials: remove one first, with quadhsm "
                              "credential remove",
                              USER_CREDENTIALS_MAX);
+    }
+    if (addition->keeps_place) {
+        addition->fresh.created_unix_ms = addition->replaced->created_unix_ms + 1;
     }
     write_new(request->message->credential_add, &addition->fresh, &fresh);
     lists.credentials[lists.credential_count++] = &fresh;

@@ -26,8 +26,7 @@ static const char unknown[] = "no user has this credential, or it has ended: the
                               "sees them with quadhsm credential list";
 static const char unknown_chain[] =
     "no user has this certificate, or its authority with exactly its common name, which must be "
-    "the "
-    "only one: add it with quadhsm credential add, and send any intermediate certificates";
+    "the only one: add it with quadhsm credential add, and send any intermediate certificates";
 static const char ended[] =
     "the credential has expired: the partition officer adds a new one with quadhsm credential add";
 
@@ -44,12 +43,14 @@ struct search {
     struct directory_credential_match found;
     bool (*fits)(struct directory_credential_match match, void *data); /* for explain(), or NULL */
     uint64_t until_unix_ms; /* the end of the chain or the session token; 0: the login has none */
+    struct directory_credential_match meant; /* for explain(); a removed credential is NULL */
 };
 
 static void look_for(struct search *search, bool (*fits)(struct directory_credential_match, void *))
 {
     search->fits = fits;
-    search->found = directory_credential_find(search->directory, search->now_unix_ms, fits, search);
+    search->found =
+        directory_credential_find(search->directory, search->now_unix_ms, false, fits, search);
 }
 
 static bool may_use(const struct search *search, struct directory_credential_match match)
@@ -84,12 +85,13 @@ static void find_session(struct search *search, const struct bearer_session *ses
         user != NULL ? directory_credential(user, session->credential) : NULL;
     uint64_t now_unix_ms = search->now_unix_ms;
 
+    search->meant = (struct directory_credential_match){user, credential};
     if (credential != NULL && !directory_credential_has_ended(credential, now_unix_ms) &&
         directory_partition(search->directory, user->partition) != NULL &&
         user->auth.epoch == session->epoch && now_unix_ms < session->ends_unix_ms &&
         session->ends_unix_ms - now_unix_ms <=
             session_lifetime_ms(search, user) + TICKET_CLOCK_TOLERANCE_MS) {
-        search->found = (struct directory_credential_match){user, credential};
+        search->found = search->meant;
         search->until_unix_ms = session->ends_unix_ms;
     }
 }
@@ -171,6 +173,19 @@ static bool weigh_chain(struct directory_credential_match match, void *data)
     return false;
 }
 
+/* Would a credential of a deleted partition win? A copy of the one that was found does not count,
+ * because somebody has moved the program on purpose (credential_return.h). */
+static bool wins_deleted(struct directory_credential_match match, void *data)
+{
+    struct search search = *(const struct search *)data;
+
+    return directory_partition(search.directory, match.user->partition) == NULL &&
+           match.credential->created_unix_ms < search.found.credential->created_unix_ms &&
+           sodium_memcmp(match.credential->hash, search.found.credential->hash, FINGERPRINT_SIZE) !=
+               0 &&
+           fits_chain(match, &search);
+}
+
 static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogin *login)
 {
     struct bytes certificates[CREDENTIAL_CERTIFICATES_MAX];
@@ -186,10 +201,15 @@ static QH_RESULT find_chain(struct search *search, const Quadhsm__CredentialLogi
     if (err != QH_OK) {
         return err == QH_EMALFORMED ? QH_OK : err;
     }
-    (void)directory_credential_find(search->directory, search->now_unix_ms, weigh_chain, search);
+    (void)directory_credential_find(search->directory, search->now_unix_ms, false, weigh_chain,
+                                    search);
     if (search->found.user == NULL) {
         search->any_client = true; /* only to choose the error */
         look_for(search, fits_chain);
+    } else {
+        search->meant = directory_credential_find(search->directory, search->now_unix_ms, true,
+                                                  wins_deleted, search);
+        search->found.user = search->meant.user == NULL ? search->found.user : NULL;
     }
     search->fits = means_chain;
     return QH_OK;
@@ -201,12 +221,13 @@ static bool fits_client(struct directory_credential_match match, void *data)
 {
     const struct search *search = data;
     const Quadhsm__CredentialLogin *login = search->request->message->credential_login;
+    const struct directory_partition *partition =
+        directory_partition(search->directory, match.user->partition);
 
     return match.credential->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT) &&
            directory_credential_admits(match, search->client) &&
-           strcmp(match.user->name, login->user) == 0 &&
-           strcmp(directory_partition(search->directory, match.user->partition)->name,
-                  login->partition) == 0;
+           strcmp(match.user->name, login->user) == 0 && partition != NULL &&
+           strcmp(partition->name, login->partition) == 0;
 }
 
 /* ---- access keys ---- */
@@ -268,23 +289,33 @@ static QH_RESULT add_ticket(const struct search *search, Quadhsm__CredentialLogi
     return done->ticket.data != NULL ? QH_OK : QH_ENOMEM;
 }
 
+/* Only their ends tell session tokens apart, so each ends a little before @latest_unix_ms. The
+ * nodes share out the milliseconds of a period, and each node takes its own in turn. */
+static uint64_t choose_end(const struct search *search, uint64_t latest_unix_ms)
+{
+    static _Atomic uint64_t sessions;
+    const struct node *node = search->request->node;
+    const struct directory_node *self =
+        directory_node_by_name(search->directory, node->config->node);
+    uint64_t own = self != NULL ? (uint64_t)(self - search->directory->nodes) + 1 : 0;
+    uint64_t count = search->directory->node_count + 1;
+    uint64_t spread_ms = (latest_unix_ms - search->now_unix_ms) / 10;
+    uint64_t turns = (spread_ms < SESSION_SPREAD_MS ? spread_ms : SESSION_SPREAD_MS) / count + 1;
+    uint64_t turn = (node->start + atomic_fetch_add(&sessions, 1)) % turns;
+
+    return latest_unix_ms - (latest_unix_ms + turn * count + own) % (turns * count);
+}
+
 static QH_RESULT add_session(const struct search *search, uint64_t ends_unix_ms,
                              Quadhsm__CredentialLoginDone *done)
 {
     const struct directory_user *user = search->found.user;
-    struct bearer_session session = {
-        .epoch = user->auth.epoch,
-        .ends_unix_ms = directory_credential_earlier(
-            search->now_unix_ms + session_lifetime_ms(search, user), ends_unix_ms)};
+    uint64_t latest_unix_ms = directory_credential_earlier(
+        search->now_unix_ms + session_lifetime_ms(search, user), ends_unix_ms);
+    struct bearer_session session = {.epoch = user->auth.epoch,
+                                     .ends_unix_ms = choose_end(search, latest_unix_ms)};
     char text[BEARER_SESSION_LENGTH + 1];
 
-    /* Only their ends tell tokens apart, so each one ends a little before its certificate. */
-    if (session.ends_unix_ms == ends_unix_ms && ends_unix_ms > search->now_unix_ms) {
-        uint64_t spread_ms = (ends_unix_ms - search->now_unix_ms) / 10;
-
-        session.ends_unix_ms -= randombytes_uniform(
-            spread_ms < SESSION_SPREAD_MS ? (uint32_t)spread_ms : SESSION_SPREAD_MS);
-    }
     memcpy(session.user, user->id, USER_ID_SIZE);
     memcpy(session.credential, search->found.credential->id, CREDENTIAL_ID_SIZE);
     bearer_session_make(search->keyring, &session, text);
@@ -337,27 +368,34 @@ static void name_owner(struct request *request, struct directory_credential_matc
     request->ticket.role = match.user->role;
     memcpy(request->ticket.partition, match.user->partition, PARTITION_ID_SIZE);
     memcpy(request->ticket.user, match.user->id, USER_ID_SIZE);
-    memcpy(request->ticket.credential, match.credential->id, CREDENTIAL_ID_SIZE);
+    if (match.credential != NULL) {
+        memcpy(request->ticket.credential, match.credential->id, CREDENTIAL_ID_SIZE);
+    }
 }
 
 /* Say why no credential was found. */
 static const char *explain(struct request *request, struct search *search)
 {
-    struct directory_credential_match meant = {NULL, NULL};
+    struct directory_credential_match meant = search->meant;
     const char *flaw = NULL;
     uint64_t until_unix_s;
 
-    if (search->fits != NULL) {
-        meant =
-            directory_credential_find(search->directory, search->now_unix_ms, search->fits, search);
-        meant = meant.user != NULL
-                    ? meant
-                    : directory_credential_find(search->directory, 0, search->fits, search);
+    if (meant.user == NULL && search->fits != NULL) {
+        look_for(search, search->fits);
+        meant = search->found.user != NULL
+                    ? search->found
+                    : directory_credential_find(search->directory, 0, true, search->fits, search);
     }
     if (meant.user == NULL) {
         return search->chain != NULL ? unknown_chain : unknown;
     }
     name_owner(request, meant);
+    if (directory_partition(search->directory, meant.user->partition) == NULL) {
+        return "the credential's partition is deleted: see quadhsm partition deleted";
+    }
+    if (search->fits == NULL) {
+        return "the session token has expired, or a change of its user has ended it: log in again";
+    }
     if (meant.credential->kind == DIRECTORY_CREDENTIAL_KIND(AUTHORITY)) {
         flaw = caller_chain_verify(search->chain, buffer_bytes(meant.credential->certificates),
                                    search->now_unix_ms / 1000, &until_unix_s);

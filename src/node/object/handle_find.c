@@ -69,14 +69,15 @@ static QH_RESULT add_shown(struct request *request, const struct object_context 
     return err;
 }
 
-/* The check value of a generic secret is a hash, from which an auditor could guess a short one. */
+/* Except for AES and DES3, a key's check value is a hash, which would give a short secret away. */
 static struct key_shown censor(const struct request *request, struct key_shown shown,
                                struct attribute room[ATTRIBUTES_MAX])
 {
     const struct object *object = &shown.object;
     unsigned count = 0;
 
-    if (request->ticket.role != HSM_ROLE_AUDITOR || object->key_type != CKK_GENERIC_SECRET) {
+    if (request->ticket.role != HSM_ROLE_AUDITOR || object->object_class != CKO_SECRET_KEY ||
+        object->key_type == CKK_AES || object->key_type == CKK_DES3) {
         return shown;
     }
     for (unsigned i = 0; i < object->attribute_count && count < ATTRIBUTES_MAX; i++) {

@@ -168,7 +168,7 @@ static QH_RESULT put_user(struct restoring *restoring, Qhrec__User *user, struct
                                  "raised: remove some first",
                                  USERS_MAX);
         }
-        if (credential_return_user(restoring->request, user)) {
+        if (credential_return_user(restoring->request, user, false)) {
             struct record_key own = record_key_user(key.base + 2);
 
             err = change_put_record(restoring->list, view_keyring(restoring->request->node->view),

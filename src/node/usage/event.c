@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <openssl/evp.h>
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"

@@ -1,7 +1,6 @@
 /* Reads pages of the usage log. */
 #include "node/usage/page.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "node/request/node.h"

@@ -263,6 +263,25 @@ static const struct directory_partition *partition_meant(const struct request *r
     }
 }
 
+/* Clients find the role of a user by trying roles in turn. Such a miss checks no password. */
+static bool seeks_role(const struct request *request, const struct directory *directory)
+{
+    const Quadhsm__Request *message = request->message;
+    bool missed = message->op_case == QUADHSM__REQUEST__OP_USER_LOGIN &&
+                  request->response->error == QH_ENOTFOUND && request->user_name[0] == '\0';
+
+    for (unsigned i = 0; missed && i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+
+        if (strcmp(user->name, message->user_login->name) == 0 &&
+            (hsm_role_is_of_cluster(user->role) || message->partition.len != PARTITION_ID_SIZE ||
+             memcmp(user->partition, message->partition.data, PARTITION_ID_SIZE) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A refusal that is meant for no partition is recorded if its client may use a partition that
  * records all. Inside view_enter(). */
 static const struct directory_partition *partition_of_stranger(const struct request *request)
@@ -273,6 +292,9 @@ static const struct directory_partition *partition_of_stranger(const struct requ
     const struct directory_client *client = directory_client_of(directory, request->fingerprint);
     const struct directory_partition *meant = partition_meant(request, directory);
 
+    if (seeks_role(request, directory)) {
+        return NULL;
+    }
     if (meant != NULL) {
         return meant;
     }

@@ -82,9 +82,9 @@ START_TEST(the_oldest_credential_that_lasts_wins_and_bounds_its_ticket)
     struct ticket ticket = {
         .partition = {7}, .role = HSM_ROLE_CU, .user = {5}, .credential = {2}, .until_unix_ms = 0};
 
-    ck_assert_ptr_eq(directory_credential_find(&directory, 99, fits_all, NULL).credential,
+    ck_assert_ptr_eq(directory_credential_find(&directory, 99, false, fits_all, NULL).credential,
                      &credentials[1]);
-    ck_assert_ptr_eq(directory_credential_find(&directory, 100, fits_all, NULL).credential,
+    ck_assert_ptr_eq(directory_credential_find(&directory, 100, false, fits_all, NULL).credential,
                      &credentials[0]);
     ck_assert_uint_eq(ticket_end_unix_ms(&directory, &ticket), 100);
     ticket.until_unix_ms = 50;
@@ -93,7 +93,7 @@ START_TEST(the_oldest_credential_that_lasts_wins_and_bounds_its_ticket)
     user.credential_count = 1;
     ck_assert_ptr_null(ticket_credential(&directory, &ticket));
     directory.partition_count = 0;
-    ck_assert_ptr_null(directory_credential_find(&directory, 0, fits_all, NULL).credential);
+    ck_assert_ptr_null(directory_credential_find(&directory, 0, false, fits_all, NULL).credential);
 }
 END_TEST
 

@@ -114,7 +114,7 @@ static enum qh_err set_attribute(CK_ATTRIBUTE_TYPE type, const char *value)
     Quadhsm__Request *message =
         message_with(QUADHSM__REQUEST__OP_SET_ATTRIBUTES, &quadhsm__set_attributes__descriptor);
     Quadhsm__SetAttributes *set = message->set_attributes;
-    size_t size = value[0] != '\0' ? strlen(value) : 1; /* "" is false */
+    size_t size = value[0] != '\0' ? strlen(value) : type != CKA_CHECK_VALUE; /* or false */
 
     set->ref = key_ref();
     set->template_ = wire_zalloc(sizeof(Quadhsm__Attribute *));
@@ -153,6 +153,7 @@ START_TEST(the_event_of_changed_attributes_has_the_old_and_new_values)
                        "CKA_LABEL from \"" X64 "\"... to \"\\x22\\x0a\\xc3\\xa4\"");
     ck_assert_int_eq(set_attribute(CKA_ID, "\1"), QH_OK);
     assert_change_says(CKA_ID, "\2\xff", "CKA_ID from \"01\" to \"02ff\"");
+    assert_change_says(CKA_CHECK_VALUE, "", "CKA_CHECK_VALUE to \"\"");
     fixture_write_policy(1, EFFECT_KIND(OFFICERS));
     assert_change_says(CKA_QUADHSM_APPROVAL, "\1", "CKA_QUADHSM_APPROVAL from false to true");
 }

@@ -88,6 +88,22 @@ START_TEST(a_password_shows_nothing_to_check_a_guess_with)
 }
 END_TEST
 
+START_TEST(nor_does_a_secret_of_any_type_to_an_auditor)
+{
+    static const CK_KEY_TYPE types[] = {CKK_GENERIC_SECRET, CKK_SHA_1_HMAC, CKK_SHA256_HMAC};
+    struct template template;
+
+    begin(&template, CKO_SECRET_KEY, types[_i]);
+    with_text(&template, CKA_VALUE, "739142");
+    with_flag(&template, CKA_TOKEN, true);
+    with_flag(&template, CKA_PRIVATE, true);
+    run_create(HSM_ROLE_CO, &template, QH_OK);
+    ck_assert_ptr_nonnull(answer_attribute(0, CKA_CHECK_VALUE));
+    run_find(HSM_ROLE_AUDITOR, &empty, none, 0, QH_OK);
+    ck_assert_ptr_null(answer_attribute(0, CKA_CHECK_VALUE));
+}
+END_TEST
+
 START_TEST(the_rules_decide_when_a_key_is_made_and_when_it_leaves)
 {
     struct template template;
@@ -210,6 +226,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, allow, teardown);
     tcase_add_test(tcase, a_generated_key_has_the_digest_of_the_value_that_leaves);
     tcase_add_test(tcase, a_password_shows_nothing_to_check_a_guess_with);
+    tcase_add_loop_test(tcase, nor_does_a_secret_of_any_type_to_an_auditor, 0, 3);
     tcase_add_test(tcase, the_rules_decide_when_a_key_is_made_and_when_it_leaves);
     tcase_add_test(tcase, no_state_holds_a_key_back_but_disabling_and_the_mark_do);
     tcase_add_test(tcase, no_key_that_exists_becomes_one_that_leaves);
