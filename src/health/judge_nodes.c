@@ -79,7 +79,8 @@ static void judge_unheard(const struct judge *judge, int index)
     } else if (facts_answered(node) && judge->side != 0) {
         findings_advise(warn(judge, index, FINDING_CUT_OFF,
                              "answers here, but is on another side of the split", "cut off"),
-                        "check the network between the nodes, and their peer ports");
+                        "check the network between the nodes, their peer ports, and whether their "
+                        "logs refuse a TLS key");
     } else if (facts_answered(node) && node->silent) {
         findings_advise(warn(judge, index, FINDING_CUT_OFF,
                              "answers here, but is silent to the other nodes", "silent"),

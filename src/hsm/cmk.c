@@ -166,10 +166,9 @@ QH_RESULT cmk_open(const struct secret *unlock, const uint8_t cluster[16], struc
     return err == QH_ECORRUPT ? QH_EPIN : err;
 }
 
-bool cmk_is_for_member(struct bytes sealed)
+bool cmk_has_method(struct bytes sealed, enum cmk_method method)
 {
     return sealed.size == CMK_SEALED_SIZE &&
            sodium_memcmp(sealed.base, magic, CMK_MAGIC_SIZE) == 0 &&
-           sealed.base[CMK_MAGIC_SIZE] == CMK_VERSION &&
-           sealed.base[CMK_MAGIC_SIZE + 1] == CMK_MEMBER;
+           sealed.base[CMK_MAGIC_SIZE] == CMK_VERSION && sealed.base[CMK_MAGIC_SIZE + 1] == method;
 }

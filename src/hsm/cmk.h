@@ -41,7 +41,7 @@ QH_RESULT cmk_seal(enum cmk_method method, const struct secret *unlock, const ui
 QH_RESULT cmk_open(const struct secret *unlock, const uint8_t cluster[16], struct bytes sealed,
                    struct secret **ret_cmk, struct secret **ret_derived);
 
-/* Was @sealed made with CMK_MEMBER? False if @sealed is malformed. */
-bool cmk_is_for_member(struct bytes sealed);
+/* Was @sealed made with @method? False if @sealed is malformed. */
+bool cmk_has_method(struct bytes sealed, enum cmk_method method);
 
 #endif

@@ -14,6 +14,7 @@
 
 #include "base/log.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
 #include "hsm/cmk.h"
 #include "hsm/formats.h"
 #include "hsm/keyring.h"
@@ -292,18 +293,25 @@ QH_RESULT boot_accept_cmk(const struct node_config *config, const uint8_t cluste
                : box_check_cmk(config->data, cluster, cmk);
 }
 
+static bool is_sealed_for(const struct node_config *config, const char *name,
+                          enum cmk_method method)
+{
+    SCOPED(buffer_free) struct buffer file = {0};
+
+    return folder_read(config->data, name, CMK_FILE_SIZE_MAX, &file) == QH_OK &&
+           cmk_has_method(buffer_bytes(file), method);
+}
+
 bool boot_awaits_member(const struct node_config *config)
 {
-    struct buffer file = {0};
-    bool next;
+    return config->unlock == CONFIG_UNLOCK_MEMBER ||
+           is_sealed_for(config, CMK_NEXT_NAME, CMK_MEMBER);
+}
 
-    if (config->unlock == CONFIG_UNLOCK_MEMBER) {
-        return true;
-    }
-    next = folder_read(config->data, CMK_NEXT_NAME, CMK_FILE_SIZE_MAX, &file) == QH_OK &&
-           cmk_is_for_member(buffer_bytes(file));
-    buffer_free(&file);
-    return next;
+bool boot_runs_on_next(const struct node_config *config)
+{
+    return config->unlock == CONFIG_UNLOCK_PASSPHRASE &&
+           is_sealed_for(config, CMK_NEXT_NAME, CMK_PASSPHRASE);
 }
 
 static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t cluster[16],

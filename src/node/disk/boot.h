@@ -88,6 +88,8 @@ QH_RESULT boot_put_next(const struct node_config *config, const struct boot_keys
 QH_RESULT boot_replace(const struct node_config *config, const struct boot_keys *keys);
 QH_RESULT boot_drop_next(const struct node_config *config);
 QH_RESULT boot_take_next(const struct node_config *config);
+/* Has the node started with the files of a rekey that is unfinished, because shares unlocked it? */
+bool boot_runs_on_next(const struct node_config *config);
 
 /* Remove what an interrupted init, join or restore has left, unless another process is still at
  * work there. */

@@ -178,7 +178,7 @@ QH_RESULT rekey_run(const struct node_config *config, const uint8_t cluster[16],
         return err;
     }
     /* Discard an earlier rekey for which the configuration was never changed. */
-    err = boot_drop_next(config);
+    err = boot_runs_on_next(config) ? boot_take_next(config) : boot_drop_next(config);
     if (err != QH_OK) {
         *ret_detail = old_stays;
         return err;

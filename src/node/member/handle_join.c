@@ -435,10 +435,16 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
     const struct directory_node *node = directory_node(directory, announce->raft_id);
     uint64_t generation = atomic_load(&request->node->generation);
     enum qh_err err = check_proof(request, node);
+    struct replica_status status;
 
     if (err != QH_OK) {
         *ret_detail = "the proof is wrong: the node is not of this cluster";
         return err;
+    }
+    replica_status(control_replica(request->node->control), &status);
+    if (status.differs || status.contradicted_by != 0) {
+        *ret_detail = "this node's history differs from the leader's: ask another one";
+        return QH_ESTALE;
     }
     /* A removal does not hold for a node that has been recovered since. */
     if (directory_is_removed(directory, announce->raft_id) && announce->generation <= generation) {

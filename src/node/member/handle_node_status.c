@@ -299,6 +299,7 @@ static enum qh_err tell_members(struct announcer *announcer)
 
         err = err == QH_OK ? take_answer(announcer, response) : err;
         wire_message_free((ProtobufCMessage *)response);
+        err = err == QH_EREFUSED && query->members[i].left_out ? QH_EPEER : err;
         if (err == QH_EREFUSED || err == QH_EGENERATION) {
             return err;
         }

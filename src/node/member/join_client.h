@@ -29,6 +29,7 @@ struct join_client_member {
     uint16_t port;
     bool has_pin; /* The server must have the key of @pin. */
     uint8_t pin[FINGERPRINT_SIZE];
+    bool left_out; /* by a recovery, so it cannot know whether this node is a member */
 };
 /* @pin may be NULL. Then any data node's certificate is accepted. */
 struct join_client_member join_client_member_at(const char *host, uint16_t port,

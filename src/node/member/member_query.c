@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "hsm/formats.h"
+#include "node/control/left_out.h"
 #include "node/member/witness_signature.h"
 #include "node/disk/tls_cert.h"
 #include "node/disk/tls_key.h"
@@ -50,6 +51,8 @@ static void add_group(struct member_query *query, const struct directory_node *n
             *member =
                 join_client_member_at(nodes[i].client_host, nodes[i].client_port,
                                       pinned ? formats_pin(directory, nodes[i].raft_id) : NULL);
+            member->left_out = left_out_joined_earlier(query->node->control, nodes[i].raft_id,
+                                                       atomic_load(&query->node->generation));
         }
     }
 }

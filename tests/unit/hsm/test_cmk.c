@@ -86,8 +86,8 @@ START_TEST(it_tells_the_key_that_a_member_gave)
     struct buffer other;
 
     ck_assert_int_eq(seal(CMK_MEMBER, cmk, cmk, &other), QH_OK);
-    ck_assert(cmk_is_for_member(buffer_bytes(other)));
-    ck_assert(!cmk_is_for_member(buffer_bytes(sealed)));
+    ck_assert(cmk_has_method(buffer_bytes(other), CMK_MEMBER));
+    ck_assert(!cmk_has_method(buffer_bytes(sealed), CMK_MEMBER));
     ck_assert_int_eq(open_with(cmk, buffer_bytes(other)), QH_OK);
     ck_assert_int_eq(open_with(unlock, buffer_bytes(other)), QH_EPIN);
     buffer_free(&other);

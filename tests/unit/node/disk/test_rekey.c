@@ -356,6 +356,23 @@ START_TEST(a_new_passphrase_opens_the_spare_before_its_first_unlock)
 }
 END_TEST
 
+START_TEST(a_passphrase_that_was_never_typed_can_be_replaced)
+{
+    struct node_config next;
+    struct rekey rekey;
+    bool configure;
+
+    fill_way(_i == 0 ? 2 : 8, &rekey, &next);
+    make_node();
+    ck_assert_int_eq(change(&rekey, &configure), QH_OK);
+    config = next;
+    ck_assert_int_eq(boot_accept_cmk(&config, cluster, cmk), QH_OK);
+    rekey.passphrase = old_words;
+    ck_assert_int_eq(change(&rekey, &configure), QH_OK);
+    ck_assert(starts(&config, old_words) && restores(old_words));
+}
+END_TEST
+
 START_TEST(the_spare_of_a_release_stays_until_nothing_needs_it)
 {
     SECRET_SCOPED struct secret *other = NULL;
@@ -471,6 +488,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, other_methods_lose_the_spare_of_a_release, 0, 2);
     tcase_add_test(tcase, a_node_that_joins_an_older_cluster_gets_its_spare);
     tcase_add_test(tcase, a_pending_rekey_does_not_make_an_unopened_box_count);
+    tcase_add_loop_test(tcase, a_passphrase_that_was_never_typed_can_be_replaced, 0, 2);
     tcase_add_test(tcase, a_damaged_box_is_made_again_at_the_next_unlock);
     suite_add_tcase(suite, tcase);
     disk_calls_before = count_call;
