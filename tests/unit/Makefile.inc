@@ -759,6 +759,7 @@ tests_unit_node_object_unit_SOURCES = \
 	tests/unit/node/object/test_rules_objects.c \
 	tests/unit/node/object/test_soundness.c \
 	tests/unit/node/object/test_tag_names.c \
+	tests/unit/fixture/handler_answers.c \
 	tests/unit/fixture/handler_fixture.c
 tests_unit_node_object_unit_LDADD = $(NODE_TEST_LIBS)
 tests_unit_node_object_unit_LDFLAGS = $(AM_LDFLAGS) $(FIXTURE_FIRST) -Wl,--wrap=shared_time_estimate_unix_ms \
