@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/sector.h"
 
 #define KIND "QHCERTAI"
@@ -42,19 +43,11 @@ static uint64_t decode(struct bytes sector, struct applied_index_note *ret_note)
 static QH_RESULT read_file(int dir_fd, const char *name, struct applied_index_note *ret_note,
                            uint64_t *ret_number)
 {
-    struct buffer file;
-    enum qh_err err;
+    SCOPED(buffer_free) struct buffer file = {0};
+    enum qh_err err = folder_read_at(dir_fd, name, SECTOR_SIZE, &file);
 
-    *ret_number = 0;
-    err = folder_read_at(dir_fd, name, SECTOR_SIZE, &file);
-    if (err == QH_ENOTFOUND || err == QH_ELIMIT) {
-        return QH_OK;
-    }
-    if (err == QH_OK) {
-        *ret_number = decode(buffer_bytes(file), ret_note);
-        buffer_free(&file);
-    }
-    return err;
+    *ret_number = err == QH_OK ? decode(buffer_bytes(file), ret_note) : 0;
+    return err == QH_ENOTFOUND || err == QH_ELIMIT ? QH_OK : err;
 }
 
 /* *ret_number is that of the newest note, or 0 if there is none. *ret_file is its file. */
@@ -84,24 +77,20 @@ QH_RESULT applied_index_read(const char *dir, struct applied_index_note *ret_not
 {
     uint64_t number = 0;
     unsigned file;
-    enum qh_err err;
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
+    enum qh_err err = folder_open(dir, NULL, &dir_fd);
 
-    err = folder_open(dir, NULL, &dir_fd);
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = read_newest(dir_fd, ret_note, &number, &file);
     }
-    err = read_newest(dir_fd, ret_note, &number, &file);
-    (void)close(dir_fd);
     return err == QH_OK && number == 0 ? QH_ENOTFOUND : err;
 }
 
 QH_RESULT applied_index_remove(const char *dir)
 {
-    enum qh_err err;
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
+    enum qh_err err = folder_open(dir, NULL, &dir_fd);
 
-    err = folder_open(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
     }
@@ -110,11 +99,7 @@ QH_RESULT applied_index_remove(const char *dir)
             err = errno == EACCES || errno == EPERM ? QH_EPERM : QH_EIO;
         }
     }
-    if (err == QH_OK) {
-        err = folder_sync(dir_fd);
-    }
-    (void)close(dir_fd);
-    return err;
+    return err == QH_OK ? folder_sync(dir_fd) : err;
 }
 
 /* ---- the running node ---- */
@@ -151,7 +136,7 @@ QH_RESULT applied_index_open(struct applied_index *applied_index, uv_loop_t *loo
     struct applied_index_note note;
     enum qh_err err;
     unsigned newest = 0;
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
 
     *applied_index =
         (struct applied_index){.loop = loop, .fds = {-1, -1}, .failed = failed, .data = data};
@@ -166,7 +151,6 @@ QH_RESULT applied_index_open(struct applied_index *applied_index, uv_loop_t *loo
     if (err == QH_OK) {
         err = folder_sync(dir_fd);
     }
-    (void)close(dir_fd);
     /* The newest note stays until another one is on the disk. */
     applied_index->current = (newest + 1) % APPLIED_INDEX_FILE_COUNT;
     return err;

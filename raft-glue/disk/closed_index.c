@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
 
 #define MAGIC_SIZE 8u
 #define VERSION 1u
@@ -45,10 +46,9 @@ static QH_RESULT decode(struct bytes content, uint64_t *ret_index)
 
 QH_RESULT closed_index_read(int dir_fd, uint64_t *ret_index)
 {
-    struct buffer file;
-    enum qh_err err;
+    SCOPED(buffer_free) struct buffer file = {0};
+    enum qh_err err = folder_read_at(dir_fd, CLOSED_INDEX_NAME, CLOSED_INDEX_SIZE, &file);
 
-    err = folder_read_at(dir_fd, CLOSED_INDEX_NAME, CLOSED_INDEX_SIZE, &file);
     if (err == QH_ENOTFOUND) {
         *ret_index = 0;
         return QH_OK;
@@ -56,9 +56,7 @@ QH_RESULT closed_index_read(int dir_fd, uint64_t *ret_index)
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_ECORRUPT : err;
     }
-    err = decode(buffer_bytes(file), ret_index);
-    buffer_free(&file);
-    return err;
+    return decode(buffer_bytes(file), ret_index);
 }
 
 QH_RESULT closed_index_write(int dir_fd, uint64_t index)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 
 #define TEMPORARY_NAME "backup.tmp"
 
@@ -28,30 +29,24 @@ static QH_RESULT copy_content(int from_fd, int to_fd)
 
 static enum qh_err copy_file(void *data, int from_dir, const char *name)
 {
+    FD_SCOPED int from_fd = openat(from_dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
     int to_dir = *(int *)data;
-    int from_fd = openat(from_dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-    enum qh_err err = QH_OK;
+    enum qh_err err;
     struct stat info;
     int to_fd;
 
-    if (from_fd < 0) {
+    if (from_fd < 0 || fstat(from_fd, &info) != 0) {
         return folder_error(errno);
     }
-    if (fstat(from_fd, &info) != 0) {
-        err = folder_error(errno);
-    } else if (S_ISREG(info.st_mode)) {
-        to_fd = openat(to_dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-        if (to_fd < 0) {
-            err = folder_error(errno);
-        } else {
-            err = copy_content(from_fd, to_fd);
-            if (close(to_fd) != 0 && err == QH_OK) {
-                err = folder_error(errno);
-            }
-        }
+    if (!S_ISREG(info.st_mode)) {
+        return QH_OK;
     }
-    (void)close(from_fd);
-    return err;
+    to_fd = openat(to_dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+    if (to_fd < 0) {
+        return folder_error(errno);
+    }
+    err = copy_content(from_fd, to_fd);
+    return close(to_fd) != 0 && err == QH_OK ? folder_error(errno) : err;
 }
 
 static enum qh_err remove_name(void *data, int dir_fd, const char *name)
@@ -63,14 +58,14 @@ static enum qh_err remove_name(void *data, int dir_fd, const char *name)
 /* Remove what an earlier attempt may have left. */
 static QH_RESULT remove_temporary(int dir_fd)
 {
-    int fd = openat(dir_fd, TEMPORARY_NAME, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    FD_SCOPED int fd =
+        openat(dir_fd, TEMPORARY_NAME, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     enum qh_err err;
 
     if (fd < 0) {
         return errno == ENOENT ? QH_OK : folder_error(errno);
     }
     err = folder_walk(fd, remove_name, NULL);
-    (void)close(fd);
     if (err == QH_OK && unlinkat(dir_fd, TEMPORARY_NAME, AT_REMOVEDIR) != 0) {
         err = folder_error(errno);
     }
@@ -79,25 +74,12 @@ static QH_RESULT remove_temporary(int dir_fd)
 
 static QH_RESULT copy_files(int dir_fd, const char *from)
 {
-    int from_fd = openat(dir_fd, from, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    enum qh_err err;
-    int to_fd;
+    const int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW;
+    FD_SCOPED int from_fd = openat(dir_fd, from, flags);
+    FD_SCOPED int to_fd = from_fd >= 0 ? openat(dir_fd, TEMPORARY_NAME, flags) : -1;
+    enum qh_err err = to_fd >= 0 ? folder_walk(from_fd, copy_file, &to_fd) : folder_error(errno);
 
-    if (from_fd < 0) {
-        return folder_error(errno);
-    }
-    to_fd = openat(dir_fd, TEMPORARY_NAME, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    if (to_fd < 0) {
-        err = folder_error(errno);
-    } else {
-        err = folder_walk(from_fd, copy_file, &to_fd);
-        if (err == QH_OK) {
-            err = folder_sync(to_fd);
-        }
-        (void)close(to_fd);
-    }
-    (void)close(from_fd);
-    return err;
+    return err == QH_OK ? folder_sync(to_fd) : err;
 }
 
 /* Some file systems lack RENAME_NOREPLACE. A plain rename is safe here, because it never replaces a
@@ -125,10 +107,15 @@ static QH_RESULT name_copy(int dir_fd, const char *to)
     return QH_EEXIST;
 }
 
-static QH_RESULT make_at(int dir_fd, const char *from, const char *to)
+QH_RESULT backup_make(const char *dir, const char *from, const char *to)
 {
-    enum qh_err err = remove_temporary(dir_fd);
+    FD_SCOPED int dir_fd = -1;
+    enum qh_err err = folder_open(dir, NULL, &dir_fd);
 
+    if (err != QH_OK) {
+        return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
+    }
+    err = remove_temporary(dir_fd);
     if (err != QH_OK) {
         return err;
     }
@@ -140,23 +127,7 @@ static QH_RESULT make_at(int dir_fd, const char *from, const char *to)
         err = name_copy(dir_fd, to);
     }
     if (err != QH_OK) {
-        enum qh_err ignored = remove_temporary(dir_fd);
-
-        (void)ignored;
+        (void)!remove_temporary(dir_fd);
     }
-    return err;
-}
-
-QH_RESULT backup_make(const char *dir, const char *from, const char *to)
-{
-    enum qh_err err;
-    int fd;
-
-    err = folder_open(dir, NULL, &fd);
-    if (err != QH_OK) {
-        return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
-    }
-    err = make_at(fd, from, to);
-    (void)close(fd);
     return err;
 }

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
 #include "raft-glue/disk/sector.h"
 
 #define KIND "QHCOUNTS"
@@ -52,14 +53,13 @@ static uint64_t find_newest(struct bytes content, struct counters *ret_counters)
 
 static QH_RESULT read_newest(const char *path, struct counters *ret_counters, uint64_t *ret_number)
 {
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = folder_read(NULL, path, FILE_SIZE_MAX, &file);
 
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_ENOTFOUND : err;
     }
     *ret_number = find_newest(buffer_bytes(file), ret_counters);
-    buffer_free(&file);
     return *ret_number != 0 ? QH_OK : QH_ENOTFOUND;
 }
 

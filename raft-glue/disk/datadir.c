@@ -14,6 +14,7 @@
 
 #include "base/log.h"
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/logdir.h"
 
 #define LOCK_NAME "lock"
@@ -77,16 +78,14 @@ static int open_lock(int dir_fd)
 QH_RESULT datadir_lock(const char *dir, int *ret_fd)
 {
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    enum qh_err err;
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
     int fd;
+    enum qh_err err = folder_open(dir, NULL, &dir_fd);
 
-    err = folder_open(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return lock_error(dir, errno);
     }
     fd = open_lock(dir_fd);
-    (void)close(dir_fd);
     if (fd < 0) {
         return lock_error(dir, errno);
     }
@@ -191,7 +190,7 @@ QH_RESULT datadir_check(const char *dir, bool member)
 
 QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_summary *ret_summary)
 {
-    struct logdir logdir;
+    SCOPED(logdir_close) struct logdir logdir = {.fd = -1};
     char path[PATH_MAX];
     enum qh_err err;
 
@@ -215,6 +214,5 @@ QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_sum
     if (err == QH_OK) {
         datadir_fill_summary(&logdir, ret_summary);
     }
-    logdir_close(&logdir);
     return err;
 }

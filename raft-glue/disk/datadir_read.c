@@ -5,10 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/logdir.h"
 #include "raft-glue/entry/entry.h"
 
+/* Owns: logdir_close(), also after an error. */
 static QH_RESULT open_checked(const char *dir, struct logdir *ret_logdir)
 {
     char path[PATH_MAX];
@@ -18,74 +20,45 @@ static QH_RESULT open_checked(const char *dir, struct logdir *ret_logdir)
         return QH_ESYSTEM;
     }
     err = logdir_open(path, ret_logdir);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = logdir_check(ret_logdir, false);
-    if (err != QH_OK) {
-        logdir_close(ret_logdir);
-    }
-    return err;
+    return err == QH_OK ? logdir_check(ret_logdir, false) : err;
 }
 
 QH_RESULT datadir_summarize(const char *dir, struct datadir_summary *ret_summary)
 {
-    struct logdir logdir;
+    SCOPED(logdir_close) struct logdir logdir = {.fd = -1};
     enum qh_err err = open_checked(dir, &logdir);
 
     if (err != QH_OK) {
         return err;
     }
     datadir_fill_summary(&logdir, ret_summary);
-    logdir_close(&logdir);
-    return QH_OK;
-}
-
-/* Visit the entries of one segment. *ret_more is true if the visitor wants more. */
-static QH_RESULT visit_segment(const struct logdir *logdir, const struct logdir_segment *segment,
-                               uint64_t first, datadir_visit visit, void *data, bool *ret_more)
-{
-    struct datadir_entry visited = {.index = segment->first};
-    struct segment_cursor cursor;
-    struct segment_entry entry;
-    struct buffer content;
-    enum qh_err err;
-    bool more = true;
-
-    err = logdir_read(logdir, segment->name, &content);
-    if (err != QH_OK) {
-        return err;
-    }
-    segment_cursor_init(&cursor, buffer_bytes(content), segment->scan.whole_size);
-    while (more && segment_next(&cursor, &entry)) {
-        visited.term = entry.term;
-        visited.type = entry.type;
-        visited.data = entry.data;
-        if (visited.index >= first) {
-            more = visit(data, &visited);
-        }
-        visited.index++;
-    }
-    buffer_free(&content);
-    *ret_more = more;
     return QH_OK;
 }
 
 static QH_RESULT visit_entries(const struct logdir *logdir, uint64_t first, datadir_visit visit,
                                void *data)
 {
-    bool more = true;
-
-    for (size_t i = 0; i < logdir->segment_count && more; i++) {
+    for (size_t i = 0; i < logdir->segment_count; i++) {
         const struct logdir_segment *segment = &logdir->segments[i];
+        SCOPED(buffer_free) struct buffer content = {0};
+        struct segment_cursor cursor;
+        struct segment_entry entry;
         enum qh_err err;
 
         if (segment->scan.entry_count == 0 || segment->last < first) {
             continue;
         }
-        err = visit_segment(logdir, segment, first, visit, data, &more);
+        err = logdir_read(logdir, segment->name, &content);
         if (err != QH_OK) {
             return err;
+        }
+        segment_cursor_init(&cursor, buffer_bytes(content), segment->scan.whole_size);
+        for (uint64_t index = segment->first; segment_next(&cursor, &entry); index++) {
+            const struct datadir_entry visited = {index, entry.term, entry.type, entry.data};
+
+            if (index >= first && !visit(data, &visited)) {
+                return QH_OK;
+            }
         }
     }
     return QH_OK;
@@ -93,15 +66,10 @@ static QH_RESULT visit_entries(const struct logdir *logdir, uint64_t first, data
 
 QH_RESULT datadir_each_entry(const char *dir, uint64_t first, datadir_visit visit, void *data)
 {
-    struct logdir logdir;
+    SCOPED(logdir_close) struct logdir logdir = {.fd = -1};
     enum qh_err err = open_checked(dir, &logdir);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = visit_entries(&logdir, first, visit, data);
-    logdir_close(&logdir);
-    return err;
+    return err == QH_OK ? visit_entries(&logdir, first, visit, data) : err;
 }
 
 /* A store that is being built up to an index. */
@@ -136,36 +104,32 @@ static bool apply_entry(void *data, const struct datadir_entry *entry)
 
 static QH_RESULT load_snapshot(const struct logdir *logdir, struct store **ret_store)
 {
-    struct buffer content;
+    SCOPED(buffer_free) struct buffer content = {0};
     enum qh_err err;
 
     if (logdir->snapshot == NULL) {
         return store_new(ret_store);
     }
     err = logdir_read(logdir, logdir->snapshot->name, &content);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = store_snapshot_decode(buffer_bytes(content), ret_store);
-    buffer_free(&content);
-    return err;
+    return err == QH_OK ? store_snapshot_decode(buffer_bytes(content), ret_store) : err;
 }
 
-static QH_RESULT load_store(const struct logdir *logdir, uint64_t upto, struct store **ret_store,
-                            uint64_t *ret_index)
+QH_RESULT datadir_load_store(const char *dir, uint64_t upto, struct store **ret_store,
+                             uint64_t *ret_index)
 {
+    SCOPED(logdir_close) struct logdir logdir = {.fd = -1};
     struct loading loading = {.upto = upto};
-    enum qh_err err;
+    enum qh_err err = open_checked(dir, &logdir);
 
-    loading.index = logdir->snapshot != NULL ? logdir->snapshot->index : 0;
-    if (loading.index > upto) {
-        return QH_ENOTFOUND;
-    }
-    err = load_snapshot(logdir, &loading.store);
     if (err != QH_OK) {
         return err;
     }
-    err = visit_entries(logdir, loading.index + 1, apply_entry, &loading);
+    loading.index = logdir.snapshot != NULL ? logdir.snapshot->index : 0;
+    err = loading.index <= upto ? load_snapshot(&logdir, &loading.store) : QH_ENOTFOUND;
+    if (err != QH_OK) {
+        return err;
+    }
+    err = visit_entries(&logdir, loading.index + 1, apply_entry, &loading);
     err = err == QH_OK ? loading.err : err;
     if (err != QH_OK) {
         store_free(loading.store);
@@ -174,18 +138,4 @@ static QH_RESULT load_store(const struct logdir *logdir, uint64_t upto, struct s
     *ret_store = loading.store;
     *ret_index = loading.index;
     return QH_OK;
-}
-
-QH_RESULT datadir_load_store(const char *dir, uint64_t upto, struct store **ret_store,
-                             uint64_t *ret_index)
-{
-    struct logdir logdir;
-    enum qh_err err = open_checked(dir, &logdir);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    err = load_store(&logdir, upto, ret_store, ret_index);
-    logdir_close(&logdir);
-    return err;
 }

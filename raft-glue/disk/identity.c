@@ -14,7 +14,9 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
 #include "base/text.h"
+#include "raft-glue/base/fd.h"
 
 #define FILE_NAME "identity"
 #define RAFT_DIR_NAME "raft"
@@ -181,7 +183,7 @@ static QH_RESULT decode(const uint8_t *base, size_t size, struct identity *ret_i
 
 QH_RESULT identity_load(const char *dir, struct identity *ret_identity)
 {
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err;
 
     draw_setup();
@@ -189,9 +191,7 @@ QH_RESULT identity_load(const char *dir, struct identity *ret_identity)
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_ECORRUPT : err;
     }
-    err = decode(file.base, file.size, ret_identity);
-    buffer_free(&file);
-    return err;
+    return decode(file.base, file.size, ret_identity);
 }
 
 QH_RESULT identity_store(const char *dir, const struct identity *identity)
@@ -207,23 +207,10 @@ QH_RESULT identity_store(const char *dir, const struct identity *identity)
 
 /* Making a node */
 
-/* Make @dir durable in its parent. */
-static QH_RESULT sync_parent(const char *dir)
-{
-    enum qh_err err;
-    int fd;
-
-    err = folder_open(dir, "..", &fd);
-    if (err != QH_OK) {
-        return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
-    }
-    err = folder_sync(fd);
-    (void)close(fd);
-    return err;
-}
-
+/* A new @dir is made durable in its parent. Owns: close *ret_fd, also after an error. */
 static QH_RESULT open_or_make(const char *dir, int *ret_fd)
 {
+    FD_SCOPED int parent_fd = -1;
     bool made = mkdir(dir, S_IRWXU) == 0;
     enum qh_err err;
 
@@ -232,10 +219,8 @@ static QH_RESULT open_or_make(const char *dir, int *ret_fd)
     }
     err = folder_open(dir, NULL, ret_fd);
     if (err == QH_OK && made) {
-        err = sync_parent(dir);
-        if (err != QH_OK) {
-            (void)close(*ret_fd);
-        }
+        err = folder_open(dir, "..", &parent_fd);
+        err = err == QH_OK ? folder_sync(parent_fd) : err;
     }
     return err == QH_ENOTFOUND ? QH_ESYSTEM : err;
 }
@@ -247,53 +232,38 @@ static enum qh_err refuse_name(void *data, int dir_fd, const char *name)
     return strcmp(name, "lost+found") == 0 ? QH_OK : QH_EEXIST;
 }
 
-static QH_RESULT check_empty(int dir_fd)
-{
-    int fd = openat(dir_fd, RAFT_DIR_NAME, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    enum qh_err err;
-
-    if (fd < 0) {
-        return folder_error(errno);
-    }
-    err = folder_walk(fd, refuse_name, NULL);
-    (void)close(fd);
-    return err;
-}
-
 static QH_RESULT make_log_folder(int dir_fd)
 {
+    FD_SCOPED int fd = -1;
+
     if (faccessat(dir_fd, FILE_NAME, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
         return QH_EEXIST;
     }
     if (mkdirat(dir_fd, RAFT_DIR_NAME, S_IRWXU) != 0 && errno != EEXIST) {
         return folder_error(errno);
     }
-    return check_empty(dir_fd);
+    fd = openat(dir_fd, RAFT_DIR_NAME, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd >= 0 ? folder_walk(fd, refuse_name, NULL) : folder_error(errno);
 }
 
 QH_RESULT identity_create(const char *dir, const uint8_t cluster[16], const char *name,
                           struct identity *ret_identity)
 {
-    struct identity identity;
+    struct identity identity = {.generation = 1, .format = 1};
     enum qh_err err;
-    int fd;
+    FD_SCOPED int fd = -1;
 
     if (!identity_name_valid(name)) {
         return QH_EINVAL;
     }
     draw_setup();
-    memset(&identity, 0, sizeof(identity));
     memcpy(identity.cluster, cluster, sizeof(identity.cluster));
     memcpy(identity.name, name, strlen(name));
     identity.id = draw_number();
-    identity.generation = 1;
-    identity.format = 1;
     err = open_or_make(dir, &fd);
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = make_log_folder(fd);
     }
-    err = make_log_folder(fd);
-    (void)close(fd);
     if (err == QH_OK) {
         err = identity_store(dir, &identity);
     }

@@ -13,6 +13,8 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "base/scoped.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/snapmeta.h"
 #include "store/store.h"
@@ -68,7 +70,7 @@ static QH_RESULT check_snapshot_meta(struct check *check, const struct logdir_sn
     char name[LOGDIR_NAME_SIZE + 5];
     const char *problem;
     uint64_t index = 0;
-    struct buffer content;
+    SCOPED(buffer_free) struct buffer content = {0};
     enum qh_err err;
 
     (void)snprintf(name, sizeof(name), "%s.meta", snapshot->name);
@@ -77,7 +79,6 @@ static QH_RESULT check_snapshot_meta(struct check *check, const struct logdir_sn
         return err;
     }
     problem = snapmeta_check(buffer_bytes(content), &index);
-    buffer_free(&content);
     if (problem == NULL && index > snapshot->index) {
         problem = "its configuration is newer than the snapshot";
     }
@@ -90,23 +91,18 @@ static QH_RESULT check_snapshot_meta(struct check *check, const struct logdir_sn
 
 static QH_RESULT check_snapshot_data(struct check *check, const struct logdir_snapshot *snapshot)
 {
-    struct buffer content;
-    enum qh_err err;
+    SCOPED(buffer_free) struct buffer content = {0};
+    enum qh_err err = logdir_read(check->logdir, snapshot->name, &content);
 
-    err = logdir_read(check->logdir, snapshot->name, &content);
     if (err != QH_OK) {
         return err;
     }
     err = store_snapshot_verify(buffer_bytes(content)); /* the start decodes it later */
-    buffer_free(&content);
-    if (err == QH_OK) {
-        return QH_OK;
-    }
     if (err == QH_EVERSION) {
         return logdir_refuse(check->logdir, err, snapshot->name,
                              "the snapshot is of another version", "run the version that wrote it");
     }
-    return refuse(check, snapshot->name, "the snapshot is damaged");
+    return err == QH_OK ? QH_OK : refuse(check, snapshot->name, "the snapshot is damaged");
 }
 
 /* libraft uses the newest snapshot that has both files. It removes incomplete ones, which exist if
@@ -151,7 +147,8 @@ static QH_RESULT doom(struct check *check, size_t index)
     return QH_OK;
 }
 
-/* Read and scan a closed segment. It must have exactly the entries that its name says. */
+/* Read and scan a closed segment. It must have exactly the entries that its name says.
+ * Owns: buffer_free(), also after an error. */
 static QH_RESULT read_closed(struct check *check, struct logdir_segment *segment,
                              struct buffer *ret_file)
 {
@@ -169,11 +166,7 @@ static QH_RESULT read_closed(struct check *check, struct logdir_segment *segment
     } else if (segment->scan.entry_count != segment->last - segment->first + 1) {
         problem = "a closed segment does not hold the entries that its name says";
     }
-    if (problem != NULL) {
-        buffer_free(ret_file);
-        return refuse(check, segment->name, problem);
-    }
-    return QH_OK;
+    return problem == NULL ? QH_OK : refuse(check, segment->name, problem);
 }
 
 /* Returns true if @longer begins with everything in @shorter. */
@@ -197,24 +190,21 @@ static bool is_prefix(struct bytes shorter, size_t shorter_size, struct bytes lo
     return true;
 }
 
-static QH_RESULT compare_twins(struct check *check, size_t index, bool *ret_prefix)
+static QH_RESULT compare_twins(struct check *check, size_t index)
 {
     struct logdir_segment *segments = check->logdir->segments;
-    struct buffer shorter;
-    struct buffer longer;
-    enum qh_err err;
+    SCOPED(buffer_free) struct buffer shorter = {0};
+    SCOPED(buffer_free) struct buffer longer = {0};
+    enum qh_err err = read_closed(check, &segments[index], &shorter);
 
-    err = read_closed(check, &segments[index], &shorter);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = read_closed(check, &segments[index + 1], &longer);
     if (err == QH_OK) {
-        *ret_prefix = is_prefix(buffer_bytes(shorter), segments[index].scan.whole_size,
-                                buffer_bytes(longer), segments[index + 1].scan.whole_size);
-        buffer_free(&longer);
+        err = read_closed(check, &segments[index + 1], &longer);
     }
-    buffer_free(&shorter);
+    if (err == QH_OK && !is_prefix(buffer_bytes(shorter), segments[index].scan.whole_size,
+                                   buffer_bytes(longer), segments[index + 1].scan.whole_size)) {
+        return refuse(check, segments[index].name,
+                      "another segment begins at the same index with other entries");
+    }
     return err;
 }
 
@@ -226,30 +216,19 @@ static QH_RESULT compare_twins(struct check *check, size_t index, bool *ret_pref
 static QH_RESULT check_twins(struct check *check)
 {
     struct logdir *logdir = check->logdir;
-    size_t i = 0;
+    enum qh_err err = QH_OK;
 
-    while (i + 1 < logdir->closed_count) {
-        bool prefix = false;
-        enum qh_err err;
-
+    for (size_t i = 0; err == QH_OK && i + 1 < logdir->closed_count;) {
         if (logdir->segments[i].first != logdir->segments[i + 1].first) {
             i++;
             continue;
         }
-        err = compare_twins(check, i, &prefix);
-        if (err != QH_OK) {
-            return err;
-        }
-        if (!prefix) {
-            return refuse(check, logdir->segments[i].name,
-                          "another segment begins at the same index with other entries");
-        }
-        err = doom(check, i);
-        if (err != QH_OK) {
-            return err;
+        err = compare_twins(check, i);
+        if (err == QH_OK) {
+            err = doom(check, i);
         }
     }
-    return QH_OK;
+    return err;
 }
 
 static QH_RESULT check_sequence(struct check *check)
@@ -276,15 +255,13 @@ static QH_RESULT check_sequence(struct check *check)
 
 static QH_RESULT scan_open(struct check *check, struct logdir_segment *segment)
 {
-    struct buffer content;
-    enum qh_err err;
+    SCOPED(buffer_free) struct buffer content = {0};
+    enum qh_err err = logdir_read(check->logdir, segment->name, &content);
 
-    err = logdir_read(check->logdir, segment->name, &content);
     if (err != QH_OK) {
         return err;
     }
     segment_scan(buffer_bytes(content), &segment->scan);
-    buffer_free(&content);
     if (segment->scan.end == SEGMENT_DAMAGED) {
         return refuse(check, segment->name, segment->scan.problem);
     }
@@ -458,7 +435,7 @@ static QH_RESULT check_entries(struct check *check)
     logdir->last_term = logdir->snapshot != NULL ? logdir->snapshot->term : 0;
     for (size_t i = 0; i < logdir->segment_count; i++) {
         struct logdir_segment *segment = &logdir->segments[i];
-        struct buffer file;
+        SCOPED(buffer_free) struct buffer file = {0};
         enum qh_err err;
 
         if (segment->open) {
@@ -470,7 +447,6 @@ static QH_RESULT check_entries(struct check *check)
         }
         if (err == QH_OK) {
             err = check_entries_of(check, segment, buffer_bytes(file));
-            buffer_free(&file);
         }
         if (err != QH_OK) {
             return err;
@@ -512,21 +488,15 @@ static QH_RESULT mend_open(struct check *check, const struct logdir_segment *seg
 {
     size_t whole = segment->scan.whole_size;
     size_t size = (whole / MEND_UNIT + 2) * MEND_UNIT;
-    int fd = openat(check->logdir->fd, segment->name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
-    enum qh_err err = QH_OK;
+    FD_SCOPED int fd = openat(check->logdir->fd, segment->name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
 
-    if (fd < 0) {
+    if (fd < 0 || ftruncate(fd, (off_t)whole) != 0 || ftruncate(fd, (off_t)size) != 0 ||
+        fsync(fd) != 0) {
         return mend_failed(check, segment->name);
     }
-    if (ftruncate(fd, (off_t)whole) != 0 || ftruncate(fd, (off_t)size) != 0 || fsync(fd) != 0) {
-        err = mend_failed(check, segment->name);
-    }
-    (void)close(fd);
-    if (err == QH_OK) {
-        log_warning("data directory mended: the end of an open segment file=%s/%s entries=%" PRIu64,
-                    check->logdir->path, segment->name, segment->scan.entry_count);
-    }
-    return err;
+    log_warning("data directory mended: the end of an open segment file=%s/%s entries=%" PRIu64,
+                check->logdir->path, segment->name, segment->scan.entry_count);
+    return QH_OK;
 }
 
 static QH_RESULT mend(struct check *check)
@@ -563,24 +533,17 @@ static QH_RESULT mend(struct check *check)
     return QH_OK;
 }
 
-static QH_RESULT check_all(struct check *check)
+QH_RESULT logdir_check(struct logdir *logdir, bool repair)
 {
     static enum qh_err (*const rules[])(struct check *) = {
         check_metadata, check_snapshot, check_twins,   check_sequence, check_open,
         check_stale,    check_note,     check_entries, check_term};
+    struct check check = {.logdir = logdir};
     enum qh_err err = QH_OK;
 
     for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]) && err == QH_OK; i++) {
-        err = rules[i](check);
+        err = rules[i](&check);
     }
-    return err;
-}
-
-QH_RESULT logdir_check(struct logdir *logdir, bool repair)
-{
-    struct check check = {.logdir = logdir};
-    enum qh_err err = check_all(&check);
-
     if (err == QH_OK && repair) {
         err = mend(&check);
     }

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
 
 #define MAGIC_SIZE 8u
 #define CHECKSUM_SIZE 32u
@@ -87,14 +88,10 @@ static QH_RESULT decode(struct bytes file, uint64_t id, struct pins *ret_pins)
 
 QH_RESULT pins_load(const char *dir, uint64_t id, struct pins *ret_pins)
 {
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = folder_read(dir, PINS_FILE, FILE_SIZE_MAX, &file);
 
-    if (err == QH_OK) {
-        err = decode(buffer_bytes(file), id, ret_pins);
-        buffer_free(&file);
-    }
-    return err;
+    return err == QH_OK ? decode(buffer_bytes(file), id, ret_pins) : err;
 }
 
 QH_RESULT pins_store(const char *dir, uint64_t id, const struct pins *pins)

@@ -8,13 +8,14 @@
 
 #include "base/os/file.h"
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/sector.h"
 
 #define PROBE_FILE "probe" /* not all file systems have O_TMPFILE */
 
 void probe_open(struct probe *probe, uv_loop_t *loop, const char *dir)
 {
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
 
     *probe = (struct probe){.loop = loop, .dir = dir, .fd = -1, .free_size = PROBE_SPACE_UNKNOWN};
     if (folder_open(dir, NULL, &dir_fd) != QH_OK) {
@@ -23,7 +24,6 @@ void probe_open(struct probe *probe, uv_loop_t *loop, const char *dir)
     probe->fd =
         openat(dir_fd, PROBE_FILE, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
     (void)unlinkat(dir_fd, PROBE_FILE, 0);
-    (void)close(dir_fd);
 }
 
 /* Thread: one of the pool's. */

@@ -13,6 +13,8 @@
 #include "base/clock.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/disk/snapmeta.h"
@@ -26,7 +28,7 @@
 static QH_RESULT write_meta(int dir_fd, const char *name, const struct identity *identity)
 {
     struct raft_configuration configuration;
-    struct buffer meta;
+    SCOPED(buffer_free) struct buffer meta = {0};
     enum qh_err err = QH_ENOMEM;
 
     raft_configuration_init(&configuration);
@@ -34,11 +36,7 @@ static QH_RESULT write_meta(int dir_fd, const char *name, const struct identity 
         err = snapmeta_encode(&configuration, FIRST_INDEX, &meta);
     }
     raft_configuration_close(&configuration);
-    if (err == QH_OK) {
-        err = folder_replace_at(dir_fd, name, buffer_bytes(meta));
-        buffer_free(&meta);
-    }
-    return err;
+    return err == QH_OK ? folder_replace_at(dir_fd, name, buffer_bytes(meta)) : err;
 }
 
 static QH_RESULT write_metadata(int dir_fd)
@@ -54,17 +52,16 @@ static QH_RESULT write_metadata(int dir_fd)
     return folder_replace_at(dir_fd, METADATA_NAME, (struct bytes){base, sizeof base});
 }
 
-static QH_RESULT write_pieces(int fd, const struct store_snapshot *snapshot)
+static QH_RESULT write_pieces(int dir_fd, const char *name, const struct store_snapshot *snapshot)
 {
-    for (unsigned i = 0; i < snapshot->piece_count; i++) {
-        enum qh_err err =
-            file_write_all(fd, (struct bytes){snapshot->pieces[i].base, snapshot->pieces[i].size});
+    FD_SCOPED int fd = openat(dir_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    enum qh_err err = fd >= 0 ? QH_OK : err_from_errno(errno);
 
-        if (err != QH_OK) {
-            return err;
-        }
+    for (unsigned i = 0; err == QH_OK && i < snapshot->piece_count; i++) {
+        err =
+            file_write_all(fd, (struct bytes){snapshot->pieces[i].base, snapshot->pieces[i].size});
     }
-    return folder_sync(fd);
+    return err == QH_OK ? folder_sync(fd) : err;
 }
 
 static QH_RESULT write_snapshot(int dir_fd, const char *name, const struct store *store)
@@ -72,18 +69,13 @@ static QH_RESULT write_snapshot(int dir_fd, const char *name, const struct store
     struct store_snapshot snapshot;
     struct store_view *view;
     enum qh_err err = store_freeze(store, &view);
-    int fd;
 
     if (err != QH_OK) {
         return err;
     }
     err = store_snapshot_encode(view, &snapshot);
     if (err == QH_OK) {
-        fd = openat(dir_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-        err = fd >= 0 ? write_pieces(fd, &snapshot) : err_from_errno(errno);
-        if (fd >= 0) {
-            (void)close(fd);
-        }
+        err = write_pieces(dir_fd, name, &snapshot);
         store_snapshot_close(&snapshot);
     }
     store_view_release(view);
@@ -96,7 +88,7 @@ static QH_RESULT write_log(const char *dir, const struct store *store,
                            const struct identity *identity)
 {
     char name[80], meta[96];
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
     enum qh_err err = folder_open(dir, "raft", &dir_fd);
 
     if (err != QH_OK) {
@@ -120,17 +112,20 @@ static QH_RESULT write_log(const char *dir, const struct store *store,
         (void)unlinkat(dir_fd, name, 0);
         (void)unlinkat(dir_fd, METADATA_NAME, 0);
     }
-    (void)close(dir_fd);
     return err;
 }
 
-static QH_RESULT write_locked(const char *dir, const struct store *store, uint64_t generation,
-                              unsigned format)
+QH_RESULT seed_write(const char *dir, const struct store *store, uint64_t generation,
+                     unsigned format)
 {
     struct datadir_summary summary;
     struct identity identity;
-    enum qh_err err = identity_load(dir, &identity);
+    FD_SCOPED int lock_fd = -1;
+    enum qh_err err = datadir_lock(dir, &lock_fd);
 
+    if (err == QH_OK) {
+        err = identity_load(dir, &identity);
+    }
     if (err == QH_OK) {
         err = datadir_summarize(dir, &summary);
     }
@@ -147,17 +142,4 @@ static QH_RESULT write_locked(const char *dir, const struct store *store, uint64
     identity.format = format;
     identity.member = true;
     return identity_store(dir, &identity);
-}
-
-QH_RESULT seed_write(const char *dir, const struct store *store, uint64_t generation,
-                     unsigned format)
-{
-    int lock_fd;
-    enum qh_err err = datadir_lock(dir, &lock_fd);
-
-    if (err == QH_OK) {
-        err = write_locked(dir, store, generation, format);
-        (void)close(lock_fd);
-    }
-    return err;
 }

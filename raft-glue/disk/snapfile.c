@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 
 #define NAME_SIZE 80u
 #define META_SUFFIX ".meta"
@@ -80,8 +81,8 @@ static QH_RESULT write_file(int dir_fd, const char *name, const struct raft_buff
                             unsigned count, const struct snapfile_pace *pace)
 {
     struct rest rest = {.bufs = bufs, .count = count};
-    int fd = openat(dir_fd, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
-                    S_IRUSR | S_IWUSR);
+    FD_SCOPED int fd = openat(dir_fd, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
+                              S_IRUSR | S_IWUSR);
     enum qh_err err = QH_OK;
 
     if (fd < 0) {
@@ -92,11 +93,7 @@ static QH_RESULT write_file(int dir_fd, const char *name, const struct raft_buff
         err = write_piece(fd, &rest);
         pace->rest(pace->data);
     }
-    if (err == QH_OK) {
-        err = folder_sync(fd);
-    }
-    (void)close(fd);
-    return err;
+    return err == QH_OK ? folder_sync(fd) : err;
 }
 
 static bool parse_closed(const char *name, uint64_t *ret_first, uint64_t *ret_last)
@@ -190,18 +187,12 @@ static QH_RESULT cut(int fd, const struct snapfile_pace *pace)
 
 static QH_RESULT remove_file(int dir_fd, const char *name, const struct snapfile_pace *pace)
 {
-    int fd = openat(dir_fd, name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
-    enum qh_err err = QH_OK;
+    FD_SCOPED int fd = openat(dir_fd, name, O_WRONLY | O_CLOEXEC | O_NOFOLLOW);
 
     if (unlinkat(dir_fd, name, 0) != 0 && errno != ENOENT) {
-        err = err_from_errno(errno);
-    } else if (fd >= 0 && !pace->keeps_removed(pace->data)) {
-        err = cut(fd, pace);
+        return err_from_errno(errno);
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return err;
+    return fd >= 0 && !pace->keeps_removed(pace->data) ? cut(fd, pace) : QH_OK;
 }
 
 static QH_RESULT remove_segments(int dir_fd, const struct snapfile *file,
@@ -304,10 +295,9 @@ static QH_RESULT write_snapshot(int dir_fd, const struct snapfile *file,
 QH_RESULT snapfile_write(const char *dir, const struct snapfile *file,
                          const struct snapfile_pace *pace)
 {
-    enum qh_err err;
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
+    enum qh_err err = folder_open(dir, NULL, &dir_fd);
 
-    err = folder_open(dir, NULL, &dir_fd);
     if (err != QH_OK) {
         return err;
     }
@@ -319,9 +309,5 @@ QH_RESULT snapfile_write(const char *dir, const struct snapfile *file,
     if (err == QH_OK) {
         err = remove_segments(dir_fd, file, pace);
     }
-    if (err == QH_OK) {
-        err = folder_sync(dir_fd);
-    }
-    (void)close(dir_fd);
-    return err;
+    return err == QH_OK ? folder_sync(dir_fd) : err;
 }

@@ -20,6 +20,7 @@
 
 #include "base/log.h"
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/io/io.h"
 
@@ -162,13 +163,11 @@ void link_closed_look_later(struct link *link)
 
 static QH_RESULT write_lower(struct link_closed *closed, const char *dir, uint64_t index)
 {
-    enum qh_err err;
-    int fd;
+    FD_SCOPED int fd = -1;
+    enum qh_err err = folder_open(dir, NULL, &fd);
 
-    err = folder_open(dir, NULL, &fd);
     if (err == QH_OK) {
         err = closed_index_write(fd, index);
-        (void)close(fd);
     }
     if (err == QH_OK) {
         closed->noted = index;
@@ -249,15 +248,10 @@ static int link_snapshot_put(struct raft_io *io, unsigned trailing,
 
 static QH_RESULT read_note(const char *dir, uint64_t *ret_index)
 {
-    enum qh_err err;
-    int fd;
+    FD_SCOPED int fd = -1;
+    enum qh_err err = folder_open(dir, NULL, &fd);
 
-    err = folder_open(dir, NULL, &fd);
-    if (err == QH_OK) {
-        err = closed_index_read(fd, ret_index);
-        (void)close(fd);
-    }
-    return err;
+    return err == QH_OK ? closed_index_read(fd, ret_index) : err;
 }
 
 QH_RESULT link_closed_init(struct link *link, uv_loop_t *loop)

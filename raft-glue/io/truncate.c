@@ -17,6 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "raft-glue/base/fd.h"
 #include "raft-glue/io/io.h"
 
 #define POLL_MS 1u
@@ -33,17 +34,13 @@ struct link_append {
  * are zero. */
 static bool is_used(int dir, const char *name)
 {
-    uint64_t format = 1;
-    int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
+    FD_SCOPED int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);
+    uint64_t format;
 
     if (fd < 0) {
         return true; /* it may have been renamed just now, so look again */
     }
-    if (read(fd, &format, sizeof format) != (ssize_t)sizeof format) {
-        format = 1;
-    }
-    (void)close(fd);
-    return format != 0;
+    return read(fd, &format, sizeof format) != (ssize_t)sizeof format || format != 0;
 }
 
 /* Returns true if this file still has entries from @index on. raft_uv closes the open segment
