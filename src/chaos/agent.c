@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "base/version.h"
 #include "chaos/act.h"
 #include "chaos/network.h"
@@ -26,12 +27,11 @@
 /* Write errors are ignored, because the controller may be gone. */
 static void answer(json_t *json)
 {
-    char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
+    MEMORY_SCOPED char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
 
     if (text != NULL) {
         (void)dprintf(STDOUT_FILENO, "%s\n", text);
     }
-    free(text);
     json_decref(json);
 }
 
@@ -139,7 +139,7 @@ static enum qh_err hold(struct site *site, int signals)
 static QH_RESULT note_fault(struct site *site, struct task *noted, struct record *ret_record)
 {
     char folder[RECORD_PATH_ROOM] = "";
-    char *line = NULL;
+    MEMORY_SCOPED char *line = NULL;
     enum qh_err err = record_folder(folder);
 
     *noted = *site->task;
@@ -151,7 +151,6 @@ static QH_RESULT note_fault(struct site *site, struct task *noted, struct record
     if (err == QH_OK) {
         err = record_create(folder, line, ret_record);
     }
-    free(line);
     return err == QH_OK ? QH_OK : site_fail(site, "%s: %s", folder, err_message(err));
 }
 
@@ -254,19 +253,15 @@ static int do_undo(const struct task *task)
 
 static int do_task(const struct task *task, int signals)
 {
-    struct site site;
-    int status;
+    SCOPED(site_close) struct site site = {.task = task};
 
     if (task->action == TASK_UNDO) {
         return do_undo(task);
     }
     if (site_open(task, &site) != QH_OK) {
-        status = answer_failed(site.error);
-    } else {
-        status = task->action == TASK_LOOK ? do_look(&site) : do_fault(&site, signals);
+        return answer_failed(site.error);
     }
-    site_close(&site);
-    return status;
+    return task->action == TASK_LOOK ? do_look(&site) : do_fault(&site, signals);
 }
 
 /* iptables is in an sbin folder, which the PATH of an ssh session may lack. */
@@ -283,8 +278,8 @@ static void add_folders(void)
 
 int agent_run(void)
 {
-    char *line = calloc(1, TASK_SIZE_MAX + 1);
-    struct task task;
+    MEMORY_SCOPED char *line = calloc(1, TASK_SIZE_MAX + 1);
+    SCOPED(task_free) struct task task = {.json = NULL};
     sigset_t set;
     size_t size;
     int signals, status;
@@ -300,19 +295,15 @@ int agent_run(void)
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
     signals = signalfd(-1, &set, SFD_CLOEXEC);
     if (line == NULL || signals < 0) {
-        free(line);
         return answer_failed("out of memory");
     }
     size = receive_line(signals, line, TASK_SIZE_MAX);
     if (size == 0 || task_read(line, size, &task) != QH_OK) {
-        free(line);
         return answer_failed(
             "the task is not understood: install the same version of quadhsm-chaos "
             "on all hosts");
     }
     status = do_task(&task, signals);
-    task_free(&task);
-    free(line);
     (void)close(signals);
     return status;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "base/text.h"
 #include "chaos/agent.h"
 #include "chaos/program.h"
@@ -56,7 +57,7 @@ void contact_open(const struct plan *plan, const struct plan_host *host, const s
                   struct contact *contact)
 {
     struct task whole = *task;
-    char *line = NULL;
+    MEMORY_SCOPED char *line = NULL;
     enum qh_err err;
 
     *contact = (struct contact){.host = host, .in = -1, .out = -1};
@@ -72,7 +73,6 @@ void contact_open(const struct plan *plan, const struct plan_host *host, const s
     } else if (write(contact->in, line, strlen(line)) != (ssize_t)strlen(line)) {
         fail_lost(contact); /* it may end before or after the write */
     }
-    free(line);
 }
 
 void contact_close(struct contact *contact)

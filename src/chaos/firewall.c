@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/scoped.h"
 #include "chaos/program.h"
 
 #define FIRST_QUEUE 20000u
@@ -164,7 +165,7 @@ static QH_RESULT change_rules(struct site *site, const struct family *family,
                               firewall_writer writer)
 {
     const char *const arguments[] = {family->restore, "--noflush", "-w", "10", NULL};
-    char *text = NULL;
+    MEMORY_SCOPED char *text = NULL;
     size_t size = 0;
     FILE *rules = open_memstream(&text, &size);
     enum qh_err err;
@@ -179,20 +180,19 @@ static QH_RESULT change_rules(struct site *site, const struct family *family,
     if (err == QH_OK && (writer == NULL || needs_rules(family, text))) {
         err = site_run(site, arguments, text);
     }
-    free(text);
     return err;
 }
 
 static bool has_rules(const struct site *site, const struct family *family)
 {
     char chain[FIREWALL_CHAIN_ROOM];
+    SCOPED(process_run_close)
     struct process_run run = {
         .arguments.list = {family->list, "-w", "10", "-t", table_of(site), "-S", chain}};
     enum qh_err err;
 
     firewall_name_chain(site, FIREWALL_OUT, chain);
     err = program_run(&run, 20000);
-    process_run_close(&run);
     if (err != QH_OK) {
         return err != QH_ENOTFOUND; /* change_rules() will report the error */
     }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
 #include "chaos/program.h"
 
 #define STATUS_TIMEOUT_MS 60000u
@@ -62,12 +63,10 @@ static bool read_state(const json_t *json, struct judge_state *state)
 
 QH_RESULT judge_read(const char *text, size_t size, struct judge_state *ret_state)
 {
-    json_t *json = json_loadb(text, size, 0, NULL);
+    SCOPED(json_decrefp) json_t *json = json_loadb(text, size, 0, NULL);
     struct judge_state state = {.can_lose = 0};
-    bool good = json != NULL && read_state(json, &state);
 
-    json_decref(json);
-    if (!good) {
+    if (json == NULL || !read_state(json, &state)) {
         return QH_EMALFORMED;
     }
     *ret_state = state;
@@ -84,6 +83,7 @@ const char *judge_command(void)
 QH_RESULT judge_ask(const struct plan *plan, struct judge_state *ret_state,
                     char ret_why[JUDGE_WHY_ROOM])
 {
+    SCOPED(process_run_close)
     struct process_run run = {.arguments.list = {judge_command(), "cluster", "status", "--json"}};
     enum qh_err err;
 
@@ -99,7 +99,6 @@ QH_RESULT judge_ask(const struct plan *plan, struct judge_state *ret_state,
                        line[0] != '\0' ? line : program_last_line(run.out));
         err = QH_ESYSTEM;
     }
-    process_run_close(&run);
     return err == QH_OK ? QH_OK : QH_ESYSTEM;
 }
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/number.h"
+#include "base/scoped.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "chaos/agent.h"
@@ -284,7 +285,7 @@ static int do_command(const struct options *options)
 {
     const char *command = options->words[0];
     struct plan *plan = NULL;
-    char *error = NULL;
+    MEMORY_SCOPED char *error = NULL;
     int status;
 
     if (options->count < 2) {
@@ -292,7 +293,6 @@ static int do_command(const struct options *options)
     }
     if (plan_load(options->words[1], &plan, &error) != QH_OK) {
         (void)fprintf(stderr, "%s\n", error != NULL ? error : "out of memory");
-        free(error);
         return EXIT_USAGE;
     }
     if (strcmp(command, "check") == 0) {

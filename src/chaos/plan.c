@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/duration.h"
+#include "base/scoped.h"
 #include "config/values.h"
 #include "history/limits.h"
 
@@ -468,18 +469,14 @@ QH_RESULT plan_parse(const char *path, struct bytes text, struct plan **ret_plan
 
 QH_RESULT plan_load(const char *path, struct plan **ret_plan, char **ret_error)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
+    /* Fault records hold absolute paths, so that `undo` works from any directory. */
+    MEMORY_SCOPED char *whole = realpath(path, NULL);
     enum qh_err err = config_read_file(path, &text, ret_error);
 
-    if (err == QH_OK) {
-        /* Fault records hold absolute paths, so that `undo` works from any directory. */
-        char *whole = realpath(path, NULL);
-
-        err = plan_parse(whole != NULL ? whole : path, buffer_bytes(text), ret_plan, ret_error);
-        free(whole);
-        buffer_free(&text);
-    }
-    return err;
+    return err == QH_OK
+               ? plan_parse(whole != NULL ? whole : path, buffer_bytes(text), ret_plan, ret_error)
+               : err;
 }
 
 void plan_workload_close(struct plan_workload *workload)

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/os/ssh.h"
+#include "base/scoped.h"
 
 #define ALIVE_S 5u
 
@@ -45,14 +46,10 @@ static QH_RESULT start_ssh(const struct plan_ssh *ssh, const char *login, const 
                                       .alive_s = ALIVE_S,
                                       .sudo = ssh->sudo};
     struct arguments arguments;
-    char *line = NULL;
+    MEMORY_SCOPED char *line = NULL;
     enum qh_err err = ssh_command(&target, words, &arguments, &line);
 
-    if (err == QH_OK) {
-        err = process_start(arguments.list, fds, PROGRAM_DETACHED, ret_process);
-    }
-    free(line);
-    return err;
+    return err == QH_OK ? process_start(arguments.list, fds, PROGRAM_DETACHED, ret_process) : err;
 }
 
 QH_RESULT program_start(const struct plan_ssh *ssh, const char *login, const char *const *words,

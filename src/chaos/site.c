@@ -12,6 +12,7 @@
 
 #include "base/os/file.h"
 #include "base/os/socket.h"
+#include "base/scoped.h"
 #include "base/text.h"
 #include "chaos/program.h"
 
@@ -32,7 +33,7 @@ enum qh_err site_fail_errno(struct site *site, const char *path)
 
 QH_RESULT site_open(const struct task *task, struct site *site)
 {
-    char *error = NULL;
+    MEMORY_SCOPED char *error = NULL;
     enum qh_err err;
 
     *site = (struct site){.task = task};
@@ -44,7 +45,6 @@ QH_RESULT site_open(const struct task *task, struct site *site)
         (void)site_fail(site, "%s is the configuration of %s: correct the node or its config:",
                         task->place.config, site->config->node);
     }
-    free(error);
     return err;
 }
 
@@ -60,13 +60,13 @@ void site_close(struct site *site)
 
 QH_RESULT site_run(struct site *site, const char *const *arguments, const char *input)
 {
+    SCOPED(process_run_close)
     struct process_run run = {
         .inputs = {{.base = input, .size = input != NULL ? strlen(input) : 0}}, .input_count = 1};
     enum qh_err err;
 
     arguments_add_all(&run.arguments, arguments);
     err = program_run(&run, PROGRAM_TIMEOUT_MS);
-    process_run_close(&run);
     if (err != QH_OK && err != QH_ENOTFOUND) {
         return site_fail(site, "%s: %s", arguments[0], err_message(err));
     }

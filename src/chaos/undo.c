@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "chaos/act.h"
 #include "chaos/record.h"
 #include "base/os/folder.h"
@@ -19,16 +20,14 @@
 static const char *next_record(DIR *records, const struct task *task, struct fault *ret_fault)
 {
     for (struct dirent *entry; records != NULL && (entry = readdir(records)) != NULL;) {
-        struct buffer text = {NULL, 0};
-        struct task found = {.json = NULL};
+        SCOPED(buffer_free) struct buffer text = {NULL, 0};
+        SCOPED(task_free) struct task found = {.json = NULL};
         bool same = entry->d_name[0] != '.' &&
                     folder_read_at(dirfd(records), entry->d_name, TASK_SIZE_MAX, &text) == QH_OK &&
                     task_read((const char *)text.base, text.size, &found) == QH_OK &&
                     strcmp(found.place.node, task->place.node) == 0 &&
                     strcmp(found.place.config, task->place.config) == 0;
 
-        task_free(&found);
-        buffer_free(&text);
         if (same) {
             *ret_fault = found.fault;
             return entry->d_name;
@@ -44,8 +43,8 @@ static bool is_meant(const struct task *task, const struct fault *fault)
 
 static QH_RESULT take_back(struct buffer text, char ret_error[UNDO_ERROR_ROOM])
 {
-    struct site site;
-    struct task task;
+    SCOPED(site_close) struct site site = {.task = NULL};
+    SCOPED(task_free) struct task task = {.json = NULL};
     enum qh_err err = task_read((const char *)text.base, text.size, &task);
 
     if (err != QH_OK) {
@@ -59,8 +58,6 @@ static QH_RESULT take_back(struct buffer text, char ret_error[UNDO_ERROR_ROOM])
         (void)snprintf(ret_error, UNDO_ERROR_ROOM, "%s: %s", fault_name(task.fault.kind),
                        site.error);
     }
-    site_close(&site);
-    task_free(&task);
     return err;
 }
 
@@ -69,7 +66,7 @@ static QH_RESULT end_one(const char *folder, const char *name, char ret_error[UN
 {
     uint64_t end_ms = clock_monotonic_ms() + AGENT_TIMEOUT_MS;
     struct record record;
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
     bool asked = false;
     pid_t agent = 0;
     enum qh_err err;
@@ -89,7 +86,6 @@ static QH_RESULT end_one(const char *folder, const char *name, char ret_error[UN
         } else {
             record_release(&record);
         }
-        buffer_free(&text);
         return err;
     }
     if (err != QH_ENOTFOUND) {

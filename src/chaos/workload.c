@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/scoped.h"
 #include "chaos/program.h"
 
 #define CHANGE_TIMEOUT_MS 90000u
@@ -55,21 +56,18 @@ bool workload_runs(struct workload *workload)
 
 static bool is_acknowledged_change(const char *line)
 {
-    json_t *json = json_loads(line, 0, NULL);
+    SCOPED(json_decrefp) json_t *json = json_loads(line, 0, NULL);
     const char *op, *result;
-    bool is =
-        json_unpack(json, "{s:s, s:s}", "op", &op, "result", &result) == 0 &&
-        strcmp(result, "ok") == 0 &&
-        (strcmp(op, "create") == 0 || strcmp(op, "change") == 0 || strcmp(op, "destroy") == 0);
 
-    json_decref(json);
-    return is;
+    return json_unpack(json, "{s:s, s:s}", "op", &op, "result", &result) == 0 &&
+           strcmp(result, "ok") == 0 &&
+           (strcmp(op, "create") == 0 || strcmp(op, "change") == 0 || strcmp(op, "destroy") == 0);
 }
 
 /* A line that arrives in two parts is not counted, which only makes the wait a little longer. */
 static unsigned count_new_changes(FILE *history)
 {
-    char *line = NULL;
+    MEMORY_SCOPED char *line = NULL;
     size_t room = 0;
     unsigned count = 0;
 
@@ -77,7 +75,6 @@ static unsigned count_new_changes(FILE *history)
     while (getline(&line, &room, history) > 0) {
         count += is_acknowledged_change(line) ? 1 : 0;
     }
-    free(line);
     return count;
 }
 
@@ -300,6 +297,7 @@ static enum workload_verdict run_checker(const struct workload *workload)
     static const enum workload_verdict verdicts[] = {WORKLOAD_CORRECT, WORKLOAD_WRONG,
                                                      WORKLOAD_UNCHECKED, WORKLOAD_UNDECIDED};
     const struct plan_workload *plan = workload->options.plan;
+    SCOPED(process_run_close)
     struct process_run checker = {.arguments.list = {workload->options.program, "check", "--faults",
                                                      workload->faults, "--report",
                                                      workload->report},
@@ -320,7 +318,6 @@ static enum workload_verdict run_checker(const struct workload *workload)
     if (err == QH_OK) {
         (void)fputs(checker.out, stdout);
     }
-    process_run_close(&checker);
     return err == QH_OK && (size_t)checker.status < sizeof(verdicts) / sizeof(verdicts[0])
                ? verdicts[checker.status]
                : WORKLOAD_UNCHECKED;

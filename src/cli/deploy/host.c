@@ -168,14 +168,6 @@ static int round_check(struct round *round, const char *doing)
     return status == EXIT_DONE ? failures_end(round->deploy, &failures, doing) : status;
 }
 
-static int round_finish(struct round *round, const char *doing)
-{
-    int status = round_check(round, doing);
-
-    round_close(round);
-    return status;
-}
-
 int deploy_script(const struct deploy *deploy, const struct deploy_host *host, const char *script,
                   const struct deploy_variable *variables, const char *input, const char *doing,
                   char **ret_output)
@@ -384,20 +376,20 @@ static void round_add_install(struct round *round, const struct deploy_host *hos
 
 int deploy_install(const struct deploy *deploy, const bool chosen[NODES_MAX])
 {
-    struct round round = {.deploy = deploy};
+    SCOPED(round_close) struct round round = {.deploy = deploy};
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if (chosen[i]) {
             round_add_install(&round, &deploy->config->hosts[i], false);
         }
     }
-    return round_finish(&round, "installing the packages");
+    return round_check(&round, "installing the packages");
 }
 
 int deploy_install_gateway(const struct deploy *deploy, unsigned index)
 {
     const struct deploy_host *host = &deploy->config->gateways[index].host;
-    struct round round = {.deploy = deploy};
+    SCOPED(round_close) struct round round = {.deploy = deploy};
 
     if (!deploy_packages_has(&deploy->packages, "quadhsm-gateway")) {
         return deploy_fail(deploy, EXIT_FAILED,
@@ -405,7 +397,7 @@ int deploy_install_gateway(const struct deploy *deploy, unsigned index)
                            "%s: the package quadhsm-gateway is missing", host->name);
     }
     round_add_install(&round, host, true);
-    return round_finish(&round, "installing the packages");
+    return round_check(&round, "installing the packages");
 }
 
 static void round_add_start(struct round *round, const struct deploy_host *host,
@@ -427,24 +419,24 @@ static void round_add_start(struct round *round, const struct deploy_host *host,
 int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
                  const struct deploy_unlock *const unlocks[NODES_MAX])
 {
-    struct round round = {.deploy = deploy};
+    SCOPED(round_close) struct round round = {.deploy = deploy};
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         if (chosen[i]) {
             round_add_start(&round, &deploy->config->hosts[i], unlocks[i], "");
         }
     }
-    return round_finish(&round, "starting the node");
+    return round_check(&round, "starting the node");
 }
 
 int deploy_rekey(const struct deploy *deploy, unsigned index)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
-    struct round round = {.deploy = deploy};
+    SCOPED(round_close) struct round round = {.deploy = deploy};
 
     round_add_start(&round, host, &host->unlock,
                     host->unlock.method == CONFIG_UNLOCK_MEMBER ? "member" : "file");
-    return round_finish(&round, "changing how the node is unlocked");
+    return round_check(&round, "changing how the node is unlocked");
 }
 
 int deploy_systemctl(const struct deploy *deploy, unsigned index, const char *words)
@@ -489,21 +481,19 @@ static int run_init(struct deploy *deploy, unsigned index, const char *socket_pa
     const char *const words[] = {"quadhsm", "deploy", "relay", NULL};
     struct arguments relay;
     const struct process_listener listener = {.fd = fd, .arguments = relay.list};
+    SCOPED(process_run_close)
     struct process_run job = {.arguments.list = {"/proc/self/exe", "node", "init", "--control",
                                                  socket_path, "--cluster", config->cluster,
                                                  "--admin", config->admin, "--out", deploy->folder,
                                                  "--json"}};
     enum qh_err err = deploy_remote_command(host, words, &remote, &relay);
-    int status;
 
     deploy_job_password(deploy, &job);
     if (err == QH_OK) {
         err = process_run_all(&job, 1, &listener);
     }
     deploy_remote_free(&remote);
-    status = deploy_job_status(deploy, err, &job, host->name, "making the cluster");
-    process_run_close(&job);
-    return status;
+    return deploy_job_status(deploy, err, &job, host->name, "making the cluster");
 }
 
 int deploy_init(struct deploy *deploy, unsigned index)
@@ -546,8 +536,8 @@ static QH_RESULT run_token(struct deploy *deploy, const struct deploy_host *host
 int deploy_join(struct deploy *deploy, unsigned index, bool again)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
-    struct round round = {.deploy = deploy};
-    struct process_run token;
+    SCOPED(round_close) struct round round = {.deploy = deploy};
+    SCOPED(process_run_close) struct process_run token = {.out = NULL};
     const char *const replace[] = {"node", "replace", "--yes", "--", host->name, NULL};
     enum qh_err err = again ? deploy_command_run(deploy, true, replace, &token)
                             : run_token(deploy, host, true, &token);
@@ -567,8 +557,7 @@ int deploy_join(struct deploy *deploy, unsigned index, bool again)
     if (status == EXIT_DONE) {
         round_add(&round, host, DEPLOY_SCRIPT_JOIN, NULL);
         round_feed(&round, (struct process_input){.base = token.out, .size = token.out_size});
-        status = round_finish(&round, "joining the cluster");
+        status = round_check(&round, "joining the cluster");
     }
-    process_run_close(&token);
     return status;
 }

@@ -19,7 +19,7 @@
 static int connect_node(const struct cli *cli, int *ret_fd)
 {
     struct node_config *config = NULL;
-    char *error = NULL;
+    MEMORY_SCOPED char *error = NULL;
     enum qh_err err = node_config_load(CONFIG, &config, &error);
     int status = EXIT_DONE;
 
@@ -30,7 +30,6 @@ static int connect_node(const struct cli *cli, int *ret_fd)
                              config->control);
     }
     node_config_free(config);
-    free(error);
     return status;
 }
 

@@ -201,9 +201,8 @@ static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
     const char *const arguments[] = {"node", "drain", "--json", "--", name, NULL};
     uint64_t end_ms = clock_monotonic_ms() + DRAIN_MS;
     char doing[NODE_NAME_LENGTH_MAX + 16];
-    struct process_run job;
+    SCOPED(process_run_close) struct process_run job = {.out = NULL};
     enum qh_err err = deploy_command_run(deploy, true, arguments, &job);
-    int status;
 
     /* Retry only refusals, because repeating a wrong password would lock the officer's role. */
     while (err == QH_OK && job.status == EXIT_FAILED && failed_with(&job, QH_EREFUSED) &&
@@ -217,13 +216,10 @@ static int drain(struct deploy *deploy, const char *name, bool *ret_drained)
         output_say(&deploy->cli->output,
                    "%s is restarted without being drained, because the leader runs an older build",
                    name);
-        status = EXIT_DONE;
-    } else {
-        (void)snprintf(doing, sizeof(doing), "draining %s", name);
-        status = deploy_job_status(deploy, err, &job, NULL, doing);
+        return EXIT_DONE;
     }
-    process_run_close(&job);
-    return status;
+    (void)snprintf(doing, sizeof(doing), "draining %s", name);
+    return deploy_job_status(deploy, err, &job, NULL, doing);
 }
 
 static int undrain(struct deploy *deploy, const char *name)

@@ -17,7 +17,7 @@ int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
 {
     const char *client = options_text(&cli->options, "config");
     struct deploy deploy = {.cli = cli};
-    char *error = NULL;
+    MEMORY_SCOPED char *error = NULL;
     enum qh_err err =
         deploy_config_load(options_argument(&cli->options, 0), &deploy.config, &error);
     int status;
@@ -41,7 +41,6 @@ int deploy_session(struct cli *cli, int (*run)(struct deploy *deploy))
     free(deploy.folder);
     free(deploy.client);
     free(deploy.mark);
-    free(error);
     return status;
 }
 

@@ -54,15 +54,13 @@ QH_RESULT endpoints_file_decode(struct bytes file, Quadhsm__EndpointList **ret_l
 
 static QH_RESULT read_list(const char *path, Quadhsm__EndpointList **ret_list)
 {
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = file_read(path, ENDPOINTS_FILE_SIZE_MAX, &file);
 
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_EMALFORMED : err == QH_ENOTFOUND ? err : QH_EIO;
     }
-    err = endpoints_file_decode(buffer_bytes(file), ret_list);
-    buffer_free(&file);
-    return err;
+    return endpoints_file_decode(buffer_bytes(file), ret_list);
 }
 
 /* Returns NULL without memory. Owns: free(). */
@@ -76,11 +74,10 @@ static char *whole_path(const char *path)
 /* Returns the whole list in place of @part, which may have been cut, or else @part. */
 static Quadhsm__EndpointList *complete(const char *path, Quadhsm__EndpointList *part)
 {
-    char *name = whole_path(path);
+    MEMORY_SCOPED char *name = whole_path(path);
     Quadhsm__EndpointList *whole;
     enum qh_err err = name != NULL ? read_list(name, &whole) : QH_ENOMEM;
 
-    free(name);
     if (err == QH_OK && whole->endpoints_revision == part->endpoints_revision &&
         memcmp(whole->cluster.data, part->cluster.data, CLUSTER_ID_SIZE) == 0) {
         wire_message_free(&part->base);
@@ -136,7 +133,7 @@ static bool has_usual_name(const char *path)
 QH_RESULT endpoints_file_may_replace(const char *path, enum endpoints_file_kind kind)
 {
     bool list = kind == ENDPOINTS_FILE_LIST, ours;
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
 
     if (file_read(path, list ? ENDPOINTS_FILE_SIZE_MAX : RESOLVER_TEXT_SIZE_MAX, &file) != QH_OK) {
         if (errno == ENOENT || errno == ENOTDIR || (errno == EACCES && has_usual_name(path))) {
@@ -150,7 +147,6 @@ QH_RESULT endpoints_file_may_replace(const char *path, enum endpoints_file_kind 
     if (!ours) {
         sodium_memzero(file.base, file.size); /* it may be a private key */
     }
-    buffer_free(&file);
     return ours ? QH_OK : QH_EEXIST;
 }
 
@@ -180,7 +176,7 @@ QH_RESULT endpoints_file_put(const char *path, enum endpoints_file_kind kind, st
 static QH_RESULT write_list(const char *path, const Quadhsm__EndpointList *list)
 {
     size_t size = protobuf_c_message_get_packed_size(&list->base);
-    uint8_t *file;
+    MEMORY_SCOPED uint8_t *file = NULL;
     enum qh_err err;
 
     if (size > ENDPOINTS_FILE_SIZE_MAX - HEAD_SIZE) {
@@ -194,7 +190,6 @@ static QH_RESULT write_list(const char *path, const Quadhsm__EndpointList *list)
     (void)protobuf_c_message_pack(&list->base, file + HEAD_SIZE);
     sum(file + HEAD_SIZE, size, file + MAGIC_SIZE);
     err = endpoints_file_put(path, ENDPOINTS_FILE_LIST, (struct bytes){file, HEAD_SIZE + size});
-    free(file);
     return err;
 }
 
@@ -202,7 +197,7 @@ QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *li
 {
     Quadhsm__EndpointList part = *list;
     enum qh_err err;
-    char *name;
+    MEMORY_SCOPED char *name = NULL;
 
     if (list->n_endpoints < RELEASED_NODES_MAX) {
         return write_list(path, list);
@@ -213,7 +208,5 @@ QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *li
         return err;
     }
     name = whole_path(path);
-    err = name != NULL ? write_list(name, list) : QH_ENOMEM;
-    free(name);
-    return err;
+    return name != NULL ? write_list(name, list) : QH_ENOMEM;
 }

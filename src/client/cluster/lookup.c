@@ -9,6 +9,7 @@
 #include "base/host.h"
 #include "base/os/file.h"
 #include "base/resolver.h"
+#include "base/scoped.h"
 #include "base/text.h"
 #include "client/cluster/handle.h"
 
@@ -28,12 +29,11 @@ static char *file_path(const struct quadhsm *handle)
 
 void lookup_open(struct quadhsm *handle)
 {
-    char *path = file_path(handle);
+    MEMORY_SCOPED char *path = file_path(handle);
 
     if (path != NULL && file_read(path, RESOLVER_TEXT_SIZE_MAX, &handle->addresses) == QH_OK) {
         resolver_import(buffer_bytes(handle->addresses));
     }
-    free(path);
 }
 
 /* Returns true if handle->addresses has changed. The caller holds the lock. */
@@ -65,7 +65,7 @@ static bool update_text(struct quadhsm *handle)
 void lookup_save(struct quadhsm *handle)
 {
     bool changed;
-    char *path;
+    MEMORY_SCOPED char *path = NULL;
 
     handle_lock(handle);
     changed = handle->config->cache != NULL && update_text(handle);
@@ -76,7 +76,6 @@ void lookup_save(struct quadhsm *handle)
         endpoints_file_may_replace(handle->config->cache, ENDPOINTS_FILE_LIST) != QH_EEXIST) {
         (void)!endpoints_file_put(path, ENDPOINTS_FILE_ADDRESSES, buffer_bytes(handle->addresses));
     }
-    free(path);
 }
 
 void lookup_close(struct quadhsm *handle)

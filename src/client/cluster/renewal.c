@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/os/fork.h"
+#include "base/scoped.h"
 #include "base/text.h"
 #include "client/cluster/handle.h"
 #include "client/core/guest.h"
@@ -46,14 +47,13 @@ static void look_at_file(struct renewal *renewal, const char *path)
 
 static void look_at_board(struct renewal *renewal)
 {
-    struct buffer der;
+    SCOPED(buffer_free) struct buffer der = {0};
     X509 *certificate;
 
     if (!renewal_board_read(&renewal->board, &der)) {
         return;
     }
     certificate = renewal_file_parse(buffer_bytes(der));
-    buffer_free(&der);
     if (certificate != NULL) {
         (void)renewal_state_take(renewal, certificate, last_day_unix_s(renewal));
     }

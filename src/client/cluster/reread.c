@@ -34,7 +34,7 @@ void reread_open(struct quadhsm *handle)
 
 void reread_cache(struct quadhsm *handle)
 {
-    Quadhsm__EndpointList *list;
+    MESSAGE_SCOPED Quadhsm__EndpointList *list = NULL;
     bool changed;
 
     if (handle->config->cache == NULL ||
@@ -47,16 +47,14 @@ void reread_cache(struct quadhsm *handle)
         handle->endpoints.revision = 0;
     }
     handle_unlock(handle);
-    wire_message_free(&list->base);
 }
 
 static bool read_endpoints(struct quadhsm *handle, uint64_t now_ms)
 {
     struct client_config *config;
-    char *text = NULL;
+    MEMORY_SCOPED char *text = NULL;
     enum qh_err err = client_config_load(handle->config->path, &config, &text);
 
-    free(text);
     if (err == QH_OK) {
         handle_lock(handle);
         err = endpoints_seed(&handle->endpoints, config, now_ms);

@@ -24,6 +24,7 @@
 #include "node/disk/path.h"
 #include "node/disk/sealed_key.h"
 #include "node/disk/tls_cert.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/identity.h"
 #include "raft-glue/replica.h"
 
@@ -188,14 +189,11 @@ static bool open_next(const struct node_config *config, const uint8_t cluster[16
                       const struct secret *unlock, struct secret **ret_cmk,
                       struct secret **ret_derived)
 {
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = folder_read(config->data, CMK_NEXT_NAME, CMK_FILE_SIZE_MAX, &file);
 
-    if (err == QH_OK) {
-        err = cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk, ret_derived);
-        buffer_free(&file);
-    }
-    if (err != QH_OK) {
+    if (err != QH_OK ||
+        cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk, ret_derived) != QH_OK) {
         return false;
     }
     err = boot_take_next(config);
@@ -212,7 +210,7 @@ static QH_RESULT open_sealed(const struct node_config *config, const uint8_t clu
                              const struct secret *unlock, struct secret **ret_cmk,
                              struct secret **ret_derived)
 {
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = folder_read(config->data, CMK_FILE_NAME, CMK_FILE_SIZE_MAX, &file);
 
     if (err != QH_OK) {
@@ -222,14 +220,13 @@ static QH_RESULT open_sealed(const struct node_config *config, const uint8_t clu
         return err;
     }
     err = cmk_open(unlock, cluster, buffer_bytes(file), ret_cmk, ret_derived);
-    buffer_free(&file);
     return err == QH_EPIN && open_next(config, cluster, unlock, ret_cmk, ret_derived) ? QH_OK : err;
 }
 
 QH_RESULT boot_load_cmk(const struct node_config *config, const uint8_t cluster[16],
                         struct secret **ret_cmk)
 {
-    struct secret *unlock = NULL;
+    SECRET_SCOPED struct secret *unlock = NULL;
     enum qh_err err;
 
     if (config->unlock == CONFIG_UNLOCK_PASSPHRASE) {
@@ -251,7 +248,6 @@ QH_RESULT boot_load_cmk(const struct node_config *config, const uint8_t cluster[
     if (err == QH_OK) {
         err = boot_open_cmk(config, cluster, unlock, ret_cmk);
     }
-    secret_free(unlock);
     if (err != QH_OK) {
         log_error("cannot unlock the node: %s key_file=%s; it needs the key file that the node "
                   "was made with, or that `quadhsm node rekey` named last",
@@ -318,7 +314,7 @@ static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t 
                                 const struct secret *cmk, struct buffer *ret_sealed,
                                 struct secret **ret_derived, const char **ret_detail)
 {
-    struct secret *unlock = NULL;
+    SECRET_SCOPED struct secret *unlock = NULL;
     enum qh_err err = key_file_obtain(config->unlock_file, &unlock);
 
     if (err != QH_OK) {
@@ -327,9 +323,7 @@ static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t 
                   config->unlock_file);
         return err;
     }
-    err = cmk_seal(CMK_FILE, unlock, cluster, cmk, ret_sealed, ret_derived);
-    secret_free(unlock);
-    return err;
+    return cmk_seal(CMK_FILE, unlock, cluster, cmk, ret_sealed, ret_derived);
 }
 
 static QH_RESULT seal_cmk(const struct node_config *config, const uint8_t cluster[16],
@@ -444,11 +438,10 @@ QH_RESULT boot_claim(const struct node_config *config, int *ret_fd)
 
 void boot_tidy(const struct node_config *config)
 {
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
 
     if (folder_open(config->data, NULL, &dir_fd) == QH_OK) {
         (void)claim_and_tidy(config, dir_fd);
-        (void)close(dir_fd);
     }
 }
 
@@ -456,13 +449,12 @@ QH_RESULT boot_begin(const struct node_config *config, const uint8_t cluster[16]
                      uint64_t *ret_raft_id)
 {
     static const uint8_t note[] = "an init or join is under way\n";
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
     enum qh_err err = open_data(config, &dir_fd);
 
     if (err != QH_OK) {
         return err;
     }
-    (void)close(dir_fd);
     if (holds_node(config->data)) {
         return QH_EEXIST; /* never touch the remains of another node */
     }
@@ -491,42 +483,30 @@ static QH_RESULT write_tls(int dir_fd, const char *dir, const struct boot_files 
 
 QH_RESULT boot_finish(const struct node_config *config, const struct boot_files *files)
 {
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
     enum qh_err err = open_data(config, &dir_fd);
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = write_tls(dir_fd, config->data, files);
     }
-    err = write_tls(dir_fd, config->data, files);
     if (err == QH_OK) {
         err = put_key(config, BOX_FILE, files->keys->box);
     }
     if (err == QH_OK) {
         err = put_key(config, BOX_CHECK, files->keys->check);
     }
-    if (err == QH_OK) {
-        err = put_key(config, CMK_FILE_NAME, files->keys->cmk);
-    }
-    (void)close(dir_fd);
-    return err;
+    return err == QH_OK ? put_key(config, CMK_FILE_NAME, files->keys->cmk) : err;
 }
 
 QH_RESULT boot_commit(const struct node_config *config)
 {
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
     enum qh_err err = open_data(config, &dir_fd);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    if (unlinkat(dir_fd, MARKER_FILE, 0) != 0 && errno != ENOENT) {
+    if (err == QH_OK && unlinkat(dir_fd, MARKER_FILE, 0) != 0 && errno != ENOENT) {
         err = err_from_errno(errno);
     }
-    if (err == QH_OK) {
-        err = folder_sync(dir_fd);
-    }
-    (void)close(dir_fd);
-    return err;
+    return err == QH_OK ? folder_sync(dir_fd) : err;
 }
 
 void boot_describe_self(const struct node_config *config, uint64_t raft_id,
@@ -554,11 +534,10 @@ static enum qh_err remove_file(void *data, int dir_fd, const char *name)
 
 static void remove_folder(int dir_fd, const char *name)
 {
-    int fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    FD_SCOPED int fd = openat(dir_fd, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
 
     if (fd >= 0) {
         (void)!folder_walk(fd, remove_file, NULL);
-        (void)close(fd);
         (void)unlinkat(dir_fd, name, AT_REMOVEDIR);
     }
 }
@@ -568,7 +547,7 @@ void boot_undo(const struct node_config *config)
 {
     static const char *const files[] = {CMK_FILE_NAME, BOX_FILE, BOX_CHECK,
                                         PINS_FILE,     "nodes",  "identity"};
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
 
     if (open_data(config, &dir_fd) != QH_OK) {
         return;
@@ -581,5 +560,4 @@ void boot_undo(const struct node_config *config)
     if (folder_sync(dir_fd) == QH_OK) {
         (void)unlinkat(dir_fd, MARKER_FILE, 0);
     }
-    (void)close(dir_fd);
 }

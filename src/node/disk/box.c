@@ -9,9 +9,11 @@
 
 #include "base/log.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
 #include "node/disk/sealed_key.h"
 #include "node/disk/shred.h"
 #include "node/disk/tls_key.h"
+#include "raft-glue/base/fd.h"
 
 #define KEY_PART_SIZE (crypto_box_SECRETKEYBYTES + SEALED_KEY_OVERHEAD)
 #define FILE_SIZE_MAX (KEY_PART_SIZE + SECRET_SIZE_MAX + SEALED_KEY_OVERHEAD)
@@ -23,8 +25,8 @@ QH_RESULT box_make(const struct secret *derived, const uint8_t cluster[16],
                    const struct secret *tls_key, struct buffer *ret_file)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct buffer sealed = {0}, spare = {0};
-    uint8_t *base = NULL;
+    SCOPED(buffer_free) struct buffer sealed = {0};
+    SCOPED(buffer_free) struct buffer spare = {0};
     enum qh_err err = secret_new(crypto_box_SECRETKEYBYTES, &key);
 
     if (err == QH_OK) {
@@ -35,15 +37,11 @@ QH_RESULT box_make(const struct secret *derived, const uint8_t cluster[16],
         err = sealed_key_write(key, cluster, tls_key, &spare);
     }
     if (err == QH_OK) {
-        base = malloc(sealed.size + spare.size);
-        err = base != NULL ? QH_OK : QH_ENOMEM;
+        err = buffer_new(sealed.size + spare.size, ret_file);
     }
-    if (base != NULL) {
-        memcpy(mempcpy(base, sealed.base, sealed.size), spare.base, spare.size);
-        *ret_file = (struct buffer){base, sealed.size + spare.size};
+    if (err == QH_OK) {
+        memcpy(mempcpy(ret_file->base, sealed.base, sealed.size), spare.base, spare.size);
     }
-    buffer_free(&sealed);
-    buffer_free(&spare);
     return err;
 }
 
@@ -51,7 +49,7 @@ static QH_RESULT open_box(const char *dir, const char *name, const uint8_t clust
                           const struct secret *derived, struct secret **ret_tls_key)
 {
     SECRET_SCOPED struct secret *key = NULL;
-    struct buffer file = {0};
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = folder_read(dir, name, FILE_SIZE_MAX, &file);
 
     if (err == QH_OK) {
@@ -65,7 +63,6 @@ static QH_RESULT open_box(const char *dir, const char *name, const uint8_t clust
 
         err = sealed_key_open(key, cluster, spare, ret_tls_key);
     }
-    buffer_free(&file);
     return err;
 }
 
@@ -73,14 +70,10 @@ static QH_RESULT open_box(const char *dir, const char *name, const uint8_t clust
 static QH_RESULT open_with_cmk(const char *dir, const char *name, const uint8_t cluster[16],
                                const struct secret *cmk, struct secret **ret_key)
 {
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = folder_read(dir, name, FILE_SIZE_MAX, &file);
 
-    if (err == QH_OK) {
-        err = sealed_key_open(cmk, cluster, buffer_bytes(file), ret_key);
-        buffer_free(&file);
-    }
-    return err;
+    return err == QH_OK ? sealed_key_open(cmk, cluster, buffer_bytes(file), ret_key) : err;
 }
 
 QH_RESULT box_open_spare(const char *dir, const uint8_t cluster[16], const struct secret *derived,
@@ -100,7 +93,7 @@ static void write_file(const struct node_config *config, const uint8_t cluster[1
 {
     SECRET_SCOPED struct secret *tls_key = NULL;
     bool is_check = strcmp(name, BOX_CHECK) == 0;
-    struct buffer file = {0};
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = is_check ? QH_OK : tls_key_load(config, cluster, &tls_key);
 
     if (err == QH_OK) {
@@ -117,7 +110,6 @@ static void write_file(const struct node_config *config, const uint8_t cluster[1
                     "cause, then restart the node",
                     err_message(err), config->data, name);
     }
-    buffer_free(&file);
 }
 
 void box_tend(const struct node_config *config, const uint8_t cluster[16],
@@ -146,7 +138,7 @@ void box_settle(const struct node_config *config, const uint8_t cluster[16],
     bool typed = config->unlock == CONFIG_UNLOCK_PASSPHRASE;
     const char *dir = config->data;
     struct shred shred = {0};
-    int dir_fd;
+    FD_SCOPED int dir_fd = -1;
 
     if (cmk == NULL) {
         return;
@@ -166,6 +158,5 @@ void box_settle(const struct node_config *config, const uint8_t cluster[16],
                     dir);
     } else if (folder_has(dir, BOX_CHECK) && folder_open(dir, NULL, &dir_fd) == QH_OK) {
         shred_file(&shred, dir_fd, dir, BOX_OLD_SPARE);
-        (void)close(dir_fd);
     }
 }

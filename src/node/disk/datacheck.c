@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/identity.h"
 #include "store/store.h"
@@ -81,7 +82,7 @@ static QH_RESULT check_is_data(const char *dir)
 static QH_RESULT check(const char *dir, struct summary *ret_summary)
 {
     enum qh_err err = check_is_data(dir);
-    int lock;
+    FD_SCOPED int lock = -1;
 
     if (err == QH_OK) {
         err = datadir_lock(dir, &lock); /* logs why it fails */
@@ -90,7 +91,6 @@ static QH_RESULT check(const char *dir, struct summary *ret_summary)
         return err;
     }
     err = summarize(dir, ret_summary);
-    (void)close(lock);
     if (err == QH_EPERM) {
         log_error(
             "a file of the directory cannot be read dir=%s; run this as root or as the node's user",
@@ -272,7 +272,7 @@ static void print(const struct summary *summaries, unsigned count, uint64_t equa
 
 QH_RESULT datacheck_run(char *const *dirs, unsigned count)
 {
-    struct summary *summaries = calloc(count, sizeof *summaries);
+    MEMORY_SCOPED struct summary *summaries = calloc(count, sizeof *summaries);
     enum qh_err result = summaries == NULL ? QH_ENOMEM : QH_OK;
     uint64_t equal_at = 0;
 
@@ -287,6 +287,5 @@ QH_RESULT datacheck_run(char *const *dirs, unsigned count)
     if (result == QH_OK) {
         print(summaries, count, equal_at);
     }
-    free(summaries);
     return result;
 }

@@ -16,6 +16,7 @@
 #include "base/paste.h"
 #include "node/disk/path.h"
 #include "node/disk/readers.h"
+#include "raft-glue/base/fd.h"
 
 #define FILE_SIZE_MAX 512u /* bytes */
 #define DIGIT_COUNT ((size_t)2 * KEY_FILE_KEY_SIZE)
@@ -102,7 +103,7 @@ static void explain_link(const char *path, int errnum)
 /* All checks use the descriptor, because a link may point elsewhere a moment later. */
 QH_RESULT key_file_read(const char *path, struct secret **ret_key)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
+    FD_SCOPED int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
     enum qh_err err;
 
     if (fd < 0) {
@@ -111,11 +112,7 @@ QH_RESULT key_file_read(const char *path, struct secret **ret_key)
         return err;
     }
     err = check_file(fd, path);
-    if (err == QH_OK) {
-        err = read_key(fd, path, ret_key);
-    }
-    (void)close(fd);
-    return err;
+    return err == QH_OK ? read_key(fd, path, ret_key) : err;
 }
 
 static QH_RESULT write_key(const char *path)

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/scoped.h"
 #include "node/disk/boot.h"
 #include "node/disk/path.h"
 
@@ -61,7 +62,7 @@ QH_RESULT owner_become(const struct node_config *config)
 
 static QH_RESULT make_data(const char *dir, struct owner owner)
 {
-    char *copy = strdup(dir);
+    MEMORY_SCOPED char *copy = strdup(dir);
     enum qh_err err;
 
     if (copy == NULL) {
@@ -70,7 +71,6 @@ static QH_RESULT make_data(const char *dir, struct owner owner)
     if (owner.user == 0) {
         owner = owner_of(dirname(copy));
     }
-    free(copy);
     if (owner.user == 0) {
         return QH_OK; /* boot_begin() creates the directory */
     }
@@ -89,7 +89,7 @@ QH_RESULT owner_become_new(const struct node_config *config)
 {
     struct owner keys;
     const char *folder;
-    char *path;
+    MEMORY_SCOPED char *path = NULL;
     enum qh_err err;
 
     if (geteuid() != 0) {
@@ -110,6 +110,5 @@ QH_RESULT owner_become_new(const struct node_config *config)
                   config->data, (unsigned)keys.user, folder);
         err = QH_EPERM;
     }
-    free(path);
     return err == QH_OK ? owner_become(config) : err;
 }

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 
 /* Return the length of the folder part of @path with its final slash, or 0 if there is none. */
 static int folder_length(const char *path)
@@ -50,35 +51,26 @@ QH_RESULT path_beside(const char *path, const char *name, const char *suffix, ch
 
 bool path_folder_is_writable(const char *path)
 {
-    char *folder = NULL;
-    bool writable = path_beside(path, ".", "", &folder) == QH_OK &&
-                    faccessat(AT_FDCWD, folder, W_OK, AT_EACCESS) == 0;
+    MEMORY_SCOPED char *folder = NULL;
 
-    free(folder);
-    return writable;
+    return path_beside(path, ".", "", &folder) == QH_OK &&
+           faccessat(AT_FDCWD, folder, W_OK, AT_EACCESS) == 0;
 }
 
 /* A process that may write to the folder but not read it cannot open the folder. It writes back the
  * whole file system instead. */
 QH_RESULT path_sync_name(const char *path)
 {
-    char *folder;
+    MEMORY_SCOPED char *folder = NULL;
+    FD_SCOPED int fd = -1;
     enum qh_err err = path_beside(path, ".", "", &folder);
-    int fd = -1;
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = folder_open(folder, NULL, &fd);
-    free(folder);
     if (err == QH_OK) {
-        err = folder_sync(fd);
-    } else if (err == QH_EPERM) {
+        err = folder_open(folder, NULL, &fd);
+    }
+    if (err == QH_EPERM) {
         fd = open(path, O_RDONLY | O_CLOEXEC);
-        err = fd >= 0 && syncfs(fd) == 0 ? QH_OK : QH_EIO;
+        return fd >= 0 && syncfs(fd) == 0 ? QH_OK : QH_EIO;
     }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return err;
+    return err == QH_OK ? folder_sync(fd) : err;
 }

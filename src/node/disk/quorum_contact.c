@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/os/file.h"
+#include "raft-glue/base/fd.h"
 
 #define BOOT_FILE "/proc/sys/kernel/random/boot_id"
 #define BOOT_LENGTH (QUORUM_CONTACT_BOOT_ROOM - 1u)
@@ -99,7 +100,7 @@ static void write_moment(struct quorum_contact *contact)
 void quorum_contact_open(struct quorum_contact *contact, const char *dir, const char *boot,
                          unsigned late_ms, uint64_t now_ms)
 {
-    int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    FD_SCOPED int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     *contact = (struct quorum_contact){.fd = -1, .late_ms = late_ms};
     (void)snprintf(contact->boot, sizeof contact->boot, "%s", boot);
@@ -115,9 +116,6 @@ void quorum_contact_open(struct quorum_contact *contact, const char *dir, const 
         if (contact->at_ms == 0 && ftruncate(contact->fd, 0) != 0) {
             give_up_file(contact, errno);
         }
-    }
-    if (dir_fd >= 0) {
-        (void)close(dir_fd);
     }
 }
 

@@ -10,6 +10,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/scoped.h"
 #include "node/disk/boot.h"
 #include "node/disk/path.h"
 
@@ -37,17 +38,13 @@ seal_for(const struct node_config *config, const struct node_config *next,
          const char **ret_detail)
 {
     SECRET_SCOPED struct secret *tls_key = NULL;
-    struct boot_keys keys = {0};
+    SCOPED(boot_keys_close) struct boot_keys keys = {0};
     enum qh_err err = tls_key_load(config, cluster, &tls_key);
 
     if (err == QH_OK) {
         err = boot_seal(next, cluster, cmk, tls_key, passphrase, &keys, ret_detail);
     }
-    if (err == QH_OK) {
-        err = store(config, &keys);
-    }
-    boot_keys_close(&keys);
-    return err;
+    return err == QH_OK ? store(config, &keys) : err;
 }
 
 /* Remove the files of a failed rekey. */
@@ -67,8 +64,9 @@ static QH_RESULT change_file(const struct node_config *config, const uint8_t clu
                              const struct secret *cmk, const struct rekey *rekey,
                              const char **ret_detail)
 {
-    char *file = realpath(config->unlock_file, NULL); /* so that a symbolic link is preserved */
-    char *fresh = NULL;
+    MEMORY_SCOPED char *file =
+        realpath(config->unlock_file, NULL); /* so that a symbolic link is preserved */
+    MEMORY_SCOPED char *fresh = NULL;
     struct node_config next;
     enum qh_err err = file == NULL ? err_from_errno(errno) : QH_OK;
 
@@ -91,8 +89,6 @@ static QH_RESULT change_file(const struct node_config *config, const uint8_t clu
     } else if (path_sync_name(file) != QH_OK || boot_take_next(config) != QH_OK) {
         log_warning("the keys are sealed with the new key file; the next start ends the old one");
     }
-    free(fresh);
-    free(file);
     return err;
 }
 
@@ -112,28 +108,22 @@ static QH_RESULT change_method(const struct node_config *config, const uint8_t c
 
 static bool is_configured_file(const struct node_config *config, const char *file)
 {
-    char *configured = realpath(config->unlock_file, NULL);
-    char *named = realpath(file, NULL);
-    bool same = strcmp(config->unlock_file, file) == 0 ||
-                (configured != NULL && named != NULL && strcmp(configured, named) == 0);
+    MEMORY_SCOPED char *configured = realpath(config->unlock_file, NULL);
+    MEMORY_SCOPED char *named = realpath(file, NULL);
 
-    free(configured);
-    free(named);
-    return same;
+    return strcmp(config->unlock_file, file) == 0 ||
+           (configured != NULL && named != NULL && strcmp(configured, named) == 0);
 }
 
 /* Does another program provide the key file, as systemd does with a credential? That program would
  * bring the old key back. */
 static bool is_provided(const char *path)
 {
-    char *file = realpath(path, NULL);
+    MEMORY_SCOPED char *file = realpath(path, NULL);
     struct stat status;
-    bool provided =
-        file != NULL && stat(file, &status) == 0 &&
-        ((geteuid() != 0 && status.st_uid != geteuid()) || !path_folder_is_writable(file));
 
-    free(file);
-    return provided;
+    return file != NULL && stat(file, &status) == 0 &&
+           ((geteuid() != 0 && status.st_uid != geteuid()) || !path_folder_is_writable(file));
 }
 
 static QH_RESULT check(const struct node_config *config, const struct rekey *rekey, bool same_file,

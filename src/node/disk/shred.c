@@ -15,15 +15,14 @@
 #include "base/os/file.h"
 #include "base/os/folder.h"
 #include "base/text.h"
+#include "raft-glue/base/fd.h"
 
 #define DEPTH_MAX 16u
 #define ZFS_MAGIC 0x2fc12fc1
 #define BCACHEFS_MAGIC 0xca451a4e
 
-static void say(const struct shred *shred, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
-
-static void say(const struct shred *shred, const char *format, ...)
+static __attribute__((format(printf, 2, 3))) void say(const struct shred *shred, const char *format,
+                                                      ...)
 {
     char text[SHRED_TEXT_ROOM];
 
@@ -113,32 +112,24 @@ static void sync_folder(const struct shred *shred, int dir_fd, const char *folde
 
 void shred_path(struct shred *shred, const char *path)
 {
-    const char *slash = path != NULL ? strrchr(path, '/') : NULL;
-    char *folder;
-    int dir_fd;
+    MEMORY_SCOPED char *folder = path != NULL ? file_folder(path) : NULL;
+    FD_SCOPED int dir_fd = -1;
 
-    if (path == NULL) {
-        return;
-    }
-    folder = file_folder(path);
     if (folder != NULL && folder_open(folder, NULL, &dir_fd) == QH_OK) {
-        shred_file(shred, dir_fd, folder, slash == NULL ? path : slash + 1);
+        shred_file(shred, dir_fd, folder, path + file_name_offset(path));
         sync_folder(shred, dir_fd, folder);
-        (void)close(dir_fd);
     }
-    free(folder);
 }
 
 void shred_with_target(struct shred *shred, const char *path)
 {
     struct stat status;
-    char *target =
+    MEMORY_SCOPED char *target =
         lstat(path, &status) == 0 && S_ISLNK(status.st_mode) ? realpath(path, NULL) : NULL;
 
     if (target != NULL && stat(target, &status) == 0 && S_ISREG(status.st_mode)) {
         shred_path(shred, target);
     }
-    free(target);
     shred_path(shred, path);
 }
 

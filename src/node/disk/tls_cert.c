@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/os/folder.h"
+#include "base/scoped.h"
 #include "crypto/pki/pki.h"
 #include "node/disk/tls_key.h"
 
@@ -36,8 +37,8 @@ static QH_RESULT join(const struct buffer *first, struct bytes rest, struct buff
  * by the same text. */
 static QH_RESULT write_chain(const char *dir, struct bytes cert, struct bytes authorities)
 {
-    struct buffer node = {0};
-    struct buffer chain = {0};
+    SCOPED(buffer_free) struct buffer node = {0};
+    SCOPED(buffer_free) struct buffer chain = {0};
     enum qh_err err = pki_cert_to_pem(cert, &node);
 
     if (err == QH_OK) {
@@ -46,53 +47,34 @@ static QH_RESULT write_chain(const char *dir, struct bytes cert, struct bytes au
     if (err == QH_OK) {
         err = folder_replace(dir, CA_FILE, authorities);
     }
-    if (err == QH_OK) {
-        err = folder_replace(dir, CERT_FILE, buffer_bytes(chain));
-    }
-    buffer_free(&chain);
-    buffer_free(&node);
-    return err;
+    return err == QH_OK ? folder_replace(dir, CERT_FILE, buffer_bytes(chain)) : err;
 }
 
 QH_RESULT tls_cert_write(const char *dir, struct bytes cert, struct bytes ca_cert)
 {
-    struct buffer ca = {0};
+    SCOPED(buffer_free) struct buffer ca = {0};
     enum qh_err err = pki_cert_to_pem(ca_cert, &ca);
 
-    if (err == QH_OK) {
-        err = write_chain(dir, cert, buffer_bytes(ca));
-    }
-    buffer_free(&ca);
-    return err;
+    return err == QH_OK ? write_chain(dir, cert, buffer_bytes(ca)) : err;
 }
 
 /* ---- reading ---- */
 
-/* Read the text of a file in the data directory, and its first certificate. @ret_text may be NULL.
- * Owns: buffer_free() both. */
+/* Read the first certificate of a file in the data directory. Owns: buffer_free(). */
 static QH_RESULT read_file(const struct node_config *config, const char *name,
-                           struct buffer *ret_text, struct buffer *ret_cert)
+                           struct buffer *ret_cert)
 {
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {0};
     enum qh_err err = folder_read(config->data, name, CERT_FILE_SIZE_MAX, &text);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = pki_cert_from_pem(buffer_bytes(text), ret_cert);
-    if (err == QH_OK && ret_text != NULL) {
-        *ret_text = text;
-    } else {
-        buffer_free(&text);
-    }
-    return err;
+    return err == QH_OK ? pki_cert_from_pem(buffer_bytes(text), ret_cert) : err;
 }
 
 QH_RESULT tls_cert_read(const struct node_config *config, struct buffer *ret_cert,
                         struct pki_life *ret_life)
 {
     struct buffer cert;
-    enum qh_err err = read_file(config, CERT_FILE, NULL, &cert);
+    enum qh_err err = read_file(config, CERT_FILE, &cert);
 
     if (err != QH_OK) {
         return err;
@@ -130,34 +112,24 @@ QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, 
 
 QH_RESULT tls_cert_read_authority(const struct node_config *config, struct buffer *ret_cert)
 {
-    return read_file(config, CA_FILE, NULL, ret_cert);
+    return read_file(config, CA_FILE, ret_cert);
 }
 
 bool tls_cert_trusts(const struct node_config *config, struct bytes ca_cert)
 {
-    struct buffer first;
-    bool same;
+    SCOPED(buffer_free) struct buffer first = {0};
 
-    if (tls_cert_read_authority(config, &first) != QH_OK) {
-        return false;
-    }
-    same = bytes_compare(buffer_bytes(first), ca_cert) == 0;
-    buffer_free(&first);
-    return same;
+    return tls_cert_read_authority(config, &first) == QH_OK &&
+           bytes_compare(buffer_bytes(first), ca_cert) == 0;
 }
 
 QH_RESULT tls_cert_authority(const struct node_config *config,
                              uint8_t ret_fingerprint[FINGERPRINT_SIZE])
 {
-    struct buffer first;
+    SCOPED(buffer_free) struct buffer first = {0};
     enum qh_err err = tls_cert_read_authority(config, &first);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = pki_fingerprint(buffer_bytes(first), ret_fingerprint);
-    buffer_free(&first);
-    return err;
+    return err == QH_OK ? pki_fingerprint(buffer_bytes(first), ret_fingerprint) : err;
 }
 
 /* ---- renewing ---- */
@@ -176,48 +148,38 @@ QH_RESULT tls_cert_request(const struct node_config *config, const uint8_t clust
 static QH_RESULT list_authorities(const struct node_config *config, struct bytes ca_cert,
                                   struct buffer *ret_text)
 {
-    struct buffer before;
-    struct buffer first;
-    struct buffer newest = {0};
-    enum qh_err err = read_file(config, CA_FILE, &before, &first);
+    SCOPED(buffer_free) struct buffer before = {0};
+    SCOPED(buffer_free) struct buffer first = {0};
+    SCOPED(buffer_free) struct buffer newest = {0};
+    enum qh_err err = folder_read(config->data, CA_FILE, CERT_FILE_SIZE_MAX, &before);
 
+    if (err == QH_OK) {
+        err = pki_cert_from_pem(buffer_bytes(before), &first);
+    }
     if (err != QH_OK) {
         return err;
     }
     if (bytes_compare(buffer_bytes(first), ca_cert) == 0) {
-        buffer_free(&first);
-        *ret_text = before;
-        return QH_OK;
+        return buffer_copy(buffer_bytes(before), ret_text);
     }
     err = pki_cert_to_pem(ca_cert, &newest);
-    if (err == QH_OK) {
-        err = join(&newest, buffer_bytes(before), ret_text);
-    }
-    buffer_free(&newest);
-    buffer_free(&first);
-    buffer_free(&before);
-    return err;
+    return err == QH_OK ? join(&newest, buffer_bytes(before), ret_text) : err;
 }
 
 QH_RESULT tls_cert_install(const struct node_config *config, struct bytes cert,
                            struct bytes ca_cert)
 {
-    struct buffer authorities;
+    SCOPED(buffer_free) struct buffer authorities = {0};
     enum qh_err err = list_authorities(config, ca_cert, &authorities);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = write_chain(config->data, cert, buffer_bytes(authorities));
-    buffer_free(&authorities);
-    return err;
+    return err == QH_OK ? write_chain(config->data, cert, buffer_bytes(authorities)) : err;
 }
 
 QH_RESULT tls_cert_renew(const struct node_config *config, const uint8_t cluster[16],
                          struct bytes ca_cert, const struct secret *ca_key, uint64_t now_unix_s)
 {
-    struct buffer request = {0};
-    struct buffer cert = {0};
+    SCOPED(buffer_free) struct buffer request = {0};
+    SCOPED(buffer_free) struct buffer cert = {0};
     struct pki_life authority;
     enum qh_err err = pki_cert_life(ca_cert, &authority);
 
@@ -232,10 +194,5 @@ QH_RESULT tls_cert_renew(const struct node_config *config, const uint8_t cluster
         err =
             pki_issue_node(ca_cert, ca_key, buffer_bytes(request), config->node, now_unix_s, &cert);
     }
-    if (err == QH_OK) {
-        err = tls_cert_install(config, buffer_bytes(cert), ca_cert);
-    }
-    buffer_free(&request);
-    buffer_free(&cert);
-    return err;
+    return err == QH_OK ? tls_cert_install(config, buffer_bytes(cert), ca_cert) : err;
 }

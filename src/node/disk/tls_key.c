@@ -15,10 +15,12 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/os/folder.h"
+#include "base/scoped.h"
 #include "crypto/pki/pki.h"
 #include "node/disk/key_file.h"
 #include "node/disk/path.h"
 #include "node/disk/sealed_key.h"
+#include "raft-glue/base/fd.h"
 
 #define FILE_SIZE_MAX (SECRET_SIZE_MAX + SEALED_KEY_OVERHEAD)
 
@@ -38,15 +40,11 @@ QH_RESULT tls_key_path(const struct node_config *config, char **ret_path)
 /* Is the file @path in the data directory, or in a folder below it? */
 static bool is_in_data(const struct node_config *config, const char *path)
 {
-    char *data = realpath(config->data, NULL);
-    char *file = realpath(path, NULL);
+    MEMORY_SCOPED char *data = realpath(config->data, NULL);
+    MEMORY_SCOPED char *file = realpath(path, NULL);
     size_t length = data != NULL ? strlen(data) : 0;
-    bool inside =
-        length > 0 && file != NULL && strncmp(file, data, length) == 0 && file[length] == '/';
 
-    free(data);
-    free(file);
-    return inside;
+    return length > 0 && file != NULL && strncmp(file, data, length) == 0 && file[length] == '/';
 }
 
 /* unlock.file is only read, never created. It may be missing because its medium was removed after
@@ -54,7 +52,7 @@ static bool is_in_data(const struct node_config *config, const char *path)
 static QH_RESULT obtain(const struct node_config *config, struct secret **ret_key)
 {
     bool is_unlock_file = config->unlock_file != NULL;
-    char *path;
+    MEMORY_SCOPED char *path = NULL;
     enum qh_err err = tls_key_path(config, &path);
 
     if (err != QH_OK) {
@@ -76,7 +74,6 @@ static QH_RESULT obtain(const struct node_config *config, struct secret **ret_ke
             "file=%s; stop the node and move %s elsewhere",
             path, is_unlock_file ? "the file" : "the file and the configuration");
     }
-    free(path);
     return err;
 }
 
@@ -92,14 +89,11 @@ QH_RESULT tls_key_seal(const struct node_config *config, const uint8_t cluster[1
 QH_RESULT tls_key_store(const struct node_config *config, const uint8_t cluster[16],
                         const struct secret *key)
 {
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = tls_key_seal(config, cluster, key, &file);
 
-    if (err == QH_OK) {
-        err = folder_replace(config->data, "tls/" TLS_KEY_SEALED, buffer_bytes(file));
-        buffer_free(&file);
-    }
-    return err;
+    return err == QH_OK ? folder_replace(config->data, "tls/" TLS_KEY_SEALED, buffer_bytes(file))
+                        : err;
 }
 
 /* ---- reading ---- */
@@ -123,7 +117,7 @@ static QH_RESULT key_to_secret(EVP_PKEY *key, struct secret **ret_key)
 static QH_RESULT read_plain(int tls_fd, struct secret **ret_key)
 {
     EVP_PKEY *key = NULL;
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     BIO *bio;
     enum qh_err err = folder_read_at(tls_fd, TLS_KEY_PLAIN, SECRET_SIZE_MAX, &file);
 
@@ -139,7 +133,6 @@ static QH_RESULT read_plain(int tls_fd, struct secret **ret_key)
     EVP_PKEY_free(key);
     (void)BIO_free(bio);
     sodium_memzero(file.base, file.size);
-    buffer_free(&file);
     ERR_clear_error();
     return err;
 }
@@ -164,7 +157,7 @@ static QH_RESULT open_sealed(const struct node_config *config, const uint8_t clu
                              struct bytes file, struct secret **ret_key)
 {
     SECRET_SCOPED struct secret *outside = NULL;
-    char *path;
+    MEMORY_SCOPED char *path = NULL;
     enum qh_err err = sealed_key_check(file, cluster);
 
     if (err != QH_OK) {
@@ -188,7 +181,6 @@ static QH_RESULT open_sealed(const struct node_config *config, const uint8_t clu
                      : err == QH_EPIN    ? "is another one than the node was made with"
                                          : "cannot be used");
     }
-    free(path);
     return err;
 }
 
@@ -198,30 +190,19 @@ static bool load_next(const struct node_config *config, const uint8_t cluster[16
                       struct secret **ret_key)
 {
     SECRET_SCOPED struct secret *outside = NULL;
-    char *path = NULL;
-    struct buffer file;
-    enum qh_err err = folder_read_at(tls_fd, TLS_KEY_NEXT, FILE_SIZE_MAX, &file);
+    SCOPED(buffer_free) struct buffer file = {0};
+    MEMORY_SCOPED char *path = NULL;
 
-    if (err != QH_OK) {
-        return false;
-    }
-    err = tls_key_path(config, &path);
-    if (err == QH_OK) {
-        err = key_file_read(path, &outside);
-    }
-    if (err == QH_OK) {
-        err = sealed_key_open(outside, cluster, buffer_bytes(file), ret_key);
-    }
-    free(path);
-    buffer_free(&file);
-    return err == QH_OK;
+    return folder_read_at(tls_fd, TLS_KEY_NEXT, FILE_SIZE_MAX, &file) == QH_OK &&
+           tls_key_path(config, &path) == QH_OK && key_file_read(path, &outside) == QH_OK &&
+           sealed_key_open(outside, cluster, buffer_bytes(file), ret_key) == QH_OK;
 }
 
 static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16], int tls_fd,
                       struct secret **ret_key)
 {
     const char *name = TLS_KEY_PLAIN;
-    struct buffer file;
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = read_plain(tls_fd, ret_key);
 
     if (err == QH_ENOTFOUND && load_next(config, cluster, tls_fd, ret_key)) {
@@ -231,9 +212,7 @@ static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16
         name = TLS_KEY_SEALED;
         err = folder_read_at(tls_fd, name, FILE_SIZE_MAX, &file);
         if (err == QH_OK) {
-            err = open_sealed(config, cluster, buffer_bytes(file), ret_key);
-            buffer_free(&file);
-            return err;
+            return open_sealed(config, cluster, buffer_bytes(file), ret_key);
         }
     }
     if (err != QH_OK) {
@@ -247,7 +226,7 @@ static QH_RESULT load(const struct node_config *config, const uint8_t cluster[16
 QH_RESULT tls_key_load(const struct node_config *config, const uint8_t cluster[16],
                        struct secret **ret_key)
 {
-    int tls_fd;
+    FD_SCOPED int tls_fd = -1;
     enum qh_err err = folder_open(config->data, "tls", &tls_fd);
 
     if (err != QH_OK) {
@@ -256,9 +235,7 @@ QH_RESULT tls_key_load(const struct node_config *config, const uint8_t cluster[1
                   err_message(err), config->data);
         return err;
     }
-    err = load(config, cluster, tls_fd, ret_key);
-    (void)close(tls_fd);
-    return err;
+    return load(config, cluster, tls_fd, ret_key);
 }
 
 /* ---- another unlock method ---- */
@@ -295,7 +272,7 @@ void tls_key_hide(const struct node_config *config, const uint8_t cluster[16])
 {
     SECRET_SCOPED struct secret *key = NULL;
     bool sealed = false;
-    int tls_fd;
+    FD_SCOPED int tls_fd = -1;
     enum qh_err err = folder_open(config->data, "tls", &tls_fd);
 
     if (err == QH_OK) {
@@ -307,7 +284,6 @@ void tls_key_hide(const struct node_config *config, const uint8_t cluster[16])
         } else if (err == QH_ENOTFOUND) {
             err = remove_plain(tls_fd); /* tls_key_show() may have left a temporary file */
         }
-        (void)close(tls_fd);
     }
     if (err != QH_OK) {
         log_error("the node's TLS key is still in clear in the data directory: %s "

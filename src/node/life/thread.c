@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/scoped.h"
 #include "hsm/formats.h"
 #include "hsm/record.h"
 #include "node/approval/expire.h"
@@ -296,8 +297,8 @@ static QH_RESULT start_replica(struct control *control, struct replica_config *r
     const struct node_config *config = control->node->config;
     struct replica_callbacks callbacks = {
         .data = control, .changed = on_changed, .applied = on_applied, .restored = on_restored};
-    char *counters = NULL;
-    struct boot_tls tls;
+    MEMORY_SCOPED char *counters = NULL;
+    SCOPED(boot_tls_close) struct boot_tls tls = {0};
     enum qh_err err = boot_tls_open(config, control->cluster, &tls);
 
     if (err != QH_OK) {
@@ -313,8 +314,6 @@ static QH_RESULT start_replica(struct control *control, struct replica_config *r
                                               .format = formats_current()};
         err = replica_start(control->loop, replica, callbacks, &control->replica);
     }
-    free(counters);
-    boot_tls_close(&tls);
     return err;
 }
 
@@ -374,7 +373,7 @@ QH_RESULT control_thread_open_cluster(struct control *control, const uint8_t clu
 /* Open the cluster if the data directory holds a node. Otherwise wait for an init or join. */
 static QH_RESULT open_directory(struct control *control)
 {
-    struct secret *cmk = NULL;
+    SECRET_SCOPED struct secret *cmk = NULL; /* NULL again if the thread has taken it */
     uint8_t cluster[16];
     enum qh_err err = boot_inspect(control->node->config, cluster);
 
@@ -386,11 +385,7 @@ static QH_RESULT open_directory(struct control *control)
     if (err == QH_OK && node_kind_has_master_key(control->node->config->kind)) {
         err = boot_load_cmk(control->node->config, cluster, &cmk);
     }
-    if (err == QH_OK) {
-        err = control_thread_open_cluster(control, cluster, &cmk, false);
-    }
-    secret_free(cmk); /* NULL if the thread has taken it */
-    return err;
+    return err == QH_OK ? control_thread_open_cluster(control, cluster, &cmk, false) : err;
 }
 
 /* The wait for the names is not the disk's, and is therefore not watched. */

@@ -230,14 +230,11 @@ QH_RESULT zeroize_order_make(const struct control *control, const struct secret 
 static QH_RESULT check_order(const struct control *control, struct bytes signature)
 {
     uint8_t room[ORDER_TEXT_ROOM];
-    struct buffer cert = {NULL, 0};
+    SCOPED(buffer_free) struct buffer cert = {NULL, 0};
     enum qh_err err = tls_cert_read_authority(control->node->config, &cert);
 
-    if (err == QH_OK) {
-        err = pki_signed_check(buffer_bytes(cert), order_text(control, room), signature);
-    }
-    buffer_free(&cert);
-    return err;
+    return err == QH_OK ? pki_signed_check(buffer_bytes(cert), order_text(control, room), signature)
+                        : err;
 }
 
 static void look_for_order(struct zeroize *zeroize, struct control *control)

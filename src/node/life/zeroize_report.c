@@ -96,12 +96,11 @@ static void look_at(struct newest *newest, const Quadhsm__AuditEvent *event)
 static bool visit_event(void *data, const struct store_record *record)
 {
     struct newest *newest = data;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     if (record_open(newest->keyring, record->key, record->value, &quadhsm__audit_event__descriptor,
                     &message) == QH_OK) {
         look_at(newest, (const Quadhsm__AuditEvent *)message);
-        wire_message_free(message);
     }
     return true;
 }
@@ -109,12 +108,11 @@ static bool visit_event(void *data, const struct store_record *record)
 static void look_at_block(struct newest *newest, const Quadhsm__AuditBlock *block)
 {
     for (size_t i = 0; i < block->n_events; i++) {
-        Quadhsm__AuditEvent *event = quadhsm__audit_event__unpack(
+        MESSAGE_SCOPED Quadhsm__AuditEvent *event = quadhsm__audit_event__unpack(
             &wire_allocator, block->events[i].len, block->events[i].data);
 
         if (event != NULL) {
             look_at(newest, event);
-            wire_message_free(&event->base);
         }
     }
 }
@@ -122,15 +120,11 @@ static void look_at_block(struct newest *newest, const Quadhsm__AuditBlock *bloc
 static uint64_t last_block(const struct keyring *keyring, const struct store *store)
 {
     struct record_key key = record_key_audit();
-    ProtobufCMessage *message;
-    uint64_t number = 0;
+    MESSAGE_SCOPED ProtobufCMessage *head = NULL;
+    enum qh_err err =
+        record_load(keyring, store, &key, &quadhsm__audit_head__descriptor, &head, NULL);
 
-    if (record_load(keyring, store, &key, &quadhsm__audit_head__descriptor, &message, NULL) ==
-        QH_OK) {
-        number = ((const Quadhsm__AuditHead *)message)->block;
-        wire_message_free(message);
-    }
-    return number;
+    return err == QH_OK ? ((const Quadhsm__AuditHead *)head)->block : 0;
 }
 
 static void find_newest(struct newest *newest, const struct store *store)
@@ -141,14 +135,13 @@ static void find_newest(struct newest *newest, const struct store *store)
     store_scan(store, record_key_bytes(&prefix), (struct bytes){NULL, 0}, visit_event, newest);
     for (unsigned i = 0; i < BLOCKS_MAX && number > 0 && newest->unix_ms == 0; i++, number--) {
         struct record_key key = record_key_block(number);
-        ProtobufCMessage *message;
+        MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
         if (record_load(newest->keyring, store, &key, &quadhsm__audit_block__descriptor, &message,
                         NULL) != QH_OK) {
             return; /* older blocks were removed */
         }
         look_at_block(newest, (const Quadhsm__AuditBlock *)message);
-        wire_message_free(message);
     }
 }
 

@@ -88,7 +88,7 @@ static const struct directory_node *find_unfinished(const struct request *reques
 /* Load the token's record, if the request proves knowledge of the token's secret. A used token is
  * valid only for a repeat of the same request, from a joiner that missed the answer, and for a
  * joiner that was interrupted.
- * Owns: wire_message_free(*ret_message). */
+ * Owns: wire_message_free(*ret_message), also after an error. */
 static QH_RESULT check_token(struct request *request, const struct store *store,
                              ProtobufCMessage **ret_message, struct store_record *ret_record,
                              uint8_t ret_proof[32])
@@ -97,16 +97,15 @@ static QH_RESULT check_token(struct request *request, const struct store *store,
     const Quadhsm__Join *join = request->message->join;
     struct record_key key = record_key_token(join->token_id.data);
     uint8_t expected[JOIN_TOKEN_PROOF_SIZE];
-    ProtobufCMessage *message;
     Qhrec__JoinToken *token;
-    struct secret *secret = NULL;
+    SECRET_SCOPED struct secret *secret = NULL;
     enum qh_err err =
-        record_load(keyring, store, &key, &qhrec__join_token__descriptor, &message, ret_record);
+        record_load(keyring, store, &key, &qhrec__join_token__descriptor, ret_message, ret_record);
 
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? QH_EPERM : err;
     }
-    token = (Qhrec__JoinToken *)message;
+    token = (Qhrec__JoinToken *)*ret_message;
     err = token->secret.len == JOIN_TOKEN_SECRET_SIZE
               ? secret_from(token->secret.data, token->secret.len, &secret)
               : QH_ECORRUPT;
@@ -121,12 +120,6 @@ static QH_RESULT check_token(struct request *request, const struct store *store,
              find_unfinished(request, token) == NULL)) {
             err = QH_EPERM;
         }
-    }
-    secret_free(secret);
-    if (err == QH_OK) {
-        *ret_message = message;
-    } else {
-        wire_message_free(message);
     }
     return err;
 }
@@ -326,7 +319,7 @@ static enum qh_err build_join(struct request *request, const struct store *store
 {
     const Quadhsm__Join *join = request->message->join;
     const struct directory_node *unfinished = NULL;
-    ProtobufCMessage *token = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *token = NULL;
     struct store_record record;
     uint8_t proof[JOIN_TOKEN_PROOF_SIZE];
     bool again = false;
@@ -358,24 +351,21 @@ static enum qh_err build_join(struct request *request, const struct store *store
     if (err == QH_OK && !again) {
         err = change_records(request, store, (Qhrec__JoinToken *)token, &record, list);
     }
-    wire_message_free(token);
     return err;
 }
 
 /* Hash the request without its proof, because the proof differs on each connection. */
-static QH_RESULT hash_question(Quadhsm__Join *join, uint8_t ret_hash[FINGERPRINT_SIZE])
+static QH_RESULT hash_question(const Quadhsm__Join *join, uint8_t ret_hash[FINGERPRINT_SIZE])
 {
-    ProtobufCBinaryData proof = join->proof;
-    struct buffer frame;
+    SCOPED(wire_frame_free) struct buffer frame = {0};
+    Quadhsm__Join plain = *join;
     enum qh_err err;
 
-    join->proof = (ProtobufCBinaryData){0};
-    err = wire_pack(&join->base, &frame);
-    join->proof = proof;
+    plain.proof = (ProtobufCBinaryData){0};
+    err = wire_pack(&plain.base, &frame);
     if (err == QH_OK) {
         (void)crypto_hash_sha256(ret_hash, frame.base + FRAME_HEADER_SIZE,
                                  frame.size - FRAME_HEADER_SIZE);
-        wire_frame_free(&frame);
     }
     return err;
 }

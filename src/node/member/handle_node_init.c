@@ -116,17 +116,15 @@ static QH_RESULT check_init(const struct node *node, const Quadhsm__NodeInit *in
  * cluster does not depend on the end of the owner's certificate. */
 static QH_RESULT adopt_authority(struct bytes given, uint64_t now_s, struct init_state *state)
 {
-    struct buffer root = {0};
+    SCOPED(buffer_free) struct buffer root = {0};
     enum qh_err err = pki_authority_adopt(given, state->ca_key, now_s, &root, &state->detail);
 
     if (err == QH_OK) {
         err = pki_cert_life(given, &state->owner);
     }
-    if (err == QH_OK) {
-        err = pki_authority_renew(buffer_bytes(root), state->ca_key, now_s, &state->ca_cert);
-    }
-    buffer_free(&root);
-    return err;
+    return err == QH_OK
+               ? pki_authority_renew(buffer_bytes(root), state->ca_key, now_s, &state->ca_cert)
+               : err;
 }
 
 /* If the owner supplied an authority, its key is already in state->ca_key. */

@@ -111,7 +111,7 @@ static QH_RESULT ask_member(struct request *request, struct join_state *state)
 {
     const struct node_config *config = request->node->config;
     uint8_t public_key[crypto_box_PUBLICKEYBYTES];
-    struct secret *secret_key = NULL;
+    SECRET_SCOPED struct secret *secret_key = NULL;
     Quadhsm__Join join;
     enum qh_err err = secret_new(crypto_box_SECRETKEYBYTES, &secret_key);
 
@@ -138,7 +138,6 @@ static QH_RESULT ask_member(struct request *request, struct join_state *state)
     if (err == QH_OK && node_kind_has_master_key(config->kind)) {
         err = admin_open_cmk(state->response->join, public_key, secret_key, &state->cmk);
     }
-    secret_free(secret_key);
     return err;
 }
 

@@ -102,15 +102,10 @@ static void fill_links(const struct replica_status *status, Quadhsm__NodeState *
 
 static bool finds_no_quorum(const struct node *node)
 {
-    struct observation *observation;
-    bool no_quorum;
+    MEMORY_SCOPED struct observation *observation = NULL;
 
-    if (observe_now(node, &observation) != QH_OK) {
-        return false;
-    }
-    no_quorum = observation->verdict.health == VERDICT_NO_QUORUM;
-    free(observation);
-    return no_quorum;
+    return observe_now(node, &observation) == QH_OK &&
+           observation->verdict.health == VERDICT_NO_QUORUM;
 }
 
 static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
@@ -292,13 +287,12 @@ static enum qh_err tell_members(struct announcer *announcer)
     enum qh_err result = QH_ECONN;
 
     for (unsigned i = 0; i < query->count; i++) {
-        Quadhsm__Response *response = NULL;
+        MESSAGE_SCOPED Quadhsm__Response *response = NULL;
         enum qh_err err = join_client_exchange(query->authority, &query->members[i],
                                                query->node->config->peer_source, fill_announce,
                                                announcer, &response);
 
         err = err == QH_OK ? take_answer(announcer, response) : err;
-        wire_message_free((ProtobufCMessage *)response);
         err = err == QH_EREFUSED && query->members[i].left_out ? QH_EPEER : err;
         if (err == QH_EREFUSED || err == QH_EGENERATION) {
             return err;

@@ -39,14 +39,13 @@ bool handle_token_lasts(const Qhrec__JoinToken *token, uint64_t now_unix_ms)
 static bool visit_token(void *data, const struct store_record *record)
 {
     struct expired *expired = data;
-    ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = record_open(expired->keyring, record->key, record->value,
                                   &qhrec__join_token__descriptor, &message);
     bool keep =
         err == QH_ENOMEM || err == QH_ESYSTEM ||
         (err == QH_OK && handle_token_lasts((Qhrec__JoinToken *)message, expired->now_unix_ms));
 
-    wire_message_free(message);
     if (!keep) {
         change_compare(expired->list, TXN_AT_REVISION, record->key, record->mod_revision);
         change_delete(expired->list, record->key);
@@ -118,14 +117,13 @@ static QH_RESULT fill_token(struct request *request, const struct store *store, 
                             struct join_token *token, const char **ret_detail)
 {
     const struct view *view = request->node->view;
-    Qhrec__Authority *authority;
+    MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
     enum qh_err err = admin_load_authority(view_keyring(view), store, &authority, ret_detail);
 
     if (err != QH_OK) {
         return err;
     }
     err = pki_fingerprint(wire_span(authority->certificate), token->fingerprint);
-    wire_message_free(&authority->base);
     if (err == QH_OK) {
         err = secret_new(JOIN_TOKEN_SECRET_SIZE, &token->secret);
     }
@@ -170,7 +168,7 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
     static const struct record_key prefix = {.base = "c/t/", .size = 4};
     const struct keyring *keyring = view_keyring(request->node->view);
     struct expired expired = {keyring, list, node_unix_ms(request->node), 0};
-    struct join_token token = {.secret = NULL};
+    SCOPED(join_token_close) struct join_token token = {.secret = NULL};
     uint64_t expires_unix_ms =
         expired.now_unix_ms + (lifetime_s > 0 ? lifetime_s : JOIN_TOKEN_LIFETIME_S) * 1000ull;
     enum qh_err err;
@@ -188,11 +186,7 @@ QH_RESULT handle_token_add(struct request *request, const struct store *store, c
     if (err == QH_OK) {
         err = put_token(request, &token, node, expires_unix_ms, list);
     }
-    if (err == QH_OK) {
-        err = answer_token(request, &token, ret_detail);
-    }
-    join_token_close(&token);
-    return err;
+    return err == QH_OK ? answer_token(request, &token, ret_detail) : err;
 }
 
 QH_RESULT handle_token_check_lifetime(uint32_t lifetime_s, const char **ret_detail)

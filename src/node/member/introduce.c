@@ -74,14 +74,13 @@ static void run_send(struct request *request)
     const struct node_config *config = request->node->config;
     struct introduction *introduction = request->state;
     struct member_query *query = &introduction->query;
-    Quadhsm__Response *response = NULL;
+    MESSAGE_SCOPED Quadhsm__Response *response = NULL;
     enum qh_err err = member_query_load(query);
 
     if (err == QH_OK) {
         err = join_client_ask(query->authority, &query->members[0], config->peer_source, fill,
                               introduction, &response);
     }
-    wire_message_free((ProtobufCMessage *)response);
     request_answer(request, err, NULL);
 }
 

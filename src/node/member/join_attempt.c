@@ -5,22 +5,21 @@
 #include <string.h>
 
 #include "base/os/folder.h"
+#include "base/scoped.h"
 
 #define ATTEMPT_FILE "join-attempt"
 
 QH_RESULT join_attempt_obtain(const char *dir, uint8_t ret_attempt[JOIN_ATTEMPT_SIZE])
 {
-    struct buffer file = {0};
+    SCOPED(buffer_free) struct buffer file = {0};
     enum qh_err err = folder_read(dir, ATTEMPT_FILE, JOIN_ATTEMPT_SIZE, &file);
 
     if (err == QH_OK && file.size == JOIN_ATTEMPT_SIZE) {
         memcpy(ret_attempt, file.base, file.size);
-    } else {
-        randombytes_buf(ret_attempt, JOIN_ATTEMPT_SIZE);
-        err = folder_replace(dir, ATTEMPT_FILE, (struct bytes){ret_attempt, JOIN_ATTEMPT_SIZE});
+        return QH_OK;
     }
-    buffer_free(&file);
-    return err;
+    randombytes_buf(ret_attempt, JOIN_ATTEMPT_SIZE);
+    return folder_replace(dir, ATTEMPT_FILE, (struct bytes){ret_attempt, JOIN_ATTEMPT_SIZE});
 }
 
 void join_attempt_end(const char *dir)

@@ -240,7 +240,7 @@ static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, vo
 {
     Quadhsm__Request request = QUADHSM__REQUEST__INIT;
     uint8_t exporter[32], id[ONCE_ID_SIZE];
-    struct buffer frame = {0};
+    SCOPED(wire_frame_free) struct buffer frame = {0};
     enum qh_err err = read_exporter(attempt, exporter);
 
     if (err == QH_OK) {
@@ -255,11 +255,7 @@ static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, vo
     request.request_id = (ProtobufCBinaryData){.data = id, .len = sizeof id};
     request.timeout_ms = answer_ms(attempt);
     err = wire_pack(&request.base, &frame);
-    if (err == QH_OK) {
-        err = write_all(attempt->ssl, frame.base, frame.size);
-    }
-    wire_frame_free(&frame);
-    return err;
+    return err == QH_OK ? write_all(attempt->ssl, frame.base, frame.size) : err;
 }
 
 static QH_RESULT read_all(SSL *ssl, uint8_t *base, size_t size)

@@ -68,13 +68,12 @@ static enum qh_err ask_members(const struct node *node, struct renewal *renewal)
     enum qh_err err = QH_ECONN;
 
     for (unsigned i = 0; i < query->count && err != QH_OK && err != QH_EREFUSED; i++) {
-        Quadhsm__Response *response;
+        MESSAGE_SCOPED Quadhsm__Response *response = NULL;
 
         err = join_client_ask(query->authority, &query->members[i], node->config->peer_source, fill,
                               renewal, &response);
         if (err == QH_OK) {
             err = install(node, renewal, response);
-            wire_message_free(&response->base);
         }
     }
     return err;

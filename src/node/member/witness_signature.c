@@ -49,7 +49,7 @@ QH_RESULT witness_signature_check(const struct node *node, const struct witness_
     const uint8_t *pin = formats_pin(view_directory(node->view), proof->raft_id);
     const struct control *control = node->control;
     const uint8_t *at = proof->certificate.data;
-    Qhrec__Authority *record = NULL;
+    MESSAGE_SCOPED Qhrec__Authority *record = NULL;
     X509 *certificate, *authority = NULL;
     const char *detail;
     enum qh_err err = QH_EPERM;
@@ -71,7 +71,6 @@ QH_RESULT witness_signature_check(const struct node *node, const struct witness_
     }
     X509_free(certificate);
     X509_free(authority);
-    wire_message_free(record != NULL ? &record->base : NULL);
     ERR_clear_error();
     return err;
 }
