@@ -12,6 +12,7 @@
 #include "base/os/file.h"
 #include "base/os/folder.h"
 #include "base/scoped.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/sector.h"
 
 #define KIND "QHCOUNTS"
@@ -134,10 +135,8 @@ QH_RESULT counters_open(struct counters_file *file, uv_loop_t *loop, const char 
     if (errnum == 0) {
         return QH_OK;
     }
-    if (file->fd >= 0) {
-        (void)close(file->fd);
-        file->fd = -1;
-    }
+    fd_close(&file->fd);
+    file->fd = -1;
     return err_from_errno(errnum);
 }
 

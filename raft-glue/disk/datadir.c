@@ -149,15 +149,6 @@ static QH_RESULT check_writable(const struct logdir *logdir)
         "let this user write it, and check that the disk is not mounted read-only");
 }
 
-static QH_RESULT check_member(const struct logdir *logdir, bool member)
-{
-    if (member && logdir->last_index == 0) {
-        return logdir_refuse(logdir, QH_EROLLEDBACK, ".",
-                             "it is empty, though this node has had a log", LOGDIR_REJOIN);
-    }
-    return QH_OK;
-}
-
 static enum qh_err missing(const char *path, bool member)
 {
     enum qh_err err = member ? QH_EROLLEDBACK : QH_EIO;
@@ -208,8 +199,9 @@ QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_sum
     if (err == QH_OK) {
         err = logdir_check(&logdir, true);
     }
-    if (err == QH_OK) {
-        err = check_member(&logdir, member);
+    if (err == QH_OK && member && logdir.last_index == 0) {
+        err = logdir_refuse(&logdir, QH_EROLLEDBACK, ".",
+                            "it is empty, though this node has had a log", LOGDIR_REJOIN);
     }
     if (err == QH_OK) {
         datadir_fill_summary(&logdir, ret_summary);

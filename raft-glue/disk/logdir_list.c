@@ -7,7 +7,9 @@
 
 #include "base/array.h"
 #include "base/log.h"
+#include "base/number.h"
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/logdir.h"
 
@@ -135,11 +137,6 @@ static enum qh_err add_file(void *data, int dir_fd, const char *name)
                          "find out where it comes from, and move it elsewhere");
 }
 
-static int compare_numbers(uint64_t left, uint64_t right)
-{
-    return left < right ? -1 : left > right;
-}
-
 static int compare_segments(const void *left_base, const void *right_base)
 {
     const struct logdir_segment *left = left_base;
@@ -149,10 +146,10 @@ static int compare_segments(const void *left_base, const void *right_base)
         return left->open ? 1 : -1;
     }
     if (left->open) {
-        return compare_numbers(left->counter, right->counter);
+        return number_compare(&left->counter, &right->counter);
     }
-    return left->first != right->first ? compare_numbers(left->first, right->first)
-                                       : compare_numbers(left->last, right->last);
+    return left->first != right->first ? number_compare(&left->first, &right->first)
+                                       : number_compare(&left->last, &right->last);
 }
 
 static int compare_snapshots(const void *left_base, const void *right_base)
@@ -161,10 +158,10 @@ static int compare_snapshots(const void *left_base, const void *right_base)
     const struct logdir_snapshot *right = right_base;
 
     if (left->term != right->term) {
-        return compare_numbers(left->term, right->term);
+        return number_compare(&left->term, &right->term);
     }
-    return left->index != right->index ? compare_numbers(left->index, right->index)
-                                       : compare_numbers(left->time, right->time);
+    return left->index != right->index ? number_compare(&left->index, &right->index)
+                                       : number_compare(&left->time, &right->time);
 }
 
 static QH_RESULT list_files(struct logdir *logdir)
@@ -213,11 +210,8 @@ void logdir_close(struct logdir *logdir)
     free(logdir->path);
     free(logdir->segments);
     free(logdir->snapshots);
-    if (logdir->fd >= 0) {
-        (void)close(logdir->fd);
-    }
-    memset(logdir, 0, sizeof(*logdir));
-    logdir->fd = -1;
+    fd_close(&logdir->fd);
+    *logdir = (struct logdir){.fd = -1};
 }
 
 enum qh_err logdir_refuse(const struct logdir *logdir, enum qh_err err, const char *name,

@@ -304,10 +304,7 @@ void segment_scan(struct bytes file, struct segment_scan *ret_scan)
 
 void segment_cursor_init(struct segment_cursor *cursor, struct bytes file, size_t whole_size)
 {
-    memset(cursor, 0, sizeof(*cursor));
-    cursor->file.base = file.base;
-    cursor->file.size = whole_size;
-    cursor->next_batch = FORMAT_SIZE;
+    *cursor = (struct segment_cursor){.file = {file.base, whole_size}, .next_batch = FORMAT_SIZE};
 }
 
 bool segment_next(struct segment_cursor *cursor, struct segment_entry *ret_entry)

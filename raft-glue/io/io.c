@@ -100,8 +100,7 @@ static int link_send(struct raft_io *io, struct raft_io_send *request,
     send->request = request;
     send->cb = cb;
     request->cb = cb;
-    head.base = send->encoded.head;
-    head.size = send->encoded.head_size;
+    head = (struct bytes){send->encoded.head, send->encoded.head_size};
     if (transport_send(link->transport, TRANSPORT_RAFT, message->server_id, head,
                        send->encoded.pieces, send->encoded.piece_count, sent, send) != QH_OK) {
         codec_encoded_close(&send->encoded);
@@ -202,15 +201,13 @@ void link_close(struct link *link)
 static QH_RESULT verify_message(const struct link *link, const struct raft_message *message,
                                 const char *name)
 {
-    struct bytes data;
+    const struct raft_buffer *data = &message->install_snapshot.data;
     enum qh_err err;
 
     if (message->type != RAFT_IO_INSTALL_SNAPSHOT || link->verify_snapshot == NULL) {
         return QH_OK;
     }
-    data.base = message->install_snapshot.data.base;
-    data.size = message->install_snapshot.data.len;
-    err = link->verify_snapshot(data);
+    err = link->verify_snapshot((struct bytes){data->base, data->len});
     if (err != QH_OK) {
         log_event(LOG_LEVEL_ERROR, LOG_EVENT_SNAPSHOT_FAILED,
                   LOG_FIELDS(LOG_TEXT("peer", name), LOG_TEXT("error", err_name(err))),

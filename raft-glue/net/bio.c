@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 
 #define PIPE_ROOM_FIRST 4096u
 
@@ -66,9 +67,7 @@ static int bio_read(BIO *bio, char *ret_base, int room)
         BIO_set_retry_read(bio);
         return -1;
     }
-    if (size > (size_t)room) {
-        size = (size_t)room;
-    }
+    size = number_min(size, (size_t)room);
     memcpy(ret_base, pipe->input.base, size);
     pipe->input.base += size;
     pipe->input.size -= size;

@@ -2,6 +2,7 @@
  * The guard and libraft do that. */
 #include "raft-glue/net/codec.h"
 
+#include <sodium.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -68,12 +69,9 @@ static QH_RESULT measure_install(const struct raft_install_snapshot *install,
 {
     enum qh_err err = measure_configuration(&install->conf, &ret_layout->configuration_size);
 
-    if (err != QH_OK) {
-        return err;
-    }
     ret_layout->head_size = HEADER_SIZE + INSTALL_FIXED_SIZE + ret_layout->configuration_size + 8;
     ret_layout->piece_count = 1;
-    return QH_OK;
+    return err;
 }
 
 static QH_RESULT measure(const struct raft_message *message, struct layout *ret_layout)
@@ -281,12 +279,7 @@ static bool read_zeroes(struct bytes_reader *reader, size_t size)
 {
     struct bytes span = bytes_read_span(reader, size);
 
-    for (size_t i = 0; i < span.size; i++) {
-        if (span.base[i] != 0) {
-            return false;
-        }
-    }
-    return !reader->failed;
+    return !reader->failed && sodium_is_zero(span.base, span.size) == 1;
 }
 
 /* Read a bool. Sets *ret_valid to false if it is not one. */

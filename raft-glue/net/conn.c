@@ -69,7 +69,7 @@ static void note_reason(struct conn *conn, enum qh_err status, const char *detai
     conn_send_fail(conn, status);
 }
 
-static void conn_abort(struct conn *conn, enum qh_err status, const char *detail)
+void conn_abort(struct conn *conn, enum qh_err status, const char *detail)
 {
     if (conn->state == CONN_CLOSING) {
         return;
@@ -109,11 +109,6 @@ void conn_close(struct conn *conn, enum qh_err status, bool ending)
     conn_abort(conn, status, "closed here");
 }
 
-void conn_failed(struct conn *conn, enum qh_err status, const char *detail)
-{
-    conn_abort(conn, status, detail);
-}
-
 /* ---- Greeting. */
 
 static QH_RESULT say_hello(struct conn *conn, enum qh_err code)
@@ -138,9 +133,9 @@ static void conn_refuse(struct conn *conn, enum qh_err code)
     conn->refused = true;
     if (err != QH_OK) {
         conn_abort(conn, code, "refused here");
-        return;
+    } else {
+        conn_drain(conn, code, "refused here");
     }
-    conn_drain(conn, code, "refused here");
 }
 
 static void on_idle(uv_timer_t *timer)
@@ -172,27 +167,28 @@ static bool is_window_closed(int fd, const struct tcp_info *info)
     return info->tcpi_unacked == 0 && ioctl(fd, SIOCOUTQNSD, &unsent) == 0 && unsent > 0;
 }
 
+static bool read_tcp_info(const struct conn *conn, uv_os_fd_t *ret_fd, struct tcp_info *ret_info)
+{
+    socklen_t size = sizeof *ret_info;
+
+    return uv_fileno((const uv_handle_t *)&conn->tcp, ret_fd) == 0 &&
+           getsockopt(*ret_fd, IPPROTO_TCP, TCP_INFO, ret_info, &size) == 0;
+}
+
 unsigned conn_round_trip_us(const struct conn *conn)
 {
     struct tcp_info info = {0};
-    socklen_t size = sizeof info;
     uv_os_fd_t fd;
 
-    return uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0 &&
-                   getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0
-               ? info.tcpi_rtt
-               : 0;
+    return read_tcp_info(conn, &fd, &info) ? info.tcpi_rtt : 0;
 }
 
 bool conn_is_silent(const struct conn *conn)
 {
     struct tcp_info info = {0};
-    socklen_t size = sizeof info;
     uv_os_fd_t fd;
 
-    return uv_fileno((const uv_handle_t *)&conn->tcp, &fd) == 0 &&
-           getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-           info.tcpi_last_ack_recv >= CONN_KEEPALIVE_MS;
+    return read_tcp_info(conn, &fd, &info) && info.tcpi_last_ack_recv >= CONN_KEEPALIVE_MS;
 }
 
 /* Set the time after which the kernel gives up a peer that acknowledges nothing.
@@ -205,12 +201,10 @@ bool conn_is_silent(const struct conn *conn)
 static void set_user_timeout(struct conn *conn)
 {
     struct tcp_info info = {0};
-    socklen_t size = sizeof info;
     unsigned ms;
     uv_os_fd_t fd;
 
-    if (uv_fileno((uv_handle_t *)&conn->tcp, &fd) != 0 ||
-        getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) {
+    if (!read_tcp_info(conn, &fd, &info)) {
         return;
     }
     conn->round_trip_us = info.tcpi_rtt;

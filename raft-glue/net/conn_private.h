@@ -10,7 +10,7 @@
 QH_RESULT conn_send_now(struct conn *conn, struct bytes body);
 
 /* Encrypt and write waiting frames, as far as the socket accepts them. In DRAINING, end the stream
- * when everything is written. May call conn_failed(). */
+ * when everything is written. May call conn_abort(). */
 void conn_send_flush(struct conn *conn);
 
 /* Try to write what is already encrypted. Errors are ignored, because the connection ends
@@ -20,7 +20,7 @@ void conn_send_last(struct conn *conn);
 /* Let all queued frames fail. */
 void conn_send_fail(struct conn *conn, enum qh_err status);
 
-/* Close at once because sending failed. Defined in conn.c. */
-void conn_failed(struct conn *conn, enum qh_err status, const char *detail);
+/* Close at once, without a word to the peer. Defined in conn.c. */
+void conn_abort(struct conn *conn, enum qh_err status, const char *detail);
 
 #endif

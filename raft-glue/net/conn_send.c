@@ -105,7 +105,7 @@ static void on_written(uv_write_t *write, int status)
     }
     if (status != 0) {
         conn->timed_out = status == UV_ETIMEDOUT;
-        conn_failed(conn, QH_ECONN, uv_strerror(status));
+        conn_abort(conn, QH_ECONN, uv_strerror(status));
         return;
     }
     note_written(conn, size);
@@ -123,7 +123,7 @@ static void launch(struct conn *conn)
     buffer = uv_buf_init((char *)flight->base + flight->start, (unsigned)flight->size);
     rv = uv_write(&conn->write, (uv_stream_t *)&conn->tcp, &buffer, 1, on_written);
     if (rv != 0) {
-        conn_failed(conn, QH_ECONN, uv_strerror(rv));
+        conn_abort(conn, QH_ECONN, uv_strerror(rv));
         return;
     }
     conn->flying = true;
@@ -152,7 +152,7 @@ void conn_send_flush(struct conn *conn)
         return;
     }
     if (fill(conn) != QH_OK) {
-        conn_failed(conn, QH_ETLS, "cannot encrypt");
+        conn_abort(conn, QH_ETLS, "cannot encrypt");
         return;
     }
     if (conn->pipe.out.size > 0) {
@@ -160,11 +160,11 @@ void conn_send_flush(struct conn *conn)
     }
     if (error != 0) {
         conn->timed_out = error == ETIMEDOUT;
-        conn_failed(conn, QH_ECONN, strerror(error));
+        conn_abort(conn, QH_ECONN, strerror(error));
         return;
     }
     if (fill(conn) != QH_OK) {
-        conn_failed(conn, QH_ETLS, "cannot encrypt");
+        conn_abort(conn, QH_ETLS, "cannot encrypt");
         return;
     }
     if (conn->pipe.out.size > 0) {

@@ -51,10 +51,7 @@ static QH_RESULT make_room(struct frame_reader *reader, size_t size, size_t whol
     if (reader->size + size <= room) {
         return QH_OK;
     }
-    room = room == 0 ? FRAME_ROOM_FIRST : room * 2;
-    if (room < reader->size + size) {
-        room = reader->size + size;
-    }
+    room = number_max(room == 0 ? FRAME_ROOM_FIRST : room * 2, reader->size + size);
     room = number_min(room, whole);
     base = malloc(room);
     if (base == NULL) {

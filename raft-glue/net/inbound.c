@@ -193,7 +193,7 @@ static int bind_address(struct transport *transport, const struct socket_address
     return rv;
 }
 
-QH_RESULT inbound_listen(struct transport *transport)
+QH_RESULT transport_listen(struct transport *transport)
 {
     const char *host = transport->listen_host[0] != '\0' ? transport->listen_host : "::";
     struct socket_address address;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/number.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/net/frame.h"
 
@@ -161,9 +162,7 @@ struct bytes sendq_take(struct sendq *queue, uint8_t chunk[SENDQ_CHUNK_SIZE])
             }
             return left;
         }
-        if (left.size > SENDQ_CHUNK_SIZE - filled) {
-            left.size = SENDQ_CHUNK_SIZE - filled;
-        }
+        left.size = number_min(left.size, SENDQ_CHUNK_SIZE - filled);
         memcpy(chunk + filled, left.base, left.size);
         filled += left.size;
         item->span_taken += left.size;

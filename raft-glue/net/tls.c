@@ -408,23 +408,16 @@ const char *tls_session_group(SSL *ssl)
     return name != NULL ? name : "unknown";
 }
 
-static QH_RESULT subject_name(const X509_NAME *subject, char ret_name[NODE_NAME_LENGTH_MAX + 1])
+QH_RESULT tls_peer_name(const SSL *ssl, char ret_name[NODE_NAME_LENGTH_MAX + 1])
 {
+    X509 *certificate = SSL_get0_peer_certificate(ssl);
     char name[NODE_NAME_LENGTH_MAX + 1] = {0};
 
-    if (!pki_common_name(subject, name, sizeof name) || !identity_name_valid(name)) {
+    if (certificate == NULL || SSL_get_verify_result(ssl) != X509_V_OK ||
+        !pki_common_name(X509_get_subject_name(certificate), name, sizeof name) ||
+        !identity_name_valid(name)) {
         return QH_EPEER;
     }
     memcpy(ret_name, name, sizeof name);
     return QH_OK;
-}
-
-QH_RESULT tls_peer_name(const SSL *ssl, char ret_name[NODE_NAME_LENGTH_MAX + 1])
-{
-    X509 *certificate = SSL_get0_peer_certificate(ssl);
-
-    if (certificate == NULL || SSL_get_verify_result(ssl) != X509_V_OK) {
-        return QH_EPEER;
-    }
-    return subject_name(X509_get_subject_name(certificate), ret_name);
 }

@@ -139,17 +139,12 @@ void transport_explain(struct transport *transport, const struct conn *conn, con
     transport->note_next = (transport->note_next + 1) % TRANSPORT_NOTES_MAX;
     (void)snprintf(line, sizeof line, "%s: %s (%s) peer=%s address=%s; %s", what_happened(conn),
                    cause(transport, conn), conn->detail, who, conn->address, advice(conn));
-    switch (level_of(conn)) {
-    case LOG_LEVEL_ERROR:
+    if (level_of(conn) == LOG_LEVEL_ERROR) {
         log_error("%s", line);
-        break;
-    case LOG_LEVEL_WARNING:
+    } else if (level_of(conn) == LOG_LEVEL_WARNING) {
         log_warning("%s", line);
-        break;
-    case LOG_LEVEL_INFO:
-    case LOG_LEVEL_DEBUG:
+    } else {
         log_info("%s", line);
-        break;
     }
 }
 
@@ -371,10 +366,14 @@ static void init_handles(struct transport *transport, uv_loop_t *loop)
     transport_hold(transport);
 }
 
+/* Without a source, *ret_address stays as it is. */
 static bool parse_source(const char *source, struct sockaddr_storage *ret_address)
 {
     struct socket_address address;
 
+    if (source == NULL || source[0] == '\0') {
+        return true;
+    }
     if (!socket_address_parse(source, 0, &address)) {
         return false;
     }
@@ -382,25 +381,14 @@ static bool parse_source(const char *source, struct sockaddr_storage *ret_addres
     return true;
 }
 
-static bool has_source(const char *source)
-{
-    return source != NULL && source[0] != '\0';
-}
-
-static bool source_valid(const char *source)
-{
-    struct sockaddr_storage address;
-
-    return !has_source(source) || parse_source(source, &address);
-}
-
 QH_RESULT transport_new(uv_loop_t *loop, const struct transport_config *config,
                         struct transport_callbacks callbacks, struct transport **ret_transport)
 {
+    struct sockaddr_storage source = {0};
     struct transport *transport;
     enum qh_err err;
 
-    if (!source_valid(config->source) || config->retry_ms < TRANSPORT_RETRY_MS_MIN ||
+    if (!parse_source(config->source, &source) || config->retry_ms < TRANSPORT_RETRY_MS_MIN ||
         config->retry_ms > TRANSPORT_RETRY_MS_MAX ||
         strlen(config->listen_host) >= TRANSPORT_HOST_ROOM) {
         return QH_EINVAL;
@@ -410,9 +398,7 @@ QH_RESULT transport_new(uv_loop_t *loop, const struct transport_config *config,
         return QH_ENOMEM;
     }
     copy_config(transport, config, callbacks);
-    if (has_source(config->source)) {
-        (void)parse_source(config->source, &transport->env.source);
-    }
+    transport->env.source = source;
     err = pipe_method_new(&transport->env.bio_method);
     if (err == QH_OK) {
         err = tls_context_new(&config->tls, &transport->env.tls);
@@ -427,11 +413,6 @@ QH_RESULT transport_new(uv_loop_t *loop, const struct transport_config *config,
     init_handles(transport, loop);
     *ret_transport = transport;
     return QH_OK;
-}
-
-QH_RESULT transport_listen(struct transport *transport)
-{
-    return inbound_listen(transport);
 }
 
 uint16_t transport_port(const struct transport *transport)

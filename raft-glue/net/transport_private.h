@@ -113,7 +113,6 @@ bool dial_is_up(const struct dial *dial);
 
 /* inbound.c */
 void inbound_init(struct transport *transport);
-QH_RESULT inbound_listen(struct transport *transport);
 unsigned inbound_limit(const struct transport *transport);
 void inbound_up(struct conn *conn);
 void inbound_closed(struct conn *conn);

@@ -60,15 +60,11 @@ static bool print_failures(const struct contact *contacts, unsigned count)
 
 /* ---- may it begin? ---- */
 
-static unsigned find_hosts(const struct plan *plan, const char *target, bool ret_hit[NODES_MAX])
+static void find_hosts(const struct plan *plan, const char *target, bool ret_hit[NODES_MAX])
 {
-    unsigned count = 0;
-
     for (unsigned i = 0; i < plan->host_count; i++) {
         ret_hit[i] = plan_hits(&plan->hosts[i], target);
-        count += ret_hit[i] ? 1 : 0;
     }
-    return count;
 }
 
 /* The cluster needs some seconds to notice a cut or a frozen witness, and until then it overstates
@@ -122,7 +118,7 @@ static bool may_begin(const struct plan *plan, struct fault *fault, bool ret_hit
     if (!judge_name_nodes(plan, &state, &named, ret_why)) {
         return false;
     }
-    (void)find_hosts(plan, named.target, ret_hit);
+    find_hosts(plan, named.target, ret_hit);
     if (!fault->allow_loss && fault_takes_nodes(fault)) {
         judge_find_lost(plan, &state, &named, ret_hit, lost);
         subtract_lasting(plan, lost, &state);
@@ -193,7 +189,7 @@ static bool find_peers(const struct plan *plan, const bool hit[NODES_MAX], struc
     bool all[NODES_MAX];
     bool good;
 
-    (void)find_hosts(plan, "all", all);
+    find_hosts(plan, "all", all);
     (void)open_all(plan, all, &look, contacts);
     good = contact_wait(contacts, plan->host_count, CONTACT_ENDED, READY_TIMEOUT_MS, NULL);
     good = !print_failures(contacts, plan->host_count) && good &&
@@ -541,7 +537,7 @@ bool conduct_check(const struct plan *plan)
                      state.cluster);
         good = false;
     }
-    (void)find_hosts(plan, "all", hit);
+    find_hosts(plan, "all", hit);
     count = open_all(plan, hit, &task, contacts);
     (void)contact_wait(contacts, count, CONTACT_ENDED, READY_TIMEOUT_MS, NULL);
     for (unsigned i = 0; i < count; i++) {
@@ -562,7 +558,7 @@ bool conduct_undo(const struct plan *plan, const char *target, bool every_kind,
     bool good;
     unsigned count, undone = 0;
 
-    (void)find_hosts(plan, target != NULL ? target : "all", hit);
+    find_hosts(plan, target != NULL ? target : "all", hit);
     count = open_all(plan, hit, &task, contacts);
     good = contact_wait(contacts, count, CONTACT_ENDED, END_TIMEOUT_MS, NULL);
     for (unsigned i = 0; i < count; i++) {

@@ -68,13 +68,13 @@ static pid_t find_other_process(uid_t user, pid_t node)
     DIR *processes = opendir("/proc");
     pid_t found = 0;
 
-    for (struct dirent *entry; processes != NULL && (entry = readdir(processes)) != NULL;) {
+    for (struct dirent *entry;
+         processes != NULL && found == 0 && (entry = readdir(processes)) != NULL;) {
         pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
         uid_t other;
 
         if (pid > 0 && pid != node && read_user(pid, &other) && other == user) {
             found = pid;
-            break;
         }
     }
     if (processes != NULL) {

@@ -310,15 +310,6 @@ static int do_command(const struct options *options)
     return status;
 }
 
-static bool read_seed(const char *text, struct options *options)
-{
-    options->seeded = number_parse(text, 0, UINT32_MAX, &options->seed);
-    if (!options->seeded) {
-        (void)misuse("--seed takes a number, not ", text);
-    }
-    return options->seeded;
-}
-
 /* Returns false for a wrong option, after an error message has been printed. */
 static bool read_option(int option, struct options *options)
 {
@@ -339,7 +330,11 @@ static bool read_option(int option, struct options *options)
         options->out = optarg;
         return true;
     case 's':
-        return read_seed(optarg, options);
+        options->seeded = number_parse(optarg, 0, UINT32_MAX, &options->seed);
+        if (!options->seeded) {
+            (void)misuse("--seed takes a number, not ", optarg);
+        }
+        return options->seeded;
     case 0: /* a flag */
         return true;
     default:

@@ -178,14 +178,6 @@ pid_t site_pid(struct site *site)
     return site_find(site, &pid) == QH_OK ? pid : 0;
 }
 
-/* Stop the unit, because systemd would otherwise restart the node after a signal. */
-static QH_RESULT hold_unit(struct site *site)
-{
-    const char *const arguments[] = {"systemctl", "stop", site->task->place.unit, NULL};
-
-    return site->task->place.unit != NULL ? site_run(site, arguments, NULL) : QH_OK;
-}
-
 QH_RESULT site_signal(struct site *site, int signal, struct process *ret_node)
 {
     pid_t pid;
@@ -206,21 +198,18 @@ QH_RESULT site_signal(struct site *site, int signal, struct process *ret_node)
 
 QH_RESULT site_stop(struct site *site, int signal)
 {
+    const char *const stop[] = {"systemctl", "stop", site->task->place.unit, NULL};
     struct process node;
     enum qh_err err = site_signal(site, signal, &node);
 
     if (err == QH_OK && !process_wait(&node, STOP_TIMEOUT_MS)) {
         return site_fail(site, "process %d does not end", (int)node.pid);
     }
-    return err == QH_OK || err == QH_ENOTFOUND ? hold_unit(site) : err;
-}
-
-static QH_RESULT start_unit(struct site *site)
-{
-    const char *const arguments[] = {"systemctl", "start", "--no-block", site->task->place.unit,
-                                     NULL};
-
-    return site_run(site, arguments, NULL);
+    if (err != QH_OK && err != QH_ENOTFOUND) {
+        return err;
+    }
+    /* Stop the unit, because systemd would otherwise restart the node after a signal. */
+    return site->task->place.unit != NULL ? site_run(site, stop, NULL) : QH_OK;
 }
 
 static QH_RESULT start_program(struct site *site)
@@ -247,13 +236,14 @@ static bool is_settled(void *site)
 
 QH_RESULT site_start(struct site *site)
 {
+    const char *const start[] = {"systemctl", "start", "--no-block", site->task->place.unit, NULL};
     pid_t pid;
     enum qh_err err = site_find(site, &pid);
 
     if (err != QH_ENOTFOUND) {
         return err;
     }
-    err = site->task->place.unit != NULL ? start_unit(site) : start_program(site);
+    err = site->task->place.unit != NULL ? site_run(site, start, NULL) : start_program(site);
     if (err != QH_OK) {
         return err;
     }

@@ -345,28 +345,22 @@ int deploy_look_with(const struct deploy *deploy, const struct deploy_host *host
 
 /* ---- installing and starting ---- */
 
-/* Format the files as "NAME SIZE NAME SIZE". Names have no blanks. */
-static void list_files(const struct deploy_packages *packages, char *ret_text, size_t room)
-{
-    ret_text[0] = '\0';
-    for (unsigned i = 0; i < packages->count; i++) {
-        (void)text_append(ret_text, room, "%s %zu ", packages->files[i].name,
-                          packages->files[i].size);
-    }
-}
-
 static void round_add_install(struct round *round, const struct deploy_host *host, bool gateway)
 {
     const struct deploy *deploy = round->deploy;
     const struct deploy_packages *packages = &deploy->packages;
-    char files[DEPLOY_PACKAGES_MAX * (DEPLOY_PACKAGE_NAME_MAX + 32u)];
+    char files[DEPLOY_PACKAGES_MAX * (DEPLOY_PACKAGE_NAME_MAX + 32u)] = "";
     const struct deploy_variable variables[] = {{"files", files},
                                                 {"back", deploy->back ? "yes" : "no"},
                                                 {"chaos", deploy->config->chaos ? "yes" : "no"},
                                                 {"gateway", gateway ? "yes" : "no"},
                                                 {NULL, NULL}};
 
-    list_files(packages, files, sizeof(files));
+    /* The list is "NAME SIZE NAME SIZE". Names have no blanks. */
+    for (unsigned i = 0; i < packages->count; i++) {
+        (void)text_append(files, sizeof(files), "%s %zu ", packages->files[i].name,
+                          packages->files[i].size);
+    }
     round_add(round, host, DEPLOY_SCRIPT_INSTALL, variables);
     for (unsigned k = 0; k < packages->count; k++) {
         round_feed(round, (struct process_input){.fd = packages->files[k].fd,

@@ -1,6 +1,7 @@
 /* Watches attempts whose work at a node takes long. */
 #include "client/call/attempt.h"
 
+#include "base/number.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
 
@@ -14,12 +15,8 @@ static bool works(const struct attempt *attempt, const struct shared_channel_sig
     if (!signs->sent) {
         return now_ms < deadline_ms && now_ms < attempt->late_at_ms;
     }
-    if (answered_ms < attempt->endpoint->answered_ms) {
-        answered_ms = attempt->endpoint->answered_ms;
-    }
-    if (answered_ms < signs->heard_ms) {
-        answered_ms = signs->heard_ms;
-    }
+    answered_ms = number_max(answered_ms, attempt->endpoint->answered_ms);
+    answered_ms = number_max(answered_ms, signs->heard_ms);
     answered_ms += (uint64_t)(4.0 * health->round_trip_ms);
     if (now_ms < deadline_ms && health->state != HEALTH_UP &&
         health->silent_ms > attempt->begun_ns / 1000000u) {

@@ -151,23 +151,23 @@ static void look(struct call *call, uint64_t now_ms)
 
 /* ---- rounds ---- */
 
+/* An old connection has failed, so the same node may answer on a new one. */
+static bool may_have_restarted(const struct call *call)
+{
+    return call->round.reused_failed && call->report.round == 0;
+}
+
 static uint64_t pause_ms(const struct call *call)
 {
     uint64_t pause = PAUSE_FIRST_MS;
 
-    if (call->report.round == 0 && call->round.reused_failed) {
-        return 0; /* the node may have restarted meanwhile */
+    if (may_have_restarted(call)) {
+        return 0;
     }
     for (unsigned i = 0; i < call->report.round && pause < PAUSE_MAX_MS; i++) {
         pause *= 2u;
     }
     return pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS;
-}
-
-/* For a call to one named node, return true if another round may get an answer. */
-static bool may_have_restarted(const struct call *call)
-{
-    return call->round.reused_failed && call->report.round == 0;
 }
 
 /* No other node can be asked about the ticket. If one of them has the request and gave no answer,
@@ -322,16 +322,6 @@ static void step(struct call *call)
     } else {
         call_wait(call, now_ms);
     }
-}
-
-static void start(struct call *call)
-{
-    if (call->response != NULL) {
-        call_end(call, QH_OK); /* a first ping has brought the answer */
-        return;
-    }
-    /* Even if the first measurements have taken all of the time, one node is asked. */
-    try_next(call, clock_monotonic_ms());
 }
 
 /* ---- the call ---- */
@@ -551,7 +541,12 @@ static void call_open(struct call *call, struct quadhsm *handle, const char *onl
     call->queue_ms = call->kind == HEDGE_LOGIN ? CALL_QUEUE_MS : 0;
     enter(call, draw ? call->id : NULL);
     call_require(call);
-    start(call);
+    if (call->response != NULL) {
+        call_end(call, QH_OK); /* a first ping has brought the answer */
+        return;
+    }
+    /* Even if the first measurements have taken all of the time, one node is asked. */
+    try_next(call, clock_monotonic_ms());
 }
 
 static void restore_request(const struct call *call)

@@ -46,10 +46,8 @@ void endpoint_unref(struct endpoint *endpoint)
 
 void endpoint_drop_slots(struct endpoint *endpoint)
 {
-    if (endpoint->slots != NULL) {
-        wire_message_free(&endpoint->slots->base);
-        endpoint->slots = NULL;
-    }
+    wire_message_free((ProtobufCMessage *)endpoint->slots);
+    endpoint->slots = NULL;
 }
 
 static struct endpoint *find(const struct endpoints *endpoints, const char *host, uint32_t port)
@@ -134,6 +132,16 @@ bool endpoints_any_ready(const struct endpoints *endpoints)
         const struct health *health = &endpoints->list[i]->health;
 
         if (health->state == HEALTH_UP && health->readiness == QUADHSM_READY) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool endpoints_any_probed(const struct endpoints *endpoints)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        if (endpoints->list[i]->probed_ms != 0) {
             return true;
         }
     }

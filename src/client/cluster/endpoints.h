@@ -75,6 +75,7 @@ QH_RESULT endpoints_seed(struct endpoints *endpoints, const struct client_config
                          uint64_t now_ms);
 /* Returns true if a node answers, and is ready for this client. */
 bool endpoints_any_ready(const struct endpoints *endpoints);
+bool endpoints_any_probed(const struct endpoints *endpoints);
 
 /* Returns true if there are too many nodes to watch them all. Without a list, the seeds count. */
 bool endpoints_are_many(const struct endpoints *endpoints);

@@ -20,13 +20,9 @@ static struct endpoint *best_ready(const struct quadhsm *handle)
 bool greeting_begin(struct quadhsm *handle, const Quadhsm__Request *request)
 {
     if (request->op_case != QUADHSM__REQUEST__OP_SLOTS ||
-        request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE || handle->prober.slots_wanted) {
+        request->level == QUADHSM__LEVEL__LEVEL_LINEARIZABLE || handle->prober.slots_wanted ||
+        endpoints_any_probed(&handle->endpoints)) {
         return false;
-    }
-    for (size_t i = 0; i < handle->endpoints.count; i++) {
-        if (handle->endpoints.list[i]->probed_ms != 0) {
-            return false;
-        }
     }
     handle->prober.slots_wanted = true;
     return true;

@@ -148,21 +148,6 @@ void handle_follow_generation(struct quadhsm *handle)
 
 /* ---- endpoints ---- */
 
-static QH_RESULT next_address(struct quadhsm *handle, struct endpoint *endpoint,
-                              struct channel_target *target)
-{
-    enum qh_err err = QH_ENOTFOUND;
-
-    handle_lock(handle);
-    if (endpoint_address(endpoint, &target->address)) {
-        (void)snprintf(target->node, sizeof target->node, "%s",
-                       endpoints_expected(&handle->endpoints, endpoint));
-        err = QH_OK;
-    }
-    handle_unlock(handle);
-    return err;
-}
-
 /* Open a channel that presents @certificate or, if that is NULL, the current certificate. */
 static QH_RESULT open_as(struct quadhsm *handle, X509 *certificate, struct channel_target *target,
                          struct channel **ret)
@@ -195,10 +180,15 @@ QH_RESULT handle_connect(struct quadhsm *handle, struct endpoint *endpoint, X509
 {
     struct channel_target target = {.source = handle->source};
     enum qh_err err;
+    bool known;
 
-    err = next_address(handle, endpoint, &target);
-    if (err != QH_OK) {
-        return err;
+    handle_lock(handle);
+    known = endpoint_address(endpoint, &target.address);
+    (void)snprintf(target.node, sizeof target.node, "%s",
+                   endpoints_expected(&handle->endpoints, endpoint));
+    handle_unlock(handle);
+    if (!known) {
+        return QH_ENOTFOUND;
     }
     if (notice_traces()) {
         char address[SOCKET_ADDRESS_TEXT_ROOM];

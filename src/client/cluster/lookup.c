@@ -51,8 +51,7 @@ static bool update_text(struct quadhsm *handle)
     if (count == 0 || resolver_export(hosts, count, &text) != QH_OK) {
         return false;
     }
-    if (text.size == handle->addresses.size &&
-        (text.size == 0 || memcmp(text.base, handle->addresses.base, text.size) == 0)) {
+    if (bytes_compare(buffer_bytes(text), buffer_bytes(handle->addresses)) == 0) {
         buffer_free(&text);
         return false;
     }

@@ -81,16 +81,6 @@ static void wait_in_line(struct quadhsm *handle, uint64_t begun_ms, uint64_t dea
     }
 }
 
-static bool never_probed(const struct quadhsm *handle)
-{
-    for (size_t i = 0; i < handle->endpoints.count; i++) {
-        if (handle->endpoints.list[i]->probed_ms != 0) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool anything_due(const struct quadhsm *handle, uint64_t now_ms)
 {
     for (size_t i = 0; i < handle->endpoints.count; i++) {
@@ -147,7 +137,7 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
     if (!prober->running && !prober->busy && !handle->threads_forbidden) {
         probe_start(handle);
     }
-    if (never_probed(handle)) {
+    if (!endpoints_any_probed(&handle->endpoints)) {
         wait_for(handle, &wish, number_min(deadline_ms, now_ms + PROBE_FIRST_MS));
         wait_in_line(handle, now_ms, deadline_ms);
     } else if (!prober->running && !prober->busy) {

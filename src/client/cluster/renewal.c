@@ -16,6 +16,7 @@
 #include "client/core/notice.h"
 #include "client/net/renewal_file.h"
 #include "crypto/pki/pki.h"
+#include "wire/frame.h"
 
 #define DAY_S 86400u
 #define ASK_AGAIN_MS (24u * 3600u * 1000u)
@@ -189,11 +190,8 @@ static bool write_files(struct quadhsm *handle, const X509 *certificate,
     char why[RENEWAL_FILE_TEXT_ROOM];
 
     if (renewal_file_has_key_of(config->certificate, certificate, why) &&
-        renewal_file_add_authority(config->ca, (struct bytes){answer->ca.data, answer->ca.len},
-                                   why) &&
-        renewal_file_replace(config->certificate,
-                             (struct bytes){answer->certificate.data, answer->certificate.len},
-                             why)) {
+        renewal_file_add_authority(config->ca, wire_span(answer->ca), why) &&
+        renewal_file_replace(config->certificate, wire_span(answer->certificate), why)) {
         return true;
     }
     note_trouble(handle, "the new one cannot be written to its file", why);
@@ -215,20 +213,18 @@ void renewal_end(struct quadhsm *handle, const Quadhsm__Response *response)
                                               : "unknown answer");
         return;
     }
-    certificate =
-        renewal_file_parse((struct bytes){answer->certificate.data, answer->certificate.len});
+    certificate = renewal_file_parse(wire_span(answer->certificate));
     if (certificate == NULL) {
         return;
     }
-    trust(handle, (struct bytes){answer->ca.data, answer->ca.len});
+    trust(handle, wire_span(answer->ca));
     written = write_files(handle, certificate, answer);
     handle_lock(handle);
     if (written) {
         renewal->trouble[0] = '\0';
     } else {
         from_s = last_day_unix_s(renewal);
-        renewal_board_post(&renewal->board,
-                           (struct bytes){answer->certificate.data, answer->certificate.len});
+        renewal_board_post(&renewal->board, wire_span(answer->certificate));
     }
     (void)renewal_state_take(renewal, certificate, from_s);
     handle_unlock(handle);

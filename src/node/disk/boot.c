@@ -512,11 +512,10 @@ QH_RESULT boot_commit(const struct node_config *config)
 void boot_describe_self(const struct node_config *config, uint64_t raft_id,
                         struct directory_node *ret_node)
 {
-    memset(ret_node, 0, sizeof *ret_node);
-    ret_node->raft_id = raft_id;
-    ret_node->kind = config->kind;
-    ret_node->peer_port = config->peer_advertise.port;
-    ret_node->client_port = config->client_advertise.port;
+    *ret_node = (struct directory_node){.raft_id = raft_id,
+                                        .kind = config->kind,
+                                        .peer_port = config->peer_advertise.port,
+                                        .client_port = config->client_advertise.port};
     (void)snprintf(ret_node->name, sizeof ret_node->name, "%s", config->node);
     (void)snprintf(ret_node->region, sizeof ret_node->region, "%s", config->region);
     (void)snprintf(ret_node->peer_host, sizeof ret_node->peer_host, "%s",

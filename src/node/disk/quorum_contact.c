@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/number.h"
 #include "base/os/file.h"
 #include "raft-glue/base/fd.h"
 
@@ -121,10 +122,8 @@ void quorum_contact_open(struct quorum_contact *contact, const char *dir, const 
 
 void quorum_contact_close(struct quorum_contact *contact)
 {
-    if (contact->fd >= 0) {
-        (void)close(contact->fd);
-        contact->fd = -1;
-    }
+    fd_close(&contact->fd);
+    contact->fd = -1;
 }
 
 /* ---- the moment ---- */
@@ -151,9 +150,7 @@ void quorum_contact_follow(struct quorum_contact *contact, uint64_t now_ms, uint
     if (applied_index < contact->mark_index) {
         return;
     }
-    if (at_ms > contact->at_ms) {
-        contact->at_ms = at_ms;
-    }
+    contact->at_ms = number_max(contact->at_ms, at_ms);
     contact->mark_ms = now_ms;
     contact->mark_index = last_index;
     if (contact->at_ms >= contact->noted_ms + QUORUM_CONTACT_NOTE_MS) {

@@ -92,20 +92,6 @@ static QH_RESULT change_file(const struct node_config *config, const uint8_t clu
     return err;
 }
 
-static QH_RESULT change_method(const struct node_config *config, const uint8_t cluster[16],
-                               const struct secret *cmk, const struct rekey *rekey,
-                               const char **ret_detail)
-{
-    struct node_config next = next_config(config, rekey, rekey->file);
-    enum qh_err err =
-        seal_for(config, &next, cluster, cmk, rekey->passphrase, boot_put_next, ret_detail);
-
-    if (err != QH_OK) {
-        give_up(config);
-    }
-    return err;
-}
-
 static bool is_configured_file(const struct node_config *config, const char *file)
 {
     MEMORY_SCOPED char *configured = realpath(config->unlock_file, NULL);
@@ -173,10 +159,18 @@ QH_RESULT rekey_run(const struct node_config *config, const uint8_t cluster[16],
         *ret_detail = old_stays;
         return err;
     }
-    err = same_file ? change_file(config, cluster, cmk, rekey, ret_detail)
-          : configure
-              ? change_method(config, cluster, cmk, rekey, ret_detail)
-              : seal_for(config, config, cluster, cmk, rekey->passphrase, boot_replace, ret_detail);
+    if (same_file) {
+        err = change_file(config, cluster, cmk, rekey, ret_detail);
+    } else if (configure) {
+        struct node_config next = next_config(config, rekey, rekey->file);
+
+        err = seal_for(config, &next, cluster, cmk, rekey->passphrase, boot_put_next, ret_detail);
+        if (err != QH_OK) {
+            give_up(config);
+        }
+    } else {
+        err = seal_for(config, config, cluster, cmk, rekey->passphrase, boot_replace, ret_detail);
+    }
     if (err == QH_OK) {
         *ret_configure = configure;
     }

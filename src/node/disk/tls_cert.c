@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "base/os/folder.h"
 #include "base/scoped.h"
 #include "crypto/pki/pki.h"
@@ -22,15 +23,12 @@
 /* Concatenate the PEM texts @first and @rest. Owns: buffer_free(). */
 static QH_RESULT join(const struct buffer *first, struct bytes rest, struct buffer *ret_text)
 {
-    uint8_t *text = malloc(first->size + rest.size + 1);
+    enum qh_err err = buffer_new(first->size + rest.size, ret_text);
 
-    if (text == NULL) {
-        return QH_ENOMEM;
+    if (err == QH_OK) {
+        memcpy(mempcpy(ret_text->base, first->base, first->size), rest.base, rest.size);
     }
-    memcpy(text, first->base, first->size);
-    memcpy(text + first->size, rest.base, rest.size);
-    *ret_text = (struct buffer){text, first->size + rest.size};
-    return QH_OK;
+    return err;
 }
 
 /* Write the file of @authorities, which is PEM text. Then write the node's certificate, followed
@@ -100,10 +98,7 @@ QH_RESULT tls_cert_check(const struct node_config *config, uint64_t now_unix_s, 
         return err;
     }
     /* The life may be short, because a certificate never outlives its authority. */
-    age_max_s = (life.until_s - life.from_s) / 3 * 2;
-    if (age_max_s > NODE_CERT_AGE_MAX_S) {
-        age_max_s = NODE_CERT_AGE_MAX_S;
-    }
+    age_max_s = number_min((life.until_s - life.from_s) / 3 * 2, NODE_CERT_AGE_MAX_S);
     valid = life.from_s <= now_unix_s && now_unix_s < life.until_s;
     *ret_due = !valid || now_unix_s - life.from_s > age_max_s;
     *ret_days_left = valid ? (unsigned)((life.until_s - now_unix_s) / DAY_S) : 0;

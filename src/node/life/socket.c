@@ -27,7 +27,6 @@
 struct control_socket {
     struct control *control;
     struct listener listener;
-    char *path;
     unsigned client_count;
 };
 
@@ -284,7 +283,7 @@ static bool is_answered(const char *path)
 
 static QH_RESULT listen_at(struct control_socket *control_socket, uv_loop_t *loop)
 {
-    const char *path = control_socket->path;
+    const char *path = control_socket->control->node->config->control;
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int rv;
 
@@ -317,31 +316,24 @@ static QH_RESULT listen_at(struct control_socket *control_socket, uv_loop_t *loo
 
 QH_RESULT control_socket_open(struct control *control)
 {
-    struct control_socket *control_socket = calloc(1, sizeof *control_socket);
     const struct node_config *config = control->node->config;
 
-    if (control_socket == NULL) {
-        return QH_ENOMEM;
-    }
     if (mkdir(config->data, 0700) != 0 && errno != EEXIST) {
         log_error("cannot make the data directory: %s dir=%s", strerror(errno), config->data);
-        free(control_socket);
         return err_from_errno(errno);
     }
-    control_socket->control = control;
-    control_socket->path = strdup(config->control);
-    if (control_socket->path == NULL) {
-        free(control_socket);
+    control->socket = calloc(1, sizeof *control->socket);
+    if (control->socket == NULL) {
         return QH_ENOMEM;
     }
-    control->socket = control_socket;
-    return listen_at(control_socket, control->loop);
+    control->socket->control = control;
+    return listen_at(control->socket, control->loop);
 }
 
 void control_socket_close(struct control *control)
 {
     if (control->socket != NULL && control->socket->listener.fd >= 0) {
         listener_close(&control->socket->listener, NULL);
-        (void)unlink(control->socket->path);
+        (void)unlink(control->node->config->control);
     }
 }

@@ -215,11 +215,13 @@ static void open_objects(uv_work_t *work)
     view_thread_end();
 }
 
-static void finish_unlock(struct unlocking *unlocking)
+static void finish_unlock(uv_work_t *work, int status)
 {
+    struct unlocking *unlocking = work->data;
     struct control *control = unlocking->request->node->control;
     bool stopping = control->state == CONTROL_STOPPING;
 
+    (void)status;
     control->unlocking = false;
     if (stopping) {
         view_loading_cancel(unlocking->loading);
@@ -232,12 +234,6 @@ static void finish_unlock(struct unlocking *unlocking)
     }
     unlocking->done(unlocking->request, stopping ? QH_ECANCELED : QH_OK);
     free(unlocking);
-}
-
-static void on_opened(uv_work_t *work, int status)
-{
-    (void)status;
-    finish_unlock(work->data);
 }
 
 static QH_RESULT begin_unlock(struct control *control, struct unlocking *unlocking)
@@ -275,22 +271,13 @@ void control_thread_unlock(struct request *request, struct secret **cmk,
         free(unlocking);
         done(request, err);
     } else if (store_record_count(replica_store(control->replica)) <= CONTROL_UNLOCK_AT_ONCE_MAX ||
-               uv_queue_work(control->loop, &unlocking->work, open_objects, on_opened) != 0) {
+               uv_queue_work(control->loop, &unlocking->work, open_objects, finish_unlock) != 0) {
         view_loading_run(unlocking->loading);
-        finish_unlock(unlocking);
+        finish_unlock(&unlocking->work, 0);
     }
 }
 
 /* ---- the start ---- */
-
-static void copy_node(struct replica_node *node, const struct node_config *config)
-{
-    memset(node, 0, sizeof *node);
-    (void)snprintf(node->name, sizeof node->name, "%s", config->node);
-    (void)snprintf(node->host, sizeof node->host, "%s", config->peer_listen.host);
-    node->port = config->peer_listen.port;
-    node->kind = config->kind;
-}
 
 static QH_RESULT start_replica(struct control *control, struct replica_config *replica)
 {
@@ -321,14 +308,16 @@ static QH_RESULT start_replica(struct control *control, struct replica_config *r
 static QH_RESULT open_cluster(struct control *control)
 {
     const struct node_config *config = control->node->config;
-    struct replica_config replica = {.dir = config->data,
-                                     .preset = config->cross_region ? REPLICA_CROSS_REGION
-                                                                    : REPLICA_REGION,
-                                     .source = config->peer_source};
+    struct replica_config replica = {
+        .dir = config->data,
+        .self = {.port = config->peer_listen.port, .kind = config->kind},
+        .preset = config->cross_region ? REPLICA_CROSS_REGION : REPLICA_REGION,
+        .source = config->peer_source};
     enum qh_err err;
 
     log_info("opening the data directory, which waits for its disk: dir=%s", config->data);
-    copy_node(&replica.self, config);
+    (void)snprintf(replica.self.name, sizeof replica.self.name, "%s", config->node);
+    (void)snprintf(replica.self.host, sizeof replica.self.host, "%s", config->peer_listen.host);
     err = addresses_load(&replica);
     if (err == QH_OK) {
         left_out_load(control);

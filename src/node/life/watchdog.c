@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "base/number.h"
 #include "base/os/thread.h"
 #include "node/control/control_private.h"
 #include "node/disk/log_relay.h"
@@ -110,11 +111,6 @@ static void refuse_waiting(struct node *node)
 
 /* ---- the watchdog's thread ---- */
 
-static unsigned longer(unsigned a_ms, unsigned b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
-}
-
 static void tell_stall(struct watchdog *watchdog, const char *waiter, unsigned wait_ms)
 {
     const char *dir = watchdog->node->config->data;
@@ -128,7 +124,7 @@ static void tell_stall(struct watchdog *watchdog, const char *waiter, unsigned w
                   "can, and this node returns when its disk does; check the disk",
                   waiter, wait_ms, dir);
     }
-    watchdog->stall_ms = longer(watchdog->stall_ms, wait_ms);
+    watchdog->stall_ms = (unsigned)number_max(watchdog->stall_ms, wait_ms);
 }
 
 static void tell_calm(struct watchdog *watchdog)
@@ -153,7 +149,7 @@ static void look_at_threads(struct watchdog *watchdog)
     unsigned writer_ms = node->usage != NULL ? usage_wait_ms(node->usage, WATCHDOG_LOOK_MS) : 0;
     bool blocked = control_ms >= REPLICA_DISK_LIMIT_MS;
 
-    atomic_store(&watchdog->thread_wait_ms, longer(control_ms, writer_ms));
+    atomic_store(&watchdog->thread_wait_ms, (unsigned)number_max(control_ms, writer_ms));
     atomic_store(&node->control_blocked, blocked);
     if (blocked) {
         tell_stall(watchdog, "the control thread", control_ms);

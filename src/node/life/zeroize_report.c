@@ -49,21 +49,11 @@ void zeroize_report_nodes(Quadhsm__ZeroizeReport *report, const struct replica_s
     }
 }
 
-static bool is_member(const struct replica_status *status, uint64_t raft_id)
-{
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].id == raft_id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void zeroize_report_outsiders(Quadhsm__ZeroizeReport *report, const struct directory *directory,
                               const struct replica_status *status)
 {
     for (unsigned i = 0; i < directory->node_count; i++) {
-        if (!is_member(status, directory->nodes[i].raft_id)) {
+        if (replica_status_peer(status, directory->nodes[i].raft_id) == NULL) {
             zeroize_report_add(
                 report,
                 "node %s: it was not reached, because a recovery left it out or it "

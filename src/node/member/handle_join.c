@@ -69,6 +69,7 @@ static const struct directory_node *find_unfinished(const struct request *reques
     const struct directory_node *node =
         directory_node_by_name(view_directory(request->node->view), join->node);
     uint8_t hash[JOIN_ATTEMPT_SIZE];
+    const struct replica_peer_status *peer;
     struct replica_status status;
 
     if (node == NULL || !join_attempt_hash(join, hash) || token->attempt_hash.len != sizeof hash ||
@@ -77,12 +78,8 @@ static const struct directory_node *find_unfinished(const struct request *reques
         return NULL;
     }
     replica_status(replica, &status);
-    for (unsigned i = 0; i < status.peer_count; i++) {
-        if (status.peers[i].id == node->raft_id && status.peers[i].voter) {
-            return NULL;
-        }
-    }
-    return node;
+    peer = replica_status_peer(&status, node->raft_id);
+    return peer != NULL && peer->voter ? NULL : node;
 }
 
 /* Load the token's record, if the request proves knowledge of the token's secret. A used token is
@@ -128,10 +125,9 @@ static QH_RESULT check_token(struct request *request, const struct store *store,
 static QH_RESULT check_names(struct request *request, const Quadhsm__Join *join,
                              const struct directory_node *unfinished, const char **ret_detail)
 {
-    const struct directory *directory;
+    const struct directory *directory = view_directory(request->node->view);
     enum qh_err err = QH_OK;
 
-    directory = view_directory(request->node->view);
     if ((join->format > 0 ? join->format : 1) < formats_writable(directory)) {
         *ret_detail =
             "the new node's build is too old for what the cluster stores: install the build "
@@ -162,16 +158,14 @@ static QH_RESULT check_names(struct request *request, const Quadhsm__Join *join,
 static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
 {
     const Quadhsm__Join *join = request->message->join;
-    const struct directory *directory;
-    enum qh_err err = QH_OK;
+    const struct directory *directory = view_directory(request->node->view);
 
-    directory = view_directory(request->node->view);
     done->cluster_name = wire_string(directory->cluster_name);
     done->nodes = wire_zalloc((directory->node_count + 1) * sizeof(Quadhsm__JoinNode *));
     if (done->nodes == NULL) {
-        err = QH_ENOMEM;
+        return QH_ENOMEM;
     }
-    for (unsigned i = 0; err == QH_OK && i < directory->node_count; i++) {
+    for (unsigned i = 0; i < directory->node_count; i++) {
         const struct directory_node *node = &directory->nodes[i];
         const uint8_t *pin = formats_pin(directory, node->raft_id);
         Quadhsm__JoinNode *copy;
@@ -181,8 +175,7 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         }
         copy = wire_message_new(&quadhsm__join_node__descriptor);
         if (copy == NULL) {
-            err = QH_ENOMEM;
-            break;
+            return QH_ENOMEM;
         }
         copy->node = wire_string(node->name);
         copy->region = wire_string(node->region);
@@ -195,7 +188,7 @@ static QH_RESULT fill_nodes(struct request *request, Quadhsm__JoinDone *done)
         copy->pin = wire_bytes((struct bytes){pin, pin != NULL ? FINGERPRINT_SIZE : 0});
         done->nodes[done->n_nodes++] = copy;
     }
-    return err;
+    return QH_OK;
 }
 
 static QH_RESULT put_node(const struct request *request, struct change_list *list)
@@ -232,22 +225,19 @@ static QH_RESULT put_node(const struct request *request, struct change_list *lis
 }
 
 /* Bind the token to this joiner. */
-static QH_RESULT use_token(struct request *request, Qhrec__JoinToken *token,
+static QH_RESULT use_token(struct request *request, const Qhrec__JoinToken *token,
                            const struct store_record *record, struct change_list *list)
 {
     struct record_key key = record_key_token(request->message->join->token_id.data);
     uint8_t hash[JOIN_ATTEMPT_SIZE];
-    const Qhrec__JoinToken before = *token;
-    enum qh_err err;
+    Qhrec__JoinToken used = *token;
 
-    token->used_by = (ProtobufCBinaryData){sizeof request->fingerprint, request->fingerprint};
+    used.used_by = (ProtobufCBinaryData){sizeof request->fingerprint, request->fingerprint};
     if (join_attempt_hash(request->message->join, hash)) {
-        token->attempt_hash = (ProtobufCBinaryData){sizeof hash, hash};
+        used.attempt_hash = (ProtobufCBinaryData){sizeof hash, hash};
     }
-    err = change_put_record(list, control_keyring(request->node->control), &key, record,
-                            &token->base);
-    *token = before; /* the message owns the earlier values */
-    return err;
+    return change_put_record(list, control_keyring(request->node->control), &key, record,
+                             &used.base);
 }
 
 static QH_RESULT fill_answer(struct request *request, const struct store *store,
@@ -354,27 +344,22 @@ static enum qh_err build_join(struct request *request, const struct store *store
     return err;
 }
 
-/* Hash the request without its proof, because the proof differs on each connection. */
-static QH_RESULT hash_question(const Quadhsm__Join *join, uint8_t ret_hash[FINGERPRINT_SIZE])
+/* A joiner has no certificate yet, so the hash of its request serves as its fingerprint. The hash
+ * leaves out the proof, because the proof differs on each connection. */
+static enum qh_err admit_join(struct request *request, const char **ret_detail)
 {
     SCOPED(wire_frame_free) struct buffer frame = {0};
-    Quadhsm__Join plain = *join;
+    Quadhsm__Join plain = *request->message->join;
     enum qh_err err;
 
+    (void)ret_detail;
     plain.proof = (ProtobufCBinaryData){0};
     err = wire_pack(&plain.base, &frame);
     if (err == QH_OK) {
-        (void)crypto_hash_sha256(ret_hash, frame.base + FRAME_HEADER_SIZE,
+        (void)crypto_hash_sha256(request->fingerprint, frame.base + FRAME_HEADER_SIZE,
                                  frame.size - FRAME_HEADER_SIZE);
     }
     return err;
-}
-
-/* A joiner has no certificate yet, so the hash of its request serves as its fingerprint. */
-static enum qh_err admit_join(struct request *request, const char **ret_detail)
-{
-    (void)ret_detail;
-    return hash_question(request->message->join, request->fingerprint);
 }
 
 /* ---- a node at a new address ---- */

@@ -127,24 +127,17 @@ static QH_RESULT adopt_authority(struct bytes given, uint64_t now_s, struct init
                : err;
 }
 
-/* If the owner supplied an authority, its key is already in state->ca_key. */
-static QH_RESULT make_authority(const Quadhsm__NodeInit *init, uint64_t now_s,
-                                struct init_state *state)
-{
-    const struct bytes given = {init->ca_certificate.data, init->ca_certificate.len};
-
-    return state->ca_key != NULL
-               ? adopt_authority(given, now_s, state)
-               : pki_authority_new(init->cluster_name, now_s, &state->ca_cert, &state->ca_key);
-}
-
 static QH_RESULT make_certs(struct request *request, struct init_state *state)
 {
     const Quadhsm__NodeInit *init = request->message->node_init;
     const char *node = request->node->config->node;
     uint64_t now_s = clock_unix_ms() / 1000;
     struct bytes ca;
-    enum qh_err err = make_authority(init, now_s, state);
+    /* If the owner supplied an authority, its key is already in state->ca_key. */
+    enum qh_err err =
+        state->ca_key != NULL
+            ? adopt_authority(wire_span(init->ca_certificate), now_s, state)
+            : pki_authority_new(init->cluster_name, now_s, &state->ca_cert, &state->ca_key);
 
     if (err == QH_OK) {
         err = pki_request_new(node, &state->node_key, &state->node_csr);
@@ -207,11 +200,10 @@ static void prepare_init(struct request *request)
 static QH_RESULT write_directory(const struct node_config *config, struct init_state *state)
 {
     const struct boot_files files = {
-        .ca_cert = {state->ca_cert.base, state->ca_cert.size},
-        .node_cert = {state->node_cert.base, state->node_cert.size},
+        .ca_cert = buffer_bytes(state->ca_cert),
+        .node_cert = buffer_bytes(state->node_cert),
         .keys = &state->keys,
     };
-    struct replica_member member = {0};
     struct directory_node self;
     enum qh_err err = boot_begin(config, state->cluster, &state->raft_id);
 
@@ -224,7 +216,8 @@ static QH_RESULT write_directory(const struct node_config *config, struct init_s
         err = addresses_save(config->data, &self, 1);
     }
     if (err == QH_OK) {
-        member.id = state->raft_id;
+        struct replica_member member = {.id = state->raft_id};
+
         (void)snprintf(member.name, sizeof member.name, "%s", config->node);
         err = replica_bootstrap(config->data, &member, 1);
     }
@@ -259,7 +252,7 @@ static QH_RESULT put_settings(struct request *request, struct change_list *list)
     settings.so = &so;
     err = put_message(request, list, record_key_settings(), &settings.base);
     if (err == QH_OK) {
-        authority.certificate = wire_lend((struct bytes){state->ca_cert.base, state->ca_cert.size});
+        authority.certificate = wire_lend(buffer_bytes(state->ca_cert));
         authority.owner_ends_unix_s = state->owner.until_s;
         authority.key =
             wire_lend((struct bytes){secret_view(state->ca_key), secret_size(state->ca_key)});
@@ -283,8 +276,8 @@ static QH_RESULT put_node_and_admin(struct request *request, struct change_list 
 {
     struct init_state *state = request->state;
     const struct node_config *config = request->node->config;
-    const struct bytes admin_cert = {state->admin_cert.base, state->admin_cert.size};
-    const struct bytes node_cert = {state->node_cert.base, state->node_cert.size};
+    const struct bytes admin_cert = buffer_bytes(state->admin_cert);
+    const struct bytes node_cert = buffer_bytes(state->node_cert);
     struct pki_life admin_life, node_life;
     uint8_t fingerprint[FINGERPRINT_SIZE], pin[FINGERPRINT_SIZE];
     Qhrec__Node node;

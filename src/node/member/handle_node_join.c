@@ -27,6 +27,7 @@
 #include "node/life/thread.h"
 #include "node/login/login.h"
 #include "node/request/descriptor.h"
+#include "raft-glue/base/fd.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
@@ -57,18 +58,14 @@ static void free_join(void *data)
     if (control_end_booting(state->node->control, state)) {
         boot_undo(state->node->config); /* the request ended before start_joined() ran */
     }
-    if (state->claim >= 0) {
-        (void)close(state->claim);
-    }
+    fd_close(&state->claim);
     join_token_close(&state->token);
     secret_free(state->passphrase);
     secret_free(state->cmk);
     secret_free(state->node_key);
     buffer_free(&state->node_csr);
     boot_keys_close(&state->keys);
-    if (state->response != NULL) {
-        wire_message_free(&state->response->base);
-    }
+    wire_message_free((ProtobufCMessage *)state->response);
     free(state);
 }
 
@@ -78,8 +75,7 @@ static void describe(const struct node_config *config, const struct join_state *
                      Quadhsm__Join *join)
 {
     quadhsm__join__init(join);
-    join->token_id.data = (uint8_t *)(uintptr_t)state->token.id;
-    join->token_id.len = sizeof state->token.id;
+    join->token_id = wire_lend((struct bytes){state->token.id, sizeof state->token.id});
     join->node = wire_borrow(config->node);
     join->region = wire_borrow(config->region);
     wire_kind_set(&join->base, config->kind);
@@ -88,10 +84,8 @@ static void describe(const struct node_config *config, const struct join_state *
     join->peer_port = config->peer_advertise.port;
     join->client_host = wire_borrow(config->client_advertise.host);
     join->client_port = config->client_advertise.port;
-    join->csr.data = state->node_csr.base;
-    join->csr.len = state->node_csr.size;
-    join->attempt =
-        (ProtobufCBinaryData){sizeof state->attempt, (uint8_t *)(uintptr_t)state->attempt};
+    join->csr = wire_lend(buffer_bytes(state->node_csr));
+    join->attempt = wire_lend((struct bytes){state->attempt, sizeof state->attempt});
     join->format = formats_current();
     join->unlocks_by_member = config->unlock == CONFIG_UNLOCK_MEMBER;
 }
@@ -169,10 +163,9 @@ static void prepare_join(struct request *request)
 static QH_RESULT save_nodes(const struct node_config *config, const struct join_state *state)
 {
     const Quadhsm__JoinDone *done = state->response->join;
-    struct directory_node nodes[NODES_MAX];
+    struct directory_node nodes[NODES_MAX] = {0};
     unsigned count = 0;
 
-    memset(nodes, 0, sizeof nodes);
     for (size_t i = 0; i < done->n_nodes && count < NODES_MAX - 1; i++) {
         struct directory_node *node = &nodes[count++];
 
@@ -245,13 +238,11 @@ static void answer_joined(struct request *request, enum qh_err err, const char *
 static bool has_records(const struct node *node, uint64_t raft_id)
 {
     const struct directory *directory;
-    bool found = false;
+    bool found;
 
     view_enter();
     directory = view_directory(node->view);
-    for (unsigned i = 0; directory != NULL && i < directory->node_count; i++) {
-        found = found || directory->nodes[i].raft_id == raft_id;
-    }
+    found = directory != NULL && directory_node(directory, raft_id) != NULL;
     view_leave();
     return found;
 }
@@ -331,22 +322,19 @@ static void give_up(struct request *request, const struct replica_lag *lag, bool
                        ", and the node keeps trying: check the device of %.180s and the "
                        "kernel's log, and run the command again to wait",
                        request->node->config->data);
-        answer_joined(request, QH_ETIMEOUT, text);
-        return;
-    }
-    if (lag->percent == 0) {
-        answer_joined(
-            request, QH_ETIMEOUT,
+    } else if (lag->percent == 0) {
+        (void)snprintf(
+            text, sizeof text,
             "the node has joined but does not have its role yet, and keeps trying: check that the "
             "other nodes reach its peer address; if the address is wrong, correct the "
             "configuration and restart quadhsmd");
-        return;
+    } else {
+        (void)snprintf(
+            text, sizeof text,
+            "copying stopped at %u %%; the node got nothing more for %u s, and keeps trying: "
+            "check its disk and its link to the leader, and run the command again to wait",
+            lag->percent, REPLICA_STALL_MS / 1000);
     }
-    (void)snprintf(
-        text, sizeof text,
-        "copying stopped at %u %%; the node got nothing more for %u s, and keeps trying: "
-        "check its disk and its link to the leader, and run the command again to wait",
-        lag->percent, REPLICA_STALL_MS / 1000);
     answer_joined(request, QH_ETIMEOUT, text);
 }
 
@@ -355,20 +343,20 @@ static bool look(struct request *request, uint64_t now_ms)
 {
     const struct node *node = request->node;
     struct replica_lag lag = replica_lag(control_replica(node->control));
+    const struct replica_peer_status *self;
     struct replica_status status;
 
     replica_status(control_replica(node->control), &status);
-    for (unsigned i = 0; i < status.peer_count; i++) {
-        if (status.peers[i].id == status.id && (status.peers[i].voter || status.peers[i].standby) &&
-            !lag.behind && has_records(node, status.id)) {
-            if (!view_allows(node->view, FEATURE_SEALED_TLS_KEYS)) {
-                tls_key_show(node->config, control_cluster(node->control));
-            }
-            warn_of_method(request);
-            warn_of_clock(request);
-            answer_joined(request, QH_OK, NULL);
-            return true;
+    self = replica_status_peer(&status, status.id);
+    if (self != NULL && (self->voter || self->standby) && !lag.behind &&
+        has_records(node, status.id)) {
+        if (!view_allows(node->view, FEATURE_SEALED_TLS_KEYS)) {
+            tls_key_show(node->config, control_cluster(node->control));
         }
+        warn_of_method(request);
+        warn_of_clock(request);
+        answer_joined(request, QH_OK, NULL);
+        return true;
     }
     if (status.disk_wait_ms > 0) {
         tell_stall(request, now_ms);

@@ -113,7 +113,7 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     struct replica_status status;
     const struct directory *directory;
     const struct directory_node *leader;
-    uint64_t leader_id;
+    const struct replica_peer_status *own;
     uint64_t age_ms = quorum_contact_age_ms(node);
 
     replica_status(control_replica(node->control), &status);
@@ -131,22 +131,20 @@ static void fill_replica(const struct node *node, Quadhsm__NodeState *state)
     state->left_out = left_out_is(node->control);
     state->heard_ms_ago = age_ms == QUORUM_CONTACT_NEVER ? 0 : age_ms + 1; /* 0 means never */
     state->cluster = wire_bytes((struct bytes){control_cluster(node->control), 16});
-    for (unsigned i = 0; i < status.peer_count; i++) {
-        if (status.peers[i].id == status.id) {
-            state->member = status.peers[i].voter || status.peers[i].standby;
-            state->condition = node_state_condition(&status, &status.peers[i]);
-        }
+    own = replica_status_peer(&status, status.id);
+    if (own != NULL) {
+        state->member = own->voter || own->standby;
+        state->condition = node_state_condition(&status, own);
     }
     state->no_quorum = state->member && finds_no_quorum(node);
     fill_links(&status, state);
-    leader_id = status.leading ? status.id : status.leader;
     view_enter();
     directory = view_directory(node->view);
     if (directory != NULL) {
         const struct directory_node *self = directory_node(directory, status.id);
 
         state->drained = self != NULL && self->drained;
-        leader = directory_node(directory, leader_id);
+        leader = directory_node(directory, status.leading ? status.id : status.leader);
         state->leader = wire_string(leader != NULL ? leader->name : "");
         state->forged_by = node_state_name(directory, status.forged_by);
         state->cluster_name = wire_string(directory->cluster_name);

@@ -27,6 +27,7 @@
 #include "crypto/pki/parse.h"
 #include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
+#include "raft-glue/base/fd.h"
 #include "raft-glue/disk/identity.h"
 #include "wire/frame.h"
 
@@ -260,19 +261,16 @@ static QH_RESULT send_request(struct attempt *attempt, join_client_fill fill, vo
 
 static QH_RESULT read_all(SSL *ssl, uint8_t *base, size_t size)
 {
-    size_t done = 0;
-
-    while (done < size) {
+    for (size_t done = 0; done < size;) {
         int rv;
 
-        do {
-            errno = 0;
-            rv = SSL_read(ssl, base + done, (int)(size - done));
-        } while (was_interrupted(ssl, rv));
-        if (rv <= 0) {
+        errno = 0;
+        rv = SSL_read(ssl, base + done, (int)(size - done));
+        if (rv > 0) {
+            done += (size_t)rv;
+        } else if (!was_interrupted(ssl, rv)) {
             return QH_ECONN;
         }
-        done += (size_t)rv;
     }
     return QH_OK;
 }
@@ -327,9 +325,7 @@ static void close_attempt(struct attempt *attempt)
 {
     SSL_free(attempt->ssl);
     SSL_CTX_free(attempt->context);
-    if (attempt->fd >= 0) {
-        (void)close(attempt->fd);
-    }
+    fd_close(&attempt->fd);
     attempt->ssl = NULL;
     attempt->context = NULL;
     attempt->fd = -1;

@@ -57,12 +57,6 @@ static void add_group(struct member_query *query, const struct directory_node *n
     }
 }
 
-static void pick(struct member_query *query, const struct directory_node *nodes, unsigned count)
-{
-    add_group(query, nodes, count, true);
-    add_group(query, nodes, count, false);
-}
-
 void member_query_init(struct member_query *query, const struct node *node, bool suspects)
 {
     struct directory_node saved[NODES_MAX];
@@ -76,9 +70,11 @@ void member_query_init(struct member_query *query, const struct node *node, bool
     view_enter();
     directory = view_directory(node->view);
     if (directory != NULL && directory->node_count > 0) {
-        pick(query, directory->nodes, directory->node_count);
+        add_group(query, directory->nodes, directory->node_count, true);
+        add_group(query, directory->nodes, directory->node_count, false);
     } else if (addresses_read(node->config->data, saved, &saved_count) == QH_OK) {
-        pick(query, saved, saved_count);
+        add_group(query, saved, saved_count, true);
+        add_group(query, saved, saved_count, false);
     }
     view_leave();
 }
