@@ -78,7 +78,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/controls.c src/cli/deploy/controls.h \
 	src/cli/deploy/edits.c src/cli/deploy/edits.h \
 	src/cli/deploy/deploy.c src/cli/deploy/deploy.h \
-	src/cli/deploy/gateway.c src/cli/deploy/gateway.h src/cli/deploy/gateway_scripts.h \
+	src/cli/deploy/gateway.c src/cli/deploy/gateway.h \
 	src/cli/deploy/host.c src/cli/deploy/host.h \
 	src/cli/deploy/listen.c src/cli/deploy/listen.h \
 	src/cli/deploy/packages.c src/cli/deploy/packages.h \

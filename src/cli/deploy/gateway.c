@@ -7,7 +7,7 @@
 
 #include "base/os/file.h"
 #include "base/os/folder.h"
-#include "cli/deploy/gateway_scripts.h"
+#include "cli/deploy/scripts.h"
 
 #define FILE_SIZE_MAX 32768u /* of a certificate, a key or a client.yaml */
 
@@ -35,7 +35,7 @@ static void free_secret(char *text)
     free(text);
 }
 
-/* Append one file, between the lines that gateway_scripts.h looks for. */
+/* Append one file, between the lines that scripts.h looks for. */
 static int append_file(const struct deploy *deploy, const char *stem, const char *path, char **all)
 {
     char *text = NULL, *longer = NULL;

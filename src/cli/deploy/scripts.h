@@ -3,10 +3,31 @@
 #ifndef QH_CLI_DEPLOY_SCRIPTS_H
 #define QH_CLI_DEPLOY_SCRIPTS_H
 
-/* Print $file, and the copy of what was last written there, for edits.h. */
-#define DEPLOY_SCRIPT_SHOW                                                        \
-    "[ ! -e $file ] || { sed 's/^/present=/' $file; printf '\\npresent=\\n'; }\n" \
-    "[ ! -e $file.applied ] || { sed 's/^/applied=/' $file.applied; echo; }\n"
+#include "config/deploy_config.h"
+
+#define DEPLOY_SCRIPT_ENVIRONMENT "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"
+
+#define DEPLOY_SCRIPT_AS_ROOT               \
+    DEPLOY_SCRIPT_ENVIRONMENT               \
+    "set -u\n"                              \
+    "fail() { echo \"$1\" >&2; exit 1; }\n" \
+    "[ \"$(id -u)\" = 0 ] || fail 'only root can do this: write user: root, or sudo: true'\n"
+
+/* Print $file, and the copy of what was last written there, for edits.h. Then print the state of
+ * $package and $unit. $version is that of the packages here, or empty. */
+#define DEPLOY_SCRIPT_SHOW                                                                   \
+    "command -v dpkg-query >/dev/null && command -v systemctl >/dev/null ||\n"               \
+    "    fail 'this is no Debian with systemd'\n"                                            \
+    "[ ! -e $file ] || { sed 's/^/present=/' $file; printf '\\npresent=\\n'; }\n"            \
+    "[ ! -e $file.applied ] || { sed 's/^/applied=/' $file.applied; echo; }\n"               \
+    "installed=$(dpkg-query -W -f '${db:Status-Abbrev} ${Version}' $package 2>/dev/null |\n" \
+    "    sed -n 's/^.i[^ ]* *//p')\n"                                                        \
+    "echo \"version=$installed\"\n"                                                          \
+    "if [ -n \"$version\" ] && [ -n \"$installed\" ]; then\n"                                \
+    "    ! dpkg --compare-versions \"$installed\" lt \"$version\" || echo compared=-1\n"     \
+    "    ! dpkg --compare-versions \"$installed\" gt \"$version\" || echo compared=1\n"      \
+    "fi\n"                                                                                   \
+    "echo \"service=$(systemctl is-active $unit 2>/dev/null)\"\n"
 
 /* replace() writes $wanted to $file. finish() runs the function start() of the script, and puts the
  * old file back if that fails. It prints last, because its caller may have been killed. */
@@ -32,33 +53,15 @@
     "    exit 1\n"                                                                              \
     "}\n"
 
-/* $version is that of the packages here, or empty. */
-#define DEPLOY_SCRIPT_LOOK                                                                       \
-    "set -u\n"                                                                                   \
-    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                       \
-    "fail() { echo \"$1\" >&2; exit 1; }\n"                                                      \
-    "[ \"$(id -u)\" = 0 ] || fail 'only root can do this: write user: root, or sudo: true'\n"    \
-    "command -v dpkg-query >/dev/null && command -v systemctl >/dev/null ||\n"                   \
-    "    fail 'this is no Debian with systemd'\n"                                                \
-    "file=/etc/quadhsm/node.yaml\n" DEPLOY_SCRIPT_SHOW                                           \
-    "installed=$(dpkg-query -W -f '${db:Status-Abbrev} ${Version}' quadhsm-node 2>/dev/null |\n" \
-    "    sed -n 's/^.i[^ ]* *//p')\n"                                                            \
-    "compared=0\n"                                                                               \
-    "if [ -n \"$version\" ] && [ -n \"$installed\" ]; then\n"                                    \
-    "    dpkg --compare-versions \"$installed\" lt \"$version\" && compared=-1\n"                \
-    "    dpkg --compare-versions \"$installed\" gt \"$version\" && compared=1\n"                 \
-    "fi\n"                                                                                       \
-    "pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)\n"                    \
-    "former=no\n"                                                                                \
-    "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') former=yes ;; esac\n"            \
-    "echo \"timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)\"\n"                  \
-    "echo \"version=$installed\"\n"                                                              \
-    "echo \"compared=$compared\"\n"                                                              \
-    "echo \"service=$(systemctl is-active quadhsmd 2>/dev/null)\"\n"                             \
-    "echo \"former=$former\"\n"                                                                  \
-    "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                      \
-    "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                        \
-    "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json 2>/dev/null; }\n"       \
+#define DEPLOY_SCRIPT_LOOK                                                                 \
+    DEPLOY_SCRIPT_AS_ROOT                                                                  \
+    "file=/etc/quadhsm/node.yaml package=quadhsm-node unit=quadhsmd\n" DEPLOY_SCRIPT_SHOW  \
+    "pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)\n"              \
+    "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') echo former=yes ;; esac\n" \
+    "echo \"timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)\"\n"            \
+    "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                \
+    "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                  \
+    "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json 2>/dev/null; }\n" \
     "exit 0\n"
 
 /* $files has names and sizes, and $back, $chaos and $gateway are yes or no. The files come on
@@ -110,8 +113,8 @@
  * running node is first sealed for that method. The unit lets the node write only below
  * /etc/quadhsm, so root makes a key file elsewhere, but never in place of one that was lost. */
 #define DEPLOY_SCRIPT_START                                                                      \
+    DEPLOY_SCRIPT_ENVIRONMENT                                                                    \
     "set -u\n"                                                                                   \
-    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                       \
     "file=/etc/quadhsm/node.yaml\n" DEPLOY_SCRIPT_REPLACE "start() {\n"                          \
     "    systemctl restart quadhsmd </dev/null >/dev/null 2>&1 || return\n"                      \
     "    tries=0\n"                                                                              \
@@ -138,15 +141,85 @@
 
 /* $words are the arguments. A backup's reason to fail is in its log. */
 #define DEPLOY_SCRIPT_SYSTEMCTL                                                                \
-    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                                     \
+    DEPLOY_SCRIPT_ENVIRONMENT                                                                  \
     "systemctl --quiet $words </dev/null && exit\n"                                            \
     "journalctl --unit=quadhsm-backup --identifier=quadhsm --lines=4 --output=cat --no-pager " \
     ">&2\n"                                                                                    \
     "exit 1\n"
 
 /* The token comes on standard input. */
-#define DEPLOY_SCRIPT_JOIN                                 \
-    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n" \
+#define DEPLOY_SCRIPT_JOIN    \
+    DEPLOY_SCRIPT_ENVIRONMENT \
     "exec quadhsm node join --token-file - --json\n"
+
+/* ---- gateways ---- */
+
+/* The gateway's user owns its folder, so root reads and writes there only as that user. */
+#define GATEWAY_SCRIPT_BEGIN                                      \
+    DEPLOY_SCRIPT_AS_ROOT                                         \
+    "cd / && umask 077\n"                                         \
+    "file=" GATEWAY_CONFIG_PATH " home=" DEPLOY_GATEWAY_HOME "\n" \
+    "own() { runuser -u quadhsm-gateway -- \"$@\"; }\n"           \
+    "put() { own sh -c 'cat >\"$1.new\" && mv -f \"$1.new\" \"$1\"' sh \"$home/$1\" || exit; }\n"
+
+/* $certificate has a file for each port, between the lines "#port STEM" and "#port". */
+#define GATEWAY_SCRIPT_PORTS                                                        \
+    "stems=$(printf %s \"$certificate\" | sed -n 's/^#port \\([a-z]*\\)$/\\1/p')\n" \
+    "part() { printf '%s\\n' \"$2\" | sed -n \"/^#port $1\\$/,/^#port\\$/{/^#port/!p}\"; }\n"
+
+/* It prints the lines of DEPLOY_SCRIPT_LOOK. */
+#define GATEWAY_SCRIPT_LOOK                                                   \
+    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS                                 \
+        "package=quadhsm-gateway unit=quadhsm-gateway\n" DEPLOY_SCRIPT_SHOW   \
+        "[ ! -e $home/client.yaml ] || echo data=yes\n"                       \
+        "[ ! -e $home/request.csr ] || echo request=yes\n"                    \
+        "for stem in $stems; do\n"                                            \
+        "    part $stem \"$certificate\" | own cmp -s - $home/$stem.crt ||\n" \
+        "        { echo certificate=other; break; }\n"                        \
+        "done\n"
+
+/* Print a request for the client $name. It stays the same, because officers approve its hash. */
+#define GATEWAY_SCRIPT_REQUEST                                                                    \
+    GATEWAY_SCRIPT_BEGIN                                                                          \
+    "[ -s $home/request.csr ] ||\n"                                                               \
+    "    own quadhsm client request --dir $home --out $home/request.csr -- \"$name\" >/dev/null " \
+    "||\n"                                                                                        \
+    "    exit\n"                                                                                  \
+    "own cat $home/request.csr\n"
+
+/* client.yaml comes last, because it shows that the client is complete. */
+#define GATEWAY_SCRIPT_CLIENT                              \
+    GATEWAY_SCRIPT_BEGIN                                   \
+    "printf %s \"$ca\" | put ca.crt &&\n"                  \
+    "    printf %s \"$certificate\" | put client.crt &&\n" \
+    "    printf %s \"$client\" | put client.yaml\n"
+
+/* $wanted is empty if the configuration stays. The keys of $certificate come on standard input, in
+ * the same form. $action is restart or reload. A gateway that runs goes on if the new files are
+ * wrong. */
+#define GATEWAY_SCRIPT_START                                                             \
+    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS DEPLOY_SCRIPT_REPLACE                      \
+        "keys=$(cat)\n"                                                                  \
+        "[ -d ${file%/*} ] || mkdir -m 755 ${file%/*} || exit\n"                         \
+        "new=$(mktemp $file.XXXXXX) && chmod 644 \"$new\" || exit\n"                     \
+        "trap 'rm -f \"$new\" $home/next-*' EXIT\n"                                      \
+        "for stem in $stems; do\n"                                                       \
+        "    part $stem \"$keys\" | put next-$stem.key || exit\n"                        \
+        "    part $stem \"$certificate\" | put next-$stem.crt || exit\n"                 \
+        "done\n"                                                                         \
+        "if [ -n \"$wanted\" ]; then\n"                                                  \
+        "    printf %s \"$wanted\" | sed -E \"s#^  (certificate|key|client_authority): " \
+        "$home/#&next-#\" "                                                              \
+        ">\"$new\"\n"                                                                    \
+        "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"         \
+        "    replace\n"                                                                  \
+        "fi\n"                                                                           \
+        "for stem in $stems; do\n"                                                       \
+        "    [ $stem = " DEPLOY_GATEWAY_CLIENTS_STEM " ] ||\n"                           \
+        "        own mv -f $home/next-$stem.key $home/$stem.key || exit\n"               \
+        "    own mv -f $home/next-$stem.crt $home/$stem.crt || exit\n"                   \
+        "done\n"                                                                         \
+        "start() { systemctl $action quadhsm-gateway </dev/null >/dev/null 2>&1; }\n"    \
+        "finish quadhsm-gateway\n"
 
 #endif
