@@ -26,7 +26,6 @@ libqh_glue_a_SOURCES = \
 	raft-glue/disk/copy.c raft-glue/disk/copy.h \
 	raft-glue/disk/counters.c raft-glue/disk/counters.h \
 	raft-glue/disk/datadir.c raft-glue/disk/datadir.h \
-	raft-glue/disk/datadir_read.c \
 	raft-glue/disk/identity.c raft-glue/disk/identity.h \
 	raft-glue/disk/logdir.c raft-glue/disk/logdir.h \
 	raft-glue/disk/logdir_list.c \

@@ -51,10 +51,6 @@ struct datadir_summary {
  * Errors: QH_ECORRUPT, QH_EROLLEDBACK, QH_ENOSPACE, QH_EIO, QH_EPERM, QH_EVERSION, QH_ENOMEM,
  *   QH_ESYSTEM. */
 QH_RESULT datadir_check(const char *dir, bool member);
-struct logdir;
-/* Only after logdir_check(). */
-void datadir_fill_summary(const struct logdir *logdir, struct datadir_summary *ret_summary);
-
 /* Like datadir_check(), and return a summary of the directory. */
 QH_RESULT datadir_check_summary(const char *dir, bool member, struct datadir_summary *ret_summary);
 

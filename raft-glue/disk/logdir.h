@@ -69,7 +69,7 @@ void logdir_close(struct logdir *logdir);
  *   logged. */
 QH_RESULT logdir_check(struct logdir *logdir, bool repair);
 
-/* The rest is only for logdir.c, logdir_list.c and the readers in datadir_read.c. */
+/* The rest is only for logdir.c, logdir_list.c and the readers in datadir.c. */
 
 /* Log a refusal with the file, the problem and the remedy. Returns @err. */
 enum qh_err logdir_refuse(const struct logdir *logdir, enum qh_err err, const char *name,

@@ -3,12 +3,8 @@
 
 #include <signal.h>
 
-#include "chaos/disk.h"
-#include "chaos/dns.h"
 #include "chaos/firewall.h"
-#include "chaos/network.h"
-#include "chaos/replace.h"
-#include "chaos/wrongclock.h"
+#include "chaos/kinds.h"
 
 /* Send @signal to a node that must be running. */
 static QH_RESULT signal_running(struct site *site, int signal)

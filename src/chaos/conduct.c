@@ -15,7 +15,6 @@
 #include "chaos/faultlog.h"
 #include "chaos/judge.h"
 #include "chaos/rebuild.h"
-#include "chaos/rounds.h"
 
 #define READY_TIMEOUT_MS 30000u
 #define BEGIN_TIMEOUT_MS 120000u /* a node may need time to stop */
@@ -462,9 +461,8 @@ enum conduct_result conduct_plan(const struct conduct *conduct, unsigned seed)
     bool more = true;
 
     for (unsigned i = 0; more && i < count; i++) {
-        struct fault fault = i < plan->fault_count
-                                 ? plan->faults[i]
-                                 : rounds_fault(plan, seed, i - plan->fault_count);
+        struct fault fault =
+            i < plan->fault_count ? plan->faults[i] : plan_round(plan, seed, i - plan->fault_count);
         enum conduct_result result = conduct_fault(conduct, &fault);
 
         done += result == CONDUCT_DONE ? 1 : 0;

@@ -1,5 +1,5 @@
-/* Faults of the disk. See disk.h. */
-#include "chaos/disk.h"
+/* Fills, slows down or stalls the disk that holds a node's data. */
+#include "chaos/kinds.h"
 
 #include <dirent.h>
 #include <errno.h>

@@ -1,5 +1,6 @@
-/* Faults of DNS. See dns.h. */
-#include "chaos/dns.h"
+/* Makes a node's DNS queries hang or fail. The rules match the packets that the node's user sends
+ * to port 53, so the other programs of the host still resolve names. */
+#include "chaos/kinds.h"
 
 #include <dirent.h>
 #include <stdlib.h>

@@ -1,5 +1,6 @@
-/* Faults of the network. See network.h. */
-#include "chaos/network.h"
+/* Drops, delays or limits a node's packets. The rules match only the cluster's ports, so ssh and
+ * other traffic on the host are not affected. */
+#include "chaos/kinds.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>

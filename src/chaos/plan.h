@@ -106,4 +106,8 @@ bool plan_has_target(const struct plan *plan, const char *target);
 /* Does the host belong to the target? The caller must first resolve a role to a node. */
 bool plan_hits(const struct plan_host *host, const char *target);
 
+/* Return the fault of the random round @index, counted from 0. It depends only on @seed, @plan and
+ * @index. */
+struct fault plan_round(const struct plan *plan, unsigned seed, unsigned index);
+
 #endif

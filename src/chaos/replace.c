@@ -1,5 +1,6 @@
-/* Replaces a node. See replace.h. */
-#include "chaos/replace.h"
+/* Replaces a node with a new node that has an empty data directory, as after the loss of a disk.
+ * The old data is kept next to that directory until the new node has joined. */
+#include "chaos/kinds.h"
 
 #include <errno.h>
 #include <ftw.h>

@@ -1,5 +1,6 @@
-/* Shifts the clock of one node. See wrongclock.h. */
-#include "chaos/wrongclock.h"
+/* Shifts the clock of one node with libfaketime. The machine's clock and other programs are not
+ * affected. */
+#include "chaos/kinds.h"
 
 #include <glob.h>
 #include <inttypes.h>

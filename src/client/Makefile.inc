@@ -24,7 +24,6 @@ libqh_client_la_SOURCES = \
 	src/client/api/use_stream.c src/client/api/use_stream.h \
 	src/client/api/verdict.c src/client/api/verdict.h \
 	src/client/api/wrap_derive.c \
-	src/client/call/attempt.c src/client/call/attempt.h \
 	src/client/call/begin.c \
 	src/client/call/behind.c \
 	src/client/call/call.c src/client/call/call.h \
@@ -42,7 +41,6 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/handle.c src/client/cluster/handle.h \
 	src/client/cluster/lookup.c src/client/cluster/lookup.h \
 	src/client/cluster/probe.c src/client/cluster/probe.h \
-	src/client/cluster/probe_private.h \
 	src/client/cluster/probe_set.c src/client/cluster/probe_set.h \
 	src/client/cluster/probe_wait.c \
 	src/client/cluster/prober.c src/client/cluster/prober.h \
@@ -50,7 +48,6 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/ranking.c src/client/cluster/ranking.h \
 	src/client/cluster/renewal.c src/client/cluster/renewal.h \
 	src/client/cluster/reread.c src/client/cluster/reread.h \
-	src/client/cluster/reread_state.h \
 	src/client/cluster/scout.c src/client/cluster/scout.h \
 	src/client/cluster/tickets.c src/client/cluster/tickets.h \
 	src/client/core/allowed.c src/client/core/allowed.h \

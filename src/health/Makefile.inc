@@ -7,10 +7,8 @@ libqh_health_a_SOURCES = \
 	src/health/judge_links.c \
 	src/health/judge_nodes.c \
 	src/health/judge_placement.c \
-	src/health/judge_trail.c \
 	src/health/judge_upkeep.c \
 	src/health/links.c src/health/links.h \
 	src/health/outlook.c src/health/outlook.h \
 	src/health/roster.c src/health/roster.h \
-	src/health/verdict.c src/health/verdict.h \
-	src/health/verdict_limits.h
+	src/health/verdict.c src/health/verdict.h

@@ -5,7 +5,6 @@
 #include "health/findings.h"
 #include "health/links.h"
 #include "health/outlook.h"
-#include "health/verdict_limits.h"
 
 struct judge {
     const struct facts *facts;
@@ -21,8 +20,7 @@ struct judge {
 
 void judge_nodes(const struct judge *judge);
 void judge_links(const struct judge *judge);
-void judge_upkeep(const struct judge *judge); /* certificates, clocks, room, backups */
-void judge_trail(const struct judge *judge);
+void judge_upkeep(const struct judge *judge);    /* certificates, clocks, room, backups, trail */
 void judge_placement(const struct judge *judge); /* only while changes work */
 
 /* Returns a replica among @nodes that could become a voter now, or NULL. */

@@ -8,7 +8,6 @@
 #include "health/facts.h"
 #include "health/findings.h"
 #include "health/outlook.h"
-#include "health/verdict_limits.h"
 
 #define VERDICT_CERTIFICATE_DAYS 30u
 

@@ -78,7 +78,6 @@ libqh_node_a_SOURCES = \
 	src/node/disk/place.c src/node/disk/place.h \
 	src/node/disk/pulse.c src/node/disk/pulse.h \
 	src/node/disk/quorum_contact.c src/node/disk/quorum_contact.h \
-	src/node/disk/readers.c src/node/disk/readers.h \
 	src/node/disk/rekey.c src/node/disk/rekey.h \
 	src/node/disk/sealed_key.c src/node/disk/sealed_key.h \
 	src/node/disk/shred.c src/node/disk/shred.h \

@@ -7,7 +7,6 @@
 #include "base/assert.h"
 #include "chaos/connection.h"
 #include "chaos/judge.h"
-#include "chaos/rounds.h"
 #include "chaos/task.h"
 #include "tests/fuzz/fuzz.h"
 
@@ -32,7 +31,7 @@ static void read_plan(struct bytes text)
         QH_ASSERT(plan->faults[i].duration_s <= FAULT_DURATION_MAX_S);
     }
     for (unsigned i = 0; i < plan->random.rounds && i < 10; i++) {
-        struct fault fault = rounds_fault(plan, 1, i);
+        struct fault fault = plan_round(plan, 1, i);
 
         QH_ASSERT(plan_has_target(plan, fault.target));
         QH_ASSERT(fault.to[0] == '\0' || plan_has_target(plan, fault.to));

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/os/fork.h"
 #include "client/call/call_private.h"
 #include "client/cluster/greeting.h"
@@ -55,11 +56,61 @@ void call_end(struct call *call, enum qh_err result)
 
 /* ---- slow work ---- */
 
+/* The caller holds the lock. */
+static bool works(const struct attempt *attempt, const struct shared_channel_signs *signs,
+                  uint64_t deadline_ms, uint64_t now_ms)
+{
+    const struct health *health = &attempt->endpoint->health;
+    uint64_t answered_ms = attempt->begun_ns / 1000000u;
+
+    if (!signs->sent) {
+        return now_ms < deadline_ms && now_ms < attempt->late_at_ms;
+    }
+    answered_ms = number_max(answered_ms, attempt->endpoint->answered_ms);
+    answered_ms = number_max(answered_ms, signs->heard_ms);
+    answered_ms += (uint64_t)(4.0 * health->round_trip_ms);
+    if (now_ms < deadline_ms && health->state != HEALTH_UP &&
+        health->silent_ms > attempt->begun_ns / 1000000u) {
+        return now_ms < answered_ms + ATTEMPT_MUTE_MS;
+    }
+    return now_ms < answered_ms + ATTEMPT_HUNG_MS;
+}
+
+/* Returns true if a node is working on the request: its connection is open, and it has answered
+ * recently. Before the deadline, an attempt that is still connecting also counts, unless that takes
+ * too long. */
+static bool any_works(const struct call *call, uint64_t now_ms)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < call->attempt_count && !any; i++) {
+        struct shared_channel_signs signs = shared_channel_signs(call->attempts[i].exchange);
+
+        handle_lock(call->handle);
+        any = works(&call->attempts[i], &signs, call->deadline_ms, now_ms);
+        handle_unlock(call->handle);
+    }
+    return any;
+}
+
+static void ping_nodes(const struct call *call, uint64_t now_ms)
+{
+    /* A probe may first have to connect, which can take too long for a handle without a thread. */
+    for (size_t i = 0; i < call->attempt_count; i++) {
+        shared_channel_ping(call->attempts[i].shared,
+                            atomic_fetch_add(&call->handle->next_id, 1) + 1);
+    }
+    handle_lock(call->handle);
+    for (size_t i = 0; i < call->attempt_count; i++) {
+        health_hurry(&call->attempts[i].endpoint->health, now_ms);
+    }
+    probe_watch(call->handle);
+    handle_unlock(call->handle);
+}
+
 static bool is_worked_on(const struct call *call, uint64_t now_ms)
 {
-    return call_is_queued(call, now_ms) ||
-           (call->work_ms > 0 && attempt_any_works(call->handle, call->attempts,
-                                                   call->attempt_count, call->deadline_ms, now_ms));
+    return call_is_queued(call, now_ms) || (call->work_ms > 0 && any_works(call, now_ms));
 }
 
 static bool is_over(const struct call *call, uint64_t now_ms)
@@ -71,7 +122,7 @@ static bool is_over(const struct call *call, uint64_t now_ms)
 /* Keep watching the running attempts, without giving the work to another node. */
 static void watch(struct call *call, uint64_t now_ms)
 {
-    attempt_watch(call->handle, call->attempts, call->attempt_count, now_ms);
+    ping_nodes(call, now_ms);
     call->held = true;
     call->hedge_at_ms = now_ms + ATTEMPT_WATCH_MS;
     call->retry_at_ms = CALL_NEVER;

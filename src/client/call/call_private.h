@@ -33,13 +33,17 @@
 #include <stdint.h>
 
 #include "base/err.h"
-#include "client/call/attempt.h"
 #include "client/cluster/endpoints.h"
+#include "client/net/shared_channel.h"
 #include "client/policy/hedge.h"
 #include "client/policy/refusal.h"
 #include "client/policy/report.h"
 #include "client/quadhsm.h"
 #include "proto/quadhsm.pb-c.h"
+
+#define ATTEMPT_WATCH_MS 1000u /* between two pings of a node with slow work */
+#define ATTEMPT_HUNG_MS 5000u  /* a node that answers no ping for this long is hung */
+#define ATTEMPT_MUTE_MS 1000u  /* replaces it if calls found the node silent, and time is left */
 
 #define CALL_ATTEMPTS_MAX 6u /* at the same time */
 #define CALL_NEVER UINT64_MAX
@@ -59,6 +63,32 @@
 #define CALL_QUIET_MS 1500u      /* besides a round trip; a node that runs answers a probe sooner */
 #define CALL_STRANDED_MS 10000u  /* a node without a leader for so long is not about to catch up */
 #define CALL_BEHIND_LOOK_MS 100u /* how often a waiting call looks at the nodes' revisions */
+
+struct attempt {
+    struct endpoint *endpoint; /* holds a reference */
+    struct shared_channel *shared;
+    struct exchange *exchange; /* its request on the channel; part of the call */
+    uint64_t begun_ns;
+    uint64_t late_at_ms;
+    bool strayed;          /* as in struct health, when the attempt began */
+    uint64_t min_revision; /* the call's, when the attempt began */
+    uint64_t unsent_ms;    /* when it began, or was last seen waiting for its channel to open */
+    size_t size;           /* of its request, and of the largest response seen on its channel */
+    struct hedge_delays delays;
+    uint64_t next_by_ms; /* for the deadline, a farther node must be asked by then; 0: no such */
+    bool far;            /* the round trip is at least HEDGE_FAR_MS */
+    bool aged;           /* a firewall may have forgotten the channel */
+    bool backup;         /* another attempt was open when it began */
+    bool redial;         /* it replaces an attempt at the same node whose channel was silent */
+    bool stuck;          /* the answer is overdue, although the channel is alive */
+    bool missed;         /* the node had the whole deadline, and did not answer */
+    bool reused;         /* the channel existed before this attempt */
+    bool told;           /* the node is known not to catch up at once */
+    bool lowered;        /* the node may answer with older data than the call wants */
+    bool ahead;          /* the node has the data that the request needs */
+    bool unattended;     /* it was sent ahead, so the time of its answer is not known */
+    bool fresh;          /* the channel was used a moment ago */
+};
 
 enum call_state {
     CALL_TRYING,

@@ -10,10 +10,10 @@
 #include <stdatomic.h>
 
 #include "base/err.h"
+#include "base/os/file.h"
 #include "base/os/thread.h"
 #include "client/cluster/endpoints.h"
 #include "client/cluster/prober.h"
-#include "client/cluster/reread_state.h"
 #include "client/core/renewal_state.h"
 #include "client/core/request_ids.h"
 #include "client/core/revision_proof.h"
@@ -25,6 +25,13 @@
 #define HANDLE_KEEP_ALIVE_S 1u
 
 struct tickets;
+
+/* The versions of the files that the handle has read, for reread.h. */
+struct reread {
+    struct file_stamp config, cache, ca, certificate, key;
+    bool config_due, tls_due; /* the files have changed, and could not be used yet */
+    uint64_t look_ms;         /* when to look again */
+};
 
 struct quadhsm {
     struct quadhsm *next, **where; /* in the process's list; *@where points to this one */

@@ -12,7 +12,6 @@
 #include "client/cluster/greeting.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/lookup.h"
-#include "client/cluster/probe_private.h"
 #include "client/cluster/probe_set.h"
 #include "client/cluster/prober.h"
 #include "client/cluster/reread.h"
@@ -599,8 +598,6 @@ static void end_knocks(struct quadhsm *handle)
     }
 }
 
-/* Begin the probes that are due, wait for the first event, and handle it. Only the thread that does
- * the probing calls this, without the lock. */
 void probe_turn(struct quadhsm *handle, uint64_t until_ms)
 {
     struct prober *prober = &handle->prober;
@@ -703,7 +700,6 @@ static void *work(void *data)
     return NULL;
 }
 
-/* The caller holds the lock, and nobody is probing. */
 void probe_start(struct quadhsm *handle)
 {
     struct prober *prober = &handle->prober;

@@ -26,4 +26,10 @@ void probe_watch(struct quadhsm *handle);
  * Thread: without the lock. */
 void probe_close(struct quadhsm *handle);
 
+/* Only for probe_wait.c: begin the probes that are due, wait for the first event, and handle it.
+ * Thread: the one that owns the probes (prober.h), without the lock. */
+void probe_turn(struct quadhsm *handle, uint64_t until_ms);
+/* Create the thread. Only while no thread owns the probes. Thread: with the lock. */
+void probe_start(struct quadhsm *handle);
+
 #endif

@@ -6,7 +6,6 @@
 #include "base/shield.h"
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
-#include "client/cluster/probe_private.h"
 #include "client/cluster/prober.h"
 #include "client/cluster/ranking.h"
 #include "client/cluster/renewal.h"

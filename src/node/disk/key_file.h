@@ -2,10 +2,15 @@
  * with this key, so a copy of that directory is useless without the file.
  *
  * The file has 64 hex digits and a newline, and mode 0400. Its owner can also provide it, as a
- * file or a symbolic link, if only root and the node's user can read it (readers.h). It is read as
- * pasted text (base/paste.h).
+ * file or a symbolic link, if only root and the node's user can read it. It is read as pasted text
+ * (base/paste.h).
  *
- * Thread: any. */
+ * The mode does not show who can read a file. systemd gives a credential to a service with an ACL,
+ * whose mask shows as mode 0440, and Kubernetes gives a secret to a group. A group counts as
+ * private if it is root's or one of this process's, and has no other user: none in its list of
+ * members, and none in /etc/passwd with it as primary group.
+ *
+ * Thread: any. A lookup of a group may wait for a directory service. */
 #ifndef QH_NODE_DISK_KEY_FILE_H
 #define QH_NODE_DISK_KEY_FILE_H
 

@@ -8,11 +8,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "chaos/disk.h"
-#include "chaos/dns.h"
-#include "chaos/network.h"
+#include "chaos/kinds.h"
 #include "chaos/queue.h"
-#include "chaos/wrongclock.h"
 #include "tests/lib/test.h"
 
 static char folder[128], config[160];

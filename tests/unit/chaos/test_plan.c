@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/rounds.h"
+#include "chaos/plan.h"
 #include "tests/lib/test.h"
 
 #define HEAD "cluster: test\nhosts:\n" /* 2 lines */
@@ -201,9 +201,9 @@ START_TEST(same_seed_gives_the_same_rounds_and_others_give_others)
     unsigned of_alpha = 0, differing = 0;
 
     for (unsigned i = 0; i < plan->random.rounds; i++) {
-        struct fault fault = rounds_fault(plan, 7, i);
-        struct fault again = rounds_fault(plan, 7, i);
-        struct fault other = rounds_fault(plan, 8, i);
+        struct fault fault = plan_round(plan, 7, i);
+        struct fault again = plan_round(plan, 7, i);
+        struct fault other = plan_round(plan, 8, i);
 
         ck_assert_int_eq(fault.kind, again.kind);
         ck_assert_str_eq(fault.target, again.target);
@@ -261,7 +261,7 @@ START_TEST(rounds_draw_both_ends_of_a_link)
     unsigned of_alpha = 0;
 
     for (unsigned i = 0; i < plan->random.rounds; i++) {
-        struct fault fault = rounds_fault(plan, 7, i);
+        struct fault fault = plan_round(plan, 7, i);
         bool is_alpha = strcmp(fault.target, "alpha") == 0;
 
         ck_assert_str_eq(is_alpha ? fault.to : fault.target, "beta");
@@ -282,7 +282,7 @@ START_TEST(rounds_last_long_enough_and_may_concern_clients)
     unsigned seconds = 0, with_clients = 0;
 
     for (unsigned i = 0; i < plan->random.rounds; i++) {
-        struct fault fault = rounds_fault(plan, 7, i);
+        struct fault fault = plan_round(plan, 7, i);
 
         ck_assert(fault.duration_s == 3 || fault.duration_s == 4);
         ck_assert(!fault.clients || fault.kind == FAULT_FORGET);
@@ -377,7 +377,7 @@ START_TEST(every_third_round_is_long)
         HEAD ALPHA "random: {rounds: 9, faults: [kill], for: 1s, long_every: 3, long_for: 1m}\n");
 
     for (unsigned i = 0; i < plan->random.rounds; i++) {
-        ck_assert_uint_eq(rounds_fault(plan, 7, i).duration_s, i % 3 == 2 ? 60 : 1);
+        ck_assert_uint_eq(plan_round(plan, 7, i).duration_s, i % 3 == 2 ? 60 : 1);
     }
     plan_free(plan);
     refuses(HEAD ALPHA "random: {rounds: 9, long_every: 3}\n", "long_for: is missing");
