@@ -9,7 +9,6 @@ libqh_chaos_a_SOURCES = \
 	src/chaos/disk.c \
 	src/chaos/dns.c \
 	src/chaos/fault.c src/chaos/fault.h \
-	src/chaos/faultlog.c src/chaos/faultlog.h \
 	src/chaos/firewall.c src/chaos/firewall.h \
 	src/chaos/agent.c src/chaos/agent.h \
 	src/chaos/judge.c src/chaos/judge.h \

@@ -12,7 +12,6 @@
 #include "base/duration.h"
 #include "chaos/agent.h"
 #include "chaos/contact.h"
-#include "chaos/faultlog.h"
 #include "chaos/judge.h"
 #include "chaos/rebuild.h"
 
@@ -221,10 +220,9 @@ static bool find_peers(const struct plan *plan, const bool hit[NODES_MAX], struc
 static void log_target(const struct conduct *conduct, const struct fault *fault, const char *target,
                        uint64_t begin_ms)
 {
-    faultlog_append(conduct->plan->log, fault->kind, target, fault->to, begin_ms);
+    fault_log(conduct->plan->log, fault->kind, target, fault->to, begin_ms);
     if (conduct->workload != NULL) {
-        faultlog_append(workload_faults(conduct->workload), fault->kind, target, fault->to,
-                        begin_ms);
+        fault_log(workload_faults(conduct->workload), fault->kind, target, fault->to, begin_ms);
     }
 }
 

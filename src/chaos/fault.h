@@ -96,4 +96,10 @@ extern const char *const fault_directions[];
 /* Find @name in a list such as fault_names() or fault_directions. */
 bool fault_find(const char *const *list, const char *name, unsigned *ret_index);
 
+/* Append a fault to the file that the checker reads (doc/history.md). It began at @begin_ms
+ * (clock_unix_ms()) and ends now. @target is a node, a region or "all". @to is the other side of a
+ * network fault, or "". A line that cannot be written goes to standard error. */
+void fault_log(const char *path, enum fault_kind kind, const char *target, const char *to,
+               uint64_t begin_ms);
+
 #endif

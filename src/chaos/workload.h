@@ -37,7 +37,7 @@ struct workload;
 QH_RESULT workload_start(const struct workload_options *options, struct workload **ret_workload);
 void workload_free(struct workload *workload); /* NULL is allowed */
 
-/* Return the path of the run's fault log, for faultlog_append(). */
+/* Return the path of the run's fault log, for fault_log(). */
 const char *workload_faults(const struct workload *workload);
 
 /* Do all clients still run? */

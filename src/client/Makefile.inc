@@ -45,7 +45,6 @@ libqh_client_la_SOURCES = \
 	src/client/cluster/probe_wait.c \
 	src/client/cluster/prober.c src/client/cluster/prober.h \
 	src/client/cluster/process.c src/client/cluster/process.h \
-	src/client/cluster/ranking.c src/client/cluster/ranking.h \
 	src/client/cluster/renewal.c src/client/cluster/renewal.h \
 	src/client/cluster/reread.c src/client/cluster/reread.h \
 	src/client/cluster/scout.c src/client/cluster/scout.h \

@@ -140,7 +140,6 @@ libqh_node_a_SOURCES = \
 	src/node/member/join_client.c src/node/member/join_client.h \
 	src/node/member/member_query.c src/node/member/member_query.h \
 	src/node/member/node_state.h \
-	src/node/member/witness_renew.c src/node/member/witness_renew.h \
 	src/node/member/witness_signature.c src/node/member/witness_signature.h \
 	src/node/object/edits.c src/node/object/edits.h \
 	src/node/object/handle_find.c \

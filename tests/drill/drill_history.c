@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
-#include "chaos/faultlog.h"
 #include "tests/drill/drill.h"
 #include "tests/lib/driver.h"
 
@@ -51,8 +50,8 @@ void drill_history_fault_end(struct drill *drill)
     struct drill_history *history = &drill->history;
 
     if (history->target != NULL) {
-        faultlog_append(workload_faults(history->workload), history->fault, history->target, "",
-                        history->fault_ms);
+        fault_log(workload_faults(history->workload), history->fault, history->target, "",
+                  history->fault_ms);
         history->target = NULL;
     }
 }

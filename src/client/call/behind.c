@@ -4,7 +4,6 @@
  * them. Uses of keys need only the revision of their key, and begin.c lowers that. */
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
-#include "client/cluster/ranking.h"
 #include "client/core/haste.h"
 #include "client/policy/classify.h"
 
@@ -56,7 +55,7 @@ static bool offers(const struct call *call, const struct endpoint *endpoint, uin
     return health->revision < call->min_revision ||
            (health->state == HEALTH_UP && endpoint->declined_ms < call->begun_ms &&
             !is_quiet(call, health, now_ms) &&
-            !(call->once && ranking_is_outdone(&call->handle->endpoints, endpoint)));
+            !(call->once && endpoints_is_outdone(&call->handle->endpoints, endpoint)));
 }
 
 /* Returns the node that offers the newest data, or NULL. */

@@ -11,7 +11,6 @@
 #include "base/number.h"
 #include "client/call/call_private.h"
 #include "client/cluster/handle.h"
-#include "client/cluster/ranking.h"
 #include "client/policy/classify.h"
 
 /* An earlier timer would keep the reader of a channel from using channel_wait(). */
@@ -57,7 +56,7 @@ void call_time(struct call *call, struct attempt *attempt, bool connecting)
 {
     const struct health *health = &attempt->endpoint->health;
     struct hedge_route route = {
-        .round_trip_ms = ranking_round_trip_ms(&call->handle->endpoints, attempt->endpoint),
+        .round_trip_ms = endpoints_round_trip_ms(&call->handle->endpoints, attempt->endpoint),
         .jitter_ms = health->jitter_ms,
         .connecting = connecting,
         .size = health->state == HEALTH_DOWN ? 0 : attempt->size,

@@ -77,6 +77,16 @@ QH_RESULT endpoints_seed(struct endpoints *endpoints, const struct client_config
 bool endpoints_any_ready(const struct endpoints *endpoints);
 bool endpoints_any_probed(const struct endpoints *endpoints);
 
+#define ENDPOINTS_ASSUMED_MS 400.0 /* the round trip while no node was measured */
+/* @endpoint has just answered a ping. Decide whether it lags, and probe the nodes that it shows to
+ * be far behind. */
+void endpoints_take_pong(const struct endpoints *endpoints, struct endpoint *endpoint);
+/* Returns true if @endpoint is cut off, and another node is not. */
+bool endpoints_is_outdone(const struct endpoints *endpoints, const struct endpoint *endpoint);
+bool endpoints_any_cut_off(const struct endpoints *endpoints);
+/* The round trip for time limits. A node that was never measured counts as the farthest one. */
+double endpoints_round_trip_ms(const struct endpoints *endpoints, const struct endpoint *endpoint);
+
 /* Returns true if there are too many nodes to watch them all. Without a list, the seeds count. */
 bool endpoints_are_many(const struct endpoints *endpoints);
 

@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "base/shield.h"
-#include "client/cluster/ranking.h"
 #include "client/core/error.h"
 #include "client/core/notice.h"
 
@@ -292,7 +291,7 @@ void handle_candidates(const struct quadhsm *handle, bool change,
 
         ret_candidates[i] = (struct choice_candidate){
             .class = choice_classify(&endpoint->health, change,
-                                     ranking_is_outdone(&handle->endpoints, endpoint), now_ms),
+                                     endpoints_is_outdone(&handle->endpoints, endpoint), now_ms),
             .near = region[0] == '\0' || strcmp(region, endpoint->region) == 0,
             .expected_ms = health_expected_ms(&endpoint->health),
             .in_flight = endpoint->in_flight,

@@ -16,7 +16,6 @@
 #include "client/cluster/prober.h"
 #include "client/cluster/reread.h"
 #include "client/cluster/scout.h"
-#include "client/cluster/ranking.h"
 #include "client/cluster/renewal.h"
 #include "client/cluster/tickets.h"
 #include "client/core/guest.h"
@@ -232,7 +231,7 @@ static bool wants_list(struct quadhsm *handle, const struct endpoint *endpoint,
 
     if (pong->readiness != QUADHSM__READINESS__READINESS_READY || endpoint->health.strayed ||
         pong->endpoints_revision == endpoints->revision ||
-        endpoints_is_superseded(endpoints, endpoint) || ranking_is_outdone(endpoints, endpoint)) {
+        endpoints_is_superseded(endpoints, endpoint) || endpoints_is_outdone(endpoints, endpoint)) {
         return false;
     }
     if (pong->has_leader && endpoints->doubtful) {
@@ -267,7 +266,7 @@ static bool take_pong(struct quadhsm *handle, struct probe *probe,
     health_pong(&endpoint->health, now_ms, round_trip_ms(&handle->prober, probe), &told,
                 interval_ms(handle, now_ms), some_number());
     handle_follow_generation(handle);
-    ranking_take_pong(&handle->endpoints, endpoint);
+    endpoints_take_pong(&handle->endpoints, endpoint);
     handle_saw_pong(handle, endpoint);
     client_revision_proof_take(&handle->revision_proof, pong->receipt);
     greeting_take(handle, endpoint, response);

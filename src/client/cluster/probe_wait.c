@@ -7,7 +7,6 @@
 #include "client/cluster/handle.h"
 #include "client/cluster/probe.h"
 #include "client/cluster/prober.h"
-#include "client/cluster/ranking.h"
 #include "client/cluster/renewal.h"
 
 #define LINE_SPARED 8u /* waiting in line leaves a call an eighth of its time */
@@ -143,7 +142,7 @@ void probe_prepare(struct quadhsm *handle, uint64_t deadline_ms)
         work_in_call(handle, now_ms, deadline_ms);
     }
     /* A node that is cut off may lack keys, so the first calls wait for farther nodes. */
-    if (!handle->served && deadline_ms > now_ms && ranking_any_cut_off(&handle->endpoints)) {
+    if (!handle->served && deadline_ms > now_ms && endpoints_any_cut_off(&handle->endpoints)) {
         wish.current = true;
         wait_for(handle, &wish, now_ms + number_min((deadline_ms - now_ms) / 2u, PROBE_FIRST_MS));
     }

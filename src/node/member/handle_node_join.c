@@ -13,10 +13,11 @@
 #include "crypto/pki/pki.h"
 #include "hsm/formats.h"
 #include "node/admin/admin.h"
+#include "node/disk/tls_cert.h"
 #include "node/member/join_attempt.h"
 #include "node/member/join_client.h"
+#include "node/member/member_query.h"
 #include "node/member/node_state.h"
-#include "node/member/witness_renew.h"
 #include "node/control/left_out.h"
 #include "node/disk/async_io.h"
 #include "node/disk/boot.h"
@@ -26,6 +27,7 @@
 #include "node/jobs/watch.h"
 #include "node/life/thread.h"
 #include "node/login/login.h"
+#include "node/member/witness_signature.h"
 #include "node/request/descriptor.h"
 #include "raft-glue/base/fd.h"
 #include "wire/frame.h"
@@ -505,6 +507,118 @@ static QH_RESULT begin_join(struct request *request, struct join_state *state,
     return err;
 }
 
+/* ---- a witness renews its certificate; the member's side is in handle_renew.c ---- */
+
+struct renewal { /* request->state */
+    Quadhsm__NodeRenew message;
+    struct member_query query;
+    struct buffer csr;
+};
+
+static void free_renewal(void *data)
+{
+    struct renewal *renewal = data;
+
+    member_query_close(&renewal->query);
+    buffer_free(&renewal->csr);
+    free(renewal);
+}
+
+static QH_RESULT prepare_renewal(const struct node *node, struct renewal *renewal)
+{
+    enum qh_err err = member_query_load(&renewal->query);
+
+    if (err == QH_OK) {
+        err = tls_cert_request(node->config, control_cluster(node->control), &renewal->csr);
+    }
+    renewal->message.csr = wire_lend(buffer_bytes(renewal->csr));
+    renewal->message.certificate = wire_lend(buffer_bytes(renewal->query.certificate));
+    return err;
+}
+
+static enum qh_err fill_renewal(void *data, const uint8_t exporter[32], Quadhsm__Request *request)
+{
+    struct renewal *renewal = data;
+    uint8_t hash[FINGERPRINT_SIZE];
+    enum qh_err err = witness_signature_hash(&renewal->message, exporter, hash);
+
+    request->op_case = QUADHSM__REQUEST__OP_NODE_RENEW;
+    request->node_renew = &renewal->message;
+    return err == QH_OK ? member_query_sign(&renewal->query, hash, &renewal->message.signature)
+                        : err;
+}
+
+static QH_RESULT install_renewed(const struct node *node, const struct renewal *renewal,
+                                 const Quadhsm__Response *response)
+{
+    const Quadhsm__ClientCertificate *answer = response->client_certificate;
+
+    if (response->result_case != QUADHSM__RESPONSE__RESULT_CLIENT_CERTIFICATE ||
+        !pki_cert_fits(wire_span(answer->certificate), buffer_bytes(renewal->csr))) {
+        return QH_EMALFORMED;
+    }
+    return tls_cert_install(node->config, wire_span(answer->certificate), wire_span(answer->ca));
+}
+
+static enum qh_err ask_members(const struct node *node, struct renewal *renewal)
+{
+    const struct member_query *query = &renewal->query;
+    enum qh_err err = QH_ECONN;
+
+    for (unsigned i = 0; i < query->count && err != QH_OK && err != QH_EREFUSED; i++) {
+        MESSAGE_SCOPED Quadhsm__Response *response = NULL;
+
+        err = join_client_ask(query->authority, &query->members[i], node->config->peer_source,
+                              fill_renewal, renewal, &response);
+        if (err == QH_OK) {
+            err = install_renewed(node, renewal, response);
+        }
+    }
+    return err;
+}
+
+/* Thread: a worker. */
+static void run_renewal(struct request *request)
+{
+    struct renewal *renewal = request->state;
+    enum qh_err err = prepare_renewal(request->node, renewal);
+
+    if (err == QH_OK) {
+        err = ask_members(request->node, renewal);
+    }
+    request_answer(request, err, NULL);
+}
+
+/* Thread: control. The answer can also be QH_EREFUSED (this node was removed), QH_ECONN, or the
+ * error of the last member. */
+static void begin_renewal(struct request *request)
+{
+    const struct node *node = request->node;
+    struct renewal *renewal;
+
+    if (control_replica(node->control) == NULL) {
+        request_answer(request, QH_EUNINITIALIZED, "run quadhsm node join on it");
+        return;
+    }
+    if (node_kind_has_master_key(node->config->kind)) {
+        request_answer(request, QH_EINVAL, "a data node renews its certificate by itself");
+        return;
+    }
+    renewal = request_state_new(request, sizeof *renewal, free_renewal);
+    if (renewal == NULL) {
+        request_answer(request, QH_ENOMEM, NULL);
+        return;
+    }
+    member_query_init(&renewal->query, node, false);
+    quadhsm__node_renew__init(&renewal->message);
+    renewal->message.raft_id = renewal->query.raft_id;
+    renewal->message.node = wire_borrow(node->config->node);
+    /* The RSA thread is idle here, because a witness makes no keys. */
+    request_run_on(request, REQUEST_PRIMES, run_renewal);
+}
+
+/* ---- the request ---- */
+
 static void handle_node_join(struct request *request)
 {
     struct join_state *state;
@@ -512,7 +626,7 @@ static void handle_node_join(struct request *request)
     enum qh_err err;
 
     if (request->message->node_join->renew) {
-        witness_renew_run(request);
+        request_run_on(request, REQUEST_CONTROL, begin_renewal);
         return;
     }
     state = request_state_new(request, sizeof *state, free_join);
