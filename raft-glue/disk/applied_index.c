@@ -20,14 +20,6 @@
 
 static const char *const names[APPLIED_INDEX_FILE_COUNT] = {"certain1", "certain2"};
 
-static void encode(const struct applied_index_note *note, uint64_t number,
-                   uint8_t ret_sector[SECTOR_SIZE])
-{
-    const uint64_t values[VALUE_COUNT] = {note->raft_id, note->generation, note->index, note->term};
-
-    sector_encode(KIND, number, values, VALUE_COUNT, ret_sector);
-}
-
 /* Returns the number of the note, or 0 if this is not a valid note. */
 static uint64_t decode(struct bytes sector, struct applied_index_note *ret_note)
 {
@@ -39,17 +31,6 @@ static uint64_t decode(struct bytes sector, struct applied_index_note *ret_note)
     return number;
 }
 
-/* *ret_number is 0 if there is no valid note. */
-static QH_RESULT read_file(int dir_fd, const char *name, struct applied_index_note *ret_note,
-                           uint64_t *ret_number)
-{
-    SCOPED(buffer_free) struct buffer file = {0};
-    enum qh_err err = folder_read_at(dir_fd, name, SECTOR_SIZE, &file);
-
-    *ret_number = err == QH_OK ? decode(buffer_bytes(file), ret_note) : 0;
-    return err == QH_ENOTFOUND || err == QH_ELIMIT ? QH_OK : err;
-}
-
 /* *ret_number is that of the newest note, or 0 if there is none. *ret_file is its file. */
 static QH_RESULT read_newest(int dir_fd, struct applied_index_note *ret_note, uint64_t *ret_number,
                              unsigned *ret_file)
@@ -57,11 +38,12 @@ static QH_RESULT read_newest(int dir_fd, struct applied_index_note *ret_note, ui
     *ret_number = 0;
     *ret_file = 0;
     for (unsigned i = 0; i < APPLIED_INDEX_FILE_COUNT; i++) {
+        SCOPED(buffer_free) struct buffer file = {0};
         struct applied_index_note note;
-        uint64_t number;
-        enum qh_err err = read_file(dir_fd, names[i], &note, &number);
+        enum qh_err err = folder_read_at(dir_fd, names[i], SECTOR_SIZE, &file);
+        uint64_t number = decode(buffer_bytes(file), &note);
 
-        if (err != QH_OK) {
+        if (err != QH_OK && err != QH_ENOTFOUND && err != QH_ELIMIT) {
             return err;
         }
         if (number > *ret_number) {
@@ -169,9 +151,10 @@ static void fail(const struct applied_index *applied_index, int errnum)
 
 void applied_index_write(struct applied_index *applied_index, const struct applied_index_note *note)
 {
+    const uint64_t values[VALUE_COUNT] = {note->raft_id, note->generation, note->index, note->term};
     uint8_t content[SECTOR_SIZE];
 
-    encode(note, ++applied_index->number, content);
+    sector_encode(KIND, ++applied_index->number, values, VALUE_COUNT, content);
     if (file_write_at(applied_index->fds[applied_index->current],
                       (struct bytes){content, sizeof content}, 0) != QH_OK) {
         fail(applied_index, errno);

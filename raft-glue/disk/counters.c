@@ -35,23 +35,6 @@ static uint64_t decode(struct bytes sector, struct counters *ret_counters)
     return number;
 }
 
-/* The number of the newest sector in @content, or 0 if none is valid. */
-static uint64_t find_newest(struct bytes content, struct counters *ret_counters)
-{
-    uint64_t newest = 0;
-
-    for (size_t at = 0; at + SECTOR_SIZE <= content.size; at += SLOT_DISTANCE) {
-        struct counters counters;
-        uint64_t number = decode((struct bytes){content.base + at, SECTOR_SIZE}, &counters);
-
-        if (number > newest) {
-            newest = number;
-            *ret_counters = counters;
-        }
-    }
-    return newest;
-}
-
 static QH_RESULT read_newest(const char *path, struct counters *ret_counters, uint64_t *ret_number)
 {
     SCOPED(buffer_free) struct buffer file = {0};
@@ -60,7 +43,16 @@ static QH_RESULT read_newest(const char *path, struct counters *ret_counters, ui
     if (err != QH_OK) {
         return err == QH_ELIMIT ? QH_ENOTFOUND : err;
     }
-    *ret_number = find_newest(buffer_bytes(file), ret_counters);
+    *ret_number = 0;
+    for (size_t at = 0; at + SECTOR_SIZE <= file.size; at += SLOT_DISTANCE) {
+        struct counters counters;
+        uint64_t number = decode((struct bytes){file.base + at, SECTOR_SIZE}, &counters);
+
+        if (number > *ret_number) {
+            *ret_number = number;
+            *ret_counters = counters;
+        }
+    }
     return *ret_number != 0 ? QH_OK : QH_ENOTFOUND;
 }
 

@@ -409,21 +409,6 @@ static QH_RESULT check_entry(struct check *check, const struct logdir_segment *s
     return QH_OK;
 }
 
-static QH_RESULT check_entries_of(struct check *check, struct logdir_segment *segment,
-                                  struct bytes file)
-{
-    struct segment_cursor cursor;
-    struct segment_entry entry;
-    uint64_t index = segment->first;
-    enum qh_err err = QH_OK;
-
-    segment_cursor_init(&cursor, file, segment->scan.whole_size);
-    while (err == QH_OK && segment_next(&cursor, &entry)) {
-        err = check_entry(check, segment, index++, &entry);
-    }
-    return err;
-}
-
 static QH_RESULT check_entries(struct check *check)
 {
     struct logdir *logdir = check->logdir;
@@ -436,6 +421,8 @@ static QH_RESULT check_entries(struct check *check)
     for (size_t i = 0; i < logdir->segment_count; i++) {
         struct logdir_segment *segment = &logdir->segments[i];
         SCOPED(buffer_free) struct buffer file = {0};
+        struct segment_cursor cursor;
+        struct segment_entry entry;
         enum qh_err err;
 
         if (segment->open) {
@@ -445,8 +432,10 @@ static QH_RESULT check_entries(struct check *check)
         } else {
             err = read_closed(check, segment, &file);
         }
-        if (err == QH_OK) {
-            err = check_entries_of(check, segment, buffer_bytes(file));
+        segment_cursor_init(&cursor, buffer_bytes(file), segment->scan.whole_size);
+        for (uint64_t index = segment->first; err == QH_OK && segment_next(&cursor, &entry);
+             index++) {
+            err = check_entry(check, segment, index, &entry);
         }
         if (err != QH_OK) {
             return err;

@@ -161,21 +161,6 @@ void link_closed_look_later(struct link *link)
     }
 }
 
-static QH_RESULT write_lower(struct link_closed *closed, const char *dir, uint64_t index)
-{
-    FD_SCOPED int fd = -1;
-    enum qh_err err = folder_open(dir, NULL, &fd);
-
-    if (err == QH_OK) {
-        err = closed_index_write(fd, index);
-    }
-    if (err == QH_OK) {
-        closed->noted = index;
-        closed->uncertain = false;
-    }
-    return err;
-}
-
 /* A disk error here ends the process, like all other disk errors of the log. */
 int link_closed_lower(struct link *link, uint64_t index)
 {
@@ -185,7 +170,14 @@ int link_closed_lower(struct link *link, uint64_t index)
     uv_mutex_lock(&closed->mutex);
     closed->turn++;
     if (closed->noted > index) {
-        err = write_lower(closed, link->dir, index);
+        FD_SCOPED int fd = -1;
+
+        err = folder_open(link->dir, NULL, &fd);
+        err = err == QH_OK ? closed_index_write(fd, index) : err;
+        if (err == QH_OK) {
+            closed->noted = index;
+            closed->uncertain = false;
+        }
     }
     uv_mutex_unlock(&closed->mutex);
     if (err != QH_OK) {

@@ -38,11 +38,6 @@ static void answer(json_t *json)
     json_decref(json);
 }
 
-static void answer_state(const char *state)
-{
-    answer(json_pack("{s:s}", "state", state));
-}
-
 static int answer_failed(const char *why)
 {
     char safe[SITE_ERROR_ROOM] = "";
@@ -305,7 +300,7 @@ static int hold_fault(struct site *site, int signals)
     if (err != QH_OK) {
         return answer_failed(error);
     }
-    answer_state("ended");
+    answer(json_pack("{s:s}", "state", "ended"));
     return EXIT_SUCCESS;
 }
 
@@ -319,7 +314,7 @@ static int do_fault(struct site *site, int signals)
     if (act_check(site, site->task->fault.kind) != QH_OK) {
         return answer_failed(site->error);
     }
-    answer_state("ready");
+    answer(json_pack("{s:s}", "state", "ready"));
     for (char byte = AGENT_BEAT; byte != AGENT_GO;) {
         byte = receive(signals, AGENT_CONTACT_MS);
         if (byte == 0 || byte == AGENT_END) {

@@ -115,7 +115,7 @@ const char *judge_leader(const struct judge_state *state)
 bool judge_run_officer(const struct plan *plan, const char *const *command, char **ret_out,
                        char ret_why[JUDGE_WHY_ROOM])
 {
-    struct process_run run = {.arguments.list = {judge_command()}};
+    SCOPED(process_run_close) struct process_run run = {.arguments.list = {judge_command()}};
     enum qh_err err;
 
     if (plan->password_file == NULL && plan->user_key == NULL) {
@@ -132,8 +132,7 @@ bool judge_run_officer(const struct plan *plan, const char *const *command, char
     if (err == QH_OK && run.status == 0) {
         if (ret_out != NULL) {
             *ret_out = run.out;
-        } else {
-            process_run_close(&run);
+            run.out = NULL;
         }
         return true;
     }
@@ -143,7 +142,6 @@ bool judge_run_officer(const struct plan *plan, const char *const *command, char
     } else {
         (void)snprintf(ret_why, JUDGE_WHY_ROOM, "%.500s", program_last_line(run.err));
     }
-    process_run_close(&run);
     return false;
 }
 

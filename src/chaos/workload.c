@@ -247,14 +247,6 @@ static bool add_recorder(struct workload *workload, const struct plan_client *cl
     return err == QH_OK;
 }
 
-static void remove_files(const struct workload *workload)
-{
-    for (unsigned i = 0; i < workload->count; i++) {
-        (void)unlink(workload->recorders[i].path);
-    }
-    (void)unlink(workload->faults);
-}
-
 QH_RESULT workload_start(const struct workload_options *options, struct workload **ret_workload)
 {
     struct workload *workload = calloc(1, sizeof(*workload));
@@ -278,7 +270,10 @@ QH_RESULT workload_start(const struct workload_options *options, struct workload
         good = add_recorder(workload, &options->plan->clients[i]);
     }
     if (!good || !workload_wait(workload, 1)) {
-        remove_files(workload);
+        for (unsigned i = 0; i < workload->count; i++) {
+            (void)unlink(workload->recorders[i].path);
+        }
+        (void)unlink(workload->faults);
         workload_free(workload);
         if (new_folder) {
             (void)rmdir(options->folder);

@@ -277,12 +277,11 @@ static int make_secret(struct deploy *deploy, const char *group, const char *nam
                        const struct deploy_secret *secret)
 {
     struct arguments arguments = {.list = {group, name, "--json", "--out", secret->out}};
-    char need[NUMBER_ROOM], of[NUMBER_ROOM];
 
-    (void)snprintf(need, sizeof need, "%u", secret->need);
-    (void)snprintf(of, sizeof of, "%u", secret->of);
-    arguments_add_option(&arguments, "--need", secret->of > 0 ? need : NULL);
-    arguments_add_option(&arguments, "--of", secret->of > 0 ? of : NULL);
+    if (secret->of > 0) {
+        arguments_add_format(&arguments, "--need", "%u", secret->need);
+        arguments_add_format(&arguments, "--of", "%u", secret->of);
+    }
     if (access(secret->out, F_OK) == 0) {
         arguments_add(&arguments, "--again");
     }
@@ -292,10 +291,9 @@ static int make_secret(struct deploy *deploy, const char *group, const char *nam
 static int set_approvals(struct deploy *deploy)
 {
     const struct deploy_config *config = deploy->config;
-    char need[NUMBER_ROOM];
-    struct arguments arguments = {.list = {"approval", "policy", "--json", "--need", need}};
+    struct arguments arguments = {.list = {"approval", "policy", "--json"}};
 
-    (void)snprintf(need, sizeof need, "%u", config->approvals_need);
+    arguments_add_format(&arguments, "--need", "%u", config->approvals_need);
     for (unsigned i = 0; config->approvals_need > 0 && i < config->kind_count; i++) {
         arguments_add_option(&arguments, "--for", deploy_kind_names[config->kinds[i]]);
     }

@@ -1,4 +1,5 @@
 /* Runs scripts on hosts with ssh. See ssh.h. */
+#include "base/scoped.h"
 #include "cli/deploy/ssh.h"
 #include "base/os/ssh.h"
 
@@ -32,10 +33,9 @@ static char *write_script(const char *script, const struct deploy_variable *vari
     bool written = file != NULL;
 
     for (; written && variables != NULL && variables->name != NULL; variables++) {
-        char *quoted = ssh_quote(variables->value);
+        MEMORY_SCOPED char *quoted = ssh_quote(variables->value);
 
         written = quoted != NULL && fprintf(file, "%s=%s\n", variables->name, quoted) > 0;
-        free(quoted);
     }
     written = written && fputs(script, file) >= 0;
     if (file == NULL || fclose(file) != 0 || !written) {

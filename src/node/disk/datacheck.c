@@ -26,25 +26,12 @@ struct summary {
 
 /* ---- one directory ---- */
 
-static QH_RESULT summarize_store(const char *dir, struct summary *ret_summary)
-{
-    struct store *store;
-    uint64_t index;
-    enum qh_err err = datadir_load_store(dir, UINT64_MAX, &store, &index);
-
-    if (err == QH_OK) {
-        ret_summary->records = store_record_count(store);
-        ret_summary->bytes = store_data_size(store);
-        ret_summary->revision = store_revision(store);
-        store_free(store);
-    }
-    return err;
-}
-
 /* The caller holds the directory's lock. */
 static QH_RESULT summarize(const char *dir, struct summary *ret_summary)
 {
     struct identity identity;
+    struct store *store;
+    uint64_t index;
     enum qh_err err = identity_load(dir, &identity);
 
     if (err == QH_OK) {
@@ -53,7 +40,16 @@ static QH_RESULT summarize(const char *dir, struct summary *ret_summary)
     if (err == QH_OK && identity.member && ret_summary->log.last_index == 0) {
         err = QH_EROLLEDBACK;
     }
-    return err == QH_OK ? summarize_store(dir, ret_summary) : err;
+    if (err == QH_OK) {
+        err = datadir_load_store(dir, UINT64_MAX, &store, &index);
+    }
+    if (err == QH_OK) {
+        ret_summary->records = store_record_count(store);
+        ret_summary->bytes = store_data_size(store);
+        ret_summary->revision = store_revision(store);
+        store_free(store);
+    }
+    return err;
 }
 
 /* Do this before taking the lock, which would leave a file in any directory. */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/os/folder.h"
+#include "raft-glue/base/fd.h"
 
 #define DISKS_MAX 64u /* below one device */
 #define DEPTH_MAX 8u  /* of devices that are made of other devices */
@@ -30,7 +31,7 @@ static QH_RESULT add_parts(struct disks *disks, int fd)
     unsigned visits = disks->visits;
     enum qh_err err = QH_OK;
     struct stat status;
-    int parts_fd;
+    FD_SCOPED int parts_fd = -1;
 
     if (faccessat(fd, "partition", F_OK, 0) == 0) {
         return add_device(disks, fd, "..");
@@ -38,7 +39,6 @@ static QH_RESULT add_parts(struct disks *disks, int fd)
     parts_fd = openat(fd, "slaves", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (parts_fd >= 0) {
         err = folder_walk(parts_fd, add_device, disks);
-        (void)close(parts_fd);
     }
     if (err != QH_OK || disks->visits > visits) {
         return err;
@@ -54,7 +54,8 @@ static QH_RESULT add_parts(struct disks *disks, int fd)
 static enum qh_err add_device(void *data, int dir_fd, const char *name)
 {
     struct disks *disks = data;
-    int fd = disks->depth < DEPTH_MAX ? openat(dir_fd, name, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+    FD_SCOPED int fd =
+        disks->depth < DEPTH_MAX ? openat(dir_fd, name, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
     enum qh_err err;
 
     if (fd < 0) {
@@ -64,7 +65,6 @@ static enum qh_err add_device(void *data, int dir_fd, const char *name)
     disks->depth++;
     err = add_parts(disks, fd);
     disks->depth--;
-    (void)close(fd);
     return err;
 }
 

@@ -85,20 +85,18 @@ static void on_written(uv_write_t *write, int status)
 static void client_send(struct socket_client *client, const Quadhsm__Response *response)
 {
     struct socket_write *context = calloc(1, sizeof *context);
-    uv_buf_t buffer;
 
-    if (context == NULL || wire_pack(&response->base, &context->frame) != QH_OK) {
-        free(context);
-        client_close(client);
-        return;
-    }
-    context->write.data = context;
-    buffer = uv_buf_init((char *)context->frame.base, (unsigned)context->frame.size);
-    if (uv_write(&context->write, (uv_stream_t *)&client->pipe, &buffer, 1, on_written) != 0) {
+    if (context != NULL && wire_pack(&response->base, &context->frame) == QH_OK) {
+        uv_buf_t buffer = uv_buf_init((char *)context->frame.base, (unsigned)context->frame.size);
+
+        context->write.data = context;
+        if (uv_write(&context->write, (uv_stream_t *)&client->pipe, &buffer, 1, on_written) == 0) {
+            return;
+        }
         wire_frame_free(&context->frame);
-        free(context);
-        client_close(client);
     }
+    free(context);
+    client_close(client);
 }
 
 static void send_error(struct socket_client *client, enum qh_err err, const char *detail)
