@@ -2,7 +2,6 @@
 #include "raft-glue/disk/closed_index.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"

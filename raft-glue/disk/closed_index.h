@@ -16,7 +16,6 @@
 
 #include <stdint.h>
 
-#include "base/bytes.h"
 #include "base/err.h"
 
 #define CLOSED_INDEX_NAME "closed"

@@ -2,8 +2,6 @@
 #ifndef QH_GLUE_DISK_COPY_H
 #define QH_GLUE_DISK_COPY_H
 
-#include <stddef.h>
-
 #include "base/err.h"
 
 /* Copy DIR/@from to a new directory DIR/@to, or to DIR/@to.1 and so on if that exists. The new name

@@ -6,7 +6,6 @@
 #define QH_GLUE_DISK_DATADIR_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -6,7 +6,6 @@
 #ifndef QH_GLUE_DISK_PROBE_H
 #define QH_GLUE_DISK_PROBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -6,7 +6,6 @@
 #include <fcntl.h>
 #include <raft.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/buffer.h"

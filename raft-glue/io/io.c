@@ -2,7 +2,6 @@
 #include "raft-glue/io/io.h"
 
 #include <errno.h>
-#include <stddef.h>
 #include <string.h>
 #include <sys/stat.h>
 

@@ -1,12 +1,10 @@
 /* One TLS connection: its states, reading, and its end. Sending is in conn_send.c. */
 #include "raft-glue/net/conn.h"
 
-#include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 

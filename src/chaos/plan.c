@@ -1,7 +1,6 @@
 /* The file that describes a cluster and its faults. See plan.h. */
 #include "chaos/plan.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,8 +3,6 @@
 #ifndef QH_CHAOS_RECORD_H
 #define QH_CHAOS_RECORD_H
 
-#include <stdbool.h>
-#include <stddef.h>
 #include <sys/types.h>
 
 #include "base/err.h"

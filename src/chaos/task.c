@@ -3,7 +3,6 @@
 #include "chaos/task.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 static const char *const actions[] = {"look", "fault", "undo", NULL};
@@ -34,15 +33,14 @@ QH_RESULT task_write(const struct task *task, char **ret_line)
 {
     const struct fault *fault = &task->fault;
     SCOPED(json_decrefp)
-    json_t *json =
-        json_pack("{s:s, s:s, s:s, s:s*, s:o, s:s, s:s, s:I, s:I, s:b, s:s, s:b, s:b, s:o, s:i}",
-                  "do", actions[task->action], "node", task->place.node, "config",
-                  task->place.config, "unit", task->place.unit, "start",
-                  words_json(task->place.start), "fault", fault_name(fault->kind), "target",
-                  fault->target, "amount", (json_int_t)fault->amount, "for_s",
-                  (json_int_t)fault->duration_s, "every_kind", (int)task->every_kind, "direction",
-                  fault_directions[fault->direction], "clients", (int)fault->clients, "root_disk",
-                  (int)fault->root_disk, "peers", peers_json(task), "pid", task->pid);
+    json_t *json = json_pack(
+        "{s:s, s:s, s:s, s:s*, s:o, s:s, s:s, s:I, s:I, s:b, s:s, s:b, s:b, s:o, s:i}", "do",
+        actions[task->action], "node", task->place.node, "config", task->place.config, "unit",
+        task->place.unit, "start", words_json(task->place.start), "fault", fault_name(fault->kind),
+        "target", fault->target, "amount", (json_int_t)fault->amount, "for_s",
+        (json_int_t)fault->duration_s, "every_kind", (int)task->every_kind, "direction",
+        fault_directions[fault->direction], "clients", (int)fault->clients, "root_disk",
+        (int)fault->root_disk, "peers", peers_json(task), "pid", task->pid);
     MEMORY_SCOPED char *text = json != NULL ? json_dumps(json, JSON_COMPACT) : NULL;
 
     return text != NULL && asprintf(ret_line, "%s\n", text) >= 0 ? QH_OK : QH_ENOMEM;

@@ -11,7 +11,6 @@
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
-#include "cli/deploy/ssh.h"
 #include "cli/term/progress.h"
 
 /* ---- looking ---- */

@@ -11,7 +11,6 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "cli/deploy/scripts.h"
-#include "cli/deploy/ssh.h"
 
 #define SSH_FAILED 255
 

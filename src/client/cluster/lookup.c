@@ -2,8 +2,6 @@
 #include "client/cluster/lookup.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "base/host.h"

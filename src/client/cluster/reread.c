@@ -1,8 +1,6 @@
 /* Reads the client's folder again. See reread.h. */
 #include "client/cluster/reread.h"
 
-#include <stdlib.h>
-
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "client/cluster/handle.h"

@@ -10,14 +10,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <sodium.h>
-
 #include "base/log.h"
 #include "base/os/folder.h"
 #include "base/scoped.h"
 #include "hsm/cmk.h"
 #include "hsm/formats.h"
-#include "hsm/keyring.h"
 #include "node/disk/box.h"
 #include "node/disk/quorum_contact.h"
 #include "node/disk/key_file.h"

@@ -3,9 +3,7 @@
 
 #include <sodium.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/log.h"
 #include "base/os/folder.h"

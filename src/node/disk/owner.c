@@ -5,7 +5,6 @@
 #include <grp.h>
 #include <libgen.h>
 #include <pwd.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>

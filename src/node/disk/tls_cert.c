@@ -1,13 +1,11 @@
 /* The certificate of the node. */
 #include "node/disk/tls_cert.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/number.h"
 #include "base/os/folder.h"
 #include "base/scoped.h"
-#include "crypto/pki/pki.h"
 #include "node/disk/tls_key.h"
 
 #define CERT_FILE "tls/node.crt"

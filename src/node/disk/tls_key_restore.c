@@ -1,10 +1,7 @@
 /* Makes a new key file for a node that has lost it. */
 #include "node/disk/tls_key_restore.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/limits.h"
 #include "base/log.h"

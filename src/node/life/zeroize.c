@@ -10,7 +10,6 @@
 #include "base/distance.h"
 #include "base/log.h"
 #include "base/os/folder.h"
-#include "crypto/pki/pki.h"
 #include "crypto/pki/signed.h"
 #include "node/control/control_private.h"
 #include "node/disk/boot.h"

@@ -8,12 +8,10 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509_vfy.h>
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <sodium.h>
 
@@ -25,7 +23,6 @@
 #include "base/text.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
-#include "crypto/pki/pki.h"
 #include "crypto/pki/witness.h"
 #include "raft-glue/base/fd.h"
 #include "raft-glue/disk/identity.h"
