@@ -10,7 +10,6 @@
 #include "base/log.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
-#include "base/scoped.h"
 #include "raft-glue/base/fd.h"
 #include "raft-glue/disk/sector.h"
 

@@ -14,7 +14,6 @@
 
 #include "base/log.h"
 #include "base/os/folder.h"
-#include "base/scoped.h"
 #include "raft-glue/base/fd.h"
 #include "raft-glue/disk/logdir.h"
 #include "raft-glue/entry/entry.h"

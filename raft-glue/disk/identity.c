@@ -11,7 +11,6 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/os/folder.h"
-#include "base/scoped.h"
 #include "base/text.h"
 #include "raft-glue/base/fd.h"
 

@@ -13,7 +13,6 @@
 
 #include "base/array.h"
 #include "base/log.h"
-#include "base/scoped.h"
 #include "raft-glue/base/fd.h"
 #include "raft-glue/disk/closed_index.h"
 #include "raft-glue/disk/snapmeta.h"

@@ -12,7 +12,6 @@
 #include "base/clock.h"
 #include "base/os/file.h"
 #include "base/os/folder.h"
-#include "base/scoped.h"
 #include "raft-glue/base/fd.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/identity.h"

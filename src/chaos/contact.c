@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/scoped.h"
 #include "base/text.h"
 #include "chaos/agent.h"
 #include "chaos/program.h"

@@ -11,7 +11,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/scoped.h"
 #include "chaos/program.h"
 
 #define FIRST_QUEUE 20000u
@@ -186,8 +185,7 @@ static QH_RESULT change_rules(struct site *site, const struct family *family,
 static bool has_rules(const struct site *site, const struct family *family)
 {
     char chain[FIREWALL_CHAIN_ROOM];
-    SCOPED(process_run_close)
-    struct process_run run = {
+    RUN_SCOPED struct process_run run = {
         .arguments.list = {family->list, "-w", "10", "-t", table_of(site), "-S", chain}};
     enum qh_err err;
 

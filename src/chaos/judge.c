@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/scoped.h"
 #include "chaos/program.h"
 
 #define STATUS_TIMEOUT_MS 60000u
@@ -62,7 +61,7 @@ static bool read_state(const json_t *json, struct judge_state *state)
 
 QH_RESULT judge_read(const char *text, size_t size, struct judge_state *ret_state)
 {
-    SCOPED(json_decrefp) json_t *json = json_loadb(text, size, 0, NULL);
+    json_auto_t *json = json_loadb(text, size, 0, NULL);
     struct judge_state state = {.can_lose = 0};
 
     if (json == NULL || !read_state(json, &state)) {
@@ -82,8 +81,8 @@ const char *judge_command(void)
 QH_RESULT judge_ask(const struct plan *plan, struct judge_state *ret_state,
                     char ret_why[JUDGE_WHY_ROOM])
 {
-    SCOPED(process_run_close)
-    struct process_run run = {.arguments.list = {judge_command(), "cluster", "status", "--json"}};
+    RUN_SCOPED struct process_run run = {
+        .arguments.list = {judge_command(), "cluster", "status", "--json"}};
     enum qh_err err;
 
     arguments_add_option(&run.arguments, "--config", plan->client);
@@ -114,7 +113,7 @@ const char *judge_leader(const struct judge_state *state)
 bool judge_run_officer(const struct plan *plan, const char *const *command, char **ret_out,
                        char ret_why[JUDGE_WHY_ROOM])
 {
-    SCOPED(process_run_close) struct process_run run = {.arguments.list = {judge_command()}};
+    RUN_SCOPED struct process_run run = {.arguments.list = {judge_command()}};
     enum qh_err err;
 
     if (plan->password_file == NULL && plan->user_key == NULL) {

@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "base/duration.h"
 #include "base/number.h"
-#include "base/scoped.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "chaos/agent.h"

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "base/os/ssh.h"
-#include "base/scoped.h"
 
 #define ALIVE_S 5u
 

@@ -6,6 +6,7 @@
 #include <limits.h>
 
 #include "base/os/process_run.h"
+#include "base/scoped.h"
 #include "chaos/plan.h"
 
 /* The flags of a program that must not get the signals of the terminal. */
@@ -17,6 +18,7 @@ void program_beside(const char *other, const char *name, char ret_path[PATH_MAX]
 /* Returns the path of @name if it is beside the running program, and otherwise @name. */
 const char *program_find(const char *name, char room[PATH_MAX]);
 
+#define RUN_SCOPED SCOPED(process_run_close)
 /* process_run() with default signals. */
 QH_RESULT program_run(struct process_run *run, unsigned timeout_ms);
 

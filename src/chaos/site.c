@@ -11,7 +11,6 @@
 
 #include "base/os/file.h"
 #include "base/os/socket.h"
-#include "base/scoped.h"
 #include "base/text.h"
 #include "chaos/program.h"
 
@@ -59,8 +58,7 @@ void site_close(struct site *site)
 
 QH_RESULT site_run(struct site *site, const char *const *arguments, const char *input)
 {
-    SCOPED(process_run_close)
-    struct process_run run = {
+    RUN_SCOPED struct process_run run = {
         .inputs = {{.base = input, .size = input != NULL ? strlen(input) : 0}}, .input_count = 1};
     enum qh_err err;
 

@@ -1,9 +1,10 @@
 /* Tasks as JSON. See task.h. */
-#include "base/scoped.h"
 #include "chaos/task.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#include "base/scoped.h"
 
 static const char *const actions[] = {"look", "fault", "undo", NULL};
 
@@ -32,8 +33,7 @@ static json_t *peers_json(const struct task *task)
 QH_RESULT task_write(const struct task *task, char **ret_line)
 {
     const struct fault *fault = &task->fault;
-    SCOPED(json_decrefp)
-    json_t *json = json_pack(
+    json_auto_t *json = json_pack(
         "{s:s, s:s, s:s, s:s*, s:o, s:s, s:s, s:I, s:I, s:b, s:s, s:b, s:b, s:o, s:i}", "do",
         actions[task->action], "node", task->place.node, "config", task->place.config, "unit",
         task->place.unit, "start", words_json(task->place.start), "fault", fault_name(fault->kind),

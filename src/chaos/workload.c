@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/scoped.h"
 #include "chaos/program.h"
 
 #define CHANGE_TIMEOUT_MS 90000u
@@ -56,7 +55,7 @@ bool workload_runs(struct workload *workload)
 
 static bool is_acknowledged_change(const char *line)
 {
-    SCOPED(json_decrefp) json_t *json = json_loads(line, 0, NULL);
+    json_auto_t *json = json_loads(line, 0, NULL);
     const char *op, *result;
 
     return json_unpack(json, "{s:s, s:s}", "op", &op, "result", &result) == 0 &&
@@ -292,11 +291,10 @@ static enum workload_verdict run_checker(const struct workload *workload)
     static const enum workload_verdict verdicts[] = {WORKLOAD_CORRECT, WORKLOAD_WRONG,
                                                      WORKLOAD_UNCHECKED, WORKLOAD_UNDECIDED};
     const struct plan_workload *plan = workload->options.plan;
-    SCOPED(process_run_close)
-    struct process_run checker = {.arguments.list = {workload->options.program, "check", "--faults",
-                                                     workload->faults, "--report",
-                                                     workload->report},
-                                  .errors = PROCESS_ERRORS_SHOWN};
+    RUN_SCOPED struct process_run checker = {.arguments.list = {workload->options.program, "check",
+                                                                "--faults", workload->faults,
+                                                                "--report", workload->report},
+                                             .errors = PROCESS_ERRORS_SHOWN};
     enum qh_err err;
 
     if (plan->max_staleness_s > 0) {

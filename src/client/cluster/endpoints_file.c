@@ -177,7 +177,6 @@ static QH_RESULT write_list(const char *path, const Quadhsm__EndpointList *list)
 {
     size_t size = protobuf_c_message_get_packed_size(&list->base);
     MEMORY_SCOPED uint8_t *file = NULL;
-    enum qh_err err;
 
     if (size > ENDPOINTS_FILE_SIZE_MAX - HEAD_SIZE) {
         return QH_ELIMIT;
@@ -189,8 +188,7 @@ static QH_RESULT write_list(const char *path, const Quadhsm__EndpointList *list)
     memcpy(file, MAGIC, MAGIC_SIZE);
     (void)protobuf_c_message_pack(&list->base, file + HEAD_SIZE);
     sum(file + HEAD_SIZE, size, file + MAGIC_SIZE);
-    err = endpoints_file_put(path, ENDPOINTS_FILE_LIST, (struct bytes){file, HEAD_SIZE + size});
-    return err;
+    return endpoints_file_put(path, ENDPOINTS_FILE_LIST, (struct bytes){file, HEAD_SIZE + size});
 }
 
 QH_RESULT endpoints_file_write(const char *path, const Quadhsm__EndpointList *list)

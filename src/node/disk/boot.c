@@ -12,7 +12,6 @@
 
 #include "base/log.h"
 #include "base/os/folder.h"
-#include "base/scoped.h"
 #include "hsm/cmk.h"
 #include "hsm/formats.h"
 #include "node/disk/box.h"

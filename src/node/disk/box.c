@@ -7,7 +7,6 @@
 
 #include "base/log.h"
 #include "base/os/folder.h"
-#include "base/scoped.h"
 #include "node/disk/sealed_key.h"
 #include "node/disk/shred.h"
 #include "node/disk/tls_key.h"

@@ -64,8 +64,8 @@ static QH_RESULT change_file(const struct node_config *config, const uint8_t clu
                              const struct secret *cmk, const struct rekey *rekey,
                              const char **ret_detail)
 {
-    MEMORY_SCOPED char *file =
-        realpath(config->unlock_file, NULL); /* so that a symbolic link is preserved */
+    /* The path is resolved, so that a symbolic link is preserved. */
+    MEMORY_SCOPED char *file = realpath(config->unlock_file, NULL);
     MEMORY_SCOPED char *fresh = NULL;
     struct node_config next;
     enum qh_err err = file == NULL ? err_from_errno(errno) : QH_OK;

@@ -21,7 +21,7 @@
 #define ZFS_MAGIC 0x2fc12fc1
 #define BCACHEFS_MAGIC 0xca451a4e
 
-static __attribute__((format(printf, 2, 3))) void say(const struct shred *shred, const char *format,
+__attribute__((format(printf, 2, 3))) static void say(const struct shred *shred, const char *format,
                                                       ...)
 {
     char text[SHRED_TEXT_ROOM];

@@ -14,7 +14,6 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/os/folder.h"
-#include "base/scoped.h"
 #include "crypto/pki/pki.h"
 #include "node/disk/key_file.h"
 #include "node/disk/path.h"
