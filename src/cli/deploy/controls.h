@@ -9,14 +9,8 @@
  * Returns an exit status. Owns: the caller releases the JSON in @cluster, also after an error. */
 int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_cluster *cluster);
 
-/* Add the steps to @plan, after those of the hosts. The second function adds the steps that come
- * after all others. Both do no I/O. */
-void deploy_controls_plan(const struct deploy_config *config, const struct deploy_seen *seen,
-                          const struct deploy_cluster *cluster, struct deploy_plan *plan);
-void deploy_controls_plan_last(const struct deploy_config *config,
-                               const struct deploy_cluster *cluster, struct deploy_plan *plan);
-
-/* Do one of these steps. Returns an exit status. */
+/* Do a step of deploy_controls_plan() or deploy_controls_plan_last().
+ * Returns an exit status. */
 int deploy_controls_do(struct deploy *deploy, const struct deploy_step *step);
 
 #endif

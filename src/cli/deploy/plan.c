@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "cli/deploy/controls.h"
 
 /* The described state and the observed state. */
 struct view {

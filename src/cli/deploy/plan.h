@@ -91,6 +91,15 @@ void deploy_plan_line(char lines[DEPLOY_NOTES_MAX][DEPLOY_NOTE_ROOM], unsigned *
 #define CONFLICT(plan, ...) \
     deploy_plan_line((plan)->conflicts, &(plan)->conflict_count, __VA_ARGS__)
 
+/* ---- controls.c ---- */
+
+/* Add the steps to @plan, after those of the hosts. The second function adds the steps that come
+ * after all others. Both do no I/O. */
+void deploy_controls_plan(const struct deploy_config *config, const struct deploy_seen *seen,
+                          const struct deploy_cluster *cluster, struct deploy_plan *plan);
+void deploy_controls_plan_last(const struct deploy_config *config,
+                               const struct deploy_cluster *cluster, struct deploy_plan *plan);
+
 /* ---- steps.c ---- */
 
 /* Does the step need a login as security officer? */
