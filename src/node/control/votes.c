@@ -66,10 +66,12 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
             const struct directory_node *other = directory_node(directory, peer->id);
 
             voters++;
-            answering += votes_can_store(control, peer);
+            /* A node with another history may not vote, but two of them must be removable. */
+            answering += votes_can_store(control, peer) &&
+                         (!peer->history_damaged || (member != NULL && member->history_damaged));
             damaged += peer->history_damaged;
-            sound +=
-                !peer->history_damaged && other != NULL && node_kind_has_master_key(other->kind);
+            sound += votes_can_store(control, peer) && !peer->history_damaged && other != NULL &&
+                     node_kind_has_master_key(other->kind);
         }
     }
     if (voters > 0 && answering <= voters / 2) {

@@ -401,6 +401,16 @@ static QH_RESULT use_address(struct request *request, const struct directory_nod
     return replica_set_address(control_replica(request->node->control), &address);
 }
 
+/* A removal ends a node, so it must not come from a lost history. A node with such a history
+ * follows no leader, or is marked. */
+static bool is_in_step(const struct node *node)
+{
+    struct replica_status status;
+
+    replica_status(control_replica(node->control), &status);
+    return !status.differs && atomic_load(&node->has_leader);
+}
+
 /* *ret_known is true if no record needs to change.
  * Errors: QH_EREFUSED if the node was removed, QH_EGENERATION if a recovery has left it out. */
 static QH_RESULT judge_announce(struct request *request, const char **ret_detail, bool *ret_known)
@@ -410,23 +420,17 @@ static QH_RESULT judge_announce(struct request *request, const char **ret_detail
     const struct directory_node *node = directory_node(directory, announce->raft_id);
     uint64_t generation = atomic_load(&request->node->generation);
     enum qh_err err = check_proof(request, node);
-    struct replica_status status;
 
     if (err != QH_OK) {
         *ret_detail = "the proof is wrong: the node is not of this cluster";
         return err;
-    }
-    replica_status(control_replica(request->node->control), &status);
-    if (status.differs || status.contradicted_by != 0) {
-        *ret_detail = "this node's history differs from the leader's: ask another one";
-        return QH_ESTALE;
     }
     /* A removal does not hold for a node that has been recovered since. */
     if (directory_is_removed(directory, announce->raft_id) && announce->generation <= generation) {
         /* A removed node is still needed until it has left the membership. */
         *ret_known = replica_has_member(control_replica(request->node->control), announce->raft_id);
         *ret_detail = *ret_known ? NULL : "the cluster has removed this node";
-        return *ret_known ? QH_OK : QH_EREFUSED;
+        return *ret_known ? QH_OK : is_in_step(request->node) ? QH_EREFUSED : QH_ESTALE;
     }
     if (announce->generation != 0 && announce->generation < generation) {
         *ret_detail = "the cluster was recovered without this node";

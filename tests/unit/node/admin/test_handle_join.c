@@ -402,7 +402,7 @@ START_TEST(a_removed_node_is_told_so)
     fixture.member = 0;
     ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_EREFUSED);
     ck_assert_int_eq(announce(announce_message("eu-1", "10.0.0.8", false)), QH_EPERM);
-    fixture.status.contradicted_by = 2; /* The removal may be part of a lost history. */
+    fixture.status.differs = true; /* The removal may be part of a lost history. */
     ck_assert_int_eq(announce(proved(announce_message("eu-1", "10.0.0.8", false))), QH_ESTALE);
 }
 END_TEST
