@@ -112,6 +112,11 @@ check "which it then does not look for" prints "^$before$" reads
 run approved key destroy xks-health --yes
 run nodes_catch_up alpha beta
 check "it passes again without the key" xks_answers 200 ACTIVE first health
+run approved officer partition delete apps --yes --force
+check "but not without its partition" soon xks_answers '40[0-9]' 'partition' first health
+check "which the log names" soon grep -q 'partition was deleted' "$work/gateway.log"
+run approved officer partition undelete apps
+run soon xks_answers 200 ACTIVE first health
 
 # ---- replacement, removal and backups
 

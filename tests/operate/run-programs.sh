@@ -230,6 +230,13 @@ check "unless a login has shown that it wins" soon renews_after_login "$winner"
 check "an authority is renewed in spite of an overlap" in_team credential add later --authority root.crt --common-name pair.example --replace "$covering"
 run nodes_catch_up alpha beta
 check "and the same user goes on winning" fails_with 1 "^first cu team" at gw chain next.der middle.der
+mine=$(team_id later --authority second.crt --common-name taken.example)
+run in_team credential add first --authority root.crt --common-name taken.example
+run openssl req -x509 -key root.key -subj /CN=Root -CA second.crt -CAkey second.key -config /dev/null \
+    -addext basicConstraints=critical,CA:TRUE -out taken.crt
+cat second.crt >>taken.crt
+check_refused "an authority takes no other one's place by certifying its key" 1 "same authority" \
+    in_team credential add later --authority taken.crt --common-name taken.example --replace "$mine"
 run in_team user remove later --yes
 
 # ---- a bundle that needs an approval for each authority

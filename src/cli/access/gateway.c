@@ -61,12 +61,14 @@ static int read_service(struct cli *cli, const char *text, enum protocol *ret_pr
                          text);
 }
 
-/* Write tls.key and tls.crt, and for the @host of a server also tls-ca.crt. */
+/* Write tls.key and tls.crt, and for the @host of a server also tls-ca.crt. A program's tls.crt has
+ * the issuer, which rules out an overlap with other authorities. */
 static int make_certificate(struct cli *cli, const char *folder, const char *name, const char *host)
 {
     SCOPED(pki_lone_free) struct pki_lone made = {.key = NULL};
     SCOPED(buffer_free) struct buffer cert = {NULL, 0};
     SCOPED(buffer_free) struct buffer ca = {NULL, 0};
+    SCOPED(buffer_free) struct buffer chain = {NULL, 0};
     SECRET_SCOPED struct secret *key = NULL;
     char hosts[CONFIG_HOST_LENGTH_MAX + 8u] = "";
     enum qh_err err;
@@ -79,12 +81,18 @@ static int make_certificate(struct cli *cli, const char *folder, const char *nam
     err = err == QH_OK ? pki_key_to_pem(made.key, &key) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.cert), &cert) : err;
     err = err == QH_OK ? pki_cert_to_pem(buffer_bytes(made.ca_cert), &ca) : err;
+    err = err == QH_OK ? buffer_new(cert.size + (host == NULL ? ca.size : 0), &chain) : err;
+    if (err == QH_OK) {
+        memcpy(chain.base, cert.base, cert.size);
+        memcpy(chain.base + cert.size, ca.base, chain.size - cert.size);
+    }
     status = err == QH_OK
                  ? credentials_put(cli, folder, "tls.key",
                                    (struct bytes){secret_view(key), secret_size(key) - 1}, 0600)
                  : output_fail(&cli->output, err, NULL, "making the certificate");
-    status = status == EXIT_DONE ? credentials_put(cli, folder, "tls.crt", buffer_bytes(cert), 0644)
-                                 : status;
+    status = status == EXIT_DONE
+                 ? credentials_put(cli, folder, "tls.crt", buffer_bytes(chain), 0644)
+                 : status;
     return status == EXIT_DONE && host != NULL
                ? credentials_put(cli, folder, "tls-ca.crt", buffer_bytes(ca), 0644)
                : status;

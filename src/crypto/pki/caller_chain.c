@@ -189,14 +189,26 @@ const char *caller_chain_verify(const struct caller_chain *chain, struct bytes a
     return code == X509_V_OK ? NULL : X509_verify_cert_error_string(code);
 }
 
+static bool begins_with(const struct caller_chain *chain, const X509 *anchor)
+{
+    return anchor != NULL &&
+           X509_PUBKEY_eq(X509_get_X509_PUBKEY(anchor),
+                          X509_get_X509_PUBKEY(sk_X509_value(chain->certificates, 0))) == 1;
+}
+
+bool caller_chain_has_key_of(const struct caller_chain *chain, struct bytes authority)
+{
+    PKI_CERT_SCOPED X509 *anchor = d2i_X509(NULL, &authority.base, (long)authority.size);
+
+    return begins_with(chain, anchor);
+}
+
 bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority)
 {
     PKI_CERT_SCOPED X509 *anchor = d2i_X509(NULL, &authority.base, (long)authority.size);
 
-    return anchor != NULL &&
-           (X509_PUBKEY_eq(X509_get_X509_PUBKEY(anchor),
-                           X509_get_X509_PUBKEY(sk_X509_value(chain->certificates, 0))) == 1 ||
-            validate(chain, anchor, 0, NULL) == X509_V_OK);
+    return begins_with(chain, anchor) ||
+           (anchor != NULL && validate(chain, anchor, 0, NULL) == X509_V_OK);
 }
 
 bool caller_chain_is_whole(const struct caller_chain *chain)

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "client/core/haste.h"
+#include "gateway/core/absence.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
 #include "gateway/http/health.h"
@@ -110,8 +111,9 @@ static void send_answer(struct request *request)
         port_refuse(server_link(request->exchange),
                     &(struct refusal){answer.operation, reason,
                                       call->login != NULL ? call->login->who.user : NULL,
-                                      call->err != QUADHSM_OK ? quadhsm_error_message(call->err)
-                                                              : cloud->faults[call->fault].name});
+                                      call->err != QUADHSM_OK
+                                          ? absence_or_error(call->err, call->message)
+                                          : cloud->faults[call->fault].name});
     }
     server_answer(request->exchange, &answer);
     if (request->login != NULL) {

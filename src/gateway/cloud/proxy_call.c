@@ -77,6 +77,10 @@ bool proxy_call_fail_with(struct proxy_call *call, int err, const char *detail)
         return false;
     }
     call->err = err;
+    if (absence_is_of_partition(err, detail)) {
+        call->err = QUADHSM_EPERM;
+        return proxy_call_fail(call, fault, ABSENCE_OF_PARTITION);
+    }
     /* A cloud may have data under a destroyed key, so the advice is never to make a new one. */
     if (absence_is_of_name(err, detail)) {
         return proxy_call_fail(call, fault,

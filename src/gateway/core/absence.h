@@ -23,6 +23,13 @@ static inline bool absence_is_of_partition(int err, const char *detail)
     return absence_begins(err, detail, "there is no such partition");
 }
 
+/* The cause for the log, which must not have the names that @message may have. */
+static inline const char *absence_or_error(int err, const char *message)
+{
+    return strstr(message, ABSENCE_OF_PARTITION) != NULL ? ABSENCE_OF_PARTITION
+                                                         : quadhsm_error_message(err);
+}
+
 static inline bool absence_is_of_name(int err, const char *detail)
 {
     return absence_begins(err, detail, "no key has the name ");

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/clock.h"
+#include "gateway/core/absence.h"
 #include "gateway/core/logins.h"
 #include "gateway/core/port.h"
 #include "gateway/core/stats.h"
@@ -120,7 +121,7 @@ static void respond(struct connection *connection)
             &(struct refusal){
                 envelope->count > 0 ? envelope->results[envelope->count - 1].operation : "other",
                 fault->message, connection->login != NULL ? connection->login->who.user : NULL,
-                fault->err != QUADHSM_OK ? quadhsm_error_message(fault->err)
+                fault->err != QUADHSM_OK ? absence_or_error(fault->err, fault->message)
                 : fault->plain           ? fault->message
                                          : brief});
     }

@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <stdlib.h>
 
+#include "gateway/core/absence.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/work.h"
 #include "gateway/http/health.h"
@@ -51,12 +52,13 @@ static void send_answer(struct request *request)
 
     if (request->call.failed) {
         port_refuse(server_link(request->exchange),
-                    &(struct refusal){
-                        answer.operation, request->call.error,
-                        request->login != NULL ? request->login->who.user : NULL,
-                        request->call.err != QUADHSM_OK ? quadhsm_error_message(request->call.err)
-                        : request->call.plain           ? request->call.error
-                                              : http_status_str((enum http_status)answer.status)});
+                    &(struct refusal){answer.operation, request->call.error,
+                                      request->login != NULL ? request->login->who.user : NULL,
+                                      request->call.err != QUADHSM_OK
+                                          ? absence_or_error(request->call.err, request->call.error)
+                                      : request->call.plain
+                                          ? request->call.error
+                                          : http_status_str((enum http_status)answer.status)});
     }
     server_answer(request->exchange, &answer);
     release(request);

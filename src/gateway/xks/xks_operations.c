@@ -326,8 +326,8 @@ static void run_health(struct proxy_call *call)
         (void)opens_again(call, &sealed, plaintext);
     }
     /* A node without a majority cannot confirm that the key is missing, and need not. */
-    if (call->fault == PROXY_NO_KEY || call->err == QUADHSM_ENOQUORUM ||
-        call->err == QUADHSM_ESTALE) {
+    if ((call->fault == PROXY_NO_KEY && call->err != QUADHSM_EPERM) ||
+        call->err == QUADHSM_ENOQUORUM || call->err == QUADHSM_ESTALE) {
         atomic_store(hint, 0);
         call->fault = call->fault == PROXY_NO_KEY ? PROXY_NO_FAULT : call->fault;
     }

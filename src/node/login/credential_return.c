@@ -57,10 +57,12 @@ bool credential_return_user(const struct request *request, Qhrec__User *user, bo
         struct directory_credential_match other;
 
         while (is_of_certificates(back->kind) &&
-               (other = directory_credential_find(directory, now_unix_ms, false,
+               (other = directory_credential_find(directory, now_unix_ms, !undeleted,
                                                   undeleted ? is_younger_copy : would_lose, back))
                        .user != NULL) {
-            back->created_unix_ms = other.credential->created_unix_ms + 1;
+            uint64_t after_ms = other.credential->created_unix_ms + 1; /* Renewals add to it. */
+
+            back->created_unix_ms = after_ms > now_unix_ms ? after_ms : now_unix_ms;
             changed = true;
         }
     }

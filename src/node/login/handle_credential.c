@@ -269,7 +269,8 @@ static const char twin_found[] =
 static const char overlap_found[] =
     "another user, of this or another partition, has a credential with the same authority and "
     "common name, and a certificate stands for one user: take another common name, or have that "
-    "credential removed; each partition in quadhsm partition deleted counts until it is purged";
+    "credential removed; each partition in quadhsm partition deleted counts until it is purged; to "
+    "renew a single certificate that wins, let its program log in, and then use --replace";
 static const char overlap_open[] =
     "another user, of this or another partition, has a credential with the same common name, and "
     "only the issuers of both can rule out an overlap: give a file with all issuers up to the "
@@ -281,53 +282,88 @@ static bool is_authority_for(const struct directory_credential *credential, cons
            strcmp(credential->common_name, name) == 0;
 }
 
+/* Has a login shown that a credential of the user with this @kind wins against @other? */
+static bool has_won(const struct directory_user *user, const struct directory_credential *other,
+                    unsigned kind)
+{
+    for (unsigned i = 0; i < user->credential_count; i++) {
+        if (user->credentials[i].kind == kind &&
+            other->notes.rival == directory_credential_number(&user->credentials[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Return why one certificate might log in with the new credential and with @other, or NULL. Only a
  * whole chain rules that out. Older builds have kept no issuers, so the lack of those of @other
- * does not count against a user who already has an authority with this name. */
+ * does not count against a user who already has an authority with this name, unless a login has
+ * shown an overlap. */
 static const char *find_overlap(const struct addition *addition,
                                 const struct directory_credential *other)
 {
     const char *name = addition->fresh.common_name;
-    bool found = false, open = false, renews = false, same = strcmp(other->common_name, name) == 0;
+    bool same = strcmp(other->common_name, name) == 0, found = false, open = false, renews = false;
+    bool as_authority = has_won(addition->user, other, DIRECTORY_CREDENTIAL_KIND(AUTHORITY));
+    bool won =
+        as_authority || has_won(addition->user, other, DIRECTORY_CREDENTIAL_KIND(CERTIFICATE));
     struct caller_chain *chain = NULL;
 
     for (unsigned i = 0; i < addition->user->credential_count; i++) {
-        const struct directory_credential *own = &addition->user->credentials[i];
-
-        /* A login has shown that the user's credential wins, and a new one would lose. */
-        found = found || (other->notes.rival == directory_credential_number(own) &&
-                          (same || is_authority_for(own, name)));
-        renews = renews || is_authority_for(own, name);
+        renews = renews || is_authority_for(&addition->user->credentials[i], name);
     }
     if (is_authority_for(other, name)) {
-        found = found || caller_chain_leads_to(addition->chain, buffer_bytes(other->certificates));
+        found = caller_chain_leads_to(addition->chain, buffer_bytes(other->certificates));
         open = !caller_chain_is_whole(addition->chain);
     }
-    if (same && is_authority_for(&addition->fresh, name) &&
-        caller_chain_of_path(buffer_bytes(other->certificates), &chain) == QH_OK) {
+    if (!is_authority_for(&addition->fresh, name)) {
+        found = found || (won && same);
+    } else if (same && caller_chain_of_path(buffer_bytes(other->certificates), &chain) == QH_OK) {
         found = found || caller_chain_leads_to(chain, buffer_bytes(addition->fresh.certificates));
-        open = open || (!renews && !caller_chain_is_whole(chain));
+        open = open || ((won || !renews) && !caller_chain_is_whole(chain));
+    } else {
+        open = open || (as_authority && renews && other->common_name[0] == '\0');
     }
     caller_chain_free(chain);
     return found ? overlap_found : open ? overlap_open : NULL;
 }
 
-/* An overlap that exists must not stop a renewal. That is a replacement which the old authority
- * covers, or the next certificate of a program that has won a login against @other. */
-static bool only_renews(const struct addition *addition, const struct directory_credential *other)
+/* An authority with the same key and name accepts the same callers. What it has issued does not,
+ * because an authority can certify any key. */
+static bool is_same_authority(const struct addition *addition)
 {
     const struct directory_credential *old = addition->replaced, *fresh = &addition->fresh;
 
-    if (old == NULL || directory_credential_has_ended(old, fresh->created_unix_ms)) {
-        return false;
-    }
-    return is_authority_for(old, fresh->common_name)
-               ? caller_chain_leads_to(addition->chain, buffer_bytes(old->certificates))
-               : old->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE) && fresh->kind == old->kind &&
-                     other->notes.rival == directory_credential_number(old);
+    return old != NULL && !directory_credential_has_ended(old, fresh->created_unix_ms) &&
+           old->kind == fresh->kind && is_authority_for(old, fresh->common_name) &&
+           caller_chain_has_key_of(addition->chain, buffer_bytes(old->certificates));
 }
 
-/* A deleted partition keeps its claims for as long as it can be undeleted. */
+static bool share_gateway(const struct directory_user *user, const struct directory_user *other)
+{
+    for (unsigned i = 0; i < user->gateway_count; i++) {
+        for (unsigned k = 0; k < other->gateway_count; k++) {
+            if (memcmp(user->gateways[i], other->gateways[k], CLIENT_ID_SIZE) == 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Is this the next certificate of a program that was there before @other? */
+static bool is_next_certificate(const struct addition *addition,
+                                const struct directory_credential *other)
+{
+    const struct directory_credential *old = addition->replaced, *fresh = &addition->fresh;
+
+    return old != NULL && !directory_credential_has_ended(old, fresh->created_unix_ms) &&
+           old->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE) && fresh->kind == old->kind &&
+           old->created_unix_ms < other->created_unix_ms;
+}
+
+/* An overlap that exists stops no renewal. A deleted partition keeps its claims for as long as it
+ * can be undeleted. */
 static bool stands_against(struct directory_credential_match match, void *data)
 {
     struct addition *addition = data;
@@ -336,14 +372,25 @@ static bool stands_against(struct directory_credential_match match, void *data)
                           : match.user != addition->user && addition->fresh.common_name[0] != '\0'
                               ? find_overlap(addition, match.credential)
                               : NULL;
+    bool deleted = directory_partition(directory, match.user->partition) == NULL;
+    /* An older credential in the trash would lock the program out. */
+    bool may_renew =
+        refusal != twin_found && addition->replaced != NULL &&
+        !(deleted && match.credential->created_unix_ms < addition->replaced->created_unix_ms);
 
-    if (refusal == NULL || (directory_partition(directory, match.user->partition) == NULL &&
-                            !trash_has_partition(addition->store, match.user->partition))) {
+    if (refusal == NULL ||
+        (deleted && !trash_has_partition(addition->store, match.user->partition)) ||
+        (may_renew && is_same_authority(addition))) {
         return false;
     }
-    if (refusal != twin_found && only_renews(addition, match.credential)) {
-        addition->keeps_place = true;
-        return false;
+    /* Users without a common gateway meet in no login, so the younger one loses nothing. */
+    if (may_renew && is_next_certificate(addition, match.credential)) {
+        bool wins = has_won(addition->user, match.credential, addition->fresh.kind);
+
+        addition->keeps_place = addition->keeps_place || wins;
+        if (wins || !share_gateway(addition->user, match.user)) {
+            return false;
+        }
     }
     addition->refusal = refusal;
     return true;
@@ -372,6 +419,7 @@ static QH_RESULT plan_addition(const struct request *request, struct addition *a
             return QH_ENOTFOUND;
         }
         addition->replaced = old.credential;
+        addition->keeps_place = is_same_authority(addition);
     }
     (void)directory_credential_find(directory, addition->fresh.created_unix_ms, true,
                                     stands_against, addition);

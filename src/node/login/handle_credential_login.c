@@ -299,10 +299,13 @@ static uint64_t choose_end(const struct search *search, uint64_t latest_unix_ms)
         directory_node_by_name(search->directory, node->config->node);
     uint64_t own = self != NULL ? (uint64_t)(self - search->directory->nodes) + 1 : 0;
     uint64_t count = search->directory->node_count + 1;
-    uint64_t spread_ms = (latest_unix_ms - search->now_unix_ms) / 10;
-    uint64_t turns = (spread_ms < SESSION_SPREAD_MS ? spread_ms : SESSION_SPREAD_MS) / count + 1;
-    uint64_t turn = (node->start + atomic_fetch_add(&sessions, 1)) % turns;
+    uint64_t spread_ms = SESSION_SPREAD_MS, turns, turn;
 
+    while (spread_ms > (latest_unix_ms - search->now_unix_ms) / 5) {
+        spread_ms /= 2; /* The period must change seldom, because the turns then begin again. */
+    }
+    turns = spread_ms / count + 1;
+    turn = (node->start + atomic_fetch_add(&sessions, 1)) % turns;
     return latest_unix_ms - (latest_unix_ms + turn * count + own) % (turns * count);
 }
 
