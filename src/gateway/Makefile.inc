@@ -61,9 +61,9 @@ libqh_gateway_a_SOURCES = \
 	src/gateway/cloud/proxy_key.c src/gateway/cloud/proxy_key.h \
 	src/gateway/xks/sigv4.c src/gateway/xks/sigv4.h \
 	src/gateway/xks/xks.c src/gateway/xks/xks.h \
-	src/gateway/xks/xks_operations.c src/gateway/xks/xks_operations.h \
+	src/gateway/xks/xks_operations.c \
 	src/gateway/azure/azure.c src/gateway/azure/azure.h \
-	src/gateway/azure/azure_operations.c src/gateway/azure/azure_operations.h \
+	src/gateway/azure/azure_operations.c \
 	src/gateway/monitor.c src/gateway/monitor.h \
 	src/gateway/protocols.c src/gateway/protocols.h
 GATEWAY_LIBS = libqh-gateway.a libqh-kms.a libqh-promtext.a libqh-process.la $(CLIENT_LIBS) $(JANSSON_LIBS) $(LIBUV_LIBS) \

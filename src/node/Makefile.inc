@@ -87,19 +87,19 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/addresses.c src/node/jobs/addresses.h \
 	src/node/jobs/adopt.c src/node/jobs/adopt.h \
 	src/node/jobs/announce.c src/node/jobs/announce.h \
-	src/node/jobs/certificates.c src/node/jobs/certificates.h \
+	src/node/jobs/certificates.c \
 	src/node/jobs/client_seen.c src/node/jobs/client_seen.h \
 	src/node/jobs/clocks.c src/node/jobs/clocks.h \
 	src/node/jobs/credentials.c src/node/jobs/credentials.h \
-	src/node/jobs/events.c src/node/jobs/events.h \
+	src/node/jobs/events.c src/node/jobs/jobs.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
 	src/node/jobs/grace.c src/node/jobs/grace.h \
 	src/node/jobs/member_key.c src/node/jobs/member_key.h \
 	src/node/jobs/membership.c src/node/jobs/membership.h \
 	src/node/jobs/names.c src/node/jobs/names.h \
-	src/node/jobs/prefer.c src/node/jobs/prefer.h \
-	src/node/jobs/repair.c src/node/jobs/repair.h \
-	src/node/jobs/rotation.c src/node/jobs/rotation.h \
+	src/node/jobs/prefer.c \
+	src/node/jobs/repair.c \
+	src/node/jobs/rotation.c \
 	src/node/jobs/soundness.c src/node/jobs/soundness.h \
 	src/node/jobs/sweep.c src/node/jobs/sweep.h \
 	src/node/jobs/unlock_shares.c src/node/jobs/unlock_shares.h \

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "base/host.h"
-#include "cli/checkup/partitions.h"
 #include "cli/status/fill.h"
 
 #define PLACE_ROOM (NODE_NAME_LENGTH_MAX + CONFIG_HOST_LENGTH_MAX + SOCKET_ADDRESS_TEXT_ROOM + 32u)

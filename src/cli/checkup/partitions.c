@@ -1,5 +1,5 @@
 /* Says as which role a PKCS#11 application logs in to each partition, and whether it can. */
-#include "cli/checkup/partitions.h"
+#include "cli/checkup/nodes.h"
 
 #include <string.h>
 

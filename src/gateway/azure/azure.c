@@ -5,7 +5,6 @@
 
 #include "base/number.h"
 #include "base/text.h"
-#include "gateway/azure/azure_operations.h"
 #include "gateway/cloud/proxy_key.h"
 
 #define PARAMETER "api-version"

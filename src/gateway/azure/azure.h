@@ -7,4 +7,9 @@
 extern const struct proxy_cloud azure_cloud;
 extern const struct gateway_protocol azure_protocol;
 
+#define AZURE_API_VERSION "0.1-preview"
+
+/* The table ends with a row without a name. */
+extern const struct proxy_operation azure_operations[];
+
 #endif

@@ -1,5 +1,6 @@
-/* Wraps, unwraps and describes keys for Azure. See azure_operations.h. */
-#include "gateway/azure/azure_operations.h"
+/* The four operations of Azure's proxy API. Azure's keys are only data to the cluster, so wrapping
+ * and unwrapping are encrypting and decrypting there. */
+#include "gateway/azure/azure.h"
 
 #include <string.h>
 

@@ -6,7 +6,6 @@
 #include "base/text.h"
 #include "gateway/cloud/proxy_key.h"
 #include "gateway/xks/sigv4.h"
-#include "gateway/xks/xks_operations.h"
 
 static bool route(struct proxy_call *call, const char *target)
 {

@@ -7,4 +7,9 @@
 extern const struct proxy_cloud xks_cloud;
 extern const struct gateway_protocol xks_protocol;
 
+#define XKS_HEALTH_KEY "xks-health"
+
+/* The table ends with a row without a name. */
+extern const struct proxy_operation xks_operations[];
+
 #endif

@@ -1,5 +1,9 @@
-/* Encrypts, decrypts and describes keys for AWS. See xks_operations.h. */
-#include "gateway/xks/xks_operations.h"
+/* The four operations of XKS.
+ *
+ * The ciphertextMetadata is the byte 1 and the key's version in 4 bytes, big-endian. The AAD of GCM
+ * is the caller's AAD after its size in 2 bytes, and then the metadata after its size in 1 byte.
+ * AWS keeps these ciphertexts for ever, so this form must stay readable. */
+#include "gateway/xks/xks.h"
 
 #include <sodium.h>
 #include <stdatomic.h>

@@ -1,5 +1,12 @@
-/* Renews certificates in time. */
-#include "node/jobs/certificates.h"
+/* Keeps the certificates of this node and of the cluster's authority valid.
+ *
+ * A node with the cluster key also has the key of the authority, and issues its own certificate. A
+ * witness asks the other nodes for a new one. The leader renews the authority's certificate. Every
+ * node also writes to its records when its certificate expires, and which clients it has seen
+ * (client_seen.h).
+ *
+ * Thread: control. */
+#include "node/jobs/jobs.h"
 
 #include <stdlib.h>
 

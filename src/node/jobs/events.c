@@ -1,5 +1,7 @@
-/* Logs membership events. */
-#include "node/jobs/events.h"
+/* Logs events of the membership, each once: a member is lost or reachable again, its disk stalls or
+ * recovers, and a node has joined, was removed or has replaced another one. Every node with a vote
+ * does this for itself. */
+#include "node/jobs/jobs.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
-/* Hands the leadership over when placement_prefer() says so. */
-#include "node/jobs/prefer.h"
+/* Keeps the leader in the regions of `quadhsm cluster prefer`. Thread: control. */
+#include "node/jobs/jobs.h"
 
 #include "base/log.h"
 #include "node/control/votes.h"

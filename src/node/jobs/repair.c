@@ -1,5 +1,11 @@
-/* Measures how long voters are silent, and carries out the decisions of placement_repair(). */
-#include "node/jobs/repair.h"
+/* Moves a vote from a dead voter to a standby, or to another region (`quadhsm cluster repair`).
+ *
+ * One transaction exchanges the roles in the records of both nodes, and has the event. The
+ * membership then follows with a promotion and a demotion (membership.h). The number of votes in
+ * the records therefore never changes, and the next leader finishes what this one began.
+ *
+ * Thread: control. */
+#include "node/jobs/jobs.h"
 
 #include <stdio.h>
 #include <string.h>

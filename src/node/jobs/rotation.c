@@ -1,5 +1,10 @@
-/* Finds the names whose rotation is due. */
-#include "node/jobs/rotation.h"
+/* Rotates the names that have a schedule (hsm/named.h), early if a key is worn (control/wear.h).
+ *
+ * The leader walks through the name objects of all partitions, and sends itself the operation
+ * key_rotate_due for each that is due. The request names the object's revision, so a new leader
+ * does not rotate the key again. A cluster that was off makes one version, however many periods it
+ * has missed. */
+#include "node/jobs/jobs.h"
 
 #include <sodium.h>
 #include <stdio.h>

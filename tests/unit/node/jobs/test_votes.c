@@ -3,8 +3,7 @@
 #include "hsm/formats.h"
 #include "node/jobs/formats.h"
 #include "node/jobs/membership.h"
-#include "node/jobs/prefer.h"
-#include "node/jobs/repair.h"
+#include "node/jobs/jobs.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
 #define TICK_MS 200u

@@ -1,0 +1,14 @@
+/* The jobs that have no other interface. The file of each one describes it. Thread: control. */
+#ifndef QH_NODE_JOBS_JOBS_H
+#define QH_NODE_JOBS_JOBS_H
+
+#include "node/control/job.h"
+
+extern const struct job_type certificates_job;         /* on a node with the cluster key */
+extern const struct job_type certificates_witness_job; /* on a witness */
+extern const struct job_type events_job;
+extern const struct job_type prefer_job;
+extern const struct job_type repair_job;
+extern const struct job_type rotation_job;
+
+#endif
