@@ -149,6 +149,11 @@ static bool are_most_marked(const struct replica *replica)
     return 2 * marked > voters;
 }
 
+static bool is_outlier(void *data, const struct raft_server *server)
+{
+    return replica_differ_is_outlier(data, server->id);
+}
+
 void replica_differ_tick(struct replica *replica, uint64_t now_ms)
 {
     if (!are_most_marked(replica)) {
@@ -159,5 +164,11 @@ void replica_differ_tick(struct replica *replica, uint64_t now_ms)
     if (replica_differ_is_outlier(replica, replica->raft.id) != replica->guard.outlier) {
         guard_set_outlier(&replica->guard, !replica->guard.outlier);
         replica_log_changed(replica);
+    }
+    /* A witness can give a node the entries that this one withholds, so it is a better leader. */
+    if (replica->guard.outlier && replica->raft.state == RAFT_LEADER) {
+        raft_id heir = failover_heir(&replica->failover, is_outlier, replica);
+
+        (void)(heir != 0 && failover_hand_over(&replica->failover, heir));
     }
 }

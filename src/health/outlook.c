@@ -15,12 +15,16 @@ struct parts {
     uint64_t links[NODES_MAX];
 };
 
-/* A node that serves another history has stopped voting (R20). */
+/* A node that has refused its leader has stopped voting (R20). Only a starting data node shows
+ * that it has a mark instead, and a node's own view lacks the states of the others. */
 bool outlook_can_store(const struct facts_node *node)
 {
-    return !(node->history_damaged && node->state == FACTS_READY) && !node->hangs &&
-           !node->disk_blocks && !node->left_out && node->condition.disk_wait_ms == 0 &&
-           !node->condition.catching_up;
+    bool refuses =
+        node->history_damaged && (node->state == FACTS_READY || node->state == FACTS_LOCKED ||
+                                  !node_kind_has_master_key(node->kind));
+
+    return !refuses && !node->hangs && !node->disk_blocks && !node->left_out &&
+           node->condition.disk_wait_ms == 0 && !node->condition.catching_up;
 }
 
 static bool serves(const struct facts_node *node, bool heard)

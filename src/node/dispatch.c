@@ -60,8 +60,9 @@ static struct verdict check_node(const struct node *node)
         if (atomic_load_explicit(&node->serves_behind, memory_order_relaxed)) {
             break;
         }
-        return refused(QH_EBUSY, "the node is still reading its log, or its records differ from "
-                                 "the leader's: ask another one");
+        return refused(QH_EBUSY,
+                       "the node is still reading its log, or its records differ from "
+                       "the leader's: ask another one, or see `quadhsm node status` there");
     case QUADHSM__READINESS__READINESS_UNINITIALIZED:
         return refused(QH_EUNINITIALIZED, NULL);
     default:
@@ -302,7 +303,7 @@ static struct verdict authorize(struct request *request, const struct operation 
         return allowed();
     }
     /* No other node has its uses of keys, and they must be exported before it is removed. */
-    if (verdict.err == QH_ECANCELED &&
+    if ((verdict.err == QH_ECANCELED || verdict.err == QH_EBUSY) &&
         request->message->op_case == QUADHSM__REQUEST__OP_USES_READ &&
         view_keyring(request->node->view) != NULL) {
         verdict = allowed();

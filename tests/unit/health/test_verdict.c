@@ -342,6 +342,10 @@ START_TEST(another_history_is_no_reserve)
     world.nodes[2].state = FACTS_READY; /* It has refused the leader, and does not vote. */
     observe(0);
     ck_assert_uint_eq(verdict.outlook.spare, 0);
+    make_world("hhw");
+    world.nodes[2].history_damaged = true;
+    observe(0);
+    ck_assert_uint_eq(verdict.outlook.spare, 0);
     make_world("whh");
     world.nodes[1].history_damaged = true;
     world.nodes[1].state = FACTS_STARTING;

@@ -371,6 +371,9 @@ START_TEST(the_state_of_the_node_is_told)
     ck_assert_int_eq(
         ask(index_of(QUADHSM__REQUEST__OP_USES_READ), (struct side){.role = HSM_ROLE_SO}), QH_OK);
     ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_USES_READ), (struct side){0}), QH_ENOLOGIN);
+    atomic_store(&fixture.node.readiness, QUADHSM__READINESS__READINESS_STARTING);
+    ck_assert_int_eq(
+        ask(index_of(QUADHSM__REQUEST__OP_USES_READ), (struct side){.role = HSM_ROLE_SO}), QH_OK);
 }
 END_TEST
 
