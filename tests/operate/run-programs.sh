@@ -67,10 +67,6 @@ names_clash() { # TEXT
     at gw chain db.der middle.der && prints "$1" "$quadhsm" cluster status
 }
 
-renews_after_login() { # ID
-    fails_with 1 "^first cu team" at gw chain pair.der middle.der && in_team credential add first --certificate next.crt --replace "$1"
-}
-
 as_auditor() { # ARGUMENT...
     "$quadhsm" "$@" --partition apps --user iris --password-file "$pins/po"
 }
@@ -226,10 +222,10 @@ winner=$(team_id first --certificate pair.pem --replace "$bare")
 covering=$(team_id later --authority root.crt --common-name pair.example)
 check_refused "a renewal that might lose is refused" 1 "all issuers" in_team credential add first --certificate next.crt --replace "$winner"
 run nodes_catch_up alpha beta
-check "unless a login has shown that it wins" soon renews_after_login "$winner"
+check "a certificate replaces itself in spite of an overlap" in_team credential add first --certificate pair.pem --replace "$winner"
 check "an authority is renewed in spite of an overlap" in_team credential add later --authority root.crt --common-name pair.example --replace "$covering"
 run nodes_catch_up alpha beta
-check "and the same user goes on winning" fails_with 1 "^first cu team" at gw chain next.der middle.der
+check "and the same user goes on winning" fails_with 1 "^first cu team" at gw chain pair.der middle.der
 mine=$(team_id later --authority second.crt --common-name taken.example)
 run in_team credential add first --authority root.crt --common-name taken.example
 run openssl req -x509 -key root.key -subj /CN=Root -CA second.crt -CAkey second.key -config /dev/null \

@@ -196,11 +196,12 @@ static bool begins_with(const struct caller_chain *chain, const X509 *anchor)
                           X509_get_X509_PUBKEY(sk_X509_value(chain->certificates, 0))) == 1;
 }
 
-bool caller_chain_has_key_of(const struct caller_chain *chain, struct bytes authority)
+bool caller_chain_is_same_issuer(const struct caller_chain *chain, struct bytes authority)
 {
     PKI_CERT_SCOPED X509 *anchor = d2i_X509(NULL, &authority.base, (long)authority.size);
 
-    return begins_with(chain, anchor);
+    return begins_with(chain, anchor) &&
+           X509_subject_name_cmp(anchor, sk_X509_value(chain->certificates, 0)) == 0;
 }
 
 bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority)

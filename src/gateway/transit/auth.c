@@ -24,8 +24,7 @@ static struct revoked {
 } revoked[AUTH_REVOKED_MAX];
 static size_t revoked_count;
 
-/* With @forget the token is valid again. */
-static bool find_revoked(const struct gateway *gateway, struct bytes token, bool forget)
+static bool find_revoked(const struct gateway *gateway, struct bytes token)
 {
     uint64_t hash = work_caller(gateway->pool, token);
     bool found = false;
@@ -33,7 +32,6 @@ static bool find_revoked(const struct gateway *gateway, struct bytes token, bool
     (void)pthread_mutex_lock(&lock);
     for (size_t i = revoked_count; i-- > 0;) {
         found = found || revoked[i].hash == hash;
-        revoked[i] = forget && revoked[i].hash == hash ? revoked[--revoked_count] : revoked[i];
     }
     (void)pthread_mutex_unlock(&lock);
     return found;
@@ -46,7 +44,7 @@ static bool is_session(struct bytes token)
 
 bool auth_is_revoked(const struct gateway *gateway, struct bytes token)
 {
-    return is_session(token) && find_revoked(gateway, token, false);
+    return is_session(token) && find_revoked(gateway, token);
 }
 
 struct bytes auth_token(const struct message *message)
@@ -94,7 +92,7 @@ static json_t *describe_token(const struct credential_caller *who, struct bytes 
 static int log_in(const struct gateway *gateway, const struct chain *chain,
                   struct credential_caller *ret_who)
 {
-    for (unsigned tries = 1;; tries++) {
+    for (unsigned tries = 0; tries < AUTH_TRIES; tries++) {
         struct quadhsm_token *token;
         int err = credential_login_certificate(gateway->handle, chain->certificates, chain->count,
                                                &token, ret_who);
@@ -103,11 +101,11 @@ static int log_in(const struct gateway *gateway, const struct chain *chain,
             return err;
         }
         quadhsm_token_close(token);
-        if (!find_revoked(gateway, text_bytes(ret_who->session_token), tries == AUTH_TRIES) ||
-            tries == AUTH_TRIES) {
+        if (!find_revoked(gateway, text_bytes(ret_who->session_token))) {
             return QUADHSM_OK;
         }
     }
+    return QUADHSM_EBUSY;
 }
 
 void auth_login(struct call *call)

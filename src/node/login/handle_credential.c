@@ -153,7 +153,8 @@ struct addition {
     struct caller_chain *chain;        /* of these certificates; owned; NULL for other kinds */
     const struct directory_credential *replaced; /* NULL: none */
     const char *refusal;                         /* set by stands_against() */
-    bool keeps_place; /* It gets the age of the replaced one, so that the same user wins. */
+    /* The user's credential that accepts the same callers, or NULL. The new one gets its age. */
+    const struct directory_credential *equal;
 };
 
 static const char *find_flaw(const Quadhsm__CredentialAdd *add, const struct caller_chain *chain)
@@ -269,12 +270,15 @@ static const char twin_found[] =
 static const char overlap_found[] =
     "another user, of this or another partition, has a credential with the same authority and "
     "common name, and a certificate stands for one user: take another common name, or have that "
-    "credential removed; each partition in quadhsm partition deleted counts until it is purged; to "
-    "renew a single certificate that wins, let its program log in, and then use --replace";
+    "credential removed; each partition in quadhsm partition deleted counts until it is purged";
 static const char overlap_open[] =
     "another user, of this or another partition, has a credential with the same common name, and "
     "only the issuers of both can rule out an overlap: give a file with all issuers up to the "
     "root; if it has them, take another common name, or have the other one replaced with issuers";
+static const char overlap_seen[] =
+    "a login has shown that another user matches a certificate of this one, and a certificate "
+    "stands for one user: have one of the two credentials that quadhsm cluster status names "
+    "removed, or take another common name";
 
 static bool is_authority_for(const struct directory_credential *credential, const char *name)
 {
@@ -282,115 +286,79 @@ static bool is_authority_for(const struct directory_credential *credential, cons
            strcmp(credential->common_name, name) == 0;
 }
 
-/* Has a login shown that a credential of the user with this @kind wins against @other? */
-static bool has_won(const struct directory_user *user, const struct directory_credential *other,
-                    unsigned kind)
-{
-    for (unsigned i = 0; i < user->credential_count; i++) {
-        if (user->credentials[i].kind == kind &&
-            other->notes.rival == directory_credential_number(&user->credentials[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Return why one certificate might log in with the new credential and with @other, or NULL. Only a
  * whole chain rules that out. Older builds have kept no issuers, so the lack of those of @other
  * does not count against a user who already has an authority with this name, unless a login has
- * shown an overlap. */
+ * shown that this user wins against @other. */
 static const char *find_overlap(const struct addition *addition,
                                 const struct directory_credential *other)
 {
     const char *name = addition->fresh.common_name;
-    bool same = strcmp(other->common_name, name) == 0, found = false, open = false, renews = false;
-    bool as_authority = has_won(addition->user, other, DIRECTORY_CREDENTIAL_KIND(AUTHORITY));
-    bool won =
-        as_authority || has_won(addition->user, other, DIRECTORY_CREDENTIAL_KIND(CERTIFICATE));
+    bool same = strcmp(other->common_name, name) == 0, found = false, open = false;
+    bool renews = false, won = false, ruled_out = false;
     struct caller_chain *chain = NULL;
 
     for (unsigned i = 0; i < addition->user->credential_count; i++) {
-        renews = renews || is_authority_for(&addition->user->credentials[i], name);
+        const struct directory_credential *own = &addition->user->credentials[i];
+
+        renews = renews || is_authority_for(own, name);
+        won = won || (other->notes.rival == directory_credential_number(own) &&
+                      (same || is_authority_for(own, name)));
     }
     if (is_authority_for(other, name)) {
         found = caller_chain_leads_to(addition->chain, buffer_bytes(other->certificates));
         open = !caller_chain_is_whole(addition->chain);
     }
-    if (!is_authority_for(&addition->fresh, name)) {
-        found = found || (won && same);
-    } else if (same && caller_chain_of_path(buffer_bytes(other->certificates), &chain) == QH_OK) {
+    if (same && is_authority_for(&addition->fresh, name) &&
+        caller_chain_of_path(buffer_bytes(other->certificates), &chain) == QH_OK) {
         found = found || caller_chain_leads_to(chain, buffer_bytes(addition->fresh.certificates));
-        open = open || ((won || !renews) && !caller_chain_is_whole(chain));
-    } else {
-        open = open || (as_authority && renews && other->common_name[0] == '\0');
+        ruled_out = caller_chain_is_whole(chain);
+        open = open || (!renews && !ruled_out);
     }
     caller_chain_free(chain);
-    return found ? overlap_found : open ? overlap_open : NULL;
+    return found ? overlap_found : open ? overlap_open : won && !ruled_out ? overlap_seen : NULL;
 }
 
-/* An authority with the same key and name accepts the same callers. What it has issued does not,
- * because an authority can certify any key. */
-static bool is_same_authority(const struct addition *addition)
+/* What an authority has issued accepts other callers than it does, because it can certify any key.
+ */
+static const struct directory_credential *find_equal(const struct addition *addition)
 {
-    const struct directory_credential *old = addition->replaced, *fresh = &addition->fresh;
+    const struct directory_credential *fresh = &addition->fresh;
 
-    return old != NULL && !directory_credential_has_ended(old, fresh->created_unix_ms) &&
-           old->kind == fresh->kind && is_authority_for(old, fresh->common_name) &&
-           caller_chain_has_key_of(addition->chain, buffer_bytes(old->certificates));
-}
+    for (unsigned i = 0; addition->chain != NULL && i < addition->user->credential_count; i++) {
+        const struct directory_credential *own = &addition->user->credentials[i];
 
-static bool share_gateway(const struct directory_user *user, const struct directory_user *other)
-{
-    for (unsigned i = 0; i < user->gateway_count; i++) {
-        for (unsigned k = 0; k < other->gateway_count; k++) {
-            if (memcmp(user->gateways[i], other->gateways[k], CLIENT_ID_SIZE) == 0) {
-                return true;
-            }
+        if (own->kind == fresh->kind &&
+            !directory_credential_has_ended(own, fresh->created_unix_ms) &&
+            (own->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE)
+                 ? sodium_memcmp(own->hash, fresh->hash, sizeof own->hash) == 0
+                 : is_authority_for(own, fresh->common_name) &&
+                       caller_chain_is_same_issuer(addition->chain,
+                                                   buffer_bytes(own->certificates)))) {
+            return own;
         }
     }
-    return false;
+    return NULL;
 }
 
-/* Is this the next certificate of a program that was there before @other? */
-static bool is_next_certificate(const struct addition *addition,
-                                const struct directory_credential *other)
-{
-    const struct directory_credential *old = addition->replaced, *fresh = &addition->fresh;
-
-    return old != NULL && !directory_credential_has_ended(old, fresh->created_unix_ms) &&
-           old->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE) && fresh->kind == old->kind &&
-           old->created_unix_ms < other->created_unix_ms;
-}
-
-/* An overlap that exists stops no renewal. A deleted partition keeps its claims for as long as it
- * can be undeleted. */
+/* A deleted partition keeps its claims for as long as it can be undeleted. An equal credential
+ * changes no overlap, but loses the exception for a copy of one in the trash. */
 static bool stands_against(struct directory_credential_match match, void *data)
 {
     struct addition *addition = data;
     const struct directory *directory = view_directory(addition->request->node->view);
-    const char *refusal = is_twin(addition, match) ? twin_found
-                          : match.user != addition->user && addition->fresh.common_name[0] != '\0'
-                              ? find_overlap(addition, match.credential)
-                              : NULL;
+    const struct directory_credential *equal = addition->equal;
     bool deleted = directory_partition(directory, match.user->partition) == NULL;
-    /* An older credential in the trash would lock the program out. */
-    bool may_renew =
-        refusal != twin_found && addition->replaced != NULL &&
-        !(deleted && match.credential->created_unix_ms < addition->replaced->created_unix_ms);
+    bool counts =
+        match.user != addition->user && addition->fresh.common_name[0] != '\0' &&
+        (equal == NULL || (deleted && match.credential->created_unix_ms < equal->created_unix_ms));
+    const char *refusal = is_twin(addition, match) ? twin_found
+                          : counts                 ? find_overlap(addition, match.credential)
+                                                   : NULL;
 
     if (refusal == NULL ||
-        (deleted && !trash_has_partition(addition->store, match.user->partition)) ||
-        (may_renew && is_same_authority(addition))) {
+        (deleted && !trash_has_partition(addition->store, match.user->partition))) {
         return false;
-    }
-    /* Users without a common gateway meet in no login, so the younger one loses nothing. */
-    if (may_renew && is_next_certificate(addition, match.credential)) {
-        bool wins = has_won(addition->user, match.credential, addition->fresh.kind);
-
-        addition->keeps_place = addition->keeps_place || wins;
-        if (wins || !share_gateway(addition->user, match.user)) {
-            return false;
-        }
     }
     addition->refusal = refusal;
     return true;
@@ -419,8 +387,8 @@ static QH_RESULT plan_addition(const struct request *request, struct addition *a
             return QH_ENOTFOUND;
         }
         addition->replaced = old.credential;
-        addition->keeps_place = is_same_authority(addition);
     }
+    addition->equal = find_equal(addition);
     (void)directory_credential_find(directory, addition->fresh.created_unix_ms, true,
                                     stands_against, addition);
     *ret_detail = addition->refusal;
@@ -496,8 +464,8 @@ static QH_RESULT put_addition(const struct request *request, struct addition *ad
                              "credential remove",
                              USER_CREDENTIALS_MAX);
     }
-    if (addition->keeps_place) {
-        addition->fresh.created_unix_ms = addition->replaced->created_unix_ms + 1;
+    if (addition->equal != NULL) {
+        addition->fresh.created_unix_ms = addition->equal->created_unix_ms + 1;
     }
     write_new(request->message->credential_add, &addition->fresh, &fresh);
     lists.credentials[lists.credential_count++] = &fresh;
