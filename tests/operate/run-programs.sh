@@ -233,6 +233,12 @@ run openssl req -x509 -key root.key -subj /CN=Root -CA second.crt -CAkey second.
 cat second.crt >>taken.crt
 check_refused "an authority takes no other one's place by certifying its key" 1 "same authority" \
     in_team credential add later --authority taken.crt --common-name taken.example --replace "$mine"
+run openssl req -x509 -key root.key -subj /CN=Root -config /dev/null -addext basicConstraints=critical,CA:TRUE \
+    -addext subjectKeyIdentifier=00:11 -out narrow.crt
+mine=$(team_id later --authority narrow.crt --common-name narrow.example)
+run in_team credential add first --authority middle.pem --common-name narrow.example
+check_refused "nor by changing an extension" 1 "same authority" \
+    in_team credential add later --authority root.crt --common-name narrow.example --replace "$mine"
 run in_team user remove later --yes
 
 # ---- a bundle that needs an approval for each authority

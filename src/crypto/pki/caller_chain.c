@@ -196,12 +196,23 @@ static bool begins_with(const struct caller_chain *chain, const X509 *anchor)
                           X509_get_X509_PUBKEY(sk_X509_value(chain->certificates, 0))) == 1;
 }
 
+/* Extensions such as name constraints also decide what an authority accepts. */
 bool caller_chain_is_same_issuer(const struct caller_chain *chain, struct bytes authority)
 {
     PKI_CERT_SCOPED X509 *anchor = d2i_X509(NULL, &authority.base, (long)authority.size);
+    const X509 *first = sk_X509_value(chain->certificates, 0);
+    bool same = begins_with(chain, anchor) && X509_subject_name_cmp(anchor, first) == 0 &&
+                X509_get_ext_count(anchor) == X509_get_ext_count(first);
 
-    return begins_with(chain, anchor) &&
-           X509_subject_name_cmp(anchor, sk_X509_value(chain->certificates, 0)) == 0;
+    for (int i = 0; same && i < X509_get_ext_count(first); i++) {
+        X509_EXTENSION *one = X509_get_ext(anchor, i), *other = X509_get_ext(first, i);
+
+        same = OBJ_cmp(X509_EXTENSION_get_object(one), X509_EXTENSION_get_object(other)) == 0 &&
+               X509_EXTENSION_get_critical(one) == X509_EXTENSION_get_critical(other) &&
+               ASN1_OCTET_STRING_cmp(X509_EXTENSION_get_data(one),
+                                     X509_EXTENSION_get_data(other)) == 0;
+    }
+    return same;
 }
 
 bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority)

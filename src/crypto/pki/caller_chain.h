@@ -28,7 +28,7 @@ bool caller_chain_is_authority(const struct caller_chain *chain);
  * of them expires. Here and below, any certificates after the first in @authority are ignored. */
 const char *caller_chain_verify(const struct caller_chain *chain, struct bytes authority,
                                 uint64_t now_unix_s, uint64_t *ret_until_unix_s);
-/* Has the first certificate the key and the subject of @authority? */
+/* Has the first certificate the key, subject and extensions of @authority? */
 bool caller_chain_is_same_issuer(const struct caller_chain *chain, struct bytes authority);
 /* Does the chain lead to @authority, or begin with its key, whatever else is wrong with it? */
 bool caller_chain_leads_to(const struct caller_chain *chain, struct bytes authority);

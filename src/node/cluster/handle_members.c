@@ -169,8 +169,8 @@ static void run_transfer(struct request *request)
     if (!replica_hears_unlocked(control_replica(control), heir)) {
         request_answer(
             request, QH_EREFUSED,
-            "that node does not answer or is locked, its disk or history is faulty, or its link "
-            "to the leader is cut: `quadhsm cluster status` shows what to do");
+            "that node does not answer or is locked, its disk has stalled, its history differs, or "
+            "its link to the leader is cut: `quadhsm cluster status` shows what to do");
         return;
     }
     err = replica_transfer(control_replica(control), heir, NULL, NULL);

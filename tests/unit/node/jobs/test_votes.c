@@ -224,8 +224,8 @@ START_TEST(the_last_voter_with_the_history_keeps_its_vote)
     ck_assert_int_eq(ask_vote("1", false), QH_EREFUSED);
     peer(2)->history_damaged = false;
     ck_assert_int_eq(ask_vote("2", false), QH_EREFUSED); /* 3 would be needed for a majority. */
-    peer(2)->history_damaged = true;
-    ck_assert_int_eq(ask_vote("3", false), QH_OK);
+    fixture.answering[2] = false;
+    ck_assert_int_eq(ask_vote("2", false), QH_OK);
 }
 END_TEST
 
