@@ -19,6 +19,7 @@ static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_cre
     bool single = message->kind == DIRECTORY_CREDENTIAL_KIND(CERTIFICATE);
     size_t size = message->authority.len + message->path.len;
     struct bytes_writer writer;
+    struct bytes_reader id;
 
     if (!directory_copy_bytes(credential->id, CREDENTIAL_ID_SIZE, message->id) ||
         !copy_if_set(credential->hash, FINGERPRINT_SIZE, message->hash) ||
@@ -28,6 +29,8 @@ static QH_RESULT read_one(const Qhrec__Credential *message, struct directory_cre
                              single ? message->subject : message->common_name)) {
         return QH_ECORRUPT;
     }
+    bytes_reader_init(&id, credential->id, sizeof credential->id);
+    credential->number = message->number != 0 ? message->number : bytes_read_u64(&id);
     credential->kind = message->kind;
     credential->created_unix_ms = message->created_unix_ms;
     credential->ends_unix_ms = message->ends_unix_ms;
@@ -198,14 +201,6 @@ void directory_credential_note(const struct directory_user *user,
     if (news) {
         notes->unwritten = true;
     }
-}
-
-uint64_t directory_credential_number(const struct directory_credential *credential)
-{
-    struct bytes_reader reader;
-
-    bytes_reader_init(&reader, credential->id, sizeof credential->id);
-    return bytes_read_u64(&reader);
 }
 
 void directory_credential_keep_notes(const struct directory_user *user,

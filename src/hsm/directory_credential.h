@@ -29,6 +29,7 @@ struct directory_credential {
     char common_name[CREDENTIAL_COMMON_NAME_SIZE_MAX + 1]; /* or subject */
     uint8_t client[CLIENT_ID_SIZE];
     uint8_t sealed_secret[ACCESS_KEY_SEALED_SIZE];
+    uint64_t number;
     uint64_t created_unix_ms;
     uint64_t ends_unix_ms; /* 0: never */
     struct directory_credential_notes notes;
@@ -62,8 +63,6 @@ struct directory_credential_match directory_credential_find(
 void directory_credential_note(const struct directory_user *user,
                                const uint8_t id[CREDENTIAL_ID_SIZE], uint64_t now_unix_s, bool weak,
                                uint64_t rival);
-/* The id as a number, for the field rival. */
-uint64_t directory_credential_number(const struct directory_credential *credential);
 /* Carry the unwritten notes over from the same user in an older directory. */
 void directory_credential_keep_notes(const struct directory_user *user,
                                      const struct directory_user *before);

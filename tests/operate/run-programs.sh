@@ -201,6 +201,8 @@ loser=$(sed -n 's/.*"id": *"\([0-9a-f]*\)".*/\1/p' printed)
 run nodes_catch_up alpha beta
 check "the older credential then wins" prints "^db cu apps" at gw chain db.der middle.der
 check "and the status names both" soon names_clash "$loser of user rival in partition team loses its logins to credential $(cat ca.id)"
+check "the winner renews its authority" add ca db --authority root.crt --common-name db.example --replace "$(cat ca.id)"
+check "which the status names without a further login" soon prints "$loser .* to credential $(cat ca.id)" "$quadhsm" cluster status
 check_refused "the winner is not replaced by a credential that would lose" 1 "stands for one user" \
     approved po_alone credential add db --role cu --certificate crossed-server.pem --replace "$(cat ca.id)"
 run "$quadhsm" credential remove "$loser" --yes --partition team --pin-file "$pins/po"
@@ -297,6 +299,8 @@ check "also with a kept login" prints "^$(cat ca.id)" "$quadhsm" credential list
 run "$quadhsm" logout
 
 # ---- the end of a certificate
+run prints '^qhs_' at gw chain db.der middle.der
+grep '^qhs_' printed >session.token
 run hold session gw token session.token
 run as_po credential remove "$(cat ca.id)" --yes
 check "a removal ends the logins of session tokens" has_ended session

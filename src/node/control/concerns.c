@@ -51,7 +51,7 @@ static bool ends_alone(const struct survey *survey, struct directory_credential_
 
 static bool has_number(struct directory_credential_match match, void *number)
 {
-    return directory_credential_number(match.credential) == *(const uint64_t *)number;
+    return match.credential->number == *(const uint64_t *)number;
 }
 
 static struct directory_credential_match rival_of(const struct survey *survey,

@@ -153,7 +153,8 @@ struct addition {
     struct caller_chain *chain;        /* of these certificates; owned; NULL for other kinds */
     const struct directory_credential *replaced; /* NULL: none */
     const char *refusal;                         /* set by stands_against() */
-    /* The user's credential that accepts the same callers, or NULL. The new one gets its age. */
+    /* The user's credential that accepts the same callers, or NULL. The new one gets its age and
+     * its number. */
     const struct directory_credential *equal;
 };
 
@@ -302,8 +303,7 @@ static const char *find_overlap(const struct addition *addition,
         const struct directory_credential *own = &addition->user->credentials[i];
 
         renews = renews || is_authority_for(own, name);
-        won = won || (other->notes.rival == directory_credential_number(own) &&
-                      (same || is_authority_for(own, name)));
+        won = won || (other->notes.rival == own->number && (same || is_authority_for(own, name)));
     }
     if (is_authority_for(other, name)) {
         found = caller_chain_leads_to(addition->chain, buffer_bytes(other->certificates));
@@ -429,6 +429,7 @@ static void write_new(const Quadhsm__CredentialAdd *add, const struct directory_
     qhrec__credential__init(ret_message);
     ret_message->id = wire_lend((struct bytes){fresh->id, sizeof fresh->id});
     ret_message->kind = fresh->kind;
+    ret_message->number = fresh->number;
     ret_message->created_unix_ms = fresh->created_unix_ms;
     ret_message->ends_unix_ms = fresh->ends_unix_ms;
     if (fresh->kind == DIRECTORY_CREDENTIAL_KIND(CLIENT)) {
@@ -466,6 +467,7 @@ static QH_RESULT put_addition(const struct request *request, struct addition *ad
     }
     if (addition->equal != NULL) {
         addition->fresh.created_unix_ms = addition->equal->created_unix_ms + 1;
+        addition->fresh.number = addition->equal->number;
     }
     write_new(request->message->credential_add, &addition->fresh, &fresh);
     lists.credentials[lists.credential_count++] = &fresh;

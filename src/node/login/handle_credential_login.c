@@ -168,7 +168,7 @@ static bool weigh_chain(struct directory_credential_match match, void *data)
     }
     if (match.user != NULL && match.user != search->found.user) {
         directory_credential_note(match.user, match.credential->id, 0, false,
-                                  directory_credential_number(search->found.credential));
+                                  search->found.credential->number);
     }
     return false;
 }
