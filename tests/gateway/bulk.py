@@ -4,6 +4,7 @@ import hashlib
 import json
 import os
 import signal
+import ssl
 import urllib.request
 from contextlib import contextmanager
 from typing import Any, Iterator
@@ -105,9 +106,17 @@ def refusals() -> None:
     promise("hint", 20, 1)
 
 
+def patient_link() -> ssl.SSLSocket:
+    """The gateway closes a new connection after 10 seconds without a request, and a used one only after two minutes."""
+    link = connect()
+    link.sendall(request("GET", "sys/health", TOKEN))
+    receive(link)
+    return link
+
+
 def at_once(messages: list[bytes]) -> list[Answer]:
     """The messages wait together, because the user's threads wait for a frozen node."""
-    blockers, links = [connect() for _ in range(USER_THREADS)], [connect() for _ in messages]
+    blockers, links = [patient_link() for _ in range(USER_THREADS)], [patient_link() for _ in messages]
     freeze(int(os.environ["NODE_PID"]))
     try:
         for link in blockers:
