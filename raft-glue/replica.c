@@ -436,6 +436,7 @@ static void fill_view(struct replica_peer_status *peer, struct peer_view view)
         peer->compacted = view.says->compacted;
         peer->confirmed = view.says->confirmed;
         peer->history_damaged = view.says->history_damaged;
+        peer->refuses_leader = view.says->history_damaged && !view.says->still_votes;
         peer->condition_known = view.says->condition_known;
         peer->condition = view.says->condition;
     }

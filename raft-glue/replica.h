@@ -144,6 +144,7 @@ struct replica_peer_status {
     uint64_t compacted;
     uint64_t confirmed;   /* It has applied this revision (replica_ask_confirmation()). */
     bool history_damaged; /* its log or its records disagree with the leader's */
+    bool refuses_leader;  /* for this reason, so it has stopped voting (R20) */
     bool condition_known; /* false for a silent member, and for a build that reports none */
     struct replica_condition condition;
 };

@@ -149,9 +149,13 @@ static bool are_most_marked(const struct replica *replica)
     return 2 * marked > voters;
 }
 
-static bool is_outlier(void *data, const struct raft_server *server)
+/* A locked node cannot prove its mark, but would hand the leadership back at once. */
+static bool is_no_heir(void *data, const struct raft_server *server)
 {
-    return replica_differ_is_outlier(data, server->id);
+    const struct peer_report *report = replica_reports_find(data, server->id);
+
+    return replica_differ_is_outlier(data, server->id) ||
+           (report != NULL && report->says.locked && report->says.history_damaged);
 }
 
 void replica_differ_tick(struct replica *replica, uint64_t now_ms)
@@ -167,7 +171,7 @@ void replica_differ_tick(struct replica *replica, uint64_t now_ms)
     }
     /* A witness can give a node the entries that this one withholds, so it is a better leader. */
     if (replica->guard.outlier && replica->raft.state == RAFT_LEADER) {
-        raft_id heir = failover_heir(&replica->failover, is_outlier, replica);
+        raft_id heir = failover_heir(&replica->failover, is_no_heir, replica);
 
         (void)(heir != 0 && failover_hand_over(&replica->failover, heir));
     }

@@ -273,6 +273,7 @@ void replica_reports_describe_self(const struct replica *replica, struct report 
         .space_few = replica->space_few,
         .ended = replica->ended,
         .history_damaged = replica->difference.marked || replica->guard.contradicted_by != 0,
+        .still_votes = replica->difference.marked && replica->guard.contradicted_by == 0,
         .newly_marked = replica_differ_is_newly_marked(replica),
         .wants_digest = replica_differ_wants_digest(replica),
         .patient = is_patient(replica),

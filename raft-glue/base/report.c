@@ -10,6 +10,7 @@
 #define FLAG_PATIENT 16u
 #define FLAG_WANTS_DIGEST 32u
 #define FLAG_NEWLY_MARKED 64u
+#define FLAG_STILL_VOTES 128u
 
 #define ROW_CONNECTED 1u
 #define ROW_HEARD 2u
@@ -22,7 +23,8 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
                   (report->ended ? FLAG_ENDED : 0) | (report->history_damaged ? FLAG_DAMAGED : 0) |
                   (report->patient ? FLAG_PATIENT : 0) |
                   (report->wants_digest ? FLAG_WANTS_DIGEST : 0) |
-                  (report->newly_marked ? FLAG_NEWLY_MARKED : 0)));
+                  (report->newly_marked ? FLAG_NEWLY_MARKED : 0) |
+                  (report->still_votes ? FLAG_STILL_VOTES : 0)));
     bytes_write_u64(writer, report->compacted);
     if (report->condition_known) {
         condition_encode(&report->condition, writer);
@@ -51,6 +53,7 @@ bool report_decode(struct bytes body, struct report *ret_report)
     report.patient = (flags & FLAG_PATIENT) != 0;
     report.wants_digest = (flags & FLAG_WANTS_DIGEST) != 0;
     report.newly_marked = (flags & FLAG_NEWLY_MARKED) != 0;
+    report.still_votes = (flags & FLAG_STILL_VOTES) != 0;
     report.compacted = reader.left >= sizeof report.compacted ? bytes_read_u64(&reader) : 0;
     report.condition_known = reader.left > 0;
     if ((report.condition_known && !condition_decode(&reader, &report.condition)) ||

@@ -3,9 +3,10 @@
  *
  *   a report: u8 flags, u64 compacted, the condition (condition.h), the list condition.forgotten,
  *             u64 confirmed, and unless both are 0: u32 failed_tests, u32 wrong_results
- *   flags: 1 locked, 2 space_few, 4 ended, 8 history_damaged, 16 patient, 32 wants_digest, 64
- * newly_marked a row: u8 position, u64 id, u8 flags (1 connected, 2 heard), u32 format, u64
- * clock_ms, u16 size of the report (0: none), the report
+ *   flags:    1 locked, 2 space_few, 4 ended, 8 history_damaged, 16 patient, 32 wants_digest,
+ *             64 newly_marked, 128 still_votes
+ *   a row:    u8 position, u64 id, u8 flags (1 connected, 2 heard), u32 format, u64 clock_ms,
+ *             u16 size of the report (0: none), the report
  *
  * The report of an older build ends after any field, and a later build may add more at the end. */
 #ifndef QH_GLUE_BASE_REPORT_H
@@ -25,9 +26,10 @@ struct report {
     bool space_few;
     bool ended; /* It has destroyed its keys and ends. */
     bool history_damaged;
-    bool newly_marked;  /* A store digest has just shown that its records differ. */
-    bool wants_digest;  /* It has not compared its records with a store digest yet. */
-    bool patient;       /* Its election time-out is longer than that of REPLICA_REGION. */
+    bool still_votes;  /* in spite of that: only its records differ, and it has refused no leader */
+    bool newly_marked; /* A store digest has just shown that its records differ. */
+    bool wants_digest; /* It has not compared its records with a store digest yet. */
+    bool patient;      /* Its election time-out is longer than that of REPLICA_REGION. */
     uint64_t compacted; /* the revision up to which its log is compacted (replica_compact.c) */
     uint64_t confirmed; /* It has applied this revision, and asks the receiver to confirm it too. */
     bool condition_known;

@@ -59,6 +59,7 @@ struct facts_node {
     bool leaving;     /* It was removed, and counts until it has left the membership. */
     bool left_out;    /* The cluster was recovered without it. */
     bool history_damaged; /* Its log or its records disagree with the leader's. */
+    bool refuses_leader;  /* for this reason, so it has stopped voting */
     bool unheard_known;   /* @unheard is current. */
     uint64_t unheard;     /* the nodes from which it hears nothing */
     struct facts_condition condition;

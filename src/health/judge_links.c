@@ -3,7 +3,9 @@
 
 #include "health/judge.h"
 
-#define CHECK_ROUTES "check the routes and the firewalls between the peer ports of these two nodes"
+#define AND_LOGS ", and look for a refused peer in the logs of both"
+#define CHECK_ROUTES \
+    "check the routes and the firewalls between the peer ports of these two nodes" AND_LOGS
 
 static bool misses(const struct judge *judge, int node, int peer)
 {
@@ -24,7 +26,8 @@ static void add_link(const struct judge *judge, int node, int peer)
         finding = findings_add(judge->findings, FINDING_LINK_ONE_WAY, FINDING_WARNING, node,
                                "the link from %s to %s is cut, in this direction only", from, to);
         finding->peer = peer;
-        findings_advise(finding, "check the route and the firewalls from %s to the peer port of %s",
+        findings_advise(finding,
+                        "check the route and the firewalls from %s to the peer port of %s" AND_LOGS,
                         from, to);
         findings_brief(finding, "link from %s to %s cut", from, to);
         return;
@@ -103,7 +106,7 @@ static void judge_feed(const struct judge *judge, int index, uint64_t voters)
     uint64_t leaders = leader >= 0 ? voters & FACTS_BIT(leader) : 0;
     uint64_t cut = 0;
 
-    if (links_are_expected(node) || node->leaving || node->left_out ||
+    if (links_are_expected(node) || node->leaving || node->left_out || node->history_damaged ||
         (judge->links.heard & FACTS_BIT(index)) == 0) {
         return;
     }
@@ -143,7 +146,10 @@ void judge_links(const struct judge *judge)
     uint64_t nodes = 0;
 
     for (int i = 0; i < count; i++) {
-        nodes |= links_are_expected(&judge->facts->nodes[i]) ? FACTS_BIT(i) : 0;
+        const struct facts_node *node = &judge->facts->nodes[i];
+
+        /* A node with another history does not know all members, so it lacks links. */
+        nodes |= links_are_expected(node) && !node->history_damaged ? FACTS_BIT(i) : 0;
     }
     nodes &= judge->links.heard;
     nodes &= ~judge_deaf(judge, nodes);

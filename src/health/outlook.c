@@ -15,14 +15,9 @@ struct parts {
     uint64_t links[NODES_MAX];
 };
 
-/* A node that has refused its leader has stopped voting (R20). A marked node still votes, and is
- * neither ready nor a witness. In other states the two cannot be told apart. */
 bool outlook_can_store(const struct facts_node *node)
 {
-    bool refuses = node->history_damaged &&
-                   (node->state == FACTS_READY || !node_kind_has_master_key(node->kind));
-
-    return !refuses && !node->hangs && !node->disk_blocks && !node->left_out &&
+    return !node->refuses_leader && !node->hangs && !node->disk_blocks && !node->left_out &&
            node->condition.disk_wait_ms == 0 && !node->condition.catching_up;
 }
 

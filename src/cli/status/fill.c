@@ -26,6 +26,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
         .self = from->self,
         .silent = from->silent,
         .history_damaged = from->history_damaged,
+        .refuses_leader = from->refuses_leader,
         .round_trip_ms = -1,
         /* A new leader has the index 0 for a node that has not answered it yet. */
         .behind_known = leader_answers && from->match_index != 0,
@@ -153,6 +154,7 @@ void fill_own_words(const Quadhsm__ClusterState *state, struct facts *facts, int
         }
         if (from->self) {
             node->history_damaged = from->history_damaged;
+            node->refuses_leader = from->refuses_leader;
         } else if (!from->connected && !from->relayed) {
             unheard |= find_all(facts, &from->node, 1);
         }

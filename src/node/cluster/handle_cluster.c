@@ -69,6 +69,7 @@ static Quadhsm__ClusterNode *make_node(const struct control *control,
         state->clock_ms = peer->clock_ms;
         state->disk_full = peer->space_few;
         state->history_damaged = peer->history_damaged;
+        state->refuses_leader = peer->refuses_leader;
         state->condition = node_state_condition(status, peer);
     }
     state->left_out = state->self

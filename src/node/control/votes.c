@@ -10,7 +10,8 @@
 
 bool votes_can_store(const struct control *control, const struct replica_peer_status *peer)
 {
-    return replica_hears(control_replica(control), peer->id) && peer->condition.disk_wait_ms == 0;
+    return replica_hears(control_replica(control), peer->id) && peer->condition.disk_wait_ms == 0 &&
+           !peer->refuses_leader;
 }
 
 /* ---- gaining and losing a vote ---- */
@@ -57,8 +58,6 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
                            const char **ret_detail)
 {
     const struct replica_peer_status *member = replica_status_peer(status, node->raft_id);
-    bool is_faulty =
-        member != NULL && (member->history_damaged || !votes_can_store(control, member));
     unsigned voters = 0, answering = 0, damaged = 0, sound = 0;
 
     for (unsigned i = 0; i < status->peer_count; i++) {
@@ -68,8 +67,7 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
             const struct directory_node *other = directory_node(directory, peer->id);
 
             voters++;
-            /* A node with another history may not vote, but faulty nodes must be removable. */
-            answering += votes_can_store(control, peer) && (!peer->history_damaged || is_faulty);
+            answering += votes_can_store(control, peer);
             damaged += peer->history_damaged;
             sound += votes_can_store(control, peer) && !peer->history_damaged && other != NULL &&
                      node_kind_has_master_key(other->kind);
@@ -77,8 +75,8 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
     }
     if (voters > 0 && answering <= voters / 2) {
         *ret_detail = "the other nodes that answer are not a majority without it, so changes would "
-                      "wait for ever: first start or remove the nodes that do not answer or have "
-                      "another history";
+                      "wait for ever: first start or remove the nodes that do not answer or refuse "
+                      "the leader";
         return QH_EREFUSED;
     }
     if (member == NULL || !member->voter || !has_other_data_node(directory, node)) {

@@ -339,13 +339,24 @@ START_TEST(another_history_is_no_reserve)
 {
     make_world("hhh");
     world.nodes[2].history_damaged = true;
-    world.nodes[2].state = FACTS_READY; /* It has refused the leader, and does not vote. */
+    world.nodes[2].state = FACTS_LOCKED;
     observe(0);
+    ck_assert_uint_eq(verdict.outlook.answering, 3);
+    world.nodes[2].refuses_leader = true;
+    observe(0);
+    ck_assert_uint_eq(verdict.outlook.answering, 2);
     ck_assert_uint_eq(verdict.outlook.spare, 0);
     make_world("hhw");
-    world.nodes[2].history_damaged = true;
+    world.nodes[2].history_damaged = world.nodes[2].refuses_leader = true;
     observe(0);
     ck_assert_uint_eq(verdict.outlook.spare, 0);
+    make_world("hhh");
+    world.nodes[2].history_damaged = true;
+    add_faults(">ac");
+    observe(1);
+    for (unsigned i = 0; i < verdict.findings.count; i++) {
+        ck_assert_int_ne(verdict.findings.all[i].kind, FINDING_LINK_ONE_WAY);
+    }
     make_world("whh");
     world.nodes[1].history_damaged = true;
     world.nodes[1].state = FACTS_STARTING;

@@ -119,6 +119,16 @@ void start(unsigned i)
     }
 }
 
+void tell_pins(unsigned i)
+{
+    struct pins pins = {0};
+
+    for (unsigned k = 0; k < NODES && replicas[k] != NULL; k++) {
+        pins_add(&pins, members[k].id, transport_peer_pin(replicas[k]->transport, 0));
+    }
+    replica_set_pins(replicas[i], &pins);
+}
+
 struct replica *find_leader(void)
 {
     for (unsigned i = 0; i < NODES; i++) {

@@ -37,6 +37,8 @@ void run(void (*body)(void));
 void introduce(unsigned from, unsigned to);
 void unlock(unsigned i);
 void start(unsigned i);
+/* Give the node @i the keys of the nodes that run, so that it demands proofs from then on. */
+void tell_pins(unsigned i);
 struct replica *find_leader(void);
 /* What @replica reports about the node @i; all zeros if that node is no member. */
 struct replica_peer_status view(const struct replica *replica, unsigned i);

@@ -1,5 +1,6 @@
 /* Tests which of three voters steps back when their records differ. */
 #include "base/os/folder.h"
+#include "raft-glue/net/proof.h"
 #include "tests/lib/test.h"
 #include "tests/unit/raft-glue/replicas.h"
 
@@ -49,6 +50,9 @@ static void mark_gamma(void)
     raft_term term;
 
     start_voters();
+    for (unsigned i = 0; i < VOTERS; i++) {
+        tell_pins(i);
+    }
     gamma = replicas[GAMMA];
     spoil(gamma);
     (void)compare();
@@ -76,6 +80,7 @@ static void restart_marked(void)
     WAIT(has_record(GAMMA, 'd') && only_marked(replicas[GAMMA]));
     /* Old marks outvote nobody. */
     WAIT(view(replicas[BETA], GAMMA).history_damaged);
+    ck_assert(!view(replicas[BETA], GAMMA).refuses_leader);
     replicas[BETA]->difference.marked = true;
     replica_differ_tick(replicas[BETA], uv_now(&loop));
     ck_assert(replicas[BETA]->guard.outlier && replicas[BETA]->difference.most_ms == 0);
@@ -86,6 +91,7 @@ static void restart_marked(void)
 
 START_TEST(a_marked_node_appends_nothing_until_a_digest_agrees)
 {
+    peer_format = PROOF_FORMAT;
     run(mark_gamma);
     run(restart_marked);
 }
@@ -128,6 +134,50 @@ START_TEST(a_marked_leader_gives_no_node_its_old_entries)
 }
 END_TEST
 
+static void mark_beta_too(void)
+{
+    for (unsigned i = 0; i < VOTERS; i++) {
+        locked[i] = i == GAMMA;
+        start(i);
+    }
+    put(BETA, 'c');
+    WAIT(only_marked(replicas[GAMMA]) && !replica_differ_is_newly_marked(replicas[GAMMA]));
+    if (replicas[BETA]->raft.state == RAFT_LEADER) {
+        UNTIL(replicas[ALPHA]->raft.state == RAFT_LEADER,
+              (void)failover_hand_over(&replicas[BETA]->failover, members[ALPHA].id));
+    }
+    spoil(replicas[BETA]);
+    UNTIL(replicas[BETA]->difference.marked, (void)compare());
+}
+
+/* A leader that hands over to such a node gets the leadership back at once. */
+static void lead_locked_and_marked(void)
+{
+    struct replica *leader;
+    uint64_t until_ms;
+
+    locked[BETA] = locked[GAMMA] = true;
+    start(BETA);
+    start(GAMMA);
+    WAIT(view(replicas[BETA], GAMMA).history_damaged &&
+         view(replicas[GAMMA], BETA).history_damaged);
+    WAIT(replicas[BETA]->raft.state == RAFT_LEADER || replicas[GAMMA]->raft.state == RAFT_LEADER);
+    leader = replicas[replicas[BETA]->raft.state == RAFT_LEADER ? BETA : GAMMA];
+    leader->failover.heir = 0;
+    until_ms = uv_now(&loop) + 300;
+    WAIT(leader->failover.heir != 0 || uv_now(&loop) > until_ms);
+    ck_assert_uint_eq(leader->failover.heir, 0);
+}
+
+START_TEST(a_locked_marked_node_is_no_heir)
+{
+    peer_format = PROOF_FORMAT;
+    run(mark_gamma);
+    run(mark_beta_too);
+    run(lead_locked_and_marked);
+}
+END_TEST
+
 static void spoil_the_leader(void)
 {
     struct replica *leader;
@@ -157,6 +207,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_marked_node_appends_nothing_until_a_digest_agrees);
     tcase_add_test(tcase, two_voters_outvote_a_leader_whose_records_differ);
     tcase_add_test(tcase, a_marked_leader_gives_no_node_its_old_entries);
+    tcase_add_test(tcase, a_locked_marked_node_is_no_heir);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

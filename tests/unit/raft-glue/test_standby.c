@@ -390,16 +390,6 @@ END_TEST
 
 /* ---- pins and proofs ---- */
 
-static void tell_pins(unsigned i)
-{
-    struct pins pins = {0};
-
-    for (unsigned k = 0; k < NODES; k++) {
-        pins_add(&pins, members[k].id, transport_peer_pin(replicas[k]->transport, 0));
-    }
-    replica_set_pins(replicas[i], &pins);
-}
-
 static bool trusts(unsigned i, unsigned peer)
 {
     return !replica_pins_is_keyless(replicas[i], TRANSPORT_RAFT, members[peer].id) &&

@@ -223,8 +223,9 @@ START_TEST(the_last_voter_with_the_history_keeps_its_vote)
     ck_assert_int_eq(ask_vote("4", true), QH_EREFUSED);
     ck_assert_int_eq(ask_vote("1", false), QH_EREFUSED);
     peer(2)->history_damaged = false;
+    peer(3)->refuses_leader = true;
     ck_assert_int_eq(ask_vote("2", false), QH_EREFUSED); /* 3 would be needed for a majority. */
-    fixture.answering[2] = false;
+    peer(3)->refuses_leader = false;
     ck_assert_int_eq(ask_vote("2", false), QH_OK);
 }
 END_TEST
