@@ -1,10 +1,13 @@
 /* C_CreateObject, C_CopyObject, C_DestroyObject, C_GetObjectSize, C_GetAttributeValue,
  * C_SetAttributeValue. */
 #include "base/scoped.h"
+#include "client/core/reason.h"
 #include "pkcs11/access.h"
 #include "pkcs11/login.h"
 #include "pkcs11/repair.h"
 #include "pkcs11/template.h"
+
+#define NSS_CERT_SHA1_HASH 0xce5363b4ul /* an attribute of each trust object of NSS */
 
 /* ---- create, copy ---- */
 
@@ -25,10 +28,15 @@ CK_RV impl_C_CreateObject(struct session *session, CK_ATTRIBUTE_PTR list, CK_ULO
     }
     rv = access_may_make(session, &template) ? repair_imported(&template) : CKR_SESSION_READ_ONLY;
     if (rv == CKR_OK) {
-        rv = access_failed(
-            session, login, CK_INVALID_HANDLE,
-            quadhsm_create(session->slot->token, template.attributes, template.count, &object),
-            ABOUT_NEW);
+        int error =
+            quadhsm_create(session->slot->token, template.attributes, template.count, &object);
+
+        /* NSS logs in after a refusal, and keeps a refused trust object in its own database. */
+        if (error == QUADHSM_ENOLOGIN ||
+            (error == QUADHSM_EATTRIBUTE && template_get(&template, NSS_CERT_SHA1_HASH) != NULL)) {
+            reason_give("%s", "");
+        }
+        rv = access_failed(session, login, CK_INVALID_HANDLE, error, ABOUT_NEW);
     }
     return rv == CKR_OK ? access_add(session, object, ret_handle) : rv;
 }

@@ -21,6 +21,11 @@ certs() {
     replicated certutil -d "$database" -f "$PIN_FILE" "$@"
 }
 
+# Succeeds if the command does, and the module has printed no failure.
+without_errors() { # COMMAND...
+    "$@" 2>"$work/errors" && ! grep CKR_ "$work/errors"
+}
+
 # The database, and the module in it. "Friendly" is a token whose certificates need no login.
 add_module() {
     mkdir "$work/nss" &&
@@ -62,7 +67,7 @@ certificate_comes_in() {
             -keyout "$work/else.key" -out "$work/else.crt" &&
         openssl x509 -req -in "$work/visitor.csr" -CA "$work/else.crt" -CAkey "$work/else.key" \
             -out "$work/visitor.crt" &&
-        certs -A -h interop -n visitor -t ,, -i "$work/visitor.crt" &&
+        without_errors certs -A -h interop -n visitor -t ,, -i "$work/visitor.crt" &&
         prints 'ec +[0-9a-f]+ +interop:visitor$' certs -K -h interop &&
         certs -F -h interop -n interop:visitor &&
         fails_with 255 'Could not find cert' certs -L -n interop:visitor &&
@@ -141,8 +146,8 @@ client_is_known() {
 }
 
 check "the module is added to a database" add_module
-check "an authority's key and certificate are made" authority_is_made
-check "a server's RSA key is certified" certifies site 2 -k rsa -g 2048 -8 localhost
+check "an authority's key and certificate are made" without_errors authority_is_made
+check "a server's RSA key is certified" without_errors certifies site 2 -k rsa -g 2048 -8 localhost
 check "a server's P-256 key is certified" certifies site-ec 3 -k ec -q nistp256 -8 localhost
 check "a client's P-256 key is certified" certifies client 4 -k ec -q nistp256
 check "a key for mail is certified" certifies mail 5 -k rsa -g 2048 \
