@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/secret.h"
+#include "base/version.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/disk/datadir.h"
 #include "raft-glue/disk/logdir.h"
@@ -98,6 +99,8 @@ static QH_RESULT copy_config(struct replica *replica, const struct replica_confi
     memcpy(replica->nodes, config->nodes, config->node_count * sizeof config->nodes[0]);
     replica->node_count = config->node_count;
     replica->timing = replica_timing(config->preset, config->self.kind);
+    replica->condition.timing = (uint8_t)(1 + config->preset);
+    (void)strncpy(replica->condition.version, version_text(), VERSION_LENGTH_MAX);
     return QH_OK;
 }
 

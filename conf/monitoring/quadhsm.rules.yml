@@ -459,6 +459,17 @@ groups:
           summary: Gateway {{ $labels.instance }} reaches no node
           action: Run "quadhsm client check" with the gateway's client on its machine.
 
+      # The nodes also miss a gateway that Prometheus does not read.
+      - alert: QuadhsmGatewayMissing
+        expr: |
+          group by (cluster) (quadhsm:finding{finding="gateway"})
+            unless on (cluster) ALERTS{alertname=~"QuadhsmGatewayDown|QuadhsmGatewayCutOff"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No node hears a gateway
+          action: Run "quadhsm cluster status", which names it. Start it, or revoke its client if it was retired.
+
       - alert: QuadhsmGatewayCertificate
         expr: |
           max by (cluster, instance, protocol) (

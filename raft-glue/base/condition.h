@@ -33,6 +33,8 @@ struct replica_condition {
     struct condition_members forgotten;
     /* These are optional too: a set of families (base/family.h), and a count since its start. */
     uint32_t failed_tests, wrong_results;
+    uint8_t timing;                       /* 1 + enum replica_preset; 0: an older build */
+    char version[VERSION_LENGTH_MAX + 1]; /* of its build, unless @timing is 0 */
 };
 
 bool condition_has_member(const struct condition_members *members, uint64_t id);

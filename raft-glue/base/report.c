@@ -30,11 +30,10 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
         condition_encode(&report->condition, writer);
         condition_encode_members(&report->condition.forgotten, writer);
         bytes_write_u64(writer, report->confirmed);
-    }
-    if (report->condition_known &&
-        (report->condition.failed_tests != 0 || report->condition.wrong_results != 0)) {
         bytes_write_u32(writer, report->condition.failed_tests);
         bytes_write_u32(writer, report->condition.wrong_results);
+        bytes_write_u8(writer, report->condition.timing);
+        bytes_write_span(writer, report->condition.version, strlen(report->condition.version) + 1);
     }
 }
 
@@ -64,6 +63,10 @@ bool report_decode(struct bytes body, struct report *ret_report)
     if (reader.left >= 2 * sizeof(uint32_t)) {
         report.condition.failed_tests = bytes_read_u32(&reader);
         report.condition.wrong_results = bytes_read_u32(&reader);
+    }
+    report.condition.timing = reader.left > 0 ? bytes_read_u8(&reader) : 0;
+    for (unsigned i = 0; i < VERSION_LENGTH_MAX && reader.left > 0; i++) {
+        report.condition.version[i] = (char)bytes_read_u8(&reader);
     }
     *ret_report = report;
     return true;

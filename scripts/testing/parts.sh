@@ -107,6 +107,8 @@ row minority all wait in_gcc cluster,clouds,kmip,grpc \
     "the gateway's five protocols beside a node without a majority" tests/gateway/run-minority.sh
 row scarce long wait in_gcc cluster,clouds,kmip,grpc \
     "each allocation of the gateway's requests fails in turn" tests/gateway/run-scarce.sh
+row missing long wait in_gcc cluster \
+    'a gateway that is idle, dies and is retired, as the status shows it' tests/gateway/run-status.sh
 row kms all wait in_gcc cluster,grpc \
     "the gateway's socket for Kubernetes, with a gRPC client" tests/kubernetes/run-kms.sh
 row operate all wait in_gcc cluster,released,host,tpm \
@@ -158,7 +160,7 @@ piece_parts=(
     [5]='debian13 distcheck'
     [6]='damage portable'
     [7]='interop windows'
-    [8]='package monitoring scarce year'
+    [8]='package monitoring missing scarce year'
     [9]='outages runner'
     [10]='drill outages'
     [11]='outages'

@@ -6,6 +6,7 @@
 
 #include "base/duration.h"
 #include "base/family.h"
+#include "base/text.h"
 #include "health/roster.h"
 
 bool facts_answered(const struct facts_node *node)
@@ -209,6 +210,15 @@ bool facts_versions(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])
     }
     (void)snprintf(ret_text, FACTS_TEXT_ROOM, "versions: %s", versions.text);
     return true;
+}
+
+const char *facts_gateway_seen(const struct facts_gateway *gateway, char room[FACTS_TEXT_ROOM])
+{
+    if (gateway->present || gateway->seen_unix_s == 0) {
+        return gateway->present ? "seen now" : "never seen";
+    }
+    return text_time(gateway->seen_unix_s, "last seen at %Y-%m-%d %H:%M UTC", room,
+                     FACTS_TEXT_ROOM);
 }
 
 void facts_placement(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM])

@@ -28,6 +28,8 @@ enum facts_state {
     FACTS_STARTING,
 };
 
+enum facts_timing { FACTS_TIMING_UNKNOWN, FACTS_TIMING_REGION, FACTS_TIMING_CROSS_REGION };
+
 /* The faults that a node reports about itself. */
 struct facts_condition {
     bool known;            /* false for a silent node, and for a build that reports none */
@@ -39,6 +41,7 @@ struct facts_condition {
     uint64_t forgotten;    /* the nodes to which the network has lately forgotten its connections */
     uint32_t failed_tests; /* a set of families (base/family.h) */
     uint32_t wrong_results; /* that its processor has computed since the node started */
+    enum facts_timing timing;
 };
 
 struct facts_node {
@@ -127,6 +130,17 @@ struct facts_concerns {
     char texts[FACTS_CONCERNS][352]; /* a node's sentence; empty: there is none */
 };
 
+/* The missing gateways come first, so the limit hides none of them for one that works. */
+#define FACTS_GATEWAYS_MAX 64u
+struct facts_gateways {
+    unsigned count;
+    struct facts_gateway {
+        char name[CLIENT_NAME_LENGTH_MAX + 1];
+        bool present, missing; /* as in GatewayState of proto/quadhsm.proto */
+        uint64_t seen_unix_s;  /* 0: never */
+    } all[FACTS_GATEWAYS_MAX];
+};
+
 struct facts {
     char cluster[64];
     uint64_t generation, term, revision, last_index, record_count, data_size;
@@ -148,6 +162,7 @@ struct facts {
     struct facts_trail trail;
     struct facts_worn worn;
     struct facts_concerns concerns;
+    struct facts_gateways gateways;
     uint32_t repair_after_s; /* A replica replaces a voter that is silent for so long. 0: never */
     unsigned preferred_count;
     char preferred[PREFERRED_REGIONS_MAX][REGION_NAME_LENGTH_MAX + 1]; /* for the leader */
@@ -210,6 +225,9 @@ void facts_families(uint32_t families, char ret_text[FACTS_TEXT_ROOM]);
  * 0.1.0 on 46 nodes, 0.2.0 on beta". The text is empty if no version is known. Returns true if the
  * versions differ. */
 bool facts_versions(const struct facts *facts, char ret_text[FACTS_TEXT_ROOM]);
+
+/* "seen now", "last seen at 2027-01-31 12:00 UTC" or "never seen". @room may hold the result. */
+const char *facts_gateway_seen(const struct facts_gateway *gateway, char room[FACTS_TEXT_ROOM]);
 
 /* "the leader prefers east, west; repair replaces a voter after 10m". The text is empty for a
  * cluster without replicas and without these settings. */

@@ -5,11 +5,11 @@
 
 #include <stdbool.h>
 
-#include "base/limits.h"
+#include "health/facts.h"
 
 /* X(kind, name, degrades). The names are in JSON and in metrics, and never change. A cluster is not
- * healthy while it has a finding that degrades. The other findings are about upkeep: everything
- * works today, but an operator has to act. */
+ * healthy while it has a finding that degrades. The other findings are about upkeep: the nodes
+ * work today, but an operator has to act. */
 #define FINDING_KINDS(X)                           \
     X(NO_QUORUM, "no_quorum", true)                \
     X(NO_LEADER, "no_leader", true)                \
@@ -55,6 +55,8 @@
     X(CREDENTIAL_WEAK, "credential_weak", false)   \
     X(CREDENTIAL_CLASH, "credential_clash", false) \
     X(ROTATION_OVERDUE, "rotation_overdue", false) \
+    X(GATEWAY, "gateway", false)                   \
+    X(TIMING, "timing", false)                     \
     X(CLOCKS, "clocks", false)                     \
     X(VERSIONS, "versions", false)                 \
     X(ROOM, "room", false)                         \
@@ -73,8 +75,9 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also sixteen for each node, one for each partition, and 44 for the whole cluster. */
-#define FINDINGS_MAX (FINDINGS_LINKS_MAX + 16u * NODES_MAX + PARTITIONS_MAX + 44u)
+/* Also sixteen for each node, one for each partition and gateway, and 45 for the cluster. */
+#define FINDINGS_MAX \
+    (FINDINGS_LINKS_MAX + 16u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 45u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

@@ -11,15 +11,9 @@
 
 #define DAY_S 86400u
 
-static struct finding *add(const struct judge *judge, enum finding_kind kind,
-                           enum finding_level level, const char *what, const char *advice)
-{
-    struct finding *finding =
-        findings_add(judge->findings, kind, level, FINDING_NO_NODE, "%s", what);
-
-    findings_advise(finding, "%s", advice);
-    return finding;
-}
+/* Add a finding about the whole cluster. */
+#define ADD(judge, kind, level, ...) \
+    findings_add((judge)->findings, kind, level, FINDING_NO_NODE, __VA_ARGS__)
 
 /* ---- certificates ---- */
 
@@ -37,20 +31,16 @@ static void judge_certificate(const struct judge *judge, int node, uint64_t ends
     uint64_t days = ended ? 0 : (ends_unix_s - now_unix_s) / DAY_S;
     enum finding_level level =
         ended ? FINDING_CRITICAL : judge_low(days, judge->limits->certificate_days);
-    char what[FINDING_TEXT_ROOM];
     struct finding *finding;
 
     if (ends_unix_s == 0 || level == FINDING_OK) {
         return;
     }
-    if (ended) {
-        (void)snprintf(what, sizeof(what), "the certificate of %s has ended", whose);
-    } else {
-        (void)snprintf(what, sizeof(what), "the certificate of %s ends in %" PRIu64 " day%s", whose,
-                       days, days == 1 ? "" : "s");
-    }
-    finding = add(judge, FINDING_CERTIFICATE, level, what, advice);
-    finding->node = node;
+    finding = findings_add(judge->findings, FINDING_CERTIFICATE, level, node,
+                           ended ? "the certificate of %s has ended"
+                                 : "the certificate of %s ends in %" PRIu64 " day%s",
+                           whose, days, days == 1 ? "" : "s");
+    findings_advise(finding, "%s", advice);
     if (first->finding == NULL || ends_unix_s < first->ends_unix_s) {
         *first = (struct first){finding, ends_unix_s};
     }
@@ -65,9 +55,9 @@ static void judge_owner(const struct judge *judge)
     if (facts->owner_ends_unix_s > facts->now_unix_s &&
         days < judge->limits->certificate_days.warning) {
         findings_advise(
-            findings_add(judge->findings, FINDING_CERTIFICATE, FINDING_WARNING, FINDING_NO_NODE,
-                         "the owner's certificate of the authority ends in %" PRIu64 " day%s", days,
-                         days == 1 ? "" : "s"),
+            ADD(judge, FINDING_CERTIFICATE, FINDING_WARNING,
+                "the owner's certificate of the authority ends in %" PRIu64 " day%s", days,
+                days == 1 ? "" : "s"),
             "the cluster keeps working; if other programs verify its certificates with your chain, "
             "give them a renewed certificate for the same key, or the cluster's ca.crt");
     }
@@ -120,10 +110,25 @@ static void judge_concerns(const struct judge *judge)
 
     for (unsigned i = 0; i < FACTS_CONCERNS; i++) {
         if (judge->facts->concerns.texts[i][0] != '\0') {
-            (void)add(judge, rows[i].kind, FINDING_WARNING, judge->facts->concerns.texts[i],
-                      rows[i].advice);
+            findings_advise(
+                ADD(judge, rows[i].kind, FINDING_WARNING, "%s", judge->facts->concerns.texts[i]),
+                "%s", rows[i].advice);
         }
     }
+}
+
+static void judge_gateway(const struct judge *judge, const struct facts_gateway *gateway)
+{
+    char seen[FACTS_TEXT_ROOM];
+    struct finding *finding =
+        ADD(judge, FINDING_GATEWAY, FINDING_WARNING, "gateway %s is missing, %s", gateway->name,
+            facts_gateway_seen(gateway, seen));
+
+    findings_advise(finding,
+                    "start quadhsm-gateway there and see its log; if it was retired, run `quadhsm "
+                    "client revoke %s`",
+                    gateway->name);
+    findings_brief(finding, "gateway %s missing", gateway->name);
 }
 
 /* ---- differences between the nodes ---- */
@@ -158,8 +163,7 @@ static void judge_clocks(const struct judge *judge)
     }
     if (wrong.length > 0) {
         findings_advise(
-            findings_add(judge->findings, FINDING_CLOCKS, FINDING_WARNING, FINDING_NO_NODE,
-                         "the clocks differ: %s", wrong.text),
+            ADD(judge, FINDING_CLOCKS, FINDING_WARNING, "the clocks differ: %s", wrong.text),
             "see that time synchronisation (chrony or systemd-timesyncd) works on these machines");
     }
 }
@@ -169,9 +173,31 @@ static void judge_versions(const struct judge *judge)
     char versions[FACTS_TEXT_ROOM];
 
     if (facts_versions(judge->facts, versions)) {
-        findings_advise(findings_add(judge->findings, FINDING_VERSIONS, FINDING_WARNING,
-                                     FINDING_NO_NODE, "the nodes run different %s", versions),
-                        "finish the upgrade on all nodes");
+        findings_advise(
+            ADD(judge, FINDING_VERSIONS, FINDING_WARNING, "the nodes run different %s", versions),
+            "finish the upgrade on all nodes");
+    }
+}
+
+static void judge_timing(const struct judge *judge)
+{
+    struct roster near = {0}, far = {0};
+
+    for (unsigned i = 0; i < judge->facts->node_count; i++) {
+        const struct facts_node *node = &judge->facts->nodes[i];
+
+        if (node->condition.timing != FACTS_TIMING_UNKNOWN) {
+            roster_add(node->condition.timing == FACTS_TIMING_REGION ? &near : &far, "%s",
+                       node->name);
+        }
+    }
+    if (near.length > 0 && far.length > 0) {
+        findings_advise(
+            ADD(judge, FINDING_TIMING, FINDING_WARNING,
+                "the nodes differ in timing: region on %s; cross-region on %s", near.text,
+                far.text),
+            "give all nodes the same `timing` in node.yaml, cross-region if the voters are in "
+            "several regions, and restart the changed nodes one at a time");
     }
 }
 
@@ -185,9 +211,8 @@ static void judge_room(const struct judge *judge)
         judge_high(100u * (uint64_t)facts->client_count / CLIENTS_MAX, limit);
 
     if (level != FINDING_OK) {
-        findings_advise(findings_add(judge->findings, FINDING_ROOM, level, FINDING_NO_NODE,
-                                     "%u of %u clients are enrolled", facts->client_count,
-                                     CLIENTS_MAX),
+        findings_advise(ADD(judge, FINDING_ROOM, level, "%u of %u clients are enrolled",
+                            facts->client_count, CLIENTS_MAX),
                         "run `quadhsm client revoke` for those that nobody uses");
     }
     for (unsigned i = 0; i < facts->partition_count; i++) {
@@ -195,9 +220,9 @@ static void judge_room(const struct judge *judge)
 
         level = judge_high(100u * partition->objects / OBJECTS_MAX, limit);
         if (level != FINDING_OK) {
-            findings_advise(findings_add(judge->findings, FINDING_ROOM, level, FINDING_NO_NODE,
-                                         "partition %s has %" PRIu64 " of %u objects",
-                                         partition->name, partition->objects, OBJECTS_MAX),
+            findings_advise(ADD(judge, FINDING_ROOM, level,
+                                "partition %s has %" PRIu64 " of %u objects", partition->name,
+                                partition->objects, OBJECTS_MAX),
                             "destroy keys that nobody uses, or use another partition for new ones");
         }
     }
@@ -216,9 +241,9 @@ static void judge_store(const struct judge *judge)
     if (facts->store_size_max == 0 || level == FINDING_OK) {
         return;
     }
-    finding = findings_add(judge->findings, full ? FINDING_STORE_FULL : FINDING_ROOM, level,
-                           FINDING_NO_NODE, "the store has %" PRIu64 " %% of its limit of size%s",
-                           percent, full ? ", so new objects are refused" : "");
+    finding = ADD(judge, full ? FINDING_STORE_FULL : FINDING_ROOM, level,
+                  "the store has %" PRIu64 " %% of its limit of size%s", percent,
+                  full ? ", so new objects are refused" : "");
     findings_advise(finding, "delete and purge keys that nobody uses, or see whether `quadhsm "
                              "cluster limits` can raise the limit");
     if (full) {
@@ -233,12 +258,11 @@ static void judge_worn(const struct judge *judge, const struct facts_worn_key *k
     struct finding *finding;
 
     (void)sodium_bin2hex(id, sizeof(id), key->id, sizeof(key->id));
-    finding = findings_add(judge->findings, FINDING_WORN_KEY,
-                           key->encryptions >= FACTS_GCM_LIMIT ? FINDING_CRITICAL : FINDING_WARNING,
-                           FINDING_NO_NODE,
-                           "key %s of partition %s has used about %" PRIu64
-                           " %% of the 2^32 AES-GCM encryptions that are safe with random IVs",
-                           id, key->partition, key->encryptions / (FACTS_GCM_LIMIT / 100u));
+    finding = ADD(judge, FINDING_WORN_KEY,
+                  key->encryptions >= FACTS_GCM_LIMIT ? FINDING_CRITICAL : FINDING_WARNING,
+                  "key %s of partition %s has used about %" PRIu64
+                  " %% of the 2^32 AES-GCM encryptions that are safe with random IVs",
+                  id, key->partition, key->encryptions / (FACTS_GCM_LIMIT / 100u));
     findings_advise(finding,
                     key->named
                         ? "find its name with `quadhsm key show %s`, and run `quadhsm key rotate`; "
@@ -256,17 +280,17 @@ static void judge_export(const struct judge *judge)
     struct finding *finding;
 
     if (trail->lost > 0) {
-        finding = findings_add(judge->findings, FINDING_AUDIT, FINDING_WARNING, FINDING_NO_NODE,
-                               "events that were never exported have left the audit trail: %" PRIu64
-                               "; only those of officers are kept",
-                               trail->lost);
+        finding = ADD(judge, FINDING_AUDIT, FINDING_WARNING,
+                      "events that were never exported have left the audit trail: %" PRIu64
+                      "; only those of officers are kept",
+                      trail->lost);
         findings_brief(finding, "unexported events were dropped");
     } else if (100u * trail->unexported >=
                judge->limits->full_percent.warning * trail->events_max) {
-        finding = findings_add(judge->findings, FINDING_AUDIT, FINDING_WARNING, FINDING_NO_NODE,
-                               "%" PRIu64 " events of the audit trail were never exported, and it "
-                               "drops the oldest ones above %" PRIu64,
-                               trail->unexported, trail->events_max);
+        finding = ADD(judge, FINDING_AUDIT, FINDING_WARNING,
+                      "%" PRIu64 " events of the audit trail were never exported, and it "
+                      "drops the oldest ones above %" PRIu64,
+                      trail->unexported, trail->events_max);
         findings_brief(finding, "the audit trail needs an export");
     } else {
         return;
@@ -286,12 +310,11 @@ static void judge_held(const struct judge *judge)
 
     if (trail->held && level != FINDING_OK) {
         findings_advise(
-            findings_add(judge->findings, FINDING_AUDIT, level, FINDING_NO_NODE,
-                         "the audit trail has %" PRIu64 " of %" PRIu64
-                         " older events of security officers, %s their changes without an "
-                         "approval are refused",
-                         trail->so_events, trail->officer_events_max,
-                         full ? "so" : "and at the limit"),
+            ADD(judge, FINDING_AUDIT, level,
+                "the audit trail has %" PRIu64 " of %" PRIu64
+                " older events of security officers, %s their changes without an "
+                "approval are refused",
+                trail->so_events, trail->officer_events_max, full ? "so" : "and at the limit"),
             "see who caused them with `quadhsm audit list --role so`, then raise the limit with "
             "`quadhsm cluster limits --audit-officer-events N`");
     }
@@ -308,23 +331,29 @@ static void judge_backup(const struct judge *judge)
         return;
     }
     if (days >= (int64_t)judge->limits->backup_days) {
-        findings_advise(findings_add(judge->findings, FINDING_BACKUP, FINDING_WARNING,
-                                     FINDING_NO_NODE, "the last backup is %" PRId64 " day%s old",
-                                     days, days == 1 ? "" : "s"),
+        findings_advise(ADD(judge, FINDING_BACKUP, FINDING_WARNING,
+                            "the last backup is %" PRId64 " day%s old", days, days == 1 ? "" : "s"),
                         "run `quadhsm backup create`, and see `systemctl status "
                         "quadhsm-backup.timer` on the nodes");
     } else if (days < 0) {
-        (void)add(judge, FINDING_BACKUP, FINDING_WARNING, "the last backup is dated in the future",
-                  "check the clocks of the nodes, then run `quadhsm backup create`");
+        findings_advise(
+            ADD(judge, FINDING_BACKUP, FINDING_WARNING, "the last backup is dated in the future"),
+            "check the clocks of the nodes, then run `quadhsm backup create`");
     }
 }
 
 void judge_upkeep(const struct judge *judge)
 {
+    for (unsigned i = 0; i < judge->facts->gateways.count; i++) {
+        if (judge->facts->gateways.all[i].missing) {
+            judge_gateway(judge, &judge->facts->gateways.all[i]);
+        }
+    }
     judge_certificates(judge);
     judge_concerns(judge);
     judge_clocks(judge);
     judge_versions(judge);
+    judge_timing(judge);
     judge_room(judge);
     judge_store(judge);
     for (unsigned i = 0; i < judge->facts->worn.count; i++) {

@@ -8,7 +8,6 @@ libqh_node_a_SOURCES = \
 	src/node/syscalls.c src/node/syscalls.h \
 	src/node/resources.c src/node/resources.h \
 	src/node/access/access.h \
-	src/node/access/client_times.c src/node/access/client_times.h \
 	src/node/access/handle_access.c \
 	src/node/access/handle_client.c \
 	src/node/access/handle_renew.c \
@@ -49,6 +48,8 @@ libqh_node_a_SOURCES = \
 	src/node/cluster/handle_placement.c \
 	src/node/control/change_list.c src/node/control/change_list.h \
 	src/node/control/change_list_private.h \
+	src/node/control/client_seen.c src/node/control/client_seen.h \
+	src/node/control/client_times.c src/node/control/client_times.h \
 	src/node/control/concerns.c src/node/control/concerns.h \
 	src/node/control/control.c src/node/control/control.h \
 	src/node/control/control_private.h \
@@ -88,7 +89,6 @@ libqh_node_a_SOURCES = \
 	src/node/jobs/adopt.c src/node/jobs/adopt.h \
 	src/node/jobs/announce.c src/node/jobs/announce.h \
 	src/node/jobs/certificates.c \
-	src/node/jobs/client_seen.c src/node/jobs/client_seen.h \
 	src/node/jobs/clocks.c src/node/jobs/clocks.h \
 	src/node/jobs/credentials.c src/node/jobs/credentials.h \
 	src/node/jobs/events.c src/node/jobs/jobs.h \

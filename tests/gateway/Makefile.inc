@@ -10,6 +10,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-restrictions.sh \
 	tests/gateway/run-scarce.sh \
 	tests/gateway/run-setup.sh \
+	tests/gateway/run-status.sh \
 	tests/gateway/run-sops.sh \
 	tests/gateway/run-transit.sh \
 	tests/gateway/run-unseal.sh \

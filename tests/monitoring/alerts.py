@@ -99,6 +99,8 @@ FAULTS = [
     ("a gateway that has never answered", "GatewayDown", {'up{instance="w",service="quadhsm-gateway"}': "0"}),
     ("a gateway without the label dies", "GatewayDown",
      {'up{instance="w"}': "1x2 0x25", 'quadhsm_gateway_info{instance="w"}': "1x2 stale"}),
+    ("a gateway without metrics dies", "GatewayMissing", finding("a", "gateway"), "10m"),
+    ("a gateway with metrics dies", "GatewayDown", {'up{instance="w",service="quadhsm-gateway"}': "0", **finding("a", "gateway")}),
     ("a gateway that reaches no node", "GatewayCutOff", {'quadhsm_gateway_healthy{instance="w"}': "0"}),
     ("a gateway's certificate ends", "GatewayCertificate",
      {'quadhsm_gateway_certificate_expiry_timestamp_seconds{instance="w",protocol="kmip"}': "86400"}),

@@ -55,7 +55,8 @@ run app_prepare
 
 check "a healthy cluster is shown" page_says alpha "Everything works .*What may still fail 1 more node can fail"
 check "with the regions" page_says alpha "Without region east , keys can still be used and changed"
-check "also by the witness" page_says omega "Everything works.*omega witness north"
+check "also by the witness" page_says omega "All nodes work.*omega witness north"
+check "with the backup and the version" page_says alpha "no backup yet. The nodes run version [0-9]"
 check "it fits a large screen" fits 1600
 check "nothing else is loaded" prints "Content-Security-Policy: default-src 'none'" policy
 node_kill beta
@@ -63,6 +64,8 @@ check "a dead node is named" page_says alpha "beta does not answer"
 check "the page fits a phone, also with this" fits 340
 check "it says what is left in reserve" page_says alpha "Only one node is left that can use keys. If it fails, no key can"
 check "and promises nothing else" not grep "node fails, keys can be used" "$work/printed"
+check "nor speaks of a region that is down" not grep "Without region west" "$work/printed"
+check "the event is in words" page_says alpha "beta does not answer; start that node"
 node_freeze omega
 check "without a majority the page says what still works" \
     page_says alpha "Keys can be used, but not changed: there is no majority"

@@ -610,6 +610,7 @@ UNIT_TESTS += tests/unit/node/admin/unit
 tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/naming.c tests/unit/node/admin/naming.h \
 	tests/unit/node/admin/test_bring_back.c \
+	tests/unit/node/admin/test_client_seen.c \
 	tests/unit/node/admin/test_duties.c \
 	tests/unit/node/admin/test_handle_access.c \
 	tests/unit/node/admin/test_handle_cluster.c \
@@ -624,6 +625,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_zeroize.c \
 	tests/unit/node/admin/test_parts.c \
 	tests/unit/node/admin/test_two_records.c \
+	tests/unit/node/admin/test_unsaved.c \
 	tests/unit/node/admin/test_wear.c \
 	tests/unit/node/admin/test_witnesses.c \
 	tests/unit/node/admin/test_many_nodes.c \

@@ -63,10 +63,11 @@ static void print_json(const struct output *output, const struct result *result)
         (void)json_object_set_new(figures, result->values[i].name,
                                   json_real(result->values[i].value));
     }
-    output_json(output, json_pack("{s:s, s:i, s:o, s:o, s:o}", "status",
+    output_json(output, json_pack("{s:s, s:i, s:o, s:o, s:o, s:o}", "status",
                                   status_name(result->status), "exit_status", (int)result->status,
                                   "summary", cli_json_text(result->summary), "findings",
-                                  faults_json(result->facts, result->findings), "values", figures));
+                                  faults_json(result->facts, result->findings), "values", figures,
+                                  "gateways", faults_gateways_json(result->facts)));
 }
 
 static void print_plugin(const struct output *output, const struct result *result)
@@ -90,6 +91,15 @@ static void print_plugin(const struct output *output, const struct result *resul
                        entry.advice);
         print_text(output, text);
         (void)fputc('\n', output->out);
+    }
+    for (unsigned i = 0; result->facts != NULL && i < result->facts->gateways.count; i++) {
+        const struct facts_gateway *gateway = &result->facts->gateways.all[i];
+
+        if (!gateway->missing) {
+            (void)fputs("gateway ", output->out);
+            print_text(output, gateway->name);
+            (void)fprintf(output->out, ": %s\n", facts_gateway_seen(gateway, text));
+        }
     }
 }
 
@@ -140,7 +150,7 @@ static void start_alarm(const struct output *output, unsigned timeout_s)
     late_length = (size_t)snprintf(
         late_text, sizeof(late_text),
         output->json ? "{\"status\": \"UNKNOWN\", \"exit_status\": 3, \"summary\": \"%s\", "
-                       "\"findings\": [], \"values\": {}}\n"
+                       "\"findings\": [], \"values\": {}, \"gateways\": []}\n"
                      : "QUADHSM UNKNOWN: %s\n",
         why);
     (void)sigaction(SIGALRM, &action, NULL);

@@ -38,6 +38,21 @@ json_t *faults_json(const struct facts *facts, const struct findings *findings)
     return list;
 }
 
+json_t *faults_gateways_json(const struct facts *facts)
+{
+    json_t *list = json_array();
+
+    for (unsigned i = 0; facts != NULL && i < facts->gateways.count; i++) {
+        const struct facts_gateway *gateway = &facts->gateways.all[i];
+
+        (void)json_array_append_new(
+            list, json_pack("{s:o, s:b, s:b, s:o}", "name", cli_json_text(gateway->name), "present",
+                            (int)gateway->present, "missing", (int)gateway->missing,
+                            "last_seen_unix_s", cli_json_nonzero(gateway->seen_unix_s)));
+    }
+    return list;
+}
+
 static json_t *names_json(const struct facts *facts, uint64_t nodes)
 {
     json_t *list = json_array();

@@ -134,6 +134,7 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
         .catch_up_left_s = from->catch_up_left_s,
         .failed_tests = from->failed_tests,
         .wrong_results = from->wrong_results,
+        .timing = (enum facts_timing)from->timing,
         .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
         .forgotten = find_all(facts, from->forgotten, from->n_forgotten),
     };
@@ -274,6 +275,18 @@ static void fill_worn(const Quadhsm__ClusterState *state, struct facts_worn *wor
     }
 }
 
+static void fill_gateways(const Quadhsm__ClusterState *state, struct facts_gateways *gateways)
+{
+    for (size_t i = 0; i < state->n_gateways && i < FACTS_GATEWAYS_MAX; i++) {
+        const Quadhsm__GatewayState *told = state->gateways[i];
+        struct facts_gateway *gateway = &gateways->all[gateways->count++];
+
+        *gateway = (struct facts_gateway){
+            .present = told->present, .missing = told->missing, .seen_unix_s = told->seen_unix_s};
+        copy(gateway->name, sizeof(gateway->name), told->name);
+    }
+}
+
 void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoint *endpoints,
                 size_t count, struct facts *ret_facts)
 {
@@ -313,6 +326,7 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
     copy(facts->forged_by, sizeof(facts->forged_by), state->forged_by);
     fill_nodes(state, endpoints, count, facts);
     fill_worn(state, &facts->worn);
+    fill_gateways(state, &facts->gateways);
     for (size_t i = 0; i < state->n_breaches && i < FACTS_BREACHES_MAX; i++) {
         struct facts_breach *breach = &facts->breaches[facts->breach_count++];
 

@@ -158,26 +158,19 @@ static void cell_round_trip(struct table *table, const struct facts_node *node)
  * it. */
 static void cell_lag(struct table *table, const struct facts *facts, const struct facts_node *node)
 {
-    uint64_t lag = facts->revision - node->revision;
+    bool answered = facts_answered(node) && !node->left_out;
+    uint64_t lag = answered ? facts->revision - node->revision : node->entries_behind;
 
     if (node->disk_blocks || node->condition.disk_wait_ms > 0) {
         table_cell(table, STYLE_BAD, "disk stalled");
     } else if (node->condition.catching_up) {
         table_cell(table, STYLE_WARN, "catching up, %u %%", node->condition.catch_up_percent);
-    } else if (facts_answered(node) && !node->left_out) {
-        if (lag == 0) {
-            table_cell(table, STYLE_DIM, "in step");
-        } else {
-            table_cell(table, STYLE_WARN, "%" PRIu64 " behind", lag);
-        }
-    } else if (node->behind_known && node->connected) {
-        if (node->entries_behind == 0) {
-            table_cell(table, STYLE_DIM, "in step");
-        } else {
-            table_cell(table, STYLE_WARN, "%" PRIu64 " entries behind", node->entries_behind);
-        }
-    } else {
+    } else if (!answered && !(node->behind_known && node->connected)) {
         table_cell(table, STYLE_DIM, "-");
+    } else if (lag == 0) {
+        table_cell(table, STYLE_DIM, "in step");
+    } else {
+        table_cell(table, STYLE_WARN, "%" PRIu64 " %sbehind", lag, answered ? "" : "entries ");
     }
 }
 
@@ -392,6 +385,13 @@ void status_view_print(const struct facts *facts, const struct verdict *verdict,
     } else {
         print_nodes(facts, facts_all(facts), output);
     }
+    for (unsigned i = 0; i < facts->gateways.count; i++) {
+        const struct facts_gateway *gateway = &facts->gateways.all[i];
+
+        (void)fputs(i == 0 ? "\n" : "", output->out);
+        print_line(output, gateway->missing ? STYLE_BAD : STYLE_PLAIN, "gateway %s: %s",
+                   gateway->name, facts_gateway_seen(gateway, text));
+    }
     (void)fputc('\n', output->out);
     print_partitions(facts, output);
 }
@@ -480,7 +480,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
     }
     return json_pack(
         "{s:o, s:s, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, s:o, s:o, "
-        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I, s:i, s:i}",
+        "s:I, s:i, s:o, s:o, s:o, s:o, s:I, s:I, s:o, s:o, s:o, s:I, s:i, s:i, s:o}",
         "cluster", cli_json_text(facts->cluster), "health", verdict_health_name(verdict->health),
         "verdict", cli_json_text(verdict->headline), "voters", (int)outlook->voters, "voters_alive",
         (int)outlook->answering, "revision", (json_int_t)facts->revision, "term",
@@ -499,5 +499,5 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
         faults_json(facts, &verdict->findings), "preferred", preferred_json(facts),
         "repair_after_s", (json_int_t)facts->repair_after_s, "replicas",
         (int)facts_count(outlook->replicas), "replicas_ready",
-        (int)facts_count(outlook->replicas_ready));
+        (int)facts_count(outlook->replicas_ready), "gateways", faults_gateways_json(facts));
 }

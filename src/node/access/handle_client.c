@@ -8,7 +8,7 @@
 #include "hsm/formats.h"
 #include "node/access/access.h"
 #include "node/admin/admin.h"
-#include "node/access/client_times.h"
+#include "node/control/client_times.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
 #include "node/control/control.h"
@@ -235,8 +235,7 @@ static enum qh_err fill_list(struct request *request)
 {
     const struct view *view = request->node->view;
     MEMORY_SCOPED struct client_times *times = NULL;
-    enum qh_err err = client_times_load(view_keyring(view), control_store(request->node->control),
-                                        view_directory(view), &times);
+    enum qh_err err = client_times_load(request->node->control, view_directory(view), &times);
 
     return err == QH_OK ? fill_clients(request, times) : err;
 }

@@ -6,10 +6,11 @@
 #include "hsm/formats.h"
 #include "hsm/invariants.h"
 #include "hsm/last_backup.h"
+#include "node/control/client_seen.h"
+#include "node/control/client_times.h"
 #include "node/control/concerns.h"
 #include "node/partition/partition_info.h"
 #include "node/admin/admin.h"
-#include "node/access/client_times.h"
 #include "node/member/node_state.h"
 #include "node/control/left_out.h"
 #include "node/control/witnesses.h"
@@ -179,58 +180,21 @@ static QH_RESULT fill_lists(const struct request *request, const struct director
     return QH_OK;
 }
 
-/* A client whose certificate expired more than a month ago no longer causes a warning. */
-#define FORGOTTEN_S (30u * 86400u)
-
-/* An application sees only its own client. */
-static bool may_see_client(const struct request *request, const struct directory *directory,
-                           const struct directory_client *client)
-{
-    return sees_all(request, directory) || memcmp(request->client, client->id, CLIENT_ID_SIZE) == 0;
-}
-
-/* Report the client certificate that expires first. A client's previous certificate counts while it
- * is in use. The times of use are loaded only if a previous certificate expires soon. */
-static void fill_client_ends(const struct request *request, const struct directory *directory,
-                             Quadhsm__ClusterState *state)
-{
-    const struct control *control = request->node->control;
-    uint64_t now_unix_s = node_unix_ms(request->node) / 1000;
-    MEMORY_SCOPED struct client_times *times = NULL;
-    const char *name = "";
-
-    if (client_times_matter(directory, now_unix_s) &&
-        client_times_load(control_keyring(control), control_store(control), directory, &times) !=
-            QH_OK) {
-        times = NULL;
-    }
-    for (unsigned i = 0; i < directory->client_count; i++) {
-        const struct directory_client *client = &directory->clients[i];
-        uint64_t ends = times != NULL && client_times_uses_old(client, &times[i], now_unix_s)
-                            ? client->old_ends_unix_s
-                            : directory_client_ends_unix_s(client);
-
-        if (ends + FORGOTTEN_S > now_unix_s && may_see_client(request, directory, client) &&
-            (state->client_ends_unix_s == 0 || ends < state->client_ends_unix_s)) {
-            state->client_ends_unix_s = ends;
-            name = client->name;
-        }
-    }
-    state->client_ends = wire_string(name);
-}
-
 static void fill_ends(const struct request *request, const struct directory *directory,
                       Quadhsm__ClusterState *state)
 {
     const struct control *control = request->node->control;
     MESSAGE_SCOPED Qhrec__Authority *authority = NULL;
     struct pki_life life;
-    const char *detail;
+    const char *detail, *name;
 
     if (control_keyring(control) == NULL) {
         return;
     }
-    fill_client_ends(request, directory, state);
+    /* An application sees only its own client. */
+    state->client_ends_unix_s = client_times_first_end(
+        request->node, sees_all(request, directory) ? NULL : request->client, &name);
+    state->client_ends = wire_string(name);
     if (admin_load_authority(control_keyring(control), control_store(control), &authority,
                              &detail) == QH_OK) {
         if (pki_cert_life(wire_span(authority->certificate), &life) == QH_OK) {
@@ -250,6 +214,27 @@ static QH_RESULT fill_concerns(const struct request *request, const struct direc
         if (!request_append_text(&state->concerns, &state->n_concerns, concerns.texts[i])) {
             return QH_ENOMEM;
         }
+    }
+    return QH_OK;
+}
+
+static QH_RESULT fill_gateways(const struct request *request, const struct directory *directory,
+                               Quadhsm__ClusterState *state)
+{
+    struct facts_gateways gateways;
+
+    client_seen_gateways(request->node, &gateways);
+    for (unsigned i = 0; i < gateways.count && sees_all(request, directory); i++) {
+        Quadhsm__GatewayState *told = request_append_message(&state->gateways, &state->n_gateways,
+                                                             &quadhsm__gateway_state__descriptor);
+
+        if (told == NULL) {
+            return QH_ENOMEM;
+        }
+        told->name = wire_string(gateways.all[i].name);
+        told->seen_unix_s = gateways.all[i].seen_unix_s;
+        told->present = gateways.all[i].present;
+        told->missing = gateways.all[i].missing;
     }
     return QH_OK;
 }
@@ -363,6 +348,23 @@ static Quadhsm__UnlockPlace find_unlock_place(const struct node_config *config)
                                        : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
 }
 
+static uint64_t count_unsaved(const struct node *node, const struct directory *directory)
+{
+    struct record_key key = record_key_backup();
+    MESSAGE_SCOPED ProtobufCMessage *last = NULL;
+    uint64_t count = 0, revision = 0;
+
+    if (control_load_record(node->control, &key, &qhrec__last_backup__descriptor, &last) == QH_OK) {
+        revision = ((const Qhrec__LastBackup *)last)->revision;
+    }
+    for (unsigned i = 0; i < directory->partition_count; i++) {
+        count +=
+            view_count_newer(node->view, directory->partitions[i].id, CKO_SECRET_KEY, revision) +
+            view_count_newer(node->view, directory->partitions[i].id, CKO_PRIVATE_KEY, revision);
+    }
+    return count;
+}
+
 /* The setup is sent only on request, because the place of the unlock key takes system calls. */
 static QH_RESULT fill_setup(const struct request *request, const struct directory *directory,
                             Quadhsm__ClusterState *state)
@@ -382,6 +384,8 @@ static QH_RESULT fill_setup(const struct request *request, const struct director
         for (unsigned i = 0; i < directory->user_count; i++) {
             state->setup->officers += directory->users[i].role == HSM_ROLE_SO;
         }
+        state->setup->unsaved_case = QUADHSM__SETUP__UNSAVED_UNSAVED_KEYS;
+        state->setup->unsaved_keys = count_unsaved(request->node, directory);
     }
     return QH_OK;
 }
@@ -438,6 +442,7 @@ static QH_RESULT fill_cluster(struct request *request)
                    fill_setup(request, directory, state) == QH_OK &&
                    fill_worn(request, directory, state) == QH_OK &&
                    fill_breaches(request, directory, &status, state) == QH_OK &&
+                   fill_gateways(request, directory, state) == QH_OK &&
                    fill_concerns(request, directory, state) == QH_OK
                ? fill_lists(request, directory, &status, state)
                : QH_ENOMEM;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "hsm/formats.h"
 #include "node/disk/quorum_contact.h"
 #include "proto/quadhsm.pb-c.h"
 
@@ -84,6 +85,7 @@ static void add_condition(const struct replica_status *status, const struct repl
         .catch_up_left_s = from->catch_up_left_s,
         .failed_tests = from->failed_tests,
         .wrong_results = from->wrong_results,
+        .timing = (enum facts_timing)from->timing,
         .unresolved = find_all(status, &from->unresolved),
         .forgotten = find_all(status, &from->forgotten),
     };
@@ -110,6 +112,7 @@ static void add_member(const struct node *node, const struct sample *sample,
     const struct replica_status *status = &sample->status;
     const struct replica_peer_status *peer = &status->peers[index];
     bool self = peer->id == status->id;
+    bool older = peer->format != 0 && peer->format < formats_current(); /* reports no version */
 
     *member = (struct facts_node){
         .kind = peer->standby ? NODE_KIND_REPLICA : NODE_KIND_HSM, /* unless it has a record */
@@ -133,6 +136,8 @@ static void add_member(const struct node *node, const struct sample *sample,
         .clock_ms = peer->clock_ms,
     };
     (void)snprintf(member->name, sizeof member->name, "%s", peer->name);
+    (void)snprintf(member->version, sizeof member->version, "%s",
+                   older ? "(older)" : peer->condition.version);
     if (member->behind_known && !self && peer->match_index < status->last_index) {
         member->entries_behind = status->last_index - peer->match_index;
     }
@@ -210,6 +215,7 @@ static void gather(const struct node *node, const struct sample *sample, struct 
     facts->lost_revision = sample->lost_revision;
     facts->store_size = store_snapshot_size(status->record_count, status->data_size);
     facts->concerns = sample->concerns;
+    facts->gateways = sample->gateways;
     facts->backup_unix_s = sample->backup_unix_s;
     facts->backup_age_s = (int64_t)(facts->now_unix_s - sample->backup_unix_s);
     facts->trail = sample->trail;

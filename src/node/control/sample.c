@@ -5,6 +5,8 @@
 
 #include "base/clock.h"
 #include "hsm/last_backup.h"
+#include "node/control/client_seen.h"
+#include "node/control/client_times.h"
 #include "node/control/concerns.h"
 #include "node/control/control.h"
 #include "node/control/left_out.h"
@@ -32,6 +34,7 @@ static void find_left_out(const struct node *node, struct sample *sample)
 void sample_fill(const struct node *node, struct sample *sample)
 {
     struct replica *replica = node->control != NULL ? control_replica(node->control) : NULL;
+    const char *client;
 
     sample->taken_ms = clock_monotonic_ms();
     if (replica == NULL) {
@@ -44,6 +47,8 @@ void sample_fill(const struct node *node, struct sample *sample)
         last_backup_unix_s(control_keyring(node->control), control_store(node->control));
     view_enter();
     concerns_list(node, &sample->concerns);
+    client_seen_gateways(node, &sample->gateways);
+    sample->client_ends_unix_s = client_times_first_end(node, NULL, &client);
     sample->trail = trail_use_of(node);
     wear_list(node, &sample->worn);
     view_leave();

@@ -24,7 +24,9 @@ struct sample {
     struct facts_trail trail;
     struct facts_worn worn;
     struct facts_concerns concerns;
-    unsigned connections; /* of clients */
+    struct facts_gateways gateways;
+    uint64_t client_ends_unix_s; /* as client_times_first_end() */
+    unsigned connections;        /* of clients */
 };
 
 /* Fill all fields of the zeroed @sample except @connections. Thread: control. */

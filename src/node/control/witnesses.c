@@ -38,12 +38,9 @@ static int surplus(const struct directory *directory, const struct replica_statu
 static bool is_data_voter(const struct directory *directory, const struct replica_status *status,
                           uint64_t raft_id)
 {
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].id == raft_id) {
-            return status->peers[i].voter && node_kind_has_master_key(kind_of(directory, raft_id));
-        }
-    }
-    return false;
+    const struct replica_peer_status *peer = replica_status_peer(status, raft_id);
+
+    return peer != NULL && peer->voter && node_kind_has_master_key(kind_of(directory, raft_id));
 }
 
 static QH_RESULT refuse(const char **ret_detail)

@@ -16,7 +16,7 @@
 #include "crypto/pki/pki.h"
 #include "node/audit/own.h"
 #include "node/disk/tls_cert.h"
-#include "node/jobs/client_seen.h"
+#include "node/control/client_seen.h"
 #include "wire/frame.h"
 
 /* Tests build a daemon with a shorter interval. */

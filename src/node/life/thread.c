@@ -28,7 +28,7 @@
 #include "node/jobs/adopt.h"
 #include "node/jobs/announce.h"
 #include "node/jobs/jobs.h"
-#include "node/jobs/client_seen.h"
+#include "node/control/client_seen.h"
 #include "node/jobs/clocks.h"
 #include "node/jobs/credentials.h"
 #include "node/jobs/formats.h"

@@ -143,7 +143,9 @@ static enum MHD_Result refuse(struct MHD_Connection *connection, unsigned status
                : MHD_NO;
 }
 
-static enum MHD_Result answer_metrics(struct endpoint *endpoint, struct MHD_Connection *connection)
+/* Answer with the status page, or else with the metrics. */
+static enum MHD_Result answer_with(struct endpoint *endpoint, struct MHD_Connection *connection,
+                                   bool page)
 {
     struct sample sample;
     struct promtext text;
@@ -156,25 +158,15 @@ static enum MHD_Result answer_metrics(struct endpoint *endpoint, struct MHD_Conn
     char *base;
 
     sampler_take(endpoint->sampler, &sample);
-    promtext_init(&text);
-    show_all(&show);
-    if (promtext_take(&text, &base, &size) != QH_OK) {
+    if (!page) {
+        promtext_init(&text);
+        show_all(&show);
+    }
+    if ((page ? page_make(endpoint->node, &sample, &endpoint->trend, &base, &size)
+              : promtext_take(&text, &base, &size)) != QH_OK) {
         return refuse(connection, MHD_HTTP_INTERNAL_SERVER_ERROR, "The node is out of memory.\n");
     }
-    return respond(connection, MHD_HTTP_OK, PROMTEXT_TYPE, base, size);
-}
-
-static enum MHD_Result answer_page(struct endpoint *endpoint, struct MHD_Connection *connection)
-{
-    struct sample sample;
-    size_t size;
-    char *base;
-
-    sampler_take(endpoint->sampler, &sample);
-    if (page_make(endpoint->node, &sample, &endpoint->trend, &base, &size) != QH_OK) {
-        return refuse(connection, MHD_HTTP_INTERNAL_SERVER_ERROR, "The node is out of memory.\n");
-    }
-    return respond(connection, MHD_HTTP_OK, PAGE_TYPE, base, size);
+    return respond(connection, MHD_HTTP_OK, page ? PAGE_TYPE : PROMTEXT_TYPE, base, size);
 }
 
 static struct admission judge_connection(const struct endpoint *endpoint,
@@ -204,14 +196,11 @@ static enum MHD_Result answer(struct endpoint *endpoint, struct MHD_Connection *
         *state = endpoint;
         return MHD_YES;
     }
-    if (strcmp(url, "/") == 0) {
-        return answer_page(endpoint, connection);
-    }
-    if (strcmp(url, "/metrics") != 0) {
+    if (strcmp(url, "/") != 0 && strcmp(url, "/metrics") != 0) {
         return refuse(connection, MHD_HTTP_NOT_FOUND,
                       "The status page is at /, and the metrics are at /metrics.\n");
     }
-    return answer_metrics(endpoint, connection);
+    return answer_with(endpoint, connection, strcmp(url, "/") == 0);
 }
 
 static enum MHD_Result on_local(void *data, struct MHD_Connection *connection, const char *url,

@@ -4,20 +4,23 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/duration.h"
 #include "base/html.h"
+#include "base/role.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "health/digest.h"
 #include "health/links.h"
+#include "health/roster.h"
 #include "node/control/observe.h"
+#include "node/login/user_list.h"
 #include "node/metrics/page_chart.h"
 #include "node/metrics/page_style.h"
 #include "node/metrics/recent.h"
 
 #define REFRESH_S 10u
-#define REGIONS_NAMED_MAX                                                   \
-    5u /* With more regions, those whose loss changes nothing share a line. \
-        */
+/* With more regions, those whose loss changes nothing share a line. */
+#define REGIONS_NAMED_MAX 5u
 
 struct page {
     FILE *out;
@@ -26,6 +29,7 @@ struct page {
     const struct facts *facts;
     const struct verdict *verdict;
     struct links links;
+    struct roster locked; /* roles and users, for at least one client */
 };
 
 static void put(const struct page *page, const char *markup)
@@ -33,7 +37,52 @@ static void put(const struct page *page, const char *markup)
     (void)fputs(markup, page->out);
 }
 
+/* Write untrusted @text between two pieces of markup. */
+static void put_text(const struct page *page, const char *before, const char *text,
+                     const char *after)
+{
+    put(page, before);
+    html_text(page->out, text);
+    put(page, after);
+}
+
 /* ---- The verdict. */
+
+static bool has_finding(const struct page *page, enum finding_kind kind)
+{
+    bool found = false;
+
+    for (unsigned i = 0; i < page->verdict->findings.count; i++) {
+        found = found || page->verdict->findings.all[i].kind == kind;
+    }
+    return found;
+}
+
+static void find_locked(const struct directory *directory, struct roster *locked)
+{
+    if (user_list_is_locked(NULL, HSM_ROLE_SO, &directory->so.logins)) {
+        roster_add(locked, "so");
+    }
+    for (unsigned i = 0; i < directory->partition_count; i++) {
+        const struct directory_partition *partition = &directory->partitions[i];
+
+        for (enum hsm_role role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
+            if (user_list_is_locked(partition, role, &partition->roles[role].logins)) {
+                roster_add(locked, "%s of %s", role_word(role, ""), partition->name);
+            }
+        }
+    }
+    for (unsigned i = 0; i < directory->user_count; i++) {
+        const struct directory_user *user = &directory->users[i];
+        const struct directory_partition *partition =
+            directory_partition(directory, user->partition);
+
+        if (user_list_is_locked(partition, user->role, &user->auth.logins)) {
+            roster_add(locked, "user %s of %s", user->name,
+                       partition != NULL ? partition->name : "the cluster");
+        }
+    }
+}
 
 /* Write advice, in which backquotes enclose commands. */
 static void put_advice(const struct page *page, const char *advice)
@@ -44,9 +93,7 @@ static void put_advice(const struct page *page, const char *advice)
         size_t length = strcspn(advice, "`");
 
         (void)snprintf(part, sizeof part, "%.*s", (int)length, advice);
-        put(page, command ? "<code>" : "");
-        html_text(page->out, part);
-        put(page, command ? "</code>" : "");
+        put_text(page, command ? "<code>" : "", part, command ? "</code>" : "");
         advice += length + (advice[length] != '\0');
     }
 }
@@ -61,11 +108,14 @@ static void put_findings(const struct page *page)
         if (!digest_entry(page->facts, findings, i, &entry)) {
             continue;
         }
-        put(page, "<li><b>");
-        html_text(page->out, entry.what);
-        put(page, "</b>: ");
+        put_text(page, "<li><b>", entry.what, "</b>: ");
         put_advice(page, entry.advice);
         put(page, "</li>");
+    }
+    if (page->locked.length > 0) {
+        put_text(page, "<li><b>wrong PINs have locked ", page->locked.text,
+                 "</b>: find the client that has sent them, then run <code>quadhsm role "
+                 "unlock</code> or <code>quadhsm user unlock</code></li>");
     }
 }
 
@@ -90,6 +140,9 @@ static void put_banner(const struct page *page)
         text = "Keys can be used, but not changed: no leader reaches a majority";
     } else if (verdict->level == FINDING_CRITICAL) {
         text = "The cluster needs an operator";
+    } else if (has_finding(page, FINDING_GATEWAY) || page->locked.length > 0) {
+        style = "warn";
+        text = "Keys can be used and changed, but some programs may be locked out or cut off";
     } else if (verdict->health == VERDICT_DEGRADED) {
         style = "warn";
         text = verdict->outlook.replicas_ready != verdict->outlook.replicas &&
@@ -101,7 +154,8 @@ static void put_banner(const struct page *page)
         text = "Everything works, but something needs attention";
     } else {
         style = "good";
-        text = "Everything works";
+        /* A witness cannot open the records of gateways, roles and backups. */
+        text = node_kind_serves(page->node->config->kind) ? "Everything works" : "All nodes work";
     }
     (void)fprintf(page->out, "<p class=\"banner %s\" role=\"status\">%s</p>", style, text);
     if (observe_hangs(page->sample)) {
@@ -136,8 +190,12 @@ static void put_spare(const struct page *page)
     } else if (outlook->now == OUTLOOK_ALL) {
         put(page, "<li>If <b>one more</b> node fails, keys can be used but not changed.</li>");
     }
-    (void)fprintf(page->out, "<li><b>%u more</b> %s can fail, and keys can still be used.</li>",
-                  outlook->spare_keys, outlook->spare_keys == 1 ? "node" : "nodes");
+    /* Each of the two sentences above has promised the use of keys after so many failures. */
+    if (outlook->now != OUTLOOK_ALL ||
+        (outlook->spare_keys > outlook->spare && outlook->spare_keys > 1)) {
+        (void)fprintf(page->out, "<li><b>%u more</b> %s can fail, and keys can still be used.</li>",
+                      outlook->spare_keys, outlook->spare_keys == 1 ? "node" : "nodes");
+    }
 }
 
 static void put_regions(const struct page *page)
@@ -151,12 +209,14 @@ static void put_regions(const struct page *page)
     unsigned harmless = 0;
 
     for (unsigned i = 0; i < outlook->region_count; i++) {
+        if ((facts_region(page->facts, outlook->regions[i].name) & page->links.heard) == 0) {
+            continue; /* It is down already. */
+        }
         if (outlook->region_count > REGIONS_NAMED_MAX && outlook->regions[i].rest == outlook->now) {
             harmless++;
             continue;
         }
-        put(page, "<li>Without region <b>");
-        html_text(page->out, outlook->regions[i].name);
+        put_text(page, "<li>Without region <b>", outlook->regions[i].name, "");
         (void)fprintf(page->out, "</b>, %s.</li>", rests[outlook->regions[i].rest]);
     }
     if (harmless > 0) {
@@ -201,16 +261,11 @@ static void put_state(const struct page *page, const struct facts_node *node, co
 
 static void put_node(const struct page *page, const struct facts_node *node)
 {
-    put(page, "<tr><th scope=\"row\">");
-    html_text(page->out, node->name);
+    put_text(page, "<tr><th scope=\"row\">", node->name, "");
     if (node->kind != NODE_KIND_HSM) {
-        put(page, " <small>");
-        put(page, node_kind_name(node->kind));
-        put(page, "</small>");
+        put_text(page, " <small>", node_kind_name(node->kind), "</small>");
     }
-    put(page, "</th><td>");
-    html_text(page->out, node->region);
-    put(page, "</td><td>");
+    put_text(page, "</th><td>", node->region, "</td><td>");
     put_state(page, node,
               node->leader    ? "<span class=\"tag good\">leader</span>"
               : node->relayed ? "answers the voters"
@@ -219,7 +274,8 @@ static void put_node(const struct page *page, const struct facts_node *node)
     if (node->self) {
         put(page, "this node");
     } else if (node->round_trip_ms >= 0 && node->connected) {
-        (void)fprintf(page->out, "%.1f ms", node->round_trip_ms);
+        (void)fprintf(page->out, "%s%.1f ms", node->round_trip_ms < 0.1 ? "&lt; " : "",
+                      node->round_trip_ms < 0.1 ? 0.1 : node->round_trip_ms);
     }
     put(page, "</td></tr>");
 }
@@ -237,14 +293,11 @@ static void put_replicas_row(const struct page *page, uint64_t nodes)
 {
     uint64_t ready = nodes & page->verdict->outlook.replicas_ready;
 
-    put(page, "<tr><th scope=\"row\">");
-    html_text(page->out, facts_first_region(page->facts, nodes));
-    put(page, "</th><td>");
+    put_text(page, "<tr><th scope=\"row\">", facts_first_region(page->facts, nodes), "</th><td>");
     for (uint64_t left = nodes; left != 0; left &= left - 1) {
         const struct facts_node *node = &page->facts->nodes[__builtin_ctzll(left)];
 
-        put(page, "<span class=\"replica\">");
-        html_text(page->out, node->name);
+        put_text(page, "<span class=\"replica\">", node->name, "");
         put_state(page, node, node->self ? " <small>this node</small>" : "");
         put(page, "</span> ");
     }
@@ -278,9 +331,7 @@ static void put_nodes(const struct page *page)
     put(page, replicas != 0 ? "<section><h2>Voters" : "<section><h2>Nodes");
     facts_placement(page->facts, placement);
     if (placement[0] != '\0') {
-        put(page, " <small>");
-        html_text(page->out, placement);
-        put(page, "</small>");
+        put_text(page, " <small>", placement, "</small>");
     }
     put(page, "</h2><table><thead><tr><th>Node</th><th>Region</th><th>State</th>"
               "<th class=\"number\">Round trip</th></tr></thead><tbody>");
@@ -293,6 +344,45 @@ static void put_nodes(const struct page *page)
     if (replicas != 0) {
         put_replicas(page, replicas);
     }
+}
+
+/* ---- Gateways, the backup and the builds. */
+
+static void put_gateways(const struct page *page)
+{
+    const struct facts_gateways *gateways = &page->facts->gateways;
+    char seen[FACTS_TEXT_ROOM];
+
+    for (unsigned i = 0; i < gateways->count; i++) {
+        const struct facts_gateway *gateway = &gateways->all[i];
+
+        put(page, i == 0 ? "<section><h2>Gateways</h2><table><tbody>" : "");
+        put_text(page, "<tr><th scope=\"row\">", gateway->name, "</th><td>");
+        put(page, gateway->missing ? "" : facts_gateway_seen(gateway, seen));
+        put_tag(page, gateway->missing, "bad", "missing");
+        put(page, i + 1 == gateways->count ? "</td></tr></tbody></table></section>" : "</td></tr>");
+    }
+}
+
+/* A finding already tells of an old backup, and of versions that differ. */
+static void put_upkeep(const struct page *page)
+{
+    uint64_t age_s = page->facts->backup_age_s > 60 ? (uint64_t)page->facts->backup_age_s : 60;
+    char text[FACTS_TEXT_ROOM];
+
+    put(page, "<p>");
+    duration_text(age_s - age_s % 60, text);
+    if (page->facts->cluster[0] == '\0') {
+        put(page, "Gateways, roles and backups are known only to an unlocked node with keys. ");
+    } else if (page->facts->backup_unix_s == 0) {
+        put(page, "There is <b>no backup</b> yet. ");
+    } else if (!has_finding(page, FINDING_BACKUP)) {
+        put_text(page, "The last backup is <b>", text, "</b> old. ");
+    }
+    if (!facts_versions(page->facts, text) && text[0] != '\0') {
+        put_text(page, "The nodes run ", text, ".");
+    }
+    put(page, "</p>");
 }
 
 /* ---- Recent events. */
@@ -338,18 +428,19 @@ static void put_head(const struct page *page)
     html_text(page->out, cluster[0] != '\0' ? cluster : page->node->config->node);
     put(page, " – Quadhsm</title><style>" PAGE_STYLE "</style></head><body><header><h1>");
     html_text(page->out, cluster[0] != '\0' ? cluster : "Quadhsm");
-    put(page, "</h1><p>as node <b>");
-    html_text(page->out, page->node->config->node);
-    put(page, "</b> sees it</p></header><main>");
+    put_text(page, "</h1><p>as node <b>", page->node->config->node,
+             "</b> sees it</p></header><main>");
 }
 
 static void put_foot(const struct page *page)
 {
     put(page, "</main><footer>");
     put_time(page, clock_unix_ms());
-    (void)fprintf(page->out, " UTC, new every %u seconds. Version ", REFRESH_S);
-    html_text(page->out, version_text());
-    put(page, ". <a href=\"/metrics\">Metrics</a></footer></body></html>\n");
+    (void)fprintf(page->out, " UTC, new every %u seconds. ", REFRESH_S);
+    if (!page->sample->member) {
+        put_text(page, "Version ", version_text(), ". ");
+    }
+    put(page, "<a href=\"/metrics\">Metrics</a></footer></body></html>\n");
 }
 
 static void put_all(const struct page *page, const struct trend *trend)
@@ -359,7 +450,9 @@ static void put_all(const struct page *page, const struct trend *trend)
     if (page->sample->member) {
         put(page, "<ul class=\"alarms\">");
         put_findings(page);
-        put(page, "</ul><section><h2>What may still fail</h2><ul>");
+        put(page, "</ul>");
+        put_upkeep(page);
+        put(page, "<section><h2>What may still fail</h2><ul>");
         if (page->links.hidden != 0) {
             put(page, "<li>This is not known here, because no voter tells how the other replicas "
                       "are. Run <code>quadhsm cluster status</code>.</li>");
@@ -369,6 +462,7 @@ static void put_all(const struct page *page, const struct trend *trend)
         }
         put(page, "</ul></section>");
         put_nodes(page);
+        put_gateways(page);
     }
     if (node_kind_serves(page->node->config->kind)) {
         put(page, "<section><h2>This node</h2><div class=\"charts\">");
@@ -395,6 +489,11 @@ QH_RESULT page_make(const struct node *node, const struct sample *sample, const 
     page.facts = &observation->facts;
     page.verdict = &observation->verdict;
     links_find(page.facts, &page.links);
+    view_enter();
+    if (view_keyring(node->view) != NULL) {
+        find_locked(view_directory(node->view), &page.locked);
+    }
+    view_leave();
     page.out = open_memstream(&base, &size);
     if (page.out != NULL) {
         put_all(&page, trend);

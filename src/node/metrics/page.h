@@ -1,6 +1,6 @@
-/* Makes the status page of a node for people. It shows what the cluster can still lose, its nodes,
- * the node's performance in the last hours, and the last events. The page is one HTML file without
- * scripts or external resources.
+/* Makes the status page of a node for people. It shows what the cluster can still lose, its nodes
+ * and gateways, the node's performance in the last hours, and the last events. The page is one HTML
+ * file without scripts or external resources.
  *
  * Thread: any that is registered with view_thread_begin(). */
 #ifndef QH_NODE_PAGE_H

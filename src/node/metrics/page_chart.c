@@ -2,7 +2,9 @@
 #include "node/metrics/page_chart.h"
 
 #define HEIGHT 100.0
-#define HOURS (TREND_POINTS * TREND_STEP_MS / 3600000u)
+#define SPAN_MIN 10u /* points */
+#define HOUR 60u     /* points */
+_Static_assert(HOUR *TREND_STEP_MS == 3600000u && TREND_POINTS % HOUR == 0, "a point is a minute");
 
 /* Returns the value that a line shows for a point, or a negative number if there is none. */
 typedef double (*chart_value)(const struct trend_point *point);
@@ -48,6 +50,18 @@ static double highest(const struct trend *trend, chart_value value)
     return most;
 }
 
+/* Return the number of points back to the oldest one with data, rounded up for the label. */
+static unsigned span_of(const struct trend *trend)
+{
+    unsigned span = TREND_POINTS, unit;
+
+    while (span > SPAN_MIN && trend_point(trend, span - 1)->ms == 0) {
+        span--;
+    }
+    unit = span > 2 * HOUR ? HOUR : SPAN_MIN;
+    return (span + unit - 1) / unit * unit;
+}
+
 /* Draw a path that has gaps where there is no data. */
 static void draw_line(FILE *out, const struct trend *trend, chart_value value, double top,
                       const char *style)
@@ -55,8 +69,8 @@ static void draw_line(FILE *out, const struct trend *trend, chart_value value, d
     bool drawing = false;
 
     (void)fprintf(out, "<path class=\"%s\" d=\"", style);
-    for (unsigned i = 0; i < TREND_POINTS; i++) {
-        double here = value(trend_point(trend, TREND_POINTS - 1 - i));
+    for (unsigned i = 0, span = span_of(trend); i < span; i++) {
+        double here = value(trend_point(trend, span - 1 - i));
 
         if (here >= 0) {
             double height = HEIGHT - here / top * HEIGHT;
@@ -72,50 +86,50 @@ static void draw_line(FILE *out, const struct trend *trend, chart_value value, d
 static void draw_failures(FILE *out, const struct trend *trend)
 {
     (void)fputs("<path class=\"failed\" d=\"", out);
-    for (unsigned i = 0; i < TREND_POINTS; i++) {
-        if (trend_point(trend, TREND_POINTS - 1 - i)->failed > 0) {
+    for (unsigned i = 0, span = span_of(trend); i < span; i++) {
+        if (trend_point(trend, span - 1 - i)->failed > 0) {
             (void)fprintf(out, "M%u 100v-12h1v12z", i);
         }
     }
     (void)fputs("\"/>", out);
 }
 
-static void begin(FILE *out, const char *title, const char *legend, double top, const char *unit)
+static void begin(FILE *out, unsigned span, const char *title, const char *legend, double top,
+                  const char *unit)
 {
     (void)fprintf(out,
                   "<figure><figcaption>%s <small>%s</small></figcaption>"
                   "<div class=\"top\">%g %s</div>"
                   "<svg viewBox=\"0 0 %u 100\" preserveAspectRatio=\"none\" role=\"img\" "
-                  "aria-label=\"%s, the last %u hours\"><path class=\"grid\" d=\"M0 0H%uM0 50H%u"
+                  "aria-label=\"%s, the last %u minutes\"><path class=\"grid\" d=\"M0 0H%uM0 50H%u"
                   "M0 100H%u\"/>",
-                  title, legend, top, unit, TREND_POINTS, title, HOURS, TREND_POINTS, TREND_POINTS,
-                  TREND_POINTS);
+                  title, legend, top, unit, span, title, span, span, span, span);
 }
 
-static void end(FILE *out)
+static void end(FILE *out, unsigned span)
 {
     (void)fprintf(out,
-                  "</svg><div class=\"ends\"><span>%u hours ago</span><span>now</span></div>"
+                  "</svg><div class=\"ends\"><span>%u %s ago</span><span>now</span></div>"
                   "</figure>",
-                  HOURS);
+                  span > 2 * HOUR ? span / HOUR : span, span > 2 * HOUR ? "hours" : "minutes");
 }
 
 void page_chart_rates(FILE *out, const struct trend *trend)
 {
     double top = page_chart_top(highest(trend, rate));
 
-    begin(out, "Uses of keys", "red: some failed", top, "a second");
+    begin(out, span_of(trend), "Uses of keys", "red: some failed", top, "a second");
     draw_line(out, trend, rate, top, "line");
     draw_failures(out, trend);
-    end(out);
+    end(out, span_of(trend));
 }
 
 void page_chart_times(FILE *out, const struct trend *trend)
 {
     double top = page_chart_top(highest(trend, p99_ms));
 
-    begin(out, "Time for each use", "median; pale: 99 of 100", top, "ms");
+    begin(out, span_of(trend), "Time for each use", "median; pale: 99 of 100", top, "ms");
     draw_line(out, trend, p99_ms, top, "line late");
     draw_line(out, trend, median_ms, top, "line");
-    end(out);
+    end(out, span_of(trend));
 }

@@ -34,8 +34,8 @@
     ".late{opacity:.5}.failed{fill:var(--bad)}"                                                   \
     ".top,.ends{color:var(--faint);font-size:.8rem}"                                              \
     ".ends{display:flex;justify-content:space-between}"                                           \
-    ".events "                                                                                    \
-    "td:first-child{white-space:nowrap;color:var(--faint);font-variant-numeric:tabular-nums}"     \
+    ".events td:first-child{width:1%;white-space:nowrap;color:var(--faint);"                      \
+    "font-variant-numeric:tabular-nums}"                                                          \
     ".events td{vertical-align:top;overflow-wrap:anywhere}"                                       \
     "footer{color:var(--faint);font-size:.85rem}a{color:var(--line)}"                             \
     "@media(max-width:30rem){body{padding:.5rem}section{padding:.75rem}table{font-size:.9rem}"    \

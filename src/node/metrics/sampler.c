@@ -1,18 +1,17 @@
 /* Takes samples of the control thread's state. */
 #include "node/metrics/sampler.h"
 
-#include <pthread.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/clock.h"
+#include "base/os/thread.h"
 #include "node/port/service_thread.h"
 
 struct sampler {
     const struct node *node;
     uv_async_t async;
-    pthread_mutex_t mutex; /* protects the following */
-    pthread_cond_t taken;
+    struct semaphore taken;
+    struct mutex mutex;     /* protects the following */
     uint64_t wanted, given; /* sequence numbers of samples */
     struct sample sample;
 };
@@ -26,43 +25,28 @@ static void on_wanted(uv_async_t *async)
     if (sampler->node->services != NULL) {
         sample.connections = atomic_load(&sampler->node->services->connections);
     }
-    (void)pthread_mutex_lock(&sampler->mutex);
+    mutex_lock(&sampler->mutex);
     sampler->sample = sample;
     sampler->given = sampler->wanted;
-    (void)pthread_cond_signal(&sampler->taken);
-    (void)pthread_mutex_unlock(&sampler->mutex);
+    semaphore_post(&sampler->taken);
+    mutex_unlock(&sampler->mutex);
 }
 
 void sampler_take(struct sampler *sampler, struct sample *ret_sample)
 {
-    uint64_t end_ns = clock_monotonic_ns() + SAMPLE_WAIT_MS * UINT64_C(1000000);
-    struct timespec end = {.tv_sec = (time_t)(end_ns / 1000000000u),
-                           .tv_nsec = (long)(end_ns % 1000000000u)};
-    uint64_t number;
-    int late = 0;
+    uint64_t end_ms = clock_monotonic_ms() + SAMPLE_WAIT_MS, number;
+    bool in_time = true;
 
-    (void)pthread_mutex_lock(&sampler->mutex);
+    mutex_lock(&sampler->mutex);
     number = ++sampler->wanted;
     (void)uv_async_send(&sampler->async);
-    while (sampler->given < number && late == 0) {
-        late = pthread_cond_timedwait(&sampler->taken, &sampler->mutex, &end);
+    while (sampler->given < number && in_time) {
+        mutex_unlock(&sampler->mutex);
+        in_time = semaphore_wait_until(&sampler->taken, end_ms);
+        mutex_lock(&sampler->mutex);
     }
     *ret_sample = sampler->sample;
-    (void)pthread_mutex_unlock(&sampler->mutex);
-}
-
-static bool init_waiting(struct sampler *sampler)
-{
-    pthread_condattr_t attributes;
-    bool ready;
-
-    if (pthread_condattr_init(&attributes) != 0) {
-        return false;
-    }
-    ready = pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC) == 0 &&
-            pthread_cond_init(&sampler->taken, &attributes) == 0;
-    (void)pthread_condattr_destroy(&attributes);
-    return ready && pthread_mutex_init(&sampler->mutex, NULL) == 0;
+    mutex_unlock(&sampler->mutex);
 }
 
 QH_RESULT sampler_new(const struct node *node, uv_loop_t *loop, struct sampler **ret_sampler)
@@ -73,7 +57,9 @@ QH_RESULT sampler_new(const struct node *node, uv_loop_t *loop, struct sampler *
         return QH_ENOMEM;
     }
     sampler->node = node;
-    if (!init_waiting(sampler) || uv_async_init(loop, &sampler->async, on_wanted) != 0) {
+    mutex_init(&sampler->mutex);
+    semaphore_init(&sampler->taken);
+    if (uv_async_init(loop, &sampler->async, on_wanted) != 0) {
         free(sampler);
         return QH_ESYSTEM;
     }
@@ -84,11 +70,7 @@ QH_RESULT sampler_new(const struct node *node, uv_loop_t *loop, struct sampler *
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct sampler *sampler = handle->data;
-
-    (void)pthread_cond_destroy(&sampler->taken);
-    (void)pthread_mutex_destroy(&sampler->mutex);
-    free(sampler);
+    free(handle->data);
 }
 
 void sampler_free(struct sampler *sampler)

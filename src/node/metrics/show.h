@@ -41,4 +41,10 @@ void show_hardware(struct promtext *text, const char *sys); /* @sys: /sys/class,
 /* Write all metrics. Hardware metrics are written only if the configuration enables them. */
 void show_all(const struct show *show);
 
+static inline void show_gauge(const struct show *show, const char *name, const char *help,
+                              double value)
+{
+    promtext_single(show->text, name, PROMTEXT_GAUGE, help, value);
+}
+
 #endif

@@ -10,18 +10,16 @@ static void show_leadership(const struct show *show)
     const struct replica_status *status = &show->sample->status;
     uint64_t silence_ms = quorum_contact_age_ms(show->node);
 
-    promtext_single(show->text, "quadhsm_leading", PROMTEXT_GAUGE, "1 if this node leads.",
-                    status->leading);
-    promtext_single(show->text, "quadhsm_has_leader", PROMTEXT_GAUGE,
-                    "1 if this node knows a leader, so that changes are possible.",
-                    status->leading || status->leader != 0);
-    promtext_single(show->text, "quadhsm_term", PROMTEXT_GAUGE,
-                    "The term of the log. It rises with each election.", (double)status->term);
-    promtext_single(show->text, "quadhsm_majority_silence_seconds", PROMTEXT_GAUGE,
-                    "Seconds since this node last heard from a majority; +Inf: not since its "
-                    "machine started.",
-                    silence_ms == QUORUM_CONTACT_NEVER ? (double)INFINITY
-                                                       : (double)silence_ms / 1000);
+    show_gauge(show, "quadhsm_leading", "1 if this node leads.", status->leading);
+    show_gauge(show, "quadhsm_has_leader",
+               "1 if this node knows a leader, so that changes are possible.",
+               status->leading || status->leader != 0);
+    show_gauge(show, "quadhsm_term", "The term of the log. It rises with each election.",
+               (double)status->term);
+    show_gauge(show, "quadhsm_majority_silence_seconds",
+               "Seconds since this node last heard from a majority; +Inf: not since its "
+               "machine started.",
+               silence_ms == QUORUM_CONTACT_NEVER ? (double)INFINITY : (double)silence_ms / 1000);
 }
 
 static void show_log(const struct show *show)
@@ -31,21 +29,17 @@ static void show_log(const struct show *show)
                           ? status->commit_index - status->applied_index
                           : 0;
 
-    promtext_single(show->text, "quadhsm_log_last_index", PROMTEXT_GAUGE,
-                    "The newest entry in this node's log.", (double)status->last_index);
-    promtext_single(show->text, "quadhsm_log_applied_index", PROMTEXT_GAUGE,
-                    "The newest entry that this node has applied.", (double)status->applied_index);
-    promtext_single(show->text, "quadhsm_log_behind_entries", PROMTEXT_GAUGE,
-                    "Committed entries that this node has not applied yet.", (double)behind);
-    promtext_single(show->text, "quadhsm_revision", PROMTEXT_GAUGE, "The revision of the records.",
-                    (double)status->revision);
-    promtext_single(show->text, "quadhsm_records", PROMTEXT_GAUGE, "Records of the cluster.",
-                    (double)status->record_count);
-    promtext_single(show->text, "quadhsm_records_bytes", PROMTEXT_GAUGE, "Their size.",
-                    (double)status->data_size);
-    promtext_single(show->text, "quadhsm_store_bytes", PROMTEXT_GAUGE,
-                    "Size of the store, as its limit counts it.",
-                    (double)store_snapshot_size(status->record_count, status->data_size));
+    show_gauge(show, "quadhsm_log_last_index", "The newest entry in this node's log.",
+               (double)status->last_index);
+    show_gauge(show, "quadhsm_log_applied_index", "The newest entry that this node has applied.",
+               (double)status->applied_index);
+    show_gauge(show, "quadhsm_log_behind_entries",
+               "Committed entries that this node has not applied yet.", (double)behind);
+    show_gauge(show, "quadhsm_revision", "The revision of the records.", (double)status->revision);
+    show_gauge(show, "quadhsm_records", "Records of the cluster.", (double)status->record_count);
+    show_gauge(show, "quadhsm_records_bytes", "Their size.", (double)status->data_size);
+    show_gauge(show, "quadhsm_store_bytes", "Size of the store, as its limit counts it.",
+               (double)store_snapshot_size(status->record_count, status->data_size));
 }
 
 static void show_backup(const struct show *show)
@@ -102,23 +96,6 @@ static void show_faults(const struct show *show)
 
 /* A replica has no series for other replicas, so the series of a cluster grow linearly with its
  * nodes. The voters have them all. */
-static bool is_unlinked(const struct replica_status *status, uint64_t id)
-{
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].id == id) {
-            return status->peers[i].unlinked;
-        }
-    }
-    return false;
-}
-
-static void show_peer(const struct show *show, const struct replica_peer_status *peer, double value)
-{
-    if (!peer->unlinked) {
-        promtext_value(show->text, value, "member", peer->name, NULL);
-    }
-}
-
 static void show_reached(const struct show *show, const struct directory *directory)
 {
     const struct replica_status *status = &show->sample->status;
@@ -138,76 +115,67 @@ static void show_reached(const struct show *show, const struct directory *direct
     }
 }
 
-static void show_clocks(const struct show *show)
-{
-    const struct replica_status *status = &show->sample->status;
+enum figure { FIGURE_VOTER, FIGURE_DISK_LOW, FIGURE_CLOCK, FIGURE_ROUND_TRIP, FIGURE_BEHIND };
 
-    promtext_family(show->text, "quadhsm_member_clock_difference_seconds", PROMTEXT_GAUGE,
-                    "How far the member's clock is ahead of this node's.");
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].clock_known) {
-            show_peer(show, &status->peers[i], (double)status->peers[i].clock_ms / 1000);
-        }
-    }
-    promtext_single(show->text, "quadhsm_clock_error_seconds", PROMTEXT_GAUGE,
-                    "How far most other clocks are ahead of this node's; 0 if they agree.",
-                    (double)atomic_load(&show->node->clock_error_ms) / 1000);
+/* Returns NAN if the figure is not known. Only the leader knows how far a member is behind, once
+ * the member has answered it. */
+static double figure_of(const struct replica_status *status, const struct replica_peer_status *peer,
+                        enum figure figure)
+{
+    uint64_t match = peer->id == status->id ? status->last_index : peer->match_index;
+    uint64_t behind = status->last_index > match ? status->last_index - match : 0;
+    const double figures[] = {
+        [FIGURE_VOTER] = peer->voter,
+        [FIGURE_DISK_LOW] = peer->space_few,
+        [FIGURE_CLOCK] = peer->clock_known ? (double)peer->clock_ms / 1000 : (double)NAN,
+        [FIGURE_ROUND_TRIP] = peer->round_trip_us != 0 ? peer->round_trip_us / 1e6 : (double)NAN,
+        [FIGURE_BEHIND] = status->leading && match != 0 ? (double)behind : (double)NAN,
+    };
+
+    return figures[figure];
 }
 
-static void show_round_trips(const struct show *show)
+static void show_peers(const struct show *show, enum figure figure, const char *name,
+                       const char *help)
 {
     const struct replica_status *status = &show->sample->status;
 
-    promtext_family(show->text, "quadhsm_member_round_trip_seconds", PROMTEXT_GAUGE,
-                    "Time of a round trip between this node and the member, as TCP measures it.");
+    promtext_family(show->text, name, PROMTEXT_GAUGE, help);
     for (unsigned i = 0; i < status->peer_count; i++) {
-        if (status->peers[i].round_trip_us != 0) {
-            show_peer(show, &status->peers[i], (double)status->peers[i].round_trip_us / 1e6);
+        double value = figure_of(status, &status->peers[i], figure);
+
+        if (!status->peers[i].unlinked && !isnan(value)) {
+            promtext_value(show->text, value, "member", status->peers[i].name, NULL);
         }
     }
 }
 
-static void show_member_states(const struct show *show, const struct directory *directory)
+static void show_members(const struct show *show, const struct directory *directory)
 {
-    const struct replica_status *status = &show->sample->status;
-
-    promtext_family(show->text, "quadhsm_member_voter", PROMTEXT_GAUGE,
-                    "1 if the member votes; 0 for a replica, and while it joins.");
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        show_peer(show, &status->peers[i], status->peers[i].voter);
-    }
-    promtext_family(show->text, "quadhsm_member_disk_low", PROMTEXT_GAUGE,
-                    "1 if the member's disk is almost full.");
-    for (unsigned i = 0; i < status->peer_count; i++) {
-        show_peer(show, &status->peers[i], status->peers[i].space_few);
-    }
+    show_peers(show, FIGURE_VOTER, "quadhsm_member_voter",
+               "1 if the member votes; 0 for a replica, and while it joins.");
+    show_peers(show, FIGURE_DISK_LOW, "quadhsm_member_disk_low",
+               "1 if the member's disk is almost full.");
     promtext_family(show->text, "quadhsm_member_drained", PROMTEXT_GAUGE,
                     "1 if an operator told clients to use the other nodes.");
     for (unsigned i = 0; directory != NULL && i < directory->node_count; i++) {
-        if (!is_unlinked(status, directory->nodes[i].raft_id)) {
-            promtext_value(show->text, directory->nodes[i].drained, "member",
-                           directory->nodes[i].name, NULL);
+        const struct directory_node *node = &directory->nodes[i];
+        const struct replica_peer_status *peer =
+            replica_status_peer(&show->sample->status, node->raft_id);
+
+        if (peer == NULL || !peer->unlinked) {
+            promtext_value(show->text, node->drained, "member", node->name, NULL);
         }
     }
-}
-
-/* Only the leader knows how far each follower is behind. */
-static void show_followers(const struct show *show)
-{
-    const struct replica_status *status = &show->sample->status;
-
-    promtext_family(show->text, "quadhsm_member_behind_entries", PROMTEXT_GAUGE,
-                    "Entries of the log that the member does not have yet; only the leader knows.");
-    for (unsigned i = 0; status->leading && i < status->peer_count; i++) {
-        uint64_t match =
-            status->peers[i].id == status->id ? status->last_index : status->peers[i].match_index;
-
-        if (match == 0) {
-            continue; /* It has not answered this leader yet. */
-        }
-        show_peer(show, &status->peers[i],
-                  status->last_index > match ? (double)(status->last_index - match) : 0);
-    }
+    show_peers(show, FIGURE_CLOCK, "quadhsm_member_clock_difference_seconds",
+               "How far the member's clock is ahead of this node's.");
+    show_gauge(show, "quadhsm_clock_error_seconds",
+               "How far most other clocks are ahead of this node's; 0 if they agree.",
+               (double)atomic_load(&show->node->clock_error_ms) / 1000);
+    show_peers(show, FIGURE_ROUND_TRIP, "quadhsm_member_round_trip_seconds",
+               "Time of a round trip between this node and the member, as TCP measures it.");
+    show_peers(show, FIGURE_BEHIND, "quadhsm_member_behind_entries",
+               "Entries of the log that the member does not have yet; only the leader knows.");
 }
 
 void show_cluster(const struct show *show)
@@ -225,14 +193,11 @@ void show_cluster(const struct show *show)
     view_enter();
     directory = view_directory(show->node->view);
     if (directory != NULL) {
-        promtext_single(show->text, "quadhsm_format_version", PROMTEXT_GAUGE,
-                        "The newest format version that the cluster writes.",
-                        formats_writable(directory));
+        show_gauge(show, "quadhsm_format_version",
+                   "The newest format version that the cluster writes.",
+                   formats_writable(directory));
     }
     show_reached(show, directory);
-    show_member_states(show, directory);
+    show_members(show, directory);
     view_leave();
-    show_clocks(show);
-    show_round_trips(show);
-    show_followers(show);
 }

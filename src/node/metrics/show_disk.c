@@ -17,12 +17,11 @@ static void show_space(const struct show *show)
         statvfs(show->node->config->data, &info) != 0) {
         return;
     }
-    promtext_single(show->text, "quadhsm_data_free_bytes", PROMTEXT_GAUGE,
-                    "Free space for the data directory.",
-                    (double)info.f_bavail * (double)info.f_frsize);
-    promtext_single(show->text, "quadhsm_data_size_bytes", PROMTEXT_GAUGE,
-                    "Size of the file system that has the data directory.",
-                    (double)info.f_blocks * (double)info.f_frsize);
+    show_gauge(show, "quadhsm_data_free_bytes", "Free space for the data directory.",
+               (double)info.f_bavail * (double)info.f_frsize);
+    show_gauge(show, "quadhsm_data_size_bytes",
+               "Size of the file system that has the data directory.",
+               (double)info.f_blocks * (double)info.f_frsize);
 }
 
 /* Find the newest snapshot's data file. Each snapshot also has a ".meta" file, which is skipped. */
@@ -57,20 +56,20 @@ static void show_snapshots(const struct show *show)
 
     if (!observe_disk_stalled(show->node, sample) &&
         find_snapshot(show->node->config->data, &newest)) {
-        promtext_single(show->text, "quadhsm_snapshot_timestamp_seconds", PROMTEXT_GAUGE,
-                        "When the newest snapshot was written.", (double)newest.st_mtime);
-        promtext_single(show->text, "quadhsm_snapshot_size_bytes", PROMTEXT_GAUGE,
-                        "Size of the newest snapshot.", (double)newest.st_size);
+        show_gauge(show, "quadhsm_snapshot_timestamp_seconds",
+                   "When the newest snapshot was written.", (double)newest.st_mtime);
+        show_gauge(show, "quadhsm_snapshot_size_bytes", "Size of the newest snapshot.",
+                   (double)newest.st_size);
     }
     if (sample->member) {
         promtext_single(show->text, "quadhsm_snapshots_total", PROMTEXT_COUNTER,
                         "Snapshots that this node began since its start.",
                         (double)sample->status.snapshots);
-        promtext_single(show->text, "quadhsm_snapshot_running", PROMTEXT_GAUGE,
-                        "1 while a snapshot is being written.", sample->status.snapshotting);
-        promtext_single(show->text, "quadhsm_snapshot_duration_seconds", PROMTEXT_GAUGE,
-                        "How long the last snapshot took; 0 before the first one.",
-                        (double)sample->disk.snapshot_ms / 1000);
+        show_gauge(show, "quadhsm_snapshot_running", "1 while a snapshot is being written.",
+                   sample->status.snapshotting);
+        show_gauge(show, "quadhsm_snapshot_duration_seconds",
+                   "How long the last snapshot took; 0 before the first one.",
+                   (double)sample->disk.snapshot_ms / 1000);
     }
 }
 

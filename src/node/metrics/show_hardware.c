@@ -97,14 +97,10 @@ static void show_sensor(struct promtext *text, const char *folder, const char *c
         return;
     }
     (void)snprintf(label_file, sizeof label_file, "%s_label", sensor);
-    if (!read_line(folder, label_file, label)) {
-        label[0] = '\0';
-    }
-    if (!read_line(folder, "name", driver)) {
-        driver[0] = '\0';
-    }
-    promtext_value(text, number * reading->unit, "chip", chip, "driver", driver, "sensor",
-                   reading->several ? file : sensor, "label", label, NULL);
+    promtext_value(text, number * reading->unit, "chip", chip, "driver",
+                   read_line(folder, "name", driver) ? driver : "", "sensor",
+                   reading->several ? file : sensor, "label",
+                   read_line(folder, label_file, label) ? label : "", NULL);
 }
 
 static void show_chip(struct promtext *text, const char *folder, const char *chip,
@@ -188,10 +184,8 @@ static void show_files(struct promtext *text, const char *sys, const char *class
             !read_number(folder, file, &number)) {
             continue;
         }
-        if (!read_line(folder, "type", type)) {
-            type[0] = '\0';
-        }
-        promtext_value(text, number * unit, label, entries[i]->d_name, "type", type, NULL);
+        promtext_value(text, number * unit, label, entries[i]->d_name, "type",
+                       read_line(folder, "type", type) ? type : "", NULL);
     }
     free_list(entries, count);
 }

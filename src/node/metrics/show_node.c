@@ -16,9 +16,6 @@
 #include "node/object/use_batch.h"
 #include "proto/quadhsm.pb-c.h"
 
-/* A client certificate that expired more than a month ago no longer causes an alert. */
-#define FORGOTTEN_S (30u * 86400u)
-
 /* The names that `quadhsm node status` uses, indexed by Readiness. */
 static const char *const states[] = {
     [QUADHSM__READINESS__READINESS_UNINITIALIZED] = "uninitialized",
@@ -49,29 +46,9 @@ static QH_RESULT read_authority(const struct node_config *config, struct pki_lif
     return err == QH_OK ? pki_cert_life(buffer_bytes(cert), ret_life) : err;
 }
 
-/* Return the earliest expiry time of any client's certificate, or 0 if there is none. */
-static uint64_t first_client_end(const struct node *node)
-{
-    uint64_t now_s = node_unix_ms(node) / 1000u;
-    const struct directory *directory;
-    uint64_t first = 0;
-
-    view_enter();
-    directory = view_directory(node->view);
-    for (unsigned i = 0; directory != NULL && i < directory->client_count; i++) {
-        uint64_t end = directory_client_ends_unix_s(&directory->clients[i]);
-
-        if (end + FORGOTTEN_S > now_s && (first == 0 || end < first)) {
-            first = end;
-        }
-    }
-    view_leave();
-    return first;
-}
-
 static void show_certificates(const struct show *show)
 {
-    uint64_t client_end = first_client_end(show->node);
+    uint64_t client_end = show->sample->client_ends_unix_s;
     struct pki_life life;
 
     promtext_family(show->text, "quadhsm_certificate_expiry_timestamp_seconds", PROMTEXT_GAUGE,
@@ -93,10 +70,10 @@ static void show_age(const struct show *show)
     uint64_t taken_ms = show->sample->taken_ms;
     uint64_t age_ms = clock_monotonic_ms() - taken_ms;
 
-    promtext_single(show->text, "quadhsm_control_age_seconds", PROMTEXT_GAUGE,
-                    "Age of what the node's control thread said last. It rises while that thread "
-                    "hangs.",
-                    taken_ms != 0 ? (double)age_ms / 1000 : (double)INFINITY);
+    show_gauge(show, "quadhsm_control_age_seconds",
+               "Age of what the node's control thread said last. It rises while that thread "
+               "hangs.",
+               taken_ms != 0 ? (double)age_ms / 1000 : (double)INFINITY);
 }
 
 static void show_soundness(const struct show *show)
@@ -114,9 +91,9 @@ static void show_soundness(const struct show *show)
     promtext_single(show->text, "quadhsm_wrong_results_total", PROMTEXT_COUNTER,
                     "Results that the processor computed wrongly, and that the node withheld.",
                     mech_check_wrong_results());
-    promtext_single(show->text, "quadhsm_batches_used", PROMTEXT_GAUGE,
-                    "1 if the node computes RSA in batches with its own vector code.",
-                    use_batch_used(show->node->config));
+    show_gauge(show, "quadhsm_batches_used",
+               "1 if the node computes RSA in batches with its own vector code.",
+               use_batch_used(show->node->config));
 }
 
 void show_node(const struct show *show)

@@ -64,28 +64,26 @@ static void show_queues(const struct show *show)
     const struct node_config *config = show->node->config;
 
     if (node_kind_serves(config->kind)) {
-        promtext_single(show->text, "quadhsm_connections", PROMTEXT_GAUGE,
-                        "Connections of clients to this node.", show->sample->connections);
-        promtext_single(show->text, "quadhsm_connections_limit", PROMTEXT_GAUGE,
-                        "How many connections this node takes.", config->connections_max);
-        promtext_single(show->text, "quadhsm_cached_keys", PROMTEXT_GAUGE,
-                        "Keys that this node's threads have open.", opcount_read_keys());
-        promtext_single(show->text, "quadhsm_cached_logins", PROMTEXT_GAUGE,
-                        "PINs that this node recognizes without computing their hash again.",
-                        pincache_count(clock_monotonic_ms()));
+        show_gauge(show, "quadhsm_connections", "Connections of clients to this node.",
+                   show->sample->connections);
+        show_gauge(show, "quadhsm_connections_limit", "How many connections this node takes.",
+                   config->connections_max);
+        show_gauge(show, "quadhsm_cached_keys", "Keys that this node's threads have open.",
+                   opcount_read_keys());
+        show_gauge(show, "quadhsm_cached_logins",
+                   "PINs that this node recognizes without computing their hash again.",
+                   pincache_count(clock_monotonic_ms()));
     }
     if (show->node->workers != NULL) {
-        promtext_single(show->text, "quadhsm_workers", PROMTEXT_GAUGE,
-                        "Threads for operations that take long.",
-                        workers_threads(show->node->workers));
-        promtext_single(show->text, "quadhsm_workers_waiting_requests", PROMTEXT_GAUGE,
-                        "Requests that wait for such a thread.",
-                        workers_queued(show->node->workers));
+        show_gauge(show, "quadhsm_workers", "Threads for operations that take long.",
+                   workers_threads(show->node->workers));
+        show_gauge(show, "quadhsm_workers_waiting_requests",
+                   "Requests that wait for such a thread.", workers_queued(show->node->workers));
     }
     if (show->sample->member) {
-        promtext_single(show->text, "quadhsm_changes_waiting", PROMTEXT_GAUGE,
-                        "Changes of this node's clients that wait for the majority.",
-                        show->sample->disk.proposals);
+        show_gauge(show, "quadhsm_changes_waiting",
+                   "Changes of this node's clients that wait for the majority.",
+                   show->sample->disk.proposals);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/role.h"
 #include "hsm/logins.h"
+#include "node/login/user_list.h"
 #include "node/metrics/show.h"
 
 /* The credentials of a role, or of one of its users. */
@@ -84,31 +85,27 @@ static void show_logins(const struct show *show, const struct directory *directo
 
 static void show_users(const struct show *show, const struct directory *directory)
 {
-    uint64_t now_ms = clock_monotonic_ms();
     unsigned locked = 0;
 
     for (unsigned i = 0; i < directory->user_count; i++) {
         const struct directory_user *user = &directory->users[i];
-        struct holder holder =
-            holder_of(directory_partition(directory, user->partition), user->role, &user->auth);
 
-        locked += is_locked(&holder, now_ms) != 0 || count_locked_clients(&holder, now_ms) != 0;
+        locked += user_list_is_locked(directory_partition(directory, user->partition), user->role,
+                                      &user->auth.logins);
     }
-    promtext_single(show->text, "quadhsm_users", PROMTEXT_GAUGE, "Named users of all roles.",
-                    directory->user_count);
-    promtext_single(show->text, "quadhsm_users_locked", PROMTEXT_GAUGE,
-                    "Users that are locked, for everybody or for a client.", locked);
+    show_gauge(show, "quadhsm_users", "Named users of all roles.", directory->user_count);
+    show_gauge(show, "quadhsm_users_locked",
+               "Users that are locked, for everybody or for a client.", locked);
 }
 
 static void show_objects(const struct show *show, const struct directory *directory)
 {
-    promtext_single(show->text, "quadhsm_partitions", PROMTEXT_GAUGE, "Partitions.",
-                    directory->partition_count);
-    promtext_single(show->text, "quadhsm_partitions_limit", PROMTEXT_GAUGE,
-                    "How many partitions the cluster may have.", directory->partitions_max);
-    promtext_single(show->text, "quadhsm_store_limit_bytes", PROMTEXT_GAUGE,
-                    "The size of the store from which on new objects are refused.",
-                    (double)directory->store_size_max);
+    show_gauge(show, "quadhsm_partitions", "Partitions.", directory->partition_count);
+    show_gauge(show, "quadhsm_partitions_limit", "How many partitions the cluster may have.",
+               directory->partitions_max);
+    show_gauge(show, "quadhsm_store_limit_bytes",
+               "The size of the store from which on new objects are refused.",
+               (double)directory->store_size_max);
     promtext_family(show->text, "quadhsm_partition_objects", PROMTEXT_GAUGE,
                     "Keys and other objects in the partition.");
     for (unsigned i = 0; i < directory->partition_count; i++) {
@@ -125,10 +122,9 @@ static void show_objects(const struct show *show, const struct directory *direct
         promtext_value(show->text, limit != 0 ? limit : OBJECTS_MAX, "partition",
                        directory->partitions[i].name, NULL);
     }
-    promtext_single(show->text, "quadhsm_clients", PROMTEXT_GAUGE, "Clients that are enrolled.",
-                    directory->client_count);
-    promtext_single(show->text, "quadhsm_damaged_records", PROMTEXT_GAUGE,
-                    "Records that this node cannot open.", (double)view_damaged(show->node->view));
+    show_gauge(show, "quadhsm_clients", "Clients that are enrolled.", directory->client_count);
+    show_gauge(show, "quadhsm_damaged_records", "Records that this node cannot open.",
+               (double)view_damaged(show->node->view));
 }
 
 void show_partitions(const struct show *show)

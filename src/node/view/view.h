@@ -112,6 +112,10 @@ QH_RESULT view_find(const struct view *view, const struct view_query *query,
 QH_RESULT view_name_holders(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
                             struct bytes name, view_tags_visit visit, void *data);
 uint64_t view_object_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE]);
+/* Count the objects of a class that were created after @revision. This examines all of the class.
+ */
+uint64_t view_count_newer(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
+                          uint8_t object_class, uint64_t revision);
 /* Count the secret, private and public keys. A private and a public key with the same CKA_ID count
  * as one key. The cost does not depend on the number of objects. */
 uint64_t view_key_count(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE]);

@@ -234,3 +234,22 @@ QH_RESULT view_find(const struct view *view, const struct view_query *query,
     *ret_page = page;
     return QH_OK;
 }
+
+uint64_t view_count_newer(const struct view *view, const uint8_t partition[PARTITION_ID_SIZE],
+                          uint8_t object_class, uint64_t revision)
+{
+    const uint8_t value[sizeof(uint64_t)] = {object_class};
+    const struct view_index *index = view_index_for(view, partition);
+    const struct view_line *line = index != NULL
+                                       ? view_index_line(index, partition, VIEW_LINE_CLASS,
+                                                         (struct bytes){value, sizeof value})
+                                       : NULL;
+    uint64_t count = 0;
+
+    for (const struct view_object *object =
+             line != NULL ? view_line_start(index, line, partition, NULL, 0) : NULL;
+         object != NULL; object = view_line_next(line, object)) {
+        count += object->create_revision > revision;
+    }
+    return count;
+}

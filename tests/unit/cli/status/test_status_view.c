@@ -240,6 +240,27 @@ START_TEST(no_leader_is_told_apart_from_no_quorum)
 }
 END_TEST
 
+START_TEST(a_missing_gateway_is_a_warning_that_does_not_degrade)
+{
+    Quadhsm__GatewayState gateway, *list = &gateway;
+    json_t *json;
+
+    quadhsm__gateway_state__init(&gateway);
+    gateway.name = text_of("gw");
+    gateway.seen_unix_s = 1800000000;
+    gateway.missing = true;
+    state.gateways = &list;
+    state.n_gateways = 1;
+    ck_assert_int_eq(judge(), VERDICT_HEALTHY);
+    ck_assert_int_eq(judged.level, FINDING_WARNING);
+    ck_assert_str_eq(verdict, "healthy: 5 of 5 voters, can lose 2 more, gateway gw missing");
+    json = status_view_json(&view, &judged);
+    ck_assert(json_is_true(
+        json_object_get(json_array_get(json_object_get(json, "gateways"), 0), "missing")));
+    json_decref(json);
+}
+END_TEST
+
 START_TEST(no_ready_node_is_said)
 {
     for (unsigned i = 0; i < 4; i++) {
@@ -671,6 +692,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_reserve_counts_voters_that_answer);
     tcase_add_test(tcase, a_node_that_only_its_peers_reach_is_not_counted_on);
     tcase_add_test(tcase, no_leader_is_told_apart_from_no_quorum);
+    tcase_add_test(tcase, a_missing_gateway_is_a_warning_that_does_not_degrade);
     tcase_add_test(tcase, no_ready_node_is_said);
     tcase_add_test(tcase, single_node_can_lose_none);
     tcase_add_test(tcase, joining_node_is_not_counted_as_a_voter);

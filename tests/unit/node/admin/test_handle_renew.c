@@ -2,10 +2,10 @@
 #include "base/clock.h"
 #include "crypto/pki/pki.h"
 #include "node/admin/admin.h"
-#include "node/access/client_times.h"
+#include "node/control/client_times.h"
 #include "node/member/witness_signature.h"
 #include "node/jobs/adopt.h"
-#include "node/jobs/client_seen.h"
+#include "node/control/client_seen.h"
 #include "node/request/successor.h"
 #include "tests/unit/fixture/admin_fixture.h"
 
@@ -458,7 +458,7 @@ START_TEST(a_client_that_stays_is_written_once_an_hour)
         writes += store_revision(fixture.store) > revision;
     }
     ck_assert_uint_eq(writes, 3); /* at once, and after each hour */
-    ck_assert_int_eq(client_times_load(fixture.keyring, fixture.store, directory(), &times), QH_OK);
+    ck_assert_int_eq(client_times_load(&fixture.control, directory(), &times), QH_OK);
     for (unsigned i = 0; i < directory()->client_count; i++) {
         bool is_user = directory()->clients[i].id[0] == USER;
 

@@ -139,7 +139,8 @@ START_TEST(a_healthy_cluster)
     says("Without region <b>east</b>, keys can still be used and changed");
     says("<span class=\"tag good\">leader</span></td><td class=\"number\">1.3 ms");
     says("omega <small>witness</small>");
-    says("a member was lost: peer=&lt;b&gt;");
+    says("<td class=\"warn\">&lt;b&gt; was lost</td>");
+    says("6 hours ago");
     does_not_say("does not answer");
 }
 END_TEST
@@ -156,6 +157,74 @@ START_TEST(nodes_that_do_not_answer_are_named)
     make("full");
     says("The cluster needs an operator");
     says("disk almost full");
+}
+END_TEST
+
+START_TEST(each_fact_is_said_once)
+{
+    sample.hears[3] = sample.hears[4] = false;
+    make("once");
+    says("<b>2 more</b> nodes can fail, and keys can still be used");
+    does_not_say("Without region <b>north</b>");
+    sample.status.peers[2] = sample.status.peers[4];
+    sample.status.peer_count = 3;
+    sample.status.leader = 1;
+    sample.hears[2] = false;
+    make("twice");
+    says("If <b>one more</b> node fails, keys can be used but not changed");
+    does_not_say("can fail, and keys can still be used");
+}
+END_TEST
+
+START_TEST(gateways_are_shown_and_a_missing_one_needs_attention)
+{
+    sample.gateways = (struct facts_gateways){2, {{"east", .present = true}, {.name = "<new>"}}};
+    make("gateways");
+    says("Everything works</p>");
+    says("east</th><td>seen now");
+    says("&lt;new&gt;</th><td>never seen");
+    sample.gateways.all[1] =
+        (struct facts_gateway){"west", .missing = true, .seen_unix_s = 1800000000};
+    make("gateway-missing");
+    does_not_say("Everything works");
+    says("gateway west is missing, last seen at 2027-01-15 08:00 UTC");
+    says("<code>quadhsm client revoke west</code>");
+}
+END_TEST
+
+START_TEST(the_backup_the_versions_and_the_timing_are_shown)
+{
+    struct replica_peer_status *peers = sample.status.peers;
+
+    make("no-backup");
+    says("There is <b>no backup</b> yet");
+    sample.backup_unix_s = node_unix_ms(&fixture.node) / 1000 - 7200;
+    peers[0].condition_known = peers[1].condition_known = true;
+    peers[0].condition = peers[1].condition =
+        (struct replica_condition){.timing = 1, .version = "1.2"};
+    make("upkeep");
+    says("The last backup is <b>2h");
+    says("The nodes run version 1.2.");
+    says("Everything works</p>");
+    peers[1].condition = (struct replica_condition){.timing = 2, .version = "<i>"};
+    peers[2].format = 11;
+    make("differences");
+    says("different versions: alpha 1.2, beta &lt;i&gt;, gamma (older)");
+    says("differ in timing: region on alpha; cross-region on beta");
+}
+END_TEST
+
+START_TEST(short_times_are_readable)
+{
+    sample.status.peers[1].round_trip_us = 30;
+    memset(&trend, 0, sizeof trend);
+    for (unsigned i = 0; i <= 14; i++) {
+        trend_note(&trend, (uint64_t)(1000 + i) * TREND_STEP_MS, &(struct opcount_uses){.used = i});
+    }
+    make("young");
+    says("&lt; 0.1 ms");
+    says("viewBox=\"0 0 20 100\"");
+    says("20 minutes ago");
 }
 END_TEST
 
@@ -372,6 +441,10 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, begin, end);
     tcase_add_test(tcase, a_healthy_cluster);
     tcase_add_test(tcase, nodes_that_do_not_answer_are_named);
+    tcase_add_test(tcase, each_fact_is_said_once);
+    tcase_add_test(tcase, gateways_are_shown_and_a_missing_one_needs_attention);
+    tcase_add_test(tcase, the_backup_the_versions_and_the_timing_are_shown);
+    tcase_add_test(tcase, short_times_are_readable);
     tcase_add_test(tcase, without_a_leader_keys_can_still_be_used);
     tcase_add_test(tcase, a_lone_witness_promises_no_use_of_keys);
     tcase_add_test(tcase, the_last_node_with_keys_is_not_promised_to_be_spare);

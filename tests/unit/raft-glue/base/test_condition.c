@@ -1,6 +1,8 @@
 /* Tests the encoding of a member's condition. */
 #include "raft-glue/base/condition.h"
 
+#include <string.h>
+
 #include "raft-glue/base/report.h"
 #include "tests/lib/test.h"
 
@@ -85,7 +87,7 @@ START_TEST(a_value_above_its_limit_is_refused)
 }
 END_TEST
 
-START_TEST(failed_tests_and_wrong_results_end_a_report_and_are_optional)
+START_TEST(the_fields_at_the_end_of_a_report_are_optional)
 {
     struct report report = {.condition_known = true, .confirmed = 9}, read;
     uint8_t bytes[REPORT_SIZE_MAX];
@@ -95,13 +97,23 @@ START_TEST(failed_tests_and_wrong_results_end_a_report_and_are_optional)
                                                   .unresolved.count = NODES_MAX,
                                                   .forgotten.count = NODES_MAX,
                                                   .failed_tests = 5,
-                                                  .wrong_results = 7};
+                                                  .wrong_results = 7,
+                                                  .timing = 2};
+    memset(report.condition.version, '9', VERSION_LENGTH_MAX);
     bytes_writer_init(&writer, bytes, sizeof bytes);
     report_encode(&report, &writer);
     ck_assert_uint_eq(writer.size, sizeof bytes);
     ck_assert(report_decode((struct bytes){bytes, sizeof bytes}, &read));
     ck_assert(read.condition.failed_tests == 5 && read.condition.wrong_results == 7);
-    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - 8}, &read));
+    ck_assert_uint_eq(read.condition.timing, 2);
+    ck_assert_str_eq(read.condition.version, report.condition.version);
+    bytes[sizeof bytes - 1] = '9'; /* a longer version is cut */
+    ck_assert(report_decode((struct bytes){bytes, sizeof bytes}, &read));
+    ck_assert_str_eq(read.condition.version, report.condition.version);
+    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - VERSION_LENGTH_MAX - 2}, &read));
+    ck_assert(read.condition.wrong_results == 7 && read.condition.timing == 0);
+    ck_assert_str_eq(read.condition.version, "");
+    ck_assert(report_decode((struct bytes){bytes, sizeof bytes - VERSION_LENGTH_MAX - 10}, &read));
     ck_assert(read.confirmed == 9 && read.condition.failed_tests == 0);
 }
 END_TEST
@@ -115,7 +127,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_truncated_condition_is_refused);
     tcase_add_test(tcase, a_truncated_list_is_refused);
     tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
-    tcase_add_test(tcase, failed_tests_and_wrong_results_end_a_report_and_are_optional);
+    tcase_add_test(tcase, the_fields_at_the_end_of_a_report_are_optional);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -1,11 +1,12 @@
 /* Reads when clients were last seen. */
-#include "node/access/client_times.h"
+#include "node/control/client_times.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "crypto/pki/pki.h"
-#include "hsm/record.h"
+#include "node/request/node.h"
 #include "proto/renewal.pb-c.h"
 #include "wire/frame.h"
 
@@ -13,6 +14,7 @@
 #define IN_USE_S (2u * DAY_S) /* the records lag by up to an hour */
 #define SETTLED_S DAY_S       /* time for all processes to adopt a new certificate */
 #define SOON_S (30u * DAY_S)
+#define FORGOTTEN_S (30u * DAY_S) /* after its end, a certificate no longer causes a warning */
 
 struct entry { /* clients sorted by id */
     uint8_t client[CLIENT_ID_SIZE];
@@ -20,7 +22,7 @@ struct entry { /* clients sorted by id */
 };
 
 struct scan {
-    const struct keyring *keyring;
+    const struct control *control;
     const struct entry *entries;
     unsigned count;
     struct client_times *times;
@@ -40,10 +42,11 @@ static bool visit(void *data, const struct store_record *record)
 {
     struct scan *scan = data;
     const Quadhsm__SeenClients *seen;
+    uint64_t raft_id = record->key.size == 10 ? number_get_big(record->key.base + 2, 8) : 0;
     ProtobufCMessage *message;
 
-    if (record_open(scan->keyring, record->key, record->value, &quadhsm__seen_clients__descriptor,
-                    &message) != QH_OK) {
+    if (record_open(control_keyring(scan->control), record->key, record->value,
+                    &quadhsm__seen_clients__descriptor, &message) != QH_OK) {
         return true;
     }
     seen = (const Quadhsm__SeenClients *)message;
@@ -57,18 +60,20 @@ static bool visit(void *data, const struct store_record *record)
         if (entry != NULL) {
             later(&scan->times[entry->index].unix_s, client->unix_s);
             later(&scan->times[entry->index].old_unix_s, client->old_unix_s);
+            scan->times[entry->index].present |=
+                client->present && replica_hears_unlocked(control_replica(scan->control), raft_id);
         }
     }
     wire_message_free(message);
     return true;
 }
 
-QH_RESULT client_times_load(const struct keyring *keyring, const struct store *store,
-                            const struct directory *directory, struct client_times **ret_times)
+QH_RESULT client_times_load(const struct control *control, const struct directory *directory,
+                            struct client_times **ret_times)
 {
     struct client_times *times = calloc(directory->client_count + 1, sizeof *times);
     MEMORY_SCOPED struct entry *entries = calloc(directory->client_count + 1, sizeof *entries);
-    struct scan scan = {keyring, entries, directory->client_count, times};
+    struct scan scan = {control, entries, directory->client_count, times};
 
     if (times == NULL || entries == NULL) {
         free(times);
@@ -79,8 +84,8 @@ QH_RESULT client_times_load(const struct keyring *keyring, const struct store *s
         entries[i].index = i;
     }
     qsort(entries, directory->client_count, sizeof *entries, entry_order);
-    if (keyring != NULL) {
-        record_scan(store, record_prefix("v"), visit, &scan);
+    if (control_keyring(control) != NULL) {
+        record_scan(control_store(control), record_prefix("v"), visit, &scan);
     }
     *ret_times = times;
     return QH_OK;
@@ -102,7 +107,8 @@ bool client_times_uses_old(const struct directory_client *client, const struct c
            times->old_unix_s + IN_USE_S > client_times_last(times);
 }
 
-bool client_times_matter(const struct directory *directory, uint64_t now_unix_s)
+/* The times are worth loading only if a previous certificate expires soon. */
+static bool times_matter(const struct directory *directory, uint64_t now_unix_s)
 {
     for (unsigned i = 0; i < directory->client_count; i++) {
         uint64_t ends = directory->clients[i].old_ends_unix_s;
@@ -112,4 +118,30 @@ bool client_times_matter(const struct directory *directory, uint64_t now_unix_s)
         }
     }
     return false;
+}
+
+uint64_t client_times_first_end(const struct node *node, const uint8_t *only, const char **ret_name)
+{
+    const struct directory *directory = view_directory(node->view);
+    uint64_t now_unix_s = node_unix_ms(node) / 1000, first = 0;
+    MEMORY_SCOPED struct client_times *times = NULL;
+
+    *ret_name = "";
+    if (directory == NULL || (times_matter(directory, now_unix_s) &&
+                              client_times_load(node->control, directory, &times) != QH_OK)) {
+        return 0;
+    }
+    for (unsigned i = 0; i < directory->client_count; i++) {
+        const struct directory_client *client = &directory->clients[i];
+        uint64_t ends = times != NULL && client_times_uses_old(client, &times[i], now_unix_s)
+                            ? client->old_ends_unix_s
+                            : directory_client_ends_unix_s(client);
+
+        if (ends + FORGOTTEN_S > now_unix_s && (first == 0 || ends < first) &&
+            (only == NULL || memcmp(only, client->id, CLIENT_ID_SIZE) == 0)) {
+            first = ends;
+            *ret_name = client->name;
+        }
+    }
+    return first;
 }

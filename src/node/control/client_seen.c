@@ -1,9 +1,11 @@
 /* When clients were last connected to this node. */
-#include "node/jobs/client_seen.h"
+#include "node/control/client_seen.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/control/client_times.h"
+#include "node/request/node.h"
 #include "proto/renewal.pb-c.h"
 #include "wire/frame.h"
 
@@ -63,13 +65,99 @@ void client_seen_note(struct client_seen *seen, const struct directory *director
             continue;
         }
         one = find_or_add(seen, directory, directory->clients[certificate->client].id);
-        if (one != NULL && certificate->old) {
-            one->old_unix_s = now_unix_s;
-        } else if (one != NULL) {
-            one->unix_s = now_unix_s;
+        if (one != NULL) {
+            *(certificate->old ? &one->old_unix_s : &one->unix_s) = now_unix_s;
+            one->heard |= 1u;
         }
     }
 }
+
+/* ---- gateways ---- */
+
+/* Without a majority the records are old, and nodes before format version 12 do not write what they
+ * hear. Then no gateway becomes missing. */
+static void look_at(const struct node *node, struct client_seen_one *one,
+                    const struct client_times *times)
+{
+    bool decides = view_allows(node->view, FEATURE_VERSION_IDS) && !control_is_alone(node);
+
+    one->present = decides && (one->present ? one->heard != 0
+                                            : facts_count(one->heard) >= CLIENT_SEEN_STEADY_LOOKS);
+    one->elsewhere = decides && times->present;
+    if (one->heard != 0 || one->elsewhere || one->last_unix_s != client_times_last(times)) {
+        one->quiet_looks = 0;
+    } else if (decides) {
+        one->quiet_looks++;
+    }
+    one->last_unix_s = client_times_last(times);
+    one->heard = one->heard << 1 & ((1u << CLIENT_SEEN_HEARD_LOOKS) - 1);
+}
+
+static void look(const struct node *node, struct client_seen *seen)
+{
+    const struct directory *directory = view_directory(node->view);
+    MEMORY_SCOPED struct client_times *times = NULL;
+
+    for (unsigned i = 0; i < directory->client_count; i++) {
+        const struct directory_client *client = &directory->clients[i];
+        struct client_seen_one *one =
+            client->gateway ? find_or_add(seen, directory, client->id) : NULL;
+
+        if (one != NULL &&
+            (times != NULL || client_times_load(node->control, directory, &times) == QH_OK)) {
+            look_at(node, one, &times[i]);
+            seen->flush = seen->flush || one->present != one->written_present;
+        }
+    }
+}
+
+static struct facts_gateway describe(const struct node *node, const struct directory_client *client)
+{
+    const struct client_seen_one *one =
+        find(job_state(node->control, &client_seen_job), client->id);
+    struct facts_gateway gateway = {.seen_unix_s = 0};
+
+    memcpy(gateway.name, client->name, sizeof gateway.name);
+    if (one != NULL) {
+        uint64_t own_s = one->unix_s > one->old_unix_s ? one->unix_s : one->old_unix_s;
+
+        gateway.present = one->heard != 0 || one->elsewhere;
+        gateway.seen_unix_s = own_s > one->last_unix_s ? own_s : one->last_unix_s;
+        gateway.missing = !gateway.present && gateway.seen_unix_s != 0 &&
+                          one->quiet_looks >= CLIENT_SEEN_MISSING_LOOKS;
+    }
+    return gateway;
+}
+
+static int compare_gateways(const void *left, const void *right)
+{
+    const struct facts_gateway *a = left, *b = right;
+
+    return a->missing != b->missing ? b->missing - a->missing : strcmp(a->name, b->name);
+}
+
+void client_seen_gateways(const struct node *node, struct facts_gateways *ret_list)
+{
+    const struct directory *directory = view_directory(node->view);
+
+    ret_list->count = 0;
+    for (unsigned i = 0; directory != NULL && i < directory->client_count; i++) {
+        struct facts_gateway gateway;
+
+        if (!directory->clients[i].gateway) {
+            continue;
+        }
+        gateway = describe(node, &directory->clients[i]);
+        if (ret_list->count < FACTS_GATEWAYS_MAX) {
+            ret_list->all[ret_list->count++] = gateway;
+        } else if (compare_gateways(&gateway, &ret_list->all[ret_list->count - 1]) < 0) {
+            ret_list->all[ret_list->count - 1] = gateway;
+        }
+        qsort(ret_list->all, ret_list->count, sizeof gateway, compare_gateways);
+    }
+}
+
+/* ---- the record ---- */
 
 /* A stored time in the future was written by a clock that was ahead. */
 static bool is_due(uint64_t seen_s, uint64_t written_s)
@@ -83,14 +171,13 @@ static bool any_is_due(const struct client_seen *seen)
     for (unsigned i = 0; i < seen->count; i++) {
         const struct client_seen_one *one = &seen->list[i];
 
-        if (is_due(one->unix_s, one->written_s) || is_due(one->old_unix_s, one->old_written_s)) {
+        if (is_due(one->unix_s, one->written_s) || is_due(one->old_unix_s, one->old_written_s) ||
+            one->present != one->written_present) {
             return true;
         }
     }
     return false;
 }
-
-/* ---- the record ---- */
 
 /* Merge a stored entry into the list, which may already have this client. */
 static void load_one(struct client_seen *seen, const Quadhsm__SeenClient *client)
@@ -106,6 +193,7 @@ static void load_one(struct client_seen *seen, const Quadhsm__SeenClient *client
     one->old_unix_s = one->old_unix_s > client->old_unix_s ? one->old_unix_s : client->old_unix_s;
     one->written_s = client->unix_s;
     one->old_written_s = client->old_unix_s;
+    one->written_present = client->present;
 }
 
 /* Load the times that were stored before this process started. A missing or damaged record is
@@ -144,6 +232,7 @@ static QH_RESULT put_record(const struct control *control, struct client_seen *s
         clients[i].client = (ProtobufCBinaryData){CLIENT_ID_SIZE, seen->list[i].client};
         clients[i].unix_s = seen->list[i].unix_s;
         clients[i].old_unix_s = seen->list[i].old_unix_s;
+        clients[i].present = seen->list[i].present;
         list[i] = &clients[i];
         record.n_clients = i + 1;
     }
@@ -163,6 +252,10 @@ static enum qh_err build(struct job *job, struct change_list *list)
     struct record_key key;
 
     client_seen_note(seen, view_directory(job->node->view), node_unix_ms(job->node) / 1000);
+    if (job->now_ms >= seen->look_ms) {
+        seen->look_ms = job->now_ms + CLIENT_SEEN_LOOK_MS;
+        look(job->node, seen);
+    }
     if (!seen->flush) {
         return QH_ENOTFOUND;
     }
@@ -187,6 +280,7 @@ static void done(struct job *job, bool applied)
     for (unsigned i = 0; applied && i < seen->count; i++) {
         seen->list[i].written_s = seen->list[i].unix_s;
         seen->list[i].old_written_s = seen->list[i].old_unix_s;
+        seen->list[i].written_present = seen->list[i].present;
     }
 }
 
