@@ -1,6 +1,5 @@
-# Four nodes in two regions. When any one node is lost, everything continues to work. When a whole region is lost, keys
-# stay usable, but changes wait. With a witness in a third place (quad-witness.yaml), changes also continue. `quadhsm doctor`
-# asks for that witness.
+# Four nodes in two regions and a witness in a third place, as in quad-witness.yaml, but with every key of the file.
+# Everything continues to work when a whole region is lost. Without the witness, changes would then wait.
 #
 #   quadhsm deploy plan quad.yaml
 #   quadhsm deploy apply quad.yaml
@@ -27,7 +26,7 @@ ssh:
   # identity: ~/.ssh/id_ed25519
   # config: ssh_config
 
-regions: [east, west]
+regions: [east, west, central]
 
 # The regions of the leader, and the time after which a replica replaces a dead voter (four-regions.yaml). Without these
 # keys the cluster keeps its settings.
@@ -98,6 +97,10 @@ hosts:
       # port: 2222
       # identity: ~/.ssh/id_delta
       # config: ssh_config.delta
+  - name: omega
+    region: central
+    role: witness
+    address: 10.0.2.1
 
 partitions:
   - name: web

@@ -315,6 +315,8 @@ static QH_RESULT put_last_backup(const struct restored *restored, struct txn_bui
     qhrec__last_backup__init(&last);
     last.made_unix_s = restored->head.made_unix_s;
     last.revision = restored->head.revision;
+    last.backup_key =
+        wire_lend((struct bytes){restored->directory->backup_key, RECOVERY_PUBLIC_SIZE});
     return put(restored, builder, &key, &last.base);
 }
 

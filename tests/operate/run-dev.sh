@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib/cluster.sh
 . "$(dirname "$0")/../lib/cluster.sh"
+# shellcheck source=tests/lib/doctor.sh
+. "$(dirname "$0")/../lib/doctor.sh"
 # shellcheck source=tests/lib/guide.sh
 . "$(dirname "$0")/../lib/guide.sh"
 
@@ -252,29 +254,6 @@ check "the user's own folders are untouched" is_empty "$HOME"
 so_password=$QUADHSM_PASSWORD_FILE
 home=$QUADHSM_DEV_HOME
 
-# Succeeds if the checks that are not ok are exactly these, and the exit status fits.
-doctor_finds() { # [CHECK=STATUS...]
-    local status
-
-    "$quadhsm" doctor --json >doctor.json
-    status=$?
-    cat doctor.json
-    [ "$status" = $(($# > 0)) ] && python3 -c 'import json, sys
-checks = json.load(open("doctor.json"))["checks"]
-sys.exit([c["check"] + "=" + c["status"] for c in checks if c["status"] != "ok"] != sys.argv[1:])' "$@"
-}
-
-# Runs a command of the last report, with a value for its word in capitals, and with further options.
-cure() { # CHECK INDEX VALUE [OPTION...]
-    local -a words
-
-    mapfile -t words < <(python3 -c 'import json, sys
-check = next(c for c in json.load(open("doctor.json"))["checks"] if c["check"] == sys.argv[1])
-for word in check["commands"][int(sys.argv[2])].split()[1:]:
-    print(sys.argv[3] if word.isupper() else word)' "${@:1:3}")
-    "$quadhsm" "${words[@]}" "${@:4}"
-}
-
 restart_nodes() { # NAME...
     local name
 
@@ -289,9 +268,9 @@ restart_nodes() { # NAME...
 
 run client_make shop dev
 QUADHSM_CONFIG=$work/shop/client.yaml check "an application's client cannot tell all" soon doctor_finds \
-    {recovery_secret,recent_backup,deleted_keys}=lacking second_officer=unknown third_place=lacking unlock_key=unknown
-lacks=({recovery_secret,recent_backup,deleted_keys,second_officer,third_place,unlock_key}"=lacking")
-check "a new quad lacks six things" soon doctor_finds "${lacks[@]}"
+    {recovery_secret,recent_backup}=lacking keys_in_backup=unknown deleted_keys=lacking second_officer=unknown third_place=lacking unlock_key=unknown
+lacks=({recovery_secret,recent_backup,keys_in_backup,deleted_keys,second_officer,third_place,unlock_key}"=lacking")
+check "a new quad lacks seven things" soon doctor_finds "${lacks[@]}"
 check_refused "the text has each with its command" 1 '^ +quadhsm cluster token --witness' "$quadhsm" doctor
 check "a recovery secret is made" cure recovery_secret 0 -
 check "a backup is made" cure recent_backup 0 -
@@ -303,24 +282,47 @@ check "a token is made" cure third_place 0 -
 check "a witness joins" cure third_place 1 - --control "$(socket omega)"
 check "only the unlock keys remain" soon doctor_finds unlock_key=lacking
 
+run officer backup secret --replace --out recovery2.txt
+check "a backup for a replaced secret does not count" soon doctor_finds {recent_backup,unlock_key}=lacking
+check "a new one does" cure recent_backup 0 -
+run "$quadhsm" key generate --type ec:P-256 --label unsaved
+check "a new key is in no backup" soon doctor_finds {keys_in_backup,unlock_key}=lacking
+check "until the next one" cure keys_in_backup 0 -
+
+run mv "$home/beta/unlock.key" aside
+check_refused "a missing key file is named" 1 '^lacking .*key of beta is unreadable' "$quadhsm" doctor
+run install -m 400 "$home/gamma/unlock.key" "$home/beta/unlock.key"
+check_refused "so is one with another key" 1 '^lacking .*key of beta is unreadable or was changed' "$quadhsm" doctor
+run mv -f aside "$home/beta/unlock.key"
+run soon doctor_finds unlock_key=lacking
+
 place=/dev/shm
 [ "$(stat -c %d $place)" != "$(stat -c %d "$home")" ] || place=/tmp
 elsewhere=$(mktemp -d $place/qh-test.XXXXXX) || give_up "$place cannot be written"
 remove_elsewhere() { rm -rf "$elsewhere"; }
 at_end remove_elsewhere
 if [ "$(stat -c %d "$elsewhere")" != "$(stat -c %d "$home")" ]; then
-    for name in alpha beta gamma delta; do
-        check "$name gets a key elsewhere" cure unlock_key 0 "$elsewhere/$name.key" --control "$home/$name/control.sock"
-        sed -i "s|^  file: .*|  file: $elsewhere/$name.key|" "$home/$name/node.yaml"
-    done
-    run restart_nodes alpha beta
-    run restart_nodes gamma delta
-    check "SIGUSR1 starts the nodes again, and nothing is lacking" soon doctor_finds
-    kill -KILL "$(cat "$home/delta.pid")"
-    check "the doctor cannot tell about a node that is down" soon doctor_finds health=lacking unlock_key=unknown
+    check "a key in memory gets a warning" prints 'a reboot destroys' \
+        cure unlock_key 0 "$elsewhere/alpha.key" --control "$home/alpha/control.sock"
+    sed -i "s|^  file: .*|  file: $elsewhere/alpha.key|" "$home/alpha/node.yaml"
+    run restart_nodes alpha
+    check "and does not content the doctor" soon fails_with 1 '^lacking .*reboot destroys the unlock key of alpha' "$quadhsm" doctor
 else
     skip_part "unlock keys on another file system" "/dev/shm and /tmp are on that of the nodes"
 fi
+run soon doctor_finds unlock_key=lacking
+check "shares are made" cure unlock_key.alternative 0 -
+check "members may give the key" cure unlock_key.alternative 1 -
+for name in alpha beta gamma delta; do
+    check "$name needs no key file" soon cure unlock_key.alternative 2 - --control "$home/$name/control.sock"
+    sed -i '/^  file: /d; s/^  method: .*/  method: member/' "$home/$name/node.yaml"
+done
+run restart_nodes alpha beta
+run soon prints ' healthy: 5 of 5' "$quadhsm" status
+run restart_nodes gamma delta
+check "SIGUSR1 starts the nodes again, and nothing is lacking" soon doctor_finds
+kill -KILL "$(cat "$home/delta.pid")"
+check "the doctor cannot tell about a node that is down" soon doctor_finds health=lacking {unlock_key,same_timing}=unknown
 check "SIGHUP ends the command" process_stop dev HUP
 
 finish

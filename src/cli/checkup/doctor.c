@@ -20,20 +20,18 @@ static const char officers_older[] =
 
 static void take_setup(struct needs_facts *facts, unsigned index, const Quadhsm__Setup *setup)
 {
-    bool known = setup->unlock == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK ||
-                 setup->unlock == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_APART ||
-                 setup->unlock == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
-
     facts->unlock[index].place = setup->unlock;
-    facts->unlock[index].place_unknown =
-        setup->withheld ? withheld
-        : known         ? NULL
-                        : "the node does not see which disks hold unlock.file and its data; "
-                          "compare them yourself";
+    facts->unlock[index].place_unknown = setup->withheld ? withheld : NULL;
     /* The node that gave the cluster's facts has the newest records. */
     if (facts->officers_unknown != NULL || facts->cluster.nodes[index].self) {
         facts->officers_unknown = setup->withheld ? withheld : NULL;
         facts->officers = setup->officers;
+        facts->has_shares = setup->shares;
+        facts->backup_superseded = setup->backup_superseded;
+        facts->unsaved_unknown = setup->withheld ? withheld
+                                 : setup->unsaved_case == QUADHSM__SETUP__UNSAVED__NOT_SET ? older
+                                                                                           : NULL;
+        facts->unsaved_keys = setup->unsaved_keys;
     }
 }
 
@@ -70,6 +68,7 @@ static void take_answer(struct needs_facts *facts, unsigned index, const Quadhsm
         facts->backup_unknown = NULL;
     } else {
         facts->unlock[index].place_unknown = older;
+        facts->unsaved_unknown = facts->unsaved_unknown == silent ? older : facts->unsaved_unknown;
     }
     if (facts->cluster.backup_unix_s == 0) {
         facts->cluster.backup_unix_s = answer->cluster->backup_unix_s;
@@ -97,14 +96,17 @@ static void ask_recovery(struct cli *cli, struct needs_facts *facts, unsigned in
     }
 }
 
-/* A cluster that cannot tell has no approvals, or withholds its officers too. */
+/* An older cluster has no approvals. Only an administrator's client may see them. */
 static void ask_approvals(struct cli *cli, struct needs_facts *facts)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     Quadhsm__ApprovalList list = {0};
+    enum qh_err err = cli_try(cli, CLI_OP(approval_list, &list), CLI_RESULT(APPROVALS), &answer);
 
-    if (cli_try(cli, CLI_OP(approval_list, &list), CLI_RESULT(APPROVALS), &answer) == QH_OK &&
-        answer->approvals->policy != NULL) {
+    if (err != QH_OK && err != QH_EUNSUPPORTED && facts->officers > 1) {
+        facts->officers_unknown =
+            err == QH_EPERM ? withheld : "the cluster does not say how many of them must approve";
+    } else if (err == QH_OK && answer->approvals->policy != NULL) {
         facts->approvers = answer->approvals->policy->officers;
         facts->approvals_needed = answer->approvals->policy->needed;
     }
@@ -143,6 +145,7 @@ static int gather(struct cli *cli, struct needs_facts *facts)
     }
     verdict_judge(&facts->cluster, &verdict_default_limits, &facts->verdict);
     facts->recovery_unknown = facts->backup_unknown = facts->officers_unknown = silent;
+    facts->unsaved_unknown = silent;
     parallel_run(facts_all(&facts->cluster), ask_setup, &asking);
     for (unsigned i = 0; i < facts->cluster.node_count; i++) {
         take_answer(facts, i, asking.answers[i]);
@@ -178,16 +181,34 @@ static const struct {
     [NEED_LACKING] = {"lacking", STYLE_BAD},
 };
 
+static json_t *lines_json(const char *const *lines)
+{
+    json_t *list = json_array();
+
+    for (; *lines != NULL; lines++) {
+        (void)json_array_append_new(list, json_string(*lines));
+    }
+    return list;
+}
+
 static json_t *result_json(const struct need *need, const struct need_result *result)
 {
-    json_t *commands = json_array();
+    return json_pack(
+        "{s:s, s:s, s:o, s:o, s:o, s:{s:s?, s:o}, s:o}", "check", need->name, "status",
+        states[result->state].name, "what", cli_json_text(result->what), "advice",
+        cli_json_maybe_text(result->cure.advice), "commands", lines_json(result->cure.commands),
+        "alternative", "advice", result->alternative.advice, "commands",
+        lines_json(result->alternative.commands), "deploy", lines_json(result->deploy));
+}
 
-    for (const char *const *command = result->commands; *command != NULL; command++) {
-        (void)json_array_append_new(commands, json_string(*command));
+static void print_cure(const struct output *output, const char *advice, const char *const *lines)
+{
+    if (advice != NULL) {
+        output_say(output, "%9s%s%s", "", advice, lines[0] != NULL ? ":" : "");
     }
-    return json_pack("{s:s, s:s, s:o, s:o, s:o}", "check", need->name, "status",
-                     states[result->state].name, "what", cli_json_text(result->what), "advice",
-                     cli_json_maybe_text(result->advice), "commands", commands);
+    for (; *lines != NULL; lines++) {
+        output_say(output, "%11s%s", "", *lines);
+    }
 }
 
 static void print_result(const struct output *output, const struct need_result *result)
@@ -197,11 +218,11 @@ static void print_result(const struct output *output, const struct need_result *
     output_safe(result->what, strlen(result->what), safe, sizeof safe);
     (void)fprintf(output->out, "%s%-7s%s  %s\n", output_style(output, states[result->state].style),
                   states[result->state].name, output_plain(output), safe);
-    if (result->advice != NULL) {
-        output_say(output, "%9s%s%s", "", result->advice, result->commands[0] != NULL ? ":" : "");
-    }
-    for (const char *const *command = result->commands; *command != NULL; command++) {
-        output_say(output, "%11s%s", "", *command);
+    print_cure(output, result->cure.advice, result->cure.commands);
+    print_cure(output, result->alternative.advice, result->alternative.commands);
+    if (result->deploy[0] != NULL) {
+        print_cure(output, "with a deploy file, write this there instead, and apply it",
+                   result->deploy);
     }
 }
 
@@ -220,10 +241,10 @@ static int report(const struct output *output, const struct needs_facts *facts)
         char later[NEED_TEXT_ROOM];
 
         need->judge(facts, &result);
-        if (verdict_changes_wait(&facts->verdict) && result.commands[0] != NULL &&
-            findings_need_leader(result.commands[0], "quadhsm ")) {
-            (void)snprintf(later, sizeof(later), "%s" FINDING_LATER, result.advice);
-            result.advice = later;
+        if (verdict_changes_wait(&facts->verdict) && result.cure.commands[0] != NULL &&
+            findings_need_leader(result.cure.commands[0], "quadhsm ")) {
+            (void)snprintf(later, sizeof(later), "%s" FINDING_LATER, result.cure.advice);
+            result.cure.advice = later;
         }
         worst = result.state > worst ? result.state : worst;
         (void)json_array_append_new(checks, result_json(need, &result));
@@ -256,9 +277,9 @@ const struct command doctor_commands[] = {
      .arguments = "",
      .summary = "Say what the cluster lacks for production.",
      .text =
-         "Checks for good health, a recovery secret, a recent backup, the retention of deleted "
-         "keys,\n"
-         "a spare security officer, a third place, and unlock keys that are off the data disks.\n"
+         "Checks for good health, a recovery secret, a recent backup with all keys, the retention\n"
+         "of deleted keys, a spare security officer, a third place, unlock keys that are off the\n"
+         "data disks and outlast a reboot, and the same timing on all nodes.\n"
          "Prints the commands that cure each lack, and changes nothing. The exit status is 1 if\n"
          "something is lacking or cannot be checked.\n"
          "\n"

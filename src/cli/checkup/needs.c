@@ -17,11 +17,10 @@ say(struct need_result *result, enum need_state state, const char *format, ...)
 }
 
 static void cure(struct need_result *result, const char *advice, const char *first,
-                 const char *second)
+                 const char *deploy)
 {
-    result->advice = advice;
-    result->commands[0] = first;
-    result->commands[1] = second;
+    result->cure = (struct need_cure){advice, {first}};
+    result->deploy[0] = deploy;
 }
 
 static void judge_recovery(const struct needs_facts *facts, struct need_result *result)
@@ -34,7 +33,7 @@ static void judge_recovery(const struct needs_facts *facts, struct need_result *
     } else {
         say(result, NEED_LACKING, "there is no recovery secret, so no backup can be made");
         cure(result, "make one, and keep it away from the nodes",
-             "quadhsm backup secret --out recovery.txt", NULL);
+             "quadhsm backup secret --out recovery.txt", "recovery: {out: recovery.txt}");
     }
 }
 
@@ -52,16 +51,37 @@ static void judge_backup(const struct needs_facts *facts, struct need_result *re
     duration_text(age_s > 0 ? (uint64_t)(age_s < 60 ? age_s : age_s - age_s % 60) : 0, age);
     if (facts->cluster.backup_unix_s == 0) {
         say(result, NEED_LACKING, "no backup is recorded");
+    } else if (facts->backup_superseded) {
+        say(result, NEED_LACKING,
+            "the last backup opens only with a recovery secret that was replaced");
     } else if (age_s <= -DAY_S) {
         say(result, NEED_LACKING, "the last backup is dated in the future");
     } else if (age_s < (int64_t)verdict_default_limits.backup_days * DAY_S) {
         say(result, NEED_MET, "the last backup is %s old", age);
+        result->cure.advice = "the doctor cannot see the file: keep a copy away from the nodes, "
+                              "and try it with `quadhsm backup verify`";
         return;
     } else {
         say(result, NEED_LACKING, "the last backup is %lld days old", (long long)(age_s / DAY_S));
     }
     cure(result, "make one into a folder, and let quadhsm-backup.timer repeat that on a node",
-         "quadhsm backup create .", NULL);
+         "quadhsm backup create .",
+         facts->cluster.backup_unix_s == 0 ? "backup_timer: true" : NULL);
+}
+
+static void judge_unsaved(const struct needs_facts *facts, struct need_result *result)
+{
+    if (facts->unsaved_unknown != NULL) {
+        say(result, NEED_UNKNOWN, "cannot tell whether all keys are in a backup: %s",
+            facts->unsaved_unknown);
+    } else if (facts->unsaved_keys == 0) {
+        say(result, NEED_MET, "no key is newer than the last backup");
+    } else {
+        say(result, NEED_LACKING, "%llu %s in no backup yet",
+            (unsigned long long)facts->unsaved_keys,
+            facts->unsaved_keys == 1 ? "key is" : "keys are");
+        cure(result, "make one into a folder", "quadhsm backup create .", NULL);
+    }
 }
 
 static void judge_keep(const struct needs_facts *facts, struct need_result *result)
@@ -72,17 +92,20 @@ static void judge_keep(const struct needs_facts *facts, struct need_result *resu
     if (facts->keep_unknown != NULL) {
         say(result, NEED_UNKNOWN, "cannot tell whether deleted keys are kept: %s",
             facts->keep_unknown);
-    } else if (facts->keep_s > 0) {
+    } else if (facts->keep_s >= DAY_S) {
         say(result, NEED_MET, "deleted keys can be restored for %s", period);
     } else {
         say(result, NEED_LACKING,
-            "deleted keys are not kept, so one wrong command loses a key that is in no backup");
-        cure(result, "keep them for some days", "quadhsm backup keep 7d", NULL);
+            "deleted keys are %s%s, so one wrong command loses a key that is in no backup",
+            facts->keep_s > 0 ? "kept only for " : "not kept", facts->keep_s > 0 ? period : "");
+        cure(result, "keep them for some days", "quadhsm backup keep 7d", "keep_deleted: 7d");
     }
 }
 
 static void judge_officers(const struct needs_facts *facts, struct need_result *result)
 {
+    static const char officer[] = "officers: [{name: NAME, key: KEY}]";
+
     if (facts->officers_unknown != NULL) {
         say(result, NEED_UNKNOWN, "cannot tell whether there is a second officer: %s",
             facts->officers_unknown);
@@ -90,14 +113,14 @@ static void judge_officers(const struct needs_facts *facts, struct need_result *
         say(result, NEED_LACKING,
             "approvals need all %u officers, so one lost key ends them for good", facts->approvers);
         cure(result, "add an officer with a key, and have that approved",
-             "quadhsm user add NAME --role so --key KEY", NULL);
+             "quadhsm user add NAME --role so --key KEY", officer);
     } else if (facts->officers > 1) {
         say(result, NEED_MET, "there are %u security officers", facts->officers);
     } else {
         say(result, NEED_LACKING,
             "there is no second officer, so one lost password or key stops administration");
         cure(result, "give another person a login as security officer",
-             "quadhsm user add NAME --role so", NULL);
+             "quadhsm user add NAME --role so", officer);
     }
 }
 
@@ -177,7 +200,6 @@ static struct layout find_layout(const struct facts *facts)
  * has half of the voters. */
 static void judge_places(const struct needs_facts *facts, struct need_result *result)
 {
-    static const char join[] = "quadhsm node join --token-file token";
     struct layout layout = find_layout(&facts->cluster);
     bool majority_stays = 2 * layout.largest_voters < layout.voters;
 
@@ -202,61 +224,147 @@ static void judge_places(const struct needs_facts *facts, struct need_result *re
     if (layout.key_region == NULL && promotion_spreads(&facts->cluster, &layout)) {
         cure(result,
              "promote a replica in a region with fewer voters, and then ask the doctor again",
-             "quadhsm node promote NAME", NULL);
+             "quadhsm node promote NAME", "hosts: [{name: NAME, role: hsm}]");
         return;
     }
     /* Witnesses must not become a majority. */
     if (layout.key_region == NULL && 2 * layout.largest_voters == layout.voters &&
         2 * layout.witnesses < layout.voters) {
         cure(result, "start a witness in a new region, and run the second command on its machine",
-             "quadhsm cluster token --witness --out token", join);
+             "quadhsm cluster token --witness --out token",
+             "hosts: [{name: NAME, region: REGION, address: ADDRESS, role: witness}]");
     } else {
         cure(result,
              "start an hsm node in another region, run the second command on its machine, and "
              "then ask the doctor again",
-             "quadhsm cluster token --out token", join);
+             "quadhsm cluster token --out token",
+             "hosts: [{name: NAME, region: REGION, address: ADDRESS}]");
     }
+    result->cure.commands[1] = "quadhsm node join --token-file token";
 }
 
 /* ---- the unlock keys ---- */
 
+#define AS_IT_SAYS "change the configuration as the command says, and restart the node"
+
+/* Members can unlock a node only if it is not the only one with keys. */
+static void cure_unlock(const struct needs_facts *facts, bool alone, struct need_result *result)
+{
+    static const char allow[] = "quadhsm cluster unlock-policy --members allow";
+    static const char rekey[] = "quadhsm node rekey --method member";
+    static const char advice[] = "or let running nodes unlock a restarted one: run the last "
+                                 "command on one of these nodes after the other, " AS_IT_SAYS;
+
+    cure(result, "as root on each of these nodes, make a key FILE on another disk, " AS_IT_SAYS,
+         "quadhsm node rekey --file FILE",
+         alone ? "unlock: {file: FILE}" : "unlock: {method: member}");
+    if (alone) {
+        result->alternative = (struct need_cure){"or type a passphrase at each start: " AS_IT_SAYS,
+                                                 {"quadhsm node rekey --method passphrase"}};
+    } else if (facts->has_shares) {
+        result->alternative = (struct need_cure){advice, {allow, rekey}};
+    } else {
+        result->alternative = (struct need_cure){
+            advice, {"quadhsm cluster unlock-shares --need 2 --of 3 --out shares", allow, rekey}};
+        result->deploy[1] = "shares: {need: 2, of: 3, out: shares}";
+    }
+}
+
 static void judge_unlock(const struct needs_facts *facts, struct need_result *result)
 {
-    uint64_t exposed = 0, unknown = 0;
+    /* The worst comes first. */
+    static const struct {
+        Quadhsm__UnlockPlace place;
+        enum need_state state;
+        const char *before, *after; /* the names of the nodes */
+    } faults[] = {
+        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST, NEED_LACKING, "the unlock key of",
+         " is unreadable or was changed, so a restart would fail"},
+        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE, NEED_LACKING,
+         "a reboot destroys the unlock key of",
+         ", because it is in memory or among temporary files"},
+        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK, NEED_LACKING,
+         "the unlock key is on the data disk of", ", so a copy of that disk opens all keys"},
+        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN, NEED_UNKNOWN,
+         "cannot tell where the unlock key of",
+         " is: the node does not see which disks hold unlock.file and its data"},
+    };
+    uint64_t at[QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST + 1] = {0}, unknown = 0;
+    unsigned count = 0;
     const char *why = NULL;
     char names[FACTS_TEXT_ROOM];
 
     for (unsigned i = 0; i < facts->cluster.node_count; i++) {
         const struct facts_node *node = &facts->cluster.nodes[i];
         const char *reason = facts->unlock[i].place_unknown;
+        unsigned place = (unsigned)facts->unlock[i].place;
 
         if (!node_kind_has_master_key(node->kind) || node->leaving || node->left_out) {
             continue;
         }
+        count++;
         if (reason != NULL) {
             why = why != NULL ? why : reason;
             unknown |= strcmp(why, reason) == 0 ? FACTS_BIT(i) : 0;
-        } else if (facts->unlock[i].place == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK) {
-            exposed |= FACTS_BIT(i);
+        } else {
+            at[place < sizeof at / sizeof at[0] ? place : 0] |= FACTS_BIT(i);
         }
     }
-    facts_names(&facts->cluster, exposed != 0 ? exposed : unknown, names);
-    if (exposed != 0) {
-        say(result, NEED_LACKING,
-            "the unlock key is on the data disk of %s, so a copy of that disk opens all keys%s",
-            names, unknown != 0 ? "; cannot tell for some other nodes" : "");
-        cure(result,
-             "on each of these nodes, make a key FILE on another disk (or use --method "
-             "passphrase), change the configuration as the command says, and restart the node",
-             "quadhsm node rekey --file FILE", NULL);
-    } else if (unknown != 0) {
+    for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
+        if (at[faults[i].place] == 0) {
+            continue;
+        }
+        facts_names(&facts->cluster, at[faults[i].place], names);
+        say(result, faults[i].state, "%s %s%s%s", faults[i].before, names, faults[i].after,
+            unknown != 0 ? "; cannot tell for some other nodes" : "");
+        if (faults[i].place == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST) {
+            result->cure.advice = "put the file of unlock.file back; without a copy, make a backup "
+                                  "while the node runs, and replace the node";
+        } else {
+            cure_unlock(facts, count == 1, result);
+        }
+        return;
+    }
+    facts_names(&facts->cluster, unknown, names);
+    if (unknown != 0) {
         say(result, NEED_UNKNOWN, "cannot tell where the unlock key of %s is: %s", names, why);
     } else {
-        say(result, NEED_MET, "no node has its unlock key on its data disk");
+        say(result, NEED_MET,
+            "no node has its unlock key on its data disk, or loses it at a reboot");
     }
 }
 
-/* The findings of `quadhsm cluster status`, except the one about backups, which has its own row. */
+static void judge_timing(const struct needs_facts *facts, struct need_result *result)
+{
+    const struct findings *findings = &facts->verdict.findings;
+    uint64_t unknown = 0;
+    char names[FACTS_TEXT_ROOM];
+
+    for (unsigned i = 0; i < findings->count; i++) {
+        if (findings->all[i].kind == FINDING_TIMING) {
+            say(result, NEED_LACKING, "%s", findings->all[i].what);
+            cure(result, findings->all[i].advice, NULL, "timing: cross-region");
+            return;
+        }
+    }
+    for (unsigned i = 0; i < facts->cluster.node_count; i++) {
+        const struct facts_node *node = &facts->cluster.nodes[i];
+
+        if (!node->leaving && !node->left_out && node->condition.timing == FACTS_TIMING_UNKNOWN) {
+            unknown |= FACTS_BIT(i);
+        }
+    }
+    facts_names(&facts->cluster, unknown, names);
+    if (unknown != 0) {
+        say(result, NEED_UNKNOWN,
+            "cannot tell the timing of %s: the node does not answer, or runs an older version",
+            names);
+    } else {
+        say(result, NEED_MET, "all nodes have the same timing");
+    }
+}
+
+/* The findings of `quadhsm cluster status`, except those that have rows of their own. */
 static void judge_health(const struct needs_facts *facts, struct need_result *result)
 {
     const struct findings *findings = &facts->verdict.findings;
@@ -264,7 +372,7 @@ static void judge_health(const struct needs_facts *facts, struct need_result *re
     unsigned count = 0;
 
     for (unsigned i = 0; i < findings->count; i++) {
-        if (findings->all[i].kind != FINDING_BACKUP) {
+        if (findings->all[i].kind != FINDING_BACKUP && findings->all[i].kind != FINDING_TIMING) {
             worst = count++ == 0 ? &findings->all[i] : worst;
         }
     }
@@ -274,12 +382,13 @@ static void judge_health(const struct needs_facts *facts, struct need_result *re
     }
     say(result, NEED_LACKING, "%s%s", worst->what,
         count > 1 ? "; `quadhsm status` has more findings" : "");
-    result->advice = worst->advice[0] != '\0' ? worst->advice : NULL;
+    result->cure.advice = worst->advice[0] != '\0' ? worst->advice : NULL;
 }
 
 const struct need needs[] = {
-    {"health", judge_health},           {"recovery_secret", judge_recovery},
-    {"recent_backup", judge_backup},    {"deleted_keys", judge_keep},
-    {"second_officer", judge_officers}, {"third_place", judge_places},
-    {"unlock_key", judge_unlock},       {NULL, NULL},
+    {"health", judge_health},        {"recovery_secret", judge_recovery},
+    {"recent_backup", judge_backup}, {"keys_in_backup", judge_unsaved},
+    {"deleted_keys", judge_keep},    {"second_officer", judge_officers},
+    {"third_place", judge_places},   {"unlock_key", judge_unlock},
+    {"same_timing", judge_timing},   {NULL, NULL},
 };

@@ -6,7 +6,7 @@
 #include "health/verdict.h"
 #include "proto/quadhsm.pb-c.h"
 
-#define NEED_COMMANDS_MAX 2u
+#define NEED_COMMANDS_MAX 3u
 #define NEED_TEXT_ROOM 1024u
 
 /* The command's knowledge about the cluster. A field that ends in _unknown is NULL if the fields
@@ -19,9 +19,13 @@ struct needs_facts {
     const char *keep_unknown;
     uint32_t keep_s;
     const char *backup_unknown; /* about cluster.backup_unix_s */
+    bool backup_superseded;
+    const char *unsaved_unknown;
+    uint64_t unsaved_keys;
     const char *officers_unknown;
     unsigned officers;
     unsigned approvers, approvals_needed; /* officers with a key; 0: approvals are off */
+    bool has_shares;                      /* false if that is not known */
     struct {
         const char *place_unknown;
         Quadhsm__UnlockPlace place;
@@ -31,12 +35,17 @@ struct needs_facts {
 /* From best to worst. */
 enum need_state { NEED_MET, NEED_UNKNOWN, NEED_LACKING };
 
-struct need_result {
-    enum need_state state;
-    char what[NEED_TEXT_ROOM];
+struct need_cure {
     const char *advice; /* NULL: none. It may point into the facts. */
     /* These commands meet a need that is lacking. Words in capitals are the reader's choice. */
     const char *commands[NEED_COMMANDS_MAX + 1]; /* ends with NULL */
+};
+
+struct need_result {
+    enum need_state state;
+    char what[NEED_TEXT_ROOM];
+    struct need_cure cure, alternative;
+    const char *deploy[NEED_COMMANDS_MAX + 1]; /* the lines of a deploy file that do the same */
 };
 
 struct need {

@@ -1,13 +1,20 @@
 /* `quadhsm node rekey` changes how this machine's node is unlocked. */
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/limits.h"
+#include "base/os/file.h"
+#include "base/os/staged.h"
 #include "cli/cluster/commands.h"
 #include "cli/core/ask.h"
+#include "cli/core/node_socket.h"
 
 #define PATH_ROOM 4096u
+#define KEY_SIZE 32u /* bytes, as in node/disk/key_file.h */
+#define DOING "sealing the node's keys anew"
 
 static const char *const methods[] = {
     [QUADHSM__UNLOCK_METHOD__UNLOCK_FILE] = "file",
@@ -70,6 +77,45 @@ static int find_file(struct cli *cli, char ret_path[PATH_ROOM])
     return length > 0 && length < (int)PATH_ROOM
                ? EXIT_DONE
                : output_misuse(&cli->output, "--file needs an absolute path");
+}
+
+/* Make a key file for the user at the other end of the control socket. */
+static bool make_file(const struct cli *cli, const char *path)
+{
+    SCOPED(staged_close) struct staged file = {.fd = -1};
+    uint8_t key[KEY_SIZE];
+    char text[2 * KEY_SIZE + 1];
+    struct ucred node;
+    bool made;
+
+    randombytes_buf(key, sizeof key);
+    sodium_bin2hex(text, sizeof text, key, sizeof key)[sizeof text - 1] = '\n';
+    made = getsockopt(cli->socket.fd, SOL_SOCKET, SO_PEERCRED, &node, &(socklen_t){sizeof node}) ==
+               0 &&
+           staged_begin(&file, path, 0400) == 0 && fchown(file.fd, node.uid, node.gid) == 0 &&
+           file_write_all(file.fd, (struct bytes){(uint8_t *)text, sizeof text}) == QH_OK &&
+           staged_sync(&file) == 0 && staged_commit(&file, false) == 0;
+    sodium_memzero(key, sizeof key);
+    sodium_memzero(text, sizeof text);
+    return made;
+}
+
+/* The unit makes other disks read-only for the node, so root makes a file that the node cannot
+ * make. The node tries first, because in a container the path may mean another file. */
+static int ask_as_root(struct cli *cli, Quadhsm__NodeRekey *rekey, Quadhsm__Response **ret_answer)
+{
+    int status = node_socket_open(cli);
+    enum qh_err err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = cli_try(cli, CLI_OP(node_rekey, rekey), CLI_ANY_RESULT, ret_answer);
+    if ((err == QH_EIO || err == QH_EPERM) && make_file(cli, rekey->file)) {
+        err = cli_try(cli, CLI_OP(node_rekey, rekey), CLI_ANY_RESULT, ret_answer);
+        (void)(err != QH_OK && unlink(rekey->file));
+    }
+    return err == QH_OK ? EXIT_DONE : cli_fail(cli, (int)err, DOING);
 }
 
 static void say_lines(const struct cli *cli, const char *lines)
@@ -136,7 +182,8 @@ int node_run_rekey(struct cli *cli)
                              "this method needs no passphrase: leave --new-passphrase-file out, or "
                              "write --method passphrase");
     }
-    status = cli_ask(cli, CLI_OP(node_rekey, &rekey), CLI_ANY_RESULT,
-                     "sealing the node's keys anew", &answer);
+    status = geteuid() == 0 && path[0] != '\0' && !file_exists(path)
+                 ? ask_as_root(cli, &rekey, &answer)
+                 : cli_ask(cli, CLI_OP(node_rekey, &rekey), CLI_ANY_RESULT, DOING, &answer);
     return status == EXIT_DONE ? say_done(cli, methods[rekey.method], answer->detail) : status;
 }

@@ -54,6 +54,8 @@ static enum qh_err build_done(struct request *request, const struct store *store
     }
     qhrec__last_backup__init(&last);
     last.made_unix_s = node_unix_ms(request->node) / 1000;
+    last.backup_key =
+        wire_lend((struct bytes){view_directory(view)->backup_key, RECOVERY_PUBLIC_SIZE});
     last.revision = request->message->backup_done->revision;
     return change_put_record(list, view_keyring(view), &key,
                              store_get(store, record_key_bytes(&key), &old) ? &old : NULL,

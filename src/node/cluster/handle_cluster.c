@@ -16,6 +16,7 @@
 #include "node/control/witnesses.h"
 #include "node/control/trail.h"
 #include "node/control/wear.h"
+#include "node/disk/boot.h"
 #include "node/disk/place.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
@@ -336,33 +337,45 @@ static QH_RESULT fill_worn(const struct request *request, const struct directory
     return QH_OK;
 }
 
-static Quadhsm__UnlockPlace find_unlock_place(const struct node_config *config)
+static Quadhsm__UnlockPlace find_unlock_place(const struct node *node)
 {
+    const struct node_config *config = node->config;
     static const Quadhsm__UnlockPlace places[] = {
         [PLACE_UNKNOWN] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN,
         [PLACE_SHARED] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK,
         [PLACE_APART] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_APART,
+        [PLACE_VOLATILE] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE,
     };
 
-    return config->unlock_file != NULL ? places[place_compare(config->unlock_file, config->data)]
-                                       : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
+    if (config->unlock_file == NULL) {
+        return QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
+    }
+    return boot_file_opens(config, control_cluster(node->control))
+               ? places[place_compare(config->unlock_file, config->data)]
+               : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST;
 }
 
-static uint64_t count_unsaved(const struct node *node, const struct directory *directory)
+static void fill_unsaved(const struct node *node, const struct directory *directory,
+                         Quadhsm__Setup *setup)
 {
     struct record_key key = record_key_backup();
     MESSAGE_SCOPED ProtobufCMessage *last = NULL;
-    uint64_t count = 0, revision = 0;
+    uint64_t revision = 0;
 
     if (control_load_record(node->control, &key, &qhrec__last_backup__descriptor, &last) == QH_OK) {
+        struct bytes sealed_to = wire_span(((const Qhrec__LastBackup *)last)->backup_key);
+
         revision = ((const Qhrec__LastBackup *)last)->revision;
+        setup->backup_superseded =
+            sealed_to.size == sizeof directory->backup_key &&
+            memcmp(sealed_to.base, directory->backup_key, sealed_to.size) != 0;
     }
+    setup->unsaved_case = QUADHSM__SETUP__UNSAVED_UNSAVED_KEYS;
     for (unsigned i = 0; i < directory->partition_count; i++) {
-        count +=
+        setup->unsaved_keys +=
             view_count_newer(node->view, directory->partitions[i].id, CKO_SECRET_KEY, revision) +
             view_count_newer(node->view, directory->partitions[i].id, CKO_PRIVATE_KEY, revision);
     }
-    return count;
 }
 
 /* The setup is sent only on request, because the place of the unlock key takes system calls. */
@@ -379,13 +392,17 @@ static QH_RESULT fill_setup(const struct request *request, const struct director
     }
     state->setup->withheld = !sees_all(request, directory);
     if (!state->setup->withheld) {
-        state->setup->unlock = find_unlock_place(request->node->config);
+        const struct store *store = control_store(request->node->control);
+        struct record_key shares = record_key_unlock();
+        struct store_record record;
+
+        state->setup->unlock = find_unlock_place(request->node);
+        state->setup->shares = store_get(store, record_key_bytes(&shares), &record);
         state->setup->officers = directory->so.verifier[0] != '\0';
         for (unsigned i = 0; i < directory->user_count; i++) {
             state->setup->officers += directory->users[i].role == HSM_ROLE_SO;
         }
-        state->setup->unsaved_case = QUADHSM__SETUP__UNSAVED_UNSAVED_KEYS;
-        state->setup->unsaved_keys = count_unsaved(request->node, directory);
+        fill_unsaved(request->node, directory, state->setup);
     }
     return QH_OK;
 }

@@ -18,6 +18,7 @@
 #include "node/disk/quorum_contact.h"
 #include "node/disk/key_file.h"
 #include "node/disk/path.h"
+#include "node/disk/place.h"
 #include "node/disk/sealed_key.h"
 #include "node/disk/tls_cert.h"
 #include "raft-glue/base/fd.h"
@@ -294,6 +295,24 @@ static bool is_sealed_for(const struct node_config *config, const char *name,
            cmk_has_method(buffer_bytes(file), method);
 }
 
+bool boot_file_opens(const struct node_config *config, const uint8_t cluster[16])
+{
+    static const char *const names[] = {CMK_FILE_NAME, CMK_NEXT_NAME};
+    SECRET_SCOPED struct secret *unlock = NULL;
+    bool readable = key_file_read(config->unlock_file, &unlock) == QH_OK, opens = false;
+
+    for (unsigned i = 0; readable && !opens && i < sizeof names / sizeof names[0]; i++) {
+        SCOPED(buffer_free) struct buffer file = {0};
+        SECRET_SCOPED struct secret *cmk = NULL;
+        SECRET_SCOPED struct secret *derived = NULL;
+
+        opens = folder_read(config->data, names[i], CMK_FILE_SIZE_MAX, &file) == QH_OK &&
+                cmk_has_method(buffer_bytes(file), CMK_FILE) &&
+                cmk_open(unlock, cluster, buffer_bytes(file), &cmk, &derived) == QH_OK;
+    }
+    return opens;
+}
+
 bool boot_awaits_member(const struct node_config *config)
 {
     return config->unlock == CONFIG_UNLOCK_MEMBER ||
@@ -315,9 +334,12 @@ static QH_RESULT seal_with_file(const struct node_config *config, const uint8_t 
 
     if (err != QH_OK) {
         *ret_detail = "the file of unlock.file cannot be made or read: see the node's log";
-        log_error("the key file cannot be made or read: %s file=%s", err_message(err),
-                  config->unlock_file);
+        log_error("the key file cannot be made or read: %s file=%s; " BOOT_KEY_FOLDER,
+                  err_message(err), config->unlock_file);
         return err;
+    }
+    if (place_compare(config->unlock_file, config->data) == PLACE_VOLATILE) {
+        log_warning(PLACE_WARNING " file=%s", config->unlock_file);
     }
     return cmk_seal(CMK_FILE, unlock, cluster, cmk, ret_sealed, ret_derived);
 }

@@ -2,9 +2,11 @@
 #include "node/disk/place.h"
 
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <limits.h>
 #include <linux/magic.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/sysmacros.h>
@@ -103,6 +105,16 @@ static bool is_on_server(const struct statfs *system)
     return (uint32_t)system->f_type == NFS_SUPER_MAGIC;
 }
 
+static bool is_volatile(const char *path, const struct statfs *system)
+{
+    /* Kubernetes links to the files of a secret in a folder whose name begins with two dots. */
+    static const char provided[] = "@(/run/credentials/*|/run/secrets/*|*/..[0-9]*)";
+    char file[PATH_MAX];
+
+    return realpath(path, file) != NULL && fnmatch(provided, file, FNM_EXTMATCH) != 0 &&
+           (is_in_memory(system) || fnmatch("@(/tmp|/var/tmp)/*", file, FNM_EXTMATCH) == 0);
+}
+
 enum place_relation place_compare(const char *left, const char *right)
 {
     struct stat left_file, right_file;
@@ -114,6 +126,9 @@ enum place_relation place_compare(const char *left, const char *right)
     }
     if (left_file.st_dev == right_file.st_dev) {
         return PLACE_SHARED;
+    }
+    if (is_volatile(left, &left_system)) {
+        return PLACE_VOLATILE;
     }
     if (is_in_memory(&left_system) || is_in_memory(&right_system) ||
         is_on_server(&left_system) != is_on_server(&right_system)) {

@@ -11,7 +11,11 @@ enum place_relation {
     PLACE_UNKNOWN, /* A file is missing, or its file system hides its disks, as overlayfs does. */
     PLACE_SHARED,
     PLACE_APART, /* Also if one file is in memory, or only one is on a file server. */
+    /* A reboot destroys the left file, which is in memory or among temporary
+     * files, and is no secret that systemd or a container's runtime provides at each start. */
+    PLACE_VOLATILE,
 };
+#define PLACE_WARNING "a reboot destroys this key file, and the node does not start without it"
 
 /* Symbolic links are followed. */
 enum place_relation place_compare(const char *left, const char *right);

@@ -15,8 +15,7 @@
 #include "node/disk/path.h"
 
 static const char old_stays[] = "the node opens as it did at its last start, and in no other way: "
-                                "see its log; a key file needs "
-                                "a folder that the node's user may write to";
+                                "see its log; " BOOT_KEY_FOLDER;
 
 /* Return the configuration that applies after the rekey. It borrows from @config and @file. */
 static struct node_config next_config(const struct node_config *config, const struct rekey *rekey,

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "node/audit/event.h"
 #include "node/control/control.h"
+#include "node/disk/place.h"
 #include "node/disk/rekey.h"
 #include "node/jobs/member_key.h"
 #include "node/login/login.h"
@@ -45,7 +46,12 @@ static QH_RESULT tell_configuration(struct request *request, const struct rekey_
     char text[5000] = "";
 
     if (state->configure && state->rekey.method == CONFIG_UNLOCK_FILE) {
-        (void)snprintf(text, sizeof text, "unlock:\n  method: file\n  file: %s", state->rekey.file);
+        (void)snprintf(text, sizeof text, "%sunlock:\n  method: file\n  file: %s",
+                       place_compare(state->rekey.file, request->node->config->data) ==
+                               PLACE_VOLATILE
+                           ? "# Warning: " PLACE_WARNING ".\n"
+                           : "",
+                       state->rekey.file);
     } else if (state->configure) {
         (void)snprintf(text, sizeof text, "unlock:\n  method: %s", method_name(state));
     }

@@ -59,7 +59,7 @@ static void survives(const char *text, const char *wanted)
 START_TEST(examples_load_and_their_hosts_get_valid_configurations)
 {
     static const char *const names[] = {"pair", "quad", "quad-witness", "four-regions"};
-    static const unsigned counts[] = {3, 4, 5, 8};
+    static const unsigned counts[] = {3, 5, 5, 8};
     const char *top = getenv("top_srcdir");
     struct deploy_config *config = NULL;
     char path[4096];

@@ -3,8 +3,10 @@
 
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "config/deploy_config.h"
 #include "tests/lib/test.h"
 
 static struct needs_facts facts;
@@ -56,7 +58,7 @@ START_TEST(the_advised_nodes_give_a_layout_that_survives_each_region)
 
     lay_out(layouts[_i].nodes);
     for (; judge("third_place") == NEED_LACKING && count < 4; count++) {
-        bool witness = strstr(result.commands[0], "--witness") != NULL;
+        bool witness = strstr(result.cure.commands[0], "--witness") != NULL;
 
         steps[count] = witness ? 'W' : 'h';
         add_node((char)((witness ? 'R' : 'r') + count));
@@ -76,10 +78,10 @@ START_TEST(a_replica_is_a_place_for_the_keys_and_can_be_promoted)
     replica->standby = true;
     ck_assert_int_eq(judge("third_place"), NEED_LACKING);
     ck_assert_ptr_nonnull(strstr(result.what, "region a takes 2 of 2 voters"));
-    ck_assert_str_eq(result.commands[0], "quadhsm node promote NAME");
+    ck_assert_str_eq(result.cure.commands[0], "quadhsm node promote NAME");
     facts.cluster.nodes[1].region[0] = 'b';
     ck_assert_int_eq(judge("third_place"), NEED_LACKING);
-    ck_assert_ptr_nonnull(strstr(result.commands[0], "--witness"));
+    ck_assert_ptr_nonnull(strstr(result.cure.commands[0], "--witness"));
 }
 END_TEST
 
@@ -127,7 +129,7 @@ START_TEST(an_unknown_fact_gives_its_reason_and_no_command)
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         ck_assert_int_eq(judge(names[i]), NEED_UNKNOWN);
         ck_assert_ptr_nonnull(strstr(result.what, ": the reason"));
-        ck_assert_ptr_null(result.commands[0]);
+        ck_assert_ptr_null(result.cure.commands[0]);
     }
     facts.recovery_unknown = NULL; /* without a recovery secret there can be no backup */
     ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
@@ -160,6 +162,84 @@ START_TEST(one_exposed_unlock_key_is_a_lack_and_a_witness_has_none)
 }
 END_TEST
 
+START_TEST(a_key_that_would_not_unlock_after_a_reboot_is_a_lack)
+{
+    lay_out("ab");
+    facts.unlock[0].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK;
+    facts.unlock[1].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE;
+    ck_assert_int_eq(judge("unlock_key"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.what, "a reboot destroys the unlock key of n2,"));
+    facts.unlock[0].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST;
+    ck_assert_int_eq(judge("unlock_key"), NEED_LACKING);
+    ck_assert_ptr_nonnull(strstr(result.what, "of n1 is unreadable"));
+    ck_assert_ptr_null(result.cure.commands[0]); /* A rekey needs the old file. */
+}
+END_TEST
+
+START_TEST(a_key_on_an_unknown_disk_has_a_cure_without_a_file)
+{
+    lay_out("aB");
+    facts.unlock[0].place = (Quadhsm__UnlockPlace)99; /* of a newer node */
+    ck_assert_int_eq(judge("unlock_key"), NEED_UNKNOWN);
+    ck_assert_str_eq(result.alternative.commands[0], "quadhsm node rekey --method passphrase");
+    lay_out("ab");
+    ck_assert_int_eq(judge("unlock_key"), NEED_UNKNOWN);
+    ck_assert_ptr_nonnull(strstr(result.alternative.commands[0], "unlock-shares"));
+    ck_assert_ptr_nonnull(strstr(result.deploy[1], "shares:"));
+    facts.has_shares = true;
+    ck_assert_int_eq(judge("unlock_key"), NEED_UNKNOWN);
+    ck_assert_str_eq(result.alternative.commands[1], "quadhsm node rekey --method member");
+    ck_assert_str_eq(result.deploy[0], "unlock: {method: member}");
+    ck_assert_ptr_null(result.deploy[1]);
+}
+END_TEST
+
+START_TEST(deleted_keys_must_be_kept_for_a_day)
+{
+    lay_out("a");
+    facts.keep_s = 86399;
+    ck_assert_int_eq(judge("deleted_keys"), NEED_LACKING);
+    facts.keep_s++;
+    ck_assert_int_eq(judge("deleted_keys"), NEED_MET);
+}
+END_TEST
+
+START_TEST(the_shipped_deploy_files_have_what_the_doctor_wants)
+{
+    static const char *const names[] = {"pair", "quad", "quad-witness", "four-regions"};
+    const char *top = getenv("top_srcdir");
+    struct deploy_config *config = NULL;
+    char path[4096], *error = NULL;
+
+    (void)snprintf(path, sizeof path, "%s/conf/deploy/%s.yaml", top != NULL ? top : ".", names[_i]);
+    ck_assert_int_eq(deploy_config_load(path, &config, &error), QH_OK);
+    lay_out("");
+    for (unsigned i = 0; i < config->host_count; i++) {
+        const struct deploy_host *host = &config->hosts[i];
+        struct facts_node *node = &facts.cluster.nodes[facts.cluster.node_count++];
+
+        node->kind = host->kind;
+        node->voter = node_kind_votes(host->kind);
+        node->standby = !node->voter;
+        node->condition.timing =
+            config->cross_region ? FACTS_TIMING_CROSS_REGION : FACTS_TIMING_REGION;
+        (void)snprintf(node->region, sizeof node->region, "%s", host->region);
+        facts.unlock[i].place = host->unlock.method == CONFIG_UNLOCK_MEMBER
+                                    ? QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE
+                                    : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK;
+    }
+    facts.has_recovery = config->recovery.out != NULL;
+    facts.cluster.backup_unix_s = config->backup_timer;
+    facts.keep_s = config->keep_s;
+    facts.officers = facts.approvers = config->officer_count;
+    facts.approvals_needed = config->approvals_need;
+    deploy_config_free(config);
+    for (const struct need *need = needs; need->name != NULL; need++) {
+        ck_assert_msg(judge(need->name) == NEED_MET, "%s: %s", path, result.what);
+    }
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("checkup_needs");
@@ -173,6 +253,10 @@ TEST_MAIN()
     tcase_add_test(tests, an_unknown_fact_gives_its_reason_and_no_command);
     tcase_add_test(tests, one_exposed_unlock_key_is_a_lack_and_a_witness_has_none);
     tcase_add_test(tests, approvals_need_a_spare_officer);
+    tcase_add_test(tests, a_key_that_would_not_unlock_after_a_reboot_is_a_lack);
+    tcase_add_test(tests, a_key_on_an_unknown_disk_has_a_cure_without_a_file);
+    tcase_add_test(tests, deleted_keys_must_be_kept_for_a_day);
+    tcase_add_loop_test(tests, the_shipped_deploy_files_have_what_the_doctor_wants, 0, 4);
     suite_add_tcase(suite, tests);
     return test_main(suite);
 }

@@ -2,6 +2,7 @@
 #include "node/disk/place.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -98,6 +99,19 @@ START_TEST(one_file_system_is_shared_and_a_missing_file_is_unknown)
 }
 END_TEST
 
+START_TEST(a_file_in_memory_is_volatile_unless_it_is_a_mounted_secret)
+{
+    char folder[] = "/dev/shm/qh-place.XXXXXX", path[64];
+
+    ck_assert_ptr_nonnull(mkdtemp(folder));
+    (void)snprintf(path, sizeof path, "%s/%s", folder, _i == 0 ? "key" : "..2027_01_31");
+    ck_assert_int_eq(mkdir(path, 0700), 0);
+    ck_assert_int_eq(place_compare(path, "/usr"), _i == 0 ? PLACE_VOLATILE : PLACE_APART);
+    ck_assert_int_eq(rmdir(path), 0);
+    ck_assert_int_eq(rmdir(folder), 0);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("place");
@@ -107,6 +121,7 @@ TEST_MAIN()
     tcase_add_loop_test(tests, devices_count_as_the_disks_that_hold_them, 0,
                         (int)(sizeof pairs / sizeof pairs[0]));
     tcase_add_test(tests, one_file_system_is_shared_and_a_missing_file_is_unknown);
+    tcase_add_loop_test(tests, a_file_in_memory_is_volatile_unless_it_is_a_mounted_secret, 0, 2);
     suite_add_tcase(suite, tests);
     return test_main(suite);
 }
