@@ -68,7 +68,7 @@ row debian13 long wait in_debian13 cluster,system,debian13 '' \
     tests/interop/run-{conform,postquantum}.sh tests/integration/run-{debian,use}.sh
 row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run-quickstart.sh
 
-row package long wait with_packages cluster,host,system,debian \
+row package long wait with_packages cluster,host,system,debian,deploy \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh)'
 row torture long wait in_gcc cluster \
     'kills processes of the log on real disks' tests/torture/{qh-faults,run-torture.sh}

@@ -83,7 +83,7 @@ static void note_missing_files(const struct deploy_config *config, struct deploy
 }
 
 /* With @offline, no host is contacted and all hosts are assumed to be empty. */
-static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret_plan)
+static int try_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret_plan)
 {
     struct deploy_seen seen[NODES_MAX] = {{.reached = false}};
     struct deploy_seen gateways[DEPLOY_GATEWAYS_MAX];
@@ -109,14 +109,26 @@ static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *re
     if (status == EXIT_DONE) {
         deploy_plan_make(deploy->config, seen, &cluster, deploy->packages.version,
                          !offline && deploy_has_client(deploy), ret_plan);
-        if (offline) {
-            note_missing_files(deploy->config, ret_plan);
-        } else if (ret_plan->conflict_count > 0) {
-            status = fail_conflicts(deploy, ret_plan);
-        }
     }
     free_cluster(&cluster);
     return status;
+}
+
+/* The last step of a killed run can happen between the look at its host and that at the cluster, so
+ * only a conflict that is seen twice counts. */
+static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *ret_plan)
+{
+    int status = try_plan(deploy, offline, ret_plan);
+
+    if (status == EXIT_DONE && offline) {
+        note_missing_files(deploy->config, ret_plan);
+        return EXIT_DONE;
+    }
+    if (status == EXIT_DONE && ret_plan->conflict_count > 0) {
+        status = try_plan(deploy, false, ret_plan);
+    }
+    return status == EXIT_DONE && ret_plan->conflict_count > 0 ? fail_conflicts(deploy, ret_plan)
+                                                               : status;
 }
 
 static void say_cluster(const struct deploy *deploy)
@@ -241,20 +253,14 @@ static int reconfigure(struct deploy *deploy, unsigned index, void *data)
     return deploy_start(deploy, chosen, unlocks);
 }
 
-static int rekey(struct deploy *deploy, unsigned index, void *data)
-{
-    (void)data;
-    return deploy_rekey(deploy, index);
-}
-
 /* A node that has failed to start normally runs again with its old file, and need not stay
  * drained. */
 static int restart(struct deploy *deploy, const struct deploy_plan *plan,
                    const struct deploy_step *step)
 {
     struct deploy_unlock unlock = plan->edits[step->index].unlock;
-    int status =
-        deploy_cycle(deploy, step->index, step->kind == STEP_REKEY ? rekey : reconfigure, &unlock);
+    int status = deploy_cycle(deploy, step->index,
+                              step->kind == STEP_REKEY ? deploy_rekey : reconfigure, &unlock);
     struct deploy_seen seen;
     unsigned changed = 0;
 

@@ -422,11 +422,12 @@ int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
     return round_check(&round, "starting the node");
 }
 
-int deploy_rekey(const struct deploy *deploy, unsigned index)
+int deploy_rekey(struct deploy *deploy, unsigned index, void *unused)
 {
     const struct deploy_host *host = &deploy->config->hosts[index];
     SCOPED(round_close) struct round round = {.deploy = deploy};
 
+    (void)unused;
     round_add_start(&round, host, &host->unlock,
                     host->unlock.method == CONFIG_UNLOCK_MEMBER ? "member" : "file");
     return round_check(&round, "changing how the node is unlocked");
@@ -441,29 +442,6 @@ int deploy_systemctl(const struct deploy *deploy, unsigned index, const char *wo
 }
 
 /* ---- the first node ---- */
-
-/* Listen on a socket in a new folder that only this user can enter. */
-static QH_RESULT listen_at(char *folder, struct sockaddr_un *address, int *ret_fd)
-{
-    int fd;
-
-    if (mkdtemp(folder) == NULL) {
-        return QH_ESYSTEM;
-    }
-    *address = (struct sockaddr_un){.sun_family = AF_UNIX};
-    (void)snprintf(address->sun_path, sizeof(address->sun_path), "%s/control", folder);
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0 || bind(fd, (const struct sockaddr *)address, sizeof(*address)) != 0 ||
-        listen(fd, 4) != 0) {
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        (void)rmdir(folder);
-        return QH_ESYSTEM;
-    }
-    *ret_fd = fd;
-    return QH_OK;
-}
 
 /* Run `quadhsm node init` locally, on a socket that ssh relays to the node's control socket. */
 static int run_init(struct deploy *deploy, unsigned index, const char *socket_path, int fd)
@@ -489,20 +467,27 @@ static int run_init(struct deploy *deploy, unsigned index, const char *socket_pa
     return deploy_job_status(deploy, err, &job, host->name, "making the cluster");
 }
 
+/* The socket is in a new folder that only this user can enter. */
 int deploy_init(struct deploy *deploy, unsigned index)
 {
     char folder[] = "/tmp/quadhsm.XXXXXX";
-    struct sockaddr_un address;
-    int fd = -1;
-    int status;
-    enum qh_err err = listen_at(folder, &address, &fd);
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd, status;
 
-    if (err != QH_OK) {
-        return output_fail(&deploy->cli->output, err, strerror(errno), "making a socket in /tmp");
+    if (mkdtemp(folder) == NULL) {
+        return output_fail(&deploy->cli->output, QH_ESYSTEM, strerror(errno), "making %s", folder);
     }
-    deploy_remove_leftover(deploy->folder);
-    status = run_init(deploy, index, address.sun_path, fd);
-    (void)close(fd);
+    (void)snprintf(address.sun_path, sizeof(address.sun_path), "%s/control", folder);
+    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (fd < 0 || bind(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 ||
+        listen(fd, 4) != 0) {
+        status = output_fail(&deploy->cli->output, QH_ESYSTEM, strerror(errno),
+                             "making a socket in /tmp");
+    } else {
+        deploy_remove_leftover(deploy->folder);
+        status = run_init(deploy, index, address.sun_path, fd);
+    }
+    (void)(fd >= 0 && close(fd));
     (void)unlink(address.sun_path);
     (void)rmdir(folder);
     return status;

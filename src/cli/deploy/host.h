@@ -28,7 +28,7 @@ struct deploy_seen {
     bool has_timer; /* quadhsm-backup.timer is enabled */
     bool has_chaos; /* the program quadhsm-chaos is installed */
     bool has_data;  /* the node's data directory has data of a cluster; a gateway has its client */
-    bool has_request;       /* a gateway has made a key and a certificate request */
+    bool has_request;       /* a node has begun to join; a gateway has made a certificate request */
     bool other_certificate; /* a gateway lacks the server's certificate that the file names */
 };
 
@@ -59,7 +59,7 @@ int deploy_install_gateway(const struct deploy *deploy, unsigned index);
 int deploy_start(const struct deploy *deploy, const bool chosen[NODES_MAX],
                  const struct deploy_unlock *const unlocks[NODES_MAX]);
 /* Seal the running node for the unlock section of its host, and restart it with that. */
-int deploy_rekey(const struct deploy *deploy, unsigned index);
+int deploy_rekey(struct deploy *deploy, unsigned index, void *unused);
 /* Run systemctl with @words, for the backups of the host @index. */
 int deploy_systemctl(const struct deploy *deploy, unsigned index, const char *words);
 

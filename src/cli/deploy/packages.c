@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,29 +15,22 @@
 static const char *const names[DEPLOY_PACKAGES_MAX] = {
     "quadhsm", "quadhsm-node", "quadhsm-chaos", "quadhsm-gateway", "libquadhsm0", "libquadhsm-dev"};
 
-/* A package's file name has the form NAME_VERSION_ARCHITECTURE.deb. */
-static bool is_package(const char *file, size_t *ret_name_length, size_t *ret_version_length)
+static bool has_name(const char *file, const char *name)
 {
-    size_t length = strlen(file);
-    size_t name = strcspn(file, "_");
-    size_t version;
+    return strcspn(file, "_") == strlen(name) && strncmp(file, name, strlen(name)) == 0;
+}
 
-    if (length > DEPLOY_PACKAGE_NAME_MAX || length < 5 || strcmp(file + length - 4, ".deb") != 0 ||
-        strspn(file, CHARACTERS) != length || file[name] == '\0') {
-        return false;
-    }
-    version = strcspn(file + name + 1, "_");
-    if (version == 0 || file[name + 1 + version] == '\0') {
-        return false;
-    }
+/* A package's file name has the form NAME_VERSION_ARCHITECTURE.deb. */
+static bool is_package(const char *file)
+{
+    bool ours = false;
+
     for (unsigned i = 0; i < DEPLOY_PACKAGES_MAX; i++) {
-        if (strlen(names[i]) == name && strncmp(names[i], file, name) == 0) {
-            *ret_name_length = name;
-            *ret_version_length = version;
-            return true;
-        }
+        ours = ours || has_name(file, names[i]);
     }
-    return false;
+    return ours && strlen(file) <= DEPLOY_PACKAGE_NAME_MAX &&
+           file[strspn(file, CHARACTERS)] == '\0' &&
+           fnmatch("_[!_]*_*.deb", file + strcspn(file, "_"), 0) == 0;
 }
 
 static enum qh_err fail(char ret_error[DEPLOY_PACKAGES_ERROR_ROOM], enum qh_err err,
@@ -46,10 +40,11 @@ static enum qh_err fail(char ret_error[DEPLOY_PACKAGES_ERROR_ROOM], enum qh_err 
     return err;
 }
 
-static QH_RESULT add_file(DIR *directory, const char *folder, const char *file, size_t name_length,
-                          size_t version_length, struct deploy_packages *packages, char *ret_error)
+static QH_RESULT add_file(DIR *directory, const char *folder, const char *file,
+                          struct deploy_packages *packages, char *ret_error)
 {
-    const char *version = file + name_length + 1;
+    const char *version = strchr(file, '_') + 1;
+    size_t version_length = strcspn(version, "_");
     struct stat about;
     int fd;
 
@@ -81,8 +76,7 @@ static QH_RESULT add_file(DIR *directory, const char *folder, const char *file, 
 bool deploy_packages_has(const struct deploy_packages *packages, const char *name)
 {
     for (unsigned i = 0; i < packages->count; i++) {
-        if (strcspn(packages->files[i].name, "_") == strlen(name) &&
-            strncmp(packages->files[i].name, name, strlen(name)) == 0) {
+        if (has_name(packages->files[i].name, name)) {
             return true;
         }
     }
@@ -95,7 +89,6 @@ QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_pac
     DIR *directory = opendir(folder);
     const struct dirent *entry;
     enum qh_err err = QH_OK;
-    size_t name, version;
 
     *ret_packages = (struct deploy_packages){.count = 0};
     if (directory == NULL) {
@@ -106,9 +99,8 @@ QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_pac
                         : "cannot be opened as a folder");
     }
     while (err == QH_OK && (entry = readdir(directory)) != NULL) {
-        if (is_package(entry->d_name, &name, &version)) {
-            err =
-                add_file(directory, folder, entry->d_name, name, version, ret_packages, ret_error);
+        if (is_package(entry->d_name)) {
+            err = add_file(directory, folder, entry->d_name, ret_packages, ret_error);
         }
     }
     (void)closedir(directory);

@@ -42,7 +42,8 @@ static void note_edits(const char *name, const char *path, const struct deploy_e
     }
     NOTE(plan,
          "%s keeps its %s, which was written or changed by hand: %s. Write the same settings for "
-         "this host in the deploy file, or undo them. The first line must be that of deploy",
+         "this host in the deploy file, or undo them, but not a change of unlock:. The first line "
+         "must be that of deploy",
          name, path, list);
 }
 
@@ -126,8 +127,9 @@ static void plan_start(const struct view *view, unsigned index, bool founds,
         edits->unlock = host->unlock;
         edits->other_unlock = false;
     }
-    if (writes) {
-        deploy_plan_add(plan, is_member ? STEP_RECONFIGURE : STEP_START, index);
+    if (writes) { /* A node that is down starts first, because the other restarts wait for it. */
+        deploy_plan_add(plan, is_member && seen->state[0] != '\0' ? STEP_RECONFIGURE : STEP_START,
+                        index);
     } else if (seen->state[0] == '\0') {
         deploy_plan_add(plan, STEP_START_OLD, index);
     }
@@ -171,22 +173,6 @@ static void plan_role(const struct view *view, unsigned index, struct deploy_pla
     }
 }
 
-/* The cluster lists the node, but has never had it as a member. */
-static bool is_unfinished(const struct view *view, const char *name)
-{
-    const json_t *findings = json_object_get(view->cluster->status, "findings");
-
-    for (size_t i = 0; i < json_array_size(findings); i++) {
-        const json_t *finding = json_array_get(findings, i);
-
-        if (strcmp(cli_json_field_text(finding, "finding"), "joining") == 0 &&
-            strcmp(cli_json_field_text(finding, "node"), name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void plan_membership(const struct view *view, unsigned index, struct deploy_plan *plan)
 {
     const struct deploy_seen *seen = &view->seen[index];
@@ -199,7 +185,7 @@ static void plan_membership(const struct view *view, unsigned index, struct depl
         return; /* a new host is planned when the cluster runs */
     } else if (find_node(view, index) == NULL) {
         deploy_plan_add(plan, STEP_JOIN, index);
-    } else if (is_unfinished(view, name)) {
+    } else if (seen->has_request) {
         deploy_plan_add(plan, STEP_REJOIN, index);
     } else {
         CONFLICT(plan,

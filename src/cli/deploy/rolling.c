@@ -267,18 +267,22 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
 {
     JSON_SCOPED json_t *status = NULL;
     const json_t *node;
+    unsigned ended = 0;
     int result = deploy_await_cluster(deploy, name, false, &status);
 
     if (result != EXIT_DONE) {
         return result;
     }
     node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
-    if (!*ret_drained && strcmp(cli_json_field_text(node, "state"), "ready") == 0 &&
-        !json_is_true(json_object_get(node, "drained")) && others_serve(status, name)) {
+    if (*ret_drained || strcmp(cli_json_field_text(node, "state"), "ready") != 0 ||
+        json_is_true(json_object_get(node, "drained"))) {
+        return EXIT_DONE;
+    }
+    /* The mark has one name, and an interrupted run may have left another node drained. */
+    result = deploy_end_cycles(deploy, &ended);
+    if (result == EXIT_DONE && (ended > 0 || others_serve(status, name))) {
         result = mark_set(deploy, name);
-        if (result == EXIT_DONE) {
-            result = drain(deploy, name, ret_drained);
-        }
+        result = result == EXIT_DONE ? drain(deploy, name, ret_drained) : result;
         if (!*ret_drained) {
             (void)unlink(deploy->mark);
         }
@@ -313,12 +317,8 @@ int deploy_end_cycles(struct deploy *deploy, unsigned *changed)
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
         if (deploy_is_interrupted(deploy, i)) {
             status = deploy_ask_password(deploy, false);
-            if (status == EXIT_DONE) {
-                status = deploy_await_cluster(deploy, NULL, false, NULL);
-            }
-            if (status == EXIT_DONE) {
-                status = undrain(deploy, deploy->config->hosts[i].name);
-            }
+            status = status == EXIT_DONE ? deploy_await_cluster(deploy, NULL, false, NULL) : status;
+            status = status == EXIT_DONE ? undrain(deploy, deploy->config->hosts[i].name) : status;
             if (status == EXIT_DONE) {
                 *changed += 1;
                 output_say(&deploy->cli->output, "done: %s: serves clients again",

@@ -5,7 +5,13 @@
 
 #include "config/deploy_config.h"
 
-#define DEPLOY_SCRIPT_ENVIRONMENT "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"
+/* A script goes on when its `quadhsm deploy` is killed. The next one waits for its end, because it
+ * would otherwise judge a change that is half done. */
+#define DEPLOY_SCRIPT_ENVIRONMENT                                         \
+    "export LC_ALL=C PATH=/usr/sbin:/usr/bin:/sbin:/bin\n"                \
+    "lock=/etc/quadhsm/deploy.lock\n"                                     \
+    "hold() { [ ! -r $lock ] || { exec 9<$lock && flock -w 120 9; }; }\n" \
+    "hold\n"
 
 #define DEPLOY_SCRIPT_AS_ROOT               \
     DEPLOY_SCRIPT_ENVIRONMENT               \
@@ -31,26 +37,28 @@
 
 /* replace() writes $wanted to $file. finish() runs the function start() of the script, and puts the
  * old file back if that fails. It prints last, because its caller may have been killed. */
-#define DEPLOY_SCRIPT_REPLACE                                                                   \
-    "old=\n"                                                                                    \
-    "replace() {\n"                                                                             \
-    "    [ ! -e $file ] || { cp -p $file $file.old && old=yes; } || exit\n"                     \
-    "    printf %s \"$wanted\" >$file.new && chmod 644 $file.new && mv -fT $file.new $file || " \
-    "exit\n"                                                                                    \
-    "}\n"                                                                                       \
-    "finish() {\n"                                                                              \
-    "    if start; then\n"                                                                      \
-    "        [ -z \"$wanted\" ] || cp -p $file $file.applied\n"                                 \
-    "        exit\n"                                                                            \
-    "    fi\n"                                                                                  \
-    "    log=$(journalctl --identifier=$1 --lines=4 --output=cat --no-pager)\n"                 \
-    "    back=\n"                                                                               \
-    "    if [ -n \"$old\" ] && mv -fT $file.old $file; then\n"                                  \
-    "        back='; its former configuration is back'\n"                                       \
-    "        ! start || back=\"$back, and it runs again\"\n"                                    \
-    "    fi\n"                                                                                  \
-    "    printf '%s does not start%s. Its log ended with\\n%s\\n' $1 \"$back\" \"$log\" >&2\n"  \
-    "    exit 1\n"                                                                              \
+#define DEPLOY_SCRIPT_REPLACE                                                                  \
+    "old=\n"                                                                                   \
+    "copy() { cp -pPT --remove-destination $file $1; }\n"                                      \
+    "replace() {\n"                                                                            \
+    "    [ -e $lock ] || { install -m 600 /dev/null $lock && hold; }\n"                        \
+    "    [ ! -e $file ] || { copy $file.old && old=yes; } || exit\n"                           \
+    "    printf %s \"$wanted\" | install -T -m 644 /dev/stdin $file.new || exit\n"             \
+    "    mv -fT $file.new $file || exit\n"                                                     \
+    "}\n"                                                                                      \
+    "finish() {\n"                                                                             \
+    "    if start; then\n"                                                                     \
+    "        [ -z \"$wanted\" ] || copy $file.applied\n"                                       \
+    "        exit\n"                                                                           \
+    "    fi\n"                                                                                 \
+    "    log=$(journalctl --identifier=$1 --lines=4 --output=cat --no-pager)\n"                \
+    "    back=\n"                                                                              \
+    "    if [ -n \"$old\" ] && mv -fT $file.old $file; then\n"                                 \
+    "        back='; its former configuration is back'\n"                                      \
+    "        ! start || back=\"$back, and it runs again\"\n"                                   \
+    "    fi\n"                                                                                 \
+    "    printf '%s does not start%s. Its log ended with\\n%s\\n' $1 \"$back\" \"$log\" >&2\n" \
+    "    exit 1\n"                                                                             \
     "}\n"
 
 #define DEPLOY_SCRIPT_LOOK                                                                 \
@@ -60,6 +68,7 @@
     "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') echo former=yes ;; esac\n" \
     "echo \"timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)\"\n"            \
     "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                \
+    "[ ! -e /var/lib/quadhsm/join-attempt ] || echo request=yes\n"                         \
     "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                  \
     "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json 2>/dev/null; }\n" \
     "exit 0\n"
@@ -111,10 +120,10 @@
 
 /* $wanted is the new configuration, or empty. $key is its key file, or empty. With $rekey, the
  * running node is first sealed for that method. The unit lets the node write only below
- * /etc/quadhsm, so root makes a key file elsewhere, but never in place of one that was lost. */
+ * /etc/quadhsm, so root makes a key file elsewhere, but never in place of one that was lost. A
+ * client may have made /etc/quadhsm for itself, and the package then leaves that folder alone. */
 #define DEPLOY_SCRIPT_START                                                                      \
-    DEPLOY_SCRIPT_ENVIRONMENT                                                                    \
-    "set -u\n"                                                                                   \
+    DEPLOY_SCRIPT_AS_ROOT                                                                        \
     "file=/etc/quadhsm/node.yaml\n" DEPLOY_SCRIPT_REPLACE "start() {\n"                          \
     "    systemctl restart quadhsmd </dev/null >/dev/null 2>&1 || return\n"                      \
     "    tries=0\n"                                                                              \
@@ -124,11 +133,18 @@
     "        sleep 0.2\n"                                                                        \
     "    done\n"                                                                                 \
     "}\n"                                                                                        \
+    "if [ -n \"$wanted\" ] && [ ! -e $file ]; then\n"                                            \
+    "    chmod go+x /etc/quadhsm && cd /etc/quadhsm || exit\n"                                   \
+    "    [ -e node-keys ] || install -d -m 700 -o quadhsm -g quadhsm node-keys || exit\n"        \
+    "fi\n"                                                                                       \
     "case ${key%/*} in '' | /etc/quadhsm | /etc/quadhsm/node-keys) ;; *)\n"                      \
     "    if [ ! -e \"$key\" ] && { [ -n \"$rekey\" ] || [ ! -e /var/lib/quadhsm/identity ]; }; " \
     "then\n"                                                                                     \
-    "        [ -d \"${key%/*}\" ] || { echo \"${key%/*} is missing; mount its disk\" >&2; exit " \
-    "1; }\n"                                                                                     \
+    "        [ -d \"${key%/*}\" ] || fail \"${key%/*} is missing; mount its disk\"\n"            \
+    "        case $(stat -f -c %T \"${key%/*}\"):$key in\n"                                      \
+    "        tmpfs:* | ramfs:* | *:/tmp/* | *:/var/tmp/*)\n"                                     \
+    "            fail \"a reboot would destroy $key; name a file on a disk\" ;;\n"               \
+    "        esac\n"                                                                             \
     "        od -An -N32 -tx1 /dev/urandom | install -m 400 -o quadhsm /dev/stdin \"$key\" || "  \
     "exit\n"                                                                                     \
     "        sync \"$key\" \"${key%/*}\" || exit\n"                                              \

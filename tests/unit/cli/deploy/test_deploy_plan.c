@@ -453,11 +453,24 @@ START_TEST(a_join_that_failed_is_repeated)
 {
     be_complete();
     (void)snprintf(seen[2].state, sizeof(seen[2].state), "uninitialized");
-    (void)json_object_set_new(cluster.status, "findings",
-                              json_pack("[{s:s, s:s}]", "finding", "joining", "node", "beta"));
+    seen[2].has_request = true;
     make(true);
     ck_assert_uint_eq(plan.count, 1);
     ck_assert_int_eq(plan.steps[0].kind, STEP_REJOIN);
+}
+END_TEST
+
+START_TEST(a_node_that_is_down_gets_its_new_file_before_others_restart)
+{
+    be_complete();
+    seen[1].edits.config = seen[2].edits.config = SEEN_CONFIG_OLD;
+    seen[2].state[0] = '\0';
+    seen[2].has_data = true;
+    make(true);
+    ck_assert_uint_eq(plan.count, 2);
+    ck_assert_int_eq(plan.steps[0].kind, STEP_START);
+    ck_assert_uint_eq(plan.steps[0].index, 2);
+    ck_assert_int_eq(plan.steps[1].kind, STEP_RECONFIGURE);
 }
 END_TEST
 
@@ -490,6 +503,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_removed_officer_is_not_added_again, 0, 2);
     tcase_add_test(tcase, other_officers_keys_and_shares_are_noted);
     tcase_add_test(tcase, a_denial_of_the_key_stays_and_stops_restarts);
+    tcase_add_test(tcase, a_node_that_is_down_gets_its_new_file_before_others_restart);
     tcase_add_test(tcase, a_join_that_failed_is_repeated);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
