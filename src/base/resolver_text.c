@@ -7,6 +7,7 @@
 #include "base/host.h"
 #include "base/resolver.h"
 #include "base/resolver_private.h"
+#include "base/scoped.h"
 
 #define LINE_SIZE_MAX \
     (RESOLVER_NAME_LENGTH_MAX + RESOLVER_ADDRESSES_MAX * SOCKET_ADDRESS_TEXT_ROOM + 1u)
@@ -54,9 +55,8 @@ static void write_line(struct bytes_writer *writer, const char *name)
 QH_RESULT resolver_export(const char *const *hosts, size_t count, struct buffer *ret_text)
 {
     size_t room = (count + 1) * (LINE_SIZE_MAX + 1);
-    uint8_t *base = malloc(room);
+    MEMORY_SCOPED uint8_t *base = malloc(room);
     struct bytes_writer writer;
-    enum qh_err err;
 
     if (base == NULL) {
         return QH_ENOMEM;
@@ -68,9 +68,7 @@ QH_RESULT resolver_export(const char *const *hosts, size_t count, struct buffer 
         }
     }
     QH_ASSERT(!writer.failed);
-    err = buffer_copy((struct bytes){base, writer.size}, ret_text);
-    free(base);
-    return err;
+    return buffer_copy((struct bytes){base, writer.size}, ret_text);
 }
 
 /* Cut the first word off *@rest, which is NULL after the last word. */

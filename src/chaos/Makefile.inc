@@ -2,7 +2,6 @@
 # tests can link it.
 noinst_LIBRARIES += libqh-chaos.a
 libqh_chaos_a_SOURCES = \
-	src/chaos/act.c src/chaos/act.h \
 	src/chaos/conduct.c src/chaos/conduct.h src/chaos/conduct_types.h \
 	src/chaos/connection.c src/chaos/connection.h \
 	src/chaos/contact.c src/chaos/contact.h \

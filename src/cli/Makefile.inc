@@ -11,12 +11,11 @@ libqh_cli_a_SOURCES = \
 	src/cli/access/renewal.c src/cli/access/renewal.h \
 	src/cli/access/role.c \
 	src/cli/access/user.c \
-	src/cli/audit/anchor.c src/cli/audit/anchor.h \
 	src/cli/audit/audit.c src/cli/audit/commands.h \
 	src/cli/audit/export.c \
 	src/cli/audit/file.c src/cli/audit/file.h \
 	src/cli/audit/filter.c src/cli/audit/filter.h \
-	src/cli/audit/kept.c src/cli/audit/kept.h \
+	src/cli/audit/kept.c \
 	src/cli/audit/keys.c src/cli/audit/keys.h \
 	src/cli/audit/list.c \
 	src/cli/audit/live.c src/cli/audit/live.h \
@@ -41,7 +40,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/backup/verify.c \
 	src/cli/bench/bench.c \
 	src/cli/bench/kind.c src/cli/bench/kind.h \
-	src/cli/bench/latency.c src/cli/bench/latency.h \
 	src/cli/bench/load.c src/cli/bench/load.h \
 	src/cli/checkup/checkup.c src/cli/checkup/checkup.h \
 	src/cli/checkup/doctor.c \
@@ -98,7 +96,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/dev/folder.c \
 	src/cli/dev/gateway.c \
 	src/cli/dev/kmip.c \
-	src/cli/dev/layout.c src/cli/dev/layout.h \
+	src/cli/dev/layout.c \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \
 	src/cli/foreign/module_use.c \
@@ -144,7 +142,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/migrate/copy.c src/cli/migrate/copy.h \
 	src/cli/migrate/existing.c src/cli/migrate/existing.h \
 	src/cli/migrate/migrate.c \
-	src/cli/migrate/report.c src/cli/migrate/report.h \
+	src/cli/migrate/report.c \
 	src/cli/object/attrlist.c src/cli/object/attrlist.h \
 	src/cli/object/describe.c src/cli/object/describe.h \
 	src/cli/object/find.c src/cli/object/find.h \

@@ -55,15 +55,10 @@ libqh_client_la_SOURCES = \
 	src/client/core/haste.c src/client/core/haste.h \
 	src/client/core/message.c src/client/core/message.h \
 	src/client/core/notice.c src/client/core/notice.h \
-	src/client/core/notice_limit.c src/client/core/notice_limit.h \
-	src/client/core/notice_wish.c src/client/core/notice_wish.h \
 	src/client/core/output.h \
 	src/client/core/reason.c src/client/core/reason.h \
 	src/client/core/reference.c src/client/core/reference.h \
-	src/client/core/renewal_board.c src/client/core/renewal_board.h \
 	src/client/core/renewal_state.c src/client/core/renewal_state.h \
-	src/client/core/request_ids.c src/client/core/request_ids.h \
-	src/client/core/revision_proof.c src/client/core/revision_proof.h \
 	src/client/core/use_receipt.c src/client/core/use_receipt.h \
 	src/client/net/channel.c src/client/net/channel.h \
 	src/client/net/pool.c src/client/net/pool.h \
@@ -71,11 +66,10 @@ libqh_client_la_SOURCES = \
 	src/client/net/renewal_file.c src/client/net/renewal_file.h \
 	src/client/net/shared_channel.c src/client/net/shared_channel.h \
 	src/client/net/tls.c src/client/net/tls.h \
-	src/client/net/tls_files.c src/client/net/tls_files.h \
+	src/client/net/tls_files.c \
 	src/client/net/wakeup_pool.c src/client/net/wakeup_pool.h \
 	src/client/policy/choice.c src/client/policy/choice.h \
 	src/client/policy/classify.c src/client/policy/classify.h \
-	src/client/policy/crowd.c src/client/policy/crowd.h \
 	src/client/policy/focus.c src/client/policy/focus.h \
 	src/client/policy/health.c src/client/policy/health.h \
 	src/client/policy/hedge.c src/client/policy/hedge.h \

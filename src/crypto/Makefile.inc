@@ -3,18 +3,17 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/audit/approval.c src/crypto/audit/approval.h \
 	src/crypto/audit/chain.c src/crypto/audit/chain.h \
 	src/crypto/audit/export.c src/crypto/audit/export.h \
-	src/crypto/audit/statement.c src/crypto/audit/statement.h \
 	src/crypto/audit/usage.c src/crypto/audit/usage.h \
 	src/crypto/core/der.c src/crypto/core/der.h \
 	src/crypto/core/library.c src/crypto/core/library.h \
 	src/crypto/core/password.c src/crypto/core/password.h \
+	src/crypto/core/scoped.h \
 	src/crypto/core/seal.c src/crypto/core/seal.h \
 	src/crypto/core/signer.c src/crypto/core/signer.h \
 	src/crypto/key/contexts.c \
 	src/crypto/key/curve.c src/crypto/key/curve.h \
 	src/crypto/key/des.c src/crypto/key/des.h \
 	src/crypto/key/generate.c \
-	src/crypto/key/id.c src/crypto/key/id.h \
 	src/crypto/key/import.c \
 	src/crypto/key/key.c src/crypto/key/key.h \
 	src/crypto/key/key_private.h \
@@ -24,25 +23,24 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/key/pkcs8.c \
 	src/crypto/key/pq.c src/crypto/key/pq.h \
 	src/crypto/key/pq_set.c src/crypto/key/pq_set.h \
-	src/crypto/key/rsa.c src/crypto/key/rsa.h \
+	src/crypto/key/rsa.c \
 	src/crypto/mech/aes.c \
 	src/crypto/mech/ccm.c \
 	src/crypto/mech/check.c src/crypto/mech/check.h \
 	src/crypto/mech/check_value.c \
+	src/crypto/mech/cipher.c \
 	src/crypto/mech/derive.c \
 	src/crypto/mech/derive_simple.c \
 	src/crypto/mech/des.c \
 	src/crypto/mech/digest.c \
 	src/crypto/mech/ec.c \
-	src/crypto/mech/equivalent.c src/crypto/mech/equivalent.h \
 	src/crypto/mech/fips.c src/crypto/mech/fips.h \
 	src/crypto/mech/kem.c \
 	src/crypto/mech/kw.c \
-	src/crypto/mech/mac.c src/crypto/mech/mac.h \
+	src/crypto/mech/mac.c \
 	src/crypto/mech/masks.h \
 	src/crypto/mech/mech.c src/crypto/mech/mech.h \
 	src/crypto/mech/mech_private.h \
-	src/crypto/mech/pkcs1.c src/crypto/mech/pkcs1.h \
 	src/crypto/mech/pq.c \
 	src/crypto/mech/rsa.c \
 	src/crypto/mech/rejection.c src/crypto/mech/rejection.h \
@@ -59,7 +57,6 @@ libqh_crypto_la_SOURCES = \
 	src/crypto/pki/pem.c \
 	src/crypto/pki/pki.c src/crypto/pki/pki.h \
 	src/crypto/pki/pki_private.h \
-	src/crypto/pki/signed.c src/crypto/pki/signed.h \
 	src/crypto/pki/witness.h \
 	src/crypto/recovery/backup_file.c src/crypto/recovery/backup_file.h \
 	src/crypto/recovery/backup_file_private.h \
@@ -96,7 +93,7 @@ libqh_batch_a_SOURCES = \
 	src/crypto/lanes/rsa8_private.h \
 	src/crypto/lanes/rsa8_size.h \
 	src/crypto/lanes/unroll.h \
-	src/crypto/mech/rsa_encode.c src/crypto/mech/rsa_encode.h
+	src/crypto/mech/rsa_encode.c
 libqh_batch_a_CPPFLAGS = $(AM_CPPFLAGS)
 
 # Each kernel is apart, because it has the compiler's flags for its instructions. lanes/kernel.c asks

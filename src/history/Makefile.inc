@@ -15,22 +15,18 @@ libqh_history_a_SOURCES = \
 	src/history/line.c src/history/line.h \
 	src/history/linear.c src/history/linear.h \
 	src/history/own.c src/history/own.h \
-	src/history/pauses.c src/history/pauses.h \
 	src/history/pins.c src/history/pins.h \
 	src/history/record.c src/history/record.h \
 	src/history/remote.c src/history/remote.h \
-	src/history/reply.c src/history/reply.h \
 	src/history/report.c src/history/report.h src/history/report_private.h \
 	src/history/report_style.c \
 	src/history/report_time.c \
 	src/history/run.c src/history/run.h \
-	src/history/signatures.c src/history/signatures.h \
+	src/history/signatures.c \
 	src/history/splitmix.h \
 	src/history/stats.c src/history/stats.h \
 	src/history/tag.c src/history/tag.h \
-	src/history/tags.c src/history/tags.h \
 	src/history/trace.c src/history/trace.h \
-	src/history/truth.c src/history/truth.h \
 	src/history/work.c src/history/work.h
 
 bin_PROGRAMS += quadhsm-history

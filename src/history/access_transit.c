@@ -13,8 +13,8 @@
 
 #include "base/base64.h"
 #include "base/os/file.h"
+#include "base/scoped.h"
 #include "history/remote.h"
-#include "history/reply.h"
 
 #define PERIOD_BASE_S (365u * 86400u)
 #define REQUEST_ROOM 1024u
@@ -152,7 +152,7 @@ static void write_value(struct access *access, struct line_call *call, const cha
                         const char *more)
 {
     char body[BODY_ROOM];
-    json_t *data;
+    SCOPED(json_decrefp) json_t *data = NULL;
 
     (void)snprintf(body, sizeof body, "{%s\"auto_rotate_period\":%" PRIu64 "}", more,
                    period_of(call->value));
@@ -160,7 +160,6 @@ static void write_value(struct access *access, struct line_call *call, const cha
     if (call->operation == LINE_CREATE) {
         note_public(call, data);
     }
-    json_decref(data);
 }
 
 static void transit_create(struct access *access, struct line_call *call,
@@ -180,7 +179,7 @@ static void transit_change(struct access *access, union access_object object,
 static void transit_read(struct access *access, struct line_call *call,
                          union access_object *ret_object)
 {
-    json_t *data = ask(access, call, "keys/", call->key, "", "");
+    SCOPED(json_decrefp) json_t *data = ask(access, call, "keys/", call->key, "", "");
 
     if (data != NULL) {
         call->count = 1;
@@ -188,7 +187,6 @@ static void transit_read(struct access *access, struct line_call *call,
         note_public(call, data);
         ret_object->id = NULL;
     }
-    json_decref(data);
 }
 
 static bool is_of_process(const struct access *access, const json_t *name, struct tag *ret_key)
@@ -202,6 +200,7 @@ static bool is_of_process(const struct access *access, const json_t *name, struc
 static void transit_list(struct access *access, struct line_call *call,
                          union access_object *ret_objects)
 {
+    SCOPED(json_decrefp)
     json_t *list = ask(access, call, "keys", (struct tag){0}, "?list=true", "");
     const json_t *names = json_object_get(list, "keys");
 
@@ -219,7 +218,6 @@ static void transit_list(struct access *access, struct line_call *call,
         }
         json_decref(data);
     }
-    json_decref(list);
     access_end_list(access, call, ret_objects);
     remote_return(&transit_of(access)->remote);
 }
@@ -230,7 +228,7 @@ static void transit_sign(struct access *access, union access_object object, cons
     const size_t skip = sizeof SIGNATURE_PREFIX - 1;
     char body[BODY_ROOM], input[2 * LINE_DATA_ROOM];
     const char *text;
-    json_t *answer;
+    SCOPED(json_decrefp) json_t *answer = NULL;
 
     (void)object;
     (void)snprintf(
@@ -245,7 +243,6 @@ static void transit_sign(struct access *access, union access_object object, cons
                                sizeof call->signature)) {
         memset(call->signature, 0, sizeof call->signature);
     }
-    json_decref(answer);
 }
 
 /* Ask to sign the tag of the call's value, or to verify @signature of it. */
@@ -283,12 +280,11 @@ static void transit_rotate(struct access *access, struct line_call *call,
 static void transit_verify(struct access *access, const struct access_proof *proof,
                            struct line_call *call)
 {
-    json_t *answer = ask_about_value(access, call, proof->text);
+    SCOPED(json_decrefp) json_t *answer = ask_about_value(access, call, proof->text);
 
     if (answer != NULL && !json_is_true(json_object_get(answer, "valid"))) {
         call->outcome = LINE_INVALID;
     }
-    json_decref(answer);
 }
 
 static void transit_forget(union access_object object)

@@ -8,7 +8,6 @@
 
 #include "history/known.h"
 #include "history/linear.h"
-#include "history/truth.h"
 
 struct state {
     struct check *check;

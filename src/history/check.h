@@ -4,8 +4,17 @@
 
 #include "history/faults.h"
 #include "history/finding.h"
-#include "history/signatures.h"
 #include "history/trace.h"
+
+/* Verifies all signatures of a trace with OpenSSL, on all processors. */
+struct signatures_result {
+    uint64_t right, wrong;
+    uint64_t unchecked; /* no call has read the public key */
+};
+
+/* Errors: QH_ENOMEM. */
+QH_RESULT signatures_check(const struct trace *trace, struct findings *findings,
+                           struct signatures_result *ret_result);
 
 enum check_verdict { CHECK_CORRECT, CHECK_WRONG, CHECK_UNDECIDED };
 

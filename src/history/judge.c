@@ -5,6 +5,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
+#include "base/scoped.h"
 #include "history/check.h"
 #include "history/report.h"
 
@@ -118,7 +119,7 @@ static void print_json(const struct check *check, const struct pauses *pauses)
     static const char *const names[] = {
         [CHECK_CORRECT] = "correct", [CHECK_WRONG] = "wrong", [CHECK_UNDECIDED] = "undecided"};
     json_t *list = json_array();
-    json_t *object;
+    SCOPED(json_decrefp) json_t *object = NULL;
 
     for (unsigned i = 0; i < check->findings.count; i++) {
         (void)json_array_append_new(list, finding_json(check->trace, &check->findings.list[i]));
@@ -136,7 +137,6 @@ static void print_json(const struct check *check, const struct pauses *pauses)
         (void)json_dumpf(object, stdout, JSON_INDENT(2));
         (void)fputc('\n', stdout);
     }
-    json_decref(object);
 }
 
 static QH_RESULT read_all(const struct judge_options *options, struct trace *trace,
@@ -171,10 +171,10 @@ static QH_RESULT write_report(const struct check *check, const struct pauses *pa
 
 int judge_run(const struct judge_options *options)
 {
-    struct trace trace = {0};
-    struct faults faults = {0};
+    SCOPED(trace_close) struct trace trace = {0};
+    SCOPED(faults_close) struct faults faults = {0};
     struct check check = {.trace = &trace, .faults = &faults, .limit_us = options->limit_us};
-    struct pauses pauses = {0};
+    SCOPED(pauses_close) struct pauses pauses = {0};
     int status = JUDGE_FAILED;
 
     if (read_all(options, &trace, &faults) == QH_OK) {
@@ -191,8 +191,5 @@ int judge_run(const struct judge_options *options)
         }
         check_close(&check);
     }
-    pauses_close(&pauses);
-    faults_close(&faults);
-    trace_close(&trace);
     return status;
 }

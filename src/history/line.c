@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/scoped.h"
 #include "client/quadhsm.h"
 
 static const char *const operations[LINE_OPERATIONS] = {
@@ -142,7 +143,7 @@ static void put_run(json_t *object, const struct line_run *run)
 
 QH_RESULT line_write(const struct line *line, char ret_text[LINE_SIZE_MAX], size_t *ret_size)
 {
-    json_t *object = json_object();
+    SCOPED(json_decrefp) json_t *object = json_object();
     size_t size;
 
     if (object == NULL) {
@@ -154,7 +155,6 @@ QH_RESULT line_write(const struct line *line, char ret_text[LINE_SIZE_MAX], size
         put_call(object, &line->call);
     }
     size = json_dumpb(object, ret_text, LINE_SIZE_MAX - 1, JSON_COMPACT);
-    json_decref(object);
     if (size == 0 || size >= LINE_SIZE_MAX) {
         return QH_ENOMEM;
     }
@@ -361,7 +361,7 @@ static void get_run(struct reader *reader, struct line_run *run)
 QH_RESULT line_read(const char *text, size_t size, struct line *ret_line, const char **ret_why)
 {
     json_error_t error;
-    json_t *object = json_loadb(text, size, JSON_REJECT_DUPLICATES, &error);
+    SCOPED(json_decrefp) json_t *object = json_loadb(text, size, JSON_REJECT_DUPLICATES, &error);
     struct reader reader = {.object = object};
 
     if (object == NULL) {
@@ -377,7 +377,6 @@ QH_RESULT line_read(const char *text, size_t size, struct line *ret_line, const 
     } else {
         get_call(&reader, &ret_line->call);
     }
-    json_decref(object);
     if (reader.why != NULL) {
         *ret_why = reader.why;
         return QH_EMALFORMED;

@@ -10,6 +10,7 @@
 
 #include <openssl/ssl.h>
 
+#include "base/bytes.h"
 #include "history/access.h"
 #include "history/limits.h"
 #include "history/record.h"
@@ -51,5 +52,19 @@ void remote_drop(struct remote *remote, const char *why);
 /* A thread that has had to move returns to its own gateway after some time, so that all gateways
  * stay in use. Call this at the end of a call. */
 void remote_return(struct remote *remote);
+
+/* Reads an answer of HTTP/1.1 as the gateway sends it, with a Content-Length. It is no general
+ * parser. Pure. Thread: any. */
+enum reply_state { REPLY_PARTIAL, REPLY_WHOLE, REPLY_BAD };
+
+struct reply {
+    unsigned status;
+    bool last;         /* the server closes the connection */
+    struct bytes body; /* borrowed */
+};
+
+/* @input is all that has arrived. Bytes after the body are bad. *ret_reply is set with
+ * REPLY_WHOLE. */
+enum reply_state reply_read(struct bytes input, struct reply *ret_reply);
 
 #endif

@@ -6,7 +6,7 @@
 #include <stdio.h>
 
 #include "history/check.h"
-#include "history/pauses.h"
+#include "history/stats.h"
 
 struct report {
     const struct trace *trace;

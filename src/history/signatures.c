@@ -1,5 +1,5 @@
 /* Verifies all signatures of a trace. */
-#include "history/signatures.h"
+#include "history/check.h"
 
 #include <openssl/ecdsa.h>
 #include <openssl/evp.h>
@@ -8,6 +8,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
+
+#include "base/scoped.h"
 
 #define THREADS_MAX 64u
 #define DER_SIZE_MAX 80u /* bytes of a DER signature with two 32-byte numbers */
@@ -152,25 +154,22 @@ static void count_answers(const struct trace *trace, const uint8_t *answers,
 QH_RESULT signatures_check(const struct trace *trace, struct findings *findings,
                            struct signatures_result *ret_result)
 {
-    uint32_t *order = malloc((trace->signature_count + 1) * sizeof *order);
-    uint8_t *answers = malloc(trace->signature_count + 1);
+    MEMORY_SCOPED uint32_t *order = malloc((trace->signature_count + 1) * sizeof *order);
+    MEMORY_SCOPED uint8_t *answers = malloc(trace->signature_count + 1);
     struct part whole = {
         .trace = trace, .order = order, .end = trace->signature_count, .answers = answers};
-    enum qh_err err = QH_ENOMEM;
 
-    if (order != NULL && answers != NULL) {
-        for (uint32_t i = 0; i < trace->signature_count; i++) {
-            order[i] = i;
-        }
-        if (trace->signature_count > 0) {
-            qsort_r(order, trace->signature_count, sizeof *order, compare_keys, trace->signatures);
-        }
-        verify_all(&whole);
-        *ret_result = (struct signatures_result){0};
-        count_answers(trace, answers, findings, ret_result);
-        err = QH_OK;
+    if (order == NULL || answers == NULL) {
+        return QH_ENOMEM;
     }
-    free(order);
-    free(answers);
-    return err;
+    for (uint32_t i = 0; i < trace->signature_count; i++) {
+        order[i] = i;
+    }
+    if (trace->signature_count > 0) {
+        qsort_r(order, trace->signature_count, sizeof *order, compare_keys, trace->signatures);
+    }
+    verify_all(&whole);
+    *ret_result = (struct signatures_result){0};
+    count_answers(trace, answers, findings, ret_result);
+    return QH_OK;
 }

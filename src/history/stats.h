@@ -53,4 +53,42 @@ void stats_sort_ends(uint64_t *ends, uint32_t count);
 struct stats_pause stats_find_pause(const uint64_t *ends, uint32_t count, uint64_t from_us,
                                     uint64_t to_us);
 
+/* Computes how long each application of a trace had to wait for signatures and for changes. An
+ * application is one history file, whatever the number of its processes and threads. quadhsm-chaos
+ * names the file after the client in its plan. Thread: one. */
+#define PAUSES_NAME_ROOM 256u /* NAME_MAX is 255 */
+
+/* An application's calls of one group. */
+struct pauses_calls {
+    uint64_t *ends; /* end times of the successful calls, sorted */
+    uint32_t count;
+    uint32_t failures;        /* the answer "no such key" is not a failure */
+    uint64_t from_us, to_us;  /* the start of the first call, and the end of the last call */
+    uint64_t slowest_us;      /* duration of the slowest call */
+    struct stats_pause pause; /* the longest time without a successful call */
+};
+
+struct pauses_application {
+    char name[PAUSES_NAME_ROOM]; /* of the file, without its folder and without ".jsonl" */
+    struct pauses_calls groups[STATS_GROUPS];
+};
+
+struct pauses {
+    struct pauses_application *list; /* by file */
+    unsigned count;
+};
+
+/* Errors: QH_ENOMEM. Owns: pauses_close(). */
+QH_RESULT pauses_open(const struct trace *trace, struct pauses *ret_pauses);
+void pauses_close(struct pauses *pauses);
+
+/* Find the application with the longest pause of @group that overlaps the time from @from_us to
+ * @to_us. Returns NULL if no application made such calls at that time. */
+const struct pauses_application *pauses_find_longest(const struct pauses *pauses,
+                                                     enum stats_group group, uint64_t from_us,
+                                                     uint64_t to_us, struct stats_pause *ret_pause);
+
+/* Count the failed calls of @group in all applications. */
+uint64_t pauses_count_failures(const struct pauses *pauses, enum stats_group group);
+
 #endif

@@ -7,6 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
+
 /* The text form is the run in 16 hexadecimal digits, '-' and the number: 00c3a1f09b7d5e24-17. Both
  * parts are 0 in the tag that means "none". */
 struct tag {
@@ -30,5 +32,21 @@ static inline bool tag_equal(struct tag left, struct tag right)
 {
     return left.run == right.run && left.number == right.number;
 }
+
+/* Numbers tags from 0 in the order of their insertion, so that the caller can keep data about them
+ * in arrays. Thread: one. */
+#define TAGS_NONE UINT32_MAX
+
+struct tags {
+    struct tag *list; /* by index */
+    uint32_t count, room;
+    uint32_t *buckets; /* index + 1; 0: free */
+    uint32_t bucket_count;
+};
+
+void tags_close(struct tags *tags);
+/* Return the index of @tag, and add the tag if it is new. Errors: QH_ENOMEM; QH_ELIMIT after 2^30
+ * tags. */
+QH_RESULT tags_put(struct tags *tags, struct tag tag, uint32_t *ret_index);
 
 #endif

@@ -7,7 +7,7 @@
 #define QH_HISTORY_TRACE_H
 
 #include "history/line.h"
-#include "history/tags.h"
+#include "history/tag.h"
 
 #define TRACE_NEVER UINT64_MAX
 #define TRACE_FILES_MAX 1000u

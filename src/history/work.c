@@ -5,9 +5,9 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "history/known.h"
 #include "history/limits.h"
 #include "history/splitmix.h"
-#include "history/truth.h"
 
 #define KEYS_MAX 16u          /* keys that a thread remembers at a time */
 #define LIST_INTERVAL_MS 500u /* between two listings of all threads' keys */

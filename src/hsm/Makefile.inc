@@ -2,7 +2,6 @@ noinst_LIBRARIES += libqh-hsm.a
 libqh_hsm_a_SOURCES = \
 	src/hsm/amendment.c src/hsm/amendment.h \
 	src/hsm/audit_jump.c src/hsm/audit_jump.h \
-	src/hsm/backup_origin.c src/hsm/backup_origin.h \
 	src/hsm/access_key.c src/hsm/access_key.h \
 	src/hsm/bearer.c src/hsm/bearer.h \
 	src/hsm/cmk.c src/hsm/cmk.h \
@@ -16,7 +15,6 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/join_token.c src/hsm/join_token.h \
 	src/hsm/keyring.c src/hsm/keyring.h \
 	src/hsm/last_backup.c src/hsm/last_backup.h \
-	src/hsm/local_admin.c src/hsm/local_admin.h \
 	src/hsm/logins.c src/hsm/logins.h \
 	src/hsm/object.c src/hsm/object.h \
 	src/hsm/object_change.c \
@@ -30,7 +28,6 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/lifecycle.c src/hsm/lifecycle.h \
 	src/hsm/named.c src/hsm/named.h \
 	src/hsm/named_return.c src/hsm/named_return.h \
-	src/hsm/named_next.c src/hsm/named_next.h \
 	src/hsm/object_private.h \
 	src/hsm/object_split.c src/hsm/object_split.h \
 	src/hsm/object_table.c \
@@ -43,6 +40,5 @@ libqh_hsm_a_SOURCES = \
 	src/hsm/rule.c src/hsm/rule.h \
 	src/hsm/rules.c src/hsm/rules.h \
 	src/hsm/rules_judge.c src/hsm/rules_judge.h \
-	src/hsm/rules_text.c src/hsm/rules_text.h \
 	src/hsm/shortlist.c src/hsm/shortlist.h \
 	src/hsm/ticket.c src/hsm/ticket.h

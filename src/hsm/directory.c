@@ -6,8 +6,6 @@
 
 #include "crypto/pki/pki.h"
 #include "hsm/directory_private.h"
-#include "hsm/logins.h"
-#include "hsm/record.h"
 #include "wire/effect.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
@@ -334,10 +332,9 @@ static enum qh_err add_removed(struct build *build, const struct store_record *r
 static bool visit(void *data, const struct store_record *record)
 {
     struct build *build = data;
-    ProtobufCMessage *message = open_record(build, record, build->list.type);
+    MESSAGE_SCOPED ProtobufCMessage *message = open_record(build, record, build->list.type);
     enum qh_err err = message != NULL ? build->list.add(build, record, message) : QH_OK;
 
-    wire_message_free(message);
     if (err == QH_ECORRUPT) {
         build->directory->damaged++;
     } else if (err != QH_OK) {
@@ -368,7 +365,7 @@ static QH_RESULT load_settings(struct build *build)
 {
     struct record_key key = record_key_settings();
     struct store_record record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     if (!store_get(build->store, record_key_bytes(&key), &record)) {
         return QH_OK;
@@ -383,7 +380,6 @@ static QH_RESULT load_settings(struct build *build)
         memset(&build->directory->so, 0, sizeof build->directory->so);
         build->directory->damaged++;
     }
-    wire_message_free(message);
     return QH_OK;
 }
 
@@ -393,7 +389,7 @@ static QH_RESULT load_format(struct build *build)
 {
     struct record_key key = record_key_format();
     struct store_record record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     build->directory->format = 1;
     if (!store_get(build->store, record_key_bytes(&key), &record)) {
@@ -403,7 +399,6 @@ static QH_RESULT load_format(struct build *build)
     if (message != NULL && ((const Qhrec__Format *)message)->writable > 0) {
         build->directory->format = ((const Qhrec__Format *)message)->writable;
     }
-    wire_message_free(message);
     return build->err;
 }
 
@@ -414,7 +409,7 @@ static QH_RESULT load_logins(struct build *build, const uint8_t partition[PARTIT
 {
     struct record_key key = record_key_logins(partition, number);
     struct store_record record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     if (!store_get(build->store, record_key_bytes(&key), &record)) {
         return QH_OK;
@@ -430,7 +425,6 @@ static QH_RESULT load_logins(struct build *build, const uint8_t partition[PARTIT
         role->logins.blocked_until_unix_ms = LOGINS_FOREVER;
     }
     role->logins.revision = record.mod_revision;
-    wire_message_free(message);
     return QH_OK;
 }
 

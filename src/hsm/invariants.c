@@ -261,7 +261,7 @@ static bool is_recovery_key(ProtobufCBinaryData key)
 static void read_settings(struct survey *survey)
 {
     struct record_key key = record_key_settings();
-    ProtobufCMessage *message =
+    MESSAGE_SCOPED ProtobufCMessage *message =
         open_record(survey, record_key_bytes(&key), &qhrec__settings__descriptor);
     const Qhrec__Settings *settings = (const Qhrec__Settings *)message;
     struct facts *facts = &survey->facts;
@@ -275,21 +275,19 @@ static void read_settings(struct survey *survey)
             settings->backup_key.len > 0 && !is_recovery_key(settings->backup_key);
         rely_on(survey, key);
     }
-    wire_message_free(message);
 }
 
 /* No change removes the authority, so nothing compares it. */
 static void read_authority(struct survey *survey)
 {
     struct record_key key = record_key_authority();
-    ProtobufCMessage *message =
+    MESSAGE_SCOPED ProtobufCMessage *message =
         open_record(survey, record_key_bytes(&key), &qhrec__authority__descriptor);
     const Qhrec__Authority *authority = (const Qhrec__Authority *)message;
 
     survey->facts.authority =
         authority != NULL && authority->key.len > 0 &&
         pki_cert_valid((struct bytes){authority->certificate.data, authority->certificate.len});
-    wire_message_free(message);
 }
 
 static void read_shares(struct survey *survey)
@@ -308,7 +306,7 @@ static void read_shares(struct survey *survey)
 
 static bool read_node(struct survey *survey, struct bytes key)
 {
-    ProtobufCMessage *message = open_record(survey, key, &qhrec__node__descriptor);
+    MESSAGE_SCOPED ProtobufCMessage *message = open_record(survey, key, &qhrec__node__descriptor);
     const Qhrec__Node *node = (const Qhrec__Node *)message;
     struct facts *facts = &survey->facts;
 
@@ -327,7 +325,6 @@ static bool read_node(struct survey *survey, struct bytes key)
         facts->node_needs_shares |= needs_shares;
         facts->node_unlocks_itself |= !needs_shares;
     }
-    wire_message_free(message);
     return true;
 }
 
@@ -460,7 +457,7 @@ static bool is_key(struct bytes key, struct record_key other)
  * users. They need no survey, and no compare that would make them conflict. */
 static bool matters(struct survey *before, struct bytes key)
 {
-    ProtobufCMessage *message = NULL;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     bool found;
 
     if (has_prefix(key, "w")) {
@@ -474,7 +471,6 @@ static bool matters(struct survey *before, struct bytes key)
                 is_key(key, record_key_settings()) || is_key(key, record_key_unlock()) ||
                 is_key(key, record_key_authority());
     }
-    wire_message_free(message);
     return found;
 }
 

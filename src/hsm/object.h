@@ -30,6 +30,7 @@
 #include "base/cryptoki.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/scoped.h"
 #include "base/secret.h"
 #include "crypto/mech/mech.h"
 
@@ -61,6 +62,12 @@ struct object {
     const struct object *common;
 };
 void object_free(struct object *object); /* NULL is allowed */
+#define HSM_OBJECT_SCOPED SCOPED(object_cleanup)
+static inline void object_cleanup(struct object **object)
+{
+    object_free(*object);
+}
+
 /* Wipe the key material, and keep the attributes. */
 void object_drop_material(struct object *object);
 

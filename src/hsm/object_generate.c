@@ -3,43 +3,21 @@
 
 #include <stdlib.h>
 
-#include "crypto/key/id.h"
+#include "crypto/key/key.h"
 #include "crypto/key/pq.h"
 #include "crypto/key/pq_set.h"
 #include "crypto/mech/check.h"
 
-static const struct generator {
-    CK_MECHANISM_TYPE mechanism;
-    CK_KEY_TYPE key_type;
-    bool pair;
-} generators[] = {
-    {CKM_RSA_PKCS_KEY_PAIR_GEN, CKK_RSA, true},
-    {CKM_EC_KEY_PAIR_GEN, CKK_EC, true},
-    {CKM_EC_EDWARDS_KEY_PAIR_GEN, CKK_EC_EDWARDS, true},
-    {CKM_EC_MONTGOMERY_KEY_PAIR_GEN, CKK_EC_MONTGOMERY, true},
-    {CKM_ML_KEM_KEY_PAIR_GEN, CKK_ML_KEM, true},
-    {CKM_ML_DSA_KEY_PAIR_GEN, CKK_ML_DSA, true},
-    {CKM_SLH_DSA_KEY_PAIR_GEN, CKK_SLH_DSA, true},
-    {CKM_AES_KEY_GEN, CKK_AES, false},
-    {CKM_GENERIC_SECRET_KEY_GEN, CKK_GENERIC_SECRET, false},
-    {CKM_HKDF_KEY_GEN, CKK_HKDF, false},
-};
-
-static const struct generator *find_generator(CK_MECHANISM_TYPE mechanism)
-{
-    for (unsigned i = 0; i < sizeof generators / sizeof generators[0]; i++) {
-        if (generators[i].mechanism == mechanism) {
-            return &generators[i];
-        }
-    }
-    return NULL;
-}
+#define GENERATES (CKF_GENERATE | CKF_GENERATE_KEY_PAIR)
 
 bool object_generator(CK_KEY_TYPE key_type, CK_MECHANISM_TYPE *ret_mechanism)
 {
-    for (unsigned i = 0; i < sizeof generators / sizeof generators[0]; i++) {
-        if (generators[i].key_type == key_type) {
-            *ret_mechanism = generators[i].mechanism;
+    unsigned count;
+    const struct mech_info *table = mech_table(&count);
+
+    for (unsigned i = 0; i < count; i++) {
+        if ((table[i].flags & GENERATES) != 0 && table[i].key_type == key_type) {
+            *ret_mechanism = table[i].type;
             return true;
         }
     }
@@ -76,10 +54,10 @@ static QH_RESULT generate_secret(struct draft *draft, struct attributes template
     return draft_put_secret(draft, (struct bytes){secret_view(draft->material), size});
 }
 
-static QH_RESULT generate_one(const struct generator *generator, struct attributes template,
+static QH_RESULT generate_one(const struct mech_info *generator, struct attributes template,
                               struct object **ret_object)
 {
-    struct draft draft;
+    SCOPED(draft_close) struct draft draft;
     enum qh_err err;
 
     draft_init(&draft, CKO_SECRET_KEY, generator->key_type);
@@ -88,10 +66,9 @@ static QH_RESULT generate_one(const struct generator *generator, struct attribut
         err = generate_secret(&draft, template);
     }
     if (err == QH_OK) {
-        put_origin(&draft, generator->mechanism);
+        put_origin(&draft, generator->type);
         err = draft_finish(&draft, ret_object);
     }
-    draft_close(&draft);
     return err;
 }
 
@@ -168,7 +145,7 @@ static QH_RESULT put_id(struct draft *public, struct draft *private, const struc
     return err;
 }
 
-static QH_RESULT generate_pair(const struct generator *generator, struct attributes template,
+static QH_RESULT generate_pair(const struct mech_info *generator, struct attributes template,
                                struct attributes private_template, struct object **ret_public,
                                struct object **ret_private)
 {
@@ -191,8 +168,8 @@ static QH_RESULT generate_pair(const struct generator *generator, struct attribu
         err = put_id(&public, &private, &parts, id);
     }
     if (err == QH_OK) {
-        put_origin(&public, generator->mechanism);
-        put_origin(&private, generator->mechanism);
+        put_origin(&public, generator->type);
+        put_origin(&private, generator->type);
         err = draft_finish(&public, &public_object);
     }
     if (err == QH_OK) {
@@ -213,10 +190,10 @@ QH_RESULT object_generate(const struct mech_params *mechanism, struct attributes
                           struct attributes private_template, struct object **ret_object,
                           struct object **ret_private)
 {
-    const struct generator *generator = find_generator(mechanism->type);
+    const struct mech_info *generator = mech_find(mechanism->type);
     enum qh_err err;
 
-    if (generator == NULL) {
+    if (generator == NULL || (generator->flags & GENERATES) == 0) {
         return QH_EMECHANISM;
     }
     if (mechanism->iv.size > 0 || mechanism->aad.size > 0 || mechanism->label.size > 0 ||
@@ -230,7 +207,7 @@ QH_RESULT object_generate(const struct mech_params *mechanism, struct attributes
     if (err != QH_OK) {
         return err;
     }
-    if (generator->pair) {
+    if ((generator->flags & CKF_GENERATE_KEY_PAIR) != 0) {
         return generate_pair(generator, template, private_template, ret_object, ret_private);
     }
     if (private_template.count > 0) {

@@ -47,80 +47,45 @@ static struct record_key key_of_number(const char *prefix, uint64_t number)
     return key_make(prefix, encoded, sizeof encoded);
 }
 
-struct record_key record_key_settings(void)
-{
-    return key_make("c/settings", "", 0);
-}
+/* Each row below defines the function of record.h for a key with at most one variable part. */
+#define KEY_FIXED(name, text)         \
+    struct record_key name(void)      \
+    {                                 \
+        return key_make(text, "", 0); \
+    }
+#define KEY_OF_ID(name, prefix, size)              \
+    struct record_key name(const uint8_t id[size]) \
+    {                                              \
+        return key_make(prefix, id, size);         \
+    }
+#define KEY_OF_NUMBER(name, prefix)           \
+    struct record_key name(uint64_t number)   \
+    {                                         \
+        return key_of_number(prefix, number); \
+    }
 
-struct record_key record_key_authority(void)
-{
-    return key_make("c/ca", "", 0);
-}
-
-struct record_key record_key_format(void)
-{
-    return key_make("c/format", "", 0);
-}
-
-struct record_key record_key_backup(void)
-{
-    return key_make("c/backup", "", 0);
-}
-
-struct record_key record_key_token(const uint8_t id[16])
-{
-    return key_make("c/t/", id, 16);
-}
-
-struct record_key record_key_node(uint64_t raft_id)
-{
-    return key_of_number("n/", raft_id);
-}
-
-struct record_key record_key_removed(uint64_t raft_id)
-{
-    return key_of_number("x/", raft_id);
-}
-
-struct record_key record_key_member(uint64_t raft_id)
-{
-    return key_of_number("m/", raft_id);
-}
-
-struct record_key record_key_seen(uint64_t raft_id)
-{
-    return key_of_number("v/", raft_id);
-}
-
-struct record_key record_key_client(const uint8_t id[CLIENT_ID_SIZE])
-{
-    return key_make("a/", id, CLIENT_ID_SIZE);
-}
-
-struct record_key record_key_issued(const uint8_t client[CLIENT_ID_SIZE])
-{
-    return key_make("i/", client, CLIENT_ID_SIZE);
-}
-
-struct record_key record_key_user(const uint8_t id[USER_ID_SIZE])
-{
-    return key_make("w/", id, USER_ID_SIZE);
-}
-
-struct record_key record_key_approval(const uint8_t id[16])
-{
-    return key_make("q/", id, 16);
-}
-
-struct record_key record_key_unlock(void)
-{
-    return key_make("c/unlock", "", 0);
-}
-
-struct record_key record_key_partition(const uint8_t id[PARTITION_ID_SIZE])
-{
-    return key_make("p/", id, PARTITION_ID_SIZE);
-}
+KEY_FIXED(record_key_settings, "c/settings")
+KEY_FIXED(record_key_authority, "c/ca")
+KEY_FIXED(record_key_format, "c/format")
+KEY_FIXED(record_key_backup, "c/backup")
+KEY_FIXED(record_key_unlock, "c/unlock")
+KEY_FIXED(record_key_audit, "c/audit")
+KEY_FIXED(record_key_retention, "c/retention")
+KEY_FIXED(record_key_exported, "c/exported")
+KEY_OF_ID(record_key_token, "c/t/", 16)
+KEY_OF_ID(record_key_client, "a/", CLIENT_ID_SIZE)
+KEY_OF_ID(record_key_issued, "i/", CLIENT_ID_SIZE)
+KEY_OF_ID(record_key_user, "w/", USER_ID_SIZE)
+KEY_OF_ID(record_key_approval, "q/", 16)
+KEY_OF_ID(record_key_partition, "p/", PARTITION_ID_SIZE)
+KEY_OF_ID(record_key_returning, "u/", PARTITION_ID_SIZE)
+KEY_OF_ID(record_key_name_guard, "s/name/", 2)
+KEY_OF_ID(record_key_protected, "y/", PARTITION_ID_SIZE)
+KEY_OF_NUMBER(record_key_node, "n/")
+KEY_OF_NUMBER(record_key_removed, "x/")
+KEY_OF_NUMBER(record_key_member, "m/")
+KEY_OF_NUMBER(record_key_seen, "v/")
+KEY_OF_NUMBER(record_key_block, "h/")
 
 struct record_key record_key_logins(const uint8_t partition[PARTITION_ID_SIZE], uint32_t role)
 {
@@ -163,26 +128,6 @@ struct record_key record_key_destroyed(uint64_t until_unix_s,
     return key;
 }
 
-struct record_key record_key_returning(const uint8_t partition[PARTITION_ID_SIZE])
-{
-    return key_make("u/", partition, PARTITION_ID_SIZE);
-}
-
-struct record_key record_key_name_guard(const uint8_t hash[2])
-{
-    return key_make("s/name/", hash, 2);
-}
-
-struct record_key record_key_protected(const uint8_t partition[PARTITION_ID_SIZE])
-{
-    return key_make("y/", partition, PARTITION_ID_SIZE);
-}
-
-struct record_key record_key_audit(void)
-{
-    return key_make("c/audit", "", 0);
-}
-
 struct record_key record_key_event(uint64_t revision, const uint8_t random[8])
 {
     struct record_key key = key_of_number("e/", revision);
@@ -190,21 +135,6 @@ struct record_key record_key_event(uint64_t revision, const uint8_t random[8])
     key_add(&key, "/", 1);
     key_add(&key, random, 8);
     return key;
-}
-
-struct record_key record_key_block(uint64_t number)
-{
-    return key_of_number("h/", number);
-}
-
-struct record_key record_key_retention(void)
-{
-    return key_make("c/retention", "", 0);
-}
-
-struct record_key record_key_exported(void)
-{
-    return key_make("c/exported", "", 0);
 }
 
 struct record_key record_prefix_older(enum hsm_role role)

@@ -2,8 +2,8 @@
 #include "hsm/rules_judge.h"
 
 #include "crypto/key/material.h"
-#include "crypto/mech/equivalent.h"
 #include "crypto/mech/fips.h"
+#include "crypto/mech/mech.h"
 
 /* Only the security officer may loosen a rule, so all messages end like this. */
 #define BY_SO "; the security officer can change this with quadhsm partition rules NAME "
@@ -45,7 +45,7 @@ static const struct {
 
 /* ---- mechanisms ---- */
 
-/* Is the mechanism, or one that it replaces (crypto/mech/equivalent.h), in the partition's list? */
+/* Is the mechanism, or one that it replaces (mech_equivalent()), in the partition's list? */
 static bool is_listed(const struct rules *rules, CK_FLAGS flag, const struct mech_params *params,
                       struct bytes data)
 {

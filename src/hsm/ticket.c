@@ -10,7 +10,6 @@
 #include "base/clocks.h"
 #include "crypto/core/seal.h"
 #include "hsm/directory_credential.h"
-#include "hsm/local_admin.h"
 #include "proto/access.pb-c.h"
 
 #define TICKET_ZEROES 6u
@@ -268,4 +267,21 @@ bool ticket_overlap_lasts(uint64_t until_unix_ms, uint64_t now_unix_ms)
 {
     return clocks_before(now_unix_ms, until_unix_ms,
                          QUADHSM__ROLE_OVERLAP__ROLE_OVERLAP_MAX_S * UINT64_C(1000));
+}
+
+/* ---- the identity at the control socket ---- */
+
+/* Nobody can make a certificate whose SHA-256 begins with 128 given bits. */
+static const uint8_t prefix[FINGERPRINT_SIZE - CLIENT_ID_SIZE] = "control socket";
+
+void local_admin_fingerprint(const uint8_t id[CLIENT_ID_SIZE],
+                             uint8_t ret_fingerprint[FINGERPRINT_SIZE])
+{
+    memcpy(ret_fingerprint, prefix, sizeof prefix);
+    memcpy(ret_fingerprint + sizeof prefix, id, CLIENT_ID_SIZE);
+}
+
+bool local_admin_is(const uint8_t fingerprint[FINGERPRINT_SIZE])
+{
+    return sodium_memcmp(fingerprint, prefix, sizeof prefix) == 0;
 }

@@ -63,4 +63,15 @@ bool ticket_from_future(const struct ticket *ticket, uint64_t now_unix_ms);
 /* Are the previous PIN and its logins still valid, if their overlap ends at @until_unix_ms? */
 bool ticket_overlap_lasts(uint64_t until_unix_ms, uint64_t now_unix_ms);
 
+/* Gives a connection to a node's control socket an identity, so that an officer can log in there as
+ * on an administrator's client. The identity takes the place of a client's id and of its
+ * certificate's fingerprint. Challenges and tickets are bound to both, so they are valid only on
+ * the connection that got them. Pure. Thread: any. */
+
+/* Make the fingerprint of the connection with the random id @id. */
+void local_admin_fingerprint(const uint8_t id[CLIENT_ID_SIZE],
+                             uint8_t ret_fingerprint[FINGERPRINT_SIZE]);
+/* Was @fingerprint made by local_admin_fingerprint()? */
+bool local_admin_is(const uint8_t fingerprint[FINGERPRINT_SIZE]);
+
 #endif

@@ -1,13 +1,11 @@
 /* The provider's requests to the cluster. */
 #include "ksp/keystore.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/os/fork.h"
 #include "client/core/notice.h"
-#include "crypto/key/id.h"
 #include "crypto/key/key.h"
 #include "ksp/connection.h"
 #include "ksp/status.h"
@@ -137,7 +135,7 @@ static CNG_RESULT destroy_public(const char *label, const struct quadhsm_object 
 {
     const struct quadhsm_attribute *wanted =
         quadhsm_object_attribute(private, QUADHSM_CKA_PUBLIC_KEY_INFO);
-    struct keystore_list list;
+    SCOPED(keystore_list_close) struct keystore_list list = {.objects = NULL};
     enum cng_status status = find_all(QUADHSM_CKO_PUBLIC_KEY, label, &list);
 
     if (status != CNG_OK) {
@@ -153,7 +151,6 @@ static CNG_RESULT destroy_public(const char *label, const struct quadhsm_object 
             break;
         }
     }
-    keystore_list_close(&list);
     return status;
 }
 
@@ -310,7 +307,7 @@ static CNG_RESULT import(const struct keystore_plan *plan, const struct local_ke
  * time. Each program deals only with keys that are older than its own, so one of them stays. */
 static CNG_RESULT claim_label(const struct keystore_plan *plan, const struct quadhsm_object *own)
 {
-    struct keystore_list list;
+    SCOPED(keystore_list_close) struct keystore_list list = {.objects = NULL};
     size_t older = 0;
     enum cng_status status = find_all(QUADHSM_CKO_PRIVATE_KEY, plan->label, &list);
 
@@ -329,7 +326,6 @@ static CNG_RESULT claim_label(const struct keystore_plan *plan, const struct qua
         status = keystore_destroy(plan->label, list.objects[i]);
         status = status == CNG_BAD_KEYSET ? CNG_OK : status;
     }
-    keystore_list_close(&list);
     return status;
 }
 
@@ -399,14 +395,13 @@ static int request_public_use(struct quadhsm_token *token, void *data)
     const struct quadhsm_attribute wanted[] = {
         quadhsm_number(QUADHSM_CKA_CLASS, QUADHSM_CKO_PUBLIC_KEY), question->mark,
         quadhsm_bytes(QUADHSM_CKA_PUBLIC_KEY_INFO, question->spki.base, question->spki.size)};
-    struct keystore_list list = {.objects = NULL};
+    SCOPED(keystore_list_close) struct keystore_list list = {.objects = NULL};
     int error = quadhsm_find(token, wanted, 3, 1, &list.objects, &list.count);
 
     if (error == QUADHSM_OK && list.count > 0) {
         question->use.key = list.objects[0];
         error = verdict_request_use(token, &question->use);
     }
-    keystore_list_close(&list);
     return error;
 }
 

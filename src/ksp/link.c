@@ -1,22 +1,21 @@
 /* Chooses the partition and the role. */
 #include "ksp/link.h"
 
-#include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
 #include "client/api/token.h"
 #include "ksp/pin_file.h"
 #include "ksp/status.h"
 
 enum cng_status link_load_config(const char *config_file, struct client_config **ret_config)
 {
-    char *problem = NULL;
+    MEMORY_SCOPED char *problem = NULL;
     enum qh_err err = client_config_load(config_file, ret_config, &problem);
 
     if (err != QH_OK) {
         reason_give_error("reading the configuration", QH_ECONFIG, problem != NULL ? problem : "");
     }
-    free(problem);
     return err == QH_OK ? CNG_OK : err == QH_ENOMEM ? CNG_NO_MEMORY : CNG_PROVIDER_DLL_FAIL;
 }
 
@@ -33,7 +32,7 @@ static enum quadhsm_role choose_role(const struct client_config *config,
 /* @name is "" for the only partition. */
 static CNG_RESULT choose_partition(struct link *link, const char *name)
 {
-    struct token_partition *list;
+    MEMORY_SCOPED struct token_partition *list = NULL;
     size_t count, at = 0;
     int error = token_partitions(link->cluster, &list, &count);
     bool found;
@@ -49,7 +48,6 @@ static CNG_RESULT choose_partition(struct link *link, const char *name)
         link->partition = list[at].public;
         link->role = choose_role(link->config, &list[at]);
     }
-    free(list);
     if (found) {
         return status_of(quadhsm_token_open(link->cluster, link->partition.id, &link->token));
     }

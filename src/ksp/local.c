@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/os/fork.h"
+#include "crypto/core/scoped.h"
 #include "crypto/key/curve.h"
 #include "crypto/mech/mech.h"
 #include "ksp/blob.h"
@@ -85,13 +86,10 @@ static bool same_public(const struct key_public *left, const struct key_public *
 
 bool local_matches(const struct local_key *key, const struct quadhsm_object *object)
 {
-    struct local_key other = {.algorithm = NULL};
-    bool same = local_algorithm_of(object) == key->algorithm &&
-                local_from_object(object, &other) == CNG_OK &&
-                same_public(&key->public, &other.public);
+    SCOPED(local_close) struct local_key other = {.algorithm = NULL};
 
-    local_close(&other);
-    return same;
+    return local_algorithm_of(object) == key->algorithm &&
+           local_from_object(object, &other) == CNG_OK && same_public(&key->public, &other.public);
 }
 
 /* ---- blobs ---- */
@@ -112,7 +110,7 @@ static BIGNUM *number_of(BN_CTX *context, struct bytes value)
 static QH_RESULT compute_exponent(const struct key_rsa_parts *rsa, struct secret *ret_exponent)
 {
     static const struct bytes none = {(const uint8_t *)"", 0};
-    BN_CTX *context = BN_CTX_secure_new();
+    SCOPED_BY(BN_CTX_free) BN_CTX *context = BN_CTX_secure_new();
     BIGNUM *e, *p, *q, *divisor, *product, *multiple, *d;
     bool done;
 
@@ -134,7 +132,6 @@ static QH_RESULT compute_exponent(const struct key_rsa_parts *rsa, struct secret
            BN_mod_inverse(d, e, multiple, context) != NULL &&
            BN_bn2binpad(d, secret_bytes(ret_exponent), (int)secret_size(ret_exponent)) > 0;
     BN_CTX_end(context);
-    BN_CTX_free(context);
     return done ? QH_OK : QH_EATTRVALUE;
 }
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/scoped.h"
 #include "base/version.h"
 #include "client/core/notice.h"
 #include "ksp/blob.h"
@@ -367,7 +368,7 @@ static CNG_RESULT set_ui_policy(const struct access *access)
 static CNG_RESULT get_descriptor(const struct access *access)
 {
     struct client_config *config;
-    struct buffer descriptor;
+    SCOPED(buffer_free) struct buffer descriptor = {NULL, 0};
     enum cng_status status = link_load_config(NULL, &config);
     enum qh_err err;
 
@@ -379,9 +380,7 @@ static CNG_RESULT get_descriptor(const struct access *access)
     if (err != QH_OK) {
         return err == QH_ENOTFOUND ? CNG_NOT_FOUND : status_of(err);
     }
-    status = status_deliver(access->output, descriptor.base, descriptor.size);
-    buffer_free(&descriptor);
-    return status;
+    return status_deliver(access->output, descriptor.base, descriptor.size);
 }
 
 /* The setup of certificate services sets a descriptor, and warns if that fails. No node could

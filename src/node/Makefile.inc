@@ -12,7 +12,6 @@ libqh_node_a_SOURCES = \
 	src/node/access/handle_client.c \
 	src/node/access/handle_renew.c \
 	src/node/admin/admin.c src/node/admin/admin.h \
-	src/node/approval/asker.c src/node/approval/asker.h \
 	src/node/approval/expire.c src/node/approval/expire.h \
 	src/node/approval/gate.c src/node/approval/gate.h \
 	src/node/approval/judge.c src/node/approval/judge.h \
@@ -26,12 +25,9 @@ libqh_node_a_SOURCES = \
 	src/node/audit/blocks.c src/node/audit/blocks.h \
 	src/node/audit/details.c src/node/audit/details.h \
 	src/node/audit/event.c src/node/audit/event.h \
-	src/node/audit/json.c src/node/audit/json.h \
-	src/node/audit/keeper.c src/node/audit/keeper.h \
-	src/node/audit/members.c src/node/audit/members.h \
+	src/node/audit/json.c \
 	src/node/audit/older.c src/node/audit/older.h \
 	src/node/audit/output.c src/node/audit/output.h \
-	src/node/audit/own.c src/node/audit/own.h \
 	src/node/audit/recovery.c src/node/audit/recovery.h \
 	src/node/audit/retention.c src/node/audit/retention.h \
 	src/node/change/approval_use.c src/node/change/approval_use.h \
@@ -152,7 +148,6 @@ libqh_node_a_SOURCES = \
 	src/node/object/key_gate.c src/node/object/key_gate.h \
 	src/node/object/key_use.c src/node/object/key_use.h \
 	src/node/object/labels.c src/node/object/labels.h \
-	src/node/object/mech_message.c src/node/object/mech_message.h \
 	src/node/object/handle_name.c \
 	src/node/object/use_many.c \
 	src/node/object/versions.c src/node/object/versions.h \
@@ -221,9 +216,8 @@ libqh_node_a_SOURCES = \
 	src/node/usage/file.c src/node/usage/file.h \
 	src/node/usage/group.c src/node/usage/group.h \
 	src/node/usage/list.c src/node/usage/list.h \
-	src/node/usage/page.c src/node/usage/page.h \
+	src/node/usage/page.c \
 	src/node/usage/queue.c src/node/usage/queue.h \
-	src/node/usage/receipt.c src/node/usage/receipt.h \
 	src/node/usage/usage.c src/node/usage/usage.h \
 	src/node/usage/writer.c src/node/usage/writer.h \
 	src/node/view/key_memory.c src/node/view/key_memory.h \

@@ -227,15 +227,13 @@ QH_RESULT wire_unpack_whole(const ProtobufCMessageDescriptor *type, struct bytes
 
 QH_RESULT wire_copy(const ProtobufCMessage *message, ProtobufCMessage **ret_copy)
 {
-    struct buffer frame;
+    SCOPED(wire_frame_free) struct buffer frame = {NULL, 0};
     enum qh_err err = wire_pack(message, &frame);
 
     if (err != QH_OK) {
         return err;
     }
-    err = wire_unpack(message->descriptor, wire_frame_body(frame), ret_copy);
-    wire_frame_free(&frame);
-    return err;
+    return wire_unpack(message->descriptor, wire_frame_body(frame), ret_copy);
 }
 
 void wire_message_free(ProtobufCMessage *message)

@@ -16,7 +16,7 @@ enum operation_origin {
     OPERATION_FROM_JOINER = 1 << 1,  /* TLS of a node that has no certificate yet */
     OPERATION_FROM_CONTROL = 1 << 2, /* the node's control socket */
     /* The control socket, where the request is authorized like that of an administrator's client
-     * (hsm/local_admin.h). An officer who has lost every such client gets a new one this way. */
+     * (hsm/ticket.h). An officer who has lost every such client gets a new one this way. */
     OPERATION_FROM_LOCAL_ADMIN = 1 << 3,
 };
 

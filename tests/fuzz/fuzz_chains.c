@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "cli/audit/anchor.h"
+#include "cli/audit/verify_chain.h"
 #include "cli/audit/verify_file.h"
 #include "tests/fuzz/fuzz.h"
 #include "wire/frame.h"

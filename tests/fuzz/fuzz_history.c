@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "history/faults.h"
 #include "history/line.h"
-#include "history/reply.h"
+#include "history/remote.h"
 #include "tests/fuzz/fuzz.h"
 
 static void read_fault(const uint8_t *data, size_t size)

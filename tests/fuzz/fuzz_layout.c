@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "cli/dev/layout.h"
+#include "cli/dev/dev.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check(const struct layout *layout)

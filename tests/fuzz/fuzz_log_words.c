@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/escape.h"
-#include "client/core/notice_wish.h"
+#include "client/core/notice.h"
 
 #define LINE_LENGTH_MAX 63u
 

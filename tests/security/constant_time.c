@@ -12,8 +12,8 @@
 #include "base/assert.h"
 #include "crypto/lanes/kernel.h"
 #include "crypto/lanes/rsa8_private.h"
-#include "crypto/mech/pkcs1.h"
-#include "crypto/mech/rsa_encode.h"
+#include "crypto/mech/rejection.h"
+#include "crypto/mech/rsa_plan.h"
 
 #if __has_include(<valgrind/memcheck.h>)
 #include <valgrind/memcheck.h>

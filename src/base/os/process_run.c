@@ -14,6 +14,7 @@
 
 #include "base/clock.h"
 #include "base/os/tail.h"
+#include "base/scoped.h"
 
 #define CHUNK_SIZE 65536u
 #define END_POLL_MS 50
@@ -280,8 +281,8 @@ static QH_RESULT serve_all(struct child *children, unsigned count, struct pollfd
 QH_RESULT process_run_all(struct process_run *runs, unsigned count,
                           const struct process_listener *listener)
 {
-    struct child *children = calloc(count, sizeof(*children));
-    struct pollfd *polled = calloc((size_t)PIPES * count + 1, sizeof(*polled));
+    MEMORY_SCOPED struct child *children = calloc(count, sizeof(*children));
+    MEMORY_SCOPED struct pollfd *polled = calloc((size_t)PIPES * count + 1, sizeof(*polled));
     enum qh_err err = children != NULL && polled != NULL ? QH_OK : QH_ENOMEM;
     unsigned started = 0;
 
@@ -298,8 +299,6 @@ QH_RESULT process_run_all(struct process_run *runs, unsigned count,
         }
         end(&children[i]);
     }
-    free(polled);
-    free(children);
     return err;
 }
 

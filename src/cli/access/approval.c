@@ -8,10 +8,10 @@
 #include "base/duration.h"
 #include "base/paste.h"
 #include "cli/core/ask.h"
-#include "cli/reach/cluster_state.h"
 #include "cli/core/node_socket.h"
 #include "cli/login/signer.h"
 #include "cli/object/find.h"
+#include "cli/reach/cluster_state.h"
 #include "client/core/message.h"
 #include "crypto/audit/approval.h"
 #include "wire/effect.h"
@@ -245,12 +245,8 @@ static int run_list(struct cli *cli)
     cli_sort(response->approvals->approvals, response->approvals->n_approvals,
              sizeof(Quadhsm__ApprovalInfo *), compare_expiry);
     if (cli->output.json) {
-        json_t *list = json_array();
-
-        for (size_t i = 0; i < response->approvals->n_approvals; i++) {
-            (void)json_array_append_new(list, info_json(response->approvals->approvals[i]));
-        }
-        output_json(&cli->output, list);
+        output_json(&cli->output, CLI_JSON_LIST(response->approvals->approvals,
+                                                response->approvals->n_approvals, info_json));
     } else if (response->approvals->n_approvals == 0) {
         output_say(&cli->output, "nothing waits for an approval");
     } else {

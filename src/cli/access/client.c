@@ -259,12 +259,8 @@ static int run_list(struct cli *cli)
     cli_sort(response->clients->clients, response->clients->n_clients,
              sizeof(Quadhsm__ClientInfo *), compare_names);
     if (cli->output.json) {
-        json_t *list = json_array();
-
-        for (size_t i = 0; i < response->clients->n_clients; i++) {
-            (void)json_array_append_new(list, client_json(response->clients->clients[i]));
-        }
-        output_json(&cli->output, list);
+        output_json(&cli->output, CLI_JSON_LIST(response->clients->clients,
+                                                response->clients->n_clients, client_json));
     } else {
         print_clients(cli, response->clients);
     }

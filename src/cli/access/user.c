@@ -1,5 +1,4 @@
 /* `quadhsm user`: the people behind the roles. */
-#include <sodium.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -398,12 +397,8 @@ static int run_list(struct cli *cli)
     cli_sort(response->users->users, response->users->n_users, sizeof(Quadhsm__UserInfo *),
              compare_users);
     if (cli->output.json) {
-        json_t *list = json_array();
-
-        for (size_t i = 0; i < response->users->n_users; i++) {
-            (void)json_array_append_new(list, user_json(response->users->users[i]));
-        }
-        output_json(&cli->output, list);
+        output_json(&cli->output,
+                    CLI_JSON_LIST(response->users->users, response->users->n_users, user_json));
     } else {
         print_users(cli, response->users);
     }

@@ -3,11 +3,25 @@
 #ifndef QH_CLI_AUDIT_COMMANDS_H
 #define QH_CLI_AUDIT_COMMANDS_H
 
+#include "cli/audit/verify_chain.h"
 #include "cli/core/cli.h"
 #include "crypto/audit/chain.h"
 
 int audit_list_run(struct cli *cli);
 int audit_export_run(struct cli *cli);
 int audit_verify_run(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE]);
+
+/* The command's part in the retention of the audit trail (node/audit/retention.h): it says which
+ * events a file lacks, and tells the cluster about an export. Thread: one. */
+
+/* Print which events the checked @trail lacks, and why. Prints nothing if it has all. */
+void audit_kept_say(const struct output *output, const struct audit_checker *trail);
+
+/* What @trail has of the older events; null if it has none. Owns: json_decref(). */
+json_t *audit_kept_json(const struct audit_checker *trail);
+
+/* Tell the cluster that a file on the disk has all of @trail. A failure is only reported, because
+ * the file is valid without this. */
+void audit_kept_exported(struct cli *cli, const struct audit_checker *trail);
 
 #endif

@@ -4,7 +4,6 @@
 
 #include "cli/audit/commands.h"
 #include "cli/audit/file.h"
-#include "cli/audit/kept.h"
 #include "cli/audit/live.h"
 #include "cli/audit/rows.h"
 #include "cli/audit/verify_file.h"
@@ -37,7 +36,7 @@ static int write_line(struct staged *file, const struct output *output,
 static int export_lines(struct cli *cli, struct audit_filter *filter, struct staged *file)
 {
     const struct output *output = &cli->output;
-    struct audit_live live;
+    SCOPED(audit_live_close) struct audit_live live;
     uint64_t count = 0;
     int status = audit_live_open(&live, cli, filter);
 
@@ -60,7 +59,6 @@ static int export_lines(struct cli *cli, struct audit_filter *filter, struct sta
         output_say(output, "next: an export without filters can be checked without the cluster");
         (void)audit_live_tell_flaws(&live);
     }
-    audit_live_close(&live);
     return status;
 }
 

@@ -1,5 +1,5 @@
 /* Describes what the retention has left of a trail, and records exports. */
-#include "cli/audit/kept.h"
+#include "cli/audit/commands.h"
 
 #include <inttypes.h>
 

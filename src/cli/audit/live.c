@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cli/audit/anchor.h"
+#include "cli/audit/verify_chain.h"
 #include "cli/audit/verify_file.h"
 
 static void learn_event(void *keys, const Quadhsm__AuditEvent *event)

@@ -46,7 +46,7 @@ QH_RESULT audit_receipt_read(struct bytes file, const uint8_t public[AUDIT_PUBLI
                              struct audit_receipt *ret_receipt)
 {
     const Quadhsm__UseReceipt *receipt;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err = wire_unpack(&quadhsm__use_receipt__descriptor, file, &message);
 
     if (err != QH_OK) {
@@ -57,11 +57,7 @@ QH_RESULT audit_receipt_read(struct bytes file, const uint8_t public[AUDIT_PUBLI
     if (err == QH_OK) {
         err = audit_receipt_check(public, wire_span(receipt->body), wire_span(receipt->signature));
     }
-    if (err == QH_OK) {
-        err = read_body(receipt->body, ret_receipt);
-    }
-    wire_message_free(message);
-    return err;
+    return err == QH_OK ? read_body(receipt->body, ret_receipt) : err;
 }
 
 /* ---- the command ---- */
@@ -158,7 +154,7 @@ int audit_receipt_show(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE])
 {
     const char *path = options_argument(&cli->options, 0),
                *data = options_text(&cli->options, "data");
-    struct audit_receipt receipt = {0};
+    SCOPED(audit_receipt_close) struct audit_receipt receipt = {0};
     uint8_t room[RECEIPT_SIZE_MAX];
     size_t size = 0;
     enum qh_err err = file_read_into(path, room, sizeof room, &size);
@@ -183,6 +179,5 @@ int audit_receipt_show(struct cli *cli, const uint8_t public[AUDIT_PUBLIC_SIZE])
     } else if (status == EXIT_DONE) {
         show(cli, path, &receipt);
     }
-    audit_receipt_close(&receipt);
     return status;
 }

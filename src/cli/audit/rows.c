@@ -106,11 +106,10 @@ json_t *audit_event_json(const Quadhsm__AuditEvent *event)
 /* Print an element of the array as output_json() would. */
 static int print_json(const struct audit_rows *rows, const Quadhsm__AuditEvent *event)
 {
-    json_t *json = audit_event_json(event);
+    JSON_SCOPED json_t *json = audit_event_json(event);
     char *text = json != NULL ? json_dumps(json, JSON_INDENT(2) | JSON_PRESERVE_ORDER) : NULL;
     char *rest = text;
 
-    json_decref(json);
     if (text == NULL) {
         return output_fail(rows->output, QH_ENOMEM, NULL, "printing");
     }

@@ -2,14 +2,12 @@
  * events wait in a spool, because the file has one chain after the other. */
 #include <errno.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "cli/audit/commands.h"
 #include "cli/audit/file.h"
 #include "cli/audit/filter.h"
-#include "cli/audit/kept.h"
 #include "cli/audit/merge.h"
 #include "cli/audit/rows.h"
 #include "cli/audit/verify_file.h"
@@ -255,16 +253,15 @@ static json_t *whole_json(const struct verify *verify)
 /* Print the verdict as an object whose last field, "events", is still open. */
 static int begin_json(const struct verify *verify)
 {
-    json_t *json = whole_json(verify);
-    char *text = json != NULL ? json_dumps(json, JSON_INDENT(2) | JSON_PRESERVE_ORDER) : NULL;
+    JSON_SCOPED json_t *json = whole_json(verify);
+    MEMORY_SCOPED char *text =
+        json != NULL ? json_dumps(json, JSON_INDENT(2) | JSON_PRESERVE_ORDER) : NULL;
 
-    json_decref(json);
     if (text == NULL) {
         return output_fail(&verify->cli->output, QH_ENOMEM, NULL, "printing");
     }
     (void)fprintf(verify->cli->output.out,
                   "%.*s,\n  \"events\": ", (int)(strlen(text) - strlen("\n}")), text);
-    free(text);
     return EXIT_DONE;
 }
 

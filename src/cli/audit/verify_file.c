@@ -8,7 +8,7 @@
 #include "base/array.h"
 #include "base/explain.h"
 #include "base/text.h"
-#include "cli/audit/anchor.h"
+#include "cli/audit/verify_chain.h"
 #include "crypto/audit/export.h"
 #include "wire/frame.h"
 

@@ -91,7 +91,7 @@ static size_t list_backups(const char *path, const char *cluster, char ***ret_na
 
 static bool remove_one(const struct output *output, const char *folder, const char *name)
 {
-    char *path;
+    MEMORY_SCOPED char *path = NULL;
     bool removed;
 
     if (asprintf(&path, "%s/%s", folder, name) < 0) {
@@ -102,7 +102,6 @@ static bool remove_one(const struct output *output, const char *folder, const ch
         (void)fprintf(output->err, "quadhsm: warning: cannot remove %s: %s\n", path,
                       strerror(errno));
     }
-    free(path);
     return removed;
 }
 
@@ -110,7 +109,7 @@ json_t *backup_keep_newest(const struct output *output, const char *folder, cons
                            const char *newest, unsigned keep)
 {
     json_t *removed = json_array();
-    char **names = NULL;
+    MEMORY_SCOPED char **names = NULL;
     size_t count = list_backups(folder, cluster, &names);
 
     if (count > 0) {
@@ -123,6 +122,5 @@ json_t *backup_keep_newest(const struct output *output, const char *folder, cons
         }
         free(names[i]);
     }
-    free(names);
     return removed;
 }

@@ -6,11 +6,11 @@
 
 #include "cli/backup/ask.h"
 #include "cli/backup/plan.h"
-#include "cli/shares/backup_input.h"
-#include "cli/reach/cluster_state.h"
-#include "cli/shares/share_input.h"
 #include "cli/object/returned.h"
 #include "cli/object/trash.h"
+#include "cli/reach/cluster_state.h"
+#include "cli/shares/backup_input.h"
+#include "cli/shares/share_input.h"
 #include "cli/term/progress.h"
 #include "wire/frame.h"
 
@@ -479,7 +479,7 @@ static void warn_of_old_states(const struct restoring *restoring)
 int backup_part_partition(struct cli *cli)
 {
     const char *name = options_argument(&cli->options, 1);
-    struct restoring restoring = {.cli = cli};
+    SCOPED(close_all) struct restoring restoring = {.cli = cli};
     int status = open_all(&restoring, name);
 
     if (status == EXIT_DONE) {
@@ -503,7 +503,6 @@ int backup_part_partition(struct cli *cli)
     if (status == EXIT_DONE) {
         say_partition(&restoring);
     }
-    close_all(&restoring);
     return status;
 }
 
@@ -536,6 +535,7 @@ static int say_key(struct restoring *restoring)
 
 int backup_part_key(struct cli *cli)
 {
+    SCOPED(close_all)
     struct restoring restoring = {.cli = cli, .key = options_argument(&cli->options, 1)};
     int status;
 
@@ -557,11 +557,7 @@ int backup_part_key(struct cli *cli)
     if (status == EXIT_DONE) {
         status = send_objects(&restoring);
     }
-    if (status == EXIT_DONE) {
-        status = say_key(&restoring);
-    }
-    close_all(&restoring);
-    return status;
+    return status == EXIT_DONE ? say_key(&restoring) : status;
 }
 
 const struct option_spec backup_part_partition_options[] = {

@@ -43,7 +43,7 @@ static QH_RESULT visit_opened(struct walk *walk, const struct store_record *reco
 static bool visit_record(void *data, const struct store_record *record)
 {
     struct walk *walk = data;
-    struct object *object = NULL;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
     const uint8_t *partition, *id;
     enum qh_err err = QH_ECORRUPT;
 
@@ -58,7 +58,6 @@ static bool visit_record(void *data, const struct store_record *record)
     } else {
         walk->damaged_count++;
     }
-    object_free(object);
     return walk->err == QH_OK;
 }
 

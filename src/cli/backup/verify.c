@@ -59,7 +59,7 @@ static void print_text(struct cli *cli, const struct backup_input *input, const 
     const struct restored_left_out *lost = &input->restored.left_out;
     bool proved = backup_origin_is_proved(input->origin);
     char made[OUTPUT_TIME_ROOM];
-    json_t *left_out;
+    JSON_SCOPED json_t *left_out = NULL;
 
     output_say(&cli->output, "cluster %s, made %s by %s", head->cluster_name,
                output_time(head->made_unix_s, TIME_MINUTE, made), head->node);
@@ -78,7 +78,6 @@ static void print_text(struct cli *cli, const struct backup_input *input, const 
     output_rows(&cli->output, columns, partitions_json(input));
     left_out = backup_input_left_out(input);
     backup_input_say(&cli->output, "a restore leaves out", left_out);
-    json_decref(left_out);
     output_say(&cli->output, "the file is whole%s. It can be restored%s",
                proved ? ", and the cluster made it" : "",
                lost->damaged_records + lost->damaged_objects == 0

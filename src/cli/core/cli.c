@@ -309,12 +309,7 @@ json_t *cli_json_maybe_text(const char *text)
 
 json_t *cli_json_texts(char *const *texts, size_t count)
 {
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(list, cli_json_text(texts[i]));
-    }
-    return list;
+    return CLI_JSON_LIST(texts, count, cli_json_text);
 }
 
 bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes)

@@ -181,6 +181,15 @@ json_t *cli_json_text(const char *text);
 json_t *cli_json_maybe_text(const char *text);
 /* The same as an array. */
 json_t *cli_json_texts(char *const *texts, size_t count);
+/* A JSON array of what @convert makes of each of the @count elements of @list. */
+#define CLI_JSON_LIST(list, count, convert)                                     \
+    __extension__({                                                             \
+        json_t *converted = json_array();                                       \
+        for (size_t element = 0; element < (count); element++) {                \
+            (void)json_array_append_new(converted, (convert)((list)[element])); \
+        }                                                                       \
+        converted;                                                              \
+    })
 /* Does @text spell @bytes in hexadecimal digits (base/paste.h)? False if @bytes is empty. */
 bool cli_is_hex_of(const char *text, ProtobufCBinaryData bytes);
 

@@ -18,7 +18,6 @@
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
-#include "cli/dev/layout.h"
 
 #define LAYOUT "layout.json"
 #define READY_POLL_MS 25u

@@ -14,8 +14,8 @@
 #include "base/os/folder.h"
 #include "base/os/ssh.h"
 #include "base/os/system.h"
-#include "cli/local/installed.h"
 #include "cli/dev/dev.h"
+#include "cli/local/installed.h"
 #include "client/api/credential.h"
 
 #define LOCK DEV_HOME ".lock"
@@ -131,7 +131,8 @@ struct env {
 /* The value is @first followed by @second. */
 static void set(struct env *env, const char *name, const char *first, const char *second)
 {
-    char *value = NULL, *quoted = NULL;
+    MEMORY_SCOPED char *value = NULL;
+    MEMORY_SCOPED char *quoted = NULL;
 
     if (asprintf(&value, "%s%s", first, second) < 0) {
         value = NULL;
@@ -139,8 +140,6 @@ static void set(struct env *env, const char *name, const char *first, const char
     quoted = value != NULL ? ssh_quote(value) : NULL;
     env->failed |= quoted == NULL || fprintf(env->file, "export %s=%s\n", name, quoted) < 0 ||
                    (env->export && setenv(name, value, 1) != 0);
-    free(quoted);
-    free(value);
 }
 
 /* The programs of a built tree are not in PATH. They come last, so that they hide nothing. */

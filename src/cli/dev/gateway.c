@@ -126,8 +126,9 @@ bool dev_has_certificate(const struct dev *dev, const char *stem, const char *la
 
 int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca_name)
 {
-    struct pki_lone made = {.key = NULL};
-    struct buffer cert = {NULL, 0}, ca = {NULL, 0};
+    SCOPED(pki_lone_free) struct pki_lone made = {.key = NULL};
+    SCOPED(buffer_free) struct buffer cert = {NULL, 0};
+    SCOPED(buffer_free) struct buffer ca = {NULL, 0};
     SECRET_SCOPED struct secret *key = NULL;
     enum qh_err err =
         pki_lone_new("localhost", "DNS:localhost,IP:127.0.0.1", clock_unix_ms() / 1000, &made);
@@ -148,9 +149,6 @@ int dev_make_certificate(const struct dev *dev, const char *stem, const char *ca
     if (status == EXIT_DONE && ca_name != NULL) {
         status = dev_folder_write(dev, ca_name, "%s", ca.base);
     }
-    pki_lone_free(&made);
-    buffer_free(&cert);
-    buffer_free(&ca);
     return status;
 }
 

@@ -1,5 +1,5 @@
 /* The JSON of layout.json. */
-#include "cli/dev/layout.h"
+#include "cli/dev/dev.h"
 
 json_t *layout_to_json(const struct layout *layout)
 {

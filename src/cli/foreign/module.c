@@ -9,6 +9,7 @@
 #include "base/explain.h"
 #include "base/limits.h"
 #include "base/text.h"
+#include "crypto/core/scoped.h"
 
 #define SLOTS_MAX 1024u
 #define FIND_COUNT 256u
@@ -273,7 +274,7 @@ QH_RESULT source_read(const struct source *source, CK_OBJECT_HANDLE object, CK_A
                       struct secret **ret_value)
 {
     CK_ATTRIBUTE attribute = {.type = type};
-    struct secret *value = NULL;
+    SECRET_SCOPED struct secret *value = NULL;
     enum qh_err err =
         read_error(source->module->C_GetAttributeValue(source->session, object, &attribute, 1));
     CK_ULONG size = attribute.ulValueLen;
@@ -299,12 +300,7 @@ QH_RESULT source_read(const struct source *source, CK_OBJECT_HANDLE object, CK_A
     if (err == QH_OK && attribute.ulValueLen != size) {
         err = QH_ESYSTEM;
     }
-    if (err != QH_OK) {
-        secret_free(value);
-        return err;
-    }
-    *ret_value = value;
-    return QH_OK;
+    return scoped_give(err, &value, ret_value);
 }
 
 CK_ULONG source_number(const struct source *source, CK_OBJECT_HANDLE object, CK_ATTRIBUTE_TYPE type,

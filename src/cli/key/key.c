@@ -20,12 +20,7 @@
 
 static json_t *keys_json(struct quadhsm_object *const *objects, size_t count)
 {
-    json_t *list = json_array();
-
-    for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(list, keyinfo_object_json(objects[i]));
-    }
-    return list;
+    return CLI_JSON_LIST(objects, count, keyinfo_object_json);
 }
 
 /* Read the objects page by page, so that only one page of their attributes is in memory. */
@@ -60,6 +55,7 @@ static int read_pages(struct cli *cli, struct quadhsm_token *token, struct listi
 static int run_list(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
+    SCOPED(listing_close)
     struct listing listing = {.unfolded = options_flag(&cli->options, "versions")};
     const char *role = options_text(&cli->options, "role");
     bool audits = role != NULL ? strcmp(role, "auditor") == 0
@@ -74,7 +70,6 @@ static int run_list(struct cli *cli)
     } else if (status == EXIT_DONE) {
         listing_print(&listing, &cli->output);
     }
-    listing_close(&listing);
     return status;
 }
 
@@ -105,7 +100,7 @@ static int run_show(struct cli *cli)
 static int generate(struct cli *cli, struct quadhsm_token *token, const struct keyplan *plan)
 {
     struct quadhsm_object *objects[2] = {NULL, NULL};
-    struct listing listing = {0};
+    SCOPED(listing_close) struct listing listing = {0};
     struct progress *progress;
     char text[PROGRESS_TEXT_ROOM];
     size_t count = plan->pair ? 2 : 1;
@@ -128,7 +123,6 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
     } else if (listing_add(&listing, objects, count) == QH_OK) {
         listing_print(&listing, &cli->output);
     }
-    listing_close(&listing);
     if (keyinfo_object_stops_libp11(objects[0])) {
         keyinfo_warn_libp11(&cli->output);
     }

@@ -249,7 +249,8 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
         {"", "disabled", STYLE_PLAIN, cell_disabled},
         {NULL, NULL, STYLE_PLAIN, NULL},
     };
-    struct quadhsm_object **keys = NULL, *head = NULL;
+    struct quadhsm_object **keys = NULL;
+    OBJECT_SCOPED struct quadhsm_object *head = NULL;
     size_t count = 0;
     int status = find_head(cli, token, text, &head), err;
     char name[NAME_ROOM];
@@ -261,7 +262,6 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
     name_of(head, name);
     err = quadhsm_find_versions(token, name, &keys, &count);
     if (err != QUADHSM_OK) {
-        quadhsm_object_free(head);
         return cli_fail(cli, err, "listing the versions of %s", name);
     }
     rows = json_array();
@@ -275,7 +275,6 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
     output_rows(&cli->output, columns, rows);
     warn_if_overdue(cli, head);
     quadhsm_objects_free(keys, count);
-    quadhsm_object_free(head);
     return EXIT_DONE;
 }
 

@@ -1,5 +1,4 @@
 /* Converts the certificates of a key file to PKCS#11 attributes. See keyfile.h. */
-#include <openssl/evp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +6,7 @@
 #include "base/explain.h"
 #include "base/limits.h"
 #include "cli/keyfile/keyfile_private.h"
+#include "crypto/core/scoped.h"
 #include "crypto/key/curve.h"
 
 #define PARTS 4u
@@ -146,13 +146,9 @@ void keyfile_match_certificates(struct keyfile *file)
 QH_RESULT keyfile_certificate_key(struct bytes certificate, struct buffer *ret_key)
 {
     const unsigned char *at = certificate.base;
-    X509 *x509 = d2i_X509(NULL, &at, (long)certificate.size);
-    unsigned char *der = NULL;
+    SCOPED_BY(X509_free) X509 *x509 = d2i_X509(NULL, &at, (long)certificate.size);
+    SCOPED_BY(OPENSSL_free) unsigned char *der = NULL;
     int size = x509 != NULL ? i2d_PUBKEY(X509_get0_pubkey(x509), &der) : -1;
-    enum qh_err err =
-        size > 0 ? buffer_copy((struct bytes){der, (size_t)size}, ret_key) : QH_EMALFORMED;
 
-    OPENSSL_free(der);
-    X509_free(x509);
-    return err;
+    return size > 0 ? buffer_copy((struct bytes){der, (size_t)size}, ret_key) : QH_EMALFORMED;
 }

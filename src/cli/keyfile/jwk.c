@@ -203,7 +203,7 @@ static QH_RESULT take_typed(struct jwk *jwk)
 static QH_RESULT take_certificate(struct keyfile_reading *reading, const json_t *text)
 {
     SECRET_SCOPED struct secret *der = NULL;
-    X509 *certificate = NULL;
+    SCOPED_BY(X509_free) X509 *certificate = NULL;
     enum qh_err err = paste_base64(
         (struct bytes){(const uint8_t *)json_string_value(text), json_string_length(text)}, &der);
 
@@ -212,13 +212,11 @@ static QH_RESULT take_certificate(struct keyfile_reading *reading, const json_t 
 
         certificate = d2i_X509(NULL, &at, (long)secret_size(der));
     }
-    err = certificate != NULL
-              ? keyfile_take_certificate(reading, certificate)
-              : keyfile_say(reading, QH_EMALFORMED,
-                            "the JSON Web Key is damaged: \"x5c\" has something that is no "
-                            "certificate");
-    X509_free(certificate);
-    return err;
+    return certificate != NULL
+               ? keyfile_take_certificate(reading, certificate)
+               : keyfile_say(reading, QH_EMALFORMED,
+                             "the JSON Web Key is damaged: \"x5c\" has something that is no "
+                             "certificate");
 }
 
 static QH_RESULT take_key(struct keyfile_reading *reading, const json_t *object)

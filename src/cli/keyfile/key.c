@@ -1,14 +1,13 @@
 /* Converts one key of a file to the form that the cluster accepts, and tests the key. See
  * keyfile.h. */
 #include <openssl/core_names.h>
-#include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/explain.h"
 #include "cli/keyfile/keyfile_private.h"
 #include "client/api/parameter_set.h"
-#include "crypto/key/id.h"
+#include "crypto/key/key.h"
 #include "crypto/key/material.h"
 #include "crypto/key/pq.h"
 #include "crypto/mech/mech.h"
@@ -59,32 +58,24 @@ static BIGNUM *number_of(const EVP_PKEY *pkey, const char *name)
 
 static int bits_of(const EVP_PKEY *pkey, const char *name)
 {
-    BIGNUM *number = number_of(pkey, name);
-    int bits = number != NULL ? BN_num_bits(number) : 0;
+    SCOPED_BY(BN_clear_free) BIGNUM *number = number_of(pkey, name);
 
-    BN_clear_free(number);
-    return bits;
+    return number != NULL ? BN_num_bits(number) : 0;
 }
 
 /* Is 2^(e*d) = 2 (mod n)? */
 static bool exponents_fit(const EVP_PKEY *pkey)
 {
-    BIGNUM *n = number_of(pkey, OSSL_PKEY_PARAM_RSA_N), *e = number_of(pkey, OSSL_PKEY_PARAM_RSA_E);
-    BIGNUM *d = number_of(pkey, OSSL_PKEY_PARAM_RSA_D);
-    BIGNUM *sealed = BN_new(), *opened = BN_new();
-    BN_CTX *ctx = BN_CTX_secure_new();
-    bool fit =
-        n != NULL && e != NULL && d != NULL && sealed != NULL && opened != NULL && ctx != NULL &&
-        BN_is_odd(n) && BN_mod_exp_mont_word(sealed, 2, e, n, ctx, NULL) == 1 &&
-        BN_mod_exp_mont_consttime(opened, sealed, d, n, ctx, NULL) == 1 && BN_is_word(opened, 2);
+    SCOPED_BY(BN_free) BIGNUM *n = number_of(pkey, OSSL_PKEY_PARAM_RSA_N);
+    SCOPED_BY(BN_free) BIGNUM *e = number_of(pkey, OSSL_PKEY_PARAM_RSA_E);
+    SCOPED_BY(BN_clear_free) BIGNUM *d = number_of(pkey, OSSL_PKEY_PARAM_RSA_D);
+    SCOPED_BY(BN_free) BIGNUM *sealed = BN_new();
+    SCOPED_BY(BN_free) BIGNUM *opened = BN_new();
+    SCOPED_BY(BN_CTX_free) BN_CTX *ctx = BN_CTX_secure_new();
 
-    BN_CTX_free(ctx);
-    BN_free(opened);
-    BN_free(sealed);
-    BN_clear_free(d);
-    BN_free(e);
-    BN_free(n);
-    return fit;
+    return n != NULL && e != NULL && d != NULL && sealed != NULL && opened != NULL && ctx != NULL &&
+           BN_is_odd(n) && BN_mod_exp_mont_word(sealed, 2, e, n, ctx, NULL) == 1 &&
+           BN_mod_exp_mont_consttime(opened, sealed, d, n, ctx, NULL) == 1 && BN_is_word(opened, 2);
 }
 
 /* Some correct RSA keys are refused for their form. If a file has only n, e and d, and they fit,
@@ -161,7 +152,7 @@ static QH_RESULT take_public(EVP_PKEY *pkey, struct keyfile_key *key)
 {
     struct material material;
     struct bytes params = {NULL, 0};
-    uint8_t *spki = NULL;
+    SCOPED_BY(OPENSSL_free) uint8_t *spki = NULL;
     int size = i2d_PUBKEY(pkey, &spki);
     enum qh_err err = QH_EMALFORMED;
 
@@ -172,14 +163,13 @@ static QH_RESULT take_public(EVP_PKEY *pkey, struct keyfile_key *key)
         params = key->key_type != CKK_RSA ? material.curve->names[0] : params;
         err = material_write_public(&material, params, &key->public);
     }
-    OPENSSL_free(spki);
     return err;
 }
 
 /* Check the key's components, and compute any that an RSA key lacks. */
 static QH_RESULT take_private(EVP_PKEY *pkey, struct keyfile_key *key)
 {
-    PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(pkey);
+    SCOPED_BY(PKCS8_PRIV_KEY_INFO_free) PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(pkey);
     int size = info != NULL ? i2d_PKCS8_PRIV_KEY_INFO(info, NULL) : -1;
     SECRET_SCOPED struct secret *pkcs8 = NULL;
     enum qh_err err = size > 0 ? secret_new((size_t)size, &pkcs8) : QH_EKEYTYPE;
@@ -189,7 +179,6 @@ static QH_RESULT take_private(EVP_PKEY *pkey, struct keyfile_key *key)
 
         err = i2d_PKCS8_PRIV_KEY_INFO(info, &to) == size ? QH_OK : QH_EMALFORMED;
     }
-    PKCS8_PRIV_KEY_INFO_free(info);
     if (err != QH_OK) {
         return err;
     }
@@ -206,7 +195,7 @@ static QH_RESULT try_rsa(const struct keyfile_key *key, struct key *private)
     const struct mech_params params = {.type = CKM_SHA256_RSA_PKCS};
     uint8_t signature[MATERIAL_RSA_SIZE_MAX];
     struct bytes data = {text, sizeof(text)};
-    struct key *public = NULL;
+    KEY_SCOPED struct key *public = NULL;
     size_t size = 0;
     enum qh_err err = key_open(CKO_PUBLIC_KEY, key->key_type, key->public.spki, &public);
 
@@ -216,7 +205,6 @@ static QH_RESULT try_rsa(const struct keyfile_key *key, struct key *private)
     if (err == QH_OK) {
         err = mech_verify(public, &params, data, (struct bytes){signature, size});
     }
-    key_free(public);
     return err == QH_ENOMEM || err == QH_OK || err == QH_EKEYSIZE ? err : QH_EMALFORMED;
 }
 
@@ -224,7 +212,7 @@ static QH_RESULT try_rsa(const struct keyfile_key *key, struct key *private)
 static QH_RESULT try_key(const struct keyfile_key *key, EVP_PKEY *pkey)
 {
     struct bytes material = {secret_view(key->material), secret_size(key->material)};
-    struct key *private = NULL;
+    KEY_SCOPED struct key *private = NULL;
     EVP_PKEY_CTX *ctx;
     enum qh_err err = key_open(CKO_PRIVATE_KEY, key->key_type, material, &private);
 
@@ -238,7 +226,6 @@ static QH_RESULT try_key(const struct keyfile_key *key, EVP_PKEY *pkey)
         err = ctx == NULL ? QH_ENOMEM : EVP_PKEY_pairwise_check(ctx) == 1 ? QH_OK : QH_EMALFORMED;
         EVP_PKEY_CTX_free(ctx);
     }
-    key_free(private);
     return err;
 }
 

@@ -18,6 +18,7 @@
 #include "cli/keyfile/keyfile_private.h"
 #include "cli/keyfile/pem.h"
 #include "config.h"
+#include "crypto/core/scoped.h"
 
 static enum qh_err say(char *ret_detail, enum qh_err err, const char *text)
 {
@@ -162,14 +163,13 @@ static QH_RESULT load_all(OSSL_STORE_CTX *store, struct keyfile_reading *reading
 /* Decode @content, which is @der or its PEM. It is not encrypted. */
 static QH_RESULT load(struct keyfile_reading *reading, struct bytes content, struct bytes der)
 {
-    BIO *bio = BIO_new_mem_buf(content.base, (int)content.size);
+    SCOPED_BY(BIO_free) BIO *bio = BIO_new_mem_buf(content.base, (int)content.size);
     OSSL_STORE_CTX *store =
         bio != NULL ? OSSL_STORE_attach(bio, "file", NULL, NULL, NULL, NULL, NULL, NULL, NULL)
                     : NULL;
     enum qh_err err = store != NULL ? load_all(store, reading) : QH_ENOMEM;
 
     (void)OSSL_STORE_close(store);
-    (void)BIO_free(bio);
     ERR_clear_error();
     return err == QH_ENOTFOUND ? keyfile_explain(reading, der) : err;
 }
@@ -245,7 +245,7 @@ static QH_RESULT take_der(struct keyfile_reading *reading, struct bytes der)
     PKCS12 *pkcs12 = d2i_PKCS12(NULL, &(const uint8_t *){der.base}, size);
     PKCS7 *pkcs7 = d2i_PKCS7(NULL, &(const uint8_t *){der.base}, size);
     X509_SIG *sealed = d2i_X509_SIG(NULL, &(const uint8_t *){der.base}, size);
-    PKCS8_PRIV_KEY_INFO *pkcs8 = keyfile_decode_pkcs8(der);
+    SCOPED_BY(PKCS8_PRIV_KEY_INFO_free) PKCS8_PRIV_KEY_INFO *pkcs8 = keyfile_decode_pkcs8(der);
     enum qh_err err;
 
     ERR_clear_error();
@@ -266,7 +266,6 @@ static QH_RESULT take_der(struct keyfile_reading *reading, struct bytes der)
     PKCS12_free(pkcs12);
     PKCS7_free(pkcs7);
     X509_SIG_free(sealed);
-    PKCS8_PRIV_KEY_INFO_free(pkcs8);
     return err;
 }
 
@@ -407,16 +406,14 @@ static QH_RESULT take_other(struct keyfile_reading *reading, struct bytes conten
 
 static QH_RESULT take_content(struct keyfile_reading *reading, const struct secret *content)
 {
-    struct keytext text;
+    SCOPED(keytext_close) struct keytext text;
     enum qh_err err = keytext_open(content, &text);
 
     if (err != QH_OK) {
         return err;
     }
-    err =
-        text.text != NULL ? take_text(reading, &text) : take_other(reading, keyfile_bytes(content));
-    keytext_close(&text);
-    return err;
+    return text.text != NULL ? take_text(reading, &text)
+                             : take_other(reading, keyfile_bytes(content));
 }
 
 /* ---- the whole ---- */

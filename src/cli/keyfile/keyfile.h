@@ -7,7 +7,6 @@
 #define QH_CLI_KEYFILE_KEYFILE_H
 
 #include "base/buffer.h"
-#include "crypto/key/id.h"
 #include "crypto/key/key.h"
 
 #define KEYFILE_SIZE_MAX 65536u /* bytes of a file */
@@ -23,7 +22,7 @@ struct keyfile_key {
     CK_KEY_TYPE key_type;
     struct secret *material;      /* PKCS#8 DER, or the secret; NULL for a public key */
     struct key_public public;     /* of a key pair or a public key */
-    uint8_t id[KEY_ID_SIZE];      /* key/id.h */
+    uint8_t id[KEY_ID_SIZE];      /* key_id() */
     char name[KEYFILE_NAME_ROOM]; /* the key's name in the file; may be empty */
 };
 

@@ -170,7 +170,7 @@ static bool opens(struct keyfile_reading *reading, const struct mac *mac, PKCS12
 
 QH_RESULT keyfile_check_mac(struct keyfile_reading *reading, PKCS12 *pkcs12)
 {
-    struct mac mac = {.pkcs12 = pkcs12};
+    SCOPED(mac_close) struct mac mac = {.pkcs12 = pkcs12};
     enum qh_err err;
 
     if (PKCS12_mac_present(pkcs12) == 0) {
@@ -181,6 +181,5 @@ QH_RESULT keyfile_check_mac(struct keyfile_reading *reading, PKCS12 *pkcs12)
         err = keyfile_wrong_passphrase(reading);
     }
     reading->proven = err == QH_OK && reading->passphrase != NULL;
-    mac_close(&mac);
     return err;
 }

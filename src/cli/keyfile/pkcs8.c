@@ -7,6 +7,7 @@
 #include "cli/keyfile/keyfile_private.h"
 #include "config.h"
 #include "crypto/core/der.h"
+#include "crypto/core/scoped.h"
 
 #define CIPHER_HEADER "DEK-Info: "
 
@@ -89,14 +90,11 @@ static enum qh_err refuse_cipher(const struct keyfile_reading *reading, const ch
  * supported. OpenSSL 3.0 sets up GCM, but then cannot use it. */
 static bool can_decrypt(const X509_ALGOR *scheme)
 {
-    EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
-    bool can =
-        ctx != NULL &&
-        EVP_PBE_CipherInit(scheme->algorithm, "x", 1, scheme->parameter, ctx, 0) == 1 &&
-        (EVP_CIPHER_get_flags(EVP_CIPHER_CTX_get0_cipher(ctx)) & EVP_CIPH_FLAG_AEAD_CIPHER) == 0;
+    SCOPED_BY(EVP_CIPHER_CTX_free) EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
 
-    EVP_CIPHER_CTX_free(ctx);
-    return can;
+    return ctx != NULL &&
+           EVP_PBE_CipherInit(scheme->algorithm, "x", 1, scheme->parameter, ctx, 0) == 1 &&
+           (EVP_CIPHER_get_flags(EVP_CIPHER_CTX_get0_cipher(ctx)) & EVP_CIPH_FLAG_AEAD_CIPHER) == 0;
 }
 
 /* Name the parts of PBES2 (RFC 8018): cipher, key derivation, and the hash of PBKDF2. */
@@ -163,7 +161,7 @@ static PKCS8_PRIV_KEY_INFO *decrypt(const struct keyfile_reading *reading, const
 QH_RESULT keyfile_take_encrypted(struct keyfile_reading *reading, const X509_SIG *sealed,
                                  const char *name)
 {
-    PKCS8_PRIV_KEY_INFO *info = decrypt(reading, sealed);
+    SCOPED_BY(PKCS8_PRIV_KEY_INFO_free) PKCS8_PRIV_KEY_INFO *info = decrypt(reading, sealed);
     const X509_ALGOR *scheme;
     enum qh_err err = QH_OK;
 
@@ -178,7 +176,6 @@ QH_RESULT keyfile_take_encrypted(struct keyfile_reading *reading, const X509_SIG
         err = info != NULL ? keyfile_take_pkcs8(reading, info, name)
                            : keyfile_wrong_passphrase(reading);
     }
-    PKCS8_PRIV_KEY_INFO_free(info);
     return err;
 }
 
@@ -206,7 +203,7 @@ static int on_ask(char *buffer, int room, int writing, void *context)
 static QH_RESULT check_header(const struct keyfile_reading *reading, struct bytes header)
 {
     char name[KEYFILE_OID_ROOM] = "";
-    EVP_CIPHER *cipher;
+    SCOPED_BY(EVP_CIPHER_free) EVP_CIPHER *cipher = NULL;
 
     for (size_t i = 0;
          i < header.size && i + 1 < sizeof(name) && header.base[i] != ',' && header.base[i] != '\n';
@@ -214,11 +211,7 @@ static QH_RESULT check_header(const struct keyfile_reading *reading, struct byte
         name[i] = (char)header.base[i];
     }
     cipher = EVP_CIPHER_fetch(NULL, name, NULL);
-    if (cipher == NULL) {
-        return refuse_cipher(reading, name);
-    }
-    EVP_CIPHER_free(cipher);
-    return QH_OK;
+    return cipher != NULL ? QH_OK : refuse_cipher(reading, name);
 }
 
 /* Every traditional key is one SEQUENCE that begins with its version. */
@@ -238,7 +231,7 @@ QH_RESULT keyfile_decrypt_pem(struct keyfile_reading *reading, const char *label
     const uint8_t *at = memmem(pem.base, pem.size, CIPHER_HEADER, strlen(CIPHER_HEADER));
     uint8_t *der = NULL;
     long size = 0;
-    BIO *bio;
+    SCOPED_BY(BIO_free) BIO *bio = NULL;
     enum qh_err err;
 
     if (at == NULL) {
@@ -259,6 +252,5 @@ QH_RESULT keyfile_decrypt_pem(struct keyfile_reading *reading, const char *label
                              : keyfile_say(reading, QH_EMALFORMED, KEYFILE_DAMAGED);
     }
     OPENSSL_secure_clear_free(der, (size_t)size);
-    (void)BIO_free(bio);
     return err;
 }

@@ -39,6 +39,7 @@ QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct 
 {
     const char *config = options_text(&cli->options, "config");
     char daemon[PATH_MAX];
+    SCOPED(process_run_close)
     struct process_run run = {
         .arguments.list = {daemon, "--config", config != NULL ? config : OFFLINE_CONFIG},
         .inputs = {{.base = input.base, .size = input.size}},
@@ -53,9 +54,7 @@ QH_RESULT offline_ask(const struct cli *cli, const char *const *options, struct 
     arguments_add_all(&run.arguments, options);
     err = process_run(&run, PROCESS_FOREVER);
     *ret_answer = err == QH_OK && run.status == 0 ? json_loads(run.out, 0, NULL) : NULL;
-    err = *ret_answer != NULL ? QH_OK : judge(cli, &run, err);
-    process_run_close(&run);
-    return err;
+    return *ret_answer != NULL ? QH_OK : judge(cli, &run, err);
 }
 
 int offline_fail(struct cli *cli, enum qh_err err, const char *what)

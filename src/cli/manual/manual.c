@@ -2,7 +2,6 @@
 #include "cli/manual/manual.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/core/cli.h"

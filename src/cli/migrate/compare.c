@@ -165,7 +165,7 @@ static enum migrate_verdict by_agreement(struct pair *pair, const struct way *wa
 {
     struct key_public public = {.block = NULL};
     SECRET_SCOPED struct secret *private = NULL;
-    struct key *mine = NULL;
+    KEY_SCOPED struct key *mine = NULL;
     enum migrate_verdict verdict = VERDICT_NONE;
 
     if (key_generate_ec(way->key_type, attrlist_bytes_of(pair->ours, CKA_EC_PARAMS), &private,
@@ -173,7 +173,6 @@ static enum migrate_verdict by_agreement(struct pair *pair, const struct way *wa
         key_open(CKO_PRIVATE_KEY, way->key_type, cli_span(private), &mine) == QH_OK) {
         verdict = agree(pair, mine, public.ec_point);
     }
-    key_free(mine);
     free(public.block);
     return verdict;
 }

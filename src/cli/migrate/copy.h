@@ -47,4 +47,15 @@ bool migrate_is_hidden(const struct migrate_item *item);
 int migrate_copy(struct migration *migration, CK_OBJECT_HANDLE object,
                  struct migrate_item *ret_item);
 
+/* Reports the result of a migration for people and for programs: how many objects of each kind were
+ * copied, which ones were not and why. The exit status summarizes it. Thread: one. */
+
+/* Some objects could not be copied, and all others were. This is a separate status, so that a
+ * script can distinguish this from a failure, and does not destroy the other token. */
+#define EXIT_STAYED 6
+
+/* @items are the objects that were examined, out of @total. Returns an exit status. */
+int migrate_report(const struct migration *migration, const struct migrate_item *items,
+                   size_t count, size_t total);
+
 #endif

@@ -5,7 +5,7 @@
 
 #include "cli/core/cli.h"
 #include "cli/key/present.h"
-#include "cli/migrate/report.h"
+#include "cli/migrate/copy.h"
 #include "cli/term/progress.h"
 
 /* ---- the work ---- */

@@ -1,5 +1,5 @@
 /* Reports the result of a migration, as text or JSON. See report.h. */
-#include "cli/migrate/report.h"
+#include "cli/migrate/copy.h"
 
 #include "cli/object/describe.h"
 

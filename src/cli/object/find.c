@@ -22,7 +22,7 @@
 int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct attrlist *query,
                   const char *name, struct keyfind *ret_found)
 {
-    struct quadhsm_object **list = NULL;
+    MEMORY_SCOPED struct quadhsm_object **list = NULL;
     size_t count = 0;
     int err = quadhsm_find(token, query->list, query->count, KEYFIND_MAX + 1, &list, &count);
 
@@ -34,7 +34,6 @@ int keyfind_query(struct cli *cli, struct quadhsm_token *token, const struct att
             quadhsm_object_free(list[i]);
         }
     }
-    free(list);
     return err == QUADHSM_OK ? EXIT_DONE : cli_fail(cli, err, "looking for %s", name);
 }
 

@@ -197,12 +197,7 @@ int trash_send_restore(struct trash_asking *asking, Quadhsm__KeptInfo **list, si
 json_t *trash_rows_of(const struct trash_asking *asking, size_t count,
                       json_t *(*row)(const Quadhsm__KeptInfo *info))
 {
-    json_t *rows = json_array();
-
-    for (size_t i = 0; i < count; i++) {
-        (void)json_array_append_new(rows, row(asking->found[i]));
-    }
-    return rows;
+    return CLI_JSON_LIST(asking->found, count, row);
 }
 
 int trash_compare_ids(const Quadhsm__KeptInfo *a, const Quadhsm__KeptInfo *b)

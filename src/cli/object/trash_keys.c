@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "base/cryptoki.h"
-#include "cli/reach/unreached.h"
 #include "cli/object/returned.h"
 #include "cli/object/trash.h"
 #include "cli/object/trash_private.h"
+#include "cli/reach/unreached.h"
 #include "wire/frame.h"
 #include "wire/kept.h"
 
@@ -228,7 +228,7 @@ static bool is_older_node(const struct trash_asking *asking)
 /* Leave only the objects of @name in the list, or all objects if it is NULL. */
 static int choose_keys(struct trash_asking *asking, const char *name, bool discard)
 {
-    struct keyref_set set = {0};
+    SCOPED(keyref_close) struct keyref_set set = {0};
     int status = describe_all(asking, name, &set);
 
     for (size_t i = 0; i < set.count; i++) {
@@ -246,7 +246,6 @@ static int choose_keys(struct trash_asking *asking, const char *name, bool disca
             asking->found[asking->count++] = set.list[i].source;
         }
     }
-    keyref_close(&set);
     return status;
 }
 
@@ -281,7 +280,7 @@ static void say_changed(struct trash_asking *asking, json_t *present, bool disca
 {
     const struct output *output = &asking->cli->output;
     const char *what = discard ? "gone for good" : "restored";
-    struct returned returned = {0};
+    SCOPED(returned_close) struct returned returned = {0};
 
     for (size_t i = 0; !discard && i < asking->count; i++) {
         returned_add(&returned, asking->found[i]);
@@ -314,7 +313,6 @@ static void say_changed(struct trash_asking *asking, json_t *present, bool disca
         }
     }
     returned_say(&returned, output);
-    returned_close(&returned);
 }
 
 /* Move the keys that have not come back from the list to @present, and fail if none is left. */

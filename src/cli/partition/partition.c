@@ -7,11 +7,11 @@
 #include "base/limits.h"
 #include "cli/core/cli.h"
 #include "cli/login/manager.h"
-#include "cli/reach/unreached.h"
 #include "cli/object/listing.h"
 #include "cli/object/trash.h"
 #include "cli/partition/rules.h"
 #include "cli/partition/rules_text.h"
+#include "cli/reach/unreached.h"
 #include "client/api/client.h"
 
 /* ---- list and show ---- */
@@ -165,12 +165,9 @@ static int run_list(struct cli *cli)
     cli_sort(response->partitions->partitions, response->partitions->n_partitions,
              sizeof(Quadhsm__PartitionInfo *), compare_names);
     if (cli->output.json) {
-        json_t *list = json_array();
-
-        for (size_t i = 0; i < response->partitions->n_partitions; i++) {
-            (void)json_array_append_new(list, partition_json(response->partitions->partitions[i]));
-        }
-        output_json(&cli->output, list);
+        output_json(&cli->output,
+                    CLI_JSON_LIST(response->partitions->partitions,
+                                  response->partitions->n_partitions, partition_json));
     } else {
         print_list(cli, response->partitions);
     }

@@ -8,7 +8,7 @@
 #include "base/duration.h"
 #include "base/number.h"
 #include "crypto/mech/mech.h"
-#include "hsm/rules_text.h"
+#include "hsm/rule.h"
 
 #define NAME_ROOM 64u
 

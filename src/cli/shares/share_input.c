@@ -11,8 +11,6 @@
 
 #include "base/os/stream.h"
 #include "cli/term/typed.h"
-#include "crypto/recovery/pasted.h"
-#include "crypto/recovery/shamir.h"
 
 /* The whole text is searched only at its end, because a search after each line would take long for
  * a file that has no secret. Until then, lines that are not too short are searched together with
@@ -511,7 +509,7 @@ static int join(struct cli *cli, const struct shamir_set *set, struct secret **r
 static int read_file(struct cli *cli, const char *path, struct shamir_set *set,
                      struct secret **ret_secret)
 {
-    struct share_input input;
+    SCOPED(share_input_close) struct share_input input;
     int status = share_input_open(cli, path, &input);
     bool more = true;
 
@@ -531,13 +529,12 @@ static int read_file(struct cli *cli, const char *path, struct shamir_set *set,
             status = join(cli, set, ret_secret);
         }
     }
-    share_input_close(&input);
     return status;
 }
 
 static int read_recovery(struct cli *cli, const char *option, struct secret **ret_secret)
 {
-    struct shamir_set set = {0};
+    SCOPED(shamir_set_close) struct shamir_set set = {0};
     const char *path = options_many(&cli->options, option, 0);
     struct secret *secret = NULL;
     int status = EXIT_DONE;
@@ -561,7 +558,6 @@ static int read_recovery(struct cli *cli, const char *option, struct secret **re
             set.count > 0 ? detail : "the secret has 4 lines of 16 characters, and a share has 5",
             "the recovery secret is not complete");
     }
-    shamir_set_close(&set);
     *ret_secret = secret;
     return status;
 }

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "base/os/staged.h"
-#include "cli/reach/cluster_state.h"
 #include "cli/core/outfile.h"
+#include "cli/reach/cluster_state.h"
 #include "cli/shares/share_input.h"
 #include "cli/term/newfile.h"
 
@@ -224,7 +224,7 @@ static int check_complete(struct cli *cli)
 
 int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret)
 {
-    struct shamir_set set = {0};
+    SCOPED(shamir_set_close) struct shamir_set set = {0};
     int status = check_complete(cli);
     enum qh_err err;
 
@@ -245,7 +245,6 @@ int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **re
                                             "putting the shares of %s together",
                                             options_text(&cli->options, "out"));
     }
-    shamir_set_close(&set);
     return status;
 }
 

@@ -143,7 +143,7 @@ static int run_support(struct cli *cli)
         .lines = options_number(&cli->options, "lines", LINES_DEFAULT),
     };
     const char *path = options_text(&cli->options, "out");
-    struct support_bundle bundle = {.count = 0};
+    SCOPED(support_bundle_close) struct support_bundle bundle = {.count = 0};
     struct progress *progress;
     char own_path[PATH_ROOM];
     char folder[80];
@@ -159,7 +159,6 @@ static int run_support(struct cli *cli)
     if (status == EXIT_DONE) {
         tell(&cli->output, path, &bundle);
     }
-    support_bundle_close(&bundle);
     return status;
 }
 

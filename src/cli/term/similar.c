@@ -5,6 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/number.h"
+
 #define TWO_EDITS_LENGTH_MIN 6u
 #define PREFIX_LENGTH_MIN 3u
 #define PREFIX_DISTANCE 3u /* A typing error is more likely than an abbreviation. */
@@ -12,11 +14,6 @@
 static bool same(char a, char b)
 {
     return tolower((unsigned char)a) == tolower((unsigned char)b);
-}
-
-static unsigned least(unsigned a, unsigned b)
-{
-    return a < b ? a : b;
 }
 
 /* Compute the optimal string alignment distance, which counts a swap of neighbours as one edit. */
@@ -30,10 +27,11 @@ static unsigned count_edits(const char *a, size_t a_length, const char *b, size_
                 edits[i][k] = i + k;
                 continue;
             }
-            edits[i][k] = least(least(edits[i - 1][k], edits[i][k - 1]) + 1,
-                                edits[i - 1][k - 1] + (same(a[i - 1], b[k - 1]) ? 0 : 1));
+            edits[i][k] =
+                (unsigned)number_min(number_min(edits[i - 1][k], edits[i][k - 1]) + 1,
+                                     edits[i - 1][k - 1] + (same(a[i - 1], b[k - 1]) ? 0 : 1));
             if (i > 1 && k > 1 && same(a[i - 1], b[k - 2]) && same(a[i - 2], b[k - 1])) {
-                edits[i][k] = least(edits[i][k], edits[i - 2][k - 2] + 1);
+                edits[i][k] = (unsigned)number_min(edits[i][k], edits[i - 2][k - 2] + 1);
             }
         }
     }

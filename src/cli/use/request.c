@@ -9,6 +9,7 @@
 #include "cli/use/subject.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
+#include "crypto/core/scoped.h"
 
 #define DAYS_DEFAULT 365u
 #define DAYS_MAX 36500u
@@ -282,7 +283,7 @@ static int sign(struct draft *draft, uint8_t *content, int size, const ASN1_BIT_
 
 static int make_request(struct draft *draft)
 {
-    X509_REQ *request = X509_REQ_new();
+    SCOPED_BY(X509_REQ_free) X509_REQ *request = X509_REQ_new();
     const ASN1_BIT_STRING *signature = NULL;
     uint8_t *content = NULL;
     int size = 0;
@@ -300,7 +301,6 @@ static int make_request(struct draft *draft)
     if (status == EXIT_DONE) {
         draft->der_size = i2d_X509_REQ(request, &draft->der);
     }
-    X509_REQ_free(request);
     return status;
 }
 
@@ -328,7 +328,7 @@ static bool fill_certificate(struct draft *draft, X509 *certificate)
 
 static int make_certificate(struct draft *draft)
 {
-    X509 *certificate = X509_new();
+    SCOPED_BY(X509_free) X509 *certificate = X509_new();
     const ASN1_BIT_STRING *signature = NULL;
     const X509_ALGOR *outer = NULL;
     uint8_t *content = NULL;
@@ -347,7 +347,6 @@ static int make_certificate(struct draft *draft)
     if (status == EXIT_DONE) {
         draft->der_size = i2d_X509(certificate, &draft->der);
     }
-    X509_free(certificate);
     return status;
 }
 
@@ -380,7 +379,7 @@ static int write_result(struct draft *draft, struct data_out *out, bool self_sig
 int use_run_request(struct cli *cli)
 {
     bool self_signed = options_flag(&cli->options, "self-signed");
-    struct data_out out = {.file = {.fd = -1}, .fd = -1};
+    SCOPED(data_out_close) struct data_out out = {.file = {.fd = -1}, .fd = -1};
     SCOPED(draft_close) struct draft draft = {.der = NULL};
     int status = read_options(cli, &draft);
 
@@ -396,9 +395,5 @@ int use_run_request(struct cli *cli)
     if (status == EXIT_DONE) {
         status = self_signed ? make_certificate(&draft) : make_request(&draft);
     }
-    if (status == EXIT_DONE) {
-        status = write_result(&draft, &out, self_signed);
-    }
-    data_out_close(&out);
-    return status;
+    return status == EXIT_DONE ? write_result(&draft, &out, self_signed) : status;
 }

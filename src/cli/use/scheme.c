@@ -144,7 +144,7 @@ static enum hurdle try_row(const struct scheme_wish *wish, const struct row *row
     if (!key_allows(wish->key, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
         return HURDLE_KEY;
     }
-    /* A rule that lists the whole mechanism also allows its hashes (crypto/mech/equivalent.h). */
+    /* A rule that lists the whole mechanism also allows its hashes (mech_equivalent()). */
     if (!allowed_lists(wish->rules, whole) &&
         !allowed_lists(wish->rules, (CK_MECHANISM_TYPE)scheme->mechanism.type)) {
         return HURDLE_RULES;

@@ -110,9 +110,8 @@ static QH_RESULT open_file(const char *config_file, struct quadhsm **ret_handle)
 {
     struct client_config *config;
     char *text = NULL;
-    enum qh_err err;
+    enum qh_err err = client_config_load(config_file, &config, &text);
 
-    err = client_config_load(config_file, &config, &text);
     if (err != QH_OK) {
         error_set_detail("%s", text != NULL ? text : "");
         free(text);

@@ -260,9 +260,8 @@ int token_partitions(struct quadhsm *handle, struct token_partition **ret_list, 
     Quadhsm__Slots slots = QUADHSM__SLOTS__INIT;
     Quadhsm__Request request = MESSAGE_REQUEST(SLOTS, slots, &slots);
     MESSAGE_SCOPED Quadhsm__Response *response = NULL;
-    enum qh_err err;
+    enum qh_err err = client_call(handle, &request, &response);
 
-    err = client_call(handle, &request, &response);
     if (err != QH_OK) {
         return error_public(err);
     }

@@ -6,11 +6,7 @@
 #include "client/cluster/handle.h"
 #include "client/core/haste.h"
 #include "client/policy/classify.h"
-
-static uint64_t earlier(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
+#include "base/number.h"
 
 void call_require(struct call *call)
 {
@@ -85,8 +81,8 @@ void call_go_back(struct call *call, uint64_t now_ms)
         return;
     }
     /* The handle may have followed a recovery since the call began. */
-    call->wanted_revision = earlier(call->wanted_revision, atomic_load(&handle->revision));
-    call->min_revision = earlier(call->min_revision, call->wanted_revision);
+    call->wanted_revision = number_min(call->wanted_revision, atomic_load(&handle->revision));
+    call->min_revision = number_min(call->min_revision, call->wanted_revision);
     best = best_offer(call, now_ms);
     if (best == NULL || best->revision >= call->min_revision) {
         return;
@@ -94,13 +90,13 @@ void call_go_back(struct call *call, uint64_t now_ms)
     if (handle->lacking_ms == 0) {
         handle->lacking_ms = now_ms;
     }
-    due_ms = earlier(earlier(handle->lacking_ms, call->begun_ms) + CALL_BEHIND_MS +
-                         (uint64_t)(8.0 * best->round_trip_ms),
-                     call->begun_ms + (call->deadline_ms - call->begun_ms) / 2u);
+    due_ms = number_min(number_min(handle->lacking_ms, call->begun_ms) + CALL_BEHIND_MS +
+                            (uint64_t)(8.0 * best->round_trip_ms),
+                        call->begun_ms + (call->deadline_ms - call->begun_ms) / 2u);
     if (now_ms >= due_ms || handle->went_back) {
         call->min_revision = best->revision;
     } else {
-        call->behind_at_ms = earlier(call->behind_at_ms, due_ms);
+        call->behind_at_ms = number_min(call->behind_at_ms, due_ms);
     }
 }
 

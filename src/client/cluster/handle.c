@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/os/fork.h"
 #include "base/shield.h"
@@ -304,4 +306,41 @@ void handle_candidates(const struct quadhsm *handle, bool change,
             ret_candidates[i].class = CHOICE_DOUBTFUL;
         }
     }
+}
+
+/* ---- ids of requests ---- */
+
+void request_ids_take(struct request_ids *ids, uint8_t ret_id[ONCE_ID_SIZE])
+{
+    if (ids->left == 0) {
+        randombytes_buf(ids->ids, sizeof ids->ids);
+        ids->left = REQUEST_IDS_DRAWN;
+    }
+    memcpy(ret_id, ids->ids[--ids->left], ONCE_ID_SIZE);
+}
+
+/* ---- the proof of a revision ---- */
+
+void client_revision_proof_take(struct client_revision_proof *proof, ProtobufCBinaryData base)
+{
+    struct client_revision_proof next;
+    struct bytes_reader reader;
+
+    if (base.len != CLIENT_REVISION_PROOF_SIZE) {
+        return; /* an older node, or a locked one */
+    }
+    bytes_reader_init(&reader, base.data, base.len);
+    next.generation = bytes_read_u64(&reader);
+    next.revision = bytes_read_u64(&reader);
+    memcpy(next.base, base.data, base.len);
+    if (next.generation > proof->generation ||
+        (next.generation == proof->generation && next.revision > proof->revision)) {
+        *proof = next;
+    }
+}
+
+ProtobufCBinaryData client_revision_proof_show(struct client_revision_proof *proof)
+{
+    return (ProtobufCBinaryData){.len = proof->revision != 0 ? CLIENT_REVISION_PROOF_SIZE : 0,
+                                 .data = proof->base};
 }

@@ -15,12 +15,43 @@
 #include "client/cluster/endpoints.h"
 #include "client/cluster/prober.h"
 #include "client/core/renewal_state.h"
-#include "client/core/request_ids.h"
-#include "client/core/revision_proof.h"
 #include "client/net/channel.h"
 #include "client/policy/choice.h"
 #include "client/policy/hedge.h"
 #include "config/client_config.h"
+
+/* Keeps the newest proof of the cluster's revision. Each ping shows it to a node
+ * (src/hsm/revision_proof.h describes the format and the purpose). The client cannot check a
+ * proof, and does not need to.
+ *
+ * Thread: the owner's lock. */
+#define CLIENT_REVISION_PROOF_SIZE 48u /* bytes */
+
+struct client_revision_proof {
+    uint64_t generation, revision; /* 0: no proof */
+    uint8_t base[CLIENT_REVISION_PROOF_SIZE];
+};
+
+/* Keep @base if it is newer. */
+void client_revision_proof_take(struct client_revision_proof *proof, ProtobufCBinaryData base);
+/* The field for a ping.
+ * Owns: it borrows from @proof. */
+ProtobufCBinaryData client_revision_proof_show(struct client_revision_proof *proof);
+
+/* Makes random ids for requests. It draws many at a time, because a system call for each id would
+ * take longer than the rest of a small request.
+ *
+ * Thread: the owner's lock. */
+#define REQUEST_IDS_DRAWN 64u
+
+/* All zeros: none are left. A child must reset this after fork(), because it would otherwise use
+ * the same ids as its parent. */
+struct request_ids {
+    size_t left;
+    uint8_t ids[REQUEST_IDS_DRAWN][ONCE_ID_SIZE];
+};
+
+void request_ids_take(struct request_ids *ids, uint8_t ret_id[ONCE_ID_SIZE]);
 
 #define HANDLE_KEEP_ALIVE_S 1u
 

@@ -17,7 +17,7 @@ struct wish {
     uint64_t since_ms; /* earlier measurements do not count */
     uint64_t begun_ms;
     bool current; /* a node that is cut off will not do */
-    bool in_line; /* wait only while the first connections are in line (policy/crowd.h) */
+    bool in_line; /* wait only while the first connections are in line (struct crowd) */
 };
 
 static bool fulfilled(const struct quadhsm *handle, const struct wish *wish, uint64_t now_ms)

@@ -5,7 +5,7 @@
  * find it there. Other machines renew theirs themselves. New connections present the new
  * certificate one minute later, when all nodes know it. The old one stays valid until it expires.
  * If the files cannot be written, the process keeps the new certificate in memory, and uses it from
- * the last day of the old one. So do its relatives by fork() (client/core/renewal_board.h).
+ * the last day of the old one. So do its relatives by fork() (client/core/renewal_state.h).
  *
  * Thread: the handle's lock protects a renewal. The functions take it themselves unless they say
  *   otherwise. */

@@ -4,15 +4,13 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/escape.h"
 #include "base/os/fork.h"
-#include "base/os/guest_log.h"
 #include "base/os/system.h"
 #include "base/os/thread.h"
-#include "client/core/notice_limit.h"
-#include "client/core/notice_wish.h"
 
 #define STAMP_ROOM 48u
 #define COUNT_ROOM 64u
@@ -208,4 +206,106 @@ void notice_trace(const char *format, ...)
     va_start(arguments, format);
     write_line(NOTICE_TRACE, format, arguments);
     va_end(arguments);
+}
+
+/* ---- the limit ---- */
+
+/* FNV-1a. A collision only leaves out a line. */
+static uint64_t hash_of(const char *line)
+{
+    uint64_t hash = 0xcbf29ce484222325u;
+
+    for (; *line != '\0'; line++) {
+        hash = (hash ^ (unsigned char)*line) * 0x100000001b3u;
+    }
+    return hash;
+}
+
+bool notice_limit_admit(struct notice_limit *limit, const char *line, uint64_t now_ms)
+{
+    uint64_t full_ms = (limit->full_ms > now_ms ? limit->full_ms : now_ms) + NOTICE_LIMIT_EVERY_MS;
+    uint64_t hash = hash_of(line);
+
+    for (unsigned i = 0; i < NOTICE_LIMIT_RECENT; i++) {
+        if (limit->recent[i].hash == hash && now_ms < limit->recent[i].until_ms) {
+            return false;
+        }
+    }
+    if (full_ms - now_ms > NOTICE_LIMIT_BURST * NOTICE_LIMIT_EVERY_MS) {
+        return false;
+    }
+    limit->full_ms = full_ms;
+    limit->recent[limit->oldest].hash = hash;
+    limit->recent[limit->oldest].until_ms = now_ms + NOTICE_LIMIT_REPEAT_MS;
+    limit->oldest = (limit->oldest + 1u) % NOTICE_LIMIT_RECENT;
+    return true;
+}
+
+/* ---- the variable ---- */
+
+#define SEPARATORS ", "
+#define PATH_PREFIX "syslog="
+
+struct words {
+    bool syslog, standard_error, trace, off;
+};
+
+static bool is(const char *word, size_t length, const char *name)
+{
+    return length == strlen(name) && strncmp(word, name, length) == 0;
+}
+
+/* The path must be absolute, because the program may change its directory. */
+static bool take_path(const char *word, size_t length, struct notice_wish *wish)
+{
+    size_t prefix = strlen(PATH_PREFIX);
+
+    if (length <= prefix || strncmp(word, PATH_PREFIX, prefix) != 0 || word[prefix] != '/' ||
+        length - prefix > GUEST_LOG_PATH_LENGTH_MAX) {
+        return false;
+    }
+    memcpy(wish->path, word + prefix, length - prefix);
+    wish->path[length - prefix] = '\0';
+    return true;
+}
+
+static void take_word(const char *word, size_t length, struct words *words,
+                      struct notice_wish *wish)
+{
+    if (is(word, length, "syslog") || take_path(word, length, wish)) {
+        words->syslog = true;
+    } else if (is(word, length, "stderr")) {
+        words->standard_error = true;
+    } else if (is(word, length, "trace") || is(word, length, "debug")) {
+        words->trace = true;
+    } else if (is(word, length, "off")) {
+        words->off = true;
+    } else {
+        wish->misspelt = true;
+        words->standard_error = true;
+    }
+}
+
+void notice_wish_parse(const char *text, struct notice_wish *ret_wish)
+{
+    struct notice_wish wish = {.syslog = NOTICE_NOTHING};
+    struct words words = {.off = false};
+    enum notice_level level;
+
+    while (text != NULL && *(text += strspn(text, SEPARATORS)) != '\0') {
+        size_t length = strcspn(text, SEPARATORS);
+
+        take_word(text, length, &words, &wish);
+        text += length;
+    }
+    level = words.off ? NOTICE_NOTHING : words.trace ? NOTICE_TRACE : NOTICE_WARNINGS;
+    if (words.syslog || words.standard_error) {
+        wish.syslog = words.syslog ? level : NOTICE_NOTHING;
+        wish.standard_error = words.standard_error ? level : NOTICE_NOTHING;
+    } else if (!words.off) {
+        wish.syslog = NOTICE_WARNINGS;
+        wish.standard_error = words.trace ? NOTICE_TRACE : NOTICE_FAILURES;
+        wish.only_terminal = !words.trace;
+    }
+    *ret_wish = wish;
 }

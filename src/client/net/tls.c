@@ -13,7 +13,6 @@
 #include "base/os/socket.h"
 #include "base/os/thread.h"
 #include "client/core/guest.h"
-#include "client/net/tls_files.h"
 #include "crypto/pki/dates.h"
 #include "crypto/pki/parse.h"
 #include "crypto/pki/witness.h"

@@ -75,4 +75,15 @@ bool client_tls_node_name_valid(const char *name);
 /* The reason of the last failure from OpenSSL's error queue, which is then empty. */
 void client_tls_error_text(const SSL *ssl, char ret_text[CLIENT_TLS_TEXT_ROOM]);
 
+/* Loads the client's three PEM files into a context, and says why a file does not fit.
+ * Each file is read once, so it may be a pipe.
+ *
+ * Thread: any, inside the gate (base/os/fork.h). */
+#define TLS_FILES_TEXT_ROOM 256u
+#define TLS_FILES_SIZE_MAX (1u << 20) /* bytes of each file */
+
+/* Errors: QH_ETLS with @ret_text, QH_ENOMEM. */
+QH_RESULT tls_files_load(SSL_CTX *context, const char *ca_file, const char *certificate_file,
+                         const char *key_file, char ret_text[TLS_FILES_TEXT_ROOM]);
+
 #endif

@@ -1,5 +1,5 @@
 /* Parses the client's files from memory, because OpenSSL would wait for ever to open a FIFO. */
-#include "client/net/tls_files.h"
+#include "client/net/tls.h"
 
 #include <errno.h>
 #include <openssl/err.h>

@@ -49,11 +49,6 @@ QH_RESULT audit_sign(const struct secret *seed, const struct audit_head *head,
     return statement_sign(seed, (struct bytes){bytes, sizeof bytes}, ret_signature);
 }
 
-QH_RESULT audit_public(const struct secret *seed, uint8_t ret_public[AUDIT_PUBLIC_SIZE])
-{
-    return statement_public(seed, ret_public);
-}
-
 QH_RESULT audit_check(const uint8_t public[AUDIT_PUBLIC_SIZE], const struct audit_head *head,
                       struct bytes signature)
 {
@@ -75,4 +70,51 @@ void audit_older_name(const uint8_t cluster[16], uint32_t role, uint64_t oldest_
     bytes_write_u32(&writer, role);
     bytes_write_u64(&writer, oldest_position);
     (void)crypto_generichash(ret_name, 16, bytes, sizeof bytes, NULL, 0);
+}
+
+/* ---- statements ---- */
+
+static QH_RESULT open_key(const struct secret *seed, uint8_t ret_public[AUDIT_PUBLIC_SIZE],
+                          struct secret **ret_key)
+{
+    struct secret *key;
+    enum qh_err err = secret_new(crypto_sign_SECRETKEYBYTES, &key);
+
+    QH_ASSERT(secret_size(seed) == crypto_sign_SEEDBYTES);
+    if (err == QH_OK) {
+        (void)crypto_sign_seed_keypair(ret_public, secret_bytes(key), secret_view(seed));
+        *ret_key = key;
+    }
+    return err;
+}
+
+QH_RESULT statement_sign(const struct secret *seed, struct bytes statement,
+                         uint8_t ret_signature[AUDIT_SIGNATURE_SIZE])
+{
+    SECRET_SCOPED struct secret *key = NULL;
+    uint8_t public[AUDIT_PUBLIC_SIZE];
+    enum qh_err err = open_key(seed, public, &key);
+
+    if (err == QH_OK) {
+        (void)crypto_sign_detached(ret_signature, NULL, statement.base, statement.size,
+                                   secret_view(key));
+    }
+    return err;
+}
+
+QH_RESULT audit_public(const struct secret *seed, uint8_t ret_public[AUDIT_PUBLIC_SIZE])
+{
+    SECRET_SCOPED struct secret *key = NULL;
+
+    return open_key(seed, ret_public, &key);
+}
+
+QH_RESULT statement_check(const uint8_t public[AUDIT_PUBLIC_SIZE], struct bytes statement,
+                          struct bytes signature)
+{
+    return signature.size == AUDIT_SIGNATURE_SIZE &&
+                   crypto_sign_verify_detached(signature.base, statement.base, statement.size,
+                                               public) == 0
+               ? QH_OK
+               : QH_ESIGNATURE;
 }

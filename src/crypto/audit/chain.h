@@ -13,7 +13,19 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/secret.h"
-#include "crypto/audit/statement.h"
+
+/* Signs and checks statements with the audit key (Ed25519). The caller begins each statement with
+ * its purpose, so that no signature is valid for another one. Pure. Thread: any. */
+#define AUDIT_PUBLIC_SIZE 32u
+#define AUDIT_SIGNATURE_SIZE 64u
+
+/* @seed: 32 bytes. Errors: QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT statement_sign(const struct secret *seed, struct bytes statement,
+                         uint8_t ret_signature[AUDIT_SIGNATURE_SIZE]);
+QH_RESULT audit_public(const struct secret *seed, uint8_t ret_public[AUDIT_PUBLIC_SIZE]);
+/* Errors: QH_ESIGNATURE. */
+QH_RESULT statement_check(const uint8_t public[AUDIT_PUBLIC_SIZE], struct bytes statement,
+                          struct bytes signature);
 
 #define AUDIT_LINK_SIZE 32u
 
@@ -36,7 +48,6 @@ struct audit_head {
 /* @seed: 32 bytes. Errors: QH_ENOMEM, QH_ESYSTEM. */
 QH_RESULT audit_sign(const struct secret *seed, const struct audit_head *head,
                      uint8_t ret_signature[AUDIT_SIGNATURE_SIZE]);
-QH_RESULT audit_public(const struct secret *seed, uint8_t ret_public[AUDIT_PUBLIC_SIZE]);
 /* Errors: QH_ESIGNATURE. */
 QH_RESULT audit_check(const uint8_t public[AUDIT_PUBLIC_SIZE], const struct audit_head *head,
                       struct bytes signature);

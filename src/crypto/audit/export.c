@@ -4,8 +4,6 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "crypto/audit/statement.h"
-
 static const char members_purpose[] = "quadhsm export members 1";
 static const char mark_purpose[] = "quadhsm export mark 1";
 

@@ -4,8 +4,6 @@
 #include <sodium.h>
 #include <string.h>
 
-#include "crypto/audit/statement.h"
-
 static const char name_purpose[] = "quadhsm uses chain 1";
 static const char receipt_purpose[] = "quadhsm use receipt 1";
 

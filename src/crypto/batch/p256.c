@@ -10,10 +10,10 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "crypto/core/der.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/check.h"
-#include "crypto/core/der.h"
 #include "crypto/mech/mech_private.h"
 
 #define SIZE P256X8_SIZE
@@ -84,7 +84,7 @@ bool mech_p256_is_full(const struct mech_p256 *batch)
 /* Cache the private value in the key, because OpenSSL takes microseconds to export it. */
 static const uint8_t *value_of(struct key *key)
 {
-    BIGNUM *number;
+    SCOPED_BY(BN_clear_free) BIGNUM *number = NULL;
 
     if (key->value != NULL) {
         return key->value;
@@ -97,7 +97,6 @@ static const uint8_t *value_of(struct key *key)
     if (key->value != NULL) {
         QH_ASSERT(BN_bn2binpad(number, key->value, (int)SIZE) == (int)SIZE);
     }
-    BN_clear_free(number);
     return key->value;
 }
 
@@ -158,19 +157,18 @@ bool mech_p256_add(struct mech_p256 *batch, struct key *key, const struct mech_p
 /* Sign one entry with OpenSSL instead, and check that signature too. */
 static enum qh_err sign_alone(const struct entry *entry)
 {
+    SCOPED_BY(EVP_PKEY_CTX_free)
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_pkey(library_context(), entry->pkey, NULL);
     uint8_t der[DER_PAIR_ROOM];
     size_t size = sizeof der;
-    enum qh_err err = QH_OK;
 
     if (ctx == NULL || EVP_PKEY_sign_init(ctx) != 1 ||
         EVP_PKEY_sign(ctx, der, &size, entry->hash, SIZE) != 1 || EVP_PKEY_verify_init(ctx) != 1 ||
         EVP_PKEY_verify(ctx, der, size, entry->hash, SIZE) != 1 ||
         der_to_pair((struct bytes){der, size}, SIZE, entry->job.out) != QH_OK) {
-        err = material_error(QH_ESYSTEM);
+        return material_error(QH_ESYSTEM);
     }
-    EVP_PKEY_CTX_free(ctx);
-    return err;
+    return QH_OK;
 }
 
 static unsigned sign_together(struct mech_p256 *batch)

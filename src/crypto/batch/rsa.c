@@ -9,12 +9,12 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/lanes/rsa8_private.h"
 #include "crypto/batch/rsa_cache.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
+#include "crypto/lanes/rsa8_private.h"
 #include "crypto/mech/check.h"
-#include "crypto/mech/rsa_encode.h"
+#include "crypto/mech/rsa_plan.h"
 
 #define NUMBER_SIZE_MAX 512u /* bytes of the largest modulus */
 #define ROOM_SIZE (3 * NUMBER_SIZE_MAX)
@@ -86,14 +86,12 @@ static enum qh_err prepare_signature(const struct mech_call *call, const struct 
 /* An encoded signature is always below the modulus, but other inputs need this check. */
 static bool is_below_modulus(const uint8_t *number, const struct key *key)
 {
-    BIGNUM *modulus = NULL, *value = BN_bin2bn(number, (int)key->size, NULL);
-    bool below = value != NULL &&
-                 EVP_PKEY_get_bn_param(key->pkey, OSSL_PKEY_PARAM_RSA_N, &modulus) == 1 &&
-                 BN_ucmp(value, modulus) < 0;
+    SCOPED_BY(BN_free) BIGNUM *modulus = NULL;
+    SCOPED_BY(BN_clear_free) BIGNUM *value = BN_bin2bn(number, (int)key->size, NULL);
 
-    BN_clear_free(value);
-    BN_free(modulus);
-    return below;
+    return value != NULL &&
+           EVP_PKEY_get_bn_param(key->pkey, OSSL_PKEY_PARAM_RSA_N, &modulus) == 1 &&
+           BN_ucmp(value, modulus) < 0;
 }
 
 /* Copy everything that unpadding needs, because the key may be freed before then. */
@@ -201,6 +199,7 @@ bool mech_batch_pays(const struct key *key, unsigned count)
  * wrong), QH_ENOMEM, QH_ESYSTEM. */
 static enum qh_err raise_alone(const struct entry *entry)
 {
+    SCOPED_BY(EVP_PKEY_CTX_free)
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_pkey(library_context(), entry->pkey, NULL);
     uint8_t *root = entry->room + entry->size; /* the place of the message is still free */
     size_t size = entry->size;
@@ -214,7 +213,6 @@ static enum qh_err raise_alone(const struct entry *entry)
         err = mech_check_root(entry->pkey, root, entry->room, entry->size);
     }
     memcpy(entry->room, root, entry->size);
-    EVP_PKEY_CTX_free(ctx);
     return err;
 }
 

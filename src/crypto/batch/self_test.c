@@ -317,12 +317,9 @@ static bool gives(const struct answer *answer, const struct mech_info *info)
                                        .expand = true,
                                        .salt = iv,
                                        .info = data};
-    struct test_key key = {.key = NULL};
-    bool right =
-        open_key(info->key_type, answer->key, extra, &key) && uses(answer, &key, &params, data);
+    SCOPED(close_key) struct test_key key = {.key = NULL};
 
-    close_key(&key);
-    return right;
+    return open_key(info->key_type, answer->key, extra, &key) && uses(answer, &key, &params, data);
 }
 
 /* ---- batches ---- */

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "crypto/core/scoped.h"
 
 #define SEAL_VERSION 1u
 #define SEAL_PREFIX_SIZE 16u /* of the header: version, zeroes and counter */
@@ -160,12 +161,7 @@ QH_RESULT seal_open_secret(const struct secret *key, const struct seal_place *pl
         return err == QH_ELIMIT ? QH_EMALFORMED : err;
     }
     err = seal_open(key, place, sealed, secret_bytes(plain), secret_size(plain), &size);
-    if (err != QH_OK) {
-        return err;
-    }
-    *ret_plain = plain;
-    plain = NULL;
-    return QH_OK;
+    return scoped_give(err, &plain, ret_plain);
 }
 
 void seal_mac(const struct secret *key, struct bytes data, uint8_t ret_mac[SEAL_MAC_SIZE])

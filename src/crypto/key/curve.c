@@ -8,6 +8,7 @@
 
 #include "crypto/core/der.h"
 #include "crypto/core/library.h"
+#include "crypto/core/scoped.h"
 
 /* A string literal's bytes without its terminating zero. */
 #define CURVE_NAME(text)                          \
@@ -139,13 +140,11 @@ static bool is_number(struct bytes written, const BIGNUM *number)
 /* Accept the generator in uncompressed, compressed or hybrid form, because files use all three. */
 static bool is_generator(struct bytes written, const EC_GROUP *group, BN_CTX *ctx)
 {
-    EC_POINT *point = EC_POINT_new(group);
-    bool same = point != NULL &&
-                EC_POINT_oct2point(group, point, written.base, written.size, ctx) == 1 &&
-                EC_POINT_cmp(group, point, EC_GROUP_get0_generator(group), ctx) == 0;
+    SCOPED_BY(EC_POINT_free) EC_POINT *point = EC_POINT_new(group);
 
-    EC_POINT_free(point);
-    return same;
+    return point != NULL &&
+           EC_POINT_oct2point(group, point, written.base, written.size, ctx) == 1 &&
+           EC_POINT_cmp(group, point, EC_GROUP_get0_generator(group), ctx) == 0;
 }
 
 /* A seed only shows where a and b come from, and some programs leave it out. */

@@ -1,8 +1,6 @@
 /* Keys of triple DES. */
 #include "crypto/key/des.h"
 
-#include <openssl/evp.h>
-
 #include "base/assert.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
@@ -35,8 +33,9 @@ void des_key_set_parity(uint8_t *key, size_t size)
 QH_RESULT des_key_check_block(struct bytes key, uint8_t ret_block[DES_BLOCK_SIZE])
 {
     static const uint8_t zeroes[DES_BLOCK_SIZE];
+    SCOPED_BY(EVP_CIPHER_free)
     EVP_CIPHER *cipher = EVP_CIPHER_fetch(library_context(), "DES-EDE3-ECB", NULL);
-    EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
+    SCOPED_BY(EVP_CIPHER_CTX_free) EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
     enum qh_err err = QH_OK;
     int size = 0;
 
@@ -48,7 +47,5 @@ QH_RESULT des_key_check_block(struct bytes key, uint8_t ret_block[DES_BLOCK_SIZE
                size != (int)sizeof zeroes) {
         err = material_error(QH_ESYSTEM);
     }
-    EVP_CIPHER_CTX_free(ctx); /* wipes */
-    EVP_CIPHER_free(cipher);
     return err;
 }

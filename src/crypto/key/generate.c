@@ -1,7 +1,6 @@
 /* Generates keys. */
 #include <openssl/bn.h>
 #include <openssl/core_names.h>
-#include <openssl/evp.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
 #include <openssl/rsa.h>
@@ -12,22 +11,6 @@
 #include "crypto/key/material.h"
 
 #define RSA_EXPONENT_MIN_BITS 17u /* 65,537 is the smallest odd number of 17 bits */
-
-static enum qh_err generate_rsa(const OSSL_PARAM *params, EVP_PKEY **ret_pkey)
-{
-    EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(library_context(), "RSA", NULL);
-    EVP_PKEY *pkey = NULL;
-    enum qh_err err = QH_OK;
-
-    if (ctx == NULL || EVP_PKEY_keygen_init(ctx) != 1 ||
-        EVP_PKEY_CTX_set_params(ctx, params) != 1 || EVP_PKEY_generate(ctx, &pkey) != 1) {
-        err = material_error(QH_ESYSTEM);
-    } else {
-        *ret_pkey = pkey;
-    }
-    EVP_PKEY_CTX_free(ctx);
-    return err;
-}
 
 /* Write a component of @pkey to @room as @size big-endian bytes. OpenSSL returns it in native byte
  * order. */
@@ -50,12 +33,6 @@ static enum qh_err get_number(EVP_PKEY *pkey, const char *name, uint8_t *room, s
 static enum qh_err write_rsa(EVP_PKEY *pkey, struct secret **ret_private,
                              struct key_public *ret_public)
 {
-    static const char *const names[MATERIAL_RSA_PARTS] = {
-        OSSL_PKEY_PARAM_RSA_N,         OSSL_PKEY_PARAM_RSA_E,
-        OSSL_PKEY_PARAM_RSA_D,         OSSL_PKEY_PARAM_RSA_FACTOR1,
-        OSSL_PKEY_PARAM_RSA_FACTOR2,   OSSL_PKEY_PARAM_RSA_EXPONENT1,
-        OSSL_PKEY_PARAM_RSA_EXPONENT2, OSSL_PKEY_PARAM_RSA_COEFFICIENT1,
-    };
     struct bytes list[MATERIAL_RSA_PARTS];
     struct material material = {.type = CKK_RSA};
     SECRET_SCOPED struct secret *room = NULL;
@@ -64,7 +41,7 @@ static enum qh_err write_rsa(EVP_PKEY *pkey, struct secret **ret_private,
     for (size_t i = 0; err == QH_OK && i < MATERIAL_RSA_PARTS; i++) {
         uint8_t *number = secret_bytes(room) + i * MATERIAL_RSA_SIZE_MAX;
 
-        err = get_number(pkey, names[i], number, MATERIAL_RSA_SIZE_MAX);
+        err = get_number(pkey, material_rsa_names[i], number, MATERIAL_RSA_SIZE_MAX);
         list[i] = (struct bytes){number, MATERIAL_RSA_SIZE_MAX};
     }
     if (err != QH_OK) {
@@ -80,8 +57,8 @@ QH_RESULT key_generate_rsa(unsigned bits, struct bytes exponent, struct secret *
     uint8_t reversed[MATERIAL_EXPONENT_SIZE_MAX];
     struct bytes e = der_trim(exponent);
     OSSL_PARAM params[3];
-    EVP_PKEY *pkey = NULL;
-    enum qh_err err;
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *ctx = NULL;
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = NULL;
 
     /* For an odd number of bits, OpenSSL would make a key that is one bit shorter. */
     if (bits < KEY_RSA_BITS_MIN || bits > KEY_RSA_BITS_MAX || bits % 2 != 0) {
@@ -97,13 +74,12 @@ QH_RESULT key_generate_rsa(unsigned bits, struct bytes exponent, struct secret *
     params[0] = OSSL_PARAM_construct_uint(OSSL_PKEY_PARAM_RSA_BITS, &bits);
     params[1] = OSSL_PARAM_construct_BN(OSSL_PKEY_PARAM_RSA_E, reversed, e.size);
     params[2] = OSSL_PARAM_construct_end();
-    err = generate_rsa(params, &pkey);
-    if (err != QH_OK) {
-        return err;
+    ctx = EVP_PKEY_CTX_new_from_name(library_context(), "RSA", NULL);
+    if (ctx == NULL || EVP_PKEY_keygen_init(ctx) != 1 ||
+        EVP_PKEY_CTX_set_params(ctx, params) != 1 || EVP_PKEY_generate(ctx, &pkey) != 1) {
+        return material_error(QH_ESYSTEM);
     }
-    err = write_rsa(pkey, ret_private, ret_public);
-    EVP_PKEY_free(pkey);
-    return err;
+    return write_rsa(pkey, ret_private, ret_public);
 }
 
 /* Draw a number from 1 to the group's order less 1, as OpenSSL does for a key pair. A whole
@@ -111,17 +87,15 @@ QH_RESULT key_generate_rsa(unsigned bits, struct bytes exponent, struct secret *
 static bool draw_number(const struct curve *curve, uint8_t *ret_value)
 {
     const EC_GROUP *group = curve_group(curve);
+    SCOPED_BY(BN_CTX_free)
     BN_CTX *ctx = BN_CTX_new_ex(library_context()); /* only selects the random generator */
-    BIGNUM *number = BN_secure_new();
+    SCOPED_BY(BN_clear_free) BIGNUM *number = BN_secure_new();
     bool drawn = group != NULL && ctx != NULL && number != NULL;
 
     while (drawn && BN_is_zero(number)) {
         drawn = BN_priv_rand_range_ex(number, EC_GROUP_get0_order(group), 0, ctx) == 1;
     }
-    drawn = drawn && BN_bn2binpad(number, ret_value, (int)curve->size) > 0;
-    BN_clear_free(number);
-    BN_CTX_free(ctx);
-    return drawn;
+    return drawn && BN_bn2binpad(number, ret_value, (int)curve->size) > 0;
 }
 
 static enum qh_err generate_value(const struct curve *curve, uint8_t *ret_value,
@@ -160,7 +134,7 @@ QH_RESULT key_generate_ec(CK_KEY_TYPE type, struct bytes ec_params, struct secre
 
 QH_RESULT key_generate_secret(CK_KEY_TYPE type, size_t size, struct secret **ret_secret)
 {
-    struct secret *secret = NULL;
+    SECRET_SCOPED struct secret *secret = NULL;
     enum qh_err err;
 
     if (!key_type_is_secret(type) || type == CKK_DES3) {
@@ -171,13 +145,8 @@ QH_RESULT key_generate_secret(CK_KEY_TYPE type, size_t size, struct secret **ret
         return QH_EKEYSIZE;
     }
     err = secret_new(size, &secret);
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK && RAND_priv_bytes_ex(library_context(), secret_bytes(secret), size, 0) != 1) {
+        err = material_error(QH_ESYSTEM);
     }
-    if (RAND_priv_bytes_ex(library_context(), secret_bytes(secret), size, 0) != 1) {
-        secret_free(secret);
-        return material_error(QH_ESYSTEM);
-    }
-    *ret_secret = secret;
-    return QH_OK;
+    return scoped_give(err, &secret, ret_secret);
 }

@@ -1,8 +1,8 @@
 /* Builds keys from the components in PKCS#11 templates, and splits them again. */
 
 #include "crypto/core/der.h"
+#include "crypto/key/key.h"
 #include "crypto/key/material.h"
-#include "crypto/key/rsa.h"
 
 QH_RESULT key_import_rsa_private(const struct key_rsa_parts *parts, struct secret **ret_private,
                                  struct key_public *ret_public)

@@ -15,6 +15,7 @@
 #include "base/bytes.h"
 #include "base/cryptoki.h"
 #include "base/err.h"
+#include "base/scoped.h"
 #include "base/secret.h"
 #include "crypto/key/parts.h"
 
@@ -30,7 +31,12 @@ struct key;
  * key needs OpenSSL 3.5). Owns:   copies what it needs; key_free(). */
 QH_RESULT key_open(CK_OBJECT_CLASS object_class, CK_KEY_TYPE type, struct bytes material,
                    struct key **ret_key);
-void key_free(struct key *key);
+void key_free(struct key *key); /* NULL is allowed */
+#define KEY_SCOPED SCOPED(key_cleanup)
+static inline void key_cleanup(struct key **key)
+{
+    key_free(*key);
+}
 CK_OBJECT_CLASS key_class(const struct key *key);
 CK_KEY_TYPE key_type(const struct key *key);
 /* Of the modulus, the curve's order, the secret or the post-quantum public key. */
@@ -69,5 +75,13 @@ QH_RESULT key_import_pkcs8(CK_KEY_TYPE type, struct bytes pkcs8, struct secret *
  * of RSA or the value (d) of EC. The spans point into *ret_block. */
 QH_RESULT key_private_parts(CK_KEY_TYPE type, struct bytes material, struct key_rsa_parts *ret_rsa,
                             struct bytes *ret_ec_value, struct secret **ret_block);
+
+/* Computes the CKA_ID that a private key, its public key and its certificates have in common, no
+ * matter which tool made them. It is the SHA-1 of the public key's bits, as in a certificate's
+ * subject key identifier (RFC 5280, 4.2.1.2). Pure. Thread: any. */
+#define KEY_ID_SIZE 20u
+
+/* @spki: SubjectPublicKeyInfo in DER. Errors: QH_EMALFORMED, QH_ESYSTEM. */
+QH_RESULT key_id(struct bytes spki, uint8_t ret_id[KEY_ID_SIZE]);
 
 #endif

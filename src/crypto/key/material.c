@@ -448,17 +448,11 @@ QH_RESULT material_write_public(const struct material *material, struct bytes ec
 QH_RESULT material_write_pair(const struct material *material, struct bytes ec_params,
                               struct secret **ret_private, struct key_public *ret_public)
 {
-    struct secret *private = NULL;
+    SECRET_SCOPED struct secret *private = NULL;
     enum qh_err err = material_write_private(material, &private);
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err = material_write_public(material, ec_params, ret_public);
     }
-    err = material_write_public(material, ec_params, ret_public);
-    if (err != QH_OK) {
-        secret_free(private);
-        return err;
-    }
-    *ret_private = private;
-    return QH_OK;
+    return scoped_give(err, &private, ret_private);
 }

@@ -10,6 +10,7 @@
 #include "base/cryptoki.h"
 #include "base/err.h"
 #include "base/secret.h"
+#include "crypto/core/scoped.h"
 #include "crypto/key/curve.h"
 #include "crypto/key/parts.h"
 
@@ -66,11 +67,21 @@ QH_RESULT material_check_point(const struct curve *curve, struct bytes point,
                                uint8_t ret_point[CURVE_POINT_SIZE_MAX]);
 
 /* The eight numbers of RSA in PKCS#8's order: n e d p q dp dq qinv. */
+extern const char *const material_rsa_names[MATERIAL_RSA_PARTS]; /* OpenSSL's */
 void material_list_rsa(const struct key_rsa_parts *rsa, struct bytes ret_list[MATERIAL_RSA_PARTS]);
 struct key_rsa_parts material_unlist_rsa(const struct bytes list[MATERIAL_RSA_PARTS]);
 
 /* Clear OpenSSL's error queue of this thread and translate its last failure: QH_ENOMEM or
  * QH_ESYSTEM if OpenSSL itself failed, or @otherwise if it refused the input. */
 enum qh_err material_error(enum qh_err otherwise);
+
+/* Check that the numbers belong together: n is p times q, and d, dp, dq, qinv are inverses. This
+ * does not test whether p and q are prime, because that takes seconds for the largest keys, and
+ * somebody who imports a key knows its factors anyway. Errors of both: QH_EATTRVALUE, QH_ENOMEM. */
+QH_RESULT key_rsa_check(const struct key_rsa_parts *parts);
+
+/* Compute p, q, dp, dq, qinv from n, e, d, because signing with them takes a quarter of the time.
+ * @room has space for these 5 numbers, of MATERIAL_RSA_SIZE_MAX bytes each. */
+QH_RESULT key_rsa_complete(struct key_rsa_parts *parts, uint8_t *room);
 
 #endif

@@ -11,7 +11,7 @@
 #include "crypto/core/der.h"
 #include "crypto/core/library.h"
 
-static const char *const rsa_names[MATERIAL_RSA_PARTS] = {
+const char *const material_rsa_names[MATERIAL_RSA_PARTS] = {
     OSSL_PKEY_PARAM_RSA_N,         OSSL_PKEY_PARAM_RSA_E,
     OSSL_PKEY_PARAM_RSA_D,         OSSL_PKEY_PARAM_RSA_FACTOR1,
     OSSL_PKEY_PARAM_RSA_FACTOR2,   OSSL_PKEY_PARAM_RSA_EXPONENT1,
@@ -31,20 +31,19 @@ QH_RESULT material_load_params(const char *algorithm, bool private, OSSL_PARAM *
                                EVP_PKEY **ret_pkey)
 {
     int selection = private ? EVP_PKEY_KEYPAIR : EVP_PKEY_PUBLIC_KEY;
+    SCOPED_BY(EVP_PKEY_CTX_free)
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(library_context(), algorithm, NULL);
     EVP_PKEY *pkey = NULL;
-    enum qh_err err = QH_OK;
 
     if (ctx == NULL || EVP_PKEY_fromdata_init(ctx) <= 0) {
-        err = material_error(QH_ESYSTEM);
-    } else if (EVP_PKEY_fromdata(ctx, &pkey, selection, params) <= 0) {
-        /* OpenSSL queues an error for invalid numbers, but not for some failed allocations. */
-        err = material_error(ERR_peek_error() == 0 ? QH_ENOMEM : QH_EMALFORMED);
-    } else {
-        *ret_pkey = pkey;
+        return material_error(QH_ESYSTEM);
     }
-    EVP_PKEY_CTX_free(ctx);
-    return err;
+    if (EVP_PKEY_fromdata(ctx, &pkey, selection, params) <= 0) {
+        /* OpenSSL queues an error for invalid numbers, but not for some failed allocations. */
+        return material_error(ERR_peek_error() == 0 ? QH_ENOMEM : QH_EMALFORMED);
+    }
+    *ret_pkey = pkey;
+    return QH_OK;
 }
 
 /* @room has MATERIAL_RSA_SIZE_MAX bytes for each number. */
@@ -61,7 +60,7 @@ static enum qh_err load_numbers(const struct material *material, bool private, u
         if (list[i].size == 0 || list[i].size > MATERIAL_RSA_SIZE_MAX) {
             return QH_EMALFORMED;
         }
-        params[i] = number_param(rsa_names[i], list[i], room);
+        params[i] = number_param(material_rsa_names[i], list[i], room);
         room += list[i].size;
     }
     params[count] = OSSL_PARAM_construct_end();
@@ -169,9 +168,8 @@ static enum qh_err read_value(const EC_GROUP *group, struct bytes value, BIGNUM 
 
 QH_RESULT material_check_value(const struct curve *curve, struct bytes value)
 {
-    BIGNUM *number = NULL;
+    SCOPED_BY(BN_clear_free) BIGNUM *number = NULL;
     const EC_GROUP *group;
-    enum qh_err err;
 
     if (curve->type != CKK_EC) {
         return value.size == curve->size ? QH_OK : QH_EATTRVALUE;
@@ -184,9 +182,7 @@ QH_RESULT material_check_value(const struct curve *curve, struct bytes value)
     if (group == NULL) {
         return material_error(QH_ESYSTEM);
     }
-    err = read_value(group, value, &number);
-    BN_clear_free(number);
-    return err;
+    return read_value(group, value, &number);
 }
 
 static enum qh_err derive_raw(const struct curve *curve, struct bytes value,
@@ -195,19 +191,17 @@ static enum qh_err derive_raw(const struct curve *curve, struct bytes value,
     struct material material = {.type = curve->type, .curve = curve, .value = value};
     uint8_t point[CURVE_POINT_SIZE_MAX];
     size_t size = sizeof point;
-    EVP_PKEY *pkey = NULL;
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = NULL;
     enum qh_err err = load_raw(&material, true, &pkey);
 
     if (err != QH_OK) {
         return err;
     }
     if (EVP_PKEY_get_raw_public_key(pkey, point, &size) <= 0 || size != curve->point_size) {
-        err = material_error(QH_ESYSTEM);
-    } else {
-        memcpy(ret_point, point, size);
+        return material_error(QH_ESYSTEM);
     }
-    EVP_PKEY_free(pkey);
-    return err;
+    memcpy(ret_point, point, size);
+    return QH_OK;
 }
 
 QH_RESULT material_derive_point(const struct curve *curve, struct bytes value,
@@ -215,7 +209,7 @@ QH_RESULT material_derive_point(const struct curve *curve, struct bytes value,
 {
     const EC_GROUP *group;
     EC_POINT *point;
-    BIGNUM *number = NULL;
+    SCOPED_BY(BN_clear_free) BIGNUM *number = NULL;
     enum qh_err err;
 
     if (curve->type != CKK_EC) {
@@ -229,7 +223,6 @@ QH_RESULT material_derive_point(const struct curve *curve, struct bytes value,
                                             curve->point_size, NULL) != curve->point_size)) {
         err = material_error(QH_ESYSTEM);
     }
-    BN_clear_free(number);
     EC_POINT_clear_free(point);
     return err;
 }
@@ -238,8 +231,7 @@ QH_RESULT material_check_point(const struct curve *curve, struct bytes point,
                                uint8_t ret_point[CURVE_POINT_SIZE_MAX])
 {
     const EC_GROUP *group;
-    EC_POINT *parsed;
-    enum qh_err err = QH_OK;
+    SCOPED_BY(EC_POINT_free) EC_POINT *parsed = NULL;
 
     if (curve->type != CKK_EC) {
         if (point.size != curve->point_size) {
@@ -257,8 +249,7 @@ QH_RESULT material_check_point(const struct curve *curve, struct bytes point,
         EC_POINT_is_at_infinity(group, parsed) != 0 ||
         EC_POINT_point2oct(group, parsed, POINT_CONVERSION_UNCOMPRESSED, ret_point,
                            curve->point_size, NULL) != curve->point_size) {
-        err = material_error(QH_EATTRVALUE);
+        return material_error(QH_EATTRVALUE);
     }
-    EC_POINT_free(parsed);
-    return err;
+    return QH_OK;
 }

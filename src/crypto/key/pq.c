@@ -4,7 +4,6 @@
 #include <openssl/core_names.h>
 #include <openssl/err.h>
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
 #include <sodium.h>
@@ -299,8 +298,7 @@ static enum qh_err compare_value(const struct parts *parts, EVP_PKEY *pkey)
  * the public key, which must be computed to be checked. */
 static enum qh_err check_pair(const struct parts *parts, EVP_PKEY *pkey)
 {
-    EVP_PKEY_CTX *ctx;
-    enum qh_err err = QH_OK;
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *ctx = NULL;
 
     if (parts->seed.size > 0 && parts->value.size > 0) {
         return compare_value(parts, pkey);
@@ -313,10 +311,9 @@ static enum qh_err check_pair(const struct parts *parts, EVP_PKEY *pkey)
         return material_error(QH_ENOMEM);
     }
     if (EVP_PKEY_pairwise_check(ctx) != 1) {
-        err = material_error(QH_EATTRVALUE);
+        return material_error(QH_EATTRVALUE);
     }
-    EVP_PKEY_CTX_free(ctx);
-    return err;
+    return QH_OK;
 }
 
 /* Write both halves, or none on failure. */
@@ -325,7 +322,7 @@ static enum qh_err write_pair(const struct parts *parts, EVP_PKEY *pkey,
 {
     uint8_t value[PQ_PUBLIC_SIZE_MAX];
     size_t size = parts->set->public_size;
-    struct secret *private = NULL;
+    SECRET_SCOPED struct secret *private = NULL;
     enum qh_err err = get_part(pkey, OSSL_PKEY_PARAM_PUB_KEY, value, size);
 
     if (err == QH_OK) {
@@ -334,47 +331,43 @@ static enum qh_err write_pair(const struct parts *parts, EVP_PKEY *pkey,
     if (err == QH_OK) {
         err = write_public(parts->set, (struct bytes){value, size}, ret_public);
     }
-    if (err != QH_OK) {
-        secret_free(private);
-        return err;
-    }
-    *ret_private = private;
-    return QH_OK;
+    return scoped_give(err, &private, ret_private);
 }
 
 static enum qh_err import(const struct parts *parts, struct secret **ret_private,
                           struct key_public *ret_public)
 {
-    EVP_PKEY *pkey = NULL;
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = NULL;
     enum qh_err err = load_private(parts, &pkey);
 
     if (err == QH_OK) {
         err = check_pair(parts, pkey);
     }
-    if (err == QH_OK) {
-        err = write_pair(parts, pkey, ret_private, ret_public);
-    }
-    EVP_PKEY_free(pkey);
-    return err;
+    return err == QH_OK ? write_pair(parts, pkey, ret_private, ret_public) : err;
 }
 
 /* ---- new keys ---- */
 
-/* SLH-DSA has no seed of its own, so OpenSSL makes the whole value. */
-static enum qh_err generate_value(const struct pq_set *set, struct secret *value)
+/* Draw the seed. SLH-DSA has no seed of its own, so OpenSSL makes the whole value. */
+static enum qh_err draw(struct parts *parts, struct secret *secret)
 {
-    EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(library_context(), set->name, NULL);
-    EVP_PKEY *pkey = NULL;
-    enum qh_err err;
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *ctx = NULL;
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = NULL;
+    uint8_t *base = secret_bytes(secret);
+    size_t size = secret_size(secret);
 
-    if (ctx == NULL || EVP_PKEY_keygen_init(ctx) != 1 || EVP_PKEY_generate(ctx, &pkey) != 1) {
-        err = material_error(QH_ESYSTEM);
-    } else {
-        err = get_part(pkey, OSSL_PKEY_PARAM_PRIV_KEY, secret_bytes(value), secret_size(value));
+    if (parts->set->seed_size > 0) {
+        parts->seed = (struct bytes){base, size};
+        return RAND_priv_bytes_ex(library_context(), base, size, 0) == 1
+                   ? QH_OK
+                   : material_error(QH_ESYSTEM);
     }
-    EVP_PKEY_free(pkey);
-    EVP_PKEY_CTX_free(ctx);
-    return err;
+    parts->value = (struct bytes){base, size};
+    ctx = EVP_PKEY_CTX_new_from_name(library_context(), parts->set->name, NULL);
+    if (ctx == NULL || EVP_PKEY_keygen_init(ctx) != 1 || EVP_PKEY_generate(ctx, &pkey) != 1) {
+        return material_error(QH_ESYSTEM);
+    }
+    return get_part(pkey, OSSL_PKEY_PARAM_PRIV_KEY, base, size);
 }
 
 QH_RESULT key_pq_generate(CK_KEY_TYPE type, CK_ULONG parameter_set, struct secret **ret_private,
@@ -382,7 +375,7 @@ QH_RESULT key_pq_generate(CK_KEY_TYPE type, CK_ULONG parameter_set, struct secre
 {
     struct parts parts = {.set = pq_set_find(type, parameter_set)};
     SECRET_SCOPED struct secret *secret = NULL;
-    EVP_PKEY *pkey = NULL;
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = NULL;
     enum qh_err err;
 
     if (parts.set == NULL) {
@@ -391,30 +384,15 @@ QH_RESULT key_pq_generate(CK_KEY_TYPE type, CK_ULONG parameter_set, struct secre
     if (!key_pq_available()) {
         return QH_EUNSUPPORTED;
     }
-    if (parts.set->seed_size == 0) {
-        err = secret_new(parts.set->private_size, &secret);
-        if (err == QH_OK) {
-            err = generate_value(parts.set, secret);
-            parts.value = (struct bytes){secret_view(secret), secret_size(secret)};
-        }
-    } else {
-        err = secret_new(parts.set->seed_size, &secret);
-        if (err == QH_OK) {
-            err = RAND_priv_bytes_ex(library_context(), secret_bytes(secret), secret_size(secret),
-                                     0) == 1
-                      ? QH_OK
-                      : material_error(QH_ESYSTEM);
-            parts.seed = (struct bytes){secret_view(secret), secret_size(secret)};
-        }
+    err = secret_new(parts.set->seed_size > 0 ? parts.set->seed_size : parts.set->private_size,
+                     &secret);
+    if (err == QH_OK) {
+        err = draw(&parts, secret);
     }
     if (err == QH_OK) {
         err = load_private(&parts, &pkey);
     }
-    if (err == QH_OK) {
-        err = write_pair(&parts, pkey, ret_private, ret_public);
-    }
-    EVP_PKEY_free(pkey);
-    return err;
+    return err == QH_OK ? write_pair(&parts, pkey, ret_private, ret_public) : err;
 }
 
 /* ---- import ---- */
@@ -437,14 +415,13 @@ QH_RESULT key_pq_import_public(CK_KEY_TYPE type, CK_ULONG parameter_set, struct 
                                struct key_public *ret_public)
 {
     const struct pq_set *set = pq_set_find(type, parameter_set);
-    EVP_PKEY *pkey = NULL;
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = NULL;
     enum qh_err err;
 
     if (set == NULL || value.size != set->public_size) {
         return QH_EATTRVALUE;
     }
     err = load(set, OSSL_PKEY_PARAM_PUB_KEY, value, false, &pkey);
-    EVP_PKEY_free(pkey);
     if (err != QH_OK) {
         return err == QH_EMALFORMED ? QH_EATTRVALUE : err;
     }
@@ -493,7 +470,7 @@ enum qh_err key_pq_open(struct key *key, struct bytes material)
 /* Without OpenSSL 3.5 the value stays unknown. */
 static enum qh_err compute_value(const struct parts *parts, uint8_t *room, size_t *ret_size)
 {
-    EVP_PKEY *pkey = NULL;
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *pkey = NULL;
     enum qh_err err = load_private(parts, &pkey);
 
     if (err == QH_EUNSUPPORTED) {
@@ -502,7 +479,6 @@ static enum qh_err compute_value(const struct parts *parts, uint8_t *room, size_
     if (err == QH_OK) {
         err = get_part(pkey, OSSL_PKEY_PARAM_PRIV_KEY, room, parts->set->private_size);
     }
-    EVP_PKEY_free(pkey);
     if (err == QH_OK) {
         *ret_size = parts->set->private_size;
     }

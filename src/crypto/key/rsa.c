@@ -1,6 +1,5 @@
 /* Checks and completes the components of RSA keys. All of them are on OpenSSL's secure heap, if
  * there is one. */
-#include "crypto/key/rsa.h"
 
 #include <openssl/bn.h>
 
@@ -95,13 +94,12 @@ static bool belong_together(struct numbers *numbers)
 
 QH_RESULT key_rsa_check(const struct key_rsa_parts *parts)
 {
-    struct numbers numbers;
+    SCOPED(numbers_close) struct numbers numbers;
     enum qh_err err = numbers_init(&numbers, parts);
 
     if (err == QH_OK && !belong_together(&numbers)) {
         err = material_error(QH_EATTRVALUE);
     }
-    numbers_close(&numbers);
     return err;
 }
 
@@ -181,7 +179,7 @@ static bool complete(struct numbers *numbers)
 QH_RESULT key_rsa_complete(struct key_rsa_parts *parts, uint8_t *room)
 {
     struct bytes list[MATERIAL_RSA_PARTS];
-    struct numbers numbers;
+    SCOPED(numbers_close) struct numbers numbers;
     enum qh_err err = numbers_init(&numbers, parts);
 
     if (err == QH_OK && !complete(&numbers)) {
@@ -196,6 +194,5 @@ QH_RESULT key_rsa_complete(struct key_rsa_parts *parts, uint8_t *room)
     if (err == QH_OK) {
         *parts = material_unlist_rsa(list);
     }
-    numbers_close(&numbers);
     return err;
 }

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/secret.h"
+#include "crypto/core/scoped.h"
 #include "crypto/lanes/kernel.h"
 #include "crypto/lanes/rsa8_private.h"
 
@@ -67,11 +68,9 @@ static bool fits(BIGNUM *const numbers[PARTS], const struct rsa8_size *size)
 
 static bool has_third_prime(const EVP_PKEY *pkey)
 {
-    BIGNUM *prime = NULL;
-    bool has = EVP_PKEY_get_bn_param(pkey, OSSL_PKEY_PARAM_RSA_FACTOR3, &prime) == 1;
+    SCOPED_BY(BN_clear_free) BIGNUM *prime = NULL;
 
-    BN_clear_free(prime);
-    return has;
+    return EVP_PKEY_get_bn_param(pkey, OSSL_PKEY_PARAM_RSA_FACTOR3, &prime) == 1;
 }
 
 static enum qh_err read_numbers(const EVP_PKEY *pkey, BIGNUM *numbers[PARTS])
@@ -96,13 +95,12 @@ static enum qh_err prepare(struct rsa8_key *key, BIGNUM *const numbers[PARTS])
                                      .dp = numbers[DP],
                                      .dq = numbers[DQ],
                                      .q_inverse = numbers[Q_INVERSE]};
-    BN_CTX *ctx = BN_CTX_secure_new();
+    SCOPED_BY(BN_CTX_free) BN_CTX *ctx = BN_CTX_secure_new();
     enum qh_err err = ctx == NULL ? QH_ENOMEM : secret_new(key->size->numbers_size, &key->numbers);
 
     if (err == QH_OK && !key->size->prepare(&parts, secret_bytes(key->numbers), ctx)) {
         err = QH_ENOMEM;
     }
-    BN_CTX_free(ctx);
     return err;
 }
 
@@ -168,16 +166,13 @@ void *rsa8_key_numbers(struct rsa8_key *key)
 
 bool rsa8_key_renew(struct rsa8_key *key)
 {
-    BN_CTX *ctx;
-    bool done;
+    SCOPED_BY(BN_CTX_free) BN_CTX *ctx = NULL;
 
     if (!key->size->is_worn(secret_view(key->numbers))) {
         return true;
     }
     ctx = BN_CTX_secure_new();
-    done = ctx != NULL && key->size->renew(secret_bytes(key->numbers), key->n, ctx);
-    BN_CTX_free(ctx);
-    return done;
+    return ctx != NULL && key->size->renew(secret_bytes(key->numbers), key->n, ctx);
 }
 
 unsigned rsa8_run(const struct rsa8_job *jobs, unsigned count)

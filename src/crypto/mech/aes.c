@@ -1,105 +1,12 @@
 /* AES: ECB, CBC with and without padding, CTR, GCM. */
-#include <openssl/evp.h>
 #include <sodium.h>
 #include <string.h>
 
-#include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/mech_private.h"
 
 #define BLOCK_SIZE 16u
 #define COUNTER_LOW_BITS 32u
-
-/* Return OpenSSL's name of the cipher for a key of 16, 24 or 32 bytes. */
-static const char *cipher_name(CK_MECHANISM_TYPE type, size_t key_size)
-{
-    static const char *const ecb[] = {"AES-128-ECB", "AES-192-ECB", "AES-256-ECB"};
-    static const char *const cbc[] = {"AES-128-CBC", "AES-192-CBC", "AES-256-CBC"};
-    static const char *const ctr[] = {"AES-128-CTR", "AES-192-CTR", "AES-256-CTR"};
-    static const char *const gcm[] = {"AES-128-GCM", "AES-192-GCM", "AES-256-GCM"};
-    size_t index = key_size / 8 - 2;
-
-    switch (type) {
-    case CKM_AES_ECB:
-        return ecb[index];
-    case CKM_AES_CTR:
-        return ctr[index];
-    case CKM_AES_GCM:
-        return gcm[index];
-    default:
-        return cbc[index];
-    }
-}
-
-/* OpenSSL's padding would hold back the last block of ECB and CBC decryption. Turn it off only
- * there, because OpenSSL reapplies the setting with each IV, which costs a fifth of GCM's time for
- * 1 KiB. */
-static bool sets_padding(const struct key_op_id *id)
-{
-    return id->use == KEY_DECRYPT && (id->type == CKM_AES_ECB || id->type == CKM_AES_CBC);
-}
-
-static enum qh_err fill_op(const struct mech_call *call, struct key_op *op)
-{
-    const char *name = cipher_name(op->id.type, call->key->size);
-    const uint8_t *secret = secret_view(call->key->secret);
-    EVP_CIPHER *cipher = EVP_CIPHER_fetch(library_context(), name, NULL);
-    EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
-    int encrypting = op->id.use == KEY_ENCRYPT, iv_size = (int)op->id.size;
-    enum qh_err err = QH_OK;
-
-    op->cipher = ctx;
-    if (cipher == NULL || ctx == NULL) {
-        err = QH_ENOMEM;
-    } else if (EVP_CipherInit_ex2(ctx, cipher, NULL, NULL, encrypting, NULL) != 1 ||
-               (op->id.type == CKM_AES_GCM &&
-                EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_IVLEN, iv_size, NULL) != 1) ||
-               EVP_CipherInit_ex2(ctx, NULL, secret, NULL, encrypting, NULL) != 1 ||
-               (sets_padding(&op->id) && EVP_CIPHER_CTX_set_padding(ctx, 0) != 1)) {
-        err = QH_ESYSTEM;
-    }
-    EVP_CIPHER_free(cipher);
-    return err == QH_OK ? QH_OK : material_error(err);
-}
-
-/* Get a context with the key's schedule and @iv. This file does the padding, so both kinds of CBC
- * share a context. */
-static enum qh_err take_context(const struct mech_call *call, struct bytes iv,
-                                EVP_CIPHER_CTX **ret_ctx)
-{
-    CK_MECHANISM_TYPE type = call->info->type == CKM_AES_CBC_PAD ? CKM_AES_CBC : call->info->type;
-    struct key_op_id id = {.use = call->use, .type = type, .size = iv.size};
-    struct key_op *op = key_op_find(call->key, &id);
-    enum qh_err err = QH_OK;
-
-    if (op == NULL) {
-        op = key_op_make(call->key, &id);
-        err = fill_op(call, op);
-    }
-    if (err == QH_OK && EVP_CipherInit_ex2(op->cipher, NULL, NULL, iv.size > 0 ? iv.base : NULL,
-                                           call->use == KEY_ENCRYPT, NULL) != 1) {
-        err = material_error(QH_ESYSTEM);
-    }
-    if (err != QH_OK) {
-        key_op_drop(op);
-        return err;
-    }
-    *ret_ctx = op->cipher;
-    return QH_OK;
-}
-
-/* Process all of @data, which must be whole blocks in a block mode. The output has the same size.
- * If @out is NULL, @data is additional authenticated data. */
-static enum qh_err update(EVP_CIPHER_CTX *ctx, struct bytes data, uint8_t *out)
-{
-    int size = 0;
-
-    if (data.size > 0 && (EVP_CipherUpdate(ctx, out, &size, data.base, (int)data.size) != 1 ||
-                          (size_t)size != data.size)) {
-        return material_error(QH_ESYSTEM);
-    }
-    return QH_OK;
-}
 
 static enum qh_err wrong_size(const struct mech_call *call)
 {
@@ -142,7 +49,6 @@ static enum qh_err make_plain(const struct mech_call *call, uint8_t *out, size_t
                               size_t *ret_size)
 {
     struct bytes iv = {NULL, 0};
-    EVP_CIPHER_CTX *ctx = NULL;
     enum qh_err err;
 
     if (call->info->type != CKM_AES_ECB) {
@@ -156,19 +62,7 @@ static enum qh_err make_plain(const struct mech_call *call, uint8_t *out, size_t
     } else {
         err = call->data.size % BLOCK_SIZE == 0 ? QH_OK : wrong_size(call);
     }
-    if (err == QH_OK && room < call->data.size) {
-        err = QH_EROOM;
-    }
-    if (err == QH_OK) {
-        err = take_context(call, iv, &ctx);
-    }
-    if (err == QH_OK) {
-        err = update(ctx, call->data, out);
-    }
-    if (err == QH_OK) {
-        *ret_size = call->data.size;
-    }
-    return err;
+    return err == QH_OK ? mech_cipher_run(call, iv, out, room, ret_size) : err;
 }
 
 static enum qh_err encrypt_padded(const struct mech_call *call, uint8_t *out, size_t room,
@@ -182,7 +76,7 @@ static enum qh_err encrypt_padded(const struct mech_call *call, uint8_t *out, si
     if (room < whole + BLOCK_SIZE) {
         return QH_EROOM;
     }
-    err = take_context(call, call->params->iv, &ctx);
+    err = mech_cipher_take(call, call->params->iv, &ctx);
     if (err != QH_OK) {
         return err;
     }
@@ -190,72 +84,14 @@ static enum qh_err encrypt_padded(const struct mech_call *call, uint8_t *out, si
     if (rest > 0) {
         memcpy(last, call->data.base + whole, rest);
     }
-    err = update(ctx, (struct bytes){call->data.base, whole}, out);
+    err = mech_cipher_update(ctx, (struct bytes){call->data.base, whole}, out);
     if (err == QH_OK) {
-        err = update(ctx, (struct bytes){last, sizeof last}, out + whole);
+        err = mech_cipher_update(ctx, (struct bytes){last, sizeof last}, out + whole);
     }
     sodium_memzero(last, sizeof last);
     if (err == QH_OK) {
         *ret_size = whole + BLOCK_SIZE;
     }
-    return err;
-}
-
-size_t mech_block_unpad(const uint8_t *block, unsigned size)
-{
-    unsigned count = block[size - 1];
-    unsigned wrong = (count - 1) & ~(size - 1); /* not 1 to @size */
-
-    for (unsigned i = 0; i < size; i++) {
-        unsigned in_padding = (size - 1 - i - count) >> 31;
-
-        wrong |= (0u - in_padding) & (block[i] ^ count);
-    }
-    return wrong != 0 ? size : size - count;
-}
-
-/* Decrypt the last block first, because its padding gives the output size and decides whether any
- * output may be released. */
-static enum qh_err decrypt_padded(const struct mech_call *call, uint8_t *out, size_t room,
-                                  size_t *ret_size)
-{
-    size_t whole = call->data.size - BLOCK_SIZE, rest;
-    struct bytes before = call->params->iv;
-    uint8_t last[BLOCK_SIZE];
-    EVP_CIPHER_CTX *ctx;
-    enum qh_err err;
-
-    if (call->data.size == 0 || call->data.size % BLOCK_SIZE != 0) {
-        return QH_ECIPHERTEXTSIZE;
-    }
-    if (whole > 0) {
-        before = (struct bytes){call->data.base + whole - BLOCK_SIZE, BLOCK_SIZE};
-    }
-    err = take_context(call, before, &ctx);
-    if (err != QH_OK) {
-        return err;
-    }
-    err = update(ctx, (struct bytes){call->data.base + whole, BLOCK_SIZE}, last);
-    if (err != QH_OK) {
-        goto out;
-    }
-    rest = mech_block_unpad(last, sizeof last);
-    if (rest == BLOCK_SIZE) {
-        err = QH_ECIPHERTEXT;
-    } else if (room < whole + rest) {
-        err = QH_EROOM;
-    } else {
-        err = take_context(call, call->params->iv, &ctx);
-    }
-    if (err == QH_OK) {
-        err = update(ctx, (struct bytes){call->data.base, whole}, out);
-    }
-    if (err == QH_OK) {
-        memcpy(out + whole, last, rest);
-        *ret_size = whole + rest;
-    }
-out:
-    sodium_memzero(last, sizeof last);
     return err;
 }
 
@@ -268,7 +104,7 @@ static enum qh_err make_padded(const struct mech_call *call, uint8_t *out, size_
     if (call->use == KEY_ENCRYPT) {
         return encrypt_padded(call, out, room, ret_size);
     }
-    return decrypt_padded(call, out, room, ret_size);
+    return mech_cipher_decrypt_padded(call, out, room, ret_size);
 }
 
 /* NIST SP 800-38D has these seven sizes. */
@@ -282,7 +118,7 @@ static enum qh_err encrypt_gcm(const struct mech_call *call, EVP_CIPHER_CTX *ctx
     size_t tag_size = call->params->tag_bits / 8;
     uint8_t unused[BLOCK_SIZE];
     int size = 0;
-    enum qh_err err = update(ctx, call->data, out);
+    enum qh_err err = mech_cipher_update(ctx, call->data, out);
 
     if (err != QH_OK) {
         return err;
@@ -304,7 +140,7 @@ static enum qh_err decrypt_gcm(const struct mech_call *call, EVP_CIPHER_CTX *ctx
     enum qh_err err;
 
     memcpy(tag, call->data.base + size, tag_size);
-    err = update(ctx, (struct bytes){call->data.base, size}, out);
+    err = mech_cipher_update(ctx, (struct bytes){call->data.base, size}, out);
     if (err != QH_OK) {
         return err;
     }
@@ -338,9 +174,9 @@ static enum qh_err make_gcm(const struct mech_call *call, uint8_t *out, size_t r
     if (room < size) {
         return QH_EROOM;
     }
-    err = take_context(call, params->iv, &ctx);
+    err = mech_cipher_take(call, params->iv, &ctx);
     if (err == QH_OK) {
-        err = update(ctx, params->aad, NULL);
+        err = mech_cipher_update(ctx, params->aad, NULL);
     }
     if (err == QH_OK) {
         err = call->use == KEY_ENCRYPT ? encrypt_gcm(call, ctx, out) : decrypt_gcm(call, ctx, out);

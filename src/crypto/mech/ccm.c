@@ -1,9 +1,7 @@
 /* AES-CCM (NIST SP 800-38C, RFC 3610). */
-#include <openssl/evp.h>
 #include <sodium.h>
 #include <string.h>
 
-#include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/mech_private.h"
 
@@ -22,41 +20,6 @@ bool mech_is_ccm(size_t nonce_size, uint64_t tag_bits, uint64_t data_size)
     }
     size_bits = 8 * (COUNT_SIZE_MAX - (unsigned)nonce_size);
     return size_bits >= 64 || data_size >> size_bits == 0;
-}
-
-/* Each call needs a new context, because OpenSSL fixes the sizes of nonce and tag when it gets the
- * key. */
-static enum qh_err open_context(const struct mech_call *call, EVP_CIPHER_CTX **ret_ctx)
-{
-    static const char *const names[] = {"AES-128-CCM", "AES-192-CCM", "AES-256-CCM"};
-    const struct mech_params *params = call->params;
-    int encrypting = call->use == KEY_ENCRYPT, tag_size = (int)(params->tag_bits / 8);
-    uint8_t *tag = NULL;
-    EVP_CIPHER *cipher = EVP_CIPHER_fetch(library_context(), names[call->key->size / 8 - 2], NULL);
-    EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
-    uint8_t received[TAG_SIZE_MAX];
-    enum qh_err err = QH_OK;
-
-    if (!encrypting) {
-        memcpy(received, call->data.base + call->data.size - (size_t)tag_size, (size_t)tag_size);
-        tag = received;
-    }
-    if (cipher == NULL || ctx == NULL) {
-        err = material_error(QH_ENOMEM);
-    } else if (EVP_CipherInit_ex2(ctx, cipher, NULL, NULL, encrypting, NULL) != 1 ||
-               EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_IVLEN, (int)params->iv.size, NULL) != 1 ||
-               EVP_CIPHER_CTX_ctrl(ctx, EVP_CTRL_AEAD_SET_TAG, tag_size, tag) != 1 ||
-               EVP_CipherInit_ex2(ctx, NULL, secret_view(call->key->secret), params->iv.base,
-                                  encrypting, NULL) != 1) {
-        err = material_error(QH_ESYSTEM);
-    }
-    EVP_CIPHER_free(cipher);
-    if (err != QH_OK) {
-        EVP_CIPHER_CTX_free(ctx);
-        return err;
-    }
-    *ret_ctx = ctx;
-    return QH_OK;
 }
 
 /* OpenSSL needs the total size, then the additional data, then all data at once. A wrong tag makes
@@ -109,7 +72,8 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
     size_t tag_size = params->tag_bits / 8, data_size = call->data.size, size;
     bool encrypting = call->use == KEY_ENCRYPT;
     enum qh_err wrong_size = encrypting ? QH_EDATASIZE : QH_ECIPHERTEXTSIZE;
-    EVP_CIPHER_CTX *ctx;
+    SCOPED_BY(EVP_CIPHER_CTX_free) EVP_CIPHER_CTX *ctx = NULL;
+    uint8_t tag[TAG_SIZE_MAX];
     enum qh_err err;
 
     if (!mech_is_ccm(params->iv.size, params->tag_bits, 0) ||
@@ -128,12 +92,16 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
     if (room < size) {
         return QH_EROOM;
     }
-    err = open_context(call, &ctx);
+    if (!encrypting) {
+        memcpy(tag, call->data.base + data_size, tag_size);
+    }
+    /* Each call needs a new context, because OpenSSL fixes the sizes of nonce and tag when it gets
+     * the key. */
+    err = mech_cipher_open(call, params->iv, encrypting ? NULL : tag, &ctx);
     if (err != QH_OK) {
         return err;
     }
     err = encrypting ? encrypt(call, ctx, out) : decrypt(call, ctx, out, size);
-    EVP_CIPHER_CTX_free(ctx); /* wipes */
     if (err == QH_OK) {
         *ret_size = size;
     }

@@ -53,7 +53,7 @@ QH_RESULT mech_check_root(const EVP_PKEY *pkey, const uint8_t *root, const uint8
                           size_t size)
 {
     SECRET_SCOPED struct secret *marked = NULL;
-    BN_CTX *ctx = BN_CTX_secure_new_ex(library_context());
+    SCOPED_BY(BN_CTX_free) BN_CTX *ctx = BN_CTX_secure_new_ex(library_context());
     enum qh_err err = ctx != NULL ? secret_new(size + 1, &marked) : QH_ENOMEM;
 
     if (err == QH_OK) {
@@ -63,7 +63,6 @@ QH_RESULT mech_check_root(const EVP_PKEY *pkey, const uint8_t *root, const uint8
         err = compare_blinded(pkey, (struct bytes){secret_view(marked), size + 1}, power, ctx);
         BN_CTX_end(ctx);
     }
-    BN_CTX_free(ctx);
     return err;
 }
 
@@ -95,7 +94,7 @@ static enum qh_err test_primes(const EVP_PKEY *pkey, BN_CTX *ctx)
 
 QH_RESULT mech_check_blame(const EVP_PKEY *pkey)
 {
-    BN_CTX *ctx = BN_CTX_secure_new_ex(library_context());
+    SCOPED_BY(BN_CTX_free) BN_CTX *ctx = BN_CTX_secure_new_ex(library_context());
     enum qh_err err;
 
     if (ctx == NULL) {
@@ -104,7 +103,6 @@ QH_RESULT mech_check_blame(const EVP_PKEY *pkey)
     BN_CTX_start(ctx);
     err = test_primes(pkey, ctx);
     BN_CTX_end(ctx);
-    BN_CTX_free(ctx);
     if (err != QH_OK) {
         return err;
     }
@@ -120,14 +118,13 @@ static enum qh_err sign_and_verify(struct key *private, struct key *public, CK_M
     const struct bytes data = {text, sizeof text};
     const struct mech_params params = {.type = type};
     size_t size = mech_signature_size(private, &params);
-    uint8_t *signature = malloc(size + 1);
+    MEMORY_SCOPED uint8_t *signature = malloc(size + 1);
     enum qh_err err =
         signature != NULL ? mech_sign(private, &params, data, signature, size, &size) : QH_ENOMEM;
 
     if (err == QH_OK) {
         err = mech_verify(public, &params, data, (struct bytes){signature, size});
     }
-    free(signature);
     return err;
 }
 
@@ -174,16 +171,12 @@ static enum qh_err check_halves(struct key *private, struct key *public)
 QH_RESULT mech_check_pair(CK_KEY_TYPE type, struct bytes private_material,
                           struct bytes public_material)
 {
-    struct key *private = NULL, *public = NULL;
+    KEY_SCOPED struct key *private = NULL;
+    KEY_SCOPED struct key *public = NULL;
     enum qh_err err = key_open(CKO_PRIVATE_KEY, type, private_material, &private);
 
     if (err == QH_OK) {
         err = key_open(CKO_PUBLIC_KEY, type, public_material, &public);
     }
-    if (err == QH_OK) {
-        err = check_halves(private, public);
-    }
-    key_free(private);
-    key_free(public);
-    return err;
+    return err == QH_OK ? check_halves(private, public) : err;
 }

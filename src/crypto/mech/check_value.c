@@ -11,7 +11,7 @@ QH_RESULT mech_check_value(CK_KEY_TYPE type, struct bytes material, uint8_t ret_
     const struct mech_params params = {.type = CKM_AES_ECB};
     static const uint8_t zeroes[16];
     uint8_t whole[KEY_HASH_SIZE_MAX] = {0};
-    struct key *key;
+    KEY_SCOPED struct key *key = NULL;
     size_t size;
     enum qh_err err = key_open(CKO_SECRET_KEY, type, material, &key);
 
@@ -30,6 +30,5 @@ QH_RESULT mech_check_value(CK_KEY_TYPE type, struct bytes material, uint8_t ret_
         memcpy(ret_value, whole, 3);
     }
     sodium_memzero(whole, sizeof whole); /* the full value would identify the secret */
-    key_free(key);
     return err;
 }

@@ -1,8 +1,5 @@
 /* Derives keys by ECDH, with the KDFs of ANSI X9.63 and NIST SP 800-56A, and by HKDF (RFC 5869).
  * The other derivations are in derive_simple.c and sp800.c. */
-#include <openssl/core_names.h>
-#include <openssl/evp.h>
-#include <openssl/params.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -95,23 +92,6 @@ static enum qh_err load_peer(const struct mech_call *call, EVP_PKEY **ret_peer)
     return err == QH_EATTRVALUE || err == QH_EMALFORMED ? QH_EPARAMETER : err;
 }
 
-static enum qh_err take_context(const struct mech_call *call, EVP_PKEY_CTX **ret_ctx)
-{
-    struct key_op_id id = {.use = KEY_DERIVE, .type = CKM_ECDH1_DERIVE};
-    struct key_op *op = key_op_find(call->key, &id);
-
-    if (op == NULL) {
-        op = key_op_make(call->key, &id);
-        op->pkey = EVP_PKEY_CTX_new_from_pkey(library_context(), call->key->pkey, NULL);
-        if (op->pkey == NULL || EVP_PKEY_derive_init(op->pkey) != 1) {
-            key_op_drop(op);
-            return material_error(QH_ENOMEM);
-        }
-    }
-    *ret_ctx = op->pkey;
-    return QH_OK;
-}
-
 /* On a Montgomery curve, a point of small order gives zero, which is refused (RFC 7748, 6.1). On
  * the other curves, zero is an ordinary coordinate. */
 static enum qh_err agree(const struct mech_call *call, struct secret *shared)
@@ -122,7 +102,7 @@ static enum qh_err agree(const struct mech_call *call, struct secret *shared)
     enum qh_err err = load_peer(call, &peer);
 
     if (err == QH_OK) {
-        err = take_context(call, &ctx);
+        err = mech_ec_context(call, &ctx);
     }
     if (err == QH_OK &&
         (EVP_PKEY_derive_set_peer_ex(ctx, peer, 0) != 1 ||
@@ -161,8 +141,8 @@ static enum qh_err expand_shared(const struct kdf *kdf, struct bytes shared, str
                                  struct secret *value)
 {
     const struct key_hash *hash = key_hash_find(kdf->hash);
-    EVP_MD *algorithm = EVP_MD_fetch(library_context(), hash->name, NULL);
-    EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+    SCOPED_BY(EVP_MD_free) EVP_MD *algorithm = EVP_MD_fetch(library_context(), hash->name, NULL);
+    SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *ctx = EVP_MD_CTX_new();
     uint8_t block[MECH_DIGEST_SIZE_MAX];
     enum qh_err err = algorithm == NULL || ctx == NULL ? material_error(QH_ENOMEM) : QH_OK;
     uint32_t count = 1;
@@ -176,15 +156,13 @@ static enum qh_err expand_shared(const struct kdf *kdf, struct bytes shared, str
         }
     }
     sodium_memzero(block, sizeof block);
-    EVP_MD_CTX_free(ctx); /* wipes */
-    EVP_MD_free(algorithm);
     return err;
 }
 
 static enum qh_err derive_ecdh(const struct mech_call *call, size_t size, struct secret **ret_value)
 {
     SECRET_SCOPED struct secret *shared = NULL;
-    struct secret *value = NULL;
+    SECRET_SCOPED struct secret *value = NULL;
     struct bytes all;
     const struct kdf *kdf = find_kdf(call->params->kdf);
     enum qh_err err = check_ecdh(call, kdf, size);
@@ -207,12 +185,7 @@ static enum qh_err derive_ecdh(const struct mech_call *call, size_t size, struct
     if (err == QH_OK) {
         err = expand_shared(kdf, all, call->params->shared_data, value);
     }
-    if (err != QH_OK) {
-        secret_free(value);
-        return err;
-    }
-    *ret_value = value;
-    return QH_OK;
+    return scoped_give(err, &value, ret_value);
 }
 
 /* ---- HKDF ---- */
@@ -234,25 +207,6 @@ static enum qh_err compute_hmac(EVP_MAC_CTX *mac, struct bytes key, const struct
     return EVP_MAC_final(mac, ret_mac, &size, MECH_DIGEST_SIZE_MAX) == 1
                ? QH_OK
                : material_error(QH_ESYSTEM);
-}
-
-static enum qh_err open_hmac(const struct key_hash *hash, EVP_MAC_CTX **ret_mac)
-{
-    EVP_MAC *algorithm = EVP_MAC_fetch(library_context(), "HMAC", NULL);
-    EVP_MAC_CTX *mac = algorithm == NULL ? NULL : EVP_MAC_CTX_new(algorithm);
-    OSSL_PARAM params[2];
-
-    EVP_MAC_free(algorithm);
-    /* OpenSSL only reads the name, but its parameter is not const. */
-    params[0] =
-        OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, (char *)(uintptr_t)hash->name, 0);
-    params[1] = OSSL_PARAM_construct_end();
-    if (mac == NULL || EVP_MAC_CTX_set_params(mac, params) != 1) {
-        EVP_MAC_CTX_free(mac);
-        return material_error(QH_ENOMEM);
-    }
-    *ret_mac = mac;
-    return QH_OK;
 }
 
 /* A missing salt means as many zero bytes as the hash has. */
@@ -327,12 +281,12 @@ static enum qh_err check_hkdf(const struct mech_call *call, const struct key_has
 static enum qh_err derive_hkdf(const struct mech_call *call, size_t size, struct secret **ret_value)
 {
     const struct key_hash *hash = key_hash_find(call->params->hash);
-    struct secret *value = NULL;
-    EVP_MAC_CTX *mac = NULL;
+    SECRET_SCOPED struct secret *value = NULL;
+    SCOPED_BY(EVP_MAC_CTX_free) EVP_MAC_CTX *mac = NULL;
     enum qh_err err = hash == NULL ? QH_EPARAMETER : check_hkdf(call, hash, size);
 
     if (err == QH_OK) {
-        err = open_hmac(hash, &mac);
+        err = mech_hmac_open(hash, &mac);
     }
     if (err == QH_OK) {
         err = secret_new(size == 0 ? hash->size : size, &value);
@@ -340,13 +294,7 @@ static enum qh_err derive_hkdf(const struct mech_call *call, size_t size, struct
     if (err == QH_OK) {
         err = run_hkdf(call, hash, mac, value);
     }
-    EVP_MAC_CTX_free(mac); /* wipes */
-    if (err != QH_OK) {
-        secret_free(value);
-        return err;
-    }
-    *ret_value = value;
-    return QH_OK;
+    return scoped_give(err, &value, ret_value);
 }
 
 QH_RESULT mech_derive(struct key *key, const struct mech_params *params, size_t size,

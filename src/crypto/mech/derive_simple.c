@@ -2,6 +2,7 @@
  * another key, XOR with data, and extracting bits from a key. */
 #include <string.h>
 
+#include "crypto/core/scoped.h"
 #include "crypto/mech/mech_private.h"
 
 #define BLOCK_SIZE 16u
@@ -35,7 +36,7 @@ static enum qh_err encrypt_data(const struct mech_call *call, struct secret **re
     struct mech_params params = {.type = chained ? CKM_AES_CBC : CKM_AES_ECB,
                                  .iv = call->params->iv};
     struct mech_call encryption = *call;
-    struct secret *all = NULL;
+    SECRET_SCOPED struct secret *all = NULL;
     size_t size = 0;
     enum qh_err err;
 
@@ -50,12 +51,7 @@ static enum qh_err encrypt_data(const struct mech_call *call, struct secret **re
     if (err == QH_OK) {
         err = mech_aes.make(&encryption, secret_bytes(all), secret_size(all), &size);
     }
-    if (err != QH_OK) {
-        secret_free(all);
-        return err;
-    }
-    *ret_all = all;
-    return QH_OK;
+    return scoped_give(err, &all, ret_all);
 }
 
 /* One of the two spans may be empty. */

@@ -1,5 +1,4 @@
 /* Computes multi-part digests. */
-#include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,7 +66,7 @@ QH_RESULT mech_digest_new(CK_MECHANISM_TYPE type, struct mech_digest **ret_diges
 {
     const struct key_hash *hash = key_hash_find(type);
     struct mech_digest *digest;
-    EVP_MD *algorithm;
+    SCOPED_BY(EVP_MD_free) EVP_MD *algorithm = NULL;
     enum qh_err err = QH_OK;
 
     if (hash == NULL) {
@@ -81,7 +80,6 @@ QH_RESULT mech_digest_new(CK_MECHANISM_TYPE type, struct mech_digest **ret_diges
     if (algorithm == NULL || EVP_DigestInit_ex2(digest->ctx, algorithm, NULL) != 1) {
         err = material_error(QH_ESYSTEM);
     }
-    EVP_MD_free(algorithm); /* the context holds it */
     if (err != QH_OK) {
         mech_digest_free(digest);
         return err;

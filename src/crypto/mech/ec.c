@@ -6,9 +6,9 @@
 #include "crypto/key/material.h"
 #include "crypto/mech/mech_private.h"
 
-static enum qh_err take_context(const struct mech_call *call, EVP_PKEY_CTX **ret_ctx)
+enum qh_err mech_ec_context(const struct mech_call *call, EVP_PKEY_CTX **ret_ctx)
 {
-    struct key_op_id id = {.use = call->use, .type = CKM_ECDSA};
+    struct key_op_id id = {.use = call->use, .type = call->info->plain};
     struct key_op *op = key_op_find(call->key, &id);
     int status;
 
@@ -19,11 +19,12 @@ static enum qh_err take_context(const struct mech_call *call, EVP_PKEY_CTX **ret
             key_op_drop(op);
             return material_error(QH_ENOMEM);
         }
-        status =
-            call->use == KEY_SIGN ? EVP_PKEY_sign_init(op->pkey) : EVP_PKEY_verify_init(op->pkey);
+        status = call->use == KEY_SIGN     ? EVP_PKEY_sign_init(op->pkey)
+                 : call->use == KEY_VERIFY ? EVP_PKEY_verify_init(op->pkey)
+                                           : EVP_PKEY_derive_init(op->pkey);
         if (status != 1) {
             key_op_drop(op);
-            return material_error(QH_ESYSTEM);
+            return material_error(call->use == KEY_DERIVE ? QH_ENOMEM : QH_ESYSTEM);
         }
     }
     *ret_ctx = op->pkey;
@@ -56,7 +57,7 @@ static enum qh_err sign_ecdsa(const struct mech_call *call, uint8_t *out, size_t
     if (room < 2 * call->key->size) {
         return QH_EROOM;
     }
-    err = take_context(call, &ctx);
+    err = mech_ec_context(call, &ctx);
     if (err != QH_OK) {
         return err;
     }
@@ -82,7 +83,7 @@ static enum qh_err verify_ecdsa(const struct mech_call *call, struct bytes signa
     if (signature.size == 0 || signature.size % 2 != 0 || signature.size > 2 * call->key->size) {
         return QH_ESIGNATURESIZE;
     }
-    err = take_context(call, &ctx);
+    err = mech_ec_context(call, &ctx);
     if (err != QH_OK) {
         return err;
     }

@@ -7,7 +7,6 @@
 
 #include "crypto/key/curve.h"
 #include "crypto/key/key_private.h"
-#include "crypto/mech/equivalent.h"
 
 #define SIGNS (CKF_SIGN | CKF_VERIFY)
 #define CRYPTS (CKF_ENCRYPT | CKF_DECRYPT)

@@ -1,22 +1,16 @@
 /* Key encapsulation: ML-KEM. */
-#include <openssl/evp.h>
 
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/mech_private.h"
 
-static EVP_PKEY_CTX *new_context(const struct key *key)
-{
-    return EVP_PKEY_CTX_new_from_pkey(library_context(), key->pkey, NULL);
-}
-
 QH_RESULT mech_encapsulate(struct key *key, const struct mech_params *params, uint8_t *out,
                            size_t room, size_t *ret_size, struct secret **ret_value)
 {
     size_t size, value_size = MECH_KEM_VALUE_SIZE;
-    struct secret *value = NULL;
+    SECRET_SCOPED struct secret *value = NULL;
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *ctx = NULL;
     struct mech_call call;
-    EVP_PKEY_CTX *ctx;
     enum qh_err err =
         mech_begin(key, params, CKF_ENCAPSULATE, KEY_ENCRYPT, (struct bytes){NULL, 0}, &call);
 
@@ -31,26 +25,22 @@ QH_RESULT mech_encapsulate(struct key *key, const struct mech_params *params, ui
     if (err != QH_OK) {
         return err;
     }
-    ctx = new_context(key);
+    ctx = EVP_PKEY_CTX_new_from_pkey(library_context(), key->pkey, NULL);
     if (ctx == NULL || EVP_PKEY_encapsulate_init(ctx, NULL) != 1 ||
         EVP_PKEY_encapsulate(ctx, out, &size, secret_bytes(value), &value_size) != 1) {
-        secret_free(value);
-        err = material_error(QH_ESYSTEM);
-    } else {
-        *ret_size = size;
-        *ret_value = value;
+        return material_error(QH_ESYSTEM);
     }
-    EVP_PKEY_CTX_free(ctx);
-    return err;
+    *ret_size = size;
+    return scoped_give(QH_OK, &value, ret_value);
 }
 
 QH_RESULT mech_decapsulate(struct key *key, const struct mech_params *params,
                            struct bytes ciphertext, struct secret **ret_value)
 {
     size_t value_size = MECH_KEM_VALUE_SIZE;
-    struct secret *value = NULL;
+    SECRET_SCOPED struct secret *value = NULL;
+    SCOPED_BY(EVP_PKEY_CTX_free) EVP_PKEY_CTX *ctx = NULL;
     struct mech_call call;
-    EVP_PKEY_CTX *ctx;
     enum qh_err err = mech_begin(key, params, CKF_DECAPSULATE, KEY_DECRYPT, ciphertext, &call);
 
     if (err != QH_OK) {
@@ -63,15 +53,11 @@ QH_RESULT mech_decapsulate(struct key *key, const struct mech_params *params,
     if (err != QH_OK) {
         return err;
     }
-    ctx = new_context(key);
+    ctx = EVP_PKEY_CTX_new_from_pkey(library_context(), key->pkey, NULL);
     if (ctx == NULL || EVP_PKEY_decapsulate_init(ctx, NULL) != 1 ||
         EVP_PKEY_decapsulate(ctx, secret_bytes(value), &value_size, ciphertext.base,
                              ciphertext.size) != 1) {
-        secret_free(value);
-        err = material_error(QH_ESYSTEM);
-    } else {
-        *ret_value = value;
+        return material_error(QH_ESYSTEM);
     }
-    EVP_PKEY_CTX_free(ctx);
-    return err;
+    return scoped_give(QH_OK, &value, ret_value);
 }

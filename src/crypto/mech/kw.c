@@ -2,10 +2,8 @@
  *
  * CKM_AES_KEY_WRAP_PAD is KWP here. The versions of PKCS#11 contradict each other on it, and the
  * latest specifies PKCS#7 padding. SoftHSM2, OpenSC and their clients mean RFC 5649. */
-#include <openssl/evp.h>
 #include <string.h>
 
-#include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/mech_private.h"
 
@@ -33,51 +31,6 @@ static enum qh_err choose_iv(const struct mech_call *call, struct bytes *ret_iv)
         return QH_EPARAMETER;
     }
     *ret_iv = iv;
-    return QH_OK;
-}
-
-static enum qh_err fill_op(const struct mech_call *call, struct key_op *op)
-{
-    static const char *const kw[] = {"AES-128-WRAP", "AES-192-WRAP", "AES-256-WRAP"};
-    static const char *const kwp[] = {"AES-128-WRAP-PAD", "AES-192-WRAP-PAD", "AES-256-WRAP-PAD"};
-    size_t index = call->key->size / 8 - 2;
-    EVP_CIPHER *cipher =
-        EVP_CIPHER_fetch(library_context(), is_padded(call) ? kwp[index] : kw[index], NULL);
-    enum qh_err err = QH_ENOMEM;
-
-    op->cipher = EVP_CIPHER_CTX_new();
-    if (cipher != NULL && op->cipher != NULL) {
-        EVP_CIPHER_CTX_set_flags(op->cipher, EVP_CIPHER_CTX_FLAG_WRAP_ALLOW);
-        err = EVP_CipherInit_ex2(op->cipher, cipher, secret_view(call->key->secret), NULL,
-                                 call->use == KEY_ENCRYPT, NULL) == 1
-                  ? QH_OK
-                  : QH_ESYSTEM;
-    }
-    EVP_CIPHER_free(cipher);
-    return err == QH_OK ? QH_OK : material_error(err);
-}
-
-static enum qh_err take_context(const struct mech_call *call, struct bytes iv,
-                                EVP_CIPHER_CTX **ret_ctx)
-{
-    CK_MECHANISM_TYPE type = is_padded(call) ? CKM_AES_KEY_WRAP_KWP : CKM_AES_KEY_WRAP;
-    struct key_op_id id = {.use = call->use, .type = type};
-    struct key_op *op = key_op_find(call->key, &id);
-    enum qh_err err = QH_OK;
-
-    if (op == NULL) {
-        op = key_op_make(call->key, &id);
-        err = fill_op(call, op);
-    }
-    if (err == QH_OK &&
-        EVP_CipherInit_ex2(op->cipher, NULL, NULL, iv.base, call->use == KEY_ENCRYPT, NULL) != 1) {
-        err = material_error(QH_ESYSTEM);
-    }
-    if (err != QH_OK) {
-        key_op_drop(op);
-        return err;
-    }
-    *ret_ctx = op->cipher;
     return QH_OK;
 }
 
@@ -146,7 +99,7 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
         err = QH_EROOM;
     }
     if (err == QH_OK) {
-        err = take_context(call, iv, &ctx);
+        err = mech_cipher_take(call, iv, &ctx);
     }
     if (err != QH_OK) {
         return err;

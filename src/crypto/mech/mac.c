@@ -1,8 +1,6 @@
 /* HMAC and CMAC. */
-#include "crypto/mech/mac.h"
 
 #include <openssl/core_names.h>
-#include <openssl/evp.h>
 #include <openssl/params.h>
 #include <sodium.h>
 #include <string.h>
@@ -32,25 +30,40 @@ static const char *cmac_cipher(const struct key *key)
     return key->type == CKK_DES3 ? "DES-EDE3-CBC" : aes[key->size / 8 - 2];
 }
 
+/* @name is the value of the MAC's one @parameter. */
+static enum qh_err open_mac(const char *kind, const char *parameter, const char *name,
+                            EVP_MAC_CTX **mac)
+{
+    /* OpenSSL only reads the name, but its parameter is not const. */
+    const OSSL_PARAM params[] = {
+        OSSL_PARAM_construct_utf8_string(parameter, (char *)(uintptr_t)name, 0),
+        OSSL_PARAM_construct_end()};
+    SCOPED_BY(EVP_MAC_free) EVP_MAC *algorithm = EVP_MAC_fetch(library_context(), kind, NULL);
+
+    *mac = algorithm == NULL ? NULL : EVP_MAC_CTX_new(algorithm);
+    return *mac != NULL && EVP_MAC_CTX_set_params(*mac, params) == 1 ? QH_OK
+                                                                     : material_error(QH_ENOMEM);
+}
+
+enum qh_err mech_hmac_open(const struct key_hash *hash, EVP_MAC_CTX **mac)
+{
+    return open_mac("HMAC", OSSL_MAC_PARAM_DIGEST, hash->name, mac);
+}
+
 enum qh_err mech_mac_begin(const struct key *key, CK_MECHANISM_TYPE type, EVP_MAC_CTX **ret_ctx)
 {
     const struct key_hash *hash = key_hash_of_hmac(type);
-    const char *name = hash != NULL ? hash->name : cmac_cipher(key);
-    /* OpenSSL only reads the name, but its parameter is not const. */
-    OSSL_PARAM params[2] = {OSSL_PARAM_construct_utf8_string(hash != NULL ? OSSL_MAC_PARAM_DIGEST
-                                                                          : OSSL_MAC_PARAM_CIPHER,
-                                                             (char *)(uintptr_t)name, 0),
-                            OSSL_PARAM_construct_end()};
-    EVP_MAC *mac = EVP_MAC_fetch(library_context(), hash != NULL ? "HMAC" : "CMAC", NULL);
-    EVP_MAC_CTX *ctx = mac == NULL ? NULL : EVP_MAC_CTX_new(mac);
+    EVP_MAC_CTX *ctx = NULL;
+    enum qh_err err = hash != NULL
+                          ? mech_hmac_open(hash, &ctx)
+                          : open_mac("CMAC", OSSL_MAC_PARAM_CIPHER, cmac_cipher(key), &ctx);
 
-    EVP_MAC_free(mac);
-    if (ctx == NULL) {
-        return material_error(QH_ENOMEM);
+    if (err == QH_OK && EVP_MAC_init(ctx, secret_view(key->secret), key->size, NULL) != 1) {
+        err = material_error(QH_ESYSTEM);
     }
-    if (EVP_MAC_init(ctx, secret_view(key->secret), key->size, params) != 1) {
+    if (err != QH_OK) {
         EVP_MAC_CTX_free(ctx);
-        return material_error(QH_ESYSTEM);
+        return err;
     }
     *ret_ctx = ctx;
     return QH_OK;

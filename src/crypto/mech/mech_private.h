@@ -48,6 +48,28 @@ enum qh_err mech_derive_sp800(const struct mech_call *call, size_t size, struct 
  * secret_free(*ret_message). */
 enum qh_err mech_rsa_decrypt_or(const struct mech_call *call, struct secret **ret_message);
 
+/* The context for ECDSA or ECDH that the key keeps and owns. */
+enum qh_err mech_ec_context(const struct mech_call *call, EVP_PKEY_CTX **ret_ctx);
+/* Make an HMAC that has no key yet. Owns: EVP_MAC_CTX_free(*mac), also after a failure. */
+enum qh_err mech_hmac_open(const struct key_hash *hash, EVP_MAC_CTX **mac);
+
+/* Replace *ctx with a new context for the call's cipher, key and direction. @iv has no base for
+ * ECB. @ccm_tag is the tag that CCM expects when it decrypts, and otherwise NULL.
+ * Owns: EVP_CIPHER_CTX_free(*ctx), also after a failure. */
+enum qh_err mech_cipher_open(const struct mech_call *call, struct bytes iv, uint8_t *ccm_tag,
+                             EVP_CIPHER_CTX **ctx);
+/* The same with a context that the key keeps and owns. */
+enum qh_err mech_cipher_take(const struct mech_call *call, struct bytes iv,
+                             EVP_CIPHER_CTX **ret_ctx);
+/* Process all of @data, which must be whole blocks in a block mode. The output has the same size.
+ * If @out is NULL, @data is additional authenticated data. */
+enum qh_err mech_cipher_update(EVP_CIPHER_CTX *ctx, struct bytes data, uint8_t *out);
+/* Run ECB, CBC or CTR on the call's data, whose size has been checked. */
+enum qh_err mech_cipher_run(const struct mech_call *call, struct bytes iv, uint8_t *out,
+                            size_t room, size_t *ret_size);
+/* Decrypt CBC with padding. The call's IV must have the size of a block. */
+enum qh_err mech_cipher_decrypt_padded(const struct mech_call *call, uint8_t *out, size_t room,
+                                       size_t *ret_size);
 /* How many bytes of CBC's last block are data, or @size if the padding is wrong. This takes the
  * same time for all blocks. @size is a power of two. */
 size_t mech_block_unpad(const uint8_t *block, unsigned size);
@@ -57,5 +79,13 @@ static inline bool mech_hashes_first(const struct mech_info *info)
 {
     return info->digest != CK_UNAVAILABLE_INFORMATION;
 }
+
+/* The size of a MAC in bytes; 0 if the mechanism is not a MAC. */
+size_t mech_mac_size(CK_MECHANISM_TYPE type);
+
+/* Create a context with the key, ready for the data. The caller has checked that the mechanism
+ * takes keys of this type. Errors: QH_ENOMEM, QH_ESYSTEM. Owns: EVP_MAC_CTX_free(), which wipes
+ * it. */
+enum qh_err mech_mac_begin(const struct key *key, CK_MECHANISM_TYPE type, EVP_MAC_CTX **ret_ctx);
 
 #endif

@@ -1,6 +1,5 @@
 /* ML-DSA and SLH-DSA. OpenSSL signs messages. For the variants that sign a hash, this file makes
  * the message that FIPS 204 (5.4) and FIPS 205 (10.2) describe. */
-#include <openssl/evp.h>
 #include <openssl/params.h>
 #include <string.h>
 
@@ -39,18 +38,15 @@ static const struct xof *xof_of(CK_MECHANISM_TYPE type)
 
 static enum qh_err hash_xof(const struct xof *xof, struct bytes data, uint8_t *room)
 {
-    EVP_MD *md = EVP_MD_fetch(library_context(), xof->name, NULL);
-    EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-    enum qh_err err = QH_OK;
+    SCOPED_BY(EVP_MD_free) EVP_MD *md = EVP_MD_fetch(library_context(), xof->name, NULL);
+    SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *ctx = EVP_MD_CTX_new();
 
     if (md == NULL || ctx == NULL || EVP_DigestInit_ex2(ctx, md, NULL) != 1 ||
         EVP_DigestUpdate(ctx, data.base, data.size) != 1 ||
         EVP_DigestFinalXOF(ctx, room, xof->size) != 1) {
-        err = material_error(QH_ENOMEM);
+        return material_error(QH_ENOMEM);
     }
-    EVP_MD_CTX_free(ctx);
-    EVP_MD_free(md);
-    return err;
+    return QH_OK;
 }
 
 static bool signs_message(const struct mech_info *info)
@@ -147,7 +143,7 @@ static enum qh_err sign(const struct mech_call *call, uint8_t *out, size_t room,
     uint8_t message_room[MESSAGE_SIZE_MAX];
     size_t size = call->key->set->output_size;
     struct bytes message;
-    EVP_MD_CTX *ctx;
+    SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *ctx = NULL;
     enum qh_err err;
 
     if (room < size) {
@@ -158,19 +154,17 @@ static enum qh_err sign(const struct mech_call *call, uint8_t *out, size_t room,
         return err;
     }
     if (EVP_DigestSign(ctx, out, &size, message.base, message.size) != 1) {
-        err = material_error(QH_ESYSTEM);
-    } else {
-        *ret_size = size;
+        return material_error(QH_ESYSTEM);
     }
-    EVP_MD_CTX_free(ctx);
-    return err;
+    *ret_size = size;
+    return QH_OK;
 }
 
 static enum qh_err verify(const struct mech_call *call, struct bytes signature)
 {
     uint8_t message_room[MESSAGE_SIZE_MAX];
     struct bytes message;
-    EVP_MD_CTX *ctx;
+    SCOPED_BY(EVP_MD_CTX_free) EVP_MD_CTX *ctx = NULL;
     enum qh_err err;
 
     if (signature.size != call->key->set->output_size) {
@@ -181,10 +175,9 @@ static enum qh_err verify(const struct mech_call *call, struct bytes signature)
         return err;
     }
     if (EVP_DigestVerify(ctx, signature.base, signature.size, message.base, message.size) != 1) {
-        err = material_error(QH_ESIGNATURE);
+        return material_error(QH_ESIGNATURE);
     }
-    EVP_MD_CTX_free(ctx);
-    return err;
+    return QH_OK;
 }
 
 bool mech_takes_context(CK_MECHANISM_TYPE type)

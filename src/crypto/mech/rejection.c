@@ -3,14 +3,11 @@
 #include "crypto/mech/rejection.h"
 
 #include <openssl/core_names.h>
-#include <openssl/params.h>
 #include <sodium.h>
 #include <string.h>
 
-#include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/mech/masks.h"
-#include "crypto/mech/pkcs1.h"
 
 #define KDK_SIZE 32u    /* bytes of SHA-256 */
 #define CANDIDATES 128u /* lengths in CL, of two bytes each */
@@ -22,14 +19,13 @@ static enum qh_err hash_exponent(struct key *key, const struct key_hash *hash, s
                                  uint8_t ret_hash[KEY_HASH_SIZE_MAX])
 {
     SECRET_SCOPED struct secret *room = NULL;
-    BIGNUM *number = BN_secure_new();
+    SCOPED_BY(BN_clear_free) BIGNUM *number = BN_secure_new();
     enum qh_err err = number == NULL ? material_error(QH_ENOMEM) : secret_new(size, &room);
 
     if (err == QH_OK && (EVP_PKEY_get_bn_param(key->pkey, OSSL_PKEY_PARAM_RSA_D, &number) != 1 ||
                          BN_bn2binpad(number, secret_bytes(room), (int)size) < 0)) {
         err = material_error(QH_ESYSTEM);
     }
-    BN_clear_free(number);
     return err == QH_OK
                ? key_hash_data(key, hash, (struct bytes){secret_view(room), size}, ret_hash)
                : err;
@@ -39,22 +35,17 @@ static enum qh_err hash_exponent(struct key *key, const struct key_hash *hash, s
 static enum qh_err open_mac(struct key *key, bool legacy, EVP_MAC_CTX **ret_mac)
 {
     const struct key_hash *hash = key_hash_find(legacy ? CKM_SHA512 : CKM_SHA256);
-    /* OpenSSL only reads the name, but its parameter is not const. */
-    const OSSL_PARAM params[] = {
-        OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, (char *)(uintptr_t)hash->name, 0),
-        OSSL_PARAM_construct_end()};
-    EVP_MAC *hmac = EVP_MAC_fetch(library_context(), "HMAC", NULL);
-    EVP_MAC_CTX *mac = hmac == NULL ? NULL : EVP_MAC_CTX_new(hmac);
     uint8_t digest[KEY_HASH_SIZE_MAX];
-    enum qh_err err =
-        mac == NULL ? material_error(QH_ENOMEM)
-                    : hash_exponent(key, hash, legacy ? MATERIAL_RSA_SIZE_MAX : key->size, digest);
+    EVP_MAC_CTX *mac = NULL;
+    enum qh_err err = mech_hmac_open(hash, &mac);
 
-    if (err == QH_OK && EVP_MAC_init(mac, digest, hash->size, params) != 1) {
+    if (err == QH_OK) {
+        err = hash_exponent(key, hash, legacy ? MATERIAL_RSA_SIZE_MAX : key->size, digest);
+    }
+    if (err == QH_OK && EVP_MAC_init(mac, digest, hash->size, NULL) != 1) {
         err = material_error(QH_ESYSTEM);
     }
     sodium_memzero(digest, sizeof digest);
-    EVP_MAC_free(hmac);
     if (err != QH_OK) {
         EVP_MAC_CTX_free(mac);
         return err;
@@ -121,7 +112,7 @@ static bool make_standard(const EVP_MAC_CTX *keyed, struct bytes ciphertext, uin
 {
     uint32_t size = (uint32_t)ciphertext.size;
     uint8_t kdk[KDK_SIZE], candidates[2 * CANDIDATES];
-    EVP_MAC_CTX *mac = EVP_MAC_CTX_dup(keyed);
+    SCOPED_BY(EVP_MAC_CTX_free) EVP_MAC_CTX *mac = EVP_MAC_CTX_dup(keyed);
     bool done = mac != NULL && expand(mac, 0, ciphertext, kdk, sizeof kdk) &&
                 EVP_MAC_init(mac, kdk, sizeof kdk, NULL) == 1 &&
                 irprf(mac, "length", candidates, sizeof candidates) &&
@@ -133,7 +124,6 @@ static bool make_standard(const EVP_MAC_CTX *keyed, struct bytes ciphertext, uin
     }
     sodium_memzero(kdk, sizeof kdk);
     sodium_memzero(candidates, sizeof candidates);
-    EVP_MAC_CTX_free(mac);
     return done;
 }
 
@@ -180,4 +170,40 @@ uint32_t mech_rejection_size(const uint8_t *substitute, size_t modulus_size)
 
     memcpy(&size, substitute + modulus_size - sizeof size, sizeof size);
     return size;
+}
+
+/* ---- the padding, in constant time ---- */
+
+/* Move the message to @encoded + MECH_PKCS1_OVERHEAD. Returns all ones if the padding is valid.
+ * *ret_size is the message's size, or 0 for invalid padding. */
+static uint32_t find_message(uint8_t *encoded, uint32_t encoded_size, uint32_t *ret_size)
+{
+    uint32_t found = 0, zero_index = 0;
+    uint32_t good = mask_is_zero(encoded[0]) & mask_is_zero(encoded[1] ^ 2u);
+
+    for (uint32_t i = 2; i < encoded_size; i++) {
+        uint32_t is_zero = mask_is_zero(encoded[i]);
+
+        zero_index |= is_zero & ~found & i;
+        found |= is_zero;
+    }
+    good &= found & ~mask_is_less(zero_index, MECH_PKCS1_OVERHEAD - 1);
+    mask_shift_down(encoded + MECH_PKCS1_OVERHEAD, encoded_size - MECH_PKCS1_OVERHEAD,
+                    good & (zero_index + 1 - MECH_PKCS1_OVERHEAD));
+    *ret_size = good & (encoded_size - 1 - zero_index);
+    return good;
+}
+
+size_t mech_pkcs1_unpad_or(uint8_t *encoded, uint32_t encoded_size, const uint8_t *substitute,
+                           uint32_t substitute_size, bool may_be_empty, uint8_t *ret_message)
+{
+    uint32_t size, good = find_message(encoded, encoded_size, &size);
+
+    if (!may_be_empty) {
+        good &= ~mask_is_zero(size);
+    }
+    for (uint32_t i = 0; i < encoded_size - MECH_PKCS1_OVERHEAD; i++) {
+        ret_message[i] = mask_pick(good, encoded[MECH_PKCS1_OVERHEAD + i], substitute[i]);
+    }
+    return (good & size) | (~good & substitute_size);
 }

@@ -2,7 +2,7 @@
  *
  * OpenSSL 3.0 has no implicit rejection (that is 3.2's), and its check of the v1.5 padding puts
  * an entry in the error queue only when it fails. So v1.5 decrypts without padding, and
- * pkcs1.c removes the padding or selects the substitute of rejection.c. */
+ * rejection.c removes the padding or selects a substitute. */
 #include <openssl/core_names.h>
 #include <openssl/params.h>
 #include <openssl/rsa.h>
@@ -13,7 +13,6 @@
 #include "crypto/key/material.h"
 #include "crypto/mech/check.h"
 #include "crypto/mech/mech_private.h"
-#include "crypto/mech/pkcs1.h"
 #include "crypto/mech/rejection.h"
 #include "crypto/mech/rsa_plan.h"
 

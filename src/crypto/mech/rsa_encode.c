@@ -1,5 +1,5 @@
 /* The encodings of RSA signatures: RFC 8017, 9.1.1 and 9.2. */
-#include "crypto/mech/rsa_encode.h"
+#include "crypto/mech/rsa_plan.h"
 
 #include <sodium.h>
 #include <string.h>

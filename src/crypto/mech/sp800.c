@@ -4,6 +4,7 @@
 #include <sodium.h>
 #include <string.h>
 
+#include "crypto/core/scoped.h"
 #include "crypto/mech/mech_private.h"
 
 #define NUMBER_SIZE_MAX 8u /* bytes */
@@ -225,7 +226,7 @@ enum qh_err mech_derive_sp800(const struct mech_call *call, size_t size, struct 
     struct kdf kdf = {.pieces = params->info,
                       .variable = params->iv,
                       .counts = params->type == CKM_SP800_108_COUNTER_KDF};
-    struct secret *value = NULL;
+    SECRET_SCOPED struct secret *value = NULL;
     enum qh_err err;
 
     if (!mech_is_prf(prf.type) || params->info.size > MECH_DERIVE_DATA_SIZE_MAX ||
@@ -250,10 +251,5 @@ enum qh_err mech_derive_sp800(const struct mech_call *call, size_t size, struct 
     if (err == QH_OK) {
         err = run(&kdf, params->type, value);
     }
-    if (err != QH_OK) {
-        secret_free(value);
-        return err;
-    }
-    *ret_value = value;
-    return QH_OK;
+    return scoped_give(err, &value, ret_value);
 }

@@ -17,17 +17,14 @@ static bool key_bits_ok(uint32_t bits)
 }
 
 /* The two steps of CKM_RSA_AES_KEY_WRAP. */
+static const struct mech_params inner_params = {.type = CKM_AES_KEY_WRAP_KWP};
+
 static struct mech_params outer_params(const struct mech_params *params)
 {
     return (struct mech_params){.type = CKM_RSA_PKCS_OAEP,
                                 .hash = params->hash,
                                 .mgf = params->mgf,
                                 .label = params->label};
-}
-
-static struct mech_params inner_params(void)
-{
-    return (struct mech_params){.type = CKM_AES_KEY_WRAP_KWP};
 }
 
 static size_t kwp_size(size_t size)
@@ -93,12 +90,6 @@ static enum qh_err wrap_blocks(const struct mech_call *call, size_t padded_size,
     return wrap_bytes(&whole, out, room, ret_size);
 }
 
-/* Copy the first @size bytes, because @plain is as large as the wrapped key was. */
-static enum qh_err take_first(struct secret *plain, size_t size, struct secret **ret_plain)
-{
-    return size == 0 ? QH_EWRAPPED : secret_from(secret_view(plain), size, ret_plain);
-}
-
 static enum qh_err unwrap_bytes(const struct mech_call *call, struct secret **ret_plain)
 {
     SECRET_SCOPED struct secret *plain = NULL;
@@ -110,7 +101,11 @@ static enum qh_err unwrap_bytes(const struct mech_call *call, struct secret **re
     }
     err = mech_family_of(call->info)->make(call, secret_bytes(plain), secret_size(plain), &size);
     QH_ASSERT(err != QH_EROOM);
-    return err == QH_OK ? take_first(plain, size, ret_plain) : err;
+    if (err != QH_OK) {
+        return err;
+    }
+    /* Copy the result, because @plain is as large as the wrapped key was. */
+    return size == 0 ? QH_EWRAPPED : secret_from(secret_view(plain), size, ret_plain);
 }
 
 /* ---- CKM_RSA_AES_KEY_WRAP ---- */
@@ -122,24 +117,14 @@ static enum qh_err begin_step(struct key *key, const struct mech_params *params,
                       data, ret_call);
 }
 
-static enum qh_err wrap_inner(const struct secret *value, struct bytes plain, uint8_t *out,
-                              size_t room, size_t *ret_size)
+/* Begin the step with the AES key @value. Owns: key_free(*key), also after a failure. */
+static enum qh_err begin_inner(const struct secret *value, bool wrap, struct bytes data,
+                               struct key **key, struct mech_call *ret_call)
 {
-    struct mech_params params = inner_params();
-    struct mech_call call;
-    struct key *key;
     enum qh_err err = key_open(CKO_SECRET_KEY, CKK_AES,
-                               (struct bytes){secret_view(value), secret_size(value)}, &key);
+                               (struct bytes){secret_view(value), secret_size(value)}, key);
 
-    if (err != QH_OK) {
-        return err;
-    }
-    err = begin_step(key, &params, true, plain, &call);
-    if (err == QH_OK) {
-        err = wrap_bytes(&call, out, room, ret_size);
-    }
-    key_free(key);
-    return err;
+    return err == QH_OK ? begin_step(*key, &inner_params, wrap, data, ret_call) : err;
 }
 
 static enum qh_err wrap_rsa_aes(const struct mech_call *call, uint8_t *out, size_t room,
@@ -148,7 +133,8 @@ static enum qh_err wrap_rsa_aes(const struct mech_call *call, uint8_t *out, size
     struct mech_params params = outer_params(call->params);
     SECRET_SCOPED struct secret *value = NULL;
     size_t outer_size = 0, inner_size = 0;
-    struct mech_call outer;
+    KEY_SCOPED struct key *key = NULL;
+    struct mech_call outer, inner;
     enum qh_err err;
 
     if (!key_bits_ok(call->params->key_bits)) {
@@ -170,31 +156,14 @@ static enum qh_err wrap_rsa_aes(const struct mech_call *call, uint8_t *out, size
         err = wrap_bytes(&outer, out, room, &outer_size);
     }
     if (err == QH_OK) {
-        err = wrap_inner(value, call->data, out + outer_size, room - outer_size, &inner_size);
+        err = begin_inner(value, true, call->data, &key, &inner);
+    }
+    if (err == QH_OK) {
+        err = wrap_bytes(&inner, out + outer_size, room - outer_size, &inner_size);
     }
     if (err == QH_OK) {
         *ret_size = outer_size + inner_size;
     }
-    return err;
-}
-
-static enum qh_err unwrap_inner(const struct secret *value, struct bytes wrapped,
-                                struct secret **ret_plain)
-{
-    struct mech_params params = inner_params();
-    struct mech_call call;
-    struct key *key;
-    enum qh_err err = key_open(CKO_SECRET_KEY, CKK_AES,
-                               (struct bytes){secret_view(value), secret_size(value)}, &key);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    err = begin_step(key, &params, false, wrapped, &call);
-    if (err == QH_OK) {
-        err = unwrap_bytes(&call, ret_plain);
-    }
-    key_free(key);
     return err;
 }
 
@@ -203,7 +172,8 @@ static enum qh_err unwrap_rsa_aes(const struct mech_call *call, struct secret **
     struct mech_params params = outer_params(call->params);
     SECRET_SCOPED struct secret *value = NULL;
     size_t outer_size = call->key->size;
-    struct mech_call outer;
+    KEY_SCOPED struct key *key = NULL;
+    struct mech_call outer, inner;
     enum qh_err err;
 
     if (!key_bits_ok(call->params->key_bits)) {
@@ -221,12 +191,12 @@ static enum qh_err unwrap_rsa_aes(const struct mech_call *call, struct secret **
     if (err == QH_OK && secret_size(value) != call->params->key_bits / 8) {
         err = QH_EWRAPPED;
     }
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        struct bytes rest = {call->data.base + outer_size, call->data.size - outer_size};
+
+        err = begin_inner(value, false, rest, &key, &inner);
     }
-    return unwrap_inner(value,
-                        (struct bytes){call->data.base + outer_size, call->data.size - outer_size},
-                        ret_plain);
+    return err == QH_OK ? unwrap_bytes(&inner, ret_plain) : err;
 }
 
 /* ---- */

@@ -3,6 +3,7 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
+#include "crypto/core/scoped.h"
 #include "crypto/pki/pki_private.h"
 
 #define PKI_AUTHORITY_NAME "Quadhsm authority" /* no node's name has a blank */
@@ -43,11 +44,7 @@ QH_RESULT pki_authority_new(const char *cluster_name, uint64_t now_unix_s, struc
     }
     err = pki_key_to_secret(key, &secret);
     err = err == QH_OK ? pki_cert_to_der(cert, ret_cert) : err;
-    if (err == QH_OK) {
-        *ret_key = secret;
-        secret = NULL;
-    }
-    return err;
+    return scoped_give(err, &secret, ret_key);
 }
 
 /* ---- renewed ---- */

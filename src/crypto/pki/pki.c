@@ -2,6 +2,7 @@
 #include "crypto/pki/pki.h"
 
 #include <openssl/ec.h>
+#include <openssl/x509.h>
 #include <openssl/x509v3.h>
 #include <sodium.h>
 #include <stdio.h>
@@ -9,6 +10,8 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "crypto/core/scoped.h"
+#include "crypto/core/signer.h"
 #include "crypto/pki/parse.h"
 #include "crypto/pki/pki_private.h"
 
@@ -30,7 +33,7 @@ bool pki_client_name_valid(const char *name)
 
 QH_RESULT pki_key_to_secret(EVP_PKEY *key, struct secret **ret_key)
 {
-    PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(key);
+    SCOPED_BY(PKCS8_PRIV_KEY_INFO_free) PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(key);
     int size = info != NULL ? i2d_PKCS8_PRIV_KEY_INFO(info, NULL) : 0;
     enum qh_err err = size > 0 ? secret_new((size_t)size, ret_key) : QH_ESYSTEM;
 
@@ -39,18 +42,16 @@ QH_RESULT pki_key_to_secret(EVP_PKEY *key, struct secret **ret_key)
 
         QH_ASSERT(i2d_PKCS8_PRIV_KEY_INFO(info, &next) == size);
     }
-    PKCS8_PRIV_KEY_INFO_free(info); /* wipes the key */
     return err;
 }
 
 EVP_PKEY *pki_key_from_secret(const struct secret *secret)
 {
     const unsigned char *next = secret_view(secret);
+    SCOPED_BY(PKCS8_PRIV_KEY_INFO_free)
     PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &next, (long)secret_size(secret));
-    EVP_PKEY *key = info != NULL ? EVP_PKCS82PKEY(info) : NULL;
 
-    PKCS8_PRIV_KEY_INFO_free(info);
-    return key;
+    return info != NULL ? EVP_PKCS82PKEY(info) : NULL;
 }
 
 bool pki_key_accepted(EVP_PKEY *key)
@@ -138,15 +139,12 @@ bool pki_extension_add(X509 *cert, X509 *issuer, int nid, const char *text)
 bool pki_serial_set(X509 *cert)
 {
     uint8_t serial[PKI_SERIAL_SIZE];
-    BIGNUM *number;
-    bool set;
+    SCOPED_BY(BN_free) BIGNUM *number = NULL;
 
     randombytes_buf(serial, sizeof serial);
     serial[0] = (uint8_t)((serial[0] & 0x7f) | 0x40); /* positive, and of full length */
     number = BN_bin2bn(serial, sizeof serial, NULL);
-    set = number != NULL && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(cert)) != NULL;
-    BN_free(number);
-    return set;
+    return number != NULL && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(cert)) != NULL;
 }
 
 static bool validity_set(X509 *cert, uint64_t now_unix_s, uint32_t days)
@@ -172,11 +170,6 @@ X509 *pki_cert_begin(EVP_PKEY *key, uint64_t now_unix_s, uint32_t days)
 
 /* ---- requests ---- */
 
-static void request_release(X509_REQ **request)
-{
-    X509_REQ_free(*request);
-}
-
 static X509_REQ *request_make(EVP_PKEY *key, const char *common_name)
 {
     X509_REQ *request = X509_REQ_new();
@@ -199,7 +192,7 @@ static bool common_name_valid(const char *name)
 QH_RESULT pki_request_for(const char *common_name, const struct secret *key, struct buffer *ret_csr)
 {
     PKI_KEY_SCOPED EVP_PKEY *pair = pki_key_from_secret(key);
-    SCOPED(request_release) X509_REQ *request = NULL;
+    SCOPED_BY(X509_REQ_free) X509_REQ *request = NULL;
 
     if (pair == NULL) {
         return QH_EMALFORMED;
@@ -218,11 +211,7 @@ QH_RESULT pki_request_new(const char *common_name, struct secret **ret_key, stru
     enum qh_err err = key != NULL ? pki_key_to_secret(key, &secret) : QH_ESYSTEM;
 
     err = err == QH_OK ? pki_request_for(common_name, secret, ret_csr) : err;
-    if (err == QH_OK) {
-        *ret_key = secret;
-        secret = NULL;
-    }
-    return err;
+    return scoped_give(err, &secret, ret_key);
 }
 
 /* Check the key's type first, because a huge key could make the signature check slow.
@@ -287,7 +276,7 @@ static bool end_with(X509 *cert, const X509 *issuer, uint64_t now_unix_s)
 static QH_RESULT leaf_issue(struct bytes ca_cert, const struct secret *ca_key, struct bytes csr,
                             const struct leaf *leaf, uint64_t now_unix_s, struct buffer *ret_cert)
 {
-    SCOPED(request_release) X509_REQ *request = NULL;
+    SCOPED_BY(X509_REQ_free) X509_REQ *request = NULL;
     PKI_CERT_SCOPED X509 *issuer = pki_cert_from_der(ca_cert);
     PKI_KEY_SCOPED EVP_PKEY *issuer_key = pki_key_from_secret(ca_key);
     PKI_CERT_SCOPED X509 *cert = NULL;
@@ -392,7 +381,7 @@ QH_RESULT pki_cert_pin(struct bytes cert, uint8_t ret_pin[FINGERPRINT_SIZE])
 bool pki_cert_fits(struct bytes cert, struct bytes csr)
 {
     PKI_CERT_SCOPED X509 *parsed = pki_cert_from_der(cert);
-    SCOPED(request_release) X509_REQ *request = NULL;
+    SCOPED_BY(X509_REQ_free) X509_REQ *request = NULL;
 
     return parsed != NULL && request_parse(csr, &request) == QH_OK &&
            EVP_PKEY_eq(X509_get0_pubkey(parsed), X509_REQ_get0_pubkey(request)) == 1;
@@ -404,4 +393,17 @@ QH_RESULT pki_fingerprint(struct bytes cert, uint8_t ret_fingerprint[FINGERPRINT
         return QH_ESYSTEM;
     }
     return QH_OK;
+}
+
+/* ---- texts that the authority has signed ---- */
+
+QH_RESULT pki_signed_check(struct bytes cert, struct bytes text, struct bytes signature)
+{
+    const unsigned char *at = cert.base;
+    SCOPED_BY(X509_free) X509 *certificate = d2i_X509(NULL, &at, (long)cert.size);
+    SCOPED_BY(OPENSSL_free) unsigned char *key = NULL;
+    int size = certificate != NULL ? i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &key) : 0;
+
+    return size > 0 ? signer_verify((struct bytes){key, (size_t)size}, text, signature)
+                    : QH_EMALFORMED;
 }

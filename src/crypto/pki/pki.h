@@ -111,4 +111,12 @@ QH_RESULT pki_request_to_pem(struct bytes csr, struct buffer *ret_pem);
 /* 1 to CLIENT_NAME_LENGTH_MAX letters, digits, '-', '.' and '_', a letter or digit at both ends. */
 bool pki_client_name_valid(const char *name);
 
+/* Checks texts that the cluster's authority has signed. This needs only its certificate, so a node
+ * without the cluster's key can do it. The first line of such a text says what it is for. Pure.
+ * Thread: any.
+ *
+ * Did the holder of the private key of @cert (DER) sign @text, with signer_sign()?
+ * Errors: QH_EMALFORMED (the certificate), and those of signer_verify(). */
+QH_RESULT pki_signed_check(struct bytes cert, struct bytes text, struct bytes signature);
+
 #endif

@@ -23,7 +23,7 @@
  * bytes of MAC, which the signature cannot cover.
  *
  * A file brings the key of its signature along, so a right signature alone proves no origin:
- * see hsm/backup_origin.h. Pure: the caller passes a function that reads the file.
+ * see hsm/restored.h. Pure: the caller passes a function that reads the file.
  * Thread: any, one at a time.
  */
 #ifndef QH_CRYPTO_RECOVERY_BACKUP_FILE_H

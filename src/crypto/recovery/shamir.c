@@ -52,8 +52,8 @@ static QH_RESULT mask_new(struct secret **ret_mask, struct secret **ret_room)
 
 /* ---- splitting ---- */
 
-static QH_RESULT connection_quota_new(const struct shamir_head *head, unsigned count,
-                                      struct secret **ret_shares)
+static QH_RESULT shares_new(const struct shamir_head *head, unsigned count,
+                            struct secret **ret_shares)
 {
     for (unsigned i = 0; i < count; i++) {
         struct bytes_writer writer;
@@ -117,7 +117,7 @@ QH_RESULT shamir_make(enum shamir_kind kind, const struct secret *secret, unsign
     }
     recovery_public(secret, public);
     recovery_id(public, head.id);
-    err = connection_quota_new(&head, count, shares);
+    err = shares_new(&head, count, shares);
     if (err == QH_OK) {
         err = fill_shares(secret, needed, count, shares);
     }

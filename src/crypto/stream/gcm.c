@@ -2,12 +2,10 @@
  * out before the tag was checked. The first pass notes a keyed hash of each part, and the second
  * pass decrypts a part only if it still has that hash. */
 #include <sodium.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/core/library.h"
 #include "crypto/key/material.h"
 #include "crypto/stream/stream_private.h"
 
@@ -27,40 +25,12 @@ static size_t tag_size(const struct mech_call *call)
     return call->params->tag_bits / 8;
 }
 
-static enum qh_err update(EVP_CIPHER_CTX *ctx, struct bytes data, uint8_t *out)
-{
-    int size = 0;
-
-    return data.size == 0 || EVP_CipherUpdate(ctx, out, &size, data.base, (int)data.size) == 1
-               ? QH_OK
-               : material_error(QH_ESYSTEM);
-}
-
 /* Open a context at the start of the data, replacing any previous context. */
 static enum qh_err open_cipher(struct mech_stream *state, const struct mech_call *call)
 {
-    const struct mech_params *params = call->params;
-    const uint8_t *secret = secret_view(call->key->secret);
-    int encrypting = call->use == KEY_ENCRYPT;
-    EVP_CIPHER *cipher;
-    char name[16];
-    enum qh_err err = QH_OK;
+    enum qh_err err = mech_cipher_open(call, call->params->iv, NULL, &state->cipher);
 
-    (void)snprintf(name, sizeof name, "AES-%zu-GCM", 8 * call->key->size);
-    cipher = EVP_CIPHER_fetch(library_context(), name, NULL);
-    EVP_CIPHER_CTX_free(state->cipher);
-    state->cipher = EVP_CIPHER_CTX_new();
-    if (cipher == NULL || state->cipher == NULL) {
-        err = material_error(QH_ENOMEM);
-    } else if (EVP_CipherInit_ex2(state->cipher, cipher, NULL, NULL, encrypting, NULL) != 1 ||
-               EVP_CIPHER_CTX_ctrl(state->cipher, EVP_CTRL_AEAD_SET_IVLEN, (int)params->iv.size,
-                                   NULL) != 1 ||
-               EVP_CipherInit_ex2(state->cipher, NULL, secret, params->iv.base, encrypting, NULL) !=
-                   1) {
-        err = material_error(QH_ESYSTEM);
-    }
-    EVP_CIPHER_free(cipher);
-    return err == QH_OK ? update(state->cipher, params->aad, NULL) : err;
+    return err == QH_OK ? mech_cipher_update(state->cipher, call->params->aad, NULL) : err;
 }
 
 /* ---- encryption ---- */
@@ -79,7 +49,7 @@ static enum qh_err feed_encrypt(struct mech_stream *state, const struct mech_cal
 {
     QH_ASSERT(output->room >= call->data.size);
     output->size = call->data.size;
-    return update(state->cipher, call->data, output->out);
+    return mech_cipher_update(state->cipher, call->data, output->out);
 }
 
 static enum qh_err end_encrypt(struct mech_stream *state, const struct mech_call *call,
@@ -151,9 +121,9 @@ static enum qh_err authenticate(struct mech_stream *state, struct bytes data)
     for (size_t at = 0; at < data.size && err == QH_OK; at += sizeof scratch) {
         size_t left = data.size - at;
 
-        err = update(state->cipher,
-                     (struct bytes){data.base + at, left < sizeof scratch ? left : sizeof scratch},
-                     scratch);
+        err = mech_cipher_update(
+            state->cipher,
+            (struct bytes){data.base + at, left < sizeof scratch ? left : sizeof scratch}, scratch);
     }
     sodium_memzero(scratch, sizeof scratch);
     return err;
@@ -177,7 +147,7 @@ static enum qh_err feed_decrypt(struct mech_stream *state, const struct mech_cal
     }
     QH_ASSERT(output->room >= data.size);
     output->size = data.size;
-    return update(state->cipher, data, output->out);
+    return mech_cipher_update(state->cipher, data, output->out);
 }
 
 static enum qh_err end_decrypt(struct mech_stream *state, const struct mech_call *call,

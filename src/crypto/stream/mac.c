@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
-#include "crypto/mech/mac.h"
+#include "crypto/mech/mech_private.h"
 #include "crypto/stream/stream_private.h"
 
 /* Output or compare the finished MAC. Then wipe it, because after a failed verification the correct
@@ -42,10 +42,9 @@ static enum qh_err check_size(const struct mech_call *call, struct bytes signatu
 /* Returns 0 if memory runs out. */
 static size_t block_size(const struct key_hash *hash)
 {
-    EVP_MD *algorithm = EVP_MD_fetch(library_context(), hash->name, NULL);
+    SCOPED_BY(EVP_MD_free) EVP_MD *algorithm = EVP_MD_fetch(library_context(), hash->name, NULL);
     int size = algorithm != NULL ? EVP_MD_get_block_size(algorithm) : 0;
 
-    EVP_MD_free(algorithm);
     return size > 0 ? (size_t)size : 0;
 }
 
@@ -114,13 +113,6 @@ static enum qh_err begin_hmac(struct mech_stream *state, const struct mech_call 
     return err;
 }
 
-static enum qh_err feed_hmac(struct mech_stream *state, const struct mech_call *call,
-                             struct mech_stream_output *output)
-{
-    (void)output;
-    return mech_digest_update(state->digest, call->data);
-}
-
 static enum qh_err end_hmac(struct mech_stream *state, const struct mech_call *call,
                             struct bytes signature, struct mech_stream_output *output)
 {
@@ -137,7 +129,7 @@ static enum qh_err end_hmac(struct mech_stream *state, const struct mech_call *c
     return err == QH_OK ? conclude(call, mac, size, signature, output) : err;
 }
 
-const struct mech_stream_kind mech_stream_hmac = {1, begin_hmac, feed_hmac, end_hmac};
+const struct mech_stream_kind mech_stream_hmac = {1, begin_hmac, mech_stream_feed_hash, end_hmac};
 
 /* ---- CMAC ---- */
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "crypto/mech/mac.h"
+#include "crypto/mech/mech_private.h"
 #include "crypto/stream/stream_private.h"
 
 /* ---- all data at once ---- */
@@ -31,8 +31,8 @@ static enum qh_err begin_hash(struct mech_stream *state, const struct mech_call 
     return mech_digest_new(call->info->digest, &state->digest);
 }
 
-static enum qh_err feed_hash(struct mech_stream *state, const struct mech_call *call,
-                             struct mech_stream_output *output)
+enum qh_err mech_stream_feed_hash(struct mech_stream *state, const struct mech_call *call,
+                                  struct mech_stream_output *output)
 {
     (void)output;
     return mech_digest_update(state->digest, call->data);
@@ -48,7 +48,7 @@ static enum qh_err end_hash(struct mech_stream *state, const struct mech_call *c
     return err == QH_OK ? conclude(call, (struct bytes){hash, size}, signature, output) : err;
 }
 
-static const struct mech_stream_kind kind_hash = {1, begin_hash, feed_hash, end_hash};
+static const struct mech_stream_kind kind_hash = {1, begin_hash, mech_stream_feed_hash, end_hash};
 
 static enum qh_err begin_kept(struct mech_stream *state, const struct mech_call *call,
                               struct bytes signature)

@@ -38,6 +38,10 @@ struct mech_stream_kind {
                        struct bytes signature, struct mech_stream_output *output);
 };
 
+/* Add the part to the stream's first digest. */
+enum qh_err mech_stream_feed_hash(struct mech_stream *state, const struct mech_call *call,
+                                  struct mech_stream_output *output);
+
 extern const struct mech_stream_kind mech_stream_hmac, mech_stream_cmac, mech_stream_gcm_encrypt,
     mech_stream_gcm_decrypt, mech_stream_ed25519_sign, mech_stream_ed25519_verify;
 

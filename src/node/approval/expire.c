@@ -4,7 +4,7 @@
 #include <sodium.h>
 
 #include "node/approval/record.h"
-#include "node/audit/own.h"
+#include "node/audit/event.h"
 #include "wire/frame.h"
 
 struct search {

@@ -45,9 +45,8 @@ bool judge_is_sealed_marked(const struct trial *trial, const uint8_t *partition_
     const struct keyring *keyring = view_keyring(trial->request->node->view);
     const struct directory_partition *partition =
         directory_partition(trial->directory, partition_id);
-    struct object *object;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
     enum qh_err err;
-    bool marked;
 
     if (partition == NULL) {
         return true;
@@ -57,9 +56,7 @@ bool judge_is_sealed_marked(const struct trial *trial, const uint8_t *partition_
     if (err != QH_OK) {
         return err != QH_ECORRUPT && err != QH_EMALFORMED;
     }
-    marked = has_mark(trial, partition_id, object);
-    object_free(object);
-    return marked;
+    return has_mark(trial, partition_id, object);
 }
 
 /* This reads the store, because the view lacks the objects of a partition that was just restored.

@@ -3,7 +3,6 @@
 
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
@@ -139,7 +138,7 @@ static void put_export(FILE *file, const struct request *request, const struct o
 QH_RESULT approval_legacy_export(const struct request *request, const struct object *key,
                                  const struct object *wrapping, uint8_t ret_subject[SEAL_MAC_SIZE])
 {
-    char *lines = NULL;
+    MEMORY_SCOPED char *lines = NULL;
     size_t length = 0;
     FILE *file = open_memstream(&lines, &length);
     bool written;
@@ -153,7 +152,6 @@ QH_RESULT approval_legacy_export(const struct request *request, const struct obj
     if (written) {
         mac(request, (struct bytes){(const uint8_t *)lines, length}, ret_subject);
     }
-    free(lines);
     return written ? QH_OK : QH_ENOMEM;
 }
 

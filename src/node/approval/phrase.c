@@ -8,7 +8,7 @@
 #include "base/role.h"
 #include "hsm/join_token.h"
 #include "hsm/object_origin.h"
-#include "hsm/rules_text.h"
+#include "hsm/rule.h"
 #include "node/approval/judge.h"
 #include "node/control/trash.h"
 #include "wire/frame.h"

@@ -103,7 +103,7 @@ void phrase_sealed(struct draft *draft, const uint8_t *id, struct bytes value)
     const struct directory_partition *partition =
         directory_partition(draft->directory, draft->message->partition.data);
     const struct keyring *keyring = view_keyring(draft->request->node->view);
-    struct object *object = NULL;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
     enum qh_err err = partition != NULL ? object_open(partition->key, keyring_cluster(keyring),
                                                       partition->id, id, value, false, &object)
                                         : QH_ENOTFOUND;
@@ -112,5 +112,4 @@ void phrase_sealed(struct draft *draft, const uint8_t *id, struct bytes value)
         draft->err = err;
     }
     phrase_object(draft, object, id);
-    object_free(object);
 }

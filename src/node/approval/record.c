@@ -13,7 +13,6 @@
 #include "crypto/audit/approval.h"
 #include "crypto/core/signer.h"
 #include "hsm/formats.h"
-#include "node/approval/asker.h"
 #include "node/audit/details.h"
 #include "node/control/change_list.h"
 #include "node/request/node.h"

@@ -1,12 +1,13 @@
 /* Checks a request's fields, has its sentence written, and makes the binding. */
 #include "node/approval/sentence.h"
 
+#include <inttypes.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"
-#include "node/approval/asker.h"
+#include "base/role.h"
 #include "node/approval/phrase.h"
 #include "wire/operation.h"
 
@@ -101,7 +102,7 @@ static QH_RESULT hash_fields(const Quadhsm__Request *request, const char *varyin
 {
     const ProtobufCMessage *message = operation_message(request);
     const ProtobufCMessageDescriptor *type = message->descriptor;
-    uint8_t *copy = malloc(type->sizeof_message);
+    MEMORY_SCOPED uint8_t *copy = malloc(type->sizeof_message);
 
     if (copy == NULL) {
         return QH_ENOMEM;
@@ -122,7 +123,6 @@ static QH_RESULT hash_fields(const Quadhsm__Request *request, const char *varyin
         }
     }
     approval_text_hash(request->op_case, (const ProtobufCMessage *)(const void *)copy, ret_hash);
-    free(copy);
     return QH_OK;
 }
 
@@ -219,4 +219,52 @@ QH_RESULT sentence_of_export(const struct request *request, const struct object 
 
     write_sentence(&draft, sentence);
     return draft.err;
+}
+
+/* ---- askers ---- */
+
+static uint64_t raft_id_of(const struct node *node)
+{
+    const struct directory_node *self =
+        directory_node_by_name(view_directory(node->view), node->config->node);
+
+    return self != NULL ? self->raft_id : 0;
+}
+
+void asker_id(const struct request *request, uint8_t ret_id[ASKER_ID_SIZE])
+{
+    struct bytes_writer writer;
+
+    memset(ret_id, 0, ASKER_ID_SIZE);
+    bytes_writer_init(&writer, ret_id, ASKER_ID_SIZE);
+    bytes_write_u8(&writer, (uint8_t)request->origin);
+    bytes_write_u8(&writer, (uint8_t)request->ticket.role);
+    bytes_write_span(&writer, request->ticket.user, USER_ID_SIZE);
+    if (request->origin == REQUEST_FROM_CONTROL) {
+        /* request->client is random for each connection to the socket. */
+        bytes_write_u64(&writer, raft_id_of(request->node));
+    } else {
+        bytes_write_span(&writer, request->client, CLIENT_ID_SIZE);
+    }
+}
+
+/* The names of nodes, clients and users have only letters, digits and some punctuation. */
+void asker_describe(const struct request *request, struct approval_text *text)
+{
+    if (request->origin == REQUEST_FROM_CONTROL) {
+        approval_text_add(text, "node %s (raft id %" PRIu64 ") at its control socket",
+                          request->node->config->node, raft_id_of(request->node));
+    } else {
+        approval_text_add(text, "client %s (id ", request->client_name);
+        approval_text_hex(text, (struct bytes){request->client, CLIENT_ID_SIZE});
+        approval_text_add(text, ")");
+    }
+    if (!sodium_is_zero(request->ticket.user, USER_ID_SIZE)) {
+        approval_text_add(text, ", user %s (id ", request->user_name);
+        approval_text_hex(text, (struct bytes){request->ticket.user, USER_ID_SIZE});
+        approval_text_add(text, ") as %s", role_word(request->ticket.role, "none"));
+    } else if (request->ticket.role != HSM_ROLE_NONE) {
+        approval_text_add(text, ", with the shared login of %s",
+                          role_word(request->ticket.role, "none"));
+    }
 }

@@ -7,12 +7,15 @@
 
 #include "base/log.h"
 #include "crypto/audit/chain.h"
+#include "crypto/audit/export.h"
 #include "hsm/audit_jump.h"
 #include "hsm/formats.h"
 #include "hsm/record.h"
 #include "node/audit/older.h"
 #include "node/control/change_list_private.h"
+#include "node/control/left_out.h"
 #include "node/control/recovered.h"
+#include "node/request/node.h"
 #include "proto/audit.pb-c.h"
 #include "wire/frame.h"
 
@@ -176,7 +179,7 @@ static QH_RESULT add_event(struct draft *draft, const struct keyring *keyring,
                            const struct store_record *record)
 {
     struct chain *chain = &draft->chain;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     Quadhsm__AuditEvent *event;
     size_t size;
     enum qh_err err = record_open_in(keyring, record->key, record->value, draft->room,
@@ -203,7 +206,6 @@ static QH_RESULT add_event(struct draft *draft, const struct keyring *keyring,
         draft->size += size;
         chain->event++;
     }
-    wire_message_free(message);
     return err;
 }
 
@@ -242,7 +244,7 @@ static bool visit_oldest(void *data, const struct store_record *record)
 {
     struct oldest *oldest = data;
     const Quadhsm__AuditBlock *block;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     bool goes;
 
     if (oldest->count == REMOVALS_MAX ||
@@ -260,7 +262,6 @@ static bool visit_oldest(void *data, const struct store_record *record)
             oldest->earlier -= block->n_events;
         }
     }
-    wire_message_free(message);
     return goes;
 }
 
@@ -561,4 +562,49 @@ QH_RESULT audit_blocks_read(struct request *request, const struct store *store)
     }
     err = read_pending(&reading, store);
     return err == QH_OK ? add_end(&reading, store, node_unix_ms(request->node)) : err;
+}
+
+/* ---- the members in the end of the trail ---- */
+
+static QH_RESULT add_names(const struct node *node, Quadhsm__AuditBlock *end)
+{
+    const struct directory *directory = view_directory(node->view);
+
+    for (unsigned i = 0; i < directory->node_count; i++) {
+        if (!node_kind_serves(directory->nodes[i].kind) ||
+            left_out_joined_earlier(node->control, directory->nodes[i].raft_id,
+                                    atomic_load(&node->generation))) {
+            continue;
+        }
+        if (!request_append_text(&end->members, &end->n_members, directory->nodes[i].name)) {
+            return QH_ENOMEM;
+        }
+    }
+    return QH_OK;
+}
+
+static QH_RESULT sign(const struct keyring *keyring, Quadhsm__AuditBlock *end)
+{
+    struct audit_members members = {wire_span(end->signature), end->members, end->n_members};
+    uint8_t signature[AUDIT_SIGNATURE_SIZE];
+    enum qh_err err = audit_export_sign(keyring_audit_key(keyring), &members, signature);
+
+    if (err != QH_OK) {
+        return err;
+    }
+    end->members_signature = wire_bytes((struct bytes){signature, sizeof signature});
+    return end->members_signature.data != NULL ? QH_OK : QH_ENOMEM;
+}
+
+QH_RESULT audit_members_add(struct request *request)
+{
+    Quadhsm__AuditBlock *end = request->response->audit->end;
+    enum qh_err err;
+
+    if (end == NULL || !request->message->audit_read->with_members ||
+        !view_allows(request->node->view, FEATURE_EXPORT_MARKS)) {
+        return QH_OK;
+    }
+    err = add_names(request->node, end);
+    return err == QH_OK ? sign(view_keyring(request->node->view), end) : err;
 }

@@ -25,4 +25,12 @@ QH_RESULT audit_blocks_build(const struct keyring *keyring, const struct directo
 /* Answer an AuditRead with the page that it asks for. Errors: those of opening and signing. */
 QH_RESULT audit_blocks_read(struct request *request, const struct store *store);
 
+/* Names the members in the end of the audit trail, so that a verifier knows whose uses of keys an
+ * export must have (crypto/audit/export.h). Thread: control, between view_enter() and
+ * view_leave().
+ *
+ * Complete the answer to an AuditRead, if the client has asked for the members and the page has the
+ * end. Errors: QH_ENOMEM, QH_ESYSTEM. */
+QH_RESULT audit_members_add(struct request *request);
+
 #endif

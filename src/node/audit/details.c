@@ -14,7 +14,7 @@
 #include "crypto/key/material.h"
 #include "crypto/key/pq_set.h"
 #include "hsm/lifecycle.h"
-#include "hsm/rules_text.h"
+#include "hsm/rule.h"
 #include "wire/effect.h"
 #include "wire/frame.h"
 #include "wire/operation.h"

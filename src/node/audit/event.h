@@ -50,4 +50,21 @@ void audit_event_add_used(Quadhsm__AuditEvent *event, Quadhsm__AuditObject *room
  * to node->tell. This happens in every format version. */
 void audit_event_log(const struct request *request);
 
+/* Events of the audit trail for changes that a node makes by itself, without a request: anchors of
+ * the usage log, nodes that became voters, new format versions, and the removal of expired deleted
+ * objects. The event is part of the transaction that makes the change, as for requests.
+ *
+ * Thread: control, inside view_enter(). */
+
+/* Add the event to @list. @operation is a word like those of wire/operation.c, and @details is a
+ * text like that of audit_details(). Does nothing while the cluster's format has no events.
+ * Errors: those of record_seal(). */
+QH_RESULT audit_own_put(struct change_list *list, const struct node *node, const char *operation,
+                        const char *details);
+
+/* Add the event, and the change that it describes: change_update_record() of @key. */
+QH_RESULT audit_own_update(struct change_list *list, const struct node *node,
+                           const struct record_key *key, const ProtobufCMessage *message,
+                           const char *operation, const char *details);
+
 #endif

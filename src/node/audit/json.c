@@ -1,5 +1,5 @@
 /* Writes events as lines of JSON. */
-#include "node/audit/json.h"
+#include "node/audit/output.h"
 
 #include <inttypes.h>
 #include <stdbool.h>

@@ -16,7 +16,6 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/audit/json.h"
 #include "raft-glue/disk/datadir.h"
 #include "wire/frame.h"
 

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "proto/audit.pb-c.h"
 
 struct audit_output;
 
@@ -34,5 +35,14 @@ void audit_output_miss(struct audit_output *output, unsigned count);
 void audit_output_tick(struct audit_output *output, uint64_t now_ms);
 /* Log all lost lines now, because the node stops. */
 void audit_output_tell(struct audit_output *output);
+
+/* Events of the audit trail as lines of JSON, for programs that collect logs. The fields have the
+ * names of `quadhsm audit list --json`, and "time" is the time in UTC. Pure. Thread: any. */
+#define AUDIT_JSON_ROOM 16384u
+
+/* Write one line, including its newline. Bytes that are not text appear as \xNN, and labels are cut
+ * to fit. Returns the line's length. */
+size_t audit_json_line(const Quadhsm__AuditEvent *event, const char *node,
+                       char ret_line[AUDIT_JSON_ROOM]);
 
 #endif

@@ -34,7 +34,7 @@ static QH_RESULT check_missing(const struct node *node, const struct recovered_n
 {
     char details[AUDIT_DETAILS_LENGTH_MAX + 1];
     const Quadhsm__AuditEvent *event;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err =
         control_load_record(node->control, &key, &quadhsm__audit_event__descriptor, &message);
 
@@ -46,7 +46,6 @@ static QH_RESULT check_missing(const struct node *node, const struct recovered_n
     if (event->unix_ms == note->unix_ms && strcmp(event->details, details) == 0) {
         err = QH_EEXIST;
     }
-    wire_message_free(message);
     return err;
 }
 

@@ -6,10 +6,10 @@
  *
  * The trail (h/) has the newest events of everybody, without a gap. Its oldest block leaves when
  * the others have enough events for the first limit. The same transaction appends the block's
- * events of officers (keeper.h), with their bytes and numbers, to the chain of their role. These
- * older chains are linked and signed like the trail, and the second limit applies to each of them.
- * So no role can use up the room of a higher one. An event is classified only when it leaves, so
- * a trail of an older build needs no migration, and an older command reads the trail as before.
+ * events of officers (audit_keeper()), with their bytes and numbers, to the chain of their role.
+ * These older chains are linked and signed like the trail, and the second limit applies to each of
+ * them. So no role can use up the room of a higher one. An event is classified only when it leaves,
+ * so a trail of an older build needs no migration, and an older command reads the trail as before.
  *
  * With approvals on, the events of security officers are held: the limit drops none of them,
  * because one officer could otherwise push evidence out with harmless changes. Only a lower limit
@@ -38,5 +38,15 @@ QH_RESULT audit_retention_build(const struct keyring *keyring, const struct dire
  * Errors: QH_ELIMIT, with *ret_detail; those of trail_load(). */
 QH_RESULT audit_retention_gate(const struct request *request, const Quadhsm__AuditEvent *event,
                                const char **ret_detail);
+
+/* Decides which retention an event of the audit trail has, by the weakest role that
+ * can cause any number of such events. Pure. Thread: any. */
+
+/* In the details of an export that was made while the chain of security officers was full. */
+#define AUDIT_KEEPER_FULL "trail_full=yes"
+
+/* Returns HSM_ROLE_SO, HSM_ROLE_PO, or HSM_ROLE_NONE for an event that is dropped when it leaves
+ * the trail. */
+enum hsm_role audit_keeper(const Quadhsm__AuditEvent *event);
 
 #endif

@@ -177,7 +177,7 @@ static QH_RESULT judge_user_of(struct judging *judging, const uint8_t id[PARTITI
 static QH_RESULT judge_user(struct judging *judging, const struct change_item *item)
 {
     const struct directory_user *before = directory_user(judging->directory, item->key.base + 2);
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     const Qhrec__User *after;
     enum qh_err err;
 
@@ -192,7 +192,6 @@ static QH_RESULT judge_user(struct judging *judging, const struct change_item *i
     if (after->partition.len == PARTITION_ID_SIZE) {
         err = judge_user_of(judging, after->partition.data);
     }
-    wire_message_free(message);
     return err;
 }
 

@@ -202,7 +202,7 @@ static void load(const struct control *control, struct client_seen *seen,
                  const struct record_key *key)
 {
     const Quadhsm__SeenClients *record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     seen->loaded = true;
     if (control_load_record(control, key, &quadhsm__seen_clients__descriptor, &message) != QH_OK) {
@@ -216,18 +216,20 @@ static void load(const struct control *control, struct client_seen *seen,
             load_one(seen, client);
         }
     }
-    wire_message_free(message);
 }
 
 static QH_RESULT put_record(const struct control *control, struct client_seen *seen,
                             const struct record_key *key, struct change_list *changes)
 {
-    Quadhsm__SeenClient *clients = calloc(seen->count + 1, sizeof *clients);
-    Quadhsm__SeenClient **list = calloc(seen->count + 1, sizeof(Quadhsm__SeenClient *));
+    MEMORY_SCOPED Quadhsm__SeenClient *clients = calloc(seen->count + 1, sizeof *clients);
+    MEMORY_SCOPED Quadhsm__SeenClient **list =
+        calloc(seen->count + 1, sizeof(Quadhsm__SeenClient *));
     Quadhsm__SeenClients record = QUADHSM__SEEN_CLIENTS__INIT;
-    enum qh_err err = QH_ENOMEM;
 
-    for (unsigned i = 0; clients != NULL && list != NULL && i < seen->count; i++) {
+    if (clients == NULL || list == NULL) {
+        return QH_ENOMEM;
+    }
+    for (unsigned i = 0; i < seen->count; i++) {
         quadhsm__seen_client__init(&clients[i]);
         clients[i].client = (ProtobufCBinaryData){CLIENT_ID_SIZE, seen->list[i].client};
         clients[i].unix_s = seen->list[i].unix_s;
@@ -237,12 +239,7 @@ static QH_RESULT put_record(const struct control *control, struct client_seen *s
         record.n_clients = i + 1;
     }
     record.clients = list;
-    if (clients != NULL && list != NULL) {
-        err = change_update_record(changes, control, key, &record.base);
-    }
-    free(list);
-    free(clients);
-    return err;
+    return change_update_record(changes, control, key, &record.base);
 }
 
 static enum qh_err build(struct job *job, struct change_list *list)

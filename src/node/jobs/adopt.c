@@ -3,9 +3,8 @@
 
 #include <sodium.h>
 #include <stdio.h>
-#include <stdlib.h>
 
-#include "node/audit/own.h"
+#include "node/audit/event.h"
 #include "node/request/successor.h"
 #include "proto/renewal.pb-c.h"
 #include "wire/frame.h"
@@ -100,13 +99,10 @@ static QH_RESULT adopt(const struct job *job, struct successor *successor, struc
 
 static enum qh_err build(struct job *job, struct change_list *list)
 {
-    struct successor *successor = successor_take();
-    enum qh_err err = successor != NULL && !control_is_alone(job->node)
-                          ? adopt(job, successor, list)
-                          : QH_ENOTFOUND;
+    MEMORY_SCOPED struct successor *successor = successor_take();
 
-    free(successor);
-    return err;
+    return successor != NULL && !control_is_alone(job->node) ? adopt(job, successor, list)
+                                                             : QH_ENOTFOUND;
 }
 
 const struct job_type adopt_job = {.needs = JOB_UNLOCKED, .build = build};

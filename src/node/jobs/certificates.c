@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "crypto/pki/pki.h"
-#include "node/audit/own.h"
+#include "node/audit/event.h"
 #include "node/disk/tls_cert.h"
 #include "node/control/client_seen.h"
 #include "wire/frame.h"
@@ -217,7 +217,7 @@ static enum qh_err check_with_key(struct job *job, struct change_list *list)
     struct record_key name = record_key_authority();
     const Qhrec__Authority *authority;
     struct replica_status status;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err;
 
     if (!check_is_due(job)) {
@@ -241,7 +241,6 @@ static enum qh_err check_with_key(struct job *job, struct change_list *list)
         }
         client_seen_flush(job->control);
     }
-    wire_message_free(message);
     return err;
 }
 

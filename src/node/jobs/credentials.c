@@ -17,7 +17,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
     const struct directory_user *user =
         directory_credential_find(view_directory(job->node->view), 0, false, has_unwritten, NULL)
             .user;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     struct record_key key;
     Qhrec__User *record;
     enum qh_err err;
@@ -38,9 +38,7 @@ static enum qh_err build(struct job *job, struct change_list *list)
         record->credentials[i]->weak = notes->weak;
         record->credentials[i]->rival = notes->rival;
     }
-    err = change_update_record(list, job->control, &key, message);
-    wire_message_free(message);
-    return err;
+    return change_update_record(list, job->control, &key, message);
 }
 
 const struct job_type credentials_job = {.every_ms = 1000, .needs = JOB_UNLOCKED, .build = build};

@@ -3,7 +3,6 @@
  * does this for itself. */
 #include "node/jobs/jobs.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/distance.h"
@@ -40,13 +39,12 @@ struct events {
 /* Returns false without memory. */
 static bool find_outlook(const struct job *job, struct outlook *ret_outlook)
 {
-    struct observation *observation;
+    MEMORY_SCOPED struct observation *observation = NULL;
 
     if (observe_now(job->node, &observation) != QH_OK) {
         return false;
     }
     *ret_outlook = observation->verdict.outlook;
-    free(observation);
     return true;
 }
 

@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "crypto/key/pq.h"
 #include "hsm/formats.h"
-#include "node/audit/own.h"
+#include "node/audit/event.h"
 #include "node/disk/box.h"
 #include "node/disk/tls_key.h"
 #include "node/jobs/membership.h"

@@ -131,17 +131,14 @@ static bool has_hash(const struct control *control, const struct record_key *key
                      const uint8_t hash[FINGERPRINT_SIZE])
 {
     const Quadhsm__UnlockMember *member;
-    ProtobufCMessage *message;
-    bool same;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
 
     if (control_load_record(control, key, &quadhsm__unlock_member__descriptor, &message) != QH_OK) {
         return false;
     }
     member = (const Quadhsm__UnlockMember *)message;
-    same = member->key_hash.len == FINGERPRINT_SIZE &&
+    return member->key_hash.len == FINGERPRINT_SIZE &&
            memcmp(member->key_hash.data, hash, FINGERPRINT_SIZE) == 0;
-    wire_message_free(message);
-    return same;
 }
 
 /* Errors: QH_EEXIST if the record is up to date. */

@@ -124,7 +124,7 @@ static void save(struct names *names, const char *dir, bool again)
 {
     const char *hosts[NAMES_MAX];
     uint8_t hash[sizeof names->saved];
-    struct buffer text;
+    SCOPED(buffer_free) struct buffer text = {NULL, 0};
 
     for (unsigned i = 0; i < names->list.count; i++) {
         hosts[i] = names->list.names[i].host;
@@ -137,7 +137,6 @@ static void save(struct names *names, const char *dir, bool again)
         memcpy(names->saved, hash, sizeof hash);
         write_file(names, dir, buffer_bytes(text));
     }
-    buffer_free(&text);
 }
 
 /* ---- the names ---- */

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/log.h"
-#include "node/audit/own.h"
+#include "node/audit/event.h"
 #include "node/control/votes.h"
 #include "wire/frame.h"
 

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
-#include "node/audit/own.h"
+#include "node/audit/event.h"
 #include "node/control/trash.h"
 #include "wire/frame.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "node/audit/details.h"
-#include "node/audit/own.h"
+#include "node/audit/event.h"
 #include "wire/frame.h"
 
 static const struct record_key key = {.base = "c/voters", .size = sizeof "c/voters" - 1};

@@ -14,11 +14,11 @@
 #include <unistd.h>
 
 #include "base/log.h"
-#include "hsm/local_admin.h"
+#include "base/os/socket.h"
+#include "hsm/ticket.h"
 #include "node/control/control_private.h"
 #include "raft-glue/net/listener.h"
 #include "wire/frame.h"
-#include "base/os/socket.h"
 
 #define SOCKET_CONNECTIONS_MAX 32u
 #define SOCKET_BACKLOG 16

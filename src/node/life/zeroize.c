@@ -10,7 +10,7 @@
 #include "base/distance.h"
 #include "base/log.h"
 #include "base/os/folder.h"
-#include "crypto/pki/signed.h"
+#include "crypto/pki/pki.h"
 #include "node/control/control_private.h"
 #include "node/disk/boot.h"
 #include "node/disk/box.h"

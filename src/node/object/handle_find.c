@@ -53,7 +53,7 @@ static QH_RESULT add_shown(struct request *request, const struct object_context 
                            const struct view_object *found)
 {
     struct find *find = request->state;
-    struct object *opened = NULL;
+    HSM_OBJECT_SCOPED struct object *opened = NULL;
     enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
                                   found->id, found->sealed, true, &opened);
 
@@ -65,7 +65,6 @@ static QH_RESULT add_shown(struct request *request, const struct object_context 
         err = object_pack_add(&find->pack, object_context_show(context, opened), found,
                               FIND_PAGE_SIZE);
     }
-    object_free(opened);
     return err;
 }
 
@@ -96,7 +95,7 @@ static QH_RESULT add_found(struct request *request, const struct object_context 
                            const struct view_object *found)
 {
     struct find *find = request->state;
-    struct object *marked = NULL;
+    HSM_OBJECT_SCOPED struct object *marked = NULL;
     enum qh_err err = key_gate_read(request, context->partition, found->object, find->has_value);
 
     if (err == QH_OK || err == QH_EBUSY) {
@@ -111,7 +110,6 @@ static QH_RESULT add_found(struct request *request, const struct object_context 
                               censor(request, object_context_show(context, object), room), found,
                               FIND_PAGE_SIZE);
     }
-    object_free(marked);
     return err;
 }
 

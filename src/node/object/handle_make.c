@@ -11,7 +11,6 @@
 #include "node/change/change.h"
 #include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
-#include "node/object/mech_message.h"
 #include "node/object/new_objects.h"
 #include "node/object/object_context.h"
 #include "node/object/shapes.h"

@@ -1,11 +1,10 @@
 /* Gives stored keys a name, and rotates names. */
 #include <inttypes.h>
-#include <string.h>
 
 #include "base/key_name.h"
 #include "base/text.h"
 #include "hsm/lifecycle.h"
-#include "hsm/named_next.h"
+#include "hsm/named.h"
 #include "hsm/named_return.h"
 #include "hsm/rules_judge.h"
 #include "node/approval/judge.h"
@@ -57,7 +56,8 @@ static enum qh_err build_name(struct request *request, const struct store *store
                               struct change_list *changes, const char **ret_detail)
 {
     const Quadhsm__KeyName *message = request->message->key_name;
-    struct object *key = NULL, *public = NULL;
+    HSM_OBJECT_SCOPED struct object *key = NULL;
+    HSM_OBJECT_SCOPED struct object *public = NULL;
     struct object_context context;
     struct object_answer answer;
     const struct versions versions = {request, &context, store, changes, &answer, ret_detail};
@@ -81,8 +81,6 @@ static enum qh_err build_name(struct request *request, const struct store *store
     if (err == QH_OK) {
         err = versions_add(&versions, VERSIONS_ADOPTED, text_bytes(message->name), key, public);
     }
-    object_free(key);
-    object_free(public);
     return err;
 }
 

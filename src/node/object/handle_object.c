@@ -31,7 +31,7 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
     struct object_context context;
     struct store_record record;
     struct record_key key;
-    struct edits edits;
+    SCOPED(edits_close) struct edits edits = {.count = 0};
     enum qh_err err = object_context_open(request, &context);
 
     if (err != QH_OK) {
@@ -57,7 +57,6 @@ static enum qh_err build_destroy(struct request *request, const struct store *st
     if (err == QH_OK) {
         err = to_trash(&context, store, destroy->id.data, record.value, changes);
     }
-    edits_close(&edits);
     return err;
 }
 
@@ -223,7 +222,7 @@ static QH_RESULT change_others(const struct object_context *context, const struc
     struct attribute room[ATTRIBUTES_MAX];
     struct attributes template;
     struct bytes_writer marked;
-    struct edits edits;
+    SCOPED(edits_close) struct edits edits = {.count = 0};
     enum qh_err err = object_answer_template(set->template_, set->n_template_, room, &template);
 
     edits_init(&edits, request, context, store);
@@ -255,7 +254,6 @@ static QH_RESULT change_others(const struct object_context *context, const struc
     if (err == QH_OK) {
         err = edits_commit(&edits, changes);
     }
-    edits_close(&edits);
     return err;
 }
 
@@ -267,7 +265,8 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
 {
     const uint8_t *id = request->message->set_attributes->ref->id.data;
     struct record_key key = record_key_object(context->partition->id, id);
-    struct object *object = NULL, *changed = NULL;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
+    HSM_OBJECT_SCOPED struct object *changed = NULL;
     struct store_record record;
     uint64_t counter;
     enum qh_err err;
@@ -301,8 +300,6 @@ static QH_RESULT change_record(struct request *request, const struct object_cont
         change_compare(changes, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);
         err = object_context_put(context, changed, id, counter + 1, changes, list);
     }
-    object_free(object);
-    object_free(changed);
     return err;
 }
 
@@ -311,9 +308,8 @@ static enum qh_err build_set(struct request *request, const struct store *store,
 {
     struct object_answer list;
     struct object_context context;
-    enum qh_err err;
+    enum qh_err err = object_context_open(request, &context);
 
-    err = object_context_open(request, &context);
     if (err == QH_OK) {
         err = object_answer_begin(&list, request->response, 1);
     }

@@ -13,7 +13,6 @@
 #include "node/disk/quorum_contact.h"
 #include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
-#include "node/object/mech_message.h"
 #include "node/object/object_context.h"
 #include "node/object/shapes.h"
 #include "node/object/slot_list.h"

@@ -14,7 +14,6 @@
 #include "node/approval/need.h"
 #include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
-#include "node/object/mech_message.h"
 #include "node/object/shapes.h"
 #include "node/request/streams.h"
 #include "wire/frame.h"

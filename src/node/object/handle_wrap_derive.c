@@ -21,12 +21,11 @@
 
 #include "base/cryptoki.h"
 #include "hsm/object_inherit.h"
-#include "hsm/rules_text.h"
+#include "hsm/rule.h"
 #include "node/approval/phrase.h"
 #include "node/change/approval_use.h"
 #include "node/jobs/soundness.h"
 #include "node/object/key_use.h"
-#include "node/object/mech_message.h"
 #include "node/object/new_objects.h"
 #include "node/object/object_answer.h"
 #include "node/object/object_context.h"
@@ -444,7 +443,7 @@ static QH_RESULT inherit(const struct request *request, const struct object_cont
                          const struct object *opened, const struct mech_params *params,
                          struct derivation *what)
 {
-    struct object *marked = NULL;
+    HSM_OBJECT_SCOPED struct object *marked = NULL;
     enum qh_err err =
         view_origin_apply(request->node->view, context->partition->id, opened, &marked);
     const struct object *base = marked != NULL ? marked : opened;
@@ -460,7 +459,6 @@ static QH_RESULT inherit(const struct request *request, const struct object_cont
     if (err == QH_OK && what->inherited.exposes) {
         err = check_exposure(request, context, base, what);
     }
-    object_free(marked);
     return err;
 }
 

@@ -42,4 +42,16 @@ QH_RESULT key_use_value(struct request *request, const Quadhsm__ObjectRef *ref, 
 bool key_use_is_slow(const struct request *request, const Quadhsm__ObjectRef *ref,
                      const struct mech_info *info);
 
+/* Converts a mechanism, and a kind of use, from a message. */
+
+/* The result points into @mechanism. The salt key of HKDF is left out, because the caller opens
+ * it. */
+struct mech_params mech_message_params(const Quadhsm__Mechanism *mechanism);
+
+/* A use as objects and mechanisms know it, by a Quadhsm__UseKind that has passed shapes_use. */
+extern const struct mech_message_use {
+    enum object_use use;
+    CK_FLAGS flag;
+} mech_message_uses[];
+
 #endif

@@ -197,7 +197,7 @@ static QH_RESULT replaced_put(const struct versions *work, const struct object *
     struct record_key key = record_key_object(work->context->partition->id, id);
     uint8_t successor_id[OBJECT_ID_SIZE];
     struct store_record record;
-    struct object *old = NULL;
+    HSM_OBJECT_SCOPED struct object *old = NULL;
     uint64_t counter;
     enum qh_err err;
 
@@ -219,7 +219,6 @@ static QH_RESULT replaced_put(const struct versions *work, const struct object *
         err = object_context_put(work->context, *ret_old, id, counter + 1, work->changes,
                                  work->answer);
     }
-    object_free(old);
     return err;
 }
 
@@ -337,7 +336,7 @@ static QH_RESULT put_named(const struct versions *versions, const struct new_obj
  * do not find it ask again. */
 static QH_RESULT put_unnamed(const struct versions *work, const struct new_objects *new_objects)
 {
-    struct object *old = NULL;
+    HSM_OBJECT_SCOPED struct object *old = NULL;
     enum qh_err err = work->request->message->op_case == QUADHSM__REQUEST__OP_REPLACE
                           ? replaced_put(work, new_objects->objects[0], &old)
                           : QH_OK;
@@ -351,7 +350,6 @@ static QH_RESULT put_unnamed(const struct versions *work, const struct new_objec
             claim.before = claim.after;
         }
     }
-    object_free(old);
     return err == QH_OK ? put_made(new_objects, work->context, work->changes, work->answer) : err;
 }
 

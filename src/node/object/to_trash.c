@@ -20,7 +20,7 @@ QH_RESULT to_trash_drop(const struct object_context *context, const struct objec
                         const struct store_record *record, struct change_list *changes,
                         unsigned *count)
 {
-    struct object *older = NULL;
+    HSM_OBJECT_SCOPED struct object *older = NULL;
     uint8_t id[OBJECT_ID_SIZE];
     enum qh_err err;
 
@@ -30,7 +30,6 @@ QH_RESULT to_trash_drop(const struct object_context *context, const struct objec
         change_delete(changes, record->key);
         (*count)++;
     }
-    object_free(older);
     return err;
 }
 
@@ -46,7 +45,7 @@ static bool drop_if_in_use(void *data, const struct store_record *record)
 {
     struct scan *scan = data;
     struct to_trash_search *search = scan->search;
-    struct object *object = NULL;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
     struct record_trash trash;
     struct store_record live;
     struct record_key key;
@@ -64,7 +63,6 @@ static bool drop_if_in_use(void *data, const struct store_record *record)
         scan->err = to_trash_drop(scan->context, object, record, scan->changes, &search->count);
         search->after = record_key_destroyed(trash.until_unix_s, trash.partition, trash.object);
     }
-    object_free(object);
     return scan->err == QH_OK && search->count < TO_TRASH_DROPS_MAX;
 }
 

@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "base/explain.h"
-#include "hsm/named_next.h"
 #include "hsm/named_return.h"
 #include "hsm/record.h"
 #include "node/audit/details.h"
@@ -262,7 +261,7 @@ static QH_RESULT put_part(struct addition *addition, const struct object *key,
 
 static QH_RESULT put_hmac(struct addition *addition)
 {
-    struct object *hmac = NULL;
+    HSM_OBJECT_SCOPED struct object *hmac = NULL;
     enum qh_err err;
 
     if (!object_flag(addition->head, CKA_QUADHSM_WITH_HMAC) ||
@@ -270,11 +269,7 @@ static QH_RESULT put_hmac(struct addition *addition)
         return QH_OK;
     }
     err = named_next_hmac(addition->key, &hmac);
-    if (err == QH_OK) {
-        err = put_part(addition, hmac, KEY_NAME_HMAC);
-    }
-    object_free(hmac);
-    return err;
+    return err == QH_OK ? put_part(addition, hmac, KEY_NAME_HMAC) : err;
 }
 
 /* The name object is written in any case, so that two additions cannot take one place. */
@@ -432,7 +427,7 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
                                 .public = public,
                                 .now_unix_s =
                                     shared_time_estimate_unix_ms(versions->request->node) / 1000u};
-    struct object *head = NULL;
+    HSM_OBJECT_SCOPED struct object *head = NULL;
     uint8_t id[OBJECT_ID_SIZE];
     enum qh_err err;
 
@@ -464,6 +459,5 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
         err = describe(&addition);
     }
     edits_close(&addition.edits);
-    object_free(head);
     return err;
 }

@@ -1,7 +1,6 @@
 /* Handles approvals: the policy, the list, officers' signatures, and requests to use keys. */
 #include <ctype.h>
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/explain.h"

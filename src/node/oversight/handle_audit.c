@@ -5,12 +5,11 @@
 #include "hsm/formats.h"
 #include "node/audit/blocks.h"
 #include "node/audit/details.h"
-#include "node/audit/keeper.h"
-#include "node/audit/members.h"
+#include "node/audit/retention.h"
 #include "node/control/control.h"
 #include "node/control/trail.h"
 #include "node/request/descriptor.h"
-#include "node/usage/page.h"
+#include "node/usage/usage.h"
 
 static enum qh_err fill_page(struct request *request)
 {

@@ -268,7 +268,7 @@ QH_RESULT restore_new_cluster(const struct node_config *config, const char *back
                               const char *public_key, const char *passphrase_file)
 {
     SECRET_SCOPED struct secret *recovery = NULL;
-    struct restore restore = {.config = config, .path = backup};
+    SCOPED(restore_close) struct restore restore = {.config = config, .path = backup};
     enum qh_err err = check_node(config);
 
     if (err == QH_OK) {
@@ -298,6 +298,5 @@ QH_RESULT restore_new_cluster(const struct node_config *config, const char *back
                      (unsigned long long)restore.restored.rank.generation,
                      (unsigned long long)store_revision(restore.restored.store));
     }
-    restore_close(&restore);
     return err;
 }

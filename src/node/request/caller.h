@@ -33,7 +33,7 @@ enum request_origin {
 /* The identity of a caller. */
 struct principal {
     enum request_origin origin;
-    /* Of a client's certificate, or see hsm/local_admin.h. Tickets are bound to it. */
+    /* Of a client's certificate, or see hsm/ticket.h. Tickets are bound to it. */
     uint8_t fingerprint[FINGERPRINT_SIZE];
     uint8_t client[CLIENT_ID_SIZE]; /* REQUEST_FROM_CONTROL: in place of an enrolled client's id */
     uint8_t exporter[32];           /* REQUEST_FROM_JOINER: TLS exporter "EXPORTER-quadhsm-join" */

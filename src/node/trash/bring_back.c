@@ -6,9 +6,9 @@
 #include "base/assert.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named_return.h"
-#include "node/trash/bring_back_name.h"
 #include "node/object/parts.h"
 #include "node/request/node.h"
+#include "node/trash/bring_back_name.h"
 #include "node/view/view_origin.h"
 
 #define NOTE_ROOM 512u /* bytes by which a record may grow when it is sealed again */
@@ -55,7 +55,7 @@ static QH_RESULT open_sealed(const struct bring_back *back, const uint8_t *id, s
 
 static QH_RESULT find_other_id(const struct bring_back *back, struct arrival *arrival)
 {
-    struct object *opened = NULL;
+    HSM_OBJECT_SCOPED struct object *opened = NULL;
     enum qh_err err = arrival->has_other_id
                           ? QH_OK
                           : open_sealed(back, arrival->asked_id, arrival->sealed, true, &opened);
@@ -64,7 +64,6 @@ static QH_RESULT find_other_id(const struct bring_back *back, struct arrival *ar
         named_return_id(back->edits.context.partition->key, opened, arrival->other_id);
         arrival->has_other_id = true;
     }
-    object_free(opened);
     return err;
 }
 
@@ -152,7 +151,7 @@ static QH_RESULT open_latest(const struct bring_back *back, struct arrival *arri
     bool is_asked_id = memcmp(arrival->id, arrival->asked_id, OBJECT_ID_SIZE) == 0;
     struct bytes sealed = arrival->sealed;
     struct amendment amendment = {.count = 0};
-    struct object *opened = NULL;
+    HSM_OBJECT_SCOPED struct object *opened = NULL;
     enum qh_err err;
 
     *ret_sealed = is_asked_id ? sealed : (struct bytes){NULL, 0};
@@ -169,7 +168,6 @@ static QH_RESULT open_latest(const struct bring_back *back, struct arrival *arri
         amendment_put_id(&amendment, arrival->id);
         err = amendment_apply(&amendment, opened, ret_object);
     }
-    object_free(opened);
     return err;
 }
 
@@ -304,7 +302,8 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     const struct view *view = back->edits.request->node->view;
     const struct object *key = NULL, *home = NULL;
     struct amendment stricter = {.count = 0};
-    struct object *latest = NULL, *destroyed = NULL;
+    struct object *latest = NULL;
+    HSM_OBJECT_SCOPED struct object *destroyed = NULL;
     struct named_place place;
     struct bytes sealed;
     enum qh_err err = open_latest(back, arrival, &latest, &sealed);
@@ -318,7 +317,6 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
         err = open_sealed(back, arrival->id, sealed, false, &latest);
     }
     if (err != QH_OK) {
-        object_free(destroyed);
         return err;
     }
     place = place_of(back, arrival, latest);
@@ -327,7 +325,6 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     }
     if (err != QH_OK) {
         object_free(latest);
-        object_free(destroyed);
         return err;
     }
     stricter.object = latest;
@@ -345,7 +342,6 @@ static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)
     if (err == QH_OK) {
         err = edits_amend(&back->edits, &stricter, &key);
     }
-    object_free(destroyed);
     if (err == QH_OK && home != NULL) {
         return bring_back_name_settle(back, key, object_bytes(arrival->asked, CKA_LABEL), place,
                                       home);

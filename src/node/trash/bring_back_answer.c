@@ -5,11 +5,11 @@
 #include "base/tags.h"
 #include "hsm/lifecycle.h"
 #include "node/admin/admin.h"
-#include "node/trash/bring_back.h"
 #include "node/change/room.h"
 #include "node/object/labels.h"
 #include "node/object/to_trash.h"
 #include "node/request/node.h"
+#include "node/trash/bring_back.h"
 #include "wire/frame.h"
 
 static bool allows(const struct bring_back *back, const struct object *key, enum object_use use)
@@ -162,7 +162,7 @@ QH_RESULT bring_back_answer(struct bring_back *back, const struct object *object
 static QH_RESULT leave_trash(const struct bring_back *back, const uint8_t id[OBJECT_ID_SIZE],
                              struct change_list *changes, unsigned *count)
 {
-    struct object *object = NULL;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
     struct store_record record;
     enum qh_err err = QH_OK;
     size_t position = 0;
@@ -175,7 +175,6 @@ static QH_RESULT leave_trash(const struct bring_back *back, const uint8_t id[OBJ
             err = to_trash_drop(&back->edits.context, object, &record, changes, count);
         }
     }
-    object_free(object);
     return err;
 }
 

@@ -161,7 +161,7 @@ static QH_RESULT make_head(struct bring_back *back, struct bytes name, struct na
                            const struct object *living, const struct object *given,
                            const struct object **ret_head)
 {
-    struct object *destroyed = NULL;
+    HSM_OBJECT_SCOPED struct object *destroyed = NULL;
     enum qh_err err = find_destroyed(back, name, place.member, &destroyed);
     const struct object *model;
 
@@ -177,7 +177,6 @@ static QH_RESULT make_head(struct bring_back *back, struct bytes name, struct na
     if (err == QH_OK && given != NULL && back->from_backup) {
         err = take_settings(back, ret_head, given);
     }
-    object_free(destroyed);
     return err;
 }
 
@@ -371,14 +370,13 @@ QH_RESULT bring_back_name_find(struct bring_back *back, const struct object *key
                                const struct object **ret_home)
 {
     const struct object *former = NULL;
-    struct object *destroyed = NULL;
+    HSM_OBJECT_SCOPED struct object *destroyed = NULL;
     enum qh_err err = find_former(back, key, &destroyed, &former);
 
     *ret_home = find_owner(back, key, present, place);
     if (err == QH_OK && *ret_home == NULL) {
         err = find_first_home(back, key, present, former, place, ret_home);
     }
-    object_free(destroyed);
     return err;
 }
 
@@ -388,7 +386,7 @@ static QH_RESULT move(struct bring_back *back, const struct object **key, struct
 {
     struct amendment amendment = {.object = *key};
     const struct object *before = NULL;
-    struct object *destroyed = NULL;
+    HSM_OBJECT_SCOPED struct object *destroyed = NULL;
     const char *why = NULL;
     enum qh_err err;
 
@@ -405,7 +403,6 @@ static QH_RESULT move(struct bring_back *back, const struct object **key, struct
     if (before != NULL && named_may(before, *key, OBJECT_READ, false, &why) != QH_OK) {
         amendment_put_flag(&amendment, CKA_QUADHSM_DISABLED, true);
     }
-    object_free(destroyed);
     return err == QH_OK ? edits_amend(&back->edits, &amendment, key) : err;
 }
 

@@ -3,15 +3,15 @@
 #include <string.h>
 
 #include "base/explain.h"
-#include "hsm/named.h"
 #include "hsm/formats.h"
+#include "hsm/named.h"
 #include "node/admin/admin.h"
 #include "node/approval/phrase.h"
-#include "node/trash/bring_back.h"
 #include "node/change/room.h"
 #include "node/control/trash.h"
 #include "node/login/credential_return.h"
 #include "node/login/role_record.h"
+#include "node/trash/bring_back.h"
 #include "wire/frame.h"
 
 struct restoring { /* the state of one restore request; inside view_enter() */
@@ -104,7 +104,7 @@ static QH_RESULT restore_partition(struct restoring *restoring, struct bytes key
     const struct directory_partition *present =
         directory_partition(view_directory(restoring->request->node->view), key_bytes.base + 2);
     struct store_record record;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     enum qh_err err;
 
     if (restoring->partition != NULL || restoring->has_objects) {
@@ -122,9 +122,7 @@ static QH_RESULT restore_partition(struct restoring *restoring, struct bytes key
         *restoring->ret_detail = "the record does not belong to this cluster, or is damaged";
         return err;
     }
-    err = put_partition(restoring, &key, (Qhrec__Partition *)message, value);
-    wire_message_free(message);
-    return err;
+    return put_partition(restoring, &key, (Qhrec__Partition *)message, value);
 }
 
 /* ---- named users ---- */
@@ -195,7 +193,7 @@ static QH_RESULT put_user(struct restoring *restoring, Qhrec__User *user, struct
 static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, struct bytes value)
 {
     const struct view *view = restoring->request->node->view;
-    ProtobufCMessage *message;
+    MESSAGE_SCOPED ProtobufCMessage *message = NULL;
     Qhrec__User *user;
     enum qh_err err;
 
@@ -218,7 +216,6 @@ static QH_RESULT restore_user(struct restoring *restoring, struct bytes key, str
     } else {
         err = put_user(restoring, user, key, value);
     }
-    wire_message_free(message);
     return err;
 }
 
@@ -304,7 +301,7 @@ static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, s
 {
     const struct object_context *context = &restoring->back.edits.context;
     const uint8_t *partition, *id;
-    struct object *object;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
     enum qh_err err;
 
     if (!record_key_is_object(key, &partition, &id)) {
@@ -325,7 +322,6 @@ static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, s
     if (is_asked_for(restoring->request->message->record_restore, object, id)) {
         err = put_object(restoring, object, value);
     }
-    object_free(object);
     return err;
 }
 

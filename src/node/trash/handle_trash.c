@@ -7,12 +7,12 @@
 #include "hsm/named_return.h"
 #include "node/admin/admin.h"
 #include "node/approval/phrase.h"
-#include "node/trash/bring_back.h"
 #include "node/change/room.h"
 #include "node/control/control.h"
 #include "node/control/trash.h"
 #include "node/login/credential_return.h"
 #include "node/login/role_record.h"
+#include "node/trash/bring_back.h"
 #include "raft-glue/replica.h"
 #include "wire/frame.h"
 #include "wire/kept.h"
@@ -78,7 +78,7 @@ static QH_RESULT add_other_id(const struct listing *listing, const struct record
 {
     const struct directory_partition *partition = listing->partition;
     uint8_t id[OBJECT_ID_SIZE];
-    struct object *key;
+    HSM_OBJECT_SCOPED struct object *key = NULL;
     enum qh_err err = object_open(partition->key, keyring_cluster(keyring_of(listing->request)),
                                   partition->id, trash->object, record->value, true, &key);
 
@@ -86,7 +86,6 @@ static QH_RESULT add_other_id(const struct listing *listing, const struct record
         return err == QH_ENOMEM || err == QH_ESYSTEM ? err : QH_OK;
     }
     named_return_id(partition->key, key, id);
-    object_free(key);
     info->other_id = wire_bytes((struct bytes){id, sizeof id});
     return info->other_id.data != NULL ? QH_OK : QH_ENOMEM;
 }
@@ -96,7 +95,7 @@ static void add_object(struct listing *listing, const struct record_trash *trash
 {
     const struct directory_partition *partition = listing->partition;
     Quadhsm__KeptInfo *info = add_info(listing, trash);
-    struct object *object;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
 
     if (info == NULL) {
         return;
@@ -111,7 +110,6 @@ static void add_object(struct listing *listing, const struct record_trash *trash
     if (listing->err == QH_OK && named_part(object) != KEY_NAME_PARTS) {
         listing->err = add_other_id(listing, trash, record, info);
     }
-    object_free(object);
 }
 
 static bool visit_trash(void *data, const struct store_record *record)
@@ -227,7 +225,7 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
     const struct object_context *context = &restoring->back->edits.context;
     Quadhsm__KeptInfoList *answer = restoring->answer;
     struct brought_back result = {.was_there = false};
-    struct object *object = NULL;
+    HSM_OBJECT_SCOPED struct object *object = NULL;
     enum qh_err err = object_open(context->partition->key, context->cluster, context->partition->id,
                                   item->id.data, restoring->record.value, false, &object);
 
@@ -238,7 +236,6 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
     err = bring_back_object(restoring->back, object, restoring->record.value, &result);
     /* The caller learns which key it is, because only the first item of a request is refused. */
     if (err == QH_OK && result.was_there && !may_drop(restoring, object, result.id)) {
-        object_free(object);
         restoring->stops = answer->n_kept > 0;
         if (restoring->stops) {
             return QH_OK;
@@ -255,7 +252,6 @@ static QH_RESULT restore_object(struct restoring *restoring, const Quadhsm__Kept
     if (err == QH_OK && !result.is_displaced) {
         forget(restoring);
     }
-    object_free(object);
     return err;
 }
 

@@ -350,7 +350,7 @@ static void sentence_zeroize(struct draft *draft)
 static bool zeroizes_marked(const struct trial *trial, const uint8_t *id)
 {
     const uint8_t *partition = trial->message->partition.data;
-    struct trash_index trash;
+    SCOPED(trash_index_close) struct trash_index trash;
     struct store_record record;
     bool marked =
         trash_index_open(&trash, trial->store, partition) != QH_OK || judge_is_marked(trial, id);
@@ -359,7 +359,6 @@ static bool zeroizes_marked(const struct trial *trial, const uint8_t *id)
     while (!marked && trash_index_next(&trash, id, &position, &record)) {
         marked = judge_is_sealed_marked(trial, partition, id, record.value);
     }
-    trash_index_close(&trash);
     return marked;
 }
 

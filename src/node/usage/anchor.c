@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/distance.h"
 #include "base/log.h"
-#include "node/audit/own.h"
+#include "node/audit/event.h"
 #include "node/usage/usage.h"
 
 #define PAUSE_MS 60000u   /* minimum time between two anchors */

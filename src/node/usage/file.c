@@ -15,6 +15,7 @@
 #include "crypto/core/seal.h"
 #include "node/disk/path.h"
 
+#include "base/scoped.h"
 #include "raft-glue/disk/datadir.h"
 
 #define FILE_SIZE_LEAST (512u << 10) /* lower limit of the size at which a new file begins */
@@ -112,8 +113,8 @@ static QH_RESULT look_at(struct usage_file *file, const char *name, size_t *ret_
                          struct found *ret_found)
 {
     struct usage_frames frames;
-    struct buffer content;
-    uint8_t *room;
+    SCOPED(buffer_free) struct buffer content = {NULL, 0};
+    MEMORY_SCOPED uint8_t *room = NULL;
     enum qh_err err = folder_read_at(file->dir_fd, name, USAGE_FILE_SIZE_MAX, &content);
 
     memset(ret_found, 0, sizeof *ret_found);
@@ -122,7 +123,6 @@ static QH_RESULT look_at(struct usage_file *file, const char *name, size_t *ret_
     }
     room = malloc(USAGE_GROUP_SIZE_MAX);
     if (room == NULL) {
-        buffer_free(&content);
         return QH_ENOMEM;
     }
     if (usage_frames_begin(&file->place, buffer_bytes(content), room, &frames) == QH_OK) {
@@ -130,8 +130,6 @@ static QH_RESULT look_at(struct usage_file *file, const char *name, size_t *ret_
         look_through(file, &frames, content.size, ret_found);
     }
     *ret_size = written_size(buffer_bytes(content));
-    free(room);
-    buffer_free(&content);
     return QH_OK;
 }
 
@@ -410,7 +408,7 @@ static QH_RESULT read_file(const struct reading *reading, uint64_t number, uint6
     struct usage_group group;
     struct bytes sealed;
     char name[USAGE_NAME_ROOM];
-    struct buffer content;
+    SCOPED(buffer_free) struct buffer content = {NULL, 0};
     uint64_t first;
     enum qh_err err;
 
@@ -431,7 +429,6 @@ static QH_RESULT read_file(const struct reading *reading, uint64_t number, uint6
             *ret_more = first <= range->last && reading->visit(reading->data, first, &group);
         }
     }
-    buffer_free(&content);
     return QH_OK;
 }
 

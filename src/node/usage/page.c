@@ -1,5 +1,4 @@
 /* Reads pages of the usage log. */
-#include "node/usage/page.h"
 
 #include <string.h>
 

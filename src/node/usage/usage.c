@@ -413,7 +413,7 @@ static struct usage_entry *entry_of(const struct usage_count *counted, uint64_t 
 /* Prepend an entry for each counted kind of use to @list. */
 static struct usage_entry *add_counts(struct usage *usage, struct usage_entry *list)
 {
-    struct usage_count *counted;
+    MEMORY_SCOPED struct usage_count *counted = NULL;
     unsigned number;
 
     usage_counts_take(usage->counts, &counted, &number);
@@ -426,7 +426,6 @@ static struct usage_entry *add_counts(struct usage *usage, struct usage_entry *l
         }
         free(counted[i].event);
     }
-    free(counted);
     atomic_store(&usage->failures, 0);
     atomic_store(&usage->strangers, 0);
     return list;

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "history/reply.h"
 #include "tests/lib/test.h"
 
 START_TEST(a_list_has_names_and_addresses_of_both_families)

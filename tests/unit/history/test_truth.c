@@ -1,5 +1,5 @@
 /* Tests the findings about untrue refusals, and the losses that faults excuse. */
-#include "history/truth.h"
+#include "history/known.h"
 
 #include "tests/unit/fixture/history_fixture.h"
 

@@ -2,7 +2,7 @@
  * objects. */
 #include "hsm/object.h"
 
-#include "crypto/key/id.h"
+#include "crypto/key/key.h"
 #include "tests/unit/fixture/object_fixture.h"
 
 static const struct attributes nothing = {NULL, 0};

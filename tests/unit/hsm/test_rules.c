@@ -3,7 +3,7 @@
 
 #include "base/limits.h"
 #include "crypto/mech/mech.h"
-#include "hsm/rules_text.h"
+#include "hsm/rule.h"
 #include "hsm/ticket.h"
 #include "proto/quadhsm.pb-c.h"
 #include "proto/records.pb-c.h"

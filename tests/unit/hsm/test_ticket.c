@@ -2,7 +2,6 @@
  * be forged. */
 #include "hsm/ticket.h"
 
-#include "hsm/local_admin.h"
 #include "tests/unit/fixture/hsm_fixture.h"
 
 static struct keyring *keyring;

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "cli/audit/anchor.h"
 #include "cli/audit/merge.h"
+#include "cli/audit/verify_chain.h"
 #include "cli/audit/verify_file.h"
 #include "node/usage/anchor.h"
 #include "tests/unit/fixture/hsm_fixture.h"

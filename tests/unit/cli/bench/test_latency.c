@@ -1,5 +1,5 @@
 /* Tests that the histogram of `quadhsm bench` has a bucket for every time, accurate to 3 %. */
-#include "cli/bench/latency.h"
+#include "cli/bench/load.h"
 
 #include "tests/lib/test.h"
 

@@ -6,8 +6,6 @@
 #include <sys/wait.h>
 
 #include "client/core/notice.h"
-#include "client/core/notice_limit.h"
-#include "client/core/notice_wish.h"
 #include "tests/unit/fixture/syslog_fixture.h"
 
 /* Make standard error a pipe, and return its other end. */

@@ -12,7 +12,6 @@
 #include "base/clock.h"
 #include "base/secret.h"
 #include "client/net/tls.h"
-#include "client/net/tls_files.h"
 #include "tests/lib/certs.h"
 #include "tests/lib/test.h"
 #include "tests/unit/fixture/client_peer.h"

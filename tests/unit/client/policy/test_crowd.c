@@ -1,5 +1,5 @@
 /* Tests when a new handle believes that it is in a crowd, and for how long. */
-#include "client/policy/crowd.h"
+#include "client/cluster/prober.h"
 #include "tests/lib/test.h"
 
 START_TEST(a_handle_is_in_line_from_an_accepted_connection_to_the_first_answer)

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "crypto/mech/equivalent.h"
+#include "crypto/mech/mech.h"
 #include "tests/lib/test.h"
 
 #define SIGNS (CKF_SIGN | CKF_VERIFY)

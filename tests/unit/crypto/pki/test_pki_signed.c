@@ -1,5 +1,4 @@
 /* Tests that only the authority's key can sign for the authority. */
-#include "crypto/pki/signed.h"
 
 #include <stdlib.h>
 #include <string.h>

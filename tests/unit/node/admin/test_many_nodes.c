@@ -2,7 +2,7 @@
  */
 #include "hsm/formats.h"
 #include "node/member/member_query.h"
-#include "node/audit/members.h"
+#include "node/audit/blocks.h"
 #include "node/jobs/formats.h"
 #include "node/life/zeroize_report.h"
 #include "tests/unit/fixture/admin_fixture.h"

@@ -445,7 +445,7 @@ END_TEST
 
 /* ---- uses of keys ---- */
 
-static uint8_t key_id[OBJECT_ID_SIZE];
+static uint8_t id_of_key[OBJECT_ID_SIZE];
 
 /* An AES key of partition 3 that has the flag @type. */
 static void put_key_with(CK_ATTRIBUTE_TYPE type)
@@ -467,10 +467,10 @@ static void put_key_with(CK_ATTRIBUTE_TYPE type)
                                      (struct attributes){NULL, 0}, &object, &none),
                      QH_OK);
     ck_assert_uint_eq(object_format(object), type == CKA_QUADHSM_APPROVAL ? 4 : 1);
-    ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, key_id));
-    key = record_key_object(partition, key_id);
+    ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id_of_key));
+    key = record_key_object(partition, id_of_key);
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
-                                 partition, key_id, 0, object, OBJECT_WIDE, &value),
+                                 partition, id_of_key, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
     buffer_free(&value);
@@ -495,7 +495,7 @@ static Quadhsm__Request *use_message(uint8_t data)
     use->kind = QUADHSM__USE_KIND__USE_ENCRYPT;
     use->ref = wire_zalloc(sizeof *use->ref);
     quadhsm__object_ref__init(use->ref);
-    use->ref->id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    use->ref->id = wire_bytes((struct bytes){id_of_key, sizeof id_of_key});
     use->mechanism = wire_zalloc(sizeof *use->mechanism);
     quadhsm__mechanism__init(use->mechanism);
     use->mechanism->type = CKM_AES_ECB;
@@ -515,7 +515,7 @@ static enum qh_err ask_for(unsigned uses, unsigned within_s)
     message->op_case = QUADHSM__REQUEST__OP_APPROVAL_ASK;
     message->approval_ask = wire_zalloc(sizeof *message->approval_ask);
     quadhsm__approval_ask__init(message->approval_ask);
-    message->approval_ask->key = wire_bytes((struct bytes){key_id, sizeof key_id});
+    message->approval_ask->key = wire_bytes((struct bytes){id_of_key, sizeof id_of_key});
     message->approval_ask->uses = uses;
     message->approval_ask->within_s = within_s;
     return fixture_ask(message, USER, HSM_ROLE_CO, dispatch_handle);
@@ -632,7 +632,7 @@ static Quadhsm__ObjectRef *key_ref(void)
 {
     Quadhsm__ObjectRef *ref = wire_message_new(&quadhsm__object_ref__descriptor);
 
-    ref->id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    ref->id = wire_bytes((struct bytes){id_of_key, sizeof id_of_key});
     return ref;
 }
 
@@ -717,14 +717,14 @@ START_TEST(an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own)
     fixture_init_role(HSM_ROLE_PO, "1234");
     fixture_init_role(HSM_ROLE_CO, "5678");
     put_key_with(CKA_SENSITIVE);
-    memcpy(origin, key_id, sizeof origin);
+    memcpy(origin, id_of_key, sizeof origin);
     message->copy->ref = key_ref();
     ck_assert_int_eq(ask_as_co(message, dispatch_handle), QH_OK);
     memcpy(copy, fixture.answer->objects->objects[0]->ref->id.data, sizeof copy);
     assert_event_names("copy", copy, origin);
     ck_assert_int_eq(set_policy(1, 0, false), QH_OK);
     ck_assert_int_eq(mark_key(), QH_OK);
-    memcpy(key_id, copy, sizeof key_id);
+    memcpy(id_of_key, copy, sizeof id_of_key);
     ck_assert_int_eq(use_key(), QH_EAPPROVAL);
     ck_assert_int_eq(ask_for(1, 60), QH_OK);
     ck_assert_int_eq(sign(0), QH_OK);

@@ -17,7 +17,7 @@
 #define WEAKEST EFFECT_KIND(OFFICERS)
 
 static uint8_t first[PARTITION_ID_SIZE];
-static uint8_t key_id[OBJECT_ID_SIZE];
+static uint8_t id_of_key[OBJECT_ID_SIZE];
 
 static void ignore(void *data, enum log_level level, const char *line)
 {
@@ -50,10 +50,10 @@ static void put_key(bool marked)
     ck_assert_int_eq(object_generate(&generation, (struct attributes){template, marked ? 3 : 2},
                                      (struct attributes){NULL, 0}, &object, &none),
                      QH_OK);
-    ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, key_id));
-    key = record_key_object(first, key_id);
+    ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id_of_key));
+    key = record_key_object(first, id_of_key);
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring), first,
-                                 key_id, 0, object, OBJECT_WIDE, &value),
+                                 id_of_key, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
     buffer_free(&value);
@@ -81,9 +81,9 @@ static Quadhsm__ApprovalKind judge(Quadhsm__Request message)
 
 #define JUDGE(op, ...) judge((Quadhsm__Request){.op_case = OP(op), __VA_ARGS__})
 #define IN_FIRST .partition = {sizeof first, first}
-#define THE_KEY               \
-    {                         \
-        sizeof key_id, key_id \
+#define THE_KEY                     \
+    {                               \
+        sizeof id_of_key, id_of_key \
     }
 
 /* ---- the table ---- */
@@ -271,12 +271,12 @@ END_TEST
 START_TEST(credentials_need_an_approval_while_the_partition_has_destroyed_objects)
 {
     Quadhsm__UserSet co = {.role = ROLE(CO)};
-    struct record_key key = record_key_destroyed(2000, fixture_partition(5)->id, key_id);
+    struct record_key key = record_key_destroyed(2000, fixture_partition(5)->id, id_of_key);
 
     fixture_write_policy(2, WEAKEST);
     hsm_put_value(fixture.store, &key, hsm_text("sealed"));
     ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(NONE));
-    key = record_key_destroyed(2000, first, key_id);
+    key = record_key_destroyed(2000, first, id_of_key);
     hsm_put_value(fixture.store, &key, hsm_text("sealed"));
     ck_assert_int_eq(JUDGE(ROLE_INIT, IN_FIRST), KIND(OFFICERS));
     ck_assert_int_eq(JUDGE(USER_SET, IN_FIRST, .user_set = &co), KIND(OFFICERS));
@@ -528,7 +528,7 @@ START_TEST(a_key_is_kept_although_the_node_learns_late_of_the_policy)
     put_key(false);
     message->op_case = OP(DESTROY);
     message->destroy = wire_message_new(&quadhsm__destroy__descriptor);
-    message->destroy->id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    message->destroy->id = wire_bytes((struct bytes){id_of_key, sizeof id_of_key});
     fixture.before_proposal = guard_all;
     ck_assert_int_eq(fixture_ask(message, ADMIN, HSM_ROLE_CO, destroy_in_first), QH_OK);
     ck_assert_uint_eq(count_destroyed(), 1);
@@ -556,8 +556,8 @@ START_TEST(many_destroyed_keys_push_none_out_of_a_guarded_trash)
     for (uint32_t i = 0; i <= TRASH_OBJECTS_MAX; i++) {
         struct record_key key;
 
-        memcpy(key_id, &i, sizeof i);
-        key = record_key_destroyed(2000, first, key_id);
+        memcpy(id_of_key, &i, sizeof i);
+        key = record_key_destroyed(2000, first, id_of_key);
         hsm_put_value(fixture.store, &key, hsm_text("sealed"));
     }
     ck_assert_int_eq(sweep(1999), QH_ENOTFOUND);

@@ -42,7 +42,7 @@ static Quadhsm__AuditEvent *last_event(void)
     return (Quadhsm__AuditEvent *)last;
 }
 
-static uint8_t key_id[OBJECT_ID_SIZE];
+static uint8_t id_of_key[OBJECT_ID_SIZE];
 
 /* An AES key of partition 3 that has the flag @type. */
 static void put_key_with(CK_ATTRIBUTE_TYPE type)
@@ -63,10 +63,10 @@ static void put_key_with(CK_ATTRIBUTE_TYPE type)
     ck_assert_int_eq(object_generate(&generation, (struct attributes){list_of, 5},
                                      (struct attributes){NULL, 0}, &object, &none),
                      QH_OK);
-    ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, key_id));
-    key = record_key_object(partition, key_id);
+    ck_assert(object_unique_id(object_attribute(object, CKA_UNIQUE_ID)->value, id_of_key));
+    key = record_key_object(partition, id_of_key);
     ck_assert_int_eq(object_seal(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
-                                 partition, key_id, 0, object, OBJECT_WIDE, &value),
+                                 partition, id_of_key, 0, object, OBJECT_WIDE, &value),
                      QH_OK);
     hsm_put_value(fixture.store, &key, buffer_bytes(value));
     buffer_free(&value);
@@ -105,7 +105,7 @@ static Quadhsm__ObjectRef *key_ref(void)
 {
     Quadhsm__ObjectRef *ref = wire_message_new(&quadhsm__object_ref__descriptor);
 
-    ref->id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    ref->id = wire_bytes((struct bytes){id_of_key, sizeof id_of_key});
     return ref;
 }
 
@@ -171,7 +171,7 @@ START_TEST(a_key_from_a_backup_before_its_mark_comes_back_marked)
     struct record_key key;
 
     put_key_with(CKA_EXTRACTABLE);
-    key = record_key_object(fixture_partition(3)->id, key_id);
+    key = record_key_object(fixture_partition(3)->id, id_of_key);
     ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
     old->key = wire_bytes(record.key);
     old->value = wire_bytes(record.value);
@@ -181,13 +181,13 @@ START_TEST(a_key_from_a_backup_before_its_mark_comes_back_marked)
     fixture_write_policy(1, EFFECT_KIND(OFFICERS));
     ck_assert_int_eq(mark_key(), QH_OK);
     fixture_write_policy(0, 0);
-    destroy->destroy->id = wire_bytes((struct bytes){key_id, sizeof key_id});
+    destroy->destroy->id = wire_bytes((struct bytes){id_of_key, sizeof id_of_key});
     ck_assert_int_eq(ask_as_co(destroy, dispatch_handle), QH_OK);
 
     ck_assert_int_eq(fixture_ask(restore, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
     ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
     ck_assert_int_eq(object_open(fixture_partition(3)->key, keyring_cluster(fixture.keyring),
-                                 fixture_partition(3)->id, key_id, record.value, true, &object),
+                                 fixture_partition(3)->id, id_of_key, record.value, true, &object),
                      QH_OK);
     ck_assert(object_flag(object, CKA_QUADHSM_APPROVAL));
     ck_assert(!object_flag(object, CKA_EXTRACTABLE));
@@ -203,7 +203,7 @@ START_TEST(a_change_that_waits_for_an_approval_names_its_key)
 
     put_key_with(CKA_QUADHSM_APPROVAL);
     fixture_write_policy(2, EFFECT_KIND(DELETE));
-    zeroize->zeroize->key = wire_bytes((struct bytes){key_id, sizeof key_id});
+    zeroize->zeroize->key = wire_bytes((struct bytes){id_of_key, sizeof id_of_key});
     for (unsigned i = 0; i < 2; i++) {
         Quadhsm__AuditEvent *event;
 

@@ -10,7 +10,6 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "node/audit/json.h"
 #include "node/audit/output.h"
 #include "tests/unit/fixture/hsm_fixture.h"
 

@@ -4,7 +4,6 @@
 #include "health/verdict.h"
 #include "hsm/audit_jump.h"
 #include "node/audit/blocks.h"
-#include "node/audit/keeper.h"
 #include "node/audit/retention.h"
 #include "node/control/trail.h"
 #include "node/descriptors.h"
