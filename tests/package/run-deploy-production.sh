@@ -135,11 +135,16 @@ check "the plan shows the difference" prints 'peer.listen: 10.77.0.2:7601 -> 10.
 check_refused "a node that does not start gets its file back" 1 'former configuration is back, and it runs again' \
     deploy_officer apply
 check "and serves" soon all_well
+run write 'hosts: [{name: beta, listen: 127.0.0.1}]'
+check_refused "so does one that nobody reaches" 1 'took no part .* former configuration is back' deploy_officer apply
+check "which serves again too" soon all_well
 run write 'hosts: [{name: beta, listen: null, unlock: {file: /dev/shm/unlock.key}}]'
 check_refused "a key file must outlast a reboot" 1 'a reboot would destroy' deploy_officer apply
 run write 'hosts: [{name: beta, unlock: {file: /mnt/keys/unlock.key}}]'
 check_refused "a key file needs its disk" 1 '/mnt/keys is missing' deploy_officer apply
-run remote beta 'mkdir -m 755 /mnt/keys'
+run remote beta 'mkdir -m 700 /mnt/keys'
+check_refused "and a folder that the node may enter" 1 'quadhsm cannot enter /mnt/keys' deploy_officer apply
+run remote beta 'chmod 755 /mnt/keys'
 check "a node changes to a key file outside of its unit's folders" prints '^done: beta: let /mnt/keys' deploy_officer apply
 run remote beta 'systemctl restart quadhsmd'
 check "and starts with it" soon all_well
@@ -222,6 +227,7 @@ check_refused "the removal of an officer waits for an approval" 1 'needs 2 more'
 run approve
 run officer user remove cy --role so --yes
 check "that officer is not added again" prints '^note: the officer cy was removed' deploy_officer apply
+check "the list that outlasts the trail has the name" grep -q '"cy"' "$QUADHSM_CONFIG.officers"
 check "the doctor misses a spare officer" soon doctor_finds second_officer=lacking
 run certificate_make dan
 run write_cure second_officer 's/NAME/dan/; s/KEY/dan.crt/'

@@ -11,6 +11,7 @@
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
+#include "cli/deploy/scripts.h"
 #include "cli/term/progress.h"
 
 /* ---- looking ---- */
@@ -50,9 +51,10 @@ static int fail_conflicts(const struct deploy *deploy, const struct deploy_plan 
 
 static void free_cluster(struct deploy_cluster *cluster)
 {
-    json_t *const all[] = {cluster->status,  cluster->partitions, cluster->clients,
-                           cluster->backups, cluster->unlocking,  cluster->approvals,
-                           cluster->users,   cluster->removals,   cluster->officer_keys};
+    json_t *const all[] = {cluster->status,        cluster->partitions, cluster->clients,
+                           cluster->backups,       cluster->unlocking,  cluster->approvals,
+                           cluster->users,         cluster->removals,   cluster->officer_keys,
+                           cluster->known_officers};
 
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         json_decref(all[i]);
@@ -242,28 +244,54 @@ static int prepare_hosts(struct deploy *deploy, const struct deploy_plan *plan)
     return status;
 }
 
-/* @data is the unlock section that the node has now. */
+struct new_file {
+    struct deploy_unlock unlock; /* the section that the node has now */
+    bool started;                /* The node runs with the new file. */
+};
+
 static int reconfigure(struct deploy *deploy, unsigned index, void *data)
 {
     const struct deploy_unlock *unlocks[NODES_MAX] = {NULL};
     bool chosen[NODES_MAX] = {false};
+    struct new_file *file = data;
+    int status;
 
     chosen[index] = true;
-    unlocks[index] = data;
-    return deploy_start(deploy, chosen, unlocks);
+    unlocks[index] = &file->unlock;
+    status = deploy_start(deploy, chosen, unlocks);
+    file->started = status == EXIT_DONE;
+    return status;
 }
 
-/* A node that has failed to start normally runs again with its old file, and need not stay
- * drained. */
+static bool is_cut_off(const struct deploy *deploy, unsigned index)
+{
+    JSON_SCOPED json_t *status = deploy_peek_cluster(deploy);
+
+    return !deploy_takes_part(deploy_json_find(json_object_get(status, "nodes"), "node",
+                                               deploy->config->hosts[index].name));
+}
+
+/* A node that does not start, or that the others no longer reach, gets its old file back. It then
+ * need not stay drained. */
 static int restart(struct deploy *deploy, const struct deploy_plan *plan,
                    const struct deploy_step *step)
 {
-    struct deploy_unlock unlock = plan->edits[step->index].unlock;
+    const struct deploy_host *host = &deploy->config->hosts[step->index];
+    struct new_file file = {.unlock = plan->edits[step->index].unlock};
     int status = deploy_cycle(deploy, step->index,
-                              step->kind == STEP_REKEY ? deploy_rekey : reconfigure, &unlock);
+                              step->kind == STEP_REKEY ? deploy_rekey : reconfigure, &file);
     struct deploy_seen seen;
     unsigned changed = 0;
 
+    if (status != EXIT_DONE && file.started && is_cut_off(deploy, step->index) &&
+        deploy_script(deploy, host, DEPLOY_SCRIPT_BACK,
+                      (const struct deploy_variable[]){{NULL, NULL}}, "",
+                      "putting its former configuration back", NULL) == EXIT_DONE) {
+        output_say(&deploy->cli->output,
+                   "%s took no part in the cluster with the new file, so its former configuration "
+                   "is back: check its addresses and ports",
+                   host->name);
+    }
     if (status != EXIT_DONE && deploy_is_interrupted(deploy, step->index) &&
         deploy_look_at(deploy, step->index, &seen) == EXIT_DONE && seen.state[0] != '\0') {
         (void)deploy_end_cycles(deploy, &changed);

@@ -1,9 +1,12 @@
 /* Asks for, plans and sets the controls of a cluster. See controls.h. */
 #include "cli/deploy/controls.h"
 
+#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
+#include "base/text.h"
 #include "cli/login/signer.h"
 
 #define NUMBER_ROOM 16u
@@ -32,6 +35,30 @@ static const json_t *find_officer(const json_t *users, const char *name)
 }
 
 /* ---- asking ---- */
+
+/* The trail can lose the removal of an officer, so a file beside the client's configuration lists
+ * those of the deploy file whom the cluster has had. This adds @name, unless it is NULL.
+ * Owns: json_decref(). */
+static json_t *known_officers(const struct deploy *deploy, const char *name)
+{
+    char path[PATH_MAX];
+    json_t *known;
+
+    (void)snprintf(path, sizeof path, "%s.officers", deploy->client);
+    known = json_load_file(path, 0, NULL);
+    known = known != NULL ? known : json_array();
+    if (name != NULL && !deploy_json_has(known, name) &&
+        json_array_append_new(known, json_string(name)) == 0) {
+        MEMORY_SCOPED char *text = json_dumps(known, 0);
+
+        if (text == NULL || file_replace(path, text_bytes(text)) != QH_OK) {
+            output_say(&deploy->cli->output,
+                       "note: %s cannot be written: take a removed officer out of the deploy file",
+                       path);
+        }
+    }
+    return known;
+}
 
 static int read_officer_keys(struct deploy *deploy, json_t *hashes)
 {
@@ -90,7 +117,12 @@ int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_clust
         status = ask(deploy, true, users, &cluster->users);
     }
     for (unsigned i = 0; i < config->officer_count; i++) {
-        missing = missing || find_officer(cluster->users, config->officers[i].name) == NULL;
+        const char *name = config->officers[i].name;
+        bool has = find_officer(cluster->users, name) != NULL;
+
+        missing = missing || !has;
+        json_decref(cluster->known_officers);
+        cluster->known_officers = known_officers(deploy, has ? name : NULL);
     }
     return status == EXIT_DONE && missing ? ask(deploy, true, removals, &cluster->removals)
                                           : status;
@@ -183,7 +215,8 @@ static void plan_officers(const struct deploy_config *config, const struct deplo
         const json_t *user = find_officer(cluster->users, name);
 
         (void)json_array_append_new(named, json_string(name));
-        if (user == NULL && was_removed(cluster->removals, name)) {
+        if (user == NULL && (deploy_json_has(cluster->known_officers, name) ||
+                             was_removed(cluster->removals, name))) {
             NOTE(plan,
                  "the officer %s was removed, and is not added again: take the name out of the "
                  "file, or run `quadhsm user add`",
@@ -314,8 +347,10 @@ static int add_officer(struct deploy *deploy, const struct deploy_officer *offic
 {
     const char *const arguments[] = {"user",  "add",        "--json", "--role",      "so",
                                      "--key", officer->key, "--",     officer->name, NULL};
+    int status = deploy_command(deploy, true, arguments, "adding the officer", NULL);
 
-    return deploy_command(deploy, true, arguments, "adding the officer", NULL);
+    json_decref(known_officers(deploy, status == EXIT_DONE ? officer->name : NULL));
+    return status;
 }
 
 int deploy_controls_do(struct deploy *deploy, const struct deploy_step *step)

@@ -21,12 +21,14 @@ bool deploy_seen_member(const struct deploy_seen *seen)
 
 bool deploy_can_ask(const struct deploy *deploy, const struct deploy_seen *seen)
 {
-    bool ready = false;
+    bool ready = false, unlocked = false;
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         ready = ready || strcmp(seen[i].state, "ready") == 0;
+        unlocked = unlocked || (node_kind_has_master_key(deploy->config->hosts[i].kind) &&
+                                seen[i].state[0] != '\0' && strcmp(seen[i].state, "locked") != 0);
     }
-    return ready && deploy_has_client(deploy);
+    return ready && unlocked && deploy_has_client(deploy);
 }
 
 /* ---- the same script on several hosts ---- */

@@ -71,7 +71,8 @@ static void check_member(const struct view *view, unsigned index, struct deploy_
                  seen->cluster);
     }
     if (strcmp(seen->state, "locked") == 0) {
-        NOTE(plan, "%s is locked: run `quadhsm node unlock` there", host->name);
+        NOTE(plan, "%s is locked: run `quadhsm node unlock` there, with --share if it has shares",
+             host->name);
     }
 }
 

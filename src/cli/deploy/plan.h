@@ -73,7 +73,8 @@ struct deploy_cluster {
     /* Of `backup show`, `cluster unlock-policy`, `approval policy`, `user list`, and `audit list`
      * for removed users. They are asked only if the file needs them. */
     json_t *backups, *unlocking, *approvals, *users, *removals;
-    json_t *officer_keys; /* a list with the hash of each key file, as `user list` shows it */
+    json_t *known_officers; /* the names of those that the cluster has had */
+    json_t *officer_keys;   /* a list with the hash of each key file, as `user list` shows it */
     const struct deploy_seen *gateways; /* their hosts; NULL: all are empty */
 };
 

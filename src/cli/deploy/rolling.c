@@ -75,7 +75,7 @@ static bool may_be_down(const struct deploy *deploy, const json_t *status, const
 }
 
 /* A node's vote differs from its role until its join, promotion or demotion has ended. */
-static bool takes_part(const json_t *node)
+bool deploy_takes_part(const json_t *node)
 {
     const char *state = cli_json_field_text(node, "state");
     enum node_kind kind = deploy_json_kind(node);
@@ -96,7 +96,7 @@ static bool all_answer(const struct deploy *deploy, const json_t *status, const 
         const json_t *node = json_array_get(nodes, i);
         const char *name = cli_json_field_text(node, "node");
 
-        complete = (except != NULL && strcmp(name, except) == 0) || takes_part(node) ||
+        complete = (except != NULL && strcmp(name, except) == 0) || deploy_takes_part(node) ||
                    may_be_down(deploy, status, name);
     }
     return complete;

@@ -14,6 +14,8 @@ int deploy_ask_cluster(const struct deploy *deploy, json_t **ret_status);
 json_t *deploy_peek_cluster(const struct deploy *deploy);
 /* Does @status have a replica of this name, which has no vote left from a demotion? */
 bool deploy_is_replica(const json_t *status, const char *name);
+/* Is @node, of `cluster status` or NULL, a working part of the cluster? */
+bool deploy_takes_part(const json_t *node);
 /* Wait until all nodes answer, except @except (may be NULL) and absent replicas. With @healthy,
  * also wait until the cluster is healthy. The wait continues while a node catches up. *ret_status
  * may be NULL. */

@@ -118,21 +118,29 @@
     "    exit 1\n"                                                                                \
     "}\n"
 
+#define DEPLOY_SCRIPT_RESTART                                               \
+    "start() {\n"                                                           \
+    "    systemctl restart quadhsmd </dev/null >/dev/null 2>&1 || return\n" \
+    "    tries=0\n"                                                         \
+    "    until quadhsm node status >/dev/null 2>&1; do\n"                   \
+    "        tries=$((tries + 1))\n"                                        \
+    "        [ $tries -lt 150 ] || return\n"                                \
+    "        sleep 0.2\n"                                                   \
+    "    done\n"                                                            \
+    "}\n"
+
+#define DEPLOY_SCRIPT_BACK                                                                   \
+    DEPLOY_SCRIPT_AS_ROOT DEPLOY_SCRIPT_RESTART                                              \
+        "cd /etc/quadhsm && cp -pT node.yaml.old node.yaml.applied && mv -fT node.yaml.old " \
+        "node.yaml && start\n"
+
 /* $wanted is the new configuration, or empty. $key is its key file, or empty. With $rekey, the
  * running node is first sealed for that method. The unit lets the node write only below
  * /etc/quadhsm, so root makes a key file elsewhere, but never in place of one that was lost. A
  * client may have made /etc/quadhsm for itself, and the package then leaves that folder alone. */
 #define DEPLOY_SCRIPT_START                                                                      \
     DEPLOY_SCRIPT_AS_ROOT                                                                        \
-    "file=/etc/quadhsm/node.yaml\n" DEPLOY_SCRIPT_REPLACE "start() {\n"                          \
-    "    systemctl restart quadhsmd </dev/null >/dev/null 2>&1 || return\n"                      \
-    "    tries=0\n"                                                                              \
-    "    until quadhsm node status >/dev/null 2>&1; do\n"                                        \
-    "        tries=$((tries + 1))\n"                                                             \
-    "        [ $tries -lt 150 ] || return\n"                                                     \
-    "        sleep 0.2\n"                                                                        \
-    "    done\n"                                                                                 \
-    "}\n"                                                                                        \
+    "file=/etc/quadhsm/node.yaml\n" DEPLOY_SCRIPT_REPLACE DEPLOY_SCRIPT_RESTART                  \
     "if [ -n \"$wanted\" ] && [ ! -e $file ]; then\n"                                            \
     "    chmod go+x /etc/quadhsm && cd /etc/quadhsm || exit\n"                                   \
     "    [ -e node-keys ] || install -d -m 700 -o quadhsm -g quadhsm node-keys || exit\n"        \
@@ -149,6 +157,8 @@
     "exit\n"                                                                                     \
     "        sync \"$key\" \"${key%/*}\" || exit\n"                                              \
     "    fi\n"                                                                                   \
+    "    runuser -u quadhsm -- test -x \"${key%/*}\" || fail \"the user quadhsm cannot enter "   \
+    "${key%/*}\"\n"                                                                              \
     "esac\n"                                                                                     \
     "[ -z \"$rekey\" ] || quadhsm node rekey --method $rekey ${key:+--file $key} >/dev/null || " \
     "exit\n"                                                                                     \

@@ -146,8 +146,12 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
         }
     }
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->host_count; i++) {
+        const json_t *node = deploy_json_find(json_object_get(state, "nodes"), "node",
+                                              deploy->config->hosts[i].name);
+
         status = seen[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
-        down = down || seen[i].state[0] == '\0';
+        down = down || (!is_well(&seen[i]) && strcmp(seen[i].state, "drained") != 0) ||
+               json_is_false(json_object_get(node, "connected"));
     }
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
         status = gateways[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;

@@ -43,6 +43,7 @@ static void teardown(void)
     json_decref(cluster.approvals);
     json_decref(cluster.users);
     json_decref(cluster.removals);
+    json_decref(cluster.known_officers);
     json_decref(cluster.officer_keys);
     deploy_config_free(config);
 }
@@ -420,6 +421,9 @@ START_TEST(a_removed_officer_is_not_added_again)
     make(true);
     ck_assert_uint_eq(plan.count, (unsigned)_i);
     ck_assert(_i == 1 || strstr(plan.notes[0], "bob was removed") != NULL);
+    cluster.known_officers = json_pack("[s]", "bob"); /* The trail need not have the removal. */
+    make(true);
+    ck_assert_uint_eq(plan.count, 0);
 }
 END_TEST
 
