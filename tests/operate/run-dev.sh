@@ -290,9 +290,10 @@ check "a new key is in no backup" soon doctor_finds {keys_in_backup,unlock_key}=
 check "until the next one" cure keys_in_backup 0 -
 
 run mv "$home/beta/unlock.key" aside
-check_refused "a missing key file is named" 1 '^lacking .*key of beta is unreadable' "$quadhsm" doctor
+check_refused "a missing key file is named" 1 '^lacking .*key file of beta is unreadable' "$quadhsm" doctor
+check_refused "also by a rekey" 1 'present key file is missing' "$quadhsm" node rekey --control "$home/beta/control.sock" --file "$work/other.key"
 run install -m 400 "$home/gamma/unlock.key" "$home/beta/unlock.key"
-check_refused "so is one with another key" 1 '^lacking .*key of beta is unreadable or was changed' "$quadhsm" doctor
+check_refused "so is one with another key" 1 '^lacking .*key file of beta is unreadable or was changed' "$quadhsm" doctor
 run mv -f aside "$home/beta/unlock.key"
 run soon doctor_finds unlock_key=lacking
 
@@ -321,6 +322,9 @@ run restart_nodes alpha beta
 run soon prints ' healthy: 5 of 5' "$quadhsm" status
 run restart_nodes gamma delta
 check "SIGUSR1 starts the nodes again, and nothing is lacking" soon doctor_finds
+run mv "$home/beta/beta.tls-key" aside
+check_refused "the file that opens a node's TLS key is missed too" 1 '^lacking .*key file of beta is unreadable' "$quadhsm" doctor
+run mv aside "$home/beta/beta.tls-key"
 kill -KILL "$(cat "$home/delta.pid")"
 check "the doctor cannot tell about a node that is down" soon doctor_finds health=lacking {unlock_key,same_timing}=unknown
 check "SIGHUP ends the command" process_stop dev HUP

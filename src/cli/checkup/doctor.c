@@ -221,7 +221,9 @@ static void print_result(const struct output *output, const struct need_result *
     print_cure(output, result->cure.advice, result->cure.commands);
     print_cure(output, result->alternative.advice, result->alternative.commands);
     if (result->deploy[0] != NULL) {
-        print_cure(output, "with a deploy file, write this there instead, and apply it",
+        print_cure(output,
+                   "with a deploy file, write this there instead, also for a host that has this "
+                   "key itself, and apply it",
                    result->deploy);
     }
 }

@@ -278,7 +278,7 @@ static void judge_unlock(const struct needs_facts *facts, struct need_result *re
         enum need_state state;
         const char *before, *after; /* the names of the nodes */
     } faults[] = {
-        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST, NEED_LACKING, "the unlock key of",
+        {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST, NEED_LACKING, "the key file of",
          " is unreadable or was changed, so a restart would fail"},
         {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE, NEED_LACKING,
          "a reboot destroys the unlock key of",
@@ -318,7 +318,8 @@ static void judge_unlock(const struct needs_facts *facts, struct need_result *re
         say(result, faults[i].state, "%s %s%s%s", faults[i].before, names, faults[i].after,
             unknown != 0 ? "; cannot tell for some other nodes" : "");
         if (faults[i].place == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST) {
-            result->cure.advice = "put the file of unlock.file back; without a copy, make a backup "
+            result->cure.advice = "put back the file of unlock.file, or else NODE.tls-key; without "
+                                  "a copy, make a backup "
                                   "while the node runs, and replace the node";
         } else {
             cure_unlock(facts, count == 1, result);

@@ -136,7 +136,7 @@ int preview_check(const struct cli *cli, const char *doing, const char *name,
     if (outlook.voters > 0 && !outlook.majority) {
         return output_fail(&cli->output, QH_EREFUSED,
                            "the other nodes that answer are not a majority without it: first start "
-                           "or remove the nodes that do not answer",
+                           "or remove the nodes that do not answer or refuse the leader",
                            "%s %s", doing, name);
     }
     return EXIT_DONE;

@@ -347,12 +347,11 @@ static Quadhsm__UnlockPlace find_unlock_place(const struct node *node)
         [PLACE_VOLATILE] = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE,
     };
 
-    if (config->unlock_file == NULL) {
-        return QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
+    if (!boot_file_opens(config, control_cluster(node->control))) {
+        return QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST;
     }
-    return boot_file_opens(config, control_cluster(node->control))
-               ? places[place_compare(config->unlock_file, config->data)]
-               : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST;
+    return config->unlock_file != NULL ? places[place_compare(config->unlock_file, config->data)]
+                                       : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
 }
 
 static void fill_unsaved(const struct node *node, const struct directory *directory,

@@ -299,7 +299,9 @@ bool boot_file_opens(const struct node_config *config, const uint8_t cluster[16]
 {
     static const char *const names[] = {CMK_FILE_NAME, CMK_NEXT_NAME};
     SECRET_SCOPED struct secret *unlock = NULL;
-    bool readable = key_file_read(config->unlock_file, &unlock) == QH_OK, opens = false;
+    SECRET_SCOPED struct secret *tls_key = NULL;
+    bool opens = config->unlock_file == NULL;
+    bool readable = !opens && key_file_read(config->unlock_file, &unlock) == QH_OK;
 
     for (unsigned i = 0; readable && !opens && i < sizeof names / sizeof names[0]; i++) {
         SCOPED(buffer_free) struct buffer file = {0};
@@ -310,7 +312,7 @@ bool boot_file_opens(const struct node_config *config, const uint8_t cluster[16]
                 cmk_has_method(buffer_bytes(file), CMK_FILE) &&
                 cmk_open(unlock, cluster, buffer_bytes(file), &cmk, &derived) == QH_OK;
     }
-    return opens;
+    return opens && tls_key_load(config, cluster, &tls_key) == QH_OK;
 }
 
 bool boot_awaits_member(const struct node_config *config)

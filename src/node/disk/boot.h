@@ -91,7 +91,8 @@ QH_RESULT boot_take_next(const struct node_config *config);
 /* Has the node started with the files of a rekey that is unfinished, because shares unlocked it? */
 bool boot_runs_on_next(const struct node_config *config);
 
-/* Would unlock.file, as it is now, open the node at its next start? It changes nothing. */
+/* Would unlock.file or NODE.tls-key, as it is now, open the node at its next start? It changes
+ * nothing. */
 bool boot_file_opens(const struct node_config *config, const uint8_t cluster[16]);
 #define BOOT_KEY_FOLDER                                                                \
     "a new key file needs a folder that the node's user may write to and, outside of " \

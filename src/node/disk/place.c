@@ -124,8 +124,10 @@ enum place_relation place_compare(const char *left, const char *right)
         statfs(left, &left_system) != 0 || statfs(right, &right_system) != 0) {
         return PLACE_UNKNOWN;
     }
-    if (left_file.st_dev == right_file.st_dev) {
-        return PLACE_SHARED;
+    if (left_file.st_dev == right_file.st_dev) { /* Both may be temporary, as in a trial. */
+        return is_volatile(left, &left_system) && !is_volatile(right, &right_system)
+                   ? PLACE_VOLATILE
+                   : PLACE_SHARED;
     }
     if (is_volatile(left, &left_system)) {
         return PLACE_VOLATILE;

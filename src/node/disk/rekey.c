@@ -111,10 +111,12 @@ static bool is_provided(const char *path)
            ((geteuid() != 0 && status.st_uid != geteuid()) || !path_folder_is_writable(file));
 }
 
-static QH_RESULT check(const struct node_config *config, const struct rekey *rekey, bool same_file,
-                       const char **ret_detail)
+static QH_RESULT check(const struct node_config *config, const uint8_t cluster[16],
+                       const struct rekey *rekey, bool same_file, const char **ret_detail)
 {
     const struct secret *passphrase = rekey->passphrase;
+    SECRET_SCOPED struct secret *tls_key = NULL;
+    enum qh_err err;
 
     if (rekey->method == CONFIG_UNLOCK_MEMBER && config->unlock == CONFIG_UNLOCK_MEMBER) {
         *ret_detail = "nothing on this node's disk opens its keys, so there is nothing to change";
@@ -136,7 +138,12 @@ static QH_RESULT check(const struct node_config *config, const struct rekey *rek
         *ret_detail = "a passphrase has 8 to 255 bytes";
         return QH_EPINRANGE;
     }
-    return QH_OK;
+    err = tls_key_load(config, cluster, &tls_key);
+    if (err != QH_OK) {
+        *ret_detail = "the node's present key file is missing or was changed: put back the file "
+                      "that its log names";
+    }
+    return err;
 }
 
 QH_RESULT rekey_run(const struct node_config *config, const uint8_t cluster[16],
@@ -147,7 +154,7 @@ QH_RESULT rekey_run(const struct node_config *config, const uint8_t cluster[16],
     bool same_file = same_method && rekey->method == CONFIG_UNLOCK_FILE &&
                      (rekey->file == NULL || is_configured_file(config, rekey->file));
     bool configure = !same_file && !(same_method && rekey->method == CONFIG_UNLOCK_PASSPHRASE);
-    enum qh_err err = check(config, rekey, same_file, ret_detail);
+    enum qh_err err = check(config, cluster, rekey, same_file, ret_detail);
 
     if (err != QH_OK) {
         return err;

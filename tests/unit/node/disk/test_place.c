@@ -99,6 +99,16 @@ START_TEST(one_file_system_is_shared_and_a_missing_file_is_unknown)
 }
 END_TEST
 
+START_TEST(a_temporary_file_is_volatile_also_on_the_disk_of_the_data)
+{
+    char path[] = "/var/tmp/qh-place.XXXXXX";
+
+    ck_assert_ptr_nonnull(mkdtemp(path));
+    ck_assert_int_eq(place_compare(path, "/var/lib"), PLACE_VOLATILE);
+    ck_assert_int_eq(rmdir(path), 0);
+}
+END_TEST
+
 START_TEST(a_file_in_memory_is_volatile_unless_it_is_a_mounted_secret)
 {
     char folder[] = "/dev/shm/qh-place.XXXXXX", path[64];
@@ -122,6 +132,7 @@ TEST_MAIN()
                         (int)(sizeof pairs / sizeof pairs[0]));
     tcase_add_test(tests, one_file_system_is_shared_and_a_missing_file_is_unknown);
     tcase_add_loop_test(tests, a_file_in_memory_is_volatile_unless_it_is_a_mounted_secret, 0, 2);
+    tcase_add_test(tests, a_temporary_file_is_volatile_also_on_the_disk_of_the_data);
     suite_add_tcase(suite, tests);
     return test_main(suite);
 }
