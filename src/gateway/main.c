@@ -14,6 +14,7 @@
 #include "base/version.h"
 #include "client/api/latest.h"
 #include "client/core/haste.h"
+#include "client/core/notice.h"
 #include "gateway/core/identity.h"
 #include "gateway/core/jsonmem.h"
 #include "gateway/core/logins.h"
@@ -127,8 +128,10 @@ static QH_RESULT prepare_process(void)
 /* This reads the client's files, and does not connect. */
 static QH_RESULT open_handle(void)
 {
-    int err = quadhsm_open(gateway.config->client, &gateway.handle);
+    int err;
 
+    notice_without_failures();
+    err = quadhsm_open(gateway.config->client, &gateway.handle);
     haste_share_threads();
     latest_insist(gateway.config->deadline_ms);
     if (err == QUADHSM_OK) {

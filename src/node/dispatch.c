@@ -2,14 +2,11 @@
 #include "node/dispatch.h"
 
 #include <sodium.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/duration.h"
 #include "base/explain.h"
 #include "node/change/change.h"
-#include "node/disk/quorum_contact.h"
 #include "node/control/wait.h"
 #include "node/jobs/soundness.h"
 #include "node/login/ticket_judge.h"
@@ -193,54 +190,6 @@ static struct verdict check_ticket(struct request *request, const struct operati
     return allowed();
 }
 
-/* Put the detail into the response, where request_answer() preserves it. */
-static void tell_stale(struct request *request, const struct directory_partition *partition,
-                       uint64_t age_ms)
-{
-    char limit[DURATION_TEXT_ROOM];
-    char age[DURATION_TEXT_ROOM];
-    char text[320];
-    char *detail;
-
-    duration_text(partition->rules.max_staleness_s, limit);
-    duration_text(age_ms / 1000u, age);
-    if (atomic_load(&request->node->has_leader)) {
-        (void)snprintf(text, sizeof text,
-                       "this node is catching up with the leader, and partition %s allows records "
-                       "that are %s old (max-staleness): wait, or ask another node",
-                       partition->name, limit);
-    } else {
-        (void)snprintf(
-            text, sizeof text,
-            "this node has not heard from a majority of the voters %s%s, and partition %s "
-            "allows %s (max-staleness): connect it to the others, or ask another node",
-            age_ms == QUORUM_CONTACT_NEVER ? "since its machine started" : "for ",
-            age_ms == QUORUM_CONTACT_NEVER ? "" : age, partition->name, limit);
-    }
-    detail = wire_string(text);
-    if (detail != NULL) {
-        request->response->detail = detail;
-    }
-}
-
-/* A revoked client, an old PIN or a destroyed key must not work for longer than the partition's
- * owner allows. */
-static struct verdict check_staleness(struct request *request,
-                                      const struct directory_partition *partition)
-{
-    uint64_t age_ms;
-
-    if (partition->rules.max_staleness_s == 0) {
-        return allowed();
-    }
-    age_ms = quorum_contact_age_ms(request->node);
-    if (age_ms <= (uint64_t)partition->rules.max_staleness_s * 1000u) {
-        return allowed();
-    }
-    tell_stale(request, partition, age_ms);
-    return refused(QH_ESTALE, NULL);
-}
-
 static struct verdict check_partition(struct request *request, const struct operation *operation,
                                       const struct directory_client *client,
                                       const struct directory_partition **ret_partition)
@@ -272,7 +221,8 @@ static struct verdict check_partition(struct request *request, const struct oper
         return refused(QH_EBUSY, "the partition's keys are still being restored, which needs a "
                                  "majority of the voters: try again later");
     }
-    return check_staleness(request, partition);
+    why = ticket_judge_staleness(request->node, partition);
+    return why == NULL ? allowed() : refused(QH_ESTALE, why);
 }
 
 /* Only marked operations count, so officers can change a limit that an application exhausts. */

@@ -3,6 +3,7 @@ import http.client
 import json
 import os
 import signal
+import ssl
 import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -39,8 +40,18 @@ def status(path: str, link: http.client.HTTPConnection | None = None, headers: d
         return response.status
 
 
-def read_key(door: doors.Transit) -> None:
-    raise Refused(str(status("/v1/transit/keys/none", door.link, door.headers)), "")
+def read(path: str) -> Ask:
+    def ask(door: doors.Transit) -> None:
+        raise Refused(str(status(f"/v1/transit/{path}", door.link, door.headers)), "")
+    return ask
+
+
+def strict_login() -> int:
+    context = ssl.create_default_context(cafile="web.crt")
+    context.load_cert_chain("teller.crt", "teller.key")
+    link = http.client.HTTPSConnection(str(ADDRESS.hostname), doors.PORTS["transit"], context=context)
+    link.request("POST", "/v1/auth/cert/login")
+    return link.getresponse().status
 
 
 def encrypt_as(token: str) -> Ask:
@@ -70,7 +81,9 @@ def table(gateway: doors.Gateway) -> list[tuple[str, Callable[[], Any], Ask, str
         ("Transit, a version in a batch", transit,
          lambda door: door.ask("decrypt/data", batch_input=[{"ciphertext": text}, *[{"ciphertext": newer}] * 2]), "some items", "503"),
         ("Transit, a key to sign with", transit, lambda door: door.ask("sign/none", input=""), "400", "503"),
-        ("Transit, a key to read", transit, read_key, "404", "503"),
+        ("Transit, a key to read", transit, read("keys/none"), "404", "503"),
+        ("Transit, a public key", transit, read("export/public-key/signer/2"), "400", "503"),
+        ("Transit, a public key that the node has", transit, read("export/public-key/signer/1"), "200", "200"),
         ("Transit, a token", transit, encrypt_as("qht_" + "A" * 43), "403", "503"),
         ("Transit, a malformed token", transit, encrypt_as("hello"), "403", "403"),
         ("Transit, damaged data", transit, lambda door: door.ask("decrypt/data", ciphertext="vault:v1:" + b64(SECRET)), "400", "400"),
@@ -118,6 +131,7 @@ def warnings() -> None:
 
 def readiness() -> None:
     wait_for(lambda: status("/ready?partition=strict") == 503)
+    report(strict_login() == 503, "nobody logs in to a partition after its maximum staleness")
     wait_for(lambda: status("/ready") == 200)
     report([status("/ready", door().link) for door in (doors.Transit, doors.Xks, doors.Azure)] == [200] * 3, "each port is ready")
     for query, wanted in (("partition=apps", 200), ("partition=%61pps", 200), ("partition=" + "x" * 32, 503),
@@ -176,6 +190,7 @@ def main() -> None:
     gateway = doors.Gateway(build, "data", limit_ms=2000, timeout_ms=TIMEOUT_MS, with_metrics=True)
     try:
         wait_for(lambda: status("/ready?partition=strict") == 200)
+        report(strict_login() == 200, "a certificate logs in to a partition with a maximum staleness")
         warnings()
         answers(gateway, nodes[1])
         changes(nodes[1])

@@ -53,23 +53,33 @@ check "a folder that is in use is refused" fails_with 1 "another folder" create 
 check "before its client is enrolled" not test -e used/client.crt
 check "one command makes a gateway" create gw --serve kmip:5697 --serve transit --serve xks --make-certificate
 check "whose folder is complete" "$bin/quadhsm-gateway" --config gw/gateway.yaml --check
-process_start gateway "$bin/quadhsm-gateway" --config gw/gateway.yaml
+QUADHSM_LOG=stderr process_start gateway "$bin/quadhsm-gateway" --config gw/gateway.yaml
 run process_soon gateway curl -fsS --cacert gw/tls-ca.crt "https://$host:8200/ready"
 
 check_refused "a token is refused for KMIP" 2 "for kmip give one of" connect array --for kmip --gateway gw --token
 check "so is the gateway's folder for a program's key" fails_with 1 "another folder" connect array --for kmip --gateway gw --make-certificate gw
 check "one command connects a program, also with an approval" approved connect array --for kmip:5697 --gateway gw --make-certificate "$folder"
 check "PyKMIP fetches a key with the printed lines" pykmip_fetches
+check_refused "a certificate that was added is never used again" 1 "tls.key.*another folder" \
+    connect thief --for kmip --gateway gw --make-certificate "$folder"
 check "its key is private" prints '^600$' stat -c %a "$folder/tls.key"
 run create other --serve kmip
 check_refused "a user's gateways are not changed by the way" 1 "user gateways" connect array --for transit --gateway other --token
 run approved connect shop --for transit --gateway gw --token
 check "the lines for Transit have a token" transit_as shop transit/keys/made
-run approved connect seal --for transit --gateway gw --make-certificate "$folder/seal"
+check "a run after an approval says that it takes the waiting certificate" prints "tls.crt is used again" \
+    approved connect seal --for transit --gateway gw --make-certificate "$folder/seal"
+check "and nothing of its authority" not grep -q "gets no credential" printed
 check "or a certificate" prints client_token transit_as seal auth/cert/login
 curl -s --cacert gw/tls-ca.crt -X DELETE -H "X-Vault-Token: $(sed -n 's/^export VAULT_TOKEN=//p' shop.conf)" \
     "https://$host:8200/v1/transit/keys/made" >/dev/null
 check "the log has the cause of a refusal" soon grep -q 'deletion is not allowed' gateway.log
+run fails_with 22 400 transit_as shop transit/keys/customer-4711/rotate
+check "but no name of a key, not even from the library" not grep -q customer-4711 gateway.log
+id=$("$quadhsm" credential list shop --partition apps --pin-file "$pins/po" | awk '$4 == "token" { print $1 }')
+run approved "$quadhsm" credential add shop --role co --partition apps --pin-file "$pins/po" --token --replace "$id" --overlap 1h
+check "a running program learns the end of its replaced token" prints '"ttl":3[0-9]{3}' transit_as shop auth/token/lookup-self
+check "also when it renews" prints '"lease_duration":3[0-9]{3}' transit_as shop auth/token/renew-self
 curl -s "http://$host:8200/" >/dev/null
 check "the log explains a failed handshake" soon grep -q 'HTTP without TLS' gateway.log
 run approved connect aws --for xks --gateway gw --access-key

@@ -296,6 +296,11 @@ check "the users" prints '^ *shop' as_auditor user list
 check "and the credentials" prints "^$(cat ca.id)" as_auditor credential list
 run "$quadhsm" login --role auditor --user iris --password-file "$pins/po"
 check "also with a kept login" prints "^$(cat ca.id)" "$quadhsm" credential list --partition apps
+check "which also lists the users" prints '^ *shop' "$quadhsm" user list --partition apps
+run "$quadhsm" logout
+check "an officer with a key lists the credentials" prints "^$(cat ca.id)" as_officer anna credential list --partition apps
+run as_officer anna login
+check "also after a login" prints "^$(cat ca.id)" "$quadhsm" credential list --partition apps
 run "$quadhsm" logout
 
 # ---- the end of a certificate
@@ -321,7 +326,9 @@ run "$quadhsm" backup create backup
 run hold removed gw token third.token
 run as_po user remove shop --role cu --yes
 check "removing a user ends its logins" has_ended removed
-run officer backup restore-partition backup apps --recovery "$recovery_secret" --yes --users
+check "a restore names the user that it adds" prints '^user: shop' \
+    officer backup restore-partition backup apps --recovery "$recovery_secret" --yes --users
+check "and those that it leaves alone" grep -q '^left out: user kms (cu), who exists' printed
 check "a user comes back from a backup with its token" at gw token third.token
 run nodes_catch_up alpha beta
 node_kill beta

@@ -88,12 +88,12 @@ static QH_RESULT find_ends(struct cli *cli, bool authorities, struct certfile *f
         struct certfile_end *end = &found->ends[found->count];
 
         output_safe(one->name, strlen(one->name), end->name, sizeof end->name);
-        if (why != NULL) {
-            cli_notice(cli, "the certificate of %s gets no credential, because %s", end->name, why);
-        } else {
+        if (why == NULL) {
             found->count++;
             end->certificate = one->value;
             err = add_issuers(file, one, &end->issuers);
+        } else if (!options_maybe_given(&cli->options, "make-certificate")) {
+            cli_notice(cli, "the certificate of %s gets no credential, because %s", end->name, why);
         }
     }
     if (file->key_count > 0 || file->left_count > 0) {

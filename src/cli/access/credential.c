@@ -9,7 +9,6 @@
 #include "cli/access/certfile.h"
 #include "cli/core/ask.h"
 #include "cli/reach/unreached.h"
-#include "cli/login/kept.h"
 #include "cli/login/login.h"
 #include "crypto/pki/pki.h"
 #include "hsm/access_key.h"
@@ -430,16 +429,12 @@ static int run_list(struct cli *cli)
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
     Quadhsm__CredentialList ask = {.user = wire_borrow(options_argument(&cli->options, 0))};
     struct cli_request request = CLI_OP(credential_list, &ask);
-    bool has_password = cli_given(cli, "password-file"), kept = false;
     int status = cli_open_token(cli, &token);
 
-    if (status == EXIT_DONE && !has_password && !cli_given(cli, "pin-file") &&
-        !cli_given(cli, "user-key") && cli_role_variable(QUADHSM_PO) == NULL) {
-        status = kept_resume(cli, LOGIN_ROLES(LOGIN_ROLE(PO), LOGIN_ROLE(AUDITOR)), token, &kept);
-    }
-    if (status == EXIT_DONE && !kept) {
-        status =
-            has_password ? cli_login_officer(cli, token) : cli_login_token(cli, token, QUADHSM_PO);
+    if (status == EXIT_DONE) {
+        status = cli_given(cli, "password-file") ? cli_login_officer(cli, token)
+                 : cli_given(cli, "pin-file")    ? cli_login_token(cli, token, QUADHSM_PO)
+                                                 : login_po_first(cli, token);
     }
     if (status == EXIT_DONE) {
         request.token = token;
@@ -479,8 +474,8 @@ const struct command credential_commands[] = {
      "quadhsm credential add shop --role cu --partition payments --token", add_options,
      cli_so_options, run_add},
     {"credential", "list", "[USER]", 0, 1, "List the credentials of a partition's users.",
-     "The partition's officer runs this command. The security officer gives --password-file,\n"
-     "and so does an auditor who has not run `quadhsm login`. The last use is known to the day.",
+     "The partition's officer, a security officer or an auditor runs this command. For the shared\n"
+     "password of the security officer, give --password-file. The last use is known to the day.",
      "quadhsm credential list --partition payments", list_options, cli_so_options, run_list},
     {"credential", "remove", "ID", 1, 1, "Take a credential away.",
      "The logins and session tokens that were made with it end at once. Those of the user's\n"

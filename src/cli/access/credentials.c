@@ -113,6 +113,9 @@ static int begin_dir(struct cli *cli, const char *dir, size_t free_count,
         return output_misuse(&cli->output, "a folder cannot go to standard output: give a name");
     }
     ret_credentials->resumed = credentials_are_unfinished(dir);
+    if (ret_credentials->resumed) {
+        cli_notice(cli, "the files that an interrupted command has left in %s are used again", dir);
+    }
     status = make_dir(cli, dir, ret_credentials->resumed ? 0 : free_count, ret_credentials);
     if (status == EXIT_DONE) {
         status = probe(cli, dir);

@@ -16,6 +16,7 @@
 
 #define TEXT_ROOM (4u * PATH_MAX)
 #define COMMON_NAME_SIZE_MAX 64u /* RFC 5280 */
+#define MARK_FILE "not-added"
 
 static const char *const files[] = {"gateway.yaml", "tls.key", "tls.crt", "tls-ca.crt"};
 
@@ -158,9 +159,9 @@ static int run_create(struct cli *cli)
     return output_result(
         &cli->output,
         json_pack("{s:o, s:o}", "gateway", cli_json_text(name), "folder", cli_json_text(out)),
-        "gateway %s is enrolled; copy %s to its machine, %s, and run `quadhsm-gateway --config "
+        "gateway %s is enrolled; copy %s to its machine, %s%s, and run `quadhsm-gateway --config "
         "gateway.yaml` there",
-        name, out,
+        name, out, cli_given(cli, "csr") ? "add the request's key as client.key, " : "",
         makes ? "give tls-ca.crt to the programs"
               : "add the server's certificate as tls.crt and tls.key");
 }
@@ -295,6 +296,26 @@ static int check_kind(struct cli *cli, enum protocol protocol)
                                               protocols[protocol].name, protocols[protocol].kinds);
 }
 
+/* A run after an approval must bring the certificate that the officers have seen. Any other one may
+ * have been removed because its key was stolen, so the mark is gone while a run can add it. */
+static int provide_certificate(struct cli *cli, const char *folder)
+{
+    MEMORY_SCOPED char *mark = cli_path(folder, MARK_FILE), *cert = cli_path(folder, "tls.crt");
+    int status;
+
+    if (mark != NULL && cert != NULL && unlink(mark) == 0 && access(cert, F_OK) == 0) {
+        cli_notice(cli, "%s is used again: an earlier run has made it, and has not added it", cert);
+        return EXIT_DONE;
+    }
+    status = credentials_check_free(cli, folder, files, 3);
+    if (status == EXIT_DONE && staged_make_folders(folder) != 0 && errno != EEXIST) {
+        return output_fail(&cli->output, QH_EIO, strerror(errno), "making %s", folder);
+    }
+    return status == EXIT_DONE
+               ? make_certificate(cli, folder, options_argument(&cli->options, 0), NULL)
+               : status;
+}
+
 static int run_connect(struct cli *cli)
 {
     const char *made = options_text(&cli->options, "make-certificate");
@@ -307,9 +328,6 @@ static int run_connect(struct cli *cli)
     int status = read_service(cli, options_text(&cli->options, "for"), &protocol, &address);
 
     status = status == EXIT_DONE ? check_kind(cli, protocol) : status;
-    /* A gateway's folder has the server's key under the same name. */
-    status =
-        status == EXIT_DONE && made != NULL ? credentials_check_free(cli, made, files, 1) : status;
     if (status == EXIT_DONE && cli_given(cli, "ca") &&
         access(options_text(&cli->options, "ca"), F_OK) != 0) {
         status =
@@ -318,16 +336,19 @@ static int run_connect(struct cli *cli)
     if (status == EXIT_DONE && secret_new(TEXT_ROOM, &lines) != QH_OK) {
         status = output_fail(&cli->output, QH_ESYSTEM, "raise `ulimit -l`", "locking memory");
     }
-    /* A run after an approval must bring the certificate that the officers have seen. */
-    if (status == EXIT_DONE && cert != NULL && access(cert, F_OK) != 0) {
-        status = staged_make_folders(made) == 0 || errno == EEXIST
-                     ? make_certificate(cli, made, options_argument(&cli->options, 0), NULL)
-                     : output_fail(&cli->output, QH_EIO, strerror(errno), "making %s", made);
-    }
-    if (cert != NULL) {
+    if (status == EXIT_DONE && cert != NULL) {
+        status = provide_certificate(cli, made);
         options_supply(&cli->options, "certificate", cert);
     }
-    status = status == EXIT_DONE ? credential_add(cli, add_user, &added) : status;
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    status = credential_add(cli, add_user, &added);
+    if (status != EXIT_DONE && !cli->unsure && cert != NULL) {
+        (void)credentials_put(cli, made, MARK_FILE,
+                              text_bytes("Run quadhsm gateway connect again to add tls.crt.\n"),
+                              0644);
+    }
     if (status != EXIT_DONE) {
         return status;
     }

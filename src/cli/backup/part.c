@@ -146,18 +146,20 @@ static int send_objects(struct restoring *restoring)
 
 /* ---- the partition and its users ---- */
 
-static bool is_answered(const Quadhsm__KeptInfoList *answer, const uint8_t *user)
+static const Quadhsm__KeptInfo *find_answered(const Quadhsm__KeptInfoList *answer,
+                                              const uint8_t *user)
 {
     for (size_t i = 0; answer != NULL && i < answer->n_kept; i++) {
         if (bytes_compare(wire_span(answer->kept[i]->id), (struct bytes){user, USER_ID_SIZE}) ==
             0) {
-            return true;
+            return answer->kept[i];
         }
     }
-    return false;
+    return NULL;
 }
 
-/* Those of @count users, from @first on, that are not in @answer are left out because of @why. */
+/* Those of @count users, from @first on, that are not in @answer are left out because of @why.
+ * It has a name only for those that were added. */
 static void note_users(struct restoring *restoring, size_t first, size_t count,
                        const Quadhsm__KeptInfoList *answer, const char *why)
 {
@@ -165,11 +167,14 @@ static void note_users(struct restoring *restoring, size_t first, size_t count,
         const struct directory_user *user = directory_user(restoring->input.restored.directory,
                                                            restoring->plan.users[i].key.base + 2);
         const char *role = cli_role_name((int)user->role);
+        const Quadhsm__KeptInfo *info = find_answered(answer, user->id);
 
-        if (is_answered(answer, user->id)) {
+        if (info != NULL && info->name[0] != '\0') {
             backup_input_note(restoring->users, "%s (%s)", user->name, role);
         } else {
-            backup_input_note(restoring->left_out, "user %s (%s), %s", user->name, role, why);
+            backup_input_note(
+                restoring->left_out, "user %s (%s), %s", user->name, role,
+                info != NULL ? "who exists and keeps the present password and credentials" : why);
         }
     }
 }
@@ -471,9 +476,12 @@ static void warn_of_old_states(const struct restoring *restoring)
                "keys come back with the states of the backup, unless the cluster still knows "
                "later ones: check those that are listed as usable, and disable them again");
     if (!restoring->exists || options_flag(&restoring->cli->options, "users")) {
-        cli_notice(restoring->cli, "users come back with the passwords and tokens of the backup, "
-                                   "also if they were removed since: remove those again");
+        cli_notice(restoring->cli,
+                   "missing users come back with the passwords and tokens of the backup, "
+                   "also if they were removed since: remove those again");
     }
+    cli_notice(restoring->cli, "stop the partition's applications until this has ended: they may "
+                               "make a key again that has not arrived yet");
 }
 
 int backup_part_partition(struct cli *cli)

@@ -245,7 +245,8 @@ static const struct option_spec generate_options[] = {
 };
 static const struct option_spec list_options[] = {
     OPT_FLAG("versions", "a row for each version, HMAC key and name object"),
-    OPT_TEXT("password-file", "FILE", "the password of an auditor, who gives --user"),
+    OPT_TEXT("password-file", "FILE",
+             "an auditor's password; for other logins give --role auditor"),
     OPT_END,
 };
 static const struct option_spec destroy_options[] = {OPT_YES, OPT_END};

@@ -448,8 +448,15 @@ int cli_open_as_auditor(struct cli *cli, struct quadhsm_token **ret_token)
 
 int cli_login_officer(struct cli *cli, struct quadhsm_token *token)
 {
-    return log_in(cli, LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(PO)),
+    return log_in(cli, LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(PO), LOGIN_ROLE(AUDITOR)),
                   LOGIN_ROLES(LOGIN_ROLE(SO), LOGIN_ROLE(AUDITOR), LOGIN_ROLE(PO)), token);
+}
+
+int login_po_first(struct cli *cli, struct quadhsm_token *token)
+{
+    const Quadhsm__Role *roles = LOGIN_ROLES(LOGIN_ROLE(PO), LOGIN_ROLE(AUDITOR), LOGIN_ROLE(SO));
+
+    return log_in(cli, roles, roles, token);
 }
 
 /* Where co is only the default, a user of cu or a person who has logged in as cu acts as cu. */

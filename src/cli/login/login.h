@@ -1,5 +1,4 @@
-/* Logs in with a password or a key, never with a kept login. Other commands than `quadhsm login`
- * use the functions of cli.h. Thread: one. */
+/* Ways to log in that few commands need. The usual ones are in cli.h. Thread: one. */
 #ifndef QH_CLI_LOGIN_LOGIN_H
 #define QH_CLI_LOGIN_LOGIN_H
 
@@ -7,9 +6,13 @@
 
 /* Log in as --user in the first of @roles that has this user, or else with the shared password of
  * the first role. @roles end with ROLE_NONE. @token is needed for roles of a partition, and gets
- * their login. @pin_option names the file of the user's password. Returns an exit status. */
+ * their login. @pin_option names the file of the user's password. No kept login is used.
+ * Returns an exit status. */
 int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token *token,
                const char *pin_option, Quadhsm__Role *ret_role);
+
+/* Like cli_login_officer(), but try the partition's officer first, and ask for its PIN. */
+int login_po_first(struct cli *cli, struct quadhsm_token *token);
 
 /* Return the role in which the client's applications log in to the partition that commands would
  * choose: co, or cu if the client is limited to that. ROLE_NONE if there is no such partition. */

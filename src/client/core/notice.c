@@ -25,7 +25,7 @@ atomic_bool notice_trace_wanted;
 static struct {
     struct mutex lock;
     unsigned users;
-    bool only_on_request;
+    bool only_on_request, without_failures;
     struct notice_wish wish;
     struct guest_log syslog;
     struct notice_limit limit;
@@ -58,6 +58,11 @@ static void lock(void)
 void notice_only_on_request(void)
 {
     notices.only_on_request = true;
+}
+
+void notice_without_failures(void)
+{
+    notices.without_failures = true;
 }
 
 /* The caller holds the lock. */
@@ -185,6 +190,9 @@ void notice_failure(const char *format, ...)
 {
     va_list arguments;
 
+    if (notices.without_failures && !notice_traces()) {
+        return;
+    }
     va_start(arguments, format);
     write_line(NOTICE_FAILURES, format, arguments);
     va_end(arguments);

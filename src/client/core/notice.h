@@ -26,6 +26,9 @@ void notice_close(void);
 /* Write nothing unless QUADHSM_LOG is set. This is for our own commands, which print their errors.
  * Call it before notice_open(). */
 void notice_only_on_request(void);
+/* Leave out failures, whose details can have names of keys, unless a trace is wanted. This is for
+ * the gateway, which logs them itself. Call it before notice_open(). */
+void notice_without_failures(void);
 
 /* A call of the application has failed. */
 void notice_failure(const char *format, ...) __attribute__((format(printf, 1, 2)));

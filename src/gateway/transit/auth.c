@@ -147,25 +147,45 @@ bool auth_confirm(struct call *call)
            call_fail_with(call, QUADHSM_ETICKET, "");
 }
 
-void auth_lookup(struct call *call)
+/* The end of a token can have moved since its cached login, and only a new login tells it. */
+static bool ask_anew(struct call *call, struct bytes secret, struct credential_caller *ret_who)
 {
-    const struct credential_caller *who = &call->login->who;
-    struct bytes token = auth_token(server_message(call->exchange));
-    json_int_t life_s = who->ends_unix_s > who->created_unix_s
-                            ? (json_int_t)(who->ends_unix_s - who->created_unix_s)
-                            : 0;
-    char issued[CALL_DATE_ROOM], ends[CALL_DATE_ROOM];
+    struct quadhsm_token *token;
+    int err;
 
     if (!auth_confirm(call)) {
+        return false;
+    }
+    err = credential_login_token(call->gateway->handle, secret, &token, ret_who);
+    if (err != QUADHSM_OK) {
+        (void)call_fail_login(call, err, quadhsm_error_detail());
+        return false;
+    }
+    quadhsm_token_close(token);
+    sodium_memzero(ret_who->session_token, sizeof ret_who->session_token);
+    return true;
+}
+
+void auth_lookup(struct call *call)
+{
+    struct bytes token = auth_token(server_message(call->exchange));
+    char issued[CALL_DATE_ROOM], ends[CALL_DATE_ROOM];
+    struct credential_caller who;
+    json_int_t life_s;
+
+    if (!ask_anew(call, token, &who)) {
         return;
     }
+    life_s = who.ends_unix_s > who.created_unix_s
+                 ? (json_int_t)(who.ends_unix_s - who.created_unix_s)
+                 : 0;
     call->data = json_pack(
         "{s:s%, s:s, s:s, s:[s], s:o, s:I, s:s, s:s?, s:I, s:I, s:I, s:b, s:b, s:i, s:s, s:s, s:s}",
-        "id", (const char *)token.base, token.size, "accessor", who->id, "display_name", who->user,
-        "policies", role_of(who), "meta", metadata_of(who), "creation_time",
-        (json_int_t)who->created_unix_s, "issue_time", call_date(who->created_unix_s, issued),
-        "expire_time", who->ends_unix_s != 0 ? call_date(who->ends_unix_s, ends) : NULL, "ttl",
-        seconds_until(who->ends_unix_s), "creation_ttl", life_s, "explicit_max_ttl", life_s,
+        "id", (const char *)token.base, token.size, "accessor", who.id, "display_name", who.user,
+        "policies", role_of(&who), "meta", metadata_of(&who), "creation_time",
+        (json_int_t)who.created_unix_s, "issue_time", call_date(who.created_unix_s, issued),
+        "expire_time", who.ends_unix_s != 0 ? call_date(who.ends_unix_s, ends) : NULL, "ttl",
+        seconds_until(who.ends_unix_s), "creation_ttl", life_s, "explicit_max_ttl", life_s,
         "renewable", false, "orphan", true, "num_uses", 0, "entity_id", "", "path",
         "auth/token/create", "type", "service");
 }
@@ -174,16 +194,17 @@ void auth_lookup(struct call *call)
  * end, and for one that has reached its maximum. */
 void auth_renew(struct call *call)
 {
-    const struct credential_caller *who = &call->login->who;
+    struct bytes token = auth_token(server_message(call->exchange));
+    struct credential_caller who;
 
-    if (!auth_confirm(call)) {
+    if (!ask_anew(call, token, &who)) {
         return;
     }
-    if (who->ends_unix_s == 0) {
+    if (who.ends_unix_s == 0) {
         (void)call_fail(call, 400, "lease is not renewable");
         return;
     }
-    call->auth = describe_token(who, auth_token(server_message(call->exchange)), who->ends_unix_s);
+    call->auth = describe_token(&who, token, who.ends_unix_s);
 }
 
 void auth_revoke(struct call *call)

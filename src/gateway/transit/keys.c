@@ -7,6 +7,7 @@
 #include "base/key_name.h"
 #include "base/limits.h"
 #include "base/number.h"
+#include "client/api/latest.h"
 #include "client/call/confirm.h"
 #include "gateway/transit/field.h"
 #include "gateway/transit/kind.h"
@@ -135,7 +136,7 @@ static void describe(struct call *call, const struct quadhsm_object *name,
     call_put(call, call->data, "keys", keys);
 }
 
-/* The path may name one version. */
+/* The path may name one version. If it is missing, "keys" stays empty. */
 static void describe_public(struct call *call, const struct quadhsm_object *name,
                             struct quadhsm_object *const *versions, size_t count)
 {
@@ -151,6 +152,8 @@ static void describe_public(struct call *call, const struct quadhsm_object *name
     } else if (option[0] != '\0' && strcmp(option, "latest") != 0 &&
                !number_parse(option + (option[0] == 'v'), 1, UINT32_MAX, &wanted)) {
         (void)call_fail(call, 400, "invalid key version; give a number or latest");
+    } else if (wanted < attribute_number(name, QUADHSM_CKA_MIN_DECRYPT_VERSION, 0)) {
+        (void)call_fail(call, 400, "the version is below min_decryption_version");
     }
     for (size_t i = 0; i < count && !call->failed; i++) {
         uint64_t version = attribute_number(versions[i], QUADHSM_CKA_VERSION, 0);
@@ -160,10 +163,6 @@ static void describe_public(struct call *call, const struct quadhsm_object *name
             put_version(call, keys, versions[i], public_key_of(versions[i], kind));
             warn_of_state(call, versions[i], true);
         }
-    }
-    if (keys != NULL && json_object_size(keys) == 0) {
-        (void)call_fail(call, 400,
-                        "the version does not exist, or is below min_decryption_version");
     }
     json_decref(keys);
 }
@@ -214,13 +213,45 @@ static void answer_nothing(struct call *call)
     call->bare = json_pack("{s:[]}", "errors");
 }
 
-void keys_read(struct call *call)
+static bool lacks_keys(const struct call *call)
+{
+    const json_t *keys = json_object_get(call->data, "keys");
+
+    return !call->failed && keys != NULL && json_object_size(keys) + json_array_size(keys) == 0;
+}
+
+/* The library lets a majority confirm only an empty search, but @fill also filters what one node
+ * has found. Returns true if a majority confirms that "keys" is empty. */
+static bool read_finds_nothing(struct call *call, void (*fill)(struct call *call))
+{
+    fill(call);
+    if (!lacks_keys(call)) {
+        return false;
+    }
+    json_decref(call->data);
+    call->data = NULL;
+    latest_for_thread(LATEST_MAJORITY);
+    fill(call);
+    latest_for_thread(LATEST_USUAL);
+    return lacks_keys(call) && call_check(call, latest_check());
+}
+
+static void read_key(struct call *call)
 {
     struct quadhsm_object *name;
 
     if (call_check(call, quadhsm_find_name(call->login->token, call->route->key, &name))) {
         answer_key(call, name);
         quadhsm_object_free(name);
+    }
+}
+
+void keys_read(struct call *call)
+{
+    if (strcmp(call->route->operation, "export") != 0) {
+        read_key(call);
+    } else if (read_finds_nothing(call, read_key)) {
+        (void)call_fail(call, 400, "the version does not exist");
     }
     if (call->err == QUADHSM_ENOTFOUND) {
         answer_nothing(call);
@@ -233,7 +264,7 @@ static int by_name(const void *left, const void *right)
                          attribute_bytes(*(struct quadhsm_object *const *)right, QUADHSM_CKA_NAME));
 }
 
-void keys_list(struct call *call)
+static void read_names(struct call *call)
 {
     struct quadhsm_object **names;
     json_t *keys;
@@ -242,22 +273,26 @@ void keys_list(struct call *call)
     if (!call_check(call, quadhsm_find_names(call->login->token, &names, &count))) {
         return;
     }
-    if (count == 0) {
-        answer_nothing(call);
-    } else {
+    if (count > 0) {
         qsort(names, count, sizeof(struct quadhsm_object *), by_name);
-        keys = json_array();
-        for (size_t i = 0; i < count; i++) {
-            struct bytes name = attribute_bytes(names[i], QUADHSM_CKA_NAME);
-
-            if (json_array_append_new(keys, json_stringn((const char *)name.base, name.size)) !=
-                0) {
-                (void)call_fail_with(call, QUADHSM_ENOMEM, "");
-            }
-        }
-        call->data = json_pack("{s:o}", "keys", keys);
     }
+    keys = json_array();
+    for (size_t i = 0; i < count; i++) {
+        struct bytes name = attribute_bytes(names[i], QUADHSM_CKA_NAME);
+
+        if (json_array_append_new(keys, json_stringn((const char *)name.base, name.size)) != 0) {
+            (void)call_fail_with(call, QUADHSM_ENOMEM, "");
+        }
+    }
+    call->data = json_pack("{s:o}", "keys", keys);
     quadhsm_objects_free(names, count);
+}
+
+void keys_list(struct call *call)
+{
+    if (read_finds_nothing(call, read_names)) {
+        answer_nothing(call);
+    }
 }
 
 /* ---- making ---- */

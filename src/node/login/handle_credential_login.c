@@ -15,6 +15,7 @@
 #include "hsm/directory_credential.h"
 #include "hsm/formats.h"
 #include "node/control/wait.h"
+#include "node/login/ticket_judge.h"
 #include "node/request/descriptor.h"
 #include "wire/frame.h"
 
@@ -463,6 +464,12 @@ static QH_RESULT log_in(struct request *request, const char **ret_detail)
     err = formats_require(search.directory, FEATURE_CREDENTIALS, ret_detail);
     if (err == QH_OK) {
         err = find(request, &search, ret_detail);
+    }
+    /* The request names no partition, so nobody has judged this yet. */
+    if (err == QH_OK) {
+        *ret_detail = ticket_judge_staleness(
+            request->node, directory_partition(search.directory, search.found.user->partition));
+        err = *ret_detail != NULL ? QH_ESTALE : QH_OK;
     }
     /* Anybody can name an access key, so only the use of its ticket counts. */
     if (err == QH_OK && request->message->credential_login->access_key_id.len == 0) {

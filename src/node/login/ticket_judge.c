@@ -2,8 +2,11 @@
 #include "node/login/ticket_judge.h"
 
 #include "base/clock.h"
+#include "base/duration.h"
+#include "base/explain.h"
 #include "hsm/directory_credential.h"
 #include "node/control/wait.h"
+#include "node/disk/quorum_contact.h"
 #include "node/request/node.h"
 
 static const char behind[] =
@@ -99,4 +102,29 @@ bool ticket_judge_again(struct request *request, void (*run)(struct request *req
     request->confirmed = true;
     control_wait(request, 0, true, run);
     return true;
+}
+
+const char *ticket_judge_staleness(const struct node *node,
+                                   const struct directory_partition *partition)
+{
+    uint64_t limit_s = partition->rules.max_staleness_s;
+    uint64_t age_ms = limit_s != 0 ? quorum_contact_age_ms(node) : 0;
+    char limit[DURATION_TEXT_ROOM];
+    char age[DURATION_TEXT_ROOM];
+
+    if (age_ms <= limit_s * 1000u) {
+        return NULL;
+    }
+    duration_text(limit_s, limit);
+    duration_text(age_ms / 1000u, age);
+    if (atomic_load(&node->has_leader)) {
+        return explain_text("this node is catching up with the leader, and partition %s allows "
+                            "records that are %s old (max-staleness): wait, or ask another node",
+                            partition->name, limit);
+    }
+    return explain_text(
+        "this node has not heard from a majority of the voters %s%s, and partition %s "
+        "allows %s (max-staleness): connect it to the others, or ask another node",
+        age_ms == QUORUM_CONTACT_NEVER ? "since its machine started" : "for ",
+        age_ms == QUORUM_CONTACT_NEVER ? "" : age, partition->name, limit);
 }

@@ -36,4 +36,9 @@ QH_RESULT ticket_judge_as_is(struct request *request, struct bytes sealed, uint6
  * the service thread. */
 bool ticket_judge_again(struct request *request, void (*run)(struct request *request));
 
+/* A revoked client, an old PIN or a destroyed key must not work for longer than the partition's
+ * owner allows. Returns the detail for QH_ESTALE, as explain_text() does, or NULL. */
+const char *ticket_judge_staleness(const struct node *node,
+                                   const struct directory_partition *partition);
+
 #endif

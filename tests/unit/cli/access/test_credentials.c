@@ -217,6 +217,8 @@ START_TEST(an_unfinished_folder_is_continued_with_its_key)
     ck_assert_int_eq(credentials_finish(&cli, &again, &answer, endpoints, 1), EXIT_DONE);
     credentials_close(&again, true);
     ck_assert(!exists("unfinished", 0644));
+    (void)fflush(cli.output.err);
+    ck_assert_ptr_nonnull(strstr(said, "are used again"));
     free_answer(&answer);
 }
 END_TEST
