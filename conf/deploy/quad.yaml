@@ -83,6 +83,7 @@ hosts:
     # metrics:
     #   listen: 10.0.1.1:7602
     #   local: 127.0.0.1:7602
+    #   hardware: true
   - name: delta
     region: west
     # The other hosts reach this host at `address`, and ssh connects to `host`. Without `listen`, a host

@@ -163,7 +163,9 @@ static void inherit_node(const struct config_value *section, const struct deploy
     if (host->unlock.method == CONFIG_UNLOCK_FILE && host->unlock.file[0] == '\0') {
         host->unlock = (struct deploy_unlock){.file = DEPLOY_UNLOCK_FILE};
     }
-    if (!config_has(section, "metrics") && config->metrics_port != 0) {
+    host->has_hardware = config_has(section, "metrics.hardware");
+    if ((!config_has(section, "metrics") || host->has_hardware) && config->metrics_port != 0 &&
+        host->metrics_listen.port == 0 && host->metrics_local.port == 0) {
         config_host_copy(has_keys ? host->listen : "127.0.0.1", metrics->host);
         metrics->port = (uint16_t)config->metrics_port;
     }
@@ -540,6 +542,7 @@ static const struct config_key unlock_keys[] = {
 static const struct config_key node_metrics_keys[] = {
     {"listen", value_address, HOST(metrics_listen), .example = "10.0.0.1:7602"},
     {"local", value_address, HOST(metrics_local), .example = "127.0.0.1:7602"},
+    {"hardware", value_bool, HOST(metrics_hardware), .example = "true"},
     {0},
 };
 

@@ -48,6 +48,7 @@ struct deploy_host {
     struct deploy_ssh ssh;
     struct deploy_unlock unlock;                         /* of a data node */
     struct config_address metrics_listen, metrics_local; /* port 0: not used */
+    bool has_hardware, metrics_hardware;
 };
 
 /* In the order of `quadhsm partition create --export`. */

@@ -64,6 +64,9 @@ static void write_metrics(FILE *file, const struct deploy_host *host)
             head = "";
         }
     }
+    if (host->has_hardware) {
+        (void)fprintf(file, "%s  hardware: %s\n", head, host->metrics_hardware ? "true" : "false");
+    }
 }
 
 QH_RESULT deploy_config_node(const struct deploy_config *config, const struct deploy_host *host,

@@ -187,4 +187,13 @@ key destroy key --yes $co|lose their handles
 partition init apps --yes --pin-file $pins/po|lose their logins to apps
 partition delete apps --force --yes $so|lose their logins to apps
 END
+
+# ---- the secrets of another cluster
+
+run q "node init --cluster other --admin admin $so" --control "$(socket fresh)" --out "$work/other-admin"
+run soon node_is_ready fresh
+for line in "backup key" "cluster unlock-shares --need 2 --of 3"; do
+    check_refused "${line%% --*} --again takes no secret of another cluster" 1 "made for another cluster" \
+        q "$line $so --again" --config "$work/other-admin/client.yaml" --out "$work/${line%% *}.first.next"
+done
 finish

@@ -87,6 +87,7 @@ all_well() { deploy status >status.out && cat status.out && grep -q ' healthy: 5
 applies() { deploy_officer apply && soon all_well; }
 is_cured() { applies && soon doctor_finds; }
 is_settled() { prints '^nothing was changed: everything is as the file says$' deploy_officer apply; }
+serves() { openssl s_client -connect "${address[rho]}:8200" </dev/null | openssl x509 | cmp - "$1"; }
 approve() {
     local id
 
@@ -119,6 +120,7 @@ check "a second run changes nothing" is_settled
 check "the secrets are here" test -s recovery.txt -a -s shares/share-3.txt
 run prometheus_start
 check "Prometheus scrapes five nodes and two gateways" soon prometheus_counts 7 'up == 1'
+check "each run says to hand them out" prints '^next: hand out .*recovery.txt' deploy_officer apply
 check "the backups repeat" remote gamma 'systemctl is-active quadhsm-backup.timer'
 
 # ---- edits, and services that do not start
@@ -129,6 +131,14 @@ check "an edit is named, and stays" prints 'omega keeps .*metrics.local is 127.0
 run write 'hosts: [{name: omega, metrics: {local: "127.0.0.1:7700"}}]'
 check "the file takes it over" applies
 check "and then agrees" is_settled
+run write 'hosts: [{name: omega, metrics: {local: "127.0.0.1:22"}}]'
+run applies
+check "a port for metrics that cannot be opened is noted" prints '^note: omega cannot serve its metrics' deploy_officer plan
+run write 'hosts: [{name: omega, metrics: {local: "127.0.0.1:7700"}}]'
+run remote omega 'cd /etc/quadhsm && mv "$(find . -name omega.tls-key | tee /root/place)" /root/away'
+check_refused "a witness is not restarted without its key file" 1 'because omega.tls-key is missing' deploy_officer apply
+run remote omega 'cd /etc/quadhsm && mv /root/away "$(cat /root/place)"'
+run applies
 
 run write 'hosts: [{name: beta, listen: 10.77.0.99}]'
 check "the plan shows the difference" prints 'peer.listen: 10.77.0.2:7601 -> 10.77.0.99:7601' deploy_officer plan
@@ -140,6 +150,8 @@ check_refused "so does one that nobody reaches" 1 'took no part .* former config
 check "which serves again too" soon all_well
 run write 'hosts: [{name: beta, listen: null, unlock: {file: /dev/shm/unlock.key}}]'
 check_refused "a key file must outlast a reboot" 1 'a reboot would destroy' deploy_officer apply
+run remote beta 'od -An -N32 -tx1 /dev/urandom | install -m 400 -o quadhsm /dev/stdin /dev/shm/unlock.key'
+check_refused "also if it exists" 1 'a reboot would destroy' deploy_officer apply
 run write 'hosts: [{name: beta, unlock: {file: /mnt/keys/unlock.key}}]'
 check_refused "a key file needs its disk" 1 '/mnt/keys is missing' deploy_officer apply
 run remote beta 'mkdir -m 700 /mnt/keys'
@@ -148,15 +160,32 @@ run remote beta 'chmod 755 /mnt/keys'
 check "a node changes to a key file outside of its unit's folders" prints '^done: beta: let /mnt/keys' deploy_officer apply
 run remote beta 'systemctl restart quadhsmd'
 check "and starts with it" soon all_well
+run write 'hosts: [{name: beta, metrics: {hardware: true}}]'
+run remote beta 'mv /mnt/keys/unlock.key /mnt/keys/away'
+check_refused "it is not restarted without that file" 1 'beta is not restarted, because /mnt/keys/unlock.key' deploy_officer apply
+run remote beta 'od -An -N32 -tx1 /dev/urandom | install -m 400 -o quadhsm /dev/stdin /mnt/keys/unlock.key'
+check_refused "nor with another key in it" 1 'beta is not restarted, because its key file' deploy_officer apply
+run remote beta 'mv /mnt/keys/away /mnt/keys/unlock.key'
+run remote gamma 'systemctl stop quadhsm-backup.timer'
+check "but with the right one, and a stopped timer runs again" prints '^done: gamma: enable quadhsm-backup' applies
 
 transit='transit: {listen: "0.0.0.0:8200", certificate: gateway.crt, key: gateway.key}'
 run write "{partitions: [{name: apps}], gateways: [{name: gateway1, partitions: [apps, web], ${transit/8200/22}}]}"
+run cp gateway.crt former.crt
+run certificate_make gateway
 check_refused "a gateway that does not start gets its file back" 1 'former configuration is back, and it runs again' \
     deploy_officer apply
+check "and no hint about ssh" not grep -q 'without a prompt' "$work/check.out"
+check "it has its old certificate" serves former.crt
 check "it has got its new partition" prints '^gateway1 .*(apps.*web|web.*apps)' "$quadhsm" client list
 run write "gateways: [{name: gateway1, partitions: [web], $transit}]"
 check "no partition is taken from it" prints '^note: gateway1 may use more partitions' deploy_officer apply
 run write 'gateways: [{name: gateway1, partitions: [apps, web]}]'
+run remote rho 'echo "log: debug" >>/etc/quadhsm/gateway.yaml'
+run certificate_make gateway
+check "a gateway with an edited file gets a new certificate" prints '^done: gateway1: replace the server' deploy_officer apply
+check "serves it" soon serves gateway.crt
+check "and keeps the edit" remote rho 'grep ^log: /etc/quadhsm/gateway.yaml && sed -i /^log:/d /etc/quadhsm/gateway.yaml'
 
 # ---- the cures of the doctor
 
@@ -214,6 +243,7 @@ check "Prometheus scrapes the node" soon prometheus_counts 1 'up{job="rho"} == 1
 check "nothing is left to do" is_settled
 
 run officer node remove omega --yes
+check_refused "a removed node is not started again" 1 'omega: has a node.s data' deploy_officer apply
 run write 'hosts: [{name: omega, gone: true}]'
 check "without the witness there is no third place" soon doctor_finds third_place=lacking
 run write_cure third_place s/NAME/rho/
@@ -234,4 +264,8 @@ run write_cure second_officer 's/NAME/dan/; s/KEY/dan.crt/'
 check_refused "apply waits for an approval of the new one" 1 'needs 2 more signatures' deploy_officer apply
 run approve
 check "then all is well" is_cured
+run write 'approvals: {need: 2}'
+deploy_officer apply >/dev/null 2>&1 || { run approve && run applies; }
+check "a policy without kinds is for all" prints_no '^ *no ' "$quadhsm" approval policy
+check "and stays" prints '^nothing was changed' deploy_officer apply
 finish

@@ -158,6 +158,10 @@ static int get_secret(struct cli *cli, bool shares, struct secret **ret_secret)
 
     if (options_flag(&cli->options, "again")) {
         status = read_secret(cli, shares, ret_secret);
+        if (status == EXIT_DONE && known &&
+            recovery_binding(*ret_secret, audit_key) == RECOVERY_BOUND_TO_OTHER) {
+            return share_sheets_fail_foreign(cli);
+        }
     } else {
         enum qh_err err =
             known ? recovery_new_bound(audit_key, ret_secret) : recovery_new(ret_secret);

@@ -236,8 +236,13 @@ static int report(const struct output *output, const struct needs_facts *facts)
         [NEED_LACKING] = "is not ready for production",
     };
     enum need_state worst = NEED_MET;
-    json_t *checks = json_array();
+    json_t *checks = json_array(), *lost = json_array();
 
+    for (unsigned i = 0; i < facts->cluster.node_count; i++) {
+        if (facts->unlock[i].place == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST) {
+            (void)json_array_append_new(lost, cli_json_text(facts->cluster.nodes[i].name));
+        }
+    }
     for (const struct need *need = needs; need->name != NULL; need++) {
         struct need_result result = {0};
         char later[NEED_TEXT_ROOM];
@@ -255,9 +260,9 @@ static int report(const struct output *output, const struct needs_facts *facts)
         }
     }
     (void)output_result(output,
-                        json_pack("{s:o, s:s, s:o}", "cluster",
+                        json_pack("{s:o, s:s, s:o, s:o}", "cluster",
                                   cli_json_text(facts->cluster.cluster), "status",
-                                  states[worst].name, "checks", checks),
+                                  states[worst].name, "checks", checks, "cannot_restart", lost),
                         "cluster %s %s", facts->cluster.cluster, verdicts[worst]);
     return worst == NEED_MET ? EXIT_DONE : EXIT_FAILED;
 }

@@ -129,6 +129,9 @@ static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *re
     if (status == EXIT_DONE && ret_plan->conflict_count > 0) {
         status = try_plan(deploy, false, ret_plan);
     }
+    if (status == EXIT_DONE) {
+        deploy_controls_check_secrets(deploy, ret_plan);
+    }
     return status == EXIT_DONE && ret_plan->conflict_count > 0 ? fail_conflicts(deploy, ret_plan)
                                                                : status;
 }
@@ -481,7 +484,14 @@ static int do_steps(struct deploy *deploy, const struct deploy_plan *plan)
 static void say_next(const struct deploy *deploy, const struct deploy_plan *plan)
 {
     MEMORY_SCOPED char *client = ssh_quote(deploy->client);
+    const char *const secrets[] = {deploy->config->shares.out, deploy->config->recovery.out};
 
+    for (size_t i = 0; i < sizeof secrets / sizeof secrets[0]; i++) {
+        if (secrets[i] != NULL && access(secrets[i], F_OK) == 0) {
+            output_say(&deploy->cli->output,
+                       "next: hand out %s and delete it here; the cluster has no copy", secrets[i]);
+        }
+    }
     for (unsigned i = 0; i < plan->count && client != NULL; i++) {
         const struct deploy_step *step = &plan->steps[i];
         const struct deploy_partition *partitions = deploy->config->partitions;
@@ -489,12 +499,6 @@ static void say_next(const struct deploy *deploy, const struct deploy_plan *plan
 
         if (step->kind == STEP_PARTITION && !partitions[step->index].claimable) {
             name = ssh_quote(partitions[step->index].name);
-        }
-        if (step->kind == STEP_SHARES || step->kind == STEP_RECOVERY) {
-            output_say(&deploy->cli->output,
-                       "next: hand out %s and delete it here; the cluster has no copy",
-                       step->kind == STEP_SHARES ? deploy->config->shares.out
-                                                 : deploy->config->recovery.out);
         }
         if (name != NULL) {
             output_say(&deploy->cli->output,

@@ -1,11 +1,13 @@
 /* Asks for, plans and sets the controls of a cluster. See controls.h. */
 #include "cli/deploy/controls.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "base/os/file.h"
+#include "base/os/staged.h"
 #include "base/text.h"
 #include "cli/login/signer.h"
 
@@ -261,7 +263,7 @@ void deploy_controls_plan(const struct deploy_config *config, const struct deplo
     plan_officers(config, cluster, plan);
     for (unsigned i = 0; config->has_timer && i < config->host_count; i++) {
         if (node_kind_has_master_key(config->hosts[i].kind) &&
-            seen[i].has_timer != config->backup_timer) {
+            (seen[i].has_timer != config->backup_timer || seen[i].half_timer)) {
             deploy_plan_add(plan, STEP_TIMER, i);
         }
     }
@@ -270,9 +272,9 @@ void deploy_controls_plan(const struct deploy_config *config, const struct deplo
 /* A kind that the policy implies may be in the file or not. */
 static bool same_kinds(const struct deploy_config *config, const json_t *policy)
 {
-    for (unsigned kind = 0; config->kind_count > 0 && kind < DEPLOY_KINDS - 1; kind++) {
+    for (unsigned kind = 0; kind < DEPLOY_KINDS - 1; kind++) {
         const char *name = deploy_kind_names[kind];
-        bool wanted = false;
+        bool wanted = config->kind_count == 0;
 
         for (unsigned i = 0; i < config->kind_count; i++) {
             wanted = wanted || config->kinds[i] == kind || config->kinds[i] == DEPLOY_KINDS - 1;
@@ -305,20 +307,60 @@ void deploy_controls_plan_last(const struct deploy_config *config,
 
 /* ---- doing ---- */
 
-/* The files exist if an earlier run was interrupted, or has waited for an approval. */
+/* A mark in the folder of the cluster's first client says that a run has begun to make the secret.
+ * That run was interrupted, or has waited for an approval. Other files at the secret's place may be
+ * those of another cluster. Returns whether the mark is there. */
+static bool find_mark(const struct deploy *deploy, const struct deploy_secret *secret,
+                      char ret_path[PATH_MAX])
+{
+    (void)snprintf(ret_path, PATH_MAX, "%s/making-%s", deploy->folder,
+                   secret == &deploy->config->shares ? "shares" : "recovery");
+    return deploy_has_client(deploy) && access(ret_path, F_OK) == 0;
+}
+
+void deploy_controls_check_secrets(const struct deploy *deploy, struct deploy_plan *plan)
+{
+    for (unsigned i = 0; i < plan->count; i++) {
+        char mark[PATH_MAX];
+        enum deploy_step_kind kind = plan->steps[i].kind;
+        const struct deploy_secret *secret =
+            kind == STEP_SHARES ? &deploy->config->shares : &deploy->config->recovery;
+
+        if ((kind == STEP_SHARES || kind == STEP_RECOVERY) && access(secret->out, F_OK) == 0 &&
+            !find_mark(deploy, secret, mark)) {
+            CONFLICT(plan,
+                     "%s exists, and was not made for this cluster by deploy: move it away, or "
+                     "write another out:",
+                     secret->out);
+        }
+    }
+}
+
 static int make_secret(struct deploy *deploy, const char *group, const char *name,
                        const struct deploy_secret *secret)
 {
     struct arguments arguments = {.list = {group, name, "--json", "--out", secret->out}};
+    char mark[PATH_MAX];
+    bool begun = find_mark(deploy, secret, mark);
+    int status;
 
     if (secret->of > 0) {
         arguments_add_format(&arguments, "--need", "%u", secret->need);
         arguments_add_format(&arguments, "--of", "%u", secret->of);
     }
-    if (access(secret->out, F_OK) == 0) {
+    if (access(secret->out, F_OK) != 0) {
+        (void)staged_make_folders(deploy->folder);
+        if (file_replace(mark, text_bytes(secret->out)) != QH_OK) {
+            return deploy_fail(deploy, EXIT_FAILED, strerror(errno), "%s cannot be written", mark);
+        }
+    } else if (begun) {
         arguments_add(&arguments, "--again");
     }
-    return deploy_command(deploy, true, arguments.list, "making the secret", NULL);
+    status = deploy_command(deploy, true, arguments.list, "making the secret", NULL);
+    if (status == EXIT_DONE || access(secret->out, F_OK) != 0) {
+        (void)unlink(mark);
+    }
+    return status;
 }
 
 static int set_approvals(struct deploy *deploy)
@@ -327,6 +369,9 @@ static int set_approvals(struct deploy *deploy)
     struct arguments arguments = {.list = {"approval", "policy", "--json"}};
 
     arguments_add_format(&arguments, "--need", "%u", config->approvals_need);
+    if (config->approvals_need > 0 && config->kind_count == 0) {
+        arguments_add_option(&arguments, "--for", "all"); /* The command would keep its kinds. */
+    }
     for (unsigned i = 0; config->approvals_need > 0 && i < config->kind_count; i++) {
         arguments_add_option(&arguments, "--for", deploy_kind_names[config->kinds[i]]);
     }

@@ -13,4 +13,7 @@ int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_clust
  * Returns an exit status. */
 int deploy_controls_do(struct deploy *deploy, const struct deploy_step *step);
 
+/* Add a conflict for each secret of @plan whose place has files that deploy did not write. */
+void deploy_controls_check_secrets(const struct deploy *deploy, struct deploy_plan *plan);
+
 #endif

@@ -203,9 +203,9 @@ int deploy_gateway_start(const struct deploy *deploy, unsigned index,
     }
     if (status == EXIT_DONE) {
         const struct deploy_variable variables[] = {
-            {"wanted", writes ? wanted : ""},
+            {"wanted", change == GATEWAY_CONFIGURE ? wanted : ""},
             {"certificate", writes ? certificate : ""},
-            {"action", change == GATEWAY_RELOAD ? "reload" : "restart"},
+            {"action", change == GATEWAY_RELOAD ? "reload-or-restart" : "restart"},
             {NULL, NULL}};
 
         status = deploy_script(deploy, &gateway->host, GATEWAY_SCRIPT_START, variables, key,

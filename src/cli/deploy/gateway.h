@@ -18,7 +18,7 @@ int deploy_gateway_deliver(const struct deploy *deploy, unsigned index);
 
 enum deploy_gateway_change {
     GATEWAY_CONFIGURE, /* write the configuration and the server's certificate, and restart */
-    GATEWAY_RELOAD,    /* the same with a reload, because only the certificate differs */
+    GATEWAY_RELOAD,    /* write only the certificate, and reload or start */
     GATEWAY_RESTART,   /* write nothing */
 };
 int deploy_gateway_start(const struct deploy *deploy, unsigned index,

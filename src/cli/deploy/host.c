@@ -92,7 +92,9 @@ static int round_run(struct round *round, const char *doing)
 /* Describe the failure of ssh or of the script, with a hint if one applies. */
 static void explain(const struct process_run *job, char ret_text[DEPLOY_DETAIL_ROOM])
 {
-    const char *hint = deploy_remote_hint(job->err);
+    /* The same words can be in the log of a service that a script shows. */
+    bool is_login = job->status == SSH_FAILED || strstr(job->err, "sudo") != NULL;
+    const char *hint = is_login ? deploy_remote_hint(job->err) : "";
     size_t length;
 
     deploy_job_detail(job, ret_text);
@@ -288,7 +290,9 @@ static void read_seen(const struct process_run *job, const char *wanted, struct 
     seen->other_certificate = says(text, "certificate", "other");
     seen->has_chaos = says(text, "chaos", "yes");
     seen->compared = says(text, "compared", "-1") ? -1 : says(text, "compared", "1") ? 1 : 0;
-    seen->has_timer = says(text, "timer", "enabled");
+    seen->has_timer = says(text, "timer", "enabled") && says(text, "ticks", "active");
+    seen->half_timer = says(text, "timer", "enabled") != says(text, "ticks", "active");
+    seen->no_metrics = says(text, "metrics", "failed");
     read_node(text, seen);
     present = collect_lines(text, "present=");
     applied = collect_lines(text, "applied=");

@@ -25,9 +25,11 @@ struct deploy_seen {
     char build[VERSION_LENGTH_MAX + 1]; /* reported by the node */
     enum node_kind kind;                /* reported by the node, if it answers */
     bool leading;
-    bool has_timer; /* quadhsm-backup.timer is enabled */
-    bool has_chaos; /* the program quadhsm-chaos is installed */
-    bool has_data;  /* the node's data directory has data of a cluster; a gateway has its client */
+    bool has_timer;  /* quadhsm-backup.timer is enabled and runs */
+    bool half_timer; /* it does only one of the two */
+    bool no_metrics; /* the node has logged that it cannot serve them */
+    bool has_chaos;  /* the program quadhsm-chaos is installed */
+    bool has_data;   /* the node's data directory has data of a cluster; a gateway has its client */
     bool has_request;       /* a node has begun to join; a gateway has made a certificate request */
     bool other_certificate; /* a gateway lacks the server's certificate that the file names */
 };

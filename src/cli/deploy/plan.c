@@ -41,9 +41,10 @@ static void note_edits(const char *name, const char *path, const struct deploy_e
         line += strcspn(line, "\n");
     }
     NOTE(plan,
-         "%s keeps its %s, which was written or changed by hand: %s. Write the same settings for "
-         "this host in the deploy file, or undo them, but not a change of unlock:. The first line "
-         "must be that of deploy",
+         "%s keeps its %s, which was written or changed by hand: %s. That file gets no "
+         "other change until you write the same settings for this host in the deploy file. Undo "
+         "those that quadhsm.yaml(5) has no deploy key for, but never a change of unlock:. The "
+         "first line must be that of deploy",
          name, path, list);
 }
 
@@ -69,6 +70,10 @@ static void check_member(const struct view *view, unsigned index, struct deploy_
     } else if (seen->cluster[0] != '\0' && strcmp(seen->cluster, view->config->cluster) != 0) {
         CONFLICT(plan, "%s: belongs to the cluster %s; correct cluster: or the address", host->name,
                  seen->cluster);
+    }
+    if (seen->no_metrics && seen->edits.config != SEEN_CONFIG_OLD) {
+        NOTE(plan, "%s cannot serve its metrics: `journalctl -u quadhsmd` there says why",
+             host->name);
     }
     if (strcmp(seen->state, "locked") == 0) {
         NOTE(plan, "%s is locked: run `quadhsm node unlock` there, with --share if it has shares",
@@ -181,6 +186,13 @@ static void plan_membership(const struct view *view, unsigned index, struct depl
 
     if (deploy_seen_member(seen)) {
         check_member(view, index, plan);
+        if (view->cluster->status != NULL && find_node(view, index) == NULL) {
+            CONFLICT(plan,
+                     "%s: has a node's data, but the cluster has no such node. If it was removed, "
+                     "take it out of the file, or stop quadhsmd there and empty /var/lib/quadhsm, "
+                     "so that it joins as a new node",
+                     name);
+        }
         plan_role(view, index, plan);
     } else if (view->member < view->config->host_count && view->cluster->status == NULL) {
         return; /* a new host is planned when the cluster runs */
@@ -393,8 +405,8 @@ static void plan_gateway(const struct view *view, unsigned index, struct deploy_
     }
     if (seen->edits.config == SEEN_CONFIG_NONE || seen->edits.config == SEEN_CONFIG_OLD) {
         deploy_plan_add(plan, STEP_GATEWAY_CONFIGURE, index);
-    } else if (seen->edits.config == SEEN_CONFIG_SAME && seen->other_certificate) {
-        deploy_plan_add(plan, runs ? STEP_GATEWAY_RELOAD : STEP_GATEWAY_CONFIGURE, index);
+    } else if (seen->other_certificate) {
+        deploy_plan_add(plan, STEP_GATEWAY_RELOAD, index); /* It also starts a stopped gateway. */
     } else if (!runs) {
         deploy_plan_add(plan, STEP_GATEWAY_START, index);
     }

@@ -9,6 +9,7 @@
 #include "base/os/file.h"
 #include "base/os/staged.h"
 #include "base/os/thread.h"
+#include "cli/deploy/scripts.h"
 
 #define AGAIN_US 300000u
 #define ASK_TRIES 5u
@@ -274,6 +275,10 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
         return result;
     }
     node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
+    if (node == NULL) {
+        return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
+                           "%s is no node of the cluster", name);
+    }
     if (*ret_drained || strcmp(cli_json_field_text(node, "state"), "ready") != 0 ||
         json_is_true(json_object_get(node, "drained"))) {
         return EXIT_DONE;
@@ -290,13 +295,51 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
     return result;
 }
 
+/* A node whose key file is lost serves until it is stopped, and then never again. Only the node
+ * knows whether a file has the right key, but one of an older build does not say it. */
+static int check_restart(const struct deploy *deploy, unsigned index, bool answered)
+{
+    static const char *const arguments[] = {"doctor", "--json", NULL};
+    const struct deploy_host *host = &deploy->config->hosts[index];
+    SCOPED(process_run_close) struct process_run job = {.out = NULL};
+    JSON_SCOPED json_t *findings = NULL;
+    MEMORY_SCOPED char *missing = NULL;
+    struct deploy_seen seen;
+    const struct deploy_variable variables[] = {
+        {"name", host->name}, {"key", seen.edits.unlock.file}, {NULL, NULL}};
+    int status = deploy_look_at(deploy, index, &seen);
+
+    if (status == EXIT_DONE && seen.state[0] != '\0') {
+        status = deploy_script(deploy, host, DEPLOY_SCRIPT_MISSING_KEY, variables, "",
+                               "looking for the node's key file", &missing);
+    }
+    if (missing != NULL && answered &&
+        deploy_command_run(deploy, false, arguments, &job) == QH_OK) {
+        findings = json_loads(job.out, 0, NULL);
+    }
+    if (missing == NULL ||
+        (missing[0] == '\0' &&
+         !deploy_json_has(json_object_get(findings, "cannot_restart"), host->name))) {
+        return status;
+    }
+    return deploy_fail(deploy, EXIT_FAILED,
+                       "it would not start again. Put the file back, or mount its disk. If it is "
+                       "lost, make a backup while the node runs, and see `quadhsm doctor`",
+                       "%s is not restarted, because %s is missing or was changed", host->name,
+                       missing[0] != '\0' ? missing : "its key file");
+}
+
 int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, void *data)
 {
     const char *name = deploy->config->hosts[index].name;
     bool drained = deploy_is_interrupted(deploy, index);
     bool answered = anybody_answers(deploy);
-    int status = answered ? drain_first(deploy, name, &drained) : EXIT_DONE;
+    /* A rekey restarts the node only after it has sealed it for a key that is there. */
+    int status = change != deploy_rekey ? check_restart(deploy, index, answered) : EXIT_DONE;
 
+    if (status == EXIT_DONE && answered) {
+        status = drain_first(deploy, name, &drained);
+    }
     if (status == EXIT_DONE) {
         status = change(deploy, index, data);
     }

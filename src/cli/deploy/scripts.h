@@ -61,16 +61,21 @@
     "    exit 1\n"                                                                             \
     "}\n"
 
-#define DEPLOY_SCRIPT_LOOK                                                                 \
-    DEPLOY_SCRIPT_AS_ROOT                                                                  \
-    "file=/etc/quadhsm/node.yaml package=quadhsm-node unit=quadhsmd\n" DEPLOY_SCRIPT_SHOW  \
-    "pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)\n"              \
-    "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') echo former=yes ;; esac\n" \
-    "echo \"timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)\"\n"            \
-    "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                \
-    "[ ! -e /var/lib/quadhsm/join-attempt ] || echo request=yes\n"                         \
-    "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                  \
-    "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json 2>/dev/null; }\n" \
+#define DEPLOY_SCRIPT_LOOK                                                                       \
+    DEPLOY_SCRIPT_AS_ROOT                                                                        \
+    "file=/etc/quadhsm/node.yaml package=quadhsm-node unit=quadhsmd\n" DEPLOY_SCRIPT_SHOW        \
+    "pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)\n"                    \
+    "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') echo former=yes ;; esac\n"       \
+    "echo \"timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)\"\n"                  \
+    "echo \"ticks=$(systemctl is-active quadhsm-backup.timer 2>/dev/null)\"\n"                   \
+    "run=$(systemctl show --property=InvocationID --value quadhsmd 2>/dev/null)\n"               \
+    "journalctl --quiet --output=cat \"_SYSTEMD_INVOCATION_ID=$run\" 2>/dev/null | head -n 200 " \
+    "|\n"                                                                                        \
+    "    grep -q 'there are no metrics' && echo metrics=failed\n"                                \
+    "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                      \
+    "[ ! -e /var/lib/quadhsm/join-attempt ] || echo request=yes\n"                               \
+    "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                        \
+    "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json 2>/dev/null; }\n"       \
     "exit 0\n"
 
 /* $files has names and sizes, and $back, $chaos and $gateway are yes or no. The files come on
@@ -134,6 +139,19 @@
         "cd /etc/quadhsm && cp -pT node.yaml.old node.yaml.applied && mv -fT node.yaml.old " \
         "node.yaml && start\n"
 
+/* Print the key file without which the node $name cannot start, if it is missing. $key is that of
+ * the configuration, or empty. A host's root does not always see a credential of the unit. */
+#define DEPLOY_SCRIPT_MISSING_KEY                                                                \
+    DEPLOY_SCRIPT_AS_ROOT                                                                        \
+    "case $key in\n"                                                                             \
+    "/run/credentials/*) ;;\n"                                                                   \
+    "/*) [ -s \"$key\" ] || printf %s \"$key\" ;;\n"                                             \
+    "'') [ ! -e /var/lib/quadhsm/tls/node.key.sealed ] || [ -e /var/lib/quadhsm/tls/node.key ] " \
+    "||\n"                                                                                       \
+    "    [ -s /etc/quadhsm/$name.tls-key ] || [ -s /etc/quadhsm/node-keys/$name.tls-key ] ||\n"  \
+    "    printf %s $name.tls-key ;;\n"                                                           \
+    "esac\n"
+
 /* $wanted is the new configuration, or empty. $key is its key file, or empty. With $rekey, the
  * running node is first sealed for that method. The unit lets the node write only below
  * /etc/quadhsm, so root makes a key file elsewhere, but never in place of one that was lost. A
@@ -146,16 +164,17 @@
     "    [ -e node-keys ] || install -d -m 700 -o quadhsm -g quadhsm node-keys || exit\n"        \
     "fi\n"                                                                                       \
     "case ${key%/*} in '' | /etc/quadhsm | /etc/quadhsm/node-keys) ;; *)\n"                      \
-    "    if [ ! -e \"$key\" ] && { [ -n \"$rekey\" ] || [ ! -e /var/lib/quadhsm/identity ]; }; " \
-    "then\n"                                                                                     \
+    "    if [ -n \"$rekey\" ] || [ ! -e /var/lib/quadhsm/identity ]; then\n"                     \
     "        [ -d \"${key%/*}\" ] || fail \"${key%/*} is missing; mount its disk\"\n"            \
-    "        case $(stat -f -c %T \"${key%/*}\"):$key in\n"                                      \
+    "        [ -e \"$key\" ] && place=$key || place=${key%/*}/\n"                                \
+    "        case $(stat -f -c %T \"$place\"):$(realpath -m \"$key\"):$place in\n"               \
+    "        *:/run/credentials/*[!/] | *:/run/secrets/*[!/]) ;;\n"                              \
     "        tmpfs:* | ramfs:* | *:/tmp/* | *:/var/tmp/*)\n"                                     \
     "            fail \"a reboot would destroy $key; name a file on a disk\" ;;\n"               \
     "        esac\n"                                                                             \
-    "        od -An -N32 -tx1 /dev/urandom | install -m 400 -o quadhsm /dev/stdin \"$key\" || "  \
-    "exit\n"                                                                                     \
-    "        sync \"$key\" \"${key%/*}\" || exit\n"                                              \
+    "        [ -e \"$key\" ] || od -An -N32 -tx1 /dev/urandom |\n"                               \
+    "            install -m 400 -o quadhsm /dev/stdin \"$key\" || exit\n"                        \
+    "        sync \"$place\" \"${key%/*}\" || exit\n"                                            \
     "    fi\n"                                                                                   \
     "    runuser -u quadhsm -- test -x \"${key%/*}\" || fail \"the user quadhsm cannot enter "   \
     "${key%/*}\"\n"                                                                              \
@@ -221,31 +240,37 @@
     "    printf %s \"$client\" | put client.yaml\n"
 
 /* $wanted is empty if the configuration stays. The keys of $certificate come on standard input, in
- * the same form. $action is restart or reload. A gateway that runs goes on if the new files are
- * wrong. */
-#define GATEWAY_SCRIPT_START                                                             \
-    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS DEPLOY_SCRIPT_REPLACE                      \
-        "keys=$(cat)\n"                                                                  \
-        "[ -d ${file%/*} ] || mkdir -m 755 ${file%/*} || exit\n"                         \
-        "new=$(mktemp $file.XXXXXX) && chmod 644 \"$new\" || exit\n"                     \
-        "trap 'rm -f \"$new\" $home/next-*' EXIT\n"                                      \
-        "for stem in $stems; do\n"                                                       \
-        "    part $stem \"$keys\" | put next-$stem.key || exit\n"                        \
-        "    part $stem \"$certificate\" | put next-$stem.crt || exit\n"                 \
-        "done\n"                                                                         \
-        "if [ -n \"$wanted\" ]; then\n"                                                  \
-        "    printf %s \"$wanted\" | sed -E \"s#^  (certificate|key|client_authority): " \
-        "$home/#&next-#\" "                                                              \
-        ">\"$new\"\n"                                                                    \
-        "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"         \
-        "    replace\n"                                                                  \
-        "fi\n"                                                                           \
-        "for stem in $stems; do\n"                                                       \
-        "    [ $stem = " DEPLOY_GATEWAY_CLIENTS_STEM " ] ||\n"                           \
-        "        own mv -f $home/next-$stem.key $home/$stem.key || exit\n"               \
-        "    own mv -f $home/next-$stem.crt $home/$stem.crt || exit\n"                   \
-        "done\n"                                                                         \
-        "start() { systemctl $action quadhsm-gateway </dev/null >/dev/null 2>&1; }\n"    \
+ * the same form. $action is for systemctl. A gateway that runs goes on if the new files are wrong,
+ * and one that does not start gets its old certificates back. */
+#define GATEWAY_SCRIPT_START                                                                     \
+    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS DEPLOY_SCRIPT_REPLACE                              \
+        "keys=$(cat)\n"                                                                          \
+        "[ -d ${file%/*} ] || mkdir -m 755 ${file%/*} || exit\n"                                 \
+        "new=$(mktemp $file.XXXXXX) && chmod 644 \"$new\" || exit\n"                             \
+        "trap 'rm -f \"$new\" $home/next-*' EXIT\n"                                              \
+        "for stem in $stems; do\n"                                                               \
+        "    part $stem \"$keys\" | put next-$stem.key || exit\n"                                \
+        "    part $stem \"$certificate\" | put next-$stem.crt || exit\n"                         \
+        "done\n"                                                                                 \
+        "if [ -n \"$stems\" ] || [ -n \"$wanted\" ]; then\n"                                     \
+        "    { [ -z \"$wanted\" ] && cat $file || printf %s \"$wanted\"; } |\n"                  \
+        "        sed -E \"s#^  (certificate|key|client_authority): $home/#&next-#\" >\"$new\"\n" \
+        "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"                 \
+        "fi\n"                                                                                   \
+        "[ -z \"$wanted\" ] || replace\n"                                                        \
+        "names=\n"                                                                               \
+        "for stem in $stems; do names=\"$names $stem.key $stem.crt\"; done\n"                    \
+        "for name in $names; do\n"                                                               \
+        "    [ $name != " DEPLOY_GATEWAY_CLIENTS_STEM ".key ] || continue\n"                     \
+        "    own ln -f $home/$name $home/next-old-$name 2>/dev/null\n"                           \
+        "    own mv -f $home/next-$name $home/$name || exit\n"                                   \
+        "done\n"                                                                                 \
+        "start() {\n"                                                                            \
+        "    systemctl $action quadhsm-gateway </dev/null >/dev/null 2>&1 && return\n"           \
+        "    for name in $names; do own mv -f $home/next-old-$name $home/$name 2>/dev/null; "    \
+        "done\n"                                                                                 \
+        "    false\n"                                                                            \
+        "}\n"                                                                                    \
         "finish quadhsm-gateway\n"
 
 #endif

@@ -151,7 +151,7 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
 
         status = seen[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
         down = down || (!is_well(&seen[i]) && strcmp(seen[i].state, "drained") != 0) ||
-               json_is_false(json_object_get(node, "connected"));
+               (state != NULL && !json_is_true(json_object_get(node, "connected")));
     }
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
         status = gateways[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;

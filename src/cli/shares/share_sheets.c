@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/os/file.h"
 #include "base/os/staged.h"
 #include "cli/core/outfile.h"
 #include "cli/reach/cluster_state.h"
@@ -222,12 +223,42 @@ static int check_complete(struct cli *cli)
                : EXIT_DONE;
 }
 
+int share_sheets_fail_foreign(struct cli *cli)
+{
+    return output_fail(&cli->output, QH_EINVAL,
+                       "it was made for another cluster, whose keepers know it: give a new name "
+                       "with --out, and leave --again out",
+                       "continuing with %s", options_text(&cli->options, "out"));
+}
+
+/* Only the first line of a share tells its cluster, and only by the name. */
+static int check_cluster(struct cli *cli)
+{
+    static const char before[] = " of the Quadhsm cluster ";
+    MEMORY_SCOPED char *path = path_of(cli, 1);
+    char cluster[BACKUP_FILE_NAME_ROOM], safe[128], line[HEAD_ROOM];
+    const char *named =
+        path != NULL && file_read_line(path, line, sizeof line) ? strstr(line, before) : NULL;
+    int status = share_sheets_cluster(cli, cluster);
+
+    if (status == EXIT_DONE && named != NULL) {
+        output_safe(cluster, strlen(cluster), safe, sizeof safe);
+        status =
+            strcmp(named + strlen(before), safe) == 0 ? status : share_sheets_fail_foreign(cli);
+    }
+    explicit_bzero(line, sizeof line);
+    return status;
+}
+
 int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret)
 {
     SCOPED(shamir_set_close) struct shamir_set set = {0};
     int status = check_complete(cli);
     enum qh_err err;
 
+    if (status == EXIT_DONE) {
+        status = check_cluster(cli);
+    }
     if (status == EXIT_DONE) {
         status = read_share(cli, 1, kind, &set);
     }

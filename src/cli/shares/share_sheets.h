@@ -29,8 +29,11 @@ int share_sheets_cluster(struct cli *cli, char ret_name[BACKUP_FILE_NAME_ROOM]);
 int share_sheets_write(struct cli *cli, enum shamir_kind kind, const struct secret *secret,
                        unsigned needed, unsigned count, const char *cluster);
 /* Read the secret from the shares that an earlier call has written. They must be as many as --of
- * and --need say. Owns: secret_free(). */
+ * and --need say, and not name another cluster. Owns: secret_free(). */
 int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **ret_secret);
+
+/* Report that --out has the secret of another cluster. */
+int share_sheets_fail_foreign(struct cli *cli);
 
 /* Before the login: check that --out is a new name, unless --again was given. */
 int share_sheets_check(const struct cli *cli);

@@ -316,6 +316,22 @@ START_TEST(gateway_gets_a_valid_configuration)
 }
 END_TEST
 
+START_TEST(metrics_of_the_hardware_keep_the_shared_port)
+{
+    struct deploy_config *config = takes(
+        "d.yaml", HEAD "- {name: a, region: east, address: 10.0.0.1, metrics: {hardware: true}}\n"
+                       "metrics_port: 7602\n");
+    char *text = NULL;
+
+    ck_assert_int_eq(deploy_config_node(config, config->hosts, &config->hosts[0].unlock, &text),
+                     QH_OK);
+    ck_assert_ptr_nonnull(
+        strstr(text, "metrics:\n  listen: \"10.0.0.1:7602\"\n  hardware: true\n"));
+    free(text);
+    deploy_config_free(config);
+}
+END_TEST
+
 START_TEST(controls_that_contradict_each_other_are_refused)
 {
     static const char *const rows[][2] = {
@@ -388,6 +404,7 @@ TEST_MAIN()
     tcase_add_test(tcase, gateway_gets_a_valid_configuration);
     tcase_add_test(tcase, gateways_need_a_protocol_a_name_and_a_machine_and_have_a_limit);
     tcase_add_test(tcase, controls_that_contradict_each_other_are_refused);
+    tcase_add_test(tcase, metrics_of_the_hardware_keep_the_shared_port);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -2,8 +2,11 @@
  * cluster. */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/os/file.h"
 #include "base/text.h"
+#include "cli/deploy/controls.h"
 #include "cli/deploy/plan.h"
 #include "tests/lib/test.h"
 
@@ -478,6 +481,85 @@ START_TEST(a_node_that_is_down_gets_its_new_file_before_others_restart)
 }
 END_TEST
 
+START_TEST(a_policy_without_kinds_is_for_all)
+{
+    be_in_production();
+    config->kind_count = 0;
+    make(true);
+    ck_assert_uint_eq(plan.count, 1);
+    ck_assert_int_eq(plan.steps[0].kind, STEP_APPROVALS);
+    for (unsigned i = 0; i < DEPLOY_KINDS - 1; i++) {
+        (void)json_array_append_new(json_object_get(cluster.approvals, "for"),
+                                    json_string(deploy_kind_names[i]));
+    }
+    make(true);
+    ck_assert_uint_eq(plan.count, 0);
+}
+END_TEST
+
+START_TEST(a_removed_node_is_a_conflict_whether_it_runs_or_not)
+{
+    be_complete();
+    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 2);
+    seen[2].has_data = true;
+    (void)snprintf(seen[2].state, sizeof(seen[2].state), "%s", _i == 0 ? "" : "ready");
+    make(true);
+    ck_assert_uint_eq(plan.conflict_count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "beta: has a node's data"));
+}
+END_TEST
+
+START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
+{
+    const struct deploy_seen gateway = {.version = "2",
+                                        .service = "active",
+                                        .has_data = true,
+                                        .other_certificate = true,
+                                        .edits.config = SEEN_CONFIG_FOREIGN};
+
+    describe("hh", "gateways: [{name: www1, address: 10.0.0.9, transit: {listen: '[::]:8200', "
+                   "certificate: c, key: k}}]");
+    be_complete();
+    cluster.gateways = &gateway;
+    make(true);
+    ck_assert_uint_eq(plan.count, 1);
+    ck_assert_int_eq(plan.steps[0].kind, STEP_GATEWAY_RELOAD);
+}
+END_TEST
+
+START_TEST(a_timer_that_is_only_enabled_is_switched_off_too)
+{
+    be_in_production();
+    config->backup_timer = seen[1].has_timer = seen[2].has_timer = false;
+    seen[2].half_timer = true;
+    make(true);
+    ck_assert_uint_eq(plan.count, 1);
+    ck_assert_int_eq(plan.steps[0].kind, STEP_TIMER);
+}
+END_TEST
+
+START_TEST(only_secrets_that_a_run_has_begun_are_continued)
+{
+    char folder[] = "/tmp/quadhsm-test.XXXXXX", mark[64];
+    struct deploy deploy = {.folder = mkdtemp(folder), .client = folder};
+
+    ck_assert_ptr_nonnull(deploy.folder);
+    describe("hh", "recovery: {out: /dev/null}\nshares: {need: 2, of: 3, out: /dev}");
+    deploy.config = config;
+    make(false);
+    deploy_controls_check_secrets(&deploy, &plan);
+    ck_assert_uint_eq(plan.conflict_count, 2);
+    (void)snprintf(mark, sizeof mark, "%s/making-shares", folder);
+    ck_assert_int_eq(file_replace(mark, text_bytes("")), QH_OK);
+    make(false);
+    deploy_controls_check_secrets(&deploy, &plan);
+    ck_assert_int_eq(unlink(mark), 0);
+    ck_assert_int_eq(rmdir(folder), 0);
+    ck_assert_uint_eq(plan.conflict_count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "/dev/null exists, and was not made for"));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("deploy_plan");
@@ -509,6 +591,11 @@ TEST_MAIN()
     tcase_add_test(tcase, a_denial_of_the_key_stays_and_stops_restarts);
     tcase_add_test(tcase, a_node_that_is_down_gets_its_new_file_before_others_restart);
     tcase_add_test(tcase, a_join_that_failed_is_repeated);
+    tcase_add_test(tcase, a_policy_without_kinds_is_for_all);
+    tcase_add_loop_test(tcase, a_removed_node_is_a_conflict_whether_it_runs_or_not, 0, 2);
+    tcase_add_test(tcase, a_gateway_with_an_edited_file_gets_its_new_certificate);
+    tcase_add_test(tcase, a_timer_that_is_only_enabled_is_switched_off_too);
+    tcase_add_test(tcase, only_secrets_that_a_run_has_begun_are_continued);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
