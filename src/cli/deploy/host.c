@@ -294,6 +294,9 @@ static void read_seen(const struct process_run *job, const char *wanted, struct 
     seen->half_timer = says(text, "timer", "enabled") != says(text, "ticks", "active");
     seen->no_metrics = says(text, "metrics", "failed");
     read_node(text, seen);
+    if (seen->has_data && !seen->has_request && !deploy_seen_member(seen)) {
+        seen->state[0] = '\0'; /* It has joined and could not start, so it counts as down. */
+    }
     present = collect_lines(text, "present=");
     applied = collect_lines(text, "applied=");
     deploy_edits_judge(present, applied, wanted, seen->has_data, &seen->edits);

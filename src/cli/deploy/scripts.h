@@ -45,6 +45,7 @@
     "    [ ! -e $file ] || { copy $file.old && old=yes; } || exit\n"                           \
     "    printf %s \"$wanted\" | install -T -m 644 /dev/stdin $file.new || exit\n"             \
     "    mv -fT $file.new $file || exit\n"                                                     \
+    "    [ -n \"$old\" ] || copy $file.applied\n"                                              \
     "}\n"                                                                                      \
     "finish() {\n"                                                                             \
     "    if start; then\n"                                                                     \
@@ -145,7 +146,8 @@
     DEPLOY_SCRIPT_AS_ROOT                                                                        \
     "case $key in\n"                                                                             \
     "/run/credentials/*) ;;\n"                                                                   \
-    "/*) [ -s \"$key\" ] || printf %s \"$key\" ;;\n"                                             \
+    "/*) [ -s \"$key\" ] || [ -s \"${key%/*}/node-keys/${key##*/}\" ] ||\n"                      \
+    "    printf %s \"$key\" ;;\n"                                                                \
     "'') [ ! -e /var/lib/quadhsm/tls/node.key.sealed ] || [ -e /var/lib/quadhsm/tls/node.key ] " \
     "||\n"                                                                                       \
     "    [ -s /etc/quadhsm/$name.tls-key ] || [ -s /etc/quadhsm/node-keys/$name.tls-key ] ||\n"  \
@@ -258,8 +260,7 @@
         "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"                 \
         "fi\n"                                                                                   \
         "[ -z \"$wanted\" ] || replace\n"                                                        \
-        "names=\n"                                                                               \
-        "for stem in $stems; do names=\"$names $stem.key $stem.crt\"; done\n"                    \
+        "names=$(for stem in $stems; do echo $stem.key $stem.crt; done)\n"                       \
         "for name in $names; do\n"                                                               \
         "    [ $name != " DEPLOY_GATEWAY_CLIENTS_STEM ".key ] || continue\n"                     \
         "    own ln -f $home/$name $home/next-old-$name 2>/dev/null\n"                           \

@@ -256,9 +256,7 @@ int share_sheets_read(struct cli *cli, enum shamir_kind kind, struct secret **re
     int status = check_complete(cli);
     enum qh_err err;
 
-    if (status == EXIT_DONE) {
-        status = check_cluster(cli);
-    }
+    status = status == EXIT_DONE ? check_cluster(cli) : status;
     if (status == EXIT_DONE) {
         status = read_share(cli, 1, kind, &set);
     }

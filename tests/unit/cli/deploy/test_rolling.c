@@ -136,6 +136,19 @@ START_TEST(all_hosts_are_asked_in_groups)
 }
 END_TEST
 
+START_TEST(a_node_that_could_not_start_after_its_join_is_a_member_that_is_down)
+{
+    static struct deploy_seen seen;
+    const struct deploy deploy = {.config = &config};
+
+    fake_ms = 1;
+    answer = "data=yes\nstatus=\n{\"state\": \"uninitialized\"}";
+    ck_assert_int_eq(deploy_look_at(&deploy, 0, &seen), EXIT_DONE);
+    ck_assert(deploy_seen_member(&seen));
+    ck_assert_str_eq(seen.state, "");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("rolling");
@@ -146,6 +159,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_wait_ends_when_the_vote_fits_the_role);
     tcase_add_test(tcase, only_an_absent_replica_may_be_down);
     tcase_add_test(tcase, all_hosts_are_asked_in_groups);
+    tcase_add_test(tcase, a_node_that_could_not_start_after_its_join_is_a_member_that_is_down);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
