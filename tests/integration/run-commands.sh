@@ -117,7 +117,23 @@ reports() {
     step audit export "$here/trail" "${so[@]}"
     step audit verify "$here/trail" --public-key "$key"
     step support --out "$here/support.tar.gz" --config "$work/alpha.yaml" --log "$so_password"
-    step deploy plan "$top_srcdir/conf/deploy/pair.yaml" --offline
+    cat >"$work/pair.yaml" <<'END'
+# The example of the release.
+cluster: example
+admin: ops
+output: example
+packages: build/package
+regions: [east, west, north]
+hosts:
+  - {name: alpha, region: east, address: 10.0.0.1}
+  - {name: beta, region: west, address: 10.0.1.1}
+  - {name: omega, region: north, role: witness, address: 10.0.2.1}
+partitions:
+  - name: web
+clients:
+  - {name: www1, partitions: [web]}
+END
+    step deploy plan "$work/pair.yaml" --offline
 }
 
 members() {

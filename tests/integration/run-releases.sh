@@ -176,6 +176,7 @@ run substitutes_note upgraded
 check "the answers change with the format" not cmp "$work"/substitutes-{released,upgraded}
 check "so has the upgraded one" is_whole
 check "which counts the RSA pair as one key" prints '^apps +2$' "$quadhsm" status
+run as_so user remove paula --role po --partition old --yes
 check "which also restores the users" prints "^user: paula" \
     as_so backup restore-partition "$work/released.qhbackup" old "${recovery[@]}" --yes --users
 check "the release verifies an export of this build" export_verifies now 4bab16c upgraded 'uses of keys at node beta'
