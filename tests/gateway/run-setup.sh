@@ -58,10 +58,15 @@ run process_soon gateway curl -fsS --cacert gw/tls-ca.crt "https://$host:8200/re
 
 check_refused "a token is refused for KMIP" 2 "for kmip give one of" connect array --for kmip --gateway gw --token
 check "so is the gateway's folder for a program's key" fails_with 1 "another folder" connect array --for kmip --gateway gw --make-certificate gw
+run fails_with 1 "" connect array --for kmip --gateway mistyped --make-certificate "$folder"
+check "a refused run leaves no key" not test -e "$folder/tls.key"
 check "one command connects a program, also with an approval" approved connect array --for kmip:5697 --gateway gw --make-certificate "$folder"
 check "PyKMIP fetches a key with the printed lines" pykmip_fetches
 check_refused "a certificate that was added is never used again" 1 "tls.key.*another folder" \
     connect thief --for kmip --gateway gw --make-certificate "$folder"
+run fails_with 1 "approval .* needs" connect array --for kmip --gateway gw --make-certificate waiting
+run approved "$quadhsm" credential add array --role co --partition apps --pin-file "$pins/po" --certificate waiting/tls.crt
+check_refused "nor one that waited, and was added by hand" 1 "tls.key.*another folder" connect array --for kmip --gateway gw --make-certificate waiting
 check "its key is private" prints '^600$' stat -c %a "$folder/tls.key"
 run create other --serve kmip
 check_refused "a user's gateways are not changed by the way" 1 "user gateways" connect array --for transit --gateway other --token

@@ -46,6 +46,7 @@ cp "$work/admin/ca.crt" "$work/dev/client/ca.crt" && cp "$pins/co" "$work/dev/se
 check "they are for each client of its own cluster" in_dev key list --partition apps --config "$work/shop/client.yaml"
 check "QUADHSM_PASSWORD_FILE has the officer's password" with QUADHSM_PASSWORD_FILE="$so_password" \
     q partition create 'a second'
+check "also where the partition's officer is the default" with QUADHSM_PASSWORD_FILE="$so_password" q credential list --partition apps
 check_refused "several partitions are listed" 2 "2 partitions.*: a second, apps$" q key list --pin-file "$pins/co"
 check "QUADHSM_PARTITION chooses" with QUADHSM_PARTITION=apps q key list --pin-file "$pins/co"
 check "unless the option does" with QUADHSM_PARTITION=none q key list --partition apps --pin-file "$pins/co"

@@ -432,9 +432,13 @@ static int run_list(struct cli *cli)
     int status = cli_open_token(cli, &token);
 
     if (status == EXIT_DONE) {
-        status = cli_given(cli, "password-file") ? cli_login_officer(cli, token)
-                 : cli_given(cli, "pin-file")    ? cli_login_token(cli, token, QUADHSM_PO)
-                                                 : login_po_first(cli, token);
+        bool as_so = cli_given(cli, "password-file") ||
+                     (!cli_given(cli, "pin-file") && !cli_given(cli, "user") &&
+                      cli_role_variable(QUADHSM__ROLE__ROLE_SO) != NULL);
+
+        status = as_so                        ? cli_login_officer(cli, token)
+                 : cli_given(cli, "pin-file") ? cli_login_token(cli, token, QUADHSM_PO)
+                                              : login_po_first(cli, token);
     }
     if (status == EXIT_DONE) {
         request.token = token;

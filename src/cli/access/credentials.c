@@ -40,7 +40,7 @@ static bool has_file(const char *dir, const char *name)
     return path != NULL && lstat(path, &status) == 0;
 }
 
-static void remove_file(const char *dir, const char *name)
+void credentials_remove(const char *dir, const char *name)
 {
     MEMORY_SCOPED char *path = cli_path(dir, name);
 
@@ -311,8 +311,8 @@ int credentials_finish(struct cli *cli, struct credentials *credentials,
     int status;
 
     if (credentials->resumed) {
-        remove_file(credentials->dir, "ca.crt");
-        remove_file(credentials->dir, "client.crt");
+        credentials_remove(credentials->dir, "ca.crt");
+        credentials_remove(credentials->dir, "client.crt");
     }
     status = write_certificate(cli, credentials->dir, "ca.crt", &certificate->ca);
     if (status == EXIT_DONE) {
@@ -322,7 +322,7 @@ int credentials_finish(struct cli *cli, struct credentials *credentials,
         status = write_yaml(cli, credentials->dir, endpoints, count);
     }
     if (status == EXIT_DONE) {
-        remove_file(credentials->dir, MARK_FILE);
+        credentials_remove(credentials->dir, MARK_FILE);
     } else {
         cli_notice(cli,
                    "the cluster has the client, but %s is not complete: remove the cause, and "
@@ -360,7 +360,7 @@ int credentials_renew(struct cli *cli, const struct credentials *credentials,
                            renewal_file_replace);
     }
     if (status == EXIT_DONE && (credentials->marked || credentials->resumed)) {
-        remove_file(credentials->dir, MARK_FILE);
+        credentials_remove(credentials->dir, MARK_FILE);
     }
     return status;
 }
@@ -368,10 +368,10 @@ int credentials_renew(struct cli *cli, const struct credentials *credentials,
 void credentials_close(struct credentials *credentials, bool keep)
 {
     if (!keep && credentials->wrote_key) {
-        remove_file(credentials->dir, KEY_FILE);
+        credentials_remove(credentials->dir, KEY_FILE);
     }
     if (!keep && credentials->marked) {
-        remove_file(credentials->dir, MARK_FILE);
+        credentials_remove(credentials->dir, MARK_FILE);
     }
     if (!keep && credentials->made_dir) {
         (void)rmdir(credentials->dir);

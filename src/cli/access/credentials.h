@@ -58,5 +58,6 @@ int credentials_put(struct cli *cli, const char *dir, const char *name, struct b
                     unsigned mode);
 int credentials_check_free(struct cli *cli, const char *dir, const char *const *files,
                            size_t count);
+void credentials_remove(const char *dir, const char *name);
 
 #endif

@@ -1,6 +1,7 @@
 /* `quadhsm gateway`: sets up a gateway, and connects a program to it. Both commands only combine
  * those of the groups client, user and credential. */
 #include <errno.h>
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -12,11 +13,11 @@
 #include "cli/access/credentials.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
+#include "cli/core/pemfile.h"
 #include "config/gateway_config.h"
 
 #define TEXT_ROOM (4u * PATH_MAX)
 #define COMMON_NAME_SIZE_MAX 64u /* RFC 5280 */
-#define MARK_FILE "not-added"
 
 static const char *const files[] = {"gateway.yaml", "tls.key", "tls.crt", "tls-ca.crt"};
 
@@ -296,18 +297,42 @@ static int check_kind(struct cli *cli, enum protocol protocol)
                                               protocols[protocol].name, protocols[protocol].kinds);
 }
 
-/* A run after an approval must bring the certificate that the officers have seen. Any other one may
- * have been removed because its key was stolen, so the mark is gone while a run can add it. */
-static int provide_certificate(struct cli *cli, const char *folder)
+/* Does an approval wait for the certificate in the file @path? Its text has the fingerprint. */
+static int find_approval(struct cli *cli, const char *path, bool *ret_found)
 {
-    MEMORY_SCOPED char *mark = cli_path(folder, MARK_FILE), *cert = cli_path(folder, "tls.crt");
-    int status;
+    SCOPED(buffer_free) struct buffer cert = {NULL, 0};
+    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+    Quadhsm__ApprovalList list = {0};
+    uint8_t fingerprint[FINGERPRINT_SIZE];
+    char digits[2u * FINGERPRINT_SIZE + 1u];
+    int status = pemfile_read_certificate(cli, path, &cert);
 
-    if (mark != NULL && cert != NULL && unlink(mark) == 0 && access(cert, F_OK) == 0) {
-        cli_notice(cli, "%s is used again: an earlier run has made it, and has not added it", cert);
+    if (status != EXIT_DONE || pki_fingerprint(buffer_bytes(cert), fingerprint) != QH_OK) {
+        return status;
+    }
+    (void)sodium_bin2hex(digits, sizeof digits, fingerprint, sizeof fingerprint);
+    status = cli_ask(cli, CLI_OP(approval_list, &list), CLI_RESULT(APPROVALS),
+                     "listing the approvals", &answer);
+    for (size_t i = 0; status == EXIT_DONE && i < answer->approvals->n_approvals; i++) {
+        *ret_found = *ret_found || strstr(answer->approvals->approvals[i]->text, digits) != NULL;
+    }
+    return status;
+}
+
+/* A run after an approval must bring the certificate that the officers have seen. No other one is
+ * used again, because it may have been removed after its key was stolen. */
+static int provide_certificate(struct cli *cli, const char *folder, const char *cert,
+                               bool *ret_fresh)
+{
+    bool awaited = false;
+    int status = access(cert, F_OK) == 0 ? find_approval(cli, cert, &awaited) : EXIT_DONE;
+
+    *ret_fresh = !awaited;
+    if (awaited) {
+        cli_notice(cli, "%s is used again, because an approval is for it", cert);
         return EXIT_DONE;
     }
-    status = credentials_check_free(cli, folder, files, 3);
+    status = status == EXIT_DONE ? credentials_check_free(cli, folder, files, 3) : status;
     if (status == EXIT_DONE && staged_make_folders(folder) != 0 && errno != EEXIST) {
         return output_fail(&cli->output, QH_EIO, strerror(errno), "making %s", folder);
     }
@@ -325,6 +350,7 @@ static int run_connect(struct cli *cli)
     enum protocol protocol = TRANSIT;
     SECRET_SCOPED struct secret *lines = NULL;
     struct text text;
+    bool fresh = false;
     int status = read_service(cli, options_text(&cli->options, "for"), &protocol, &address);
 
     status = status == EXIT_DONE ? check_kind(cli, protocol) : status;
@@ -337,17 +363,16 @@ static int run_connect(struct cli *cli)
         status = output_fail(&cli->output, QH_ESYSTEM, "raise `ulimit -l`", "locking memory");
     }
     if (status == EXIT_DONE && cert != NULL) {
-        status = provide_certificate(cli, made);
+        status = provide_certificate(cli, made, cert, &fresh);
         options_supply(&cli->options, "certificate", cert);
     }
     if (status != EXIT_DONE) {
         return status;
     }
     status = credential_add(cli, add_user, &added);
-    if (status != EXIT_DONE && !cli->unsure && cert != NULL) {
-        (void)credentials_put(cli, made, MARK_FILE,
-                              text_bytes("Run quadhsm gateway connect again to add tls.crt.\n"),
-                              0644);
+    if (status != EXIT_DONE && fresh && !cli->unsure && !cli->needs_approval) {
+        credentials_remove(made, "tls.key");
+        credentials_remove(made, "tls.crt");
     }
     if (status != EXIT_DONE) {
         return status;

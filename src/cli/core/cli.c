@@ -42,6 +42,7 @@ int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char 
     char text[REPORT_ROOM];
 
     cli->unsure = cli->unsure || err == QH_EUNKNOWN;
+    cli->needs_approval = cli->needs_approval || err == QH_EAPPROVAL;
     cli->revoked = cli->revoked || err == QH_ENOTENROLLED;
     for (const struct cli_advice *at = cli->advice; at != NULL && at->err != QH_OK; at++) {
         if (at->err == err) {

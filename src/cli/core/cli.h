@@ -33,6 +33,7 @@ struct cli {
     struct secret *recovery; /* sent with the changes of the security officer; may be NULL */
     const struct cli_advice *advice; /* for the errors of the next requests; NULL: none */
     bool unsure;                     /* the outcome of a request is not known */
+    bool needs_approval;             /* a request waits for officers */
     bool revoked;                    /* a node has said that the client is not enrolled */
     bool knows_unreached;            /* unreached_ask() was called */
     const char *partition_origin;    /* why cli_choose_partition() chose; NULL: --partition did */
