@@ -107,9 +107,11 @@ install_packages() {
     local quiet=(-q -y --no-install-recommends)
 
     inside_online apt-get -q -o Acquire::Languages=none update &&
-        guide_in online_shell 'apt install ./build/package/quadhsm' "${quiet[@]}" &&
+        guide_in online_shell 'apt install ./build/package/quadhsm{' "${quiet[@]}" &&
         guide_in online_shell 'apt install ./build/package/libquadhsm' "${quiet[@]}" &&
-        inside_online apt-get install "${quiet[@]}" $(files_in packages | grep -E '(-chaos|-dev|-gateway)_') opensc gnutls-bin
+        guide_in online_shell 'apt install ./build/package/quadhsm-gateway' "${quiet[@]}" &&
+        typed 'install -d /etc/quadhsm' &&
+        inside_online apt-get install "${quiet[@]}" $(files_in packages | grep -E '(-chaos|-dev)_') opensc gnutls-bin
 }
 
 # shellcheck disable=SC2046
