@@ -331,7 +331,7 @@ static void judge_unlock(const struct needs_facts *facts, struct need_result *re
         say(result, NEED_UNKNOWN, "cannot tell where the unlock key of %s is: %s", names, why);
     } else {
         say(result, NEED_MET,
-            "no node has its unlock key on its data disk, or loses it at a reboot");
+            "no data node has its unlock key on its data disk, or loses it at a reboot");
     }
 }
 
