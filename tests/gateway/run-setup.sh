@@ -17,6 +17,11 @@ connect() { # USER OPTION...: keeps the lines in USER.conf
     "$quadhsm" gateway connect "$1" --role co --partition apps --pin-file "$pins/po" --host "$host" --ca gw/tls-ca.crt "${@:2}" >"$1.conf"
 }
 
+connect_with_new_key() { # USER FOLDER OPTION...
+    fails_with 1 "--certificate $2/tls.crt" connect "$1" --make-certificate "$2" "${@:3}" &&
+        approved connect "$1" --certificate "$2/tls.crt" "${@:3}"
+}
+
 pykmip_fetches() {
     python3 -c '
 from kmip.pie.client import ProxyKmipClient, enums
@@ -60,21 +65,18 @@ check_refused "a token is refused for KMIP" 2 "for kmip give one of" connect arr
 check "so is the gateway's folder for a program's key" fails_with 1 "another folder" connect array --for kmip --gateway gw --make-certificate gw
 run fails_with 1 "" connect array --for kmip --gateway mistyped --make-certificate "$folder"
 check "a refused run leaves no key" not test -e "$folder/tls.key"
-check "one command connects a program, also with an approval" approved connect array --for kmip:5697 --gateway gw --make-certificate "$folder"
+check "a program is connected, also with an approval" connect_with_new_key array "$folder" --for kmip:5697 --gateway gw
 check "PyKMIP fetches a key with the printed lines" pykmip_fetches
 check_refused "a certificate that was added is never used again" 1 "tls.key.*another folder" \
     connect thief --for kmip --gateway gw --make-certificate "$folder"
 run fails_with 1 "approval .* needs" connect array --for kmip --gateway gw --make-certificate waiting
-run approved "$quadhsm" credential add array --role co --partition apps --pin-file "$pins/po" --certificate waiting/tls.crt
-check_refused "nor one that waited, and was added by hand" 1 "tls.key.*another folder" connect array --for kmip --gateway gw --make-certificate waiting
+check_refused "nor one that waits, unless it is named" 1 "--certificate waiting/tls.crt" connect array --for kmip --gateway gw --make-certificate waiting
 check "its key is private" prints '^600$' stat -c %a "$folder/tls.key"
 run create other --serve kmip
 check_refused "a user's gateways are not changed by the way" 1 "user gateways" connect array --for transit --gateway other --token
 run approved connect shop --for transit --gateway gw --token
 check "the lines for Transit have a token" transit_as shop transit/keys/made
-check "a run after an approval says that it takes the waiting certificate" prints "tls.crt is used again" \
-    approved connect seal --for transit --gateway gw --make-certificate "$folder/seal"
-check "and nothing of its authority" not grep -q "gets no credential" printed
+run connect_with_new_key seal "$folder/seal" --for transit --gateway gw
 check "or a certificate" prints client_token transit_as seal auth/cert/login
 curl -s --cacert gw/tls-ca.crt -X DELETE -H "X-Vault-Token: $(sed -n 's/^export VAULT_TOKEN=//p' shop.conf)" \
     "https://$host:8200/v1/transit/keys/made" >/dev/null

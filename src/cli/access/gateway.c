@@ -1,7 +1,6 @@
 /* `quadhsm gateway`: sets up a gateway, and connects a program to it. Both commands only combine
  * those of the groups client, user and credential. */
 #include <errno.h>
-#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -13,7 +12,6 @@
 #include "cli/access/credentials.h"
 #include "cli/core/ask.h"
 #include "cli/core/node_socket.h"
-#include "cli/core/pemfile.h"
 #include "config/gateway_config.h"
 
 #define TEXT_ROOM (4u * PATH_MAX)
@@ -233,17 +231,29 @@ static void add_file(struct text *text, const char *before, const char *path, co
     text_add(text, "%s\n", after);
 }
 
+/* Return the path of tls.key if it lies beside @cert, and that is tls.crt. Owns: free(). */
+static char *find_key(const char *cert)
+{
+    const char *slash = strrchr(cert, '/'), *name = slash != NULL ? slash + 1 : cert;
+    MEMORY_SCOPED char *key = strcmp(name, "tls.crt") == 0 ? strdup(cert) : NULL;
+
+    if (key == NULL) {
+        return NULL;
+    }
+    memcpy(key + (name - cert), "tls.key", sizeof "tls.key");
+    return access(key, F_OK) == 0 ? strdup(key) : NULL;
+}
+
 static void write_lines(struct cli *cli, enum protocol protocol,
                         const struct config_address *address, const json_t *added,
                         struct text *text)
 {
-    const char *made = options_text(&cli->options, "make-certificate");
     const char *ca = options_text(&cli->options, "ca"),
                *partition = cli_json_field_text(added, "partition");
     const char *cert =
         cli_given(cli, "certificate") ? options_text(&cli->options, "certificate") : "CERTIFICATE";
-    MEMORY_SCOPED char *made_key = cli_path(made, "tls.key");
-    const char *key = made_key != NULL ? made_key : "KEY";
+    MEMORY_SCOPED char *beside = find_key(cert);
+    const char *key = beside != NULL ? beside : "KEY";
     char server[CONFIG_HOST_LENGTH_MAX + 16u];
 
     credentials_endpoint(address->host, address->port, server, sizeof server);
@@ -297,48 +307,32 @@ static int check_kind(struct cli *cli, enum protocol protocol)
                                               protocols[protocol].name, protocols[protocol].kinds);
 }
 
-/* Does an approval wait for the certificate in the file @path? Its text has the fingerprint. */
-static int find_approval(struct cli *cli, const char *path, bool *ret_found)
+/* A certificate that is there may have been removed after its key was stolen, so only --certificate
+ * adds it. */
+static int provide_certificate(struct cli *cli, const char *folder)
 {
-    SCOPED(buffer_free) struct buffer cert = {NULL, 0};
-    ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    Quadhsm__ApprovalList list = {0};
-    uint8_t fingerprint[FINGERPRINT_SIZE];
-    char digits[2u * FINGERPRINT_SIZE + 1u];
-    int status = pemfile_read_certificate(cli, path, &cert);
+    int status = credentials_check_free(cli, folder, files, 3);
 
-    if (status != EXIT_DONE || pki_fingerprint(buffer_bytes(cert), fingerprint) != QH_OK) {
-        return status;
-    }
-    (void)sodium_bin2hex(digits, sizeof digits, fingerprint, sizeof fingerprint);
-    status = cli_ask(cli, CLI_OP(approval_list, &list), CLI_RESULT(APPROVALS),
-                     "listing the approvals", &answer);
-    for (size_t i = 0; status == EXIT_DONE && i < answer->approvals->n_approvals; i++) {
-        *ret_found = *ret_found || strstr(answer->approvals->approvals[i]->text, digits) != NULL;
-    }
-    return status;
-}
-
-/* A run after an approval must bring the certificate that the officers have seen. No other one is
- * used again, because it may have been removed after its key was stolen. */
-static int provide_certificate(struct cli *cli, const char *folder, const char *cert,
-                               bool *ret_fresh)
-{
-    bool awaited = false;
-    int status = access(cert, F_OK) == 0 ? find_approval(cli, cert, &awaited) : EXIT_DONE;
-
-    *ret_fresh = !awaited;
-    if (awaited) {
-        cli_notice(cli, "%s is used again, because an approval is for it", cert);
-        return EXIT_DONE;
-    }
-    status = status == EXIT_DONE ? credentials_check_free(cli, folder, files, 3) : status;
     if (status == EXIT_DONE && staged_make_folders(folder) != 0 && errno != EEXIST) {
         return output_fail(&cli->output, QH_EIO, strerror(errno), "making %s", folder);
     }
     return status == EXIT_DONE
                ? make_certificate(cli, folder, options_argument(&cli->options, 0), NULL)
                : status;
+}
+
+/* Deal with the certificate in @folder after a failure. With @fresh, this run has made it. */
+static void settle_certificate(struct cli *cli, const char *folder, const char *cert, bool fresh)
+{
+    if (fresh && !cli->unsure && !cli->needs_approval) {
+        credentials_remove(folder, "tls.key");
+        credentials_remove(folder, "tls.crt");
+    } else if (access(cert, F_OK) == 0) {
+        cli_notice(cli, "%s, give `--certificate %s` in place of --make-certificate",
+                   fresh ? "when you run this again"
+                         : "if an approval waits for the certificate that is there",
+                   cert);
+    }
 }
 
 static int run_connect(struct cli *cli)
@@ -363,18 +357,15 @@ static int run_connect(struct cli *cli)
         status = output_fail(&cli->output, QH_ESYSTEM, "raise `ulimit -l`", "locking memory");
     }
     if (status == EXIT_DONE && cert != NULL) {
-        status = provide_certificate(cli, made, cert, &fresh);
+        status = provide_certificate(cli, made);
+        fresh = status == EXIT_DONE;
         options_supply(&cli->options, "certificate", cert);
     }
+    status = status == EXIT_DONE ? credential_add(cli, add_user, &added) : status;
     if (status != EXIT_DONE) {
-        return status;
-    }
-    status = credential_add(cli, add_user, &added);
-    if (status != EXIT_DONE && fresh && !cli->unsure && !cli->needs_approval) {
-        credentials_remove(made, "tls.key");
-        credentials_remove(made, "tls.crt");
-    }
-    if (status != EXIT_DONE) {
+        if (cert != NULL) {
+            settle_certificate(cli, made, cert, fresh);
+        }
         return status;
     }
     text = text_begin((char *)secret_bytes(lines), TEXT_ROOM, "...");
@@ -426,7 +417,7 @@ const struct command gateway_commands[] = {
      "Adds the user unless it exists, adds the credential, and prints the lines for the program's\n"
      "configuration. They can have a secret, which is shown only once. The partition's officer "
      "runs\n"
-     "this command, and runs it again after an approval.",
+     "this command, and runs it again after an approval, with --certificate for one that it made.",
      "quadhsm gateway connect shop --for transit --role cu --gateway gw1 --host kms.example.com "
      "--token",
      connect_options, cli_so_options, run_connect},
