@@ -4,6 +4,7 @@
 #define QH_BASE_CRYPTOKI_H
 
 #include <pkcs11.h>
+#include <stdint.h>
 
 /* Constants of versions 2.40 and 3.0 that NSS's header lacks. */
 #ifndef CKM_DES3_CMAC
@@ -50,5 +51,23 @@
 /* No object has this attribute. In the template of SetAttributes it is the revision that the object
  * must have. An older node would ignore a new field of the request, but refuses this attribute. */
 #define CKA_QUADHSM_IF_REVISION (CKA_VENDOR_DEFINED | 0x51480021UL)
+
+static inline const char *cryptoki_class_noun(uint64_t object_class)
+{
+    switch (object_class) {
+    case CKO_DATA:
+        return "data object";
+    case CKO_CERTIFICATE:
+        return "certificate";
+    case CKO_PUBLIC_KEY:
+        return "public key";
+    case CKO_PRIVATE_KEY:
+        return "private key";
+    case CKO_SECRET_KEY:
+        return "secret key";
+    default:
+        return "object of this class";
+    }
+}
 
 #endif

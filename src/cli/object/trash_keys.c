@@ -17,18 +17,7 @@
 
 static const char *class_name(uint64_t object_class)
 {
-    switch (object_class) {
-    case CKO_PRIVATE_KEY:
-        return "private key";
-    case CKO_PUBLIC_KEY:
-        return "public key";
-    case CKO_SECRET_KEY:
-        return "secret key";
-    case CKO_CERTIFICATE:
-        return "certificate";
-    default:
-        return "object";
-    }
+    return object_class == CKO_DATA ? "object" : cryptoki_class_noun(object_class);
 }
 
 static json_t *key_json(const Quadhsm__KeptInfo *info)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/array.h"
+#include "base/cryptoki.h"
 #include "client/api/functions.h"
 #include "client/api/latest.h"
 #include "client/api/token.h"
@@ -209,25 +210,6 @@ int impl_quadhsm_find(struct quadhsm_token *token, const struct quadhsm_attribut
     return end_find(err, &found, ret_list, ret_count);
 }
 
-/* Name a class for error messages. */
-static const char *class_name(uint64_t object_class)
-{
-    switch (object_class) {
-    case QUADHSM_CKO_DATA:
-        return "data object";
-    case QUADHSM_CKO_CERTIFICATE:
-        return "certificate";
-    case QUADHSM_CKO_PUBLIC_KEY:
-        return "public key";
-    case QUADHSM_CKO_PRIVATE_KEY:
-        return "private key";
-    case QUADHSM_CKO_SECRET_KEY:
-        return "secret key";
-    default:
-        return "object of this class";
-    }
-}
-
 int impl_quadhsm_find_key(struct quadhsm_token *token, uint64_t object_class, const char *label,
                           struct quadhsm_object **ret_object)
 {
@@ -247,10 +229,11 @@ int impl_quadhsm_find_key(struct quadhsm_token *token, uint64_t object_class, co
     }
     quadhsm_objects_free(list, count);
     if (count > 1) {
-        error_set_detail("more than one %s has the label \"%s\"", class_name(object_class), label);
+        error_set_detail("more than one %s has the label \"%s\"", cryptoki_class_noun(object_class),
+                         label);
         return QUADHSM_EINVAL;
     }
-    error_set_detail("no %s has the label \"%s\"%s", class_name(object_class), label,
+    error_set_detail("no %s has the label \"%s\"%s", cryptoki_class_noun(object_class), label,
                      quadhsm_token_role(token) == QUADHSM_ROLE_NONE
                          ? "; most keys are seen only after a login"
                          : "");

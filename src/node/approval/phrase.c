@@ -109,22 +109,6 @@ void phrase_role(struct draft *draft, unsigned role)
 
 /* ---- objects ---- */
 
-static const char *noun_of(const struct object *object)
-{
-    switch (object->object_class) {
-    case CKO_PRIVATE_KEY:
-        return "private key";
-    case CKO_PUBLIC_KEY:
-        return "public key";
-    case CKO_SECRET_KEY:
-        return "secret key";
-    case CKO_CERTIFICATE:
-        return "certificate";
-    default:
-        return "data object";
-    }
-}
-
 /* The label of today counts, because a key can have had another one just while it was copied. */
 static void say_origin(struct draft *draft, const struct origin *origin)
 {
@@ -170,7 +154,7 @@ void phrase_object(struct draft *draft, const struct object *object,
     label = object_attribute(object, CKA_LABEL);
     key_id = object_attribute(object, CKA_ID);
     SAY(draft, "the %s%s ", approval_guards(draft->request, object) ? "guarded " : "",
-        noun_of(object));
+        cryptoki_class_noun(object->object_class));
     approval_text_quote(draft->text, label != NULL ? label->value : (struct bytes){NULL, 0});
     SAY(draft, " (object ");
     approval_text_hex(draft->text, (struct bytes){id, OBJECT_ID_SIZE});
