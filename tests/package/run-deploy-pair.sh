@@ -1,7 +1,7 @@
 #!/bin/bash
 # `quadhsm deploy` with a pair, which has no majority while a node is down: a build that does not start, and the way
 # back from there, also when both nodes are down. Then the package quadhsm-chaos, and builds from before it existed.
-# At last a gateway beside a node. Ends with "N passed, N failed".
+# Then a gateway beside a node, a key that is a credential of systemd, and a passphrase. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/package/hosts.sh
 . "$(dirname "$0")/hosts.sh"
@@ -107,4 +107,26 @@ run cp older/quadhsm-gateway_*.deb beta/root/root/older.deb
 run remote beta 'dpkg --install older.deb'
 check "an upgrade also takes gateways" prints '^done: gateway1 runs' deploy_officer upgrade
 check "nothing is left to do for it" prints '^nothing to do: everything is as the file says$' deploy plan
+
+key=/run/credentials/quadhsmd.service/unlock.key
+run remote beta "quadhsm node rekey --file /run/quadhsm/new.key && install -m 400 /run/quadhsm/new.key /etc/quadhsm/unlock.cred &&
+    mkdir -p /etc/systemd/system/quadhsmd.service.d &&
+    printf '[Service]\nLoadCredential=unlock.key:/etc/quadhsm/unlock.cred\n' >/etc/systemd/system/quadhsmd.service.d/key.conf &&
+    sed -i 's|^  file:.*|  file: $key|' /etc/quadhsm/node.yaml && systemctl daemon-reload && systemctl restart quadhsmd"
+sed -i "/name: beta/s|}\$|, unlock: {file: $key}, metrics: {listen: '127.0.0.1:9700'}}|" pair.yaml
+run soon all_run "$version"
+run remote beta 'mv /etc/quadhsm/unlock.cred /root'
+check_refused "a node whose credential has lost its source is not restarted" 1 'because /etc/quadhsm/unlock.cred' deploy_officer apply
+run remote beta 'mv /root/unlock.cred /etc/quadhsm && systemctl stop quadhsmd'
+check "such a node gets a new file while it is stopped" prints '^done: beta' deploy_officer apply
+
+unlock_alpha() { remote alpha 'quadhsm node unlock --passphrase-file /root/passphrase'; }
+run remote alpha 'echo a-long-pass-phrase-1 >/root/passphrase && quadhsm node rekey --method passphrase --new-passphrase-file /root/passphrase &&
+    sed -i "s/method: file/method: passphrase/; /^  file:/d" /etc/quadhsm/node.yaml && systemctl restart quadhsmd'
+run soon unlock_alpha
+run packages_copy newer "${version/git20/git21}"
+check_refused "an upgrade stops at a node with a passphrase" 1 'alpha is locked after its restart' deploy_officer upgrade --packages newer
+run unlock_alpha
+check "and goes on when that node is unlocked" deploy_officer upgrade --packages newer
+check "so that all nodes run the new build" soon all_run "${version/git20/git21}"
 finish

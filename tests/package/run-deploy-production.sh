@@ -268,4 +268,11 @@ run write 'approvals: {need: 2}'
 deploy_officer apply >/dev/null 2>&1 || { run approve && run applies; }
 check "a policy without kinds is for all" prints_no '^ *no ' "$quadhsm" approval policy
 check "and stays" prints '^nothing was changed' deploy_officer apply
+
+for verb in stop start; do
+    for host in alpha beta gamma delta rho; do
+        run remote $host "systemctl $verb quadhsmd"
+    done
+done
+check "a plan for a locked cluster says what it has not compared" soon prints 'cluster cannot be asked' deploy_officer plan
 finish

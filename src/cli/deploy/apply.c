@@ -154,8 +154,9 @@ static void say_cluster(const struct deploy *deploy)
 
 static const char *agreement(const struct deploy_plan *plan)
 {
-    return plan->note_count > 0 ? "everything is as the file says, except for the notes"
-                                : "everything is as the file says";
+    return plan->partial          ? "the cluster cannot be asked, so only its hosts were compared"
+           : plan->note_count > 0 ? "everything is as the file says, except for the notes"
+                                  : "everything is as the file says";
 }
 
 /* ---- plan ---- */

@@ -156,9 +156,16 @@ static void plan_role(const struct view *view, unsigned index, struct deploy_pla
     const struct deploy_config *config = view->config;
     const struct deploy_host *host = &config->hosts[index];
     const json_t *node = find_node(view, index);
+    const char *region = json_string_value(json_object_get(node, "region"));
     enum node_kind kind = deploy_json_kind(node);
     bool votes = node_kind_votes(host->kind);
 
+    if (region != NULL && strcmp(region, host->region) != 0) {
+        NOTE(plan,
+             "%s stays in the region %s, in which it has joined: correct the file, or run `quadhsm "
+             "node remove %s` and give the host an empty data directory",
+             host->name, region, host->name);
+    }
     if (node == NULL || kind == host->kind) {
         return;
     }
@@ -262,7 +269,13 @@ static void plan_partitions(const struct view *view, struct deploy_plan *plan)
     for (unsigned i = 0; i < view->config->partition_count; i++) {
         const struct deploy_partition *partition = &view->config->partitions[i];
         const json_t *found = deploy_json_find(view->cluster->partitions, "name", partition->name);
+        const json_t *po = deploy_json_find(json_object_get(found, "roles"), "role", "po");
 
+        if (found != NULL && !json_is_true(json_object_get(po, "has_pin")) &&
+            json_is_true(json_object_get(found, "claimable")) != partition->claimable) {
+            NOTE(plan, "partition %s stays %sclaimable: set the PIN of po with `quadhsm role init`",
+                 partition->name, partition->claimable ? "un" : "");
+        }
         if (found == NULL) {
             deploy_plan_add(plan, STEP_PARTITION, i);
         } else if (strcmp(cli_json_field_text(found, "export"),
@@ -384,6 +397,13 @@ static void plan_gateway_client(const struct view *view, unsigned index,
     }
 }
 
+bool deploy_gateway_is_missing(const json_t *status, const char *name)
+{
+    const json_t *gateway = deploy_json_find(json_object_get(status, "gateways"), "name", name);
+
+    return json_is_true(json_object_get(gateway, "missing"));
+}
+
 static void plan_gateway(const struct view *view, unsigned index, struct deploy_plan *plan)
 {
     static const struct deploy_seen empty = {.reached = false};
@@ -397,6 +417,12 @@ static void plan_gateway(const struct view *view, unsigned index, struct deploy_
     } else if (seen->compared != 0) {
         NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
              name, seen->version, view->version);
+    }
+    if (runs && deploy_gateway_is_missing(view->cluster->status, name)) {
+        NOTE(plan,
+             "%s runs, but reaches no node: see its log, and the endpoints in " DEPLOY_GATEWAY_HOME
+             "/client.yaml",
+             name);
     }
     plan_gateway_client(view, index, seen, plan);
     plan->edits[NODES_MAX + index] = seen->edits;
@@ -492,7 +518,8 @@ void deploy_plan_make(const struct deploy_config *config, const struct deploy_se
     if (view.member < config->host_count && !has_client) {
         CONFLICT(ret_plan,
                  "%s: belongs to a cluster already, and %s/%s has no client.yaml; name an "
-                 "administrator's client.yaml with --config",
+                 "administrator's client.yaml with --config. If making the cluster has failed, see "
+                 "the last sections of deploy.md",
                  config->hosts[view.member].name, config->output, config->admin);
     } else if (view.member == config->host_count && has_client) {
         CONFLICT(ret_plan,

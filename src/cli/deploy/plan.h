@@ -83,6 +83,8 @@ struct deploy_cluster {
 void deploy_plan_make(const struct deploy_config *config, const struct deploy_seen *seen,
                       const struct deploy_cluster *cluster, const char *version, bool has_client,
                       struct deploy_plan *ret_plan);
+/* Does `cluster status --json` miss this gateway? */
+bool deploy_gateway_is_missing(const json_t *status, const char *name);
 
 /* For the files that plan. Lines beyond DEPLOY_NOTES_MAX are dropped. */
 void deploy_plan_add(struct deploy_plan *plan, enum deploy_step_kind kind, unsigned index);

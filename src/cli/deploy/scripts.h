@@ -141,11 +141,13 @@
         "node.yaml && start\n"
 
 /* Print the key file without which the node $name cannot start, if it is missing. $key is that of
- * the configuration, or empty. A host's root does not always see a credential of the unit. */
+ * the configuration, or empty. For a credential of the unit, its source counts. */
 #define DEPLOY_SCRIPT_MISSING_KEY                                                                \
     DEPLOY_SCRIPT_AS_ROOT                                                                        \
     "case $key in\n"                                                                             \
-    "/run/credentials/*) ;;\n"                                                                   \
+    "/run/credentials/*) systemctl cat quadhsmd |\n"                                             \
+    "    sed -n \"s|^LoadCredential[A-Za-z]*=${key##*/}:/|/|p\" | tail -n 1 |\n"                 \
+    "    while read -r source; do [ -e \"$source\" ] || printf %s \"$source\"; done ;;\n"        \
     "/*) [ -s \"$key\" ] || [ -s \"${key%/*}/node-keys/${key##*/}\" ] ||\n"                      \
     "    printf %s \"$key\" ;;\n"                                                                \
     "'') [ ! -e /var/lib/quadhsm/tls/node.key.sealed ] || [ -e /var/lib/quadhsm/tls/node.key ] " \
@@ -178,6 +180,7 @@
     "            install -m 400 -o quadhsm /dev/stdin \"$key\" || exit\n"                        \
     "        sync \"$place\" \"${key%/*}\" || exit\n"                                            \
     "    fi\n"                                                                                   \
+    "    [ -z \"${key##/run/credentials/*}\" ] || \n"                                            \
     "    runuser -u quadhsm -- test -x \"${key%/*}\" || fail \"the user quadhsm cannot enter "   \
     "${key%/*}\"\n"                                                                              \
     "esac\n"                                                                                     \

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/deploy/gateway.h"
+#include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
 #include "cli/term/progress.h"
 
@@ -155,7 +156,8 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
     }
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {
         status = gateways[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
-        down = down || strcmp(gateways[i].service, "active") != 0;
+        down = down || strcmp(gateways[i].service, "active") != 0 ||
+               deploy_gateway_is_missing(state, deploy->config->gateways[i].host.name);
     }
     return status == EXIT_DONE && down ? EXIT_FAILED : status;
 }

@@ -70,9 +70,12 @@ static void choose_hosts(struct upgrade *upgrade)
 {
     for (enum rank wanted = RANK_DOWN; wanted <= RANK_LEADER; wanted++) {
         for (unsigned i = 0; i < upgrade->deploy->config->host_count; i++) {
-            if (upgrade->seen[i].reached && rank(upgrade, i) == wanted &&
-                (wanted <= RANK_ABSENT || needs_packages(upgrade, i) ||
-                 upgrade->seen[i].former_build)) {
+            const struct deploy_seen *seen = &upgrade->seen[i];
+
+            /* A node that was unlocked after an earlier run would only be locked again. */
+            if (seen->reached && rank(upgrade, i) == wanted &&
+                (seen->state[0] == '\0' || needs_packages(upgrade, i) || seen->former_build ||
+                 (wanted <= RANK_ABSENT && strcmp(seen->state, "locked") == 0))) {
                 upgrade->order[upgrade->count++] = i;
             }
         }

@@ -325,6 +325,23 @@ START_TEST(preference_changes_only_if_the_file_has_another)
 }
 END_TEST
 
+START_TEST(a_region_and_a_claim_that_cannot_change_are_noted)
+{
+    be_complete();
+    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 0), "region",
+                              json_string("north"));
+    (void)json_object_set_new(json_array_get(cluster.partitions, 0), "claimable", json_true());
+    make(true);
+    ck_assert_uint_eq(plan.note_count, 2);
+    ck_assert_ptr_nonnull(strstr(plan.notes[0], "omega stays in the region north"));
+    ck_assert_ptr_nonnull(strstr(plan.notes[1], "web stays claimable"));
+    (void)json_object_set_new(json_array_get(cluster.partitions, 0), "roles",
+                              json_pack("[{s:s, s:b}]", "role", "po", "has_pin", 1));
+    make(true);
+    ck_assert_uint_eq(plan.note_count, 1);
+}
+END_TEST
+
 START_TEST(witness_never_changes_its_role)
 {
     describe("hhwr", "");
@@ -524,6 +541,10 @@ START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
     make(true);
     ck_assert_uint_eq(plan.count, 1);
     ck_assert_int_eq(plan.steps[0].kind, STEP_GATEWAY_RELOAD);
+    (void)json_object_set_new(cluster.status, "gateways",
+                              json_pack("[{s:s, s:b}]", "name", "www1", "missing", 1));
+    make(true);
+    ck_assert_ptr_nonnull(strstr(plan.notes[0], "www1 runs, but reaches no node"));
 }
 END_TEST
 
@@ -582,6 +603,7 @@ TEST_MAIN()
     tcase_add_test(tcase, demotion_makes_room_for_a_17th_voter);
     tcase_add_test(tcase, roles_stay_while_repair_is_on);
     tcase_add_test(tcase, preference_changes_only_if_the_file_has_another);
+    tcase_add_test(tcase, a_region_and_a_claim_that_cannot_change_are_noted);
     tcase_add_test(tcase, witness_never_changes_its_role);
     tcase_add_test(tcase, spare_witness_votes_again_after_the_other_promotions);
     tcase_add_test(tcase, largest_cluster_has_room_for_its_steps);
