@@ -203,26 +203,32 @@ static bool is_too_long(const struct directory *directory, const struct ticket *
            ticket->expires_unix_ms > now_unix_ms + lifetime_ms + TICKET_CLOCK_TOLERANCE_MS;
 }
 
-QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *directory,
-                      struct bytes sealed, const uint8_t fingerprint[FINGERPRINT_SIZE],
-                      uint64_t now_unix_ms, struct ticket *ret_ticket)
+bool ticket_read(const struct keyring *keyring, struct bytes sealed, struct ticket *ret_ticket)
 {
     struct seal_place place = ticket_place(keyring);
-    const struct directory_role *role;
     uint8_t plain[TICKET_PLAIN_SIZE_MAX];
-    struct ticket ticket;
-    uint64_t end_unix_ms;
-    enum qh_err err;
     size_t size;
 
     /* The plaintext is on the stack, because every request opens a ticket, and it contains no
      * key. */
-    if ((sealed.size != TICKET_PLAIN_SIZE + SEAL_OVERHEAD &&
-         sealed.size != TICKET_PLAIN_SIZE_USER + SEAL_OVERHEAD &&
-         sealed.size != TICKET_PLAIN_SIZE_MAX + SEAL_OVERHEAD) ||
-        seal_open(keyring_ticket_key(keyring), &place, sealed, plain, sizeof plain, &size) !=
-            QH_OK ||
-        !ticket_parse((struct bytes){plain, size}, &ticket)) {
+    return (sealed.size == TICKET_PLAIN_SIZE + SEAL_OVERHEAD ||
+            sealed.size == TICKET_PLAIN_SIZE_USER + SEAL_OVERHEAD ||
+            sealed.size == TICKET_PLAIN_SIZE_MAX + SEAL_OVERHEAD) &&
+           seal_open(keyring_ticket_key(keyring), &place, sealed, plain, sizeof plain, &size) ==
+               QH_OK &&
+           ticket_parse((struct bytes){plain, size}, ret_ticket);
+}
+
+QH_RESULT ticket_open(const struct keyring *keyring, const struct directory *directory,
+                      struct bytes sealed, const uint8_t fingerprint[FINGERPRINT_SIZE],
+                      uint64_t now_unix_ms, struct ticket *ret_ticket)
+{
+    const struct directory_role *role;
+    struct ticket ticket;
+    uint64_t end_unix_ms;
+    enum qh_err err;
+
+    if (!ticket_read(keyring, sealed, &ticket)) {
         return QH_ETICKET;
     }
     err = check_owner(directory, &ticket, fingerprint);

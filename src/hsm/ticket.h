@@ -33,6 +33,9 @@ struct ticket {
 QH_RESULT ticket_seal(const struct keyring *keyring, const struct ticket *ticket,
                       uint8_t ret_sealed[TICKET_SIZE_MAX], size_t *ret_size);
 
+/* Return false if the ticket is forged. It is not checked, so it gives no rights. */
+bool ticket_read(const struct keyring *keyring, struct bytes sealed, struct ticket *ret_ticket);
+
 /* Open and check the ticket of a client that uses the certificate @fingerprint. The client may have
  * got the ticket with its previous or its newer certificate; *ret_ticket has @fingerprint.
  * Errors: QH_ETICKET if the ticket is forged, belongs to another client, was issued for a PIN that

@@ -135,6 +135,11 @@ static QH_RESULT open_ticket(struct request *request, const char **ret_detail)
     if (!cache_holds(cache, directory, sealed, now_unix_ms)) {
         cache->sealed_size = 0;
         err = ticket_judge(request, sealed, now_unix_ms, &cache->ticket, ret_detail);
+        /* The trail says whose login has ended. The request gets no role. */
+        if (err == QH_ETICKET && ticket_read(view_keyring(view), sealed, &cache->ticket)) {
+            memcpy(request->ticket.user, cache->ticket.user, USER_ID_SIZE);
+            memcpy(request->ticket.credential, cache->ticket.credential, CREDENTIAL_ID_SIZE);
+        }
         if (err != QH_OK) {
             return err;
         }
@@ -168,10 +173,10 @@ static struct verdict check_ticket(struct request *request, const struct operati
         return operation->roles == 0 ? allowed() : refused(QH_ENOLOGIN, NULL);
     }
     verdict.err = open_ticket(request, &verdict.detail);
+    note_user(request);
     if (verdict.err != QH_OK) {
         return verdict;
     }
-    note_user(request);
     /* A ticket that proves the PIN for a single operation is not a login. */
     if (ticket->context) {
         return refused(QH_ETICKET, NULL);

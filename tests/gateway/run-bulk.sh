@@ -57,6 +57,9 @@ check "none has the hash of the input" not grep -q "$(printf 4111 | sha256sum | 
 run user_make till cu
 run gateway_answers 403 '' till POST transit/keys/cards/rotate '{}'
 check "a refused change is an event" prints 'till at gateway.*key_rotate.*cards' officer audit list --refused --operation key_rotate
+check "which the key's events include" prints key_rotate officer audit list --refused --key cards
+run gateway_answers 400 '' till POST transit/encrypt/cards '{"batch_input": [{"plaintext": "?"}]}'
+check "the gateway logs a refused item of a batch" grep -Eq 'info request refused: .* operation=encrypt user=till' "$work/gateway.log"
 check "the gateway logs the refusal with its cause" grep -Eq 'info request refused: .*address=127.* operation=rotate user=till' "$work/gateway.log"
 check "no log has the name of a key" not grep -Eq 'cards|"marked"' "$work"/{alpha,gateway}.log
 run approved gateway_credential remove --yes "$(sed -nE 's/.*"id": *"([^"]+)".*/\1/p' "$work/shop.json")"

@@ -43,6 +43,7 @@ check "200 calls at once get their own answers" kms many
 
 check_refused "another version does not decrypt" 1 '^INVALID_ARGUMENT: ' kms decrypt "${first/:1:/:2:}" "$sealed"
 check_refused "a version that does not exist is not found" 1 '^NOT_FOUND: ' kms decrypt "${first/:1:/:3:}" "$sealed"
+check "the log has the refusal" grep 'refused: gRPC status 5 protocol=kubernetes .*operation=decrypt' "$work/gateway.log"
 check_refused "the id of another key is refused" 1 '^INVALID_ARGUMENT: .*"x%ü' kms decrypt "x%ü$first" "$sealed"
 check_refused "so is a changed ciphertext" 1 '^INVALID_ARGUMENT: ' kms decrypt "$first" "${sealed}00"
 check_refused "and one that is only an IV and a tag" 1 '^INVALID_ARGUMENT: .* 28 bytes' kms decrypt "$first" "${sealed::56}"

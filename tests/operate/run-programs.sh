@@ -133,7 +133,8 @@ check "the old token still logs in" at gw token first.token
 run hold second gw token second.token
 run as_po credential remove "$(cat first.id)" --yes
 check "its removal ends its login" has_ended first
-check "and not that of the other" still_signs second
+check "the trail says whose login was refused" soon prints 'shop at gw .* sign' officer audit list --refused --by-user shop
+check "it does not end that of the other" still_signs second
 check_refused "a removed token is unknown" 1 ^EPIN at gw token first.token
 run add third shop --token --replace "$(cat second.id)" --overlap 1s
 check "the end of an overlap ends a login" has_ended second

@@ -7,6 +7,7 @@
 
 #include "base/array.h"
 #include "base/cryptoki.h"
+#include "base/text.h"
 #include "wire/frame.h"
 
 #define NAME_FIELD "name=\""
@@ -191,6 +192,25 @@ bool audit_keys_found_name(const struct audit_keys *keys)
     return keys->relabelled || keys->name_count > (has_name(keys, keys->ref.text) ? 1u : 0u);
 }
 
+/* A refused use or rotation has only the name that was asked for. */
+static bool asks_for_name(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)
+{
+    static const char *const by_name[] = {"sign", "verify", "encrypt", "decrypt", "key_rotate"};
+    struct bytes name = text_bytes(event->details);
+
+    if (event->n_objects > 0 || strncmp(event->details, NAME_FIELD, strlen(NAME_FIELD)) != 0) {
+        return false;
+    }
+    name.base += strlen(NAME_FIELD);
+    name.size = strcspn((const char *)name.base, "\"");
+    for (size_t i = 0; i < sizeof by_name / sizeof by_name[0]; i++) {
+        if (strcmp(event->operation, by_name[i]) == 0) {
+            return has_name(keys, name) || bytes_compare(name, keys->ref.text) == 0;
+        }
+    }
+    return false;
+}
+
 bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
     struct keyref_object object;
@@ -202,7 +222,7 @@ bool audit_keys_have(const struct audit_keys *keys, const Quadhsm__AuditEvent *e
             return true;
         }
     }
-    return false;
+    return asks_for_name(keys, event);
 }
 
 void audit_keys_close(struct audit_keys *keys)

@@ -2,11 +2,13 @@
 #include "gateway/kubernetes/kubernetes.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "base/os/socket.h"
+#include "gateway/core/refusal.h"
 #include "gateway/core/stats.h"
 #include "gateway/core/work.h"
 #include "gateway/kubernetes/kms.h"
@@ -115,7 +117,14 @@ static void job_answer(struct job *job)
     static const char *const operations[KMS_METHODS] = {
         [KMS_STATUS] = "status", [KMS_ENCRYPT] = "encrypt", [KMS_DECRYPT] = "decrypt"};
     struct connection *connection = job->connection;
+    char brief[32];
 
+    /* The text can have the key's name. A failed Status is logged when it changes. */
+    if (job->call.status != GRPC_OK && job->call.method != KMS_STATUS) {
+        (void)snprintf(brief, sizeof brief, "gRPC status %d", (int)job->call.status);
+        refusal_log(&(struct refusal){operations[job->call.method], job->call.text, "-", brief},
+                    NAME, "socket", 0, NULL);
+    }
     stats_request(connection->server->gateway->stats, NAME, operations[job->call.method],
                   job->call.status, uv_hrtime() - job->began_ns);
     if (connection->grpc != NULL) {

@@ -189,6 +189,12 @@ static bool complete_result(struct batch *batch, const struct task *task)
 
     if (task->call.failed && concerns_item(batch, task)) {
         call_put(call, task->result, "error", json_string(task->call.error));
+        if (!call->failed) { /* for the log */
+            call->has_refused_item = true;
+            call->item_err = task->call.err;
+            call->plain = task->call.plain;
+            memcpy(call->error, task->call.error, sizeof call->error);
+        }
     } else {
         call_fail_like(call, &task->call);
     }

@@ -34,7 +34,9 @@ struct call {
     bool changed; /* the cluster has made the change, so the status is 200 in any case */
     int err;      /* of the library, or 0 if the gateway itself has refused */
     char error[CALL_ERROR_ROOM];
-    bool plain; /* @error has no values, so it names no key */
+    bool plain;            /* @error has no values, so it names no key */
+    bool has_refused_item; /* unless @failed, @error is that of the batch's last refused item */
+    int item_err;
 };
 
 /* These return false, for the caller to return in turn. */

@@ -49,16 +49,18 @@ static void send_answer(struct request *request)
                                          .type = "application/json",
                                          .body = {request->output.base, request->output.size},
                                          .operation = request->route.operation};
+    const struct call *call = &request->call;
+    int err = call->failed ? call->err : call->item_err;
 
-    if (request->call.failed) {
+    if (call->failed || call->has_refused_item) {
         port_refuse(server_link(request->exchange),
-                    &(struct refusal){answer.operation, request->call.error,
+                    &(struct refusal){answer.operation, call->error,
                                       request->login != NULL ? request->login->who.user : NULL,
-                                      request->call.err != QUADHSM_OK
-                                          ? absence_or_error(request->call.err, request->call.error)
-                                      : request->call.plain
-                                          ? request->call.error
-                                          : http_status_str((enum http_status)answer.status)});
+                                      err != QUADHSM_OK ? absence_or_error(err, call->error)
+                                      : call->plain     ? call->error
+                                      : call->failed
+                                          ? http_status_str((enum http_status)answer.status)
+                                          : "an item of the batch is invalid"});
     }
     server_answer(request->exchange, &answer);
     release(request);

@@ -370,12 +370,18 @@ const struct descriptor descriptor_generate = {
     .handle = handle_generate,
 };
 
+static void audit_replace(const Quadhsm__Request *message, ProtobufCBinaryData ret_ids[])
+{
+    ret_ids[0] = message->replace->id;
+}
+
 const struct descriptor descriptor_replace = {
     .shape = SHAPE(FIELD(Replace, id, EXACTLY(OBJECT_ID_SIZE, NO_REPLACEMENT)),
                    SHAPE_GIVEN(Replace, generate, NO_REPLACEMENT), SHAPE_TEMPLATE(Replace, changes),
                    SHAPE_MESSAGE(Replace, generate, generate_shape)),
     .rated = true,
     .handle = handle_replace,
+    .audit.objects = audit_replace,
 };
 
 const struct descriptor descriptor_copy = {
