@@ -148,6 +148,10 @@ check "and serves" soon all_well
 run write 'hosts: [{name: beta, listen: 127.0.0.1}]'
 check_refused "so does one that nobody reaches" 1 'took no part .* former configuration is back' deploy_officer apply
 check "which serves again too" soon all_well
+run write 'hosts: [{name: beta, listen: null}, {name: omega, listen: 127.0.0.1}]'
+check_refused "and a witness, which first dials out" 1 'omega took no part' deploy_officer apply
+run write 'hosts: [{name: omega, listen: null}]'
+run soon all_well
 run write 'hosts: [{name: beta, listen: null, unlock: {file: /dev/shm/unlock.key}}]'
 check_refused "a key file must outlast a reboot" 1 'a reboot would destroy' deploy_officer apply
 run remote beta 'od -An -N32 -tx1 /dev/urandom | install -m 400 -o quadhsm /dev/stdin /dev/shm/unlock.key'
@@ -185,7 +189,11 @@ run remote rho 'echo "log: debug" >>/etc/quadhsm/gateway.yaml'
 run certificate_make gateway
 check "a gateway with an edited file gets a new certificate" prints '^done: gateway1: replace the server' deploy_officer apply
 check "serves it" soon serves gateway.crt
-check "and keeps the edit" remote rho 'grep ^log: /etc/quadhsm/gateway.yaml && sed -i /^log:/d /etc/quadhsm/gateway.yaml'
+run remote rho 'cd /var/lib/quadhsm-gateway && cp -p tls.crt own.crt && cp -p tls.key own.key && sed -i "s|/tls[.]|/own.|" /etc/quadhsm/gateway.yaml'
+run certificate_make gateway
+check "a certificate that the edit names stops no run" prints '^note: gateway1 keeps .*own.crt' deploy_officer apply
+run remote rho 'sed -i "s|/own[.]|/tls.|" /etc/quadhsm/gateway.yaml && systemctl restart quadhsm-gateway'
+check "the first edit has stayed" remote rho 'grep ^log: /etc/quadhsm/gateway.yaml && sed -i /^log:/d /etc/quadhsm/gateway.yaml'
 
 # ---- the cures of the doctor
 

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "cli/deploy/rolling.h"
 
 /* The described state and the observed state. */
 struct view {
@@ -193,11 +194,11 @@ static void plan_membership(const struct view *view, unsigned index, struct depl
 
     if (deploy_seen_member(seen)) {
         check_member(view, index, plan);
-        if (view->cluster->status != NULL && find_node(view, index) == NULL) {
+        if (view->cluster->status != NULL && !deploy_is_member(find_node(view, index))) {
             CONFLICT(plan,
-                     "%s: has a node's data, but the cluster has no such node. If it was removed, "
-                     "take it out of the file, or stop quadhsmd there and empty /var/lib/quadhsm, "
-                     "so that it joins as a new node",
+                     "%s: has a node's data, but was removed, or left out by a recovery. Take it "
+                     "out of the file, or stop quadhsmd there and move the files of "
+                     "/var/lib/quadhsm away, so that it joins as a new node",
                      name);
         }
         plan_role(view, index, plan);

@@ -16,6 +16,9 @@
 #define WAIT_MS 60000u /* without progress of a node that catches up */
 /* A node that an operator drained keeps the cluster from being healthy. */
 #define SETTLE_MS 15000u
+#define SILENT_US                                                                             \
+    3000000u            /* A node that only dials out counts as connected for less than this. \
+                         */
 #define DRAIN_MS 10000u /* how long a refused drain is retried */
 
 /* ---- the cluster ---- */
@@ -73,6 +76,11 @@ static bool may_be_down(const struct deploy *deploy, const json_t *status, const
         }
     }
     return false;
+}
+
+bool deploy_is_member(const json_t *node)
+{
+    return node != NULL && strcmp(cli_json_field_text(node, "state"), "left out") != 0;
 }
 
 /* A node's vote differs from its role until its join, promotion or demotion has ended. */
@@ -275,7 +283,7 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
         return result;
     }
     node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
-    if (node == NULL) {
+    if (!deploy_is_member(node)) {
         return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
                            "%s is no node of the cluster", name);
     }
@@ -346,6 +354,8 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     /* If no node answered before, do not wait. The others may be down until their turn. */
     if (status == EXIT_DONE && answered) {
         status = deploy_await_cluster(deploy, NULL, false, NULL);
+        thread_sleep_us(SILENT_US);
+        status = status == EXIT_DONE ? deploy_await_cluster(deploy, NULL, false, NULL) : status;
     }
     if (status == EXIT_DONE && answered && drained) {
         status = undrain(deploy, name);
