@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "raft-glue/base/heap.h"
 #include "raft-glue/entry/entry.h"
 #include "raft-glue/log/propose_private.h"

@@ -43,6 +43,8 @@ bool file_has_changed(const char *path, struct file_stamp *stamp);
 
 /* Read until @room bytes have come or the input ends. */
 QH_RESULT file_read_full(int fd, void *base, size_t room, size_t *ret_size);
+/* Close what was only read, or has failed. Returns @err, and keeps errno. Not on Windows. */
+enum qh_err file_close_after(int fd, enum qh_err err);
 
 QH_RESULT file_write_all(int fd, struct bytes content);
 QH_RESULT file_write_at(int fd, struct bytes content, uint64_t offset);

@@ -21,8 +21,7 @@ static enum qh_err fail(int errnum)
     return err_from_errno(errnum);
 }
 
-/* Close a file that was only read, or whose writing has failed. Returns @err, and keeps errno. */
-static enum qh_err close_after(int fd, enum qh_err err)
+enum qh_err file_close_after(int fd, enum qh_err err)
 {
     int errnum = errno;
 
@@ -212,14 +211,14 @@ QH_RESULT file_read(const char *path, uint64_t size_max, struct buffer *ret_cont
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
 
-    return fd < 0 ? fail(errno) : close_after(fd, file_read_open(fd, size_max, ret_content));
+    return fd < 0 ? fail(errno) : file_close_after(fd, file_read_open(fd, size_max, ret_content));
 }
 
 QH_RESULT file_read_into(const char *path, void *base, size_t room, size_t *ret_size)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY);
 
-    return fd < 0 ? fail(errno) : close_after(fd, file_read_full(fd, base, room, ret_size));
+    return fd < 0 ? fail(errno) : file_close_after(fd, file_read_full(fd, base, room, ret_size));
 }
 
 bool file_read_line(const char *path, char *ret_line, size_t room)
@@ -249,7 +248,7 @@ static QH_RESULT create(const char *path, unsigned mode, const struct stat *like
     }
     if (file_write_all(fd, content) != QH_OK || fsync(fd) != 0 ||
         (like != NULL && fchmod(fd, like->st_mode & 07777) != 0)) {
-        return close_after(fd, QH_EIO);
+        return file_close_after(fd, QH_EIO);
     }
     return close(fd) == 0 ? QH_OK : QH_EIO;
 }

@@ -17,6 +17,7 @@
 
 #include "base/assert.h"
 #include "base/os/descriptor.h"
+#include "base/os/file.h"
 
 /* poll() gets the caller's entries without a copy. */
 _Static_assert(SOCKET_IN == POLLIN && SOCKET_OUT == POLLOUT, "the events are those of poll()");
@@ -194,16 +195,6 @@ void socket_keep_alive(int fd, unsigned every_s)
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &time_s, sizeof time_s);
 }
 
-/* Close the socket, and keep errno for the caller's message. */
-static enum qh_err give_up(int fd, enum qh_err err)
-{
-    int errnum = errno;
-
-    (void)close(fd);
-    errno = errnum;
-    return err;
-}
-
 QH_RESULT socket_connect(const struct socket_address *address, const struct socket_address *source,
                          int *ret_fd)
 {
@@ -217,11 +208,11 @@ QH_RESULT socket_connect(const struct socket_address *address, const struct sock
     set_options(fd);
     if (family_of(source) == family_of(address) &&
         bind(fd, (const struct sockaddr *)source->opaque, source->size) != 0) {
-        return give_up(fd, QH_ESYSTEM);
+        return file_close_after(fd, QH_ESYSTEM);
     }
     if (connect(fd, (const struct sockaddr *)address->opaque, address->size) != 0 &&
         errno != EINPROGRESS && errno != EINTR) {
-        return give_up(fd, QH_ECONN);
+        return file_close_after(fd, QH_ECONN);
     }
     *ret_fd = fd;
     return QH_OK;

@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/cryptoki.h"
 #include "base/duration.h"
 #include "base/paste.h"
 #include "cli/core/ask.h"

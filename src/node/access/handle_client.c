@@ -11,7 +11,6 @@
 #include "node/control/client_times.h"
 #include "node/approval/judge.h"
 #include "node/approval/phrase.h"
-#include "node/control/control.h"
 #include "node/login/role_record.h"
 #include "wire/frame.h"
 #include "wire/operation.h"

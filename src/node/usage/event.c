@@ -12,7 +12,6 @@
 #include "node/request/descriptor.h"
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
-#include "node/usage/group.h"
 #include "wire/frame.h"
 #include "wire/operation.h"
 
