@@ -321,13 +321,13 @@ static int provide_certificate(struct cli *cli, const char *folder)
                : status;
 }
 
-/* Deal with the certificate in @folder after a failure. With @fresh, this run has made it. */
+/* Deal with any @cert in @folder after a failure. With @fresh, this run has made it. */
 static void settle_certificate(struct cli *cli, const char *folder, const char *cert, bool fresh)
 {
     if (fresh && !cli->unsure && !cli->needs_approval) {
         credentials_remove(folder, "tls.key");
         credentials_remove(folder, "tls.crt");
-    } else if (access(cert, F_OK) == 0) {
+    } else if (cert != NULL && access(cert, F_OK) == 0) {
         cli_notice(cli, "%s, give `--certificate %s` in place of --make-certificate",
                    fresh ? "when you run this again"
                          : "if an approval waits for the certificate that is there",
@@ -363,9 +363,7 @@ static int run_connect(struct cli *cli)
     }
     status = status == EXIT_DONE ? credential_add(cli, add_user, &added) : status;
     if (status != EXIT_DONE) {
-        if (cert != NULL) {
-            settle_certificate(cli, made, cert, fresh);
-        }
+        settle_certificate(cli, made, cert, fresh);
         return status;
     }
     text = text_begin((char *)secret_bytes(lines), TEXT_ROOM, "...");

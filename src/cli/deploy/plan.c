@@ -402,7 +402,8 @@ bool deploy_gateway_is_missing(const json_t *status, const char *name)
 {
     const json_t *gateway = deploy_json_find(json_object_get(status, "gateways"), "name", name);
 
-    return json_is_true(json_object_get(gateway, "missing"));
+    return json_is_true(json_object_get(gateway, "missing")) ||
+           json_is_null(json_object_get(gateway, "last_seen_unix_s"));
 }
 
 static void plan_gateway(const struct view *view, unsigned index, struct deploy_plan *plan)

@@ -83,7 +83,7 @@ struct deploy_cluster {
 void deploy_plan_make(const struct deploy_config *config, const struct deploy_seen *seen,
                       const struct deploy_cluster *cluster, const char *version, bool has_client,
                       struct deploy_plan *ret_plan);
-/* Does `cluster status --json` miss this gateway? */
+/* Does `cluster status --json` miss this gateway, or has no node ever seen it? */
 bool deploy_gateway_is_missing(const json_t *status, const char *name);
 
 /* For the files that plan. Lines beyond DEPLOY_NOTES_MAX are dropped. */
