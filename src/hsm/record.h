@@ -86,6 +86,11 @@ static inline struct bytes record_key_bytes(const struct record_key *key)
     return (struct bytes){key->base, key->size};
 }
 
+static inline bool record_key_is_of(struct bytes key, char letter, size_t id_size)
+{
+    return key.size == 2 + id_size && key.base[0] == (uint8_t)letter && key.base[1] == '/';
+}
+
 struct record_key record_key_settings(void);
 struct record_key record_key_authority(void);
 struct record_key record_key_format(void);

@@ -7,7 +7,6 @@
 #include "crypto/key/material.h"
 #include "crypto/mech/mech_private.h"
 
-#define HALF_BLOCK 8u     /* the unit of key wrap */
 #define IV_SIZE 8u        /* of KW */
 #define IV_SIZE_PADDED 4u /* of KWP; the data's size fills the other 4 bytes */
 
@@ -52,11 +51,6 @@ static enum qh_err check_size(const struct mech_call *call)
     return QH_OK;
 }
 
-static size_t wrapped_size(size_t size)
-{
-    return (size + HALF_BLOCK - 1) / HALF_BLOCK * HALF_BLOCK + HALF_BLOCK;
-}
-
 /* Use a temporary buffer, because on failure OpenSSL wipes as many bytes as the input has. */
 static enum qh_err decrypt_short(const struct mech_call *call, EVP_CIPHER_CTX *ctx, uint8_t *out,
                                  size_t room, size_t *ret_size)
@@ -92,7 +86,7 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
     if (err == QH_OK) {
         err = check_size(call);
     }
-    if (err == QH_OK && encrypting && room < wrapped_size(call->data.size)) {
+    if (err == QH_OK && encrypting && room < kwp_size(call->data.size)) {
         err = QH_EROOM;
     }
     if (err == QH_OK && !encrypting && !is_padded(call) && room < call->data.size - HALF_BLOCK) {
@@ -119,7 +113,7 @@ static size_t output_size(const struct key *key, const struct mech_params *param
 {
     (void)key;
     (void)params;
-    return wrapped_size(data_size);
+    return kwp_size(data_size);
 }
 
 const struct mech_family mech_kw = {

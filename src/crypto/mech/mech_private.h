@@ -88,4 +88,10 @@ size_t mech_mac_size(CK_MECHANISM_TYPE type);
  * it. */
 enum qh_err mech_mac_begin(const struct key *key, CK_MECHANISM_TYPE type, EVP_MAC_CTX **ret_ctx);
 
+#define HALF_BLOCK 8u /* the unit of key wrap */
+static inline size_t kwp_size(size_t size)
+{
+    return (size + HALF_BLOCK - 1) / HALF_BLOCK * HALF_BLOCK + HALF_BLOCK;
+}
+
 #endif

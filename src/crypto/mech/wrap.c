@@ -9,7 +9,6 @@
 #include "crypto/mech/mech_private.h"
 
 #define BLOCK_SIZE 16u
-#define HALF_BLOCK 8u
 
 static bool key_bits_ok(uint32_t bits)
 {
@@ -25,11 +24,6 @@ static struct mech_params outer_params(const struct mech_params *params)
                                 .hash = params->hash,
                                 .mgf = params->mgf,
                                 .label = params->label};
-}
-
-static size_t kwp_size(size_t size)
-{
-    return (size + HALF_BLOCK - 1) / HALF_BLOCK * HALF_BLOCK + HALF_BLOCK;
 }
 
 static size_t round_up(size_t size)

@@ -278,20 +278,15 @@ static QH_RESULT check_sent(const struct judging *judging)
 
 /* ---- the gate ---- */
 
-static bool is_key_of(struct bytes key, char letter, size_t id_size)
-{
-    return key.size == 2 + id_size && key.base[0] == (uint8_t)letter && key.base[1] == '/';
-}
-
 static QH_RESULT judge_write(struct judging *judging, const struct change_item *item)
 {
     struct record_key settings = record_key_settings();
     struct bytes key = buffer_bytes(item->key);
 
-    if (is_key_of(key, 'p', PARTITION_ID_SIZE)) {
+    if (record_key_is_of(key, 'p', PARTITION_ID_SIZE)) {
         return judge_partition(judging, item);
     }
-    if (judging->restricted && is_key_of(key, 'w', USER_ID_SIZE)) {
+    if (judging->restricted && record_key_is_of(key, 'w', USER_ID_SIZE)) {
         return judge_user(judging, item);
     }
     if (judging->restricted && bytes_compare(key, record_key_bytes(&settings)) == 0) {

@@ -327,11 +327,6 @@ static QH_RESULT restore_object(struct restoring *restoring, struct bytes key, s
 
 /* ---- the change ---- */
 
-static bool is_key_of(struct bytes key, char letter, size_t id_size)
-{
-    return key.size == 2 + id_size && key.base[0] == (uint8_t)letter && key.base[1] == '/';
-}
-
 /* Refuse the restore if the partition would be too full, or is deleted concurrently. A partition
  * that is itself being restored gets its objects from later requests. */
 static QH_RESULT finish(const struct restoring *restoring)
@@ -366,9 +361,9 @@ static enum qh_err build_record_restore(struct request *request, const struct st
         struct bytes key = {restore->records[i]->key.data, restore->records[i]->key.len};
         struct bytes value = {restore->records[i]->value.data, restore->records[i]->value.len};
 
-        if (is_key_of(key, 'p', PARTITION_ID_SIZE)) {
+        if (record_key_is_of(key, 'p', PARTITION_ID_SIZE)) {
             err = restore_partition(&restoring, key, value);
-        } else if (is_key_of(key, 'w', USER_ID_SIZE)) {
+        } else if (record_key_is_of(key, 'w', USER_ID_SIZE)) {
             err = restore_user(&restoring, key, value);
         } else {
             err = restore_object(&restoring, key, value);
