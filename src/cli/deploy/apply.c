@@ -6,6 +6,7 @@
 
 #include "base/os/ssh.h"
 #include "base/os/staged.h"
+#include "base/os/thread.h"
 #include "base/text.h"
 #include "cli/deploy/controls.h"
 #include "cli/deploy/gateway.h"
@@ -127,6 +128,7 @@ static int make_plan(struct deploy *deploy, bool offline, struct deploy_plan *re
         return EXIT_DONE;
     }
     if (status == EXIT_DONE && ret_plan->conflict_count > 0) {
+        thread_sleep_us(DEPLOY_SILENT_US);
         status = try_plan(deploy, false, ret_plan);
     }
     if (status == EXIT_DONE) {

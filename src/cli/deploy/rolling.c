@@ -16,9 +16,6 @@
 #define WAIT_MS 60000u /* without progress of a node that catches up */
 /* A node that an operator drained keeps the cluster from being healthy. */
 #define SETTLE_MS 15000u
-#define SILENT_US                                                                             \
-    3000000u            /* A node that only dials out counts as connected for less than this. \
-                         */
 #define DRAIN_MS 10000u /* how long a refused drain is retried */
 
 /* ---- the cluster ---- */
@@ -78,9 +75,12 @@ static bool may_be_down(const struct deploy *deploy, const json_t *status, const
     return false;
 }
 
-bool deploy_is_member(const json_t *node)
+bool deploy_is_member(const json_t *node, const struct deploy_seen *seen)
 {
-    return node != NULL && strcmp(cli_json_field_text(node, "state"), "left out") != 0;
+    bool stopped = seen->state[0] == '\0' && strcmp(seen->service, "active") != 0;
+
+    return node != NULL && strcmp(cli_json_field_text(node, "state"), "left out") != 0 &&
+           !(stopped && json_is_true(json_object_get(node, "connected")));
 }
 
 /* A node's vote differs from its role until its join, promotion or demotion has ended. */
@@ -272,7 +272,8 @@ static bool anybody_answers(struct deploy *deploy)
 
 /* *ret_drained says whether this command drained the node, now or in an interrupted run. A node
  * that is down needs no draining. */
-static int drain_first(struct deploy *deploy, const char *name, bool *ret_drained)
+static int drain_first(struct deploy *deploy, const char *name, const struct deploy_seen *seen,
+                       bool *ret_drained)
 {
     JSON_SCOPED json_t *status = NULL;
     const json_t *node;
@@ -283,7 +284,7 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
         return result;
     }
     node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
-    if (!deploy_is_member(node)) {
+    if (!deploy_is_member(node, seen)) {
         return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
                            "%s is no node of the cluster", name);
     }
@@ -305,19 +306,19 @@ static int drain_first(struct deploy *deploy, const char *name, bool *ret_draine
 
 /* A node whose key file is lost serves until it is stopped, and then never again. Only the node
  * knows whether a file has the right key, but one of an older build does not say it. */
-static int check_restart(const struct deploy *deploy, unsigned index, bool answered)
+static int check_restart(const struct deploy *deploy, unsigned index,
+                         const struct deploy_seen *seen, bool answered)
 {
     static const char *const arguments[] = {"doctor", "--json", NULL};
     const struct deploy_host *host = &deploy->config->hosts[index];
     SCOPED(process_run_close) struct process_run job = {.out = NULL};
     JSON_SCOPED json_t *findings = NULL;
     MEMORY_SCOPED char *missing = NULL;
-    struct deploy_seen seen;
     const struct deploy_variable variables[] = {
-        {"name", host->name}, {"key", seen.edits.unlock.file}, {NULL, NULL}};
-    int status = deploy_look_at(deploy, index, &seen);
+        {"name", host->name}, {"key", seen->edits.unlock.file}, {NULL, NULL}};
+    int status = EXIT_DONE;
 
-    if (status == EXIT_DONE && seen.state[0] != '\0') {
+    if (seen->state[0] != '\0') {
         status = deploy_script(deploy, host, DEPLOY_SCRIPT_MISSING_KEY, variables, "",
                                "looking for the node's key file", &missing);
     }
@@ -342,11 +343,15 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     const char *name = deploy->config->hosts[index].name;
     bool drained = deploy_is_interrupted(deploy, index);
     bool answered = anybody_answers(deploy);
-    /* A rekey restarts the node only after it has sealed it for a key that is there. */
-    int status = change != deploy_rekey ? check_restart(deploy, index, answered) : EXIT_DONE;
+    struct deploy_seen seen;
+    int status = deploy_look_at(deploy, index, &seen);
 
+    /* A rekey restarts the node only after it has sealed it for a key that is there. */
+    if (status == EXIT_DONE && change != deploy_rekey) {
+        status = check_restart(deploy, index, &seen, answered);
+    }
     if (status == EXIT_DONE && answered) {
-        status = drain_first(deploy, name, &drained);
+        status = drain_first(deploy, name, &seen, &drained);
     }
     if (status == EXIT_DONE) {
         status = change(deploy, index, data);
@@ -354,7 +359,7 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     /* If no node answered before, do not wait. The others may be down until their turn. */
     if (status == EXIT_DONE && answered) {
         status = deploy_await_cluster(deploy, NULL, false, NULL);
-        thread_sleep_us(SILENT_US);
+        thread_sleep_us(DEPLOY_SILENT_US); /* A node that nobody reaches still dials out. */
         status = status == EXIT_DONE ? deploy_await_cluster(deploy, NULL, false, NULL) : status;
     }
     if (status == EXIT_DONE && answered && drained) {

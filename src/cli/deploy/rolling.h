@@ -16,8 +16,10 @@ json_t *deploy_peek_cluster(const struct deploy *deploy);
 bool deploy_is_replica(const json_t *status, const char *name);
 /* Is @node, of `cluster status` or NULL, a working part of the cluster? */
 bool deploy_takes_part(const json_t *node);
-/* A node that a recovery has left out is still listed, and must never be started. */
-bool deploy_is_member(const json_t *node);
+/* Is the host @seen this node? Not if a recovery has left it out, or if the cluster hears the node
+ * while the host is stopped. A node counts as heard for less than DEPLOY_SILENT_US too long. */
+#define DEPLOY_SILENT_US 3000000u
+bool deploy_is_member(const json_t *node, const struct deploy_seen *seen);
 /* Wait until all nodes answer, except @except (may be NULL) and absent replicas. With @healthy,
  * also wait until the cluster is healthy. The wait continues while a node catches up. *ret_status
  * may be NULL. */

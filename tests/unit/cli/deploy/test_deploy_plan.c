@@ -539,6 +539,19 @@ START_TEST(a_node_that_is_left_out_is_not_started)
 }
 END_TEST
 
+START_TEST(a_stopped_host_whose_node_runs_elsewhere_is_not_started)
+{
+    be_complete();
+    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 2),
+                              "connected", json_true());
+    seen[2].has_data = true;
+    seen[2].state[0] = seen[2].service[0] = '\0';
+    make(true);
+    ck_assert_uint_eq(plan.conflict_count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "replaced"));
+}
+END_TEST
+
 START_TEST(a_gateway_with_an_edited_file_gets_its_new_certificate)
 {
     const struct deploy_seen gateway = {.version = "2",
@@ -633,6 +646,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_policy_without_kinds_is_for_all);
     tcase_add_loop_test(tcase, a_removed_node_is_a_conflict_whether_it_runs_or_not, 0, 2);
     tcase_add_test(tcase, a_node_that_is_left_out_is_not_started);
+    tcase_add_test(tcase, a_stopped_host_whose_node_runs_elsewhere_is_not_started);
     tcase_add_test(tcase, a_gateway_with_an_edited_file_gets_its_new_certificate);
     tcase_add_test(tcase, a_timer_that_is_only_enabled_is_switched_off_too);
     tcase_add_test(tcase, only_secrets_that_a_run_has_begun_are_continued);
