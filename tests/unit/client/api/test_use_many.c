@@ -7,7 +7,8 @@
 #include "wire/frame.h"
 
 #define ITEMS 600u
-#define SHORT_MS 300u
+/* The same timeout covers the items that succeed, which take a sanitizer some 100 ms. */
+#define SHORT_MS 3000u
 
 static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
 static const struct quadhsm_object key = {.id = "an object's id.."};
