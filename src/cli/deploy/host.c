@@ -219,7 +219,7 @@ static void find_line(const char *text, const char *name, char *ret_value, size_
             return;
         }
         text = strchr(text, '\n');
-        text += text != NULL ? 1 : 0;
+        text = text != NULL ? text + 1 : NULL;
     }
 }
 
