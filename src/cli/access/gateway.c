@@ -330,7 +330,7 @@ static void settle_certificate(struct cli *cli, const char *folder, const char *
     } else if (cert != NULL && access(cert, F_OK) == 0) {
         cli_notice(cli, "%s, give `--certificate %s` in place of --make-certificate",
                    fresh ? "when you run this again"
-                         : "if an approval waits for the certificate that is there",
+                         : "if this certificate waits for an approval, and was never in use",
                    cert);
     }
 }
