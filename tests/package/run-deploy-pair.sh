@@ -118,7 +118,9 @@ run soon all_run "$version"
 run remote beta 'mv /etc/quadhsm/unlock.cred /root'
 check_refused "a node whose credential has lost its source is not restarted" 1 'because /etc/quadhsm/unlock.cred' deploy_officer apply
 run remote beta 'mv /root/unlock.cred /etc/quadhsm && systemctl stop quadhsmd'
-check "such a node gets a new file while it is stopped" prints '^done: beta' deploy_officer apply
+grep -v 'name: alpha' pair.yaml >lone.yaml
+check "a node that the file lacks answers for the cluster" prints '^note: .*alpha' "$quadhsm" deploy plan lone.yaml
+check "a node with a credential gets a new file while it is stopped" prints '^done: beta' deploy_officer apply
 
 unlock_alpha() { remote alpha 'quadhsm node unlock --passphrase-file /root/passphrase'; }
 run remote alpha 'echo a-long-pass-phrase-1 >/root/passphrase && quadhsm node rekey --method passphrase --new-passphrase-file /root/passphrase &&

@@ -191,7 +191,7 @@ check "a gateway with an edited file gets a new certificate" prints '^done: gate
 check "serves it" soon serves gateway.crt
 # shellcheck disable=SC2016 # the host has the variable
 run remote rho 'cd /var/lib/quadhsm-gateway && cp -p tls.crt tls.own.crt && cp -p tls.key tls.own.key && sed -i "s|/tls[.]|/tls.own.|" /etc/quadhsm/gateway.yaml &&
-    echo "kmip: {listen: 0.0.0.0:5696, certificate: $PWD/tls.crt, key: $PWD/tls.key}" >>/etc/quadhsm/gateway.yaml'
+    echo "kmip: {listen: 0.0.0.0:5696, certificate: $PWD/tls.crt, key:   \"$PWD/tls.key\"}" >>/etc/quadhsm/gateway.yaml'
 run certificate_make gateway
 check "a certificate that the edit names stops no run" prints '^done: gateway1: replace the server' deploy_officer apply
 run remote rho 'sed -i "s|/tls.own[.]|/tls.|; /^kmip:/d" /etc/quadhsm/gateway.yaml && systemctl restart quadhsm-gateway'

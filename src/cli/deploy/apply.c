@@ -17,15 +17,19 @@
 
 /* ---- looking ---- */
 
-/* Ask the cluster for its state, partitions and clients, if one of its nodes is ready. */
+/* Ask the cluster for its state, partitions and clients, if one of its nodes is ready. That can be
+ * a node which the file lacks. */
 static int ask_cluster(struct deploy *deploy, const struct deploy_seen *seen,
                        struct deploy_cluster *ret_cluster)
 {
     static const char *const partitions[] = {"partition", "list", "--json", NULL};
     static const char *const clients[] = {"client", "list", "--json", NULL};
+    bool can = deploy_can_ask(deploy, seen);
+    JSON_SCOPED json_t *peek =
+        can || !deploy_has_client(deploy) ? NULL : deploy_peek_cluster(deploy);
     int status;
 
-    if (!deploy_can_ask(deploy, seen)) {
+    if (!can && deploy_json_find(json_object_get(peek, "nodes"), "state", "ready") == NULL) {
         return EXIT_DONE;
     }
     status = deploy_ask_cluster(deploy, &ret_cluster->status);

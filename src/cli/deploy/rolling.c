@@ -346,6 +346,9 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     struct deploy_seen seen;
     int status = deploy_look_at(deploy, index, &seen);
 
+    if (status == EXIT_DONE && !seen.reached) {
+        return deploy_fail(deploy, EXIT_UNREACHABLE, seen.error, "%s is not reached", name);
+    }
     /* A rekey restarts the node only after it has sealed it for a key that is there. */
     if (status == EXIT_DONE && change != deploy_rekey) {
         status = check_restart(deploy, index, &seen, answered);
@@ -353,19 +356,14 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     if (status == EXIT_DONE && answered) {
         status = drain_first(deploy, name, &seen, &drained);
     }
-    if (status == EXIT_DONE) {
-        status = change(deploy, index, data);
-    }
+    status = status == EXIT_DONE ? change(deploy, index, data) : status;
     /* If no node answered before, do not wait. The others may be down until their turn. */
     if (status == EXIT_DONE && answered) {
         status = deploy_await_cluster(deploy, NULL, false, NULL);
         thread_sleep_us(DEPLOY_SILENT_US); /* A node that nobody reaches still dials out. */
         status = status == EXIT_DONE ? deploy_await_cluster(deploy, NULL, false, NULL) : status;
     }
-    if (status == EXIT_DONE && answered && drained) {
-        status = undrain(deploy, name);
-    }
-    return status;
+    return status == EXIT_DONE && answered && drained ? undrain(deploy, name) : status;
 }
 
 int deploy_end_cycles(struct deploy *deploy, unsigned *changed)

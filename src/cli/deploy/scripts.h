@@ -247,35 +247,35 @@
 /* $wanted is empty if the configuration stays. The keys of $certificate come on standard input, in
  * the same form. $action is for systemctl. A gateway that runs goes on if the new files are wrong,
  * and one that does not start gets its old certificates back. */
-#define GATEWAY_SCRIPT_START                                                                     \
-    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS DEPLOY_SCRIPT_REPLACE                              \
-        "keys=$(cat)\n"                                                                          \
-        "[ -d ${file%/*} ] || mkdir -m 755 ${file%/*} || exit\n"                                 \
-        "new=$(mktemp $file.XXXXXX) && chmod 644 \"$new\" || exit\n"                             \
-        "trap 'rm -f \"$new\" $home/next-*' EXIT\n"                                              \
-        "for stem in $stems; do\n"                                                               \
-        "    part $stem \"$keys\" | put next-$stem.key || exit\n"                                \
-        "    part $stem \"$certificate\" | put next-$stem.crt || exit\n"                         \
-        "done\n"                                                                                 \
-        "if [ -n \"$stems\" ] || [ -n \"$wanted\" ]; then\n"                                     \
-        "    { [ -z \"$wanted\" ] && cat $file || printf %s \"$wanted\"; } |\n"                  \
-        "        sed -E \"s#(: $home/)(($(echo $stems | tr ' ' '|'))[.](crt|key)([ ,}]|\\$))#\"" \
-        "'\\1next-\\2#g' >\"$new\"\n"                                                            \
-        "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"                 \
-        "fi\n"                                                                                   \
-        "[ -z \"$wanted\" ] || replace\n"                                                        \
-        "names=$(for stem in $stems; do echo $stem.key $stem.crt; done)\n"                       \
-        "for name in $names; do\n"                                                               \
-        "    [ $name != " DEPLOY_GATEWAY_CLIENTS_STEM ".key ] || continue\n"                     \
-        "    own ln -f $home/$name $home/next-old-$name 2>/dev/null\n"                           \
-        "    own mv -f $home/next-$name $home/$name || exit\n"                                   \
-        "done\n"                                                                                 \
-        "start() {\n"                                                                            \
-        "    systemctl $action quadhsm-gateway </dev/null >/dev/null 2>&1 && return\n"           \
-        "    for name in $names; do own mv -f $home/next-old-$name $home/$name 2>/dev/null; "    \
-        "done\n"                                                                                 \
-        "    false\n"                                                                            \
-        "}\n"                                                                                    \
+#define GATEWAY_SCRIPT_START                                                                  \
+    GATEWAY_SCRIPT_BEGIN GATEWAY_SCRIPT_PORTS DEPLOY_SCRIPT_REPLACE                           \
+        "keys=$(cat)\n"                                                                       \
+        "[ -d ${file%/*} ] || mkdir -m 755 ${file%/*} || exit\n"                              \
+        "new=$(mktemp $file.XXXXXX) && chmod 644 \"$new\" || exit\n"                          \
+        "trap 'rm -f \"$new\" $home/next-*' EXIT\n"                                           \
+        "for stem in $stems; do\n"                                                            \
+        "    part $stem \"$keys\" | put next-$stem.key || exit\n"                             \
+        "    part $stem \"$certificate\" | put next-$stem.crt || exit\n"                      \
+        "done\n"                                                                              \
+        "if [ -n \"$stems\" ] || [ -n \"$wanted\" ]; then\n"                                  \
+        "    { [ -z \"$wanted\" ] && cat $file || printf %s \"$wanted\"; } |\n"               \
+        "        sed -E \"s#($home/)(($(echo $stems | tr ' ' '|'))[.](crt|key)\""             \
+        "'([^.[:alnum:]_-]|$))#\\1next-\\2#g' >\"$new\"\n"                                    \
+        "    own quadhsm-gateway --config \"$new\" --check >/dev/null || exit\n"              \
+        "fi\n"                                                                                \
+        "[ -z \"$wanted\" ] || replace\n"                                                     \
+        "names=$(for stem in $stems; do echo $stem.key $stem.crt; done)\n"                    \
+        "for name in $names; do\n"                                                            \
+        "    [ $name != " DEPLOY_GATEWAY_CLIENTS_STEM ".key ] || continue\n"                  \
+        "    own ln -f $home/$name $home/next-old-$name 2>/dev/null\n"                        \
+        "    own mv -f $home/next-$name $home/$name || exit\n"                                \
+        "done\n"                                                                              \
+        "start() {\n"                                                                         \
+        "    systemctl $action quadhsm-gateway </dev/null >/dev/null 2>&1 && return\n"        \
+        "    for name in $names; do own mv -f $home/next-old-$name $home/$name 2>/dev/null; " \
+        "done\n"                                                                              \
+        "    false\n"                                                                         \
+        "}\n"                                                                                 \
         "finish quadhsm-gateway\n"
 
 #endif

@@ -48,6 +48,7 @@ enum qh_err __wrap_process_run_all(struct process_run *runs, unsigned count,
     if (answer != NULL) {
         for (unsigned i = 0; i < count; i++) {
             runs[i].out = strdup(answer);
+            runs[i].status = answer[0] == '\0' ? 255 : 0; /* ssh has failed */
         }
         return QH_OK;
     }
@@ -149,6 +150,26 @@ START_TEST(a_node_that_could_not_start_after_its_join_is_a_member_that_is_down)
 }
 END_TEST
 
+static int must_not_change(struct deploy *deploy, unsigned index, void *data)
+{
+    (void)deploy, (void)index, (void)data;
+    ck_abort();
+    return EXIT_FAILED;
+}
+
+START_TEST(a_host_that_ssh_no_longer_reaches_is_not_changed)
+{
+    static char client[] = "client.yaml", mark[] = "/dev/null";
+    struct cli cli = {.output.err = fopen("/dev/null", "we")};
+    struct deploy deploy = {.cli = &cli, .client = client, .mark = mark, .config = &config};
+
+    fake_ms = 1;
+    answer = "";
+    ck_assert_int_eq(deploy_cycle(&deploy, 0, must_not_change, NULL), EXIT_UNREACHABLE);
+    (void)fclose(cli.output.err);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("rolling");
@@ -160,6 +181,7 @@ TEST_MAIN()
     tcase_add_test(tcase, only_an_absent_replica_may_be_down);
     tcase_add_test(tcase, all_hosts_are_asked_in_groups);
     tcase_add_test(tcase, a_node_that_could_not_start_after_its_join_is_a_member_that_is_down);
+    tcase_add_test(tcase, a_host_that_ssh_no_longer_reaches_is_not_changed);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
