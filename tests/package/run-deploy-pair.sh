@@ -108,6 +108,12 @@ run remote beta 'dpkg --install older.deb'
 check "an upgrade also takes gateways" prints '^done: gateway1 runs' deploy_officer upgrade
 check "nothing is left to do for it" prints '^nothing to do: everything is as the file says$' deploy plan
 
+run remote beta 'echo "timming: region" >>/etc/quadhsm/node.yaml'
+pids=$(main_pids)
+check "a typing error in the file of a running node is noted" prints '^note: beta keeps' deploy_officer apply
+check "and restarts nothing" test "$(main_pids)" = "$pids"
+run remote beta 'sed -i /^timming/d /etc/quadhsm/node.yaml'
+
 key=/run/credentials/quadhsmd.service/unlock.key
 run remote beta "quadhsm node rekey --file /run/quadhsm/new.key && install -m 400 /run/quadhsm/new.key /etc/quadhsm/unlock.cred &&
     mkdir -p /etc/systemd/system/quadhsmd.service.d &&

@@ -239,7 +239,8 @@ static void copy_json(const json_t *object, const char *key, char *ret_text, siz
 static void read_node(const char *text, struct deploy_seen *seen)
 {
     const char *status = strstr(text, "\nstatus=\n");
-    JSON_SCOPED json_t *node = status != NULL ? json_loads(status + 9, 0, NULL) : NULL;
+    JSON_SCOPED json_t *node =
+        status != NULL ? json_loads(status + 9, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
 
     copy_json(node, "state", seen->state, sizeof(seen->state));
     copy_json(node, "node", seen->node, sizeof(seen->node));

@@ -77,7 +77,7 @@ static bool may_be_down(const struct deploy *deploy, const json_t *status, const
 
 bool deploy_is_member(const json_t *node, const struct deploy_seen *seen)
 {
-    bool stopped = seen->state[0] == '\0' && strcmp(seen->service, "active") != 0;
+    bool stopped = seen->state[0] == '\0' && strncmp(seen->service, "activ", 5) != 0;
 
     return node != NULL && strcmp(cli_json_field_text(node, "state"), "left out") != 0 &&
            !(stopped && json_is_true(json_object_get(node, "connected")));
@@ -272,9 +272,10 @@ static bool anybody_answers(struct deploy *deploy)
 
 /* *ret_drained says whether this command drained the node, now or in an interrupted run. A node
  * that is down needs no draining. */
-static int drain_first(struct deploy *deploy, const char *name, const struct deploy_seen *seen,
+static int drain_first(struct deploy *deploy, unsigned index, struct deploy_seen *seen,
                        bool *ret_drained)
 {
+    const char *name = deploy->config->hosts[index].name;
     JSON_SCOPED json_t *status = NULL;
     const json_t *node;
     unsigned ended = 0;
@@ -284,7 +285,8 @@ static int drain_first(struct deploy *deploy, const char *name, const struct dep
         return result;
     }
     node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
-    if (!deploy_is_member(node, seen)) {
+    if (!deploy_is_member(node, seen) && /* It may have started during the wait. */
+        (deploy_look_at(deploy, index, seen) != EXIT_DONE || !deploy_is_member(node, seen))) {
         return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
                            "%s is no node of the cluster", name);
     }
@@ -353,9 +355,7 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     if (status == EXIT_DONE && change != deploy_rekey) {
         status = check_restart(deploy, index, &seen, answered);
     }
-    if (status == EXIT_DONE && answered) {
-        status = drain_first(deploy, name, &seen, &drained);
-    }
+    status = status == EXIT_DONE && answered ? drain_first(deploy, index, &seen, &drained) : status;
     status = status == EXIT_DONE ? change(deploy, index, data) : status;
     /* If no node answered before, do not wait. The others may be down until their turn. */
     if (status == EXIT_DONE && answered) {
