@@ -91,5 +91,6 @@ QH_RESULT keyfile_wrapped(const struct secret *content, struct secret **ret_wrap
 /* The SubjectPublicKeyInfo of an X.509 certificate, both in DER.
  * Errors: QH_EMALFORMED, QH_ENOMEM. Owns: buffer_free(). */
 QH_RESULT keyfile_certificate_key(struct bytes certificate, struct buffer *ret_key);
+struct bytes keyfile_oid(int nid); /* of OpenSSL's number, without tag and length */
 
 #endif

@@ -10,7 +10,7 @@
 
 static const uint8_t versions[] = {0, 1};
 
-static struct bytes oid_of(int nid)
+struct bytes keyfile_oid(int nid)
 {
     const ASN1_OBJECT *object = OBJ_nid2obj(nid);
 
@@ -99,7 +99,7 @@ static EVP_PKEY *private_of(int nid, struct bytes value, struct secret *room)
     }
     der_writer_init(&writer, secret_bytes(room), secret_size(room));
     mark = der_mark(&writer);
-    der_write(&writer, DER_OID, oid_of(nid));
+    der_write(&writer, DER_OID, keyfile_oid(nid));
     der_wrap(&writer, DER_CONTEXT + 0, mark);
     der_write(&writer, DER_OCTET_STRING, value);
     der_write(&writer, DER_INTEGER, (struct bytes){versions + 1, 1});
@@ -122,8 +122,8 @@ static EVP_PKEY *public_of(int nid, struct bytes point, struct secret *room)
     whole = der_mark(&writer);
     der_write_bits(&writer, point);
     algorithm = der_mark(&writer);
-    der_write(&writer, DER_OID, oid_of(nid));
-    der_write(&writer, DER_OID, oid_of(NID_X9_62_id_ecPublicKey));
+    der_write(&writer, DER_OID, keyfile_oid(nid));
+    der_write(&writer, DER_OID, keyfile_oid(NID_X9_62_id_ecPublicKey));
     der_wrap(&writer, DER_SEQUENCE, algorithm);
     der_wrap(&writer, DER_SEQUENCE, whole);
     der = der_written(&writer);

@@ -11,6 +11,7 @@
 #include <openssl/objects.h>
 
 #include "base/assert.h"
+#include "cli/keyfile/keyfile.h"
 #include "crypto/core/der.h"
 
 #define TAG_END 0x00u /* also stands for the end of an element with a definite length */
@@ -41,13 +42,6 @@ static const struct {
 };
 #define CIPHERS (sizeof(ciphers) / sizeof(ciphers[0]))
 
-static struct bytes oid_of(int nid)
-{
-    const ASN1_OBJECT *object = OBJ_nid2obj(nid);
-
-    return (struct bytes){OBJ_get0_data(object), OBJ_length(object)};
-}
-
 /* ---- writing, which goes from the end to the front ---- */
 
 static struct bytes oid_of_cipher(size_t key_size, bool wrap)
@@ -58,7 +52,7 @@ static struct bytes oid_of_cipher(size_t key_size, bool wrap)
         i++;
         QH_ASSERT(i < CIPHERS);
     }
-    return oid_of(wrap ? ciphers[i].wrap : ciphers[i].gcm);
+    return keyfile_oid(wrap ? ciphers[i].wrap : ciphers[i].gcm);
 }
 
 static void write_open(struct der_writer *writer, uint8_t tag)
@@ -104,13 +98,13 @@ struct bytes envelope_head(const struct envelope *envelope, uint8_t frame[ENVELO
     der_wrap(&writer, DER_SEQUENCE, algorithm);
     der_write(&writer, DER_OID, oid_of_cipher(envelope->key_size, false));
     der_wrap(&writer, DER_SEQUENCE, algorithm);
-    der_write(&writer, DER_OID, oid_of(NID_pkcs7_data));
+    der_write(&writer, DER_OID, keyfile_oid(NID_pkcs7_data));
     write_open(&writer, DER_SEQUENCE);
     write_recipients(&writer, envelope);
     write_number(&writer, 0);
     write_open(&writer, DER_SEQUENCE);
     write_open(&writer, DER_CONTEXT);
-    der_write(&writer, DER_OID, oid_of(NID_id_smime_ct_authEnvelopedData));
+    der_write(&writer, DER_OID, keyfile_oid(NID_id_smime_ct_authEnvelopedData));
     write_open(&writer, DER_SEQUENCE);
     QH_ASSERT(!writer.failed);
     return der_written(&writer);
@@ -263,7 +257,7 @@ static bool read_oid_is(struct envelope_reader *reader, int nid)
     uint8_t oid[OID_SIZE_MAX];
     size_t size = read_value(reader, DER_OID, oid, sizeof(oid));
 
-    return bytes_compare((struct bytes){oid, size}, oid_of(nid)) == 0;
+    return bytes_compare((struct bytes){oid, size}, keyfile_oid(nid)) == 0;
 }
 
 /* The size of the key of the cipher that the next OID names, or 0 for another algorithm. */
