@@ -34,7 +34,11 @@ make_host() { # NODE
 touch "$work/$1.restart"
 while [ -e "$work/$1.restart" ]; do sleep 0.05; done
 END
-    chmod +x "$folder/sbin/systemctl"
+    cat >"$folder/sbin/readlink" <<END
+#!/bin/sh
+[ ! -e "$work/$1.former" ] || echo '/usr/sbin/quadhsmd (deleted)'
+END
+    chmod +x "$folder"/sbin/{systemctl,readlink}
 }
 
 start_server() {
@@ -93,7 +97,7 @@ upgrade() { # NODE OPTION...
     process_start upgrade "$quadhsm" deploy upgrade "$file" "${@:2}"
     process_soon upgrade test -e "$work/$1.restart" || return 1
     node_stop "$1"
-    node_start "$1" && rm "$work/$1.restart" && process_wait upgrade
+    node_start "$1" && rm "$work/$1".{former,restart} && process_wait upgrade
 }
 mkdir "$work/packages"
 touch "$work/packages"/quadhsm{,-node}_1_all.deb
@@ -128,7 +132,8 @@ run sed -i "1i $mark" "$work/hosts/$net.2/etc/quadhsm/node.yaml"
 check "a generated configuration that now unlocks by members is kept" prints 'beta keeps its .*node.yaml' \
     "$quadhsm" deploy plan "$file"
 
-# An upgrade was interrupted after it had drained beta.
+# An upgrade was interrupted after it had drained beta and replaced its program.
+touch "$work/beta.former"
 run officer node drain beta
 echo beta >"$work/drained-by-deploy"
 host_config=$work/hosts/$net.2/etc/quadhsm/node.yaml

@@ -27,9 +27,11 @@ static int ask_cluster(struct deploy *deploy, const struct deploy_seen *seen,
     bool can = deploy_can_ask(deploy, seen);
     JSON_SCOPED json_t *peek =
         can || !deploy_has_client(deploy) ? NULL : deploy_peek_cluster(deploy);
+    const json_t *nodes = json_object_get(peek, "nodes");
     int status;
 
-    if (!can && deploy_json_find(json_object_get(peek, "nodes"), "state", "ready") == NULL) {
+    if (!can && deploy_json_find(nodes, "state", "ready") == NULL &&
+        deploy_json_find(nodes, "state", "stale") == NULL) {
         return EXIT_DONE;
     }
     status = deploy_ask_cluster(deploy, &ret_cluster->status);

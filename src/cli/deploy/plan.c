@@ -195,11 +195,12 @@ static void plan_membership(const struct view *view, unsigned index, struct depl
     if (deploy_seen_member(seen)) {
         check_member(view, index, plan);
         if (view->cluster->status != NULL && !deploy_is_member(find_node(view, index), seen)) {
-            CONFLICT(plan,
-                     "%s: has a node's data, but was removed, replaced, or left out by a recovery. "
-                     "Correct the file, or stop quadhsmd there and move the files of "
-                     "/var/lib/quadhsm away, so that it joins as a new node",
-                     name);
+            CONFLICT(
+                plan,
+                "%s: has a node's data, but was removed, replaced, or left out by a recovery. "
+                "Correct the file, or stop quadhsmd there and move the files of /var/lib/quadhsm "
+                "away, so that it joins anew. But if only lost nodes answer, stop those",
+                name);
         }
         plan_role(view, index, plan);
     } else if (view->member < view->config->host_count && view->cluster->status == NULL) {

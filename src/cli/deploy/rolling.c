@@ -77,7 +77,7 @@ static bool may_be_down(const struct deploy *deploy, const json_t *status, const
 
 bool deploy_is_member(const json_t *node, const struct deploy_seen *seen)
 {
-    bool stopped = seen->state[0] == '\0' && strncmp(seen->service, "activ", 5) != 0;
+    bool stopped = seen->state[0] == '\0' && strcmp(seen->service, "active") != 0;
 
     return node != NULL && strcmp(cli_json_field_text(node, "state"), "left out") != 0 &&
            !(stopped && json_is_true(json_object_get(node, "connected")));
@@ -272,21 +272,14 @@ static bool anybody_answers(struct deploy *deploy)
 
 /* *ret_drained says whether this command drained the node, now or in an interrupted run. A node
  * that is down needs no draining. */
-static int drain_first(struct deploy *deploy, unsigned index, struct deploy_seen *seen,
-                       bool *ret_drained)
+static int drain_first(struct deploy *deploy, const char *name, const json_t *status,
+                       const struct deploy_seen *seen, bool *ret_drained)
 {
-    const char *name = deploy->config->hosts[index].name;
-    JSON_SCOPED json_t *status = NULL;
-    const json_t *node;
+    const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
     unsigned ended = 0;
-    int result = deploy_await_cluster(deploy, name, false, &status);
+    int result;
 
-    if (result != EXIT_DONE) {
-        return result;
-    }
-    node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
-    if (!deploy_is_member(node, seen) && /* It may have started during the wait. */
-        (deploy_look_at(deploy, index, seen) != EXIT_DONE || !deploy_is_member(node, seen))) {
+    if (!deploy_is_member(node, seen)) {
         return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
                            "%s is no node of the cluster", name);
     }
@@ -316,8 +309,11 @@ static int check_restart(const struct deploy *deploy, unsigned index,
     SCOPED(process_run_close) struct process_run job = {.out = NULL};
     JSON_SCOPED json_t *findings = NULL;
     MEMORY_SCOPED char *missing = NULL;
+    bool guess = seen->edits.config == SEEN_CONFIG_NONE && node_kind_has_master_key(host->kind);
     const struct deploy_variable variables[] = {
-        {"name", host->name}, {"key", seen->edits.unlock.file}, {NULL, NULL}};
+        {"name", host->name},
+        {"key", guess ? host->unlock.file : seen->edits.unlock.file},
+        {NULL, NULL}};
     int status = EXIT_DONE;
 
     if (seen->state[0] != '\0') {
@@ -345,9 +341,12 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     const char *name = deploy->config->hosts[index].name;
     bool drained = deploy_is_interrupted(deploy, index);
     bool answered = anybody_answers(deploy);
-    struct deploy_seen seen;
-    int status = deploy_look_at(deploy, index, &seen);
+    struct deploy_seen seen = {.reached = false};
+    JSON_SCOPED json_t *state = NULL;
+    int status = answered ? deploy_await_cluster(deploy, name, false, &state) : EXIT_DONE;
 
+    /* The node may have started during the wait. */
+    status = status == EXIT_DONE ? deploy_look_at(deploy, index, &seen) : status;
     if (status == EXIT_DONE && !seen.reached) {
         return deploy_fail(deploy, EXIT_UNREACHABLE, seen.error, "%s is not reached", name);
     }
@@ -355,7 +354,9 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     if (status == EXIT_DONE && change != deploy_rekey) {
         status = check_restart(deploy, index, &seen, answered);
     }
-    status = status == EXIT_DONE && answered ? drain_first(deploy, index, &seen, &drained) : status;
+    if (status == EXIT_DONE && answered) {
+        status = drain_first(deploy, name, state, &seen, &drained);
+    }
     status = status == EXIT_DONE ? change(deploy, index, data) : status;
     /* If no node answered before, do not wait. The others may be down until their turn. */
     if (status == EXIT_DONE && answered) {

@@ -62,21 +62,21 @@
     "    exit 1\n"                                                                             \
     "}\n"
 
-#define DEPLOY_SCRIPT_LOOK                                                                 \
-    DEPLOY_SCRIPT_AS_ROOT                                                                  \
-    "file=/etc/quadhsm/node.yaml package=quadhsm-node unit=quadhsmd\n" DEPLOY_SCRIPT_SHOW  \
-    "pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)\n"              \
-    "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') echo former=yes ;; esac\n" \
-    "echo \"timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)\"\n"            \
-    "echo \"ticks=$(systemctl is-active quadhsm-backup.timer 2>/dev/null)\"\n"             \
-    "run=$(systemctl show --property=InvocationID --value quadhsmd 2>/dev/null)\n"         \
-    "journalctl --quiet --output=cat \"_SYSTEMD_INVOCATION_ID=$run\" 2>/dev/null |\n"      \
-    "    head -n 200 | grep -q 'there are no metrics' && echo metrics=failed\n"            \
-    "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                \
-    "[ ! -e /var/lib/quadhsm/join-attempt ] || echo request=yes\n"                         \
-    "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                  \
-    "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json ||\n"             \
-    "    quadhsm node status --json --control /run/quadhsm/control.sock; } 2>/dev/null\n"  \
+#define DEPLOY_SCRIPT_LOOK                                                                   \
+    DEPLOY_SCRIPT_AS_ROOT                                                                    \
+    "file=/etc/quadhsm/node.yaml package=quadhsm-node unit=quadhsmd\n" DEPLOY_SCRIPT_SHOW    \
+    "pid=$(systemctl show --property=MainPID --value quadhsmd 2>/dev/null)\n"                \
+    "case $(readlink \"/proc/${pid:-0}/exe\") in *' (deleted)') echo former=yes ;; esac\n"   \
+    "echo \"timer=$(systemctl is-enabled quadhsm-backup.timer 2>/dev/null)\"\n"              \
+    "echo \"ticks=$(systemctl is-active quadhsm-backup.timer 2>/dev/null)\"\n"               \
+    "run=$(systemctl show --property=InvocationID --value quadhsmd 2>/dev/null)\n"           \
+    "journalctl --quiet --output=cat \"_SYSTEMD_INVOCATION_ID=$run\" 2>/dev/null |\n"        \
+    "    head -n 200 | grep -q 'there are no metrics' && echo metrics=failed\n"              \
+    "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                  \
+    "[ ! -e /var/lib/quadhsm/join-attempt ] || echo request=yes\n"                           \
+    "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                    \
+    "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json ||\n"               \
+    "    quadhsm node status --json --control $(find /run/quadhsm -type s); } 2>/dev/null\n" \
     "exit 0\n"
 
 /* $files has names and sizes, and $back, $chaos and $gateway are yes or no. The files come on

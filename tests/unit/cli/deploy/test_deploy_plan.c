@@ -545,7 +545,8 @@ START_TEST(a_stopped_host_whose_node_runs_elsewhere_is_not_started)
     (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 2),
                               "connected", json_true());
     seen[2].has_data = true;
-    seen[2].state[0] = seen[2].service[0] = '\0';
+    seen[2].state[0] = '\0';
+    (void)snprintf(seen[2].service, sizeof(seen[2].service), "activating");
     make(true);
     ck_assert_uint_eq(plan.conflict_count, 1);
     ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "replaced"));
