@@ -132,6 +132,8 @@ check "and does not say that there is none" prints 'last backup +unknown' "$quad
 check_refused "the doctor cannot tell all about older nodes" 1 '^unknown .*unlock key.*older version' "$quadhsm" doctor
 QUADHSM_PASSWORD_FILE=$pins/co check_refused "and tries no password of the environment" 1 '^unknown .*second officer' "$quadhsm" doctor
 check_refused "with a password it counts their officers" 1 '^(ok .*officers|lacking .*second officer)' as_so doctor
+# The leader removes the users of a purged partition only a moment later, so a quick restore could find her still there.
+run as_so user remove paula --role po --partition old --yes
 run as_so partition delete old --yes
 run as_so partition purge old --yes
 check "they restore a partition without its users, which is told" prints "left out: user paula.* older" \
@@ -176,7 +178,6 @@ run substitutes_note upgraded
 check "the answers change with the format" not cmp "$work"/substitutes-{released,upgraded}
 check "so has the upgraded one" is_whole
 check "which counts the RSA pair as one key" prints '^apps +2$' "$quadhsm" status
-run as_so user remove paula --role po --partition old --yes
 check "which also restores the users" prints "^user: paula" \
     as_so backup restore-partition "$work/released.qhbackup" old "${recovery[@]}" --yes --users
 check "the release verifies an export of this build" export_verifies now 4bab16c upgraded 'uses of keys at node beta'
