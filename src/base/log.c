@@ -249,40 +249,11 @@ void log_event(enum log_level level, enum log_event event, const struct log_fiel
     va_end(args);
 }
 
-/* ---- lines ---- */
-
-void log_error(const char *format, ...)
+void log_line(enum log_level level, const char *format, ...)
 {
     va_list args;
 
     va_start(args, format);
-    log_va(LOG_LEVEL_ERROR, NULL, format, args);
-    va_end(args);
-}
-
-void log_warning(const char *format, ...)
-{
-    va_list args;
-
-    va_start(args, format);
-    log_va(LOG_LEVEL_WARNING, NULL, format, args);
-    va_end(args);
-}
-
-void log_info(const char *format, ...)
-{
-    va_list args;
-
-    va_start(args, format);
-    log_va(LOG_LEVEL_INFO, NULL, format, args);
-    va_end(args);
-}
-
-void log_debug(const char *format, ...)
-{
-    va_list args;
-
-    va_start(args, format);
-    log_va(LOG_LEVEL_DEBUG, NULL, format, args);
+    log_va(level, NULL, format, args);
     va_end(args);
 }

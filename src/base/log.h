@@ -39,11 +39,12 @@ void log_set_node(const char *name);
 
 /* "what happened: reason key=value". A line is cut at 1,024 characters, not counting the timestamp
  * and level on stderr. Bytes that are not printable ASCII are written as \xNN, so that text from
- * outside cannot forge lines. These functions preserve errno. Thread: any. */
-void log_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
-void log_warning(const char *format, ...) __attribute__((format(printf, 1, 2)));
-void log_info(const char *format, ...) __attribute__((format(printf, 1, 2)));
-void log_debug(const char *format, ...) __attribute__((format(printf, 1, 2)));
+ * outside cannot forge lines. These calls preserve errno. Thread: any. */
+void log_line(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
+#define log_error(...) log_line(LOG_LEVEL_ERROR, __VA_ARGS__)
+#define log_warning(...) log_line(LOG_LEVEL_WARNING, __VA_ARGS__)
+#define log_info(...) log_line(LOG_LEVEL_INFO, __VA_ARGS__)
+#define log_debug(...) log_line(LOG_LEVEL_DEBUG, __VA_ARGS__)
 
 /* Log an event that programs can recognize. In JSON, its name and @fields are members of their own.
  * The text must be complete without them. @fields: LOG_FIELDS(LOG_TEXT("peer", name), ...), or

@@ -428,7 +428,8 @@ static void log_lock(const struct node_config *config, enum resources_lock lock,
     if (lock == RESOURCES_LOCK_ALL) {
         log_info("all memory is locked: nothing can be swapped out");
     } else if (lock == RESOURCES_LOCK_KEYS) {
-        (allowed->swaps ? log_warning : log_info)(
+        log_line(
+            allowed->swaps ? LOG_LEVEL_WARNING : LOG_LEVEL_INFO,
             "keys are in locked memory, but requests and TLS are not, and this machine %s swap "
             "space; %s",
             swap, remedy);
