@@ -1,5 +1,5 @@
 AC_PREREQ([2.71])
-AC_INIT([quadhsm], [0.1.0], [https://quadhsm.example/issues], [quadhsm])
+AC_INIT([quadhsm], [0.2.0], [https://quadhsm.example/issues], [quadhsm])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])
 AC_CONFIG_SRCDIR([src/store/store.h])

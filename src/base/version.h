@@ -3,7 +3,7 @@
 #define QH_BASE_VERSION_H
 
 /* The release, and for a build from a git checkout the date and the hash of its commit:
- * "0.1.0+git20261220011900.e8fe5ac0". At most VERSION_LENGTH_MAX characters, all printable.
+ * "0.2.0+git20261220011900.e8fe5ac0". At most VERSION_LENGTH_MAX characters, all printable.
  * Owns: static storage. Thread: any. */
 const char *version_text(void);
 
