@@ -82,11 +82,11 @@ libqh_node_a_SOURCES = \
 	src/node/disk/tls_key.c src/node/disk/tls_key.h \
 	src/node/disk/tls_key_restore.c src/node/disk/tls_key_restore.h \
 	src/node/jobs/addresses.c src/node/jobs/addresses.h \
-	src/node/jobs/adopt.c src/node/jobs/adopt.h \
+	src/node/jobs/adopt.c \
 	src/node/jobs/announce.c src/node/jobs/announce.h \
 	src/node/jobs/certificates.c \
-	src/node/jobs/clocks.c src/node/jobs/clocks.h \
-	src/node/jobs/credentials.c src/node/jobs/credentials.h \
+	src/node/jobs/clocks.c \
+	src/node/jobs/credentials.c \
 	src/node/jobs/events.c src/node/jobs/jobs.h \
 	src/node/jobs/formats.c src/node/jobs/formats.h \
 	src/node/jobs/grace.c src/node/jobs/grace.h \

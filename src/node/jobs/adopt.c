@@ -1,5 +1,6 @@
-/* Repeats renewals that the cluster has lost. See adopt.h. */
-#include "node/jobs/adopt.h"
+/* Writes the certificate of a lost renewal (request/successor.h) into its client's record, as that
+ * renewal had done. A revoked client has no record, so it stays refused. */
+#include "node/jobs/jobs.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,5 +1,10 @@
-/* Compares the nodes' clocks. */
-#include "node/jobs/clocks.h"
+/* Compares the nodes' clocks. The lifetimes of logins and tokens are judged by the time that most
+ * nodes agree on, so that a single wrong clock ends nothing too early or too late. With only two
+ * clocks there is no way to tell which one is right, so each node uses its own, and the difference
+ * is reported.
+ *
+ * Thread: control, except node_unix_ms(). */
+#include "node/jobs/jobs.h"
 
 #include <inttypes.h>
 

@@ -1,5 +1,7 @@
-/* Writes the notes about credentials, one user at a time. */
-#include "node/jobs/credentials.h"
+/* Writes what this node has noticed of credentials into their users' records: the day of the last
+ * use, a weak certificate, and a clash (hsm/directory_credential.h). Only a login shows the last
+ * two, because a record may lack the certificate or its issuers. Thread: control. */
+#include "node/jobs/jobs.h"
 
 #include "hsm/directory_credential.h"
 #include "wire/frame.h"

@@ -4,8 +4,11 @@
 
 #include "node/control/job.h"
 
+extern const struct job_type adopt_job;
 extern const struct job_type certificates_job;         /* on a node with the cluster key */
 extern const struct job_type certificates_witness_job; /* on a witness */
+extern const struct job_type clocks_job;
+extern const struct job_type credentials_job;
 extern const struct job_type events_job;
 extern const struct job_type prefer_job;
 extern const struct job_type repair_job;

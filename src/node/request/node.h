@@ -40,7 +40,7 @@ struct node {
     _Atomic bool control_blocked;  /* the control thread waits for the disk; life/watchdog.h */
     _Atomic uint64_t generation;
     _Atomic uint64_t seen_revision; /* of this generation, the newest that a client has proved */
-    _Atomic int64_t clock_error_ms; /* to add to this node's clock; jobs/clocks.h */
+    _Atomic int64_t clock_error_ms; /* to add to this node's clock; jobs/clocks.c */
     /* By clock_monotonic_ms(): the view has all credentials that are older; 0: not known. */
     _Atomic uint64_t credentials_known_ms;
     uint64_t started_ms;

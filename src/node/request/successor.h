@@ -1,6 +1,6 @@
 /* Recognizes a certificate that the cluster has issued to a client in a renewal that it has lost
  * since, by a restore or a recovery (crypto/pki/lineage.h). A front end offers it, and
- * jobs/adopt.h writes it into the client's record. Nothing else has to know of such certificates.
+ * jobs/adopt.c writes it into the client's record. Nothing else has to know of such certificates.
  *
  * Thread: a successor belongs to its connection. The process has one place for an offer, which any
  *         thread may use. */

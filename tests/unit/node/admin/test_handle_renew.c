@@ -4,7 +4,7 @@
 #include "node/admin/admin.h"
 #include "node/control/client_times.h"
 #include "node/member/witness_signature.h"
-#include "node/jobs/adopt.h"
+#include "node/jobs/jobs.h"
 #include "node/control/client_seen.h"
 #include "node/request/successor.h"
 #include "tests/unit/fixture/admin_fixture.h"
