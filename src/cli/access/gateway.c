@@ -309,10 +309,11 @@ static int check_kind(struct cli *cli, enum protocol protocol)
 
 /* A certificate that is there may have been removed after its key was stolen, so only --certificate
  * adds it. */
-static int provide_certificate(struct cli *cli, const char *folder)
+static int provide_certificate(struct cli *cli, const char *folder, bool *ret_fresh)
 {
     int status = credentials_check_free(cli, folder, files, 3);
 
+    *ret_fresh = status == EXIT_DONE;
     if (status == EXIT_DONE && staged_make_folders(folder) != 0 && errno != EEXIST) {
         return output_fail(&cli->output, QH_EIO, strerror(errno), "making %s", folder);
     }
@@ -357,8 +358,7 @@ static int run_connect(struct cli *cli)
         status = output_fail(&cli->output, QH_ESYSTEM, "raise `ulimit -l`", "locking memory");
     }
     if (status == EXIT_DONE && cert != NULL) {
-        status = provide_certificate(cli, made);
-        fresh = status == EXIT_DONE;
+        status = provide_certificate(cli, made, &fresh);
         options_supply(&cli->options, "certificate", cert);
     }
     status = status == EXIT_DONE ? credential_add(cli, add_user, &added) : status;
