@@ -48,6 +48,7 @@ struct facts_node {
     char name[NODE_NAME_LENGTH_MAX + 1];
     char region[REGION_NAME_LENGTH_MAX + 1]; /* "": not known */
     char address[300]; /* of the client port; of the peer port for a witness */
+    uint64_t raft_id;  /* 0: not known */
     enum node_kind kind;
     bool voter, leader;
     bool standby;     /* It is in the membership without a vote, so all voters dial it. */

@@ -17,28 +17,18 @@
 
 /* ---- looking ---- */
 
-/* Ask the cluster for its state, partitions and clients, if one of its nodes is ready. That can be
- * a node which the file lacks. */
 static int ask_cluster(struct deploy *deploy, const struct deploy_seen *seen,
                        struct deploy_cluster *ret_cluster)
 {
     static const char *const partitions[] = {"partition", "list", "--json", NULL};
     static const char *const clients[] = {"client", "list", "--json", NULL};
-    bool can = deploy_can_ask(deploy, seen);
-    JSON_SCOPED json_t *peek =
-        can || !deploy_has_client(deploy) ? NULL : deploy_peek_cluster(deploy);
-    const json_t *nodes = json_object_get(peek, "nodes");
-    int status;
+    int status = deploy_ask_cluster(deploy, seen, &ret_cluster->status);
 
-    if (!can && deploy_json_find(nodes, "state", "ready") == NULL &&
-        deploy_json_find(nodes, "state", "stale") == NULL) {
-        return EXIT_DONE;
+    if (ret_cluster->status == NULL) {
+        return status;
     }
-    status = deploy_ask_cluster(deploy, &ret_cluster->status);
-    if (status == EXIT_DONE) {
-        status = deploy_command(deploy, false, partitions, "listing the partitions",
-                                &ret_cluster->partitions);
-    }
+    status = deploy_command(deploy, false, partitions, "listing the partitions",
+                            &ret_cluster->partitions);
     if (status == EXIT_DONE) {
         status =
             deploy_command(deploy, false, clients, "listing the clients", &ret_cluster->clients);
@@ -301,7 +291,7 @@ static int restart(struct deploy *deploy, const struct deploy_plan *plan,
                       "putting its former configuration back", NULL) == EXIT_DONE) {
         output_say(&deploy->cli->output,
                    "%s took no part in the cluster with the new file, so its former configuration "
-                   "is back: check its addresses and ports",
+                   "is back: check its addresses and ports, and that a majority runs",
                    host->name);
     }
     if (status != EXIT_DONE && deploy_is_interrupted(deploy, step->index) &&

@@ -40,7 +40,7 @@ static const json_t *find_officer(const json_t *users, const char *name)
 
 /* The trail can lose the removal of an officer, so a file beside the client's configuration lists
  * those of the deploy file whom the cluster has had. This adds @name, unless it is NULL.
- * Owns: json_decref(). */
+ * Returns NULL after a report. Owns: json_decref(). */
 static json_t *known_officers(const struct deploy *deploy, const char *name)
 {
     char path[PATH_MAX];
@@ -48,6 +48,13 @@ static json_t *known_officers(const struct deploy *deploy, const char *name)
 
     (void)snprintf(path, sizeof path, "%s.officers", deploy->client);
     known = json_load_file(path, 0, NULL);
+    if (!json_is_array(known) && access(path, F_OK) == 0) {
+        json_decref(known);
+        (void)deploy_fail(deploy, EXIT_FAILED,
+                          "take removed officers out of the deploy file, and delete it",
+                          "%s is damaged, or cannot be read", path);
+        return NULL;
+    }
     known = known != NULL ? known : json_array();
     if (name != NULL && !deploy_json_has(known, name) &&
         json_array_append_new(known, json_string(name)) == 0) {
@@ -118,13 +125,14 @@ int deploy_controls_ask(struct deploy *deploy, bool running, struct deploy_clust
     if (status == EXIT_DONE && config->officer_count > 0) {
         status = ask(deploy, true, users, &cluster->users);
     }
-    for (unsigned i = 0; i < config->officer_count; i++) {
+    for (unsigned i = 0; status == EXIT_DONE && i < config->officer_count; i++) {
         const char *name = config->officers[i].name;
         bool has = find_officer(cluster->users, name) != NULL;
 
         missing = missing || !has;
         json_decref(cluster->known_officers);
         cluster->known_officers = known_officers(deploy, has ? name : NULL);
+        status = cluster->known_officers != NULL ? EXIT_DONE : EXIT_FAILED;
     }
     return status == EXIT_DONE && missing ? ask(deploy, true, removals, &cluster->removals)
                                           : status;
@@ -220,7 +228,8 @@ static void plan_officers(const struct deploy_config *config, const struct deplo
         if (user == NULL && (deploy_json_has(cluster->known_officers, name) ||
                              was_removed(cluster->removals, name))) {
             NOTE(plan,
-                 "the officer %s was removed, and is not added again: take the name out of the "
+                 "the officer %s was removed, or a restore has lost that user, who is not added "
+                 "again: take the name out of the "
                  "file, or run `quadhsm user add`",
                  name);
         } else if (user == NULL) {

@@ -19,16 +19,18 @@ bool deploy_seen_member(const struct deploy_seen *seen)
     return seen->state[0] != '\0' ? strcmp(seen->state, "uninitialized") != 0 : seen->has_data;
 }
 
-bool deploy_can_ask(const struct deploy *deploy, const struct deploy_seen *seen)
+/* The id tells a replaced node from its successor. A copy of a data directory has the same id, but
+ * the cluster then hears the node although this host is stopped. */
+bool deploy_is_former(const json_t *status, const char *name, const struct deploy_seen *seen)
 {
-    bool ready = false, unlocked = false;
+    const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
+    uint64_t id = (uint64_t)cli_json_field(node, "raft_id");
+    bool stopped = seen->state[0] == '\0' && strcmp(seen->service, "active") != 0;
 
-    for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        ready = ready || strcmp(seen[i].state, "ready") == 0;
-        unlocked = unlocked || (node_kind_has_master_key(deploy->config->hosts[i].kind) &&
-                                seen[i].state[0] != '\0' && strcmp(seen[i].state, "locked") != 0);
-    }
-    return ready && unlocked && deploy_has_client(deploy);
+    return seen->superseded || (status != NULL && node == NULL) ||
+           strcmp(cli_json_field_text(node, "state"), "left out") == 0 ||
+           (id != 0 && seen->raft_id != 0 && id != seen->raft_id) ||
+           (stopped && json_is_true(json_object_get(node, "connected")));
 }
 
 /* ---- the same script on several hosts ---- */
@@ -241,7 +243,13 @@ static void read_node(const char *text, struct deploy_seen *seen)
     const char *status = strstr(text, "\nstatus=\n");
     JSON_SCOPED json_t *node =
         status != NULL ? json_loads(status + 9, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
+    char numbers[100], *rest = numbers;
 
+    find_line(text, "identity", numbers, sizeof(numbers));
+    seen->raft_id = strtoull(rest, &rest, 10);
+    seen->generation = strtoull(rest, &rest, 10);
+    (void)strtoull(rest, &rest, 10);
+    seen->generation *= strtoull(rest, NULL, 10) & 1u; /* A joiner may still have the first one. */
     copy_json(node, "state", seen->state, sizeof(seen->state));
     copy_json(node, "node", seen->node, sizeof(seen->node));
     copy_json(node, "cluster_id", seen->cluster_id, sizeof(seen->cluster_id));
@@ -309,6 +317,7 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
     const struct deploy_variable variables[] = {{"version", deploy->packages.version},
                                                 {NULL, NULL}};
     SCOPED(round_close) struct round round = {.deploy = deploy};
+    uint64_t newest = 0;
     int status;
 
     for (unsigned i = 0; i < count; i++) {
@@ -323,6 +332,10 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
             return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "looking at the hosts");
         }
         read_seen(&round.jobs[i], wanted, &ret_seen[i]);
+        newest = ret_seen[i].generation > newest ? ret_seen[i].generation : newest;
+    }
+    for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
+        ret_seen[i].superseded = ret_seen[i].generation != 0 && ret_seen[i].generation < newest;
     }
     return status;
 }

@@ -23,7 +23,9 @@ struct deploy_seen {
     char cluster_id[64];
     char cluster[64];
     char build[VERSION_LENGTH_MAX + 1]; /* reported by the node */
-    enum node_kind kind;                /* reported by the node, if it answers */
+    uint64_t raft_id, generation; /* from the data directory; 0: not known, or not yet a member */
+    bool superseded; /* Another host has a newer generation, which a recovery or a restore began. */
+    enum node_kind kind; /* reported by the node, if it answers */
     bool leading;
     bool has_timer;  /* quadhsm-backup.timer is enabled and runs */
     bool half_timer; /* it does only one of the two */
@@ -37,8 +39,10 @@ struct deploy_seen {
 /* Is the node part of a cluster, running or not? */
 bool deploy_seen_member(const struct deploy_seen *seen);
 
-/* Asking the cluster needs a ready node and a client. */
-bool deploy_can_ask(const struct deploy *deploy, const struct deploy_seen *seen);
+/* Does the host @seen have the data of a node that the cluster has left behind? @status is that of
+ * `cluster status`, or NULL. A stopped node counts as heard for less than DEPLOY_SILENT_US. */
+#define DEPLOY_SILENT_US 3000000u
+bool deploy_is_former(const json_t *status, const char *name, const struct deploy_seen *seen);
 
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
  * what is wrong. */

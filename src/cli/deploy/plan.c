@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "cli/deploy/rolling.h"
 
 /* The described state and the observed state. */
 struct view {
@@ -194,7 +193,7 @@ static void plan_membership(const struct view *view, unsigned index, struct depl
 
     if (deploy_seen_member(seen)) {
         check_member(view, index, plan);
-        if (view->cluster->status != NULL && !deploy_is_member(find_node(view, index), seen)) {
+        if (deploy_is_former(view->cluster->status, name, seen)) {
             CONFLICT(
                 plan,
                 "%s: has a node's data, but was removed, replaced, or left out by a recovery. "

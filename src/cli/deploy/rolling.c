@@ -38,15 +38,28 @@ static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_D
     return status;
 }
 
-int deploy_ask_cluster(const struct deploy *deploy, json_t **ret_status)
+/* A node that the file lacks may be the only one that serves. */
+int deploy_ask_cluster(const struct deploy *deploy, const struct deploy_seen *seen,
+                       json_t **ret_status)
 {
     char detail[DEPLOY_DETAIL_ROOM];
-    int failed;
+    int failed = EXIT_DONE;
+    JSON_SCOPED json_t *status =
+        deploy_has_client(deploy) ? try_cluster(deploy, detail, &failed) : NULL;
+    const json_t *nodes = json_object_get(status, "nodes");
+    bool ready = false, unlocked = false;
 
-    *ret_status = try_cluster(deploy, detail, &failed);
-    return *ret_status != NULL
-               ? EXIT_DONE
-               : deploy_fail(deploy, failed, detail, "asking for the cluster's state failed");
+    for (unsigned i = 0; i < deploy->config->host_count; i++) {
+        ready = ready || strcmp(seen[i].state, "ready") == 0;
+        unlocked = unlocked || (node_kind_has_master_key(deploy->config->hosts[i].kind) &&
+                                seen[i].state[0] != '\0' && strcmp(seen[i].state, "locked") != 0);
+    }
+    ready = (ready && unlocked) || deploy_json_find(nodes, "state", "ready") != NULL ||
+            deploy_json_find(nodes, "state", "stale") != NULL;
+    *ret_status = ready ? json_incref(status) : NULL;
+    return ready && status == NULL && failed != EXIT_DONE
+               ? deploy_fail(deploy, failed, detail, "asking for the cluster's state failed")
+               : EXIT_DONE;
 }
 
 json_t *deploy_peek_cluster(const struct deploy *deploy)
@@ -73,14 +86,6 @@ static bool may_be_down(const struct deploy *deploy, const json_t *status, const
         }
     }
     return false;
-}
-
-bool deploy_is_member(const json_t *node, const struct deploy_seen *seen)
-{
-    bool stopped = seen->state[0] == '\0' && strcmp(seen->service, "active") != 0;
-
-    return node != NULL && strcmp(cli_json_field_text(node, "state"), "left out") != 0 &&
-           !(stopped && json_is_true(json_object_get(node, "connected")));
 }
 
 /* A node's vote differs from its role until its join, promotion or demotion has ended. */
@@ -279,7 +284,7 @@ static int drain_first(struct deploy *deploy, const char *name, const json_t *st
     unsigned ended = 0;
     int result;
 
-    if (!deploy_is_member(node, seen)) {
+    if (deploy_is_former(status, name, seen)) {
         return deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
                            "%s is no node of the cluster", name);
     }

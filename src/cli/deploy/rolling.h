@@ -8,18 +8,16 @@
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
  * what is wrong. */
 
-/* Ask for the cluster's state. *ret_status: json_decref(). */
-int deploy_ask_cluster(const struct deploy *deploy, json_t **ret_status);
-/* The same without a report. Returns NULL if no node can be asked. Owns: json_decref(). */
+/* Ask for the cluster's state. *ret_status is NULL if there is no client yet, or if no node serves.
+ * It is an error if the hosts @seen serve, but do not answer. *ret_status: json_decref(). */
+int deploy_ask_cluster(const struct deploy *deploy, const struct deploy_seen *seen,
+                       json_t **ret_status);
+/* The state that any node gives, without a report, or NULL. Owns: json_decref(). */
 json_t *deploy_peek_cluster(const struct deploy *deploy);
 /* Does @status have a replica of this name, which has no vote left from a demotion? */
 bool deploy_is_replica(const json_t *status, const char *name);
 /* Is @node, of `cluster status` or NULL, a working part of the cluster? */
 bool deploy_takes_part(const json_t *node);
-/* Is the host @seen this node? Not if a recovery has left it out, or if the cluster hears the node
- * while the host is stopped. A node counts as heard for less than DEPLOY_SILENT_US too long. */
-#define DEPLOY_SILENT_US 3000000u
-bool deploy_is_member(const json_t *node, const struct deploy_seen *seen);
 /* Wait until all nodes answer, except @except (may be NULL) and absent replicas. With @healthy,
  * also wait until the cluster is healthy. The wait continues while a node catches up. *ret_status
  * may be NULL. */

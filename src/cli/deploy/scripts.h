@@ -62,6 +62,7 @@
     "    exit 1\n"                                                                             \
     "}\n"
 
+/* "identity" has the id, generation, start count and flags (raft-glue/disk/identity.c). */
 #define DEPLOY_SCRIPT_LOOK                                                                   \
     DEPLOY_SCRIPT_AS_ROOT                                                                    \
     "file=/etc/quadhsm/node.yaml package=quadhsm-node unit=quadhsmd\n" DEPLOY_SCRIPT_SHOW    \
@@ -72,7 +73,8 @@
     "run=$(systemctl show --property=InvocationID --value quadhsmd 2>/dev/null)\n"           \
     "journalctl --quiet --output=cat \"_SYSTEMD_INVOCATION_ID=$run\" 2>/dev/null |\n"        \
     "    head -n 200 | grep -q 'there are no metrics' && echo metrics=failed\n"              \
-    "[ ! -e /var/lib/quadhsm/identity ] || echo data=yes\n"                                  \
+    "[ ! -e /var/lib/quadhsm/identity ] || printf 'data=yes\\nidentity=%s\\n' "              \
+    "\"$(od -An -w32 -t u8 --endian=little -j 32 -N 32 /var/lib/quadhsm/identity)\"\n"       \
     "[ ! -e /var/lib/quadhsm/join-attempt ] || echo request=yes\n"                           \
     "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                    \
     "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json ||\n"               \

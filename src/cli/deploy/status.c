@@ -56,6 +56,10 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].version[0] != '\0' ? seen[i].version : "-");
         table_cell(&table, STYLE_PLAIN, "%s", seen[i].service[0] != '\0' ? seen[i].service : "-");
         table_cell(&table, is_well(&seen[i]) ? STYLE_GOOD : STYLE_WARN, "%s", health(&seen[i]));
+        if (deploy_seen_member(&seen[i]) && deploy_is_former(state, host->name, &seen[i])) {
+            table_cell(&table, STYLE_BAD, "no node of the cluster: see `quadhsm deploy plan`");
+            continue;
+        }
         table_cell(&table, STYLE_PLAIN, "%s%s", seen[i].leading ? "leads" : "",
                    seen[i].former_build ? "runs the former build until its restart" : "");
     }
@@ -128,7 +132,7 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
                 const struct deploy_seen *gateways)
 {
     JSON_SCOPED json_t *state = NULL;
-    int status = deploy_can_ask(deploy, seen) ? deploy_ask_cluster(deploy, &state) : EXIT_DONE;
+    int status = deploy_ask_cluster(deploy, seen, &state);
     bool down = false;
 
     if (deploy->cli->output.json) {
@@ -152,6 +156,7 @@ static int show(struct deploy *deploy, const struct deploy_seen *seen,
 
         status = seen[i].reached ? EXIT_DONE : EXIT_UNREACHABLE;
         down = down || (!is_well(&seen[i]) && strcmp(seen[i].state, "drained") != 0) ||
+               deploy_is_former(state, deploy->config->hosts[i].name, &seen[i]) ||
                (state != NULL && !json_is_true(json_object_get(node, "connected")));
     }
     for (unsigned i = 0; status == EXIT_DONE && i < deploy->config->gateway_count; i++) {

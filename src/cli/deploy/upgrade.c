@@ -44,16 +44,12 @@ static enum rank rank(const struct upgrade *upgrade, unsigned index)
 static void find_absent(struct upgrade *upgrade)
 {
     struct deploy *deploy = upgrade->deploy;
-    JSON_SCOPED json_t *state = NULL;
+    JSON_SCOPED json_t *state = deploy_peek_cluster(deploy);
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
-        if (upgrade->seen[i].state[0] != '\0' || deploy_is_interrupted(deploy, i)) {
-            continue;
-        }
-        if (state == NULL && deploy_can_ask(deploy, upgrade->seen)) {
-            state = deploy_peek_cluster(deploy);
-        }
-        deploy->absent[i] = deploy_is_replica(state, deploy->config->hosts[i].name);
+        deploy->absent[i] = upgrade->seen[i].state[0] == '\0' &&
+                            !deploy_is_interrupted(deploy, i) &&
+                            deploy_is_replica(state, deploy->config->hosts[i].name);
     }
 }
 
@@ -97,6 +93,9 @@ static int check_hosts(const struct upgrade *upgrade)
         if (seen->version[0] == '\0' || !deploy_seen_member(seen)) {
             status = deploy_fail(deploy, EXIT_FAILED, "add it with `quadhsm deploy apply`",
                                  "%s is not a node of the cluster yet", name);
+        } else if (deploy_is_former(NULL, name, seen)) {
+            status = deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
+                                 "%s is no node of the cluster", name);
         } else if (seen->compared > 0 && !deploy->back) {
             status = deploy_fail(
                 deploy, EXIT_FAILED,

@@ -17,6 +17,7 @@ static void fill_node(const Quadhsm__ClusterState *state, const Quadhsm__Cluster
                       bool leader_answers, struct facts_node *node)
 {
     *node = (struct facts_node){
+        .raft_id = from->raft_id,
         .kind = wire_kind(&from->base),
         .voter = from->voter,
         .standby = from->standby,
