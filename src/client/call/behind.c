@@ -93,7 +93,8 @@ void call_go_back(struct call *call, uint64_t now_ms)
     due_ms = number_min(number_min(handle->lacking_ms, call->begun_ms) + CALL_BEHIND_MS +
                             (uint64_t)(8.0 * best->round_trip_ms),
                         call->begun_ms + (call->deadline_ms - call->begun_ms) / 2u);
-    if (now_ms >= due_ms || handle->went_back) {
+    if (now_ms >= due_ms || (handle->waited && handle->went_back)) {
+        handle->waited = true;
         call->min_revision = best->revision;
     } else {
         call->behind_at_ms = number_min(call->behind_at_ms, due_ms);

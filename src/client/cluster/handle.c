@@ -76,7 +76,7 @@ static void note_offer(struct quadhsm *handle, uint64_t revision)
 {
     if (revision >= atomic_load(&handle->revision)) {
         handle->lacking_ms = 0;
-        handle->went_back = false;
+        handle->went_back = handle->waited = false;
     }
 }
 

@@ -90,6 +90,8 @@ struct quadhsm {
     struct client_revision_proof revision_proof;
     uint64_t lacking_ms; /* since when no node offers @revision; 0: a node has had it since */
     bool went_back;      /* and the log has said so */
+    bool waited; /* A call has waited for it in vain. A use of a key waits less, and does not count.
+                  */
     bool threads_forbidden;
     uint64_t generation; /* to which @revision belongs; 0: not known yet */
     bool interactive;    /* see client_set_interactive(); set before the first call */

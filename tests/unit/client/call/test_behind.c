@@ -49,6 +49,19 @@ START_TEST(the_handle_goes_back_only_while_no_node_offers_its_revision)
 }
 END_TEST
 
+START_TEST(a_read_waits_although_a_use_has_gone_back)
+{
+    uint64_t since_ms = clock_monotonic_ms();
+
+    see_alpha_ahead();
+    peer_kill(peers[0]);
+    ck_assert_int_eq(call_use(SEEN), QH_OK);
+    SYSLOG_HAS("went back to revision 10");
+    ck_assert_int_eq(call_random(), QH_OK);
+    ck_assert_uint_ge(clock_monotonic_ms() - since_ms, CALL_BEHIND_MS);
+}
+END_TEST
+
 /* Such a line has so much jitter that neither the call nor a probe finds the node late in time. */
 START_TEST(a_node_behind_a_lossy_line_that_has_failed_does_not_offer_its_revision)
 {
@@ -292,6 +305,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, syslog_set_up, syslog_tear_down);
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, the_handle_goes_back_only_while_no_node_offers_its_revision);
+    tcase_add_test(tcase, a_read_waits_although_a_use_has_gone_back);
     tcase_add_test(tcase, a_node_behind_a_lossy_line_that_has_failed_does_not_offer_its_revision);
     tcase_add_test(tcase, a_use_does_not_ask_a_node_that_is_cut_off_to_catch_up);
     tcase_add_test(tcase, in_a_gateway_a_refusal_for_staleness_is_final_if_no_other_node_is_left);
