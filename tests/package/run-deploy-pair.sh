@@ -1,6 +1,6 @@
 #!/bin/bash
 # `quadhsm deploy` with a pair, which has no majority while a node is down: a build that does not start, and the way
-# back from there, also when both nodes are down. Then the package quadhsm-chaos, and builds from before it existed.
+# back from there, also when both nodes are down, and a recovery. Then the package quadhsm-chaos, and builds from before it existed.
 # Then a gateway beside a node, a key that is a credential of systemd, and a passphrase. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/package/hosts.sh
@@ -57,6 +57,18 @@ check "the way back needs no node that runs" deploy_officer upgrade --back packa
 cat "$work/check.out"
 check "all nodes run the first build again" soon all_run "$version"
 check "nothing is left to do" prints '^nothing to do' deploy plan
+
+run stop_both
+run remote alpha 'quadhsm cluster recover --yes'
+check_refused "a node that a recovery has left out is not started while all are down" 1 'beta: has a node.s data' deploy_officer apply
+check_refused "nor upgraded" 1 'beta is no node of the cluster' deploy_officer upgrade
+check_refused "and the status names it" 1 '^beta .*no node of the cluster' deploy status
+run remote alpha 'systemctl start quadhsmd'
+run soon "$quadhsm" node remove beta --yes --config example/ops/client.yaml --password-file "$so_password"
+run remote beta 'mkdir /root/old && mv /var/lib/quadhsm/* /root/old'
+check "with an empty directory it joins anew" prints '^done: beta: join' deploy_officer apply
+id=$(remote beta 'quadhsm node status --json' | grep -oE '"raft_id": *[0-9]+')
+check "the cluster's status has the id by which its host is known" prints "$id" deploy status --json
 
 check "the hosts have no quadhsm-chaos" remote alpha '! command -v quadhsm-chaos'
 echo 'chaos: true' >>pair.yaml

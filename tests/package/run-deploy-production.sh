@@ -268,6 +268,9 @@ run approve
 run officer user remove cy --role so --yes
 check "that officer is not added again" prints '^note: the officer cy was removed' deploy_officer apply
 check "the list that outlasts the trail has the name" grep -q '"cy"' "$QUADHSM_CONFIG.officers"
+run sed -i.kept 's/]//' "$QUADHSM_CONFIG.officers"
+check_refused "a damaged list does not count as empty" 1 'officers is damaged' deploy_officer apply
+run mv "$QUADHSM_CONFIG.officers"{.kept,}
 check "the doctor misses a spare officer" soon doctor_finds second_officer=lacking
 run certificate_make dan
 run write_cure second_officer 's/NAME/dan/; s/KEY/dan.crt/'

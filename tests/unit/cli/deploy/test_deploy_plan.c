@@ -539,6 +539,31 @@ START_TEST(a_node_that_is_left_out_is_not_started)
 }
 END_TEST
 
+/* In the second turn, the host has the node that the cluster lists. */
+START_TEST(a_replaced_node_is_not_started_while_its_successor_is_down)
+{
+    be_complete();
+    (void)json_object_set_new(json_array_get(json_object_get(cluster.status, "nodes"), 2),
+                              "raft_id", json_integer(8));
+    seen[2] = (struct deploy_seen){
+        .reached = true, .version = "2", .has_data = true, .raft_id = 7u + (unsigned)_i};
+    make(true);
+    ck_assert_uint_eq(plan.conflict_count, _i == 0);
+}
+END_TEST
+
+START_TEST(a_node_of_an_older_generation_is_not_started_while_all_are_down)
+{
+    for (unsigned i = 0; i < config->host_count; i++) {
+        seen[i] = (struct deploy_seen){
+            .reached = true, .version = "2", .has_data = true, .superseded = i == 2};
+    }
+    make(true);
+    ck_assert_uint_eq(plan.conflict_count, 1);
+    ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "beta: has a node's data"));
+}
+END_TEST
+
 START_TEST(a_stopped_host_whose_node_runs_elsewhere_is_not_started)
 {
     be_complete();
@@ -647,6 +672,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_policy_without_kinds_is_for_all);
     tcase_add_loop_test(tcase, a_removed_node_is_a_conflict_whether_it_runs_or_not, 0, 2);
     tcase_add_test(tcase, a_node_that_is_left_out_is_not_started);
+    tcase_add_loop_test(tcase, a_replaced_node_is_not_started_while_its_successor_is_down, 0, 2);
+    tcase_add_test(tcase, a_node_of_an_older_generation_is_not_started_while_all_are_down);
     tcase_add_test(tcase, a_stopped_host_whose_node_runs_elsewhere_is_not_started);
     tcase_add_test(tcase, a_gateway_with_an_edited_file_gets_its_new_certificate);
     tcase_add_test(tcase, a_timer_that_is_only_enabled_is_switched_off_too);
