@@ -1,6 +1,6 @@
 #!/bin/bash
-# Ceph's object gateway with the commands and the configuration of doc/guides/ceph.md, on a cluster that is set up as the guides
-# advise: objects with SSE-KMS, a disabled key, and the loss of the node in use. Ceph has one monitor and one OSD in memory.
+# Ceph's object gateway with the commands and the configuration of doc/guides/storage.md, on a cluster that is set up as the
+# guides advise: objects with SSE-KMS, a disabled key, and the loss of the node in use. Ceph has one monitor and one OSD in memory.
 # shellcheck source=tests/interop/network.sh
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/interop/network.sh"
 # shellcheck source=tests/lib/production.sh
@@ -16,7 +16,7 @@ fsid=$(cat /proc/sys/kernel/random/uuid)
 
 # Prints the guide's first block in this language, with the files and the address of this scenario.
 guide_block() { # LANGUAGE
-    sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`\$/q;/^\`\`\`/d;p}" "$top_srcdir/doc/guides/ceph.md" |
+    sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`\$/q;/^\`\`\`/d;p}" "$top_srcdir/doc/guides/storage.md" |
         sed "s|/etc/ceph/kmip|$work|; s|gw1.example|$host|; s|^quadhsm |$quadhsm |"
 }
 
