@@ -1,6 +1,7 @@
 #!/bin/bash
 # Ceph's object gateway with the commands and the configuration of doc/guides/storage.md, on a cluster that is set up as the
-# guides advise: objects with SSE-KMS, a disabled key, and the loss of the node in use. Ceph has one monitor and one OSD in memory.
+# guides advise: objects with SSE-KMS, a disabled key, and the loss of the node in use.
+# Ceph has one monitor and one OSD in memory.
 # shellcheck source=tests/interop/network.sh
 . "${top_srcdir:-$(dirname "$0")/../..}/tests/interop/network.sh"
 # shellcheck source=tests/lib/production.sh
