@@ -1,6 +1,6 @@
 #!/bin/bash
 # A pair of nodes in each of 12 and then 23 regions (QH_REGIONS), and a witness: how fast a key spreads, and what idle
-# nodes and clients cost. doc/performance.md explains the method. The output is the rows of its tables.
+# nodes and clients cost. doc/performance.md has the main figures.
 set -u
 # shellcheck source=tests/lib/wan.sh
 . "$(dirname "$0")/../lib/wan.sh"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # What four replicas at a distance of 200 ms cost a change, what an application beside them gets, and what
-# `cluster prefer` saves. doc/performance.md explains the method. The output is the rows of its table.
+# `cluster prefer` saves. doc/performance.md has the main figures.
 set -u
 # shellcheck source=tests/lib/wan.sh
 . "$(dirname "$0")/../lib/wan.sh"
