@@ -4,6 +4,7 @@ INTEGRATION = \
 	tests/integration/run-alone.sh \
 	tests/integration/run-client.sh \
 	tests/integration/run-clocks.sh \
+	tests/integration/run-cures.sh \
 	tests/integration/run-damage.sh \
 	tests/integration/run-dates.sh \
 	tests/integration/run-debian.sh \
