@@ -2,13 +2,13 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "tests/security/rights.h"
 
-/* The columns, in the order of the page. */
 static const struct {
     Quadhsm__Role role;
     const char *title;
-} columns[RIGHTS_ROLES] = {
+} logins[RIGHTS_ROLES] = {
     {QUADHSM__ROLE__ROLE_NONE, "no login"},   {QUADHSM__ROLE__ROLE_SO, "so"},
     {QUADHSM__ROLE__ROLE_AUDITOR, "auditor"}, {QUADHSM__ROLE__ROLE_MONITOR, "monitor"},
     {QUADHSM__ROLE__ROLE_PO, "po"},           {QUADHSM__ROLE__ROLE_CO, "co"},
@@ -17,14 +17,11 @@ static const struct {
 
 static const char head[] =
     "# Who may do what\n\n"
-    "This page is made from the table that the nodes and the clients use (`src/wire/operation.c`), "
-    "and from what the\n"
-    "handlers decide beyond it (`tests/security/rights.c`). `tests/security/run-roles.sh` asks a "
-    "real node for everything\n"
-    "on it. Do not edit it. Write it anew after a change, in the build directory:\n\n"
-    "```\n"
-    "make tests/security/qh-roles && tests/security/qh-roles >../doc/roles.md\n"
-    "```\n\n"
+    "<!-- Generated in the build directory:\n"
+    "make tests/security/qh-roles && tests/security/qh-roles >../doc/roles.md -->\n\n"
+    "This page is generated from the nodes' table of operations, and a test checks each row "
+    "against a "
+    "real node.\n\n"
     "## Roles\n\n"
     "| role | of | what for |\n"
     "| --- | --- | --- |\n"
@@ -36,15 +33,14 @@ static const char head[] =
     "| co | a partition | crypto officer, the user of PKCS#11: makes, uses and destroys keys |\n"
     "| cu | a partition | crypto user: uses keys |\n\n"
     "## Requests of clients\n\n"
-    "A client proves itself with an enrolled certificate. The column *clients* says which ones may "
-    "ask: all of them,\n"
-    "those that are enrolled as administrators, or also those that only monitor the cluster. For "
-    "each request about a\n"
-    "partition the client must also be admitted to it, and it logs in there only as the roles that "
-    "it was granted. A client\n"
-    "that is not admitted is told that there is no such partition.\n\n"
-    "The last column has the kind of approval that a request can need. [Effects](#effects) says "
-    "when it needs one.\n\n";
+    "A client authenticates with an enrolled certificate. For a request about a partition, it "
+    "must be admitted to\n"
+    "that partition, and can log in only with the roles that it was granted. Any other client is "
+    "told that the\n"
+    "partition does not exist.\n\n"
+    "Under *clients*, \"all\" leaves out those enrolled only as monitors. Under *logins*, \"any\" "
+    "includes no login.\n"
+    "The last column names the kind of approval; [Effects](#effects) says when it is needed.\n\n";
 
 static const char control_head[] =
     "\n## Requests at a node's control socket\n\n"
@@ -80,7 +76,7 @@ static const char *clients_of(const struct operation *operation, unsigned about)
     if (operation->admin || (about & ABOUT_ADMIN) != 0) {
         return "administrators";
     }
-    return operation->monitors ? "all, also monitoring ones" : "all";
+    return operation->monitors ? "all, and monitors" : "all";
 }
 
 /* APPROVAL_DELETE is "delete". */
@@ -96,6 +92,20 @@ static void print_approval(FILE *page, const struct operation *operation)
     }
 }
 
+static void print_logins(FILE *page, unsigned roles)
+{
+    char list[80] = "";
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < RIGHTS_ROLES; i++) {
+        if ((roles & 1u << logins[i].role) != 0) {
+            (void)text_join(list, sizeof list, ", ", "%s", logins[i].title);
+            count++;
+        }
+    }
+    (void)fprintf(page, " %s", count == RIGHTS_ROLES ? "any" : count == 0 ? "refused" : list);
+}
+
 static void print_row(FILE *page, const struct operation *operation, const struct right *right)
 {
     unsigned roles = right != NULL ? right->roles : operation->roles != 0 ? operation->roles : ~0u;
@@ -103,10 +113,8 @@ static void print_row(FILE *page, const struct operation *operation, const struc
     (void)fprintf(page, "| `%s`%s%s | %s |", operation->name, right != NULL ? ": " : "",
                   right != NULL ? right->what : "",
                   clients_of(operation, right != NULL ? right->about : 0));
-    for (unsigned i = 0; i < RIGHTS_ROLES; i++) {
-        (void)fprintf(page, " %s |", (roles & 1u << columns[i].role) != 0 ? "yes" : "");
-    }
-    (void)fputc(' ', page);
+    print_logins(page, roles);
+    (void)fputs(" | ", page);
     print_approval(page, operation);
     (void)fputs(" |\n", page);
 }
@@ -115,15 +123,7 @@ static void print_clients(FILE *page)
 {
     const char *name;
 
-    (void)fputs("| operation | clients |", page);
-    for (unsigned i = 0; i < RIGHTS_ROLES; i++) {
-        (void)fprintf(page, " %s |", columns[i].title);
-    }
-    (void)fputs(" approval |\n| --- | --- |", page);
-    for (unsigned i = 0; i < RIGHTS_ROLES; i++) {
-        (void)fputs(" --- |", page);
-    }
-    (void)fputs(" --- |\n", page);
+    (void)fputs("| operation | clients | logins | approval |\n| --- | --- | --- | --- |\n", page);
     for (unsigned op = 0; (op = rights_next_operation(op, &name)) != 0;) {
         const struct operation *operation = operation_find(op);
         unsigned index = 0;
