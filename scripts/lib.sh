@@ -37,7 +37,8 @@ client_packages=( # for ./configure --disable-node
 )
 build_packages=("${client_packages[@]}" libraft-dev libuv1-dev liburcu-dev libmicrohttpd-dev libhttp-parser-dev
     libnghttp2-dev)
-debian_packages=(build-essential debhelper dpkg-dev lintian)
+manual_packages=(mandoc mkdocs mkdocs-material python3)
+debian_packages=(build-essential debhelper dpkg-dev lintian "${manual_packages[@]}")
 # For the parts of scripts/test; scripts/testing/parts.sh says which part needs which.
 runner_packages=(ccache python3 valgrind) # the build of the tests needs the headers of valgrind
 unit_packages=(softhsm2)
@@ -61,6 +62,7 @@ clouds_packages=(curl python3-botocore python3-cryptography)
 kmip_packages=(curl python3-pykmip libmongocrypt0)
 ceph_packages=(ceph-common ceph-mon ceph-osd radosgw python3-boto3)
 monitoring_packages=(prometheus chromium)
+browser_packages=(chromium curl iproute2)
 go_packages=(golang-go golang-github-thalesignite-crypto11-dev)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl

@@ -37,7 +37,7 @@ row build quick,default,all,long first - build \
     'everything that compiles, with gcc; warnings are errors'
 row clang all compile - clang \
     'everything that compiles, with clang; warnings are errors'
-row distcheck long compile - check,system,distcheck \
+row distcheck long compile - check,manual,system,distcheck \
     'make distcheck, without optimisation'
 row lint all compile in_gcc lint,windows \
     'clang-tidy, shellcheck and mypy' tests/checks/lint.sh
@@ -46,7 +46,9 @@ row ports all compile in_gcc cluster,windows \
 row checks default,all compile in_gcc check,lint \
     'style, layers, names, documents, built files, and this table' \
     tests/checks/{layers,gate,loops,names,production,style,docs,texts,manual,completion,built,parts}.sh
-row runner long compile in_gcc check,lint \
+row manual default,all compile in_gcc manual \
+    'the manual as a web site: links, navigation, and nothing from other hosts' tests/checks/site.sh
+row runner long compile in_gcc check,lint,manual \
     "this runner, its caches, and the scenarios' library" tests/checks/{caches,runner,selftest}.sh
 row tarball all compile in_gcc cluster \
     'make dist leaves out no file' tests/checks/tarball.sh
@@ -138,6 +140,8 @@ row drill long alone in_gcc cluster \
     'an application signs while nodes and a region die' 'tests/drill/*'
 row many long alone in_gcc cluster,released \
     'new and released clients of a cluster with many nodes; needs root' tests/wan/run-many.sh
+row browser long alone in_gcc manual,browser \
+    "the manual's search in Chromium" 'tests/site/*'
 row kube long alone in_gcc cluster \
     "kube-apiserver and etcd on the gateway's socket" tests/kubernetes/run-apiserver.sh
 row transit long alone in_gcc cluster,gateway \
@@ -161,7 +165,7 @@ piece_parts=(
     [6]='damage portable'
     [7]='interop windows'
     [8]='package monitoring missing scarce year'
-    [9]='outages runner'
+    [9]='outages runner browser'
     [10]='drill outages'
     [11]='outages'
 )

@@ -10,6 +10,7 @@ TREE_CHECKS = \
 	tests/checks/docs.sh \
 	tests/checks/texts.sh \
 	tests/checks/manual.sh \
+	tests/checks/site.sh \
 	tests/checks/completion.sh \
 	tests/checks/built.sh \
 	tests/checks/runner.sh \

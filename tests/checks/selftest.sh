@@ -251,6 +251,28 @@ check_docs() {
     must_fail docs 'a missing document' 'architecture.md: missing'
 }
 
+# This tree is the real one, with a copy of doc/. Building the site takes seconds, so it gets all breaches at once.
+check_site() {
+    command -v mkdocs >/dev/null && command -v mandoc >/dev/null || {
+        echo "skipped: the cases of site.sh, because mkdocs or mandoc is not installed"
+        return
+    }
+    rm -rf "$work/tree" && mkdir -p "$work/tree" "$work/built/src/cli"
+    ln -s "$top_srcdir"/* "$work/tree" && rm "$work/tree/doc" && cp -R "$top_srcdir/doc" "$work/tree" && chmod -R u+w "$work/tree/doc"
+    cp "$work/tree/doc/man/quadhsm.1.in" "$work/built/src/cli/quadhsm.1"
+    printf '\n[a](../src/base/err.h) [b](../conf) [c](https://quadhsm.example/) `[d](none.md)`\n' >>"$work/tree/doc/limits.md"
+    must_pass site 'links to a source file, to a folder and to another host'
+    printf '%s\n' '[a](none.md) [b](roles.md#none) ![c](https://quadhsm.example/c.png)' \
+        '<b style="background: url(//quadhsm.example/d.png)">d</b>' >>"$work/tree/doc/limits.md"
+    printf '# Forgotten\n' >"$work/tree/doc/guides/forgotten.md"
+    must_fail site 'a dead link' 'limits.html: links to none.md'
+    for breach in 'roles.html#none, which is no anchor' 'c.png from another host' 'd.png from another host' \
+        'forgotten.html: is not in the navigation'; do
+        grep -qF "$breach" "$work/out"
+        report "site says: $breach" $?
+    done
+}
+
 good='-fPIE -pie -fvisibility=hidden -Wl,-z,relro,-z,now,-z,noexecstack'
 
 build() { # FLAGS...: one program from prog.c
@@ -390,6 +412,7 @@ check_style
 check_width
 check_parts
 check_docs
+check_site
 check_built
 check_lint
 check_tools
