@@ -8,7 +8,7 @@ log=$output/package.log
 # debhelper builds in the tree itself and wants debian/ at its top, so it gets a copy.
 copy_sources() { # FOLDER
     tree_copy "$1" &&
-        mv "$1/packaging/debian" "$1/debian" &&
+        cp -a "$1/packaging/debian" "$1/debian" &&
         printf '%s\n' "$version" >"$1/.version" &&
         cat >"$1/debian/changelog" <<END
 quadhsm ($version) unstable; urgency=medium

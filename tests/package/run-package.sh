@@ -15,7 +15,7 @@ set -u
 # shellcheck source=tests/lib/guide.sh
 . "$(dirname "$0")/../lib/guide.sh"
 [ "$(id -u)" -eq 0 ] || skip "this needs root"
-need debootstrap dpkg-buildpackage ip nsenter systemd-nspawn unshare
+need debootstrap dpkg-buildpackage ip nsenter python3 systemd-nspawn unshare
 
 root=$work/system/root
 # Outside 127.0.0.0/8, so that it can be missing. It exists only in the namespaces of this scenario.
@@ -111,7 +111,7 @@ install_packages() {
         guide_in online_shell 'apt install ./build/package/libquadhsm' "${quiet[@]}" &&
         guide_in online_shell 'apt install ./build/package/quadhsm-gateway' "${quiet[@]}" &&
         typed 'install -d /etc/quadhsm' &&
-        inside_online apt-get install "${quiet[@]}" $(files_in packages | grep -E '(-chaos|-dev)_') opensc gnutls-bin
+        inside_online apt-get install "${quiet[@]}" $(files_in packages | grep -E '(-chaos|-dev|-doc)_') opensc gnutls-bin
 }
 
 # shellcheck disable=SC2046
@@ -120,7 +120,7 @@ install_offline() { # FOLDER
 }
 
 purge_packages() {
-    inside apt-get -q purge -y quadhsm-gateway quadhsm-node quadhsm-chaos quadhsm libquadhsm0 libquadhsm-dev
+    inside apt-get -q purge -y quadhsm-gateway quadhsm-node quadhsm-chaos quadhsm-doc quadhsm libquadhsm0 libquadhsm-dev
 }
 
 configure_node() {
@@ -215,10 +215,13 @@ check_without_systemd() {
     check "only the daemon uses libraft" only_daemon_uses_libraft
     check "quadhsm-chaos has a package of its own" prints '^quadhsm-chaos: ' inside dpkg-query -S /usr/bin/quadhsm-chaos
     check "quadhsm only suggests it" test "$(dpkg-deb -f "$root"/packages/quadhsm_*.deb | grep -i ':.*chaos')" = \
-        'Suggests: quadhsm-chaos'
+        'Suggests: quadhsm-chaos, quadhsm-doc'
     check "the links to the library's man pages survive their compression" \
         prints 'Fo quadhsm_verify' inside zcat /usr/share/man/man3/quadhsm_verify.3.gz
     check "zsh has the completion in its path" inside test -s /usr/share/zsh/vendor-completions/_quadhsm
+    check "the installed manual is complete" python3 "$top_srcdir/scripts/site/links.py" "$root/usr/share/doc/quadhsm/html"
+    check "its search has an index with the commands" \
+        inside grep -q quadhsm-key-sign /usr/share/doc/quadhsm/html/search/search_index.json
     run configure_node
     network_add "$address"
     check "the daemon runs" start_by_hand first
