@@ -2,10 +2,12 @@
 # time. Builds for users have none. In $QH_CACHE are:
 #
 #   ccache/      compiled objects, by the content of the source and its headers, the flags and the compiler
-#   verdicts/    files in which a linter found nothing (tests/checks/verdicts.py)
+#   verdicts/    files in which a linter found nothing, by their includes, its settings and its version (tests/checks/verdicts.py)
 #   mypy/ go/    the caches of these programs
 #   systems/     Debian systems, by their recipe
 #   .quadhsm     marks a folder that holds nothing else; only such a folder is trimmed
+#
+# tests/checks/caches.sh shows that a changed header, flag or option is never served from a cache. doc/testing.md has the gaps.
 # shellcheck shell=bash
 
 cache_objects_max=5G

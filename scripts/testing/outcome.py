@@ -2,6 +2,21 @@
 
 A "step", such as a build, passes or fails as a whole. A "test" counts its own checks, and passes only if its exit status,
 its count and its lines agree. A line that begins with "skipped: " is a skip, and so is the exit status 77.
+
+A broken script fails, even if its shell goes on. The log is searched for unknown commands, errors of syntax and arithmetic, unset
+variables, malformed comparisons, bad subscripts, and missing scripts and programs of the tree. tests/lib/scenario.sh looks for these
+in the output of `check` and `run`; of a condition that it waits for, only the last attempt counts. It also notices a check or a
+failed `run` in a subshell, and checks that the shell breaks off. What scenario.sh notices also fails `make check`. The known gaps:
+
+* Nobody sees a message that goes to /dev/null, or one of `sh -c` inside a check.
+* A message is only seen at the start of a line. A malformed comparison is only seen in a script of tests/, and not if an
+  operand of `[[` or `((` has two lines.
+* Bad subscripts, and scripts that python3 cannot open, are only seen in the log, and not inside a check.
+* An exception of Python fails `check SENTENCE not ...`. A `not` inside a function or after `soon` takes it for "no".
+* tests/checks/style.sh refuses `check ... A && B` only where the check begins its line and has no quoted line end. Nothing
+  judges what follows `run ... &&`.
+* tests/checks/parts.sh can miss a forgotten group of unit tests in a file where a helper function makes groups.
+* Inside a check, the errors of a helper in /bin/sh are not seen. With the /proc of another PID namespace, neither is a skip.
 """
 
 import json
