@@ -1,5 +1,5 @@
 #!/bin/bash
-# The search for what one person can do alone (HACKING.md). It must find nothing in the product. It must find the
+# The search for what one person can do alone (doc/testing.md). It must find nothing in the product. It must find the
 # harms while approvals are off, and the hole of each guard that is taken out, or it could not have seen anything.
 #
 # SEARCH_STATES: how many states it expands for each role and policy; 0: all, to depth four. SEARCH_WALKS: how many

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Generated years: drawn commands, interruptions, clock jumps and losses on real clusters. Afterwards the owner must
-# still unlock, administer and restore, sign with every key, and open the data of every version. HACKING.md explains it.
+# still unlock, administer and restore, sign with every key, and open the data of every version. See doc/testing.md.
 #
 #   run-year.sh            the fixed seeds, or with YEAR_SEEDS=N the seeds 1 to N
 #   run-year.sh SEED...    these seeds
