@@ -64,7 +64,7 @@ check_refused "a node that a recovery has left out is not started while all are 
 check_refused "nor upgraded" 1 'beta is no node of the cluster' deploy_officer upgrade
 check_refused "and the status names it" 1 '^beta .*no node of the cluster' deploy status
 run remote alpha 'systemctl start quadhsmd'
-run soon "$quadhsm" node remove beta --yes --config example/ops/client.yaml --password-file "$so_password"
+run soon "$quadhsm" node remove beta --yes --config example/admin/client.yaml --password-file "$so_password"
 run remote beta 'mkdir /root/old && mv /var/lib/quadhsm/* /root/old'
 check "with an empty directory it joins anew" prints '^done: beta: join' deploy_officer apply
 id=$(remote beta 'quadhsm node status --json' | grep -oE '"raft_id": *[0-9]+')
