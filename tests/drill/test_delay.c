@@ -359,7 +359,7 @@ START_TEST(a_target_that_is_not_there_resets_the_origin)
 }
 END_TEST
 
-START_TEST(who_comes_from_no_region_is_refused)
+START_TEST(connection_from_no_region_is_refused)
 {
     int origin = fixture_connect(&fixture, FIXTURE_NOWHERE);
 
@@ -463,7 +463,7 @@ static void wait_for_no_pairs(void)
     } while (strstr(answer, "pairs=0 ") == NULL);
 }
 
-START_TEST(who_gives_up_during_a_cut_is_forgotten)
+START_TEST(connections_closed_during_a_cut_are_forgotten)
 {
     (void)close(near_fd);
     near_fd = -1;
@@ -641,7 +641,7 @@ static TCase *time_case(void)
     tcase_add_test(tcase, a_half_closed_connection_still_answers);
     tcase_add_test(tcase, a_reset_arrives_as_a_reset_after_the_delay);
     tcase_add_test(tcase, a_target_that_is_not_there_resets_the_origin);
-    tcase_add_test(tcase, who_comes_from_no_region_is_refused);
+    tcase_add_test(tcase, connection_from_no_region_is_refused);
     tcase_add_test(tcase, a_reader_that_does_not_read_stops_the_writer_and_nothing_is_lost);
     tcase_add_test(tcase, wrong_commands_are_told_so);
     tcase_add_test(tcase, the_program_tells_a_proxy_a_command);
@@ -661,7 +661,7 @@ static TCase *cut_case(void)
     tcase_add_test(tcase, a_new_connection_hangs_in_a_cut);
     tcase_add_test(tcase, within_a_cut_off_region_all_goes_on);
     tcase_add_test(tcase, healing_resets_what_was_held_and_lets_new_connections_pass);
-    tcase_add_test(tcase, who_gives_up_during_a_cut_is_forgotten);
+    tcase_add_test(tcase, connections_closed_during_a_cut_are_forgotten);
     tcase_add_test(tcase, a_cut_holds_no_more_than_its_limit);
     return tcase;
 }

@@ -375,7 +375,7 @@ START_TEST(only_acknowledged_keys_are_remembered_each_under_an_id_of_its_own)
 }
 END_TEST
 
-START_TEST(what_is_no_pair_of_numbers_is_no_ecdsa_signature)
+START_TEST(ecdsa_signature_needs_two_equal_halves_and_enough_room)
 {
     uint8_t raw[64] = {1}, der[P11_SIGNATURE_SIZE_MAX];
     size_t size = p11_public_signature(raw, sizeof raw, der, sizeof der);
@@ -401,7 +401,7 @@ int main(void)
     tcase_add_test(tcase, a_pause_is_a_gap_and_a_long_call);
     tcase_add_test(tcase, a_span_in_which_nothing_is_done_is_all_gap);
     tcase_add_test(tcase, only_acknowledged_keys_are_remembered_each_under_an_id_of_its_own);
-    tcase_add_test(tcase, what_is_no_pair_of_numbers_is_no_ecdsa_signature);
+    tcase_add_test(tcase, ecdsa_signature_needs_two_equal_halves_and_enough_room);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

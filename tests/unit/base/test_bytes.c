@@ -31,7 +31,7 @@ START_TEST(integers_are_written_little_endian)
 }
 END_TEST
 
-START_TEST(what_was_written_reads_back)
+START_TEST(written_numbers_and_spans_read_back)
 {
     uint8_t room[64];
     struct bytes_writer writer;
@@ -135,7 +135,7 @@ START_TEST(a_reader_of_nothing_needs_no_memory)
 }
 END_TEST
 
-START_TEST(what_does_not_fit_is_not_written)
+START_TEST(write_beyond_the_room_fails_and_so_do_later_ones)
 {
     uint8_t room[8];
     struct bytes_writer writer;
@@ -193,12 +193,12 @@ TEST_MAIN()
     TCase *tcase = tcase_create("bytes");
 
     tcase_add_test(tcase, integers_are_written_little_endian);
-    tcase_add_test(tcase, what_was_written_reads_back);
+    tcase_add_test(tcase, written_numbers_and_spans_read_back);
     tcase_add_test(tcase, an_integer_one_byte_short_reads_as_zero_and_fails);
     tcase_add_test(tcase, after_a_failed_read_everything_reads_as_zero);
     tcase_add_test(tcase, a_span_ends_exactly_at_the_end);
     tcase_add_test(tcase, a_reader_of_nothing_needs_no_memory);
-    tcase_add_test(tcase, what_does_not_fit_is_not_written);
+    tcase_add_test(tcase, write_beyond_the_room_fails_and_so_do_later_ones);
     tcase_add_test(tcase, a_writer_can_be_filled_to_the_last_byte);
     tcase_add_test(tcase, comparison_is_lexicographic_and_a_prefix_sorts_first);
     suite_add_tcase(suite, tcase);

@@ -71,7 +71,7 @@ START_TEST(lines_above_the_level_are_dropped)
 }
 END_TEST
 
-START_TEST(what_is_not_printable_ascii_is_shown_as_an_escape)
+START_TEST(bytes_outside_printable_ascii_are_escaped)
 {
     struct captured captured = {0};
 
@@ -368,7 +368,7 @@ TEST_MAIN_WITH_THREADS()
 
     tcase_add_test(tcase, a_sink_gets_the_level_and_the_line);
     tcase_add_test(tcase, lines_above_the_level_are_dropped);
-    tcase_add_test(tcase, what_is_not_printable_ascii_is_shown_as_an_escape);
+    tcase_add_test(tcase, bytes_outside_printable_ascii_are_escaped);
     tcase_add_test(tcase, a_line_is_cut_at_its_limit);
     tcase_add_test(tcase, an_escape_is_never_cut_in_two);
     tcase_add_test(tcase, errno_survives_a_line);

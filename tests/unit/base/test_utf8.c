@@ -33,7 +33,7 @@ START_TEST(controls_are_not)
 }
 END_TEST
 
-START_TEST(what_is_cut_or_malformed_is_not)
+START_TEST(truncated_or_malformed_sequences_are_not_text)
 {
     ck_assert(!is_text("\x80"));
     ck_assert(!is_text("\xc3"));
@@ -55,7 +55,7 @@ TEST_MAIN()
 
     tcase_add_test(tcase, characters_of_every_length_are_text);
     tcase_add_test(tcase, controls_are_not);
-    tcase_add_test(tcase, what_is_cut_or_malformed_is_not);
+    tcase_add_test(tcase, truncated_or_malformed_sequences_are_not_text);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -184,7 +184,7 @@ START_TEST(useless_layouts_are_refused)
 }
 END_TEST
 
-START_TEST(what_a_layout_survives_is_told)
+START_TEST(layout_is_described_by_the_losses_it_survives)
 {
     survives("cluster: t\nregions: [east]\nhosts:\n" ALPHA,
              "with one host lost: no key can be used");
@@ -396,7 +396,7 @@ TEST_MAIN()
     tcase_add_test(tcase, client_with_an_empty_list_may_use_all_partitions);
     tcase_add_test(tcase, names_that_ssh_would_take_for_options_are_refused);
     tcase_add_test(tcase, useless_layouts_are_refused);
-    tcase_add_test(tcase, what_a_layout_survives_is_told);
+    tcase_add_test(tcase, layout_is_described_by_the_losses_it_survives);
     tcase_add_test(tcase, limits_hold_on_both_sides);
     tcase_add_test(tcase, replicas_do_not_count_as_voters);
     tcase_add_test(tcase, far_replicas_change_the_timing_only_with_repair);

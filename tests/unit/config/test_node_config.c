@@ -415,7 +415,7 @@ START_TEST(control_path_of_107_characters_is_taken_and_108_refused)
 }
 END_TEST
 
-START_TEST(what_is_not_yaml_is_named_with_its_line)
+START_TEST(invalid_or_unsupported_yaml_is_reported_with_its_line)
 {
     refuses("node: a\n\tb: c\n", "n.yaml:2: is not YAML: ");
     refuses("node: a\nregion: 'x\n", "n.yaml:3: is not YAML: ");
@@ -582,7 +582,7 @@ TEST_MAIN()
     tcase_add_test(parse, paths_must_be_absolute);
     tcase_add_test(parse, a_pasted_key_is_refused_and_not_shown);
     tcase_add_test(parse, control_path_of_107_characters_is_taken_and_108_refused);
-    tcase_add_test(parse, what_is_not_yaml_is_named_with_its_line);
+    tcase_add_test(parse, invalid_or_unsupported_yaml_is_reported_with_its_line);
     tcase_add_test(parse, a_file_cannot_forge_lines_of_the_message);
     tcase_add_test(parse, many_mistakes_end_with_a_line_that_says_so);
     tcase_add_test(parse, replica_needs_client_and_unlock);

@@ -326,7 +326,7 @@ START_TEST(clocks_that_may_differ_excuse_as_much)
 }
 END_TEST
 
-START_TEST(what_cannot_be_decided_is_neither_right_nor_wrong)
+START_TEST(undecidable_history_is_neither_right_nor_wrong)
 {
     struct fixture fixture;
 
@@ -383,7 +383,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, an_old_pin_works_no_longer_than_the_limit);
     tcase_add_test(tcase, the_right_pin_is_never_called_wrong);
     tcase_add_test(tcase, clocks_that_may_differ_excuse_as_much);
-    tcase_add_test(tcase, what_cannot_be_decided_is_neither_right_nor_wrong);
+    tcase_add_test(tcase, undecidable_history_is_neither_right_nor_wrong);
     tcase_add_test(tcase, keys_of_runs_that_are_not_there_are_counted);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

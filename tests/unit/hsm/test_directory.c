@@ -304,7 +304,7 @@ START_TEST(failed_logins_that_do_not_open_count_as_locked)
 }
 END_TEST
 
-START_TEST(what_is_damaged_is_left_out_and_counted)
+START_TEST(damaged_records_are_left_out_and_counted)
 {
     uint8_t id[PARTITION_ID_SIZE];
     struct record_key key, moved, node_key = record_key_node(9);
@@ -411,7 +411,7 @@ TEST_MAIN()
     tcase_add_test(tcase, nodes_are_read_with_and_without_a_key);
     tcase_add_test(tcase, failed_logins_stand_at_their_role);
     tcase_add_test(tcase, failed_logins_that_do_not_open_count_as_locked);
-    tcase_add_test(tcase, what_is_damaged_is_left_out_and_counted);
+    tcase_add_test(tcase, damaged_records_are_left_out_and_counted);
     tcase_add_test(tcase, a_record_that_names_another_id_is_damaged);
     tcase_add_test(tcase, texts_have_limits_on_both_sides);
     tcase_add_test(tcase, the_records_that_concern_it_are_known);

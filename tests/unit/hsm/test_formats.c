@@ -72,7 +72,7 @@ START_TEST(members_have_in_common_what_the_oldest_reads)
 }
 END_TEST
 
-START_TEST(what_members_read_may_be_written_once_the_cluster_says_so)
+START_TEST(newer_format_is_writable_once_the_cluster_says_so)
 {
     put_node(1, false, 2);
     ck_assert_uint_eq(formats_writable(build(keyring)), 1);
@@ -180,7 +180,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, without_records_there_is_version_1);
     tcase_add_test(tcase, members_have_in_common_what_the_oldest_reads);
-    tcase_add_test(tcase, what_members_read_may_be_written_once_the_cluster_says_so);
+    tcase_add_test(tcase, newer_format_is_writable_once_the_cluster_says_so);
     tcase_add_test(tcase, each_feature_is_allowed_from_its_version_on);
     tcase_add_test(tcase, require_says_what_to_do_until_the_feature_is_allowed);
     tcase_add_test(tcase, a_witness_reads_it_without_a_key);

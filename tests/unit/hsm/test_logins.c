@@ -73,7 +73,7 @@ START_TEST(the_right_pin_takes_back_the_clients_own_failures)
 }
 END_TEST
 
-START_TEST(who_failed_longest_ago_is_forgotten_but_not_in_the_sum)
+START_TEST(client_that_failed_longest_ago_is_forgotten_but_stays_in_the_sum)
 {
     const struct logins_rule many = {HSM_ROLE_CO, 10, 1000};
 
@@ -186,7 +186,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_client_is_locked_after_its_own_tries);
     tcase_add_test(tcase, all_are_locked_after_the_tries_of_all);
     tcase_add_test(tcase, the_right_pin_takes_back_the_clients_own_failures);
-    tcase_add_test(tcase, who_failed_longest_ago_is_forgotten_but_not_in_the_sum);
+    tcase_add_test(tcase, client_that_failed_longest_ago_is_forgotten_but_stays_in_the_sum);
     tcase_add_test(tcase, the_security_officer_waits_after_three);
     tcase_add_test(tcase, no_wall_clock_changes_how_long_the_security_officer_waits);
     tcase_add_test(tcase, a_damaged_record_locks_the_security_officer_for_ever);

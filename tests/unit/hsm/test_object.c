@@ -292,7 +292,7 @@ START_TEST(an_rsa_public_key_gets_its_size_and_info)
 }
 END_TEST
 
-START_TEST(what_is_computed_may_be_named_with_the_value_that_comes_out)
+START_TEST(computed_attributes_may_be_given_if_their_values_match)
 {
     struct template template;
 
@@ -475,7 +475,7 @@ START_TEST(an_attribute_of_another_class_is_refused)
 }
 END_TEST
 
-START_TEST(what_only_the_module_knows_cannot_be_named)
+START_TEST(attributes_set_only_by_the_module_cannot_be_given)
 {
     static const CK_ATTRIBUTE_TYPE types[] = {CKA_LOCAL, CKA_ALWAYS_SENSITIVE,
                                               CKA_NEVER_EXTRACTABLE};
@@ -776,11 +776,11 @@ TEST_MAIN()
     tcase_add_test(kinds, secret_keys_have_the_sizes_of_their_type);
     suite_add_tcase(suite, kinds);
     tcase_add_unchecked_fixture(templates, setup_keys, teardown_keys);
-    tcase_add_test(templates, what_is_computed_may_be_named_with_the_value_that_comes_out);
+    tcase_add_test(templates, computed_attributes_may_be_given_if_their_values_match);
     tcase_add_test(templates, a_check_value_matches_or_is_left_out);
     tcase_add_test(templates, class_and_key_type_are_needed_and_known);
     tcase_add_test(templates, an_attribute_of_another_class_is_refused);
-    tcase_add_test(templates, what_only_the_module_knows_cannot_be_named);
+    tcase_add_test(templates, attributes_set_only_by_the_module_cannot_be_given);
     tcase_add_test(templates, trusted_can_be_set_by_nobody);
     tcase_add_test(templates, a_key_that_always_asks_for_the_pin_is_private);
     tcase_add_test(templates, values_are_of_their_kind);

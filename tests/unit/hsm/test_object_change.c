@@ -165,7 +165,7 @@ START_TEST(a_copy_does_not_show_what_was_private)
 }
 END_TEST
 
-START_TEST(what_is_not_modifiable_is_copied_but_not_changed)
+START_TEST(unmodifiable_object_is_copied_but_not_changed)
 {
     struct template changes = {.count = 0};
     struct object *object = aes(CKA_MODIFIABLE, false), *result;
@@ -211,7 +211,7 @@ START_TEST(a_copy_of_what_is_not_modifiable_is_used_for_no_more)
 }
 END_TEST
 
-START_TEST(what_is_not_copyable_is_changed_but_not_copied)
+START_TEST(uncopyable_object_is_changed_but_not_copied)
 {
     struct template changes = {.count = 0};
     struct object *object = aes(CKA_COPYABLE, false), *result;
@@ -388,7 +388,7 @@ START_TEST(a_trusted_secret_key_stays_what_the_officer_has_seen)
 }
 END_TEST
 
-START_TEST(what_a_key_is_cannot_be_changed)
+START_TEST(defining_attributes_of_a_key_cannot_be_changed)
 {
     static const CK_ATTRIBUTE_TYPE numbers[] = {CKA_CLASS, CKA_KEY_TYPE, CKA_VALUE_LEN,
                                                 CKA_KEY_GEN_MECHANISM};
@@ -531,16 +531,16 @@ TEST_MAIN()
     tcase_add_test(tcase, usage_can_be_changed_both_ways);
     tcase_add_test(tcase, some_attributes_change_in_a_copy_alone);
     tcase_add_test(tcase, a_copy_does_not_show_what_was_private);
-    tcase_add_test(tcase, what_is_not_modifiable_is_copied_but_not_changed);
+    tcase_add_test(tcase, unmodifiable_object_is_copied_but_not_changed);
     tcase_add_test(tcase, a_copy_of_what_is_not_modifiable_is_used_for_no_more);
-    tcase_add_test(tcase, what_is_not_copyable_is_changed_but_not_copied);
+    tcase_add_test(tcase, uncopyable_object_is_changed_but_not_copied);
     tcase_add_test(tcase, a_copy_has_the_material_and_an_id_of_its_own);
     tcase_add_test(tcase, the_past_of_a_key_stays);
     tcase_add_test(tcase, a_check_value_can_be_taken_away_and_not_be_given);
     tcase_add_test(tcase, the_public_half_of_a_private_key_may_be_named_as_it_is);
     tcase_add_test(tcase, trust_is_given_by_the_officer_alone_and_to_what_is_not_private);
     tcase_add_test(tcase, a_trusted_secret_key_stays_what_the_officer_has_seen);
-    tcase_add_test(tcase, what_a_key_is_cannot_be_changed);
+    tcase_add_test(tcase, defining_attributes_of_a_key_cannot_be_changed);
     tcase_add_test(tcase, changes_are_checked_as_templates_are);
     tcase_add_test(tcase, a_certificate_can_be_given_another_id_and_label);
     tcase_add_test(tcase, the_subject_of_a_public_key_can_be_changed);

@@ -71,7 +71,7 @@ static enum qh_err decode_copy(struct bytes plain)
     return err;
 }
 
-START_TEST(what_is_encoded_decodes)
+START_TEST(encoded_object_decodes_with_or_without_material)
 {
     struct object *object = sample(), *with_material, *without_material;
     struct secret *plain;
@@ -211,7 +211,7 @@ START_TEST(every_truncation_and_every_addition_is_refused)
 }
 END_TEST
 
-START_TEST(what_breaks_the_format_is_refused)
+START_TEST(encodings_that_break_the_format_are_refused)
 {
     static const struct {
         const char *what;
@@ -353,7 +353,7 @@ START_TEST(a_session_object_opens_as_one_alone)
 }
 END_TEST
 
-START_TEST(what_is_no_sealed_object_is_refused)
+START_TEST(bytes_that_are_not_a_sealed_object_are_refused)
 {
     static const uint8_t zeroes[STORE_VALUE_SIZE_MAX + 1];
     struct object *opened = NULL;
@@ -402,7 +402,7 @@ static TCase *tests_of(const char *name, void (*use_form)(void))
 
     tcase_add_checked_fixture(tcase, use_form, NULL);
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, what_is_encoded_decodes);
+    tcase_add_test(tcase, encoded_object_decodes_with_or_without_material);
     tcase_add_test(tcase, values_on_both_sides_of_the_short_size_decode);
     tcase_add_test(tcase, every_truncation_and_every_addition_is_refused);
     tcase_add_test(tcase, an_object_fits_into_a_record_or_is_refused);
@@ -421,9 +421,9 @@ TEST_MAIN()
     tcase_add_test(tcase, the_encoding_is_the_documented_one);
     tcase_add_test(tcase, the_compact_encoding_is_the_documented_one);
     tcase_add_test(tcase, attributes_of_a_later_version_stay);
-    tcase_add_test(tcase, what_breaks_the_format_is_refused);
+    tcase_add_test(tcase, encodings_that_break_the_format_are_refused);
     tcase_add_test(tcase, key_material_cannot_hide_among_the_attributes);
-    tcase_add_test(tcase, what_is_no_sealed_object_is_refused);
+    tcase_add_test(tcase, bytes_that_are_not_a_sealed_object_are_refused);
     suite_add_tcase(suite, tcase);
     suite_add_tcase(suite, tests_of("wide", use_wide));
     suite_add_tcase(suite, tests_of("compact", use_compact));

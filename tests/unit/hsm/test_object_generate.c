@@ -258,7 +258,7 @@ START_TEST(templates_may_name_class_and_type_but_no_other_ones)
 }
 END_TEST
 
-START_TEST(what_comes_out_of_generating_cannot_be_named)
+START_TEST(generated_attributes_cannot_be_given_in_a_template)
 {
     struct template template, private_template;
 
@@ -332,7 +332,7 @@ TEST_MAIN()
     tcase_add_test(tcase, an_rsa_pair_has_the_size_and_exponent_asked_for);
     tcase_add_test(tcase, rsa_sizes_and_exponents_have_limits);
     tcase_add_test(tcase, templates_may_name_class_and_type_but_no_other_ones);
-    tcase_add_test(tcase, what_comes_out_of_generating_cannot_be_named);
+    tcase_add_test(tcase, generated_attributes_cannot_be_given_in_a_template);
     tcase_add_test(tcase, both_templates_are_checked_for_duplicates);
     tcase_add_test(tcase, a_secret_key_has_no_private_template);
     tcase_add_test(tcase, other_mechanisms_and_parameters_are_refused);

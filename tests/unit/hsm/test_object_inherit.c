@@ -99,7 +99,7 @@ START_TEST(a_key_with_the_bytes_of_its_base_is_hidden_as_that_is)
 }
 END_TEST
 
-START_TEST(what_only_trusted_keys_may_wrap_stays_so)
+START_TEST(derived_key_inherits_wrap_with_trusted)
 {
     struct mech_params mechanism = xor_data();
     struct template template;
@@ -120,7 +120,7 @@ START_TEST(what_only_trusted_keys_may_wrap_stays_so)
 END_TEST
 
 /* The token key's attributes allow reading it, but the policy forbids any export in clear. */
-START_TEST(what_the_policy_hides_is_not_shown_by_a_derived_key)
+START_TEST(derived_key_does_not_reveal_a_key_the_policy_hides)
 {
     struct mech_params mechanism = xor_data();
     struct template template;
@@ -222,8 +222,8 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tests, setup, NULL);
     tcase_add_test(tests, a_key_with_the_bytes_of_its_base_is_hidden_as_that_is);
-    tcase_add_test(tests, what_only_trusted_keys_may_wrap_stays_so);
-    tcase_add_test(tests, what_the_policy_hides_is_not_shown_by_a_derived_key);
+    tcase_add_test(tests, derived_key_inherits_wrap_with_trusted);
+    tcase_add_test(tests, derived_key_does_not_reveal_a_key_the_policy_hides);
     tcase_add_test(tests, a_one_way_mechanism_leaves_it_to_the_template);
     tcase_add_test(tests, of_two_keys_both_count);
     tcase_add_test(tests, a_hidden_key_is_cut_only_if_it_names_the_mechanism);

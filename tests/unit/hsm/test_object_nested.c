@@ -180,7 +180,7 @@ START_TEST(a_template_stays_with_its_key)
 }
 END_TEST
 
-START_TEST(what_does_not_match_is_not_wrapped)
+START_TEST(key_that_does_not_match_the_wrap_template_is_not_wrapped)
 {
     struct mech_params kwp = {.type = CKM_AES_KEY_WRAP_KWP};
     struct template nested = {.count = 0}, template;
@@ -208,7 +208,7 @@ START_TEST(what_does_not_match_is_not_wrapped)
 }
 END_TEST
 
-START_TEST(what_the_template_does_not_say_is_added)
+START_TEST(unwrap_template_adds_the_missing_attributes)
 {
     static const uint8_t value[16] = {1};
     struct template nested = {.count = 0}, template;
@@ -297,8 +297,8 @@ TEST_MAIN()
     tcase_add_test(group, templates_of_keys_have_limits);
     tcase_add_test(group, each_class_has_the_templates_of_what_it_does);
     tcase_add_test(group, a_template_stays_with_its_key);
-    tcase_add_test(group, what_does_not_match_is_not_wrapped);
-    tcase_add_test(group, what_the_template_does_not_say_is_added);
+    tcase_add_test(group, key_that_does_not_match_the_wrap_template_is_not_wrapped);
+    tcase_add_test(group, unwrap_template_adds_the_missing_attributes);
     tcase_add_test(group, a_token_object_is_asked_for);
     tcase_add_test(group, both_together_have_a_limit);
     return test_main(suite);

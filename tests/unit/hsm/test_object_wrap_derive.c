@@ -56,7 +56,7 @@ START_TEST(a_key_is_wrapped_if_it_is_extractable)
 }
 END_TEST
 
-START_TEST(what_asks_for_trust_is_wrapped_by_a_trusted_key_alone)
+START_TEST(key_that_requires_trust_is_wrapped_only_by_a_trusted_key)
 {
     struct object *key = aes(CKA_WRAP_WITH_TRUSTED, true), *wrapping = aes(CKA_PRIVATE, false);
     struct template trust = {.count = 0};
@@ -73,7 +73,7 @@ START_TEST(what_asks_for_trust_is_wrapped_by_a_trusted_key_alone)
 END_TEST
 
 /* A caller that chooses the IV could learn the key stream by also wrapping a known key. */
-START_TEST(what_asks_for_trust_is_not_wrapped_by_a_stream)
+START_TEST(key_that_requires_trust_is_not_wrapped_in_a_stream_mode)
 {
     struct object *key = aes(CKA_WRAP_WITH_TRUSTED, true), *wrapping = aes(CKA_PRIVATE, false);
     struct template trust = {.count = 0};
@@ -488,8 +488,8 @@ TEST_MAIN()
     TCase *group = add_case(suite, "wrap");
 
     tcase_add_test(group, a_key_is_wrapped_if_it_is_extractable);
-    tcase_add_test(group, what_asks_for_trust_is_wrapped_by_a_trusted_key_alone);
-    tcase_add_test(group, what_asks_for_trust_is_not_wrapped_by_a_stream);
+    tcase_add_test(group, key_that_requires_trust_is_wrapped_only_by_a_trusted_key);
+    tcase_add_test(group, key_that_requires_trust_is_not_wrapped_in_a_stream_mode);
     tcase_add_test(group, classes_and_mechanisms_go_together);
     group = add_case(suite, "unwrap");
     tcase_add_test(group, an_unwrapped_key_has_a_past_outside);

@@ -148,7 +148,7 @@ START_TEST(a_value_of_another_record_does_not_open)
 }
 END_TEST
 
-START_TEST(what_is_no_message_or_of_another_version_is_told)
+START_TEST(malformed_record_and_unknown_version_are_told_apart)
 {
     struct record_key key = record_key_settings();
     ProtobufCMessage *message = NULL;
@@ -250,7 +250,7 @@ TEST_MAIN()
     tcase_add_test(tcase, each_write_raises_the_counter);
     tcase_add_test(tcase, a_message_without_content_can_be_kept);
     tcase_add_test(tcase, a_value_of_another_record_does_not_open);
-    tcase_add_test(tcase, what_is_no_message_or_of_another_version_is_told);
+    tcase_add_test(tcase, malformed_record_and_unknown_version_are_told_apart);
     tcase_add_test(tcase, a_new_value_is_not_sealed_over_one_that_makes_no_sense);
     tcase_add_test(tcase, node_records_are_read_without_a_key_and_checked_with_it);
     tcase_add_test(tcase, a_message_that_is_too_long_is_refused);

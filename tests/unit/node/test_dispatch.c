@@ -573,7 +573,7 @@ START_TEST(a_refusal_says_for_how_long_what_is_allowed_and_what_to_do)
 }
 END_TEST
 
-START_TEST(what_names_no_partition_is_served_all_the_same)
+START_TEST(requests_that_name_no_partition_are_served_despite_staleness)
 {
     fixture_limit_staleness(20);
     ck_assert_int_eq(ask(index_of(QUADHSM__REQUEST__OP_RANDOM), (struct side){0}), QH_OK);
@@ -636,7 +636,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, a_request_without_the_right_does_not_count_against_the_rate);
     tcase_add_test(group, a_node_without_any_quorum_contact_is_beyond_every_limit);
     tcase_add_test(group, a_refusal_says_for_how_long_what_is_allowed_and_what_to_do);
-    tcase_add_test(group, what_names_no_partition_is_served_all_the_same);
+    tcase_add_test(group, requests_that_name_no_partition_are_served_despite_staleness);
     tcase_add_test(group, the_limit_tells_nothing_to_strangers);
     return suite;
 }

@@ -33,7 +33,7 @@ static void use_processors(unsigned count)
     resources_want(&config, &wanted);
 }
 
-START_TEST(what_is_wanted_gives_full_caches)
+START_TEST(wanted_resources_give_full_caches)
 {
     static const unsigned processors[] = {1, 2, 24, 64, NODE_THREADS_MAX};
 
@@ -157,7 +157,7 @@ START_TEST(defaults_are_lowered_to_what_the_machine_allows)
 }
 END_TEST
 
-START_TEST(what_was_chosen_is_not_lowered)
+START_TEST(configured_thread_counts_are_not_lowered)
 {
     struct resources allowed = wanted;
 
@@ -284,14 +284,14 @@ static Suite *make_suite(void)
     TCase *group = tcase_create("resources");
 
     tcase_add_checked_fixture(group, begin, NULL);
-    tcase_add_test(group, what_is_wanted_gives_full_caches);
+    tcase_add_test(group, wanted_resources_give_full_caches);
     tcase_add_test(group, caches_shrink_with_the_memory);
     tcase_add_test(group, the_limit_decides_what_is_locked);
     tcase_add_test(group, a_machine_that_swaps_gets_fewer_threads_if_that_locks_the_keys);
     tcase_add_test(group, every_configuration_fits_the_kernels_mappings);
     tcase_add_test(group, clients_do_not_take_the_descriptors_of_the_node);
     tcase_add_test(group, defaults_are_lowered_to_what_the_machine_allows);
-    tcase_add_test(group, what_was_chosen_is_not_lowered);
+    tcase_add_test(group, configured_thread_counts_are_not_lowered);
     tcase_add_test(group, a_witness_needs_no_descriptors_for_clients);
     tcase_add_test(group, too_little_of_anything_names_the_line_to_change);
     tcase_add_test(group, fewer_threads_are_not_advised_if_they_do_not_help);

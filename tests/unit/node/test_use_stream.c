@@ -260,7 +260,7 @@ START_TEST(a_pin_that_was_shown_for_the_operation_is_good_to_its_end)
 }
 END_TEST
 
-START_TEST(what_is_too_much_is_told_with_what_to_do)
+START_TEST(oversized_data_is_refused_with_the_limit_stated)
 {
     struct use use;
 
@@ -300,7 +300,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, another_client_does_not_get_the_use);
     tcase_add_test(tcase, a_stream_ends_with_its_key_its_login_and_its_client);
     tcase_add_test(tcase, a_pin_that_was_shown_for_the_operation_is_good_to_its_end);
-    tcase_add_test(tcase, what_is_too_much_is_told_with_what_to_do);
+    tcase_add_test(tcase, oversized_data_is_refused_with_the_limit_stated);
     tcase_add_test(tcase, a_refusal_names_the_rule_of_the_partition);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -36,7 +36,7 @@ static void assert_label(const char *label)
     ck_assert_mem_eq(name, label, strlen(label));
 }
 
-START_TEST(what_was_read_before_a_change_does_not_hide_it)
+START_TEST(attributes_read_before_a_change_do_not_hide_it)
 {
     CK_MECHANISM mechanism = {CKM_ECDSA, NULL, 0};
     CK_OBJECT_HANDLE found[8];
@@ -140,7 +140,7 @@ TEST_MAIN_WITH_THREADS()
     TCase *tcase = tcase_create("between");
 
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, what_was_read_before_a_change_does_not_hide_it);
+    tcase_add_test(tcase, attributes_read_before_a_change_do_not_hide_it);
     if (!follows_no_forks) {
         tcase_add_test(tcase, a_login_is_taken_up_without_the_modules_lock);
     }

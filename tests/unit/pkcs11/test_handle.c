@@ -221,7 +221,7 @@ START_TEST(a_logout_takes_the_private_objects_of_its_slot)
 }
 END_TEST
 
-START_TEST(what_an_operation_holds_outlives_the_handle)
+START_TEST(value_held_by_an_operation_outlives_the_handle)
 {
     uint64_t handle = put(&objects, 1, 0, 7, false);
     struct objects_entry *entry = objects_find(&objects, 1, handle);
@@ -287,7 +287,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_same_id_in_another_slot_is_another_object);
     tcase_add_test(tcase, session_objects_end_with_their_session_and_no_others);
     tcase_add_test(tcase, a_logout_takes_the_private_objects_of_its_slot);
-    tcase_add_test(tcase, what_an_operation_holds_outlives_the_handle);
+    tcase_add_test(tcase, value_held_by_an_operation_outlives_the_handle);
     tcase_add_test(tcase, the_objects_used_longest_ago_are_let_go_of_and_keep_their_handles);
     tcase_add_test(tcase, a_forgotten_object_can_be_removed);
     suite_add_tcase(suite, tcase);

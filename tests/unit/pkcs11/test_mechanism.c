@@ -208,7 +208,7 @@ START_TEST(simple_derivations_take_data_or_a_key_or_a_bit)
 END_TEST
 
 /* The sample of PKCS#11 for SCP03. */
-START_TEST(what_a_prf_is_given_is_written_piece_by_piece)
+START_TEST(prf_data_parameters_are_written_piece_by_piece)
 {
     static const uint8_t wanted[] = {4, 0, 2, 0, 0xde, 0xad, 3, 0, 2, 0, 1, 1, 2, 0};
     uint8_t label[] = {0xde, 0xad};
@@ -429,7 +429,7 @@ START_TEST(only_wrapping_takes_the_parameters_for_wrapping)
 END_TEST
 
 /* Java drops what goes one way only. */
-START_TEST(what_is_offered_goes_both_ways_and_is_implemented)
+START_TEST(offered_mechanisms_work_in_both_directions)
 {
     unsigned count = 0;
     const struct mech_info *table = mech_table(&count);
@@ -624,7 +624,7 @@ static void add_cases(TCase *tcase)
     tcase_add_test(tcase, hashes_for_ml_dsa_are_named);
     tcase_add_test(tcase, ccm_says_how_much_there_will_be);
     tcase_add_test(tcase, simple_derivations_take_data_or_a_key_or_a_bit);
-    tcase_add_test(tcase, what_a_prf_is_given_is_written_piece_by_piece);
+    tcase_add_test(tcase, prf_data_parameters_are_written_piece_by_piece);
     tcase_add_test(tcase, pss_takes_hash_mgf_and_salt_each_as_it_is_said);
     tcase_add_test(tcase, oaep_is_normal_without_a_label_and_takes_one);
     tcase_add_test(tcase, cbc_takes_one_block_and_nothing_else);
@@ -633,7 +633,7 @@ static void add_cases(TCase *tcase)
     tcase_add_test(tcase, a_mechanism_without_a_parameter_does_not_read_one);
     tcase_add_test(tcase, only_signing_looks_at_the_kind_of_hedging);
     tcase_add_test(tcase, only_wrapping_takes_the_parameters_for_wrapping);
-    tcase_add_test(tcase, what_is_offered_goes_both_ways_and_is_implemented);
+    tcase_add_test(tcase, offered_mechanisms_work_in_both_directions);
     tcase_add_test(tcase, keys_fit_by_class_type_use_and_allowed_mechanisms);
     tcase_add_test(tcase, hmac_takes_generic_secrets_and_keys_for_hmac);
     tcase_add_test(tcase, mechanisms_that_hash_first_have_a_plain_one);

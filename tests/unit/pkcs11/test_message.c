@@ -527,7 +527,7 @@ static struct key_pair make_recovering(void)
     return pair;
 }
 
-START_TEST(what_was_signed_is_recovered)
+START_TEST(signed_data_is_recovered)
 {
     CK_MECHANISM mechanism = {CKM_RSA_PKCS, NULL, 0};
     CK_MECHANISM raw = {CKM_RSA_X_509, NULL, 0};
@@ -598,7 +598,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_long_message_in_parts_is_sent_a_few_times_and_no_more);
     tcase_add_test(tcase, messages_are_signed_one_after_the_other);
     tcase_add_test(tcase, two_operations_go_on_together);
-    tcase_add_test(tcase, what_was_signed_is_recovered);
+    tcase_add_test(tcase, signed_data_is_recovered);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -446,7 +446,7 @@ START_TEST(the_same_search_is_answered_again_without_asking)
 }
 END_TEST
 
-START_TEST(what_was_not_found_is_asked_for_each_time)
+START_TEST(search_that_found_nothing_is_not_cached)
 {
     start_caching(60000);
     assert_finds("a", 0, 1);
@@ -480,7 +480,7 @@ START_TEST(a_change_of_this_process_ends_what_is_kept)
 }
 END_TEST
 
-START_TEST(what_others_change_is_seen_with_the_next_answer)
+START_TEST(changes_by_others_are_seen_with_the_next_answer)
 {
     CK_BYTE random[8];
 
@@ -510,7 +510,7 @@ START_TEST(a_search_of_another_login_is_no_answer)
 }
 END_TEST
 
-START_TEST(what_is_kept_grows_old)
+START_TEST(cached_search_results_expire)
 {
     start_caching(100);
     make_data(CK_TRUE, CK_FALSE, "a");
@@ -702,7 +702,7 @@ START_TEST(a_destroyed_object_has_no_handle_any_more)
 }
 END_TEST
 
-START_TEST(what_somebody_else_destroyed_is_noticed_when_it_is_used)
+START_TEST(object_destroyed_by_somebody_else_is_noticed_on_use)
 {
     CK_MECHANISM mechanism = {CKM_ECDSA, NULL, 0};
     CK_BYTE data[64] = {1};
@@ -771,7 +771,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_reading_session_makes_session_objects_alone);
     tcase_add_test(tcase, a_copy_is_an_object_of_its_own);
     tcase_add_test(tcase, a_destroyed_object_has_no_handle_any_more);
-    tcase_add_test(tcase, what_somebody_else_destroyed_is_noticed_when_it_is_used);
+    tcase_add_test(tcase, object_destroyed_by_somebody_else_is_noticed_on_use);
     tcase_add_test(tcase, templates_that_make_no_sense_are_refused_with_the_standards_words);
     suite_add_tcase(suite, tcase);
     tcase_set_timeout(search, 60);
@@ -781,11 +781,11 @@ TEST_MAIN()
     tcase_add_test(search, objects_that_go_during_a_search_are_left_out);
     tcase_add_test(search, a_list_is_read_with_few_questions);
     tcase_add_test(search, the_same_search_is_answered_again_without_asking);
-    tcase_add_test(search, what_was_not_found_is_asked_for_each_time);
+    tcase_add_test(search, search_that_found_nothing_is_not_cached);
     tcase_add_test(search, a_change_of_this_process_ends_what_is_kept);
-    tcase_add_test(search, what_others_change_is_seen_with_the_next_answer);
+    tcase_add_test(search, changes_by_others_are_seen_with_the_next_answer);
     tcase_add_test(search, a_search_of_another_login_is_no_answer);
-    tcase_add_test(search, what_is_kept_grows_old);
+    tcase_add_test(search, cached_search_results_expire);
     tcase_add_test(search, nothing_is_kept_if_nobody_wants_it);
     tcase_add_test(search, long_searches_are_not_kept);
     suite_add_tcase(suite, search);

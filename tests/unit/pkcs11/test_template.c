@@ -301,7 +301,7 @@ START_TEST(sizes_are_told_and_values_given)
 }
 END_TEST
 
-START_TEST(what_cannot_be_given_is_said_and_the_rest_given)
+START_TEST(unavailable_attributes_are_reported_and_the_rest_returned)
 {
     struct attributes_fixture fixture = {.count = 0};
     struct quadhsm_object *object = rsa_private(&fixture);
@@ -395,7 +395,7 @@ static void add_cases(TCase *tcase)
     tcase_add_test(tcase, misaligned_memory_is_read_and_written);
     tcase_add_test(tcase, a_template_matches_an_object_that_has_all_of_it);
     tcase_add_test(tcase, sizes_are_told_and_values_given);
-    tcase_add_test(tcase, what_cannot_be_given_is_said_and_the_rest_given);
+    tcase_add_test(tcase, unavailable_attributes_are_reported_and_the_rest_returned);
     tcase_add_test(tcase, all_types_that_an_application_knows_of_may_be_asked_for_at_once);
     tcase_add_test(tcase, a_value_is_sensitive_only_where_a_key_has_one);
     tcase_add_test(tcase, lists_of_mechanisms_come_out_as_numbers);

@@ -119,7 +119,7 @@ START_TEST(each_key_is_called_by_its_name_when_it_is_wrong)
 }
 END_TEST
 
-START_TEST(what_somebody_else_destroyed_is_told_apart)
+START_TEST(destroyed_wrapping_key_and_destroyed_wrapped_key_are_told_apart)
 {
     CK_BYTE wrapped[64];
     CK_ULONG size = sizeof wrapped;
@@ -356,7 +356,7 @@ START_TEST(keys_are_made_of_keys_and_data)
 }
 END_TEST
 
-START_TEST(what_is_wrong_with_a_derivation_is_said)
+START_TEST(invalid_derivations_get_specific_errors)
 {
     CK_ECDH1_DERIVE_PARAMS ecdh = {CKD_NULL, 0, NULL, 65, NULL};
     CK_MECHANISM mechanism = {CKM_ECDH1_DERIVE, &ecdh, sizeof ecdh};
@@ -500,13 +500,13 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, a_key_goes_out_and_comes_back);
     tcase_add_test(tcase, each_key_is_called_by_its_name_when_it_is_wrong);
-    tcase_add_test(tcase, what_somebody_else_destroyed_is_told_apart);
+    tcase_add_test(tcase, destroyed_wrapping_key_and_destroyed_wrapped_key_are_told_apart);
     tcase_add_test(tcase, trust_and_private_keys_are_respected);
     tcase_add_test(tcase, rsa_wraps_in_the_cluster);
     tcase_add_test(tcase, ivs_of_key_wrap_have_their_size);
     tcase_add_test(tcase, both_sides_derive_the_same);
     tcase_add_test(tcase, keys_are_made_of_keys_and_data);
-    tcase_add_test(tcase, what_is_wrong_with_a_derivation_is_said);
+    tcase_add_test(tcase, invalid_derivations_get_specific_errors);
     tcase_add_test(tcase, hkdf_takes_its_salt_as_data_as_a_key_or_not_at_all);
     tcase_add_test(tcase, a_template_of_a_key_makes_token_objects);
     suite_add_tcase(suite, tcase);

@@ -203,7 +203,7 @@ START_TEST(a_transaction_is_too_late_past_its_last_revision)
 }
 END_TEST
 
-START_TEST(what_is_no_transaction_changes_nothing)
+START_TEST(malformed_transaction_changes_nothing)
 {
     uint8_t header[TXN_HEADER_SIZE] = {TXN_VERSION + 1};
     struct bytes encoded = {header, sizeof header};
@@ -459,7 +459,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_first_failed_compare_is_the_answer_and_nothing_is_written);
     tcase_add_test(tcase, compares_do_not_see_the_writes_beside_them);
     tcase_add_test(tcase, a_transaction_is_too_late_past_its_last_revision);
-    tcase_add_test(tcase, what_is_no_transaction_changes_nothing);
+    tcase_add_test(tcase, malformed_transaction_changes_nothing);
     tcase_add_test(tcase, once_is_applied_once);
     tcase_add_test(tcase, no_copy_of_a_proposal_is_applied_after_its_answer_expired);
     tcase_add_test(tcase, a_record_goes_when_the_revision_reaches_its_end);

@@ -52,7 +52,7 @@ static void assert_span(struct bytes span, const char *chars)
     ck_assert_int_eq(bytes_compare(span, text(chars)), 0);
 }
 
-START_TEST(what_is_built_decodes)
+START_TEST(built_transaction_decodes)
 {
     struct buffer encoded = build_sample();
     struct txn txn;
@@ -446,7 +446,7 @@ TEST_MAIN()
     Suite *suite = suite_create("txn");
     TCase *tcase = tcase_create("txn");
 
-    tcase_add_test(tcase, what_is_built_decodes);
+    tcase_add_test(tcase, built_transaction_decodes);
     tcase_add_test(tcase, the_encoding_is_the_documented_one);
     tcase_add_test(tcase, an_empty_transaction_is_a_header);
     tcase_add_test(tcase, once_compares_and_writes_its_answer_first);

@@ -47,7 +47,7 @@ START_TEST(bytes_come_out_as_they_went_in)
 }
 END_TEST
 
-START_TEST(what_has_left_is_wiped)
+START_TEST(dropped_bytes_are_wiped)
 {
     struct wire_buffer buffer = {0};
 
@@ -97,7 +97,7 @@ static Suite *make_suite(void)
     TCase *group = tcase_create("wire_buffer");
 
     tcase_add_test(group, bytes_come_out_as_they_went_in);
-    tcase_add_test(group, what_has_left_is_wiped);
+    tcase_add_test(group, dropped_bytes_are_wiped);
     tcase_add_test(group, moving_leaves_nothing_behind);
     tcase_add_test(group, an_empty_buffer_keeps_a_little_room_and_returns_much);
     suite_add_tcase(suite, group);

@@ -184,7 +184,7 @@ START_TEST(a_renewed_folder_keeps_its_key_and_configuration)
 }
 END_TEST
 
-START_TEST(what_failed_leaves_nothing_behind)
+START_TEST(abandoned_credentials_leave_nothing_behind)
 {
     struct credentials credentials;
 
@@ -269,7 +269,7 @@ TEST_MAIN()
     tcase_add_test(tcase, nothing_is_overwritten);
     tcase_add_test(tcase, a_key_stays_where_it_was_made);
     tcase_add_test(tcase, a_renewed_folder_keeps_its_key_and_configuration);
-    tcase_add_test(tcase, what_failed_leaves_nothing_behind);
+    tcase_add_test(tcase, abandoned_credentials_leave_nothing_behind);
     tcase_add_test(tcase, an_unfinished_folder_is_continued_with_its_key);
     tcase_add_test(tcase, missing_parents_of_the_folder_are_made);
     tcase_add_test(tcase, name_that_no_certificate_can_have_is_refused);

@@ -157,7 +157,7 @@ START_TEST(changed_file_changes_members_one_by_one_and_policies)
 }
 END_TEST
 
-START_TEST(what_does_not_fit_is_a_conflict)
+START_TEST(wrong_node_name_or_cluster_is_a_conflict)
 {
     be_complete();
     (void)snprintf(seen[1].node, sizeof(seen[1].node), "gamma");
@@ -648,7 +648,7 @@ TEST_MAIN()
     tcase_add_test(tcase, interrupted_run_goes_on);
     tcase_add_test(tcase, stopped_cluster_is_started_before_it_is_compared);
     tcase_add_test(tcase, changed_file_changes_members_one_by_one_and_policies);
-    tcase_add_test(tcase, what_does_not_fit_is_a_conflict);
+    tcase_add_test(tcase, wrong_node_name_or_cluster_is_a_conflict);
     tcase_add_test(tcase, lost_disk_and_lost_credentials_are_conflicts);
     tcase_add_test(tcase, other_packages_are_left_to_an_upgrade);
     tcase_add_test(tcase, chaos_is_installed_on_hosts_of_this_build_that_lack_it);

@@ -374,7 +374,7 @@ START_TEST(rsa_key_whose_signatures_do_not_verify_is_refused)
 }
 END_TEST
 
-START_TEST(what_is_damaged_or_no_key_is_refused)
+START_TEST(damaged_or_keyless_files_are_refused)
 {
     uint8_t *der = NULL;
     int size = i2d_PrivateKey(rsa, &der);
@@ -465,7 +465,7 @@ TEST_MAIN()
     tcase_add_test(tcase, secrets_of_triple_des_get_their_parity);
     tcase_add_test(tcase, keys_that_we_do_not_take_are_refused_with_what_we_take);
     tcase_add_test(tcase, rsa_key_whose_signatures_do_not_verify_is_refused);
-    tcase_add_test(tcase, what_is_damaged_or_no_key_is_refused);
+    tcase_add_test(tcase, damaged_or_keyless_files_are_refused);
     tcase_add_test(tcase, files_are_bounded_before_they_are_parsed);
     tcase_add_test(tcase, raw_secrets_have_the_sizes_of_their_kind);
     suite_add_tcase(suite, tcase);

@@ -302,7 +302,7 @@ START_TEST(both_halves_of_a_key_are_one_key)
 }
 END_TEST
 
-START_TEST(what_is_no_object_is_named)
+START_TEST(certificate_request_is_named_and_left_out)
 {
     EVP_PKEY *other = make("ED25519", NULL);
     X509_REQ *request = X509_REQ_new();
@@ -359,7 +359,7 @@ TEST_MAIN()
     tcase_add_test(tcase, rsa_numbers_without_primes_are_completed);
     tcase_add_test(tcase, keys_of_openssh_are_read);
     tcase_add_test(tcase, both_halves_of_a_key_are_one_key);
-    tcase_add_test(tcase, what_is_no_object_is_named);
+    tcase_add_test(tcase, certificate_request_is_named_and_left_out);
     tcase_add_test(tcase, files_of_other_programs_are_refused_with_the_way);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

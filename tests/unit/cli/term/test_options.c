@@ -110,7 +110,7 @@ START_TEST(number_that_may_be_left_out_never_takes_the_next_argument)
 }
 END_TEST
 
-START_TEST(what_is_unknown_missing_or_too_much_is_named)
+START_TEST(unknown_missing_or_surplus_arguments_are_named)
 {
     ck_assert_int_eq(PARSE("a", "--outt=d"), QH_EINVAL);
     error_has("there is no option --outt;");
@@ -269,7 +269,7 @@ TEST_MAIN()
     tcase_add_test(tcase, options_that_may_be_repeated_keep_their_order);
     tcase_add_test(tcase, number_is_taken_in_its_range_and_refused_outside);
     tcase_add_test(tcase, number_that_may_be_left_out_never_takes_the_next_argument);
-    tcase_add_test(tcase, what_is_unknown_missing_or_too_much_is_named);
+    tcase_add_test(tcase, unknown_missing_or_surplus_arguments_are_named);
     tcase_add_test(tcase, help_needs_nothing_else);
     tcase_add_test(tcase, repeated_options_are_bounded);
     tcase_add_test(tcase, help_shows_every_option_an_example_and_the_exit_status);

@@ -168,7 +168,7 @@ START_TEST(error_says_what_happened_and_what_to_do)
 }
 END_TEST
 
-START_TEST(what_the_cluster_says_to_do_stands_alone)
+START_TEST(advice_from_the_cluster_stands_alone)
 {
     (void)output_fail(&output, QH_EPINLOCKED, "wait a minute", "logging in");
     said("quadhsm: logging in: the role is locked after too many wrong PINs\n  wait a minute\n");
@@ -350,7 +350,7 @@ TEST_MAIN()
     tcase_add_test(tcase, time_is_written_in_utc);
     tcase_add_test(tcase, empty_table_prints_its_heads);
     tcase_add_test(tcase, error_says_what_happened_and_what_to_do);
-    tcase_add_test(tcase, what_the_cluster_says_to_do_stands_alone);
+    tcase_add_test(tcase, advice_from_the_cluster_stands_alone);
     tcase_add_test(tcase, nodes_that_were_tried_stand_beside_what_to_do);
     tcase_add_test(tcase, an_error_of_a_file_is_not_blamed_on_locked_memory);
     tcase_add_test(tcase, error_begins_with_what_happened);

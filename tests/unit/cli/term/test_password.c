@@ -272,7 +272,7 @@ START_TEST(too_short_a_password_is_not_asked_for_again)
 }
 END_TEST
 
-START_TEST(what_is_no_terminal_is_refused)
+START_TEST(prompt_without_a_terminal_is_refused)
 {
     struct password_ask ask = {.prompt = "PIN", .size_min = 4};
     int fds[2];
@@ -299,7 +299,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(tcase, typed_password_is_not_shown);
     tcase_add_test(tcase, new_password_is_typed_twice);
     tcase_add_test(tcase, too_short_a_password_is_not_asked_for_again);
-    tcase_add_test(tcase, what_is_no_terminal_is_refused);
+    tcase_add_test(tcase, prompt_without_a_terminal_is_refused);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -203,7 +203,7 @@ START_TEST(a_wrong_pin_is_told_and_tried_once)
 }
 END_TEST
 
-START_TEST(what_is_no_login_is_not_sent)
+START_TEST(invalid_logins_are_not_sent)
 {
     char pin[PIN_SIZE_MAX + 1] = {0};
 
@@ -268,7 +268,7 @@ START_TEST(a_context_login_is_for_one_use)
 }
 END_TEST
 
-START_TEST(who_changes_the_own_pin_stays_logged_in)
+START_TEST(role_stays_logged_in_after_changing_its_own_pin)
 {
     struct client_ticket before, after;
 
@@ -701,10 +701,10 @@ TEST_MAIN()
     tcase_add_test(tcase, a_login_gives_a_ticket_that_is_sent_from_then_on);
     tcase_add_test(tcase, a_login_that_meets_a_change_of_the_pin_is_repeated);
     tcase_add_test(tcase, a_wrong_pin_is_told_and_tried_once);
-    tcase_add_test(tcase, what_is_no_login_is_not_sent);
+    tcase_add_test(tcase, invalid_logins_are_not_sent);
     tcase_add_test(tcase, a_ticket_that_has_ended_is_a_logout);
     tcase_add_test(tcase, a_context_login_is_for_one_use);
-    tcase_add_test(tcase, who_changes_the_own_pin_stays_logged_in);
+    tcase_add_test(tcase, role_stays_logged_in_after_changing_its_own_pin);
     tcase_add_test(tcase, a_login_is_renewed_though_nobody_calls);
     tcase_add_test(tcase, without_a_thread_calls_renew_the_login);
     tcase_add_test(tcase, a_failed_renewal_fails_no_call_and_is_not_repeated_at_once);

@@ -177,7 +177,7 @@ START_TEST(a_node_that_has_left_goes_and_a_seed_stays)
 }
 END_TEST
 
-START_TEST(what_stays_keeps_its_health)
+START_TEST(endpoint_that_stays_listed_keeps_its_health)
 {
     struct health_pong pong = {.readiness = QUADHSM_READY};
 
@@ -423,7 +423,7 @@ START_TEST(a_list_that_a_release_may_have_cut_is_asked_for_again)
 }
 END_TEST
 
-START_TEST(what_is_written_is_read)
+START_TEST(written_endpoints_file_reads_back)
 {
     Quadhsm__EndpointList *list;
     struct stat info;
@@ -561,7 +561,7 @@ TEST_MAIN()
     tcase_add_test(tcase, an_older_list_changes_nothing);
     tcase_add_test(tcase, a_new_generation_or_another_cluster_is_newer_at_any_revision);
     tcase_add_test(tcase, a_node_that_has_left_goes_and_a_seed_stays);
-    tcase_add_test(tcase, what_stays_keeps_its_health);
+    tcase_add_test(tcase, endpoint_that_stays_listed_keeps_its_health);
     tcase_add_test(tcase, another_node_at_the_same_address_is_a_stranger);
     tcase_add_test(tcase, the_largest_set_fits);
     tcase_add_test(tcase, two_names_of_one_node_are_not_tried_twice);
@@ -574,7 +574,7 @@ TEST_MAIN()
     tcase_add_test(tcase, seeds_do_not_make_a_small_cluster_large);
     tcase_add_test(tcase, the_longest_list_is_cached_and_a_release_can_read_its_beginning);
     tcase_add_test(tcase, a_list_that_a_release_may_have_cut_is_asked_for_again);
-    tcase_add_test(tcase, what_is_written_is_read);
+    tcase_add_test(tcase, written_endpoints_file_reads_back);
     tcase_add_test(tcase, writing_replaces_and_leaves_nothing_else);
     tcase_add_test(tcase, a_missing_folder_is_made);
     tcase_add_test(tcase, a_missing_file_is_not_found);

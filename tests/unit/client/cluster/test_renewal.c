@@ -202,7 +202,7 @@ START_TEST(the_files_are_replaced_and_the_new_certificate_is_presented)
 }
 END_TEST
 
-START_TEST(what_cannot_be_written_is_kept_until_the_old_one_ends)
+START_TEST(unwritable_certificate_is_held_until_the_old_ones_last_day)
 {
     char text[RENEWAL_TEXT_ROOM], blocked[320], inside[340];
     struct buffer cert;
@@ -364,7 +364,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, set_up, tear_down);
     tcase_add_test(tcase, a_node_is_asked_after_two_thirds_of_the_life_and_once_a_day);
     tcase_add_test(tcase, the_files_are_replaced_and_the_new_certificate_is_presented);
-    tcase_add_test(tcase, what_cannot_be_written_is_kept_until_the_old_one_ends);
+    tcase_add_test(tcase, unwritable_certificate_is_held_until_the_old_ones_last_day);
     tcase_add_test(tcase, a_certificate_that_a_child_cannot_write_reaches_its_parent);
     tcase_add_test(tcase, the_board_gives_a_whole_post_once);
     tcase_add_loop_test(tcase, the_warning_says_what_is_wrong_with_the_file, 0, 2);

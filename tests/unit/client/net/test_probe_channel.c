@@ -185,7 +185,7 @@ START_TEST(a_client_is_no_node)
 }
 END_TEST
 
-START_TEST(what_was_received_is_wiped_in_openssl_too)
+START_TEST(openssl_is_set_to_wipe_received_plaintext)
 {
     start_peer("alpha");
     ck_assert_uint_ne(SSL_CTX_get_options(context) & SSL_OP_CLEANSE_PLAINTEXT, 0);
@@ -480,7 +480,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_request_may_be_submitted_before_the_handshake);
     tcase_add_test(tcase, another_node_than_expected_is_refused);
     tcase_add_test(tcase, a_client_is_no_node);
-    tcase_add_test(tcase, what_was_received_is_wiped_in_openssl_too);
+    tcase_add_test(tcase, openssl_is_set_to_wipe_received_plaintext);
     tcase_add_test(tcase, a_witness_is_no_node_to_clients);
     tcase_add_test(tcase, a_certificate_without_a_name_is_refused);
     tcase_add_test(tcase, another_authority_is_refused);

@@ -231,7 +231,7 @@ START_TEST(wrong_oaep_is_refused_as_openssl_refuses_it)
 }
 END_TEST
 
-START_TEST(what_is_wrong_is_left_to_the_ordinary_call)
+START_TEST(unsuitable_operations_are_left_to_the_ordinary_call)
 {
     struct mech_params pkcs1 = {.type = CKM_RSA_PKCS}, raw = {.type = CKM_RSA_X_509};
     struct mech_params other = {.type = CKM_ECDSA}, hashed = {.type = CKM_SHA256_RSA_PKCS};
@@ -358,7 +358,7 @@ TEST_MAIN()
     tcase_add_test(tcase, messages_are_decrypted_alike);
     tcase_add_test(tcase, oaep_is_opened_alike);
     tcase_add_test(tcase, wrong_oaep_is_refused_as_openssl_refuses_it);
-    tcase_add_test(tcase, what_is_wrong_is_left_to_the_ordinary_call);
+    tcase_add_test(tcase, unsuitable_operations_are_left_to_the_ordinary_call);
     tcase_add_test(tcase, a_batch_has_keys_of_several_sizes_and_ends_with_its_last_place);
     tcase_add_test(tcase, a_key_may_go_before_the_batch_runs);
     tcase_add_test(tcase, more_keys_than_places_take_turns);

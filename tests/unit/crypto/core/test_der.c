@@ -72,7 +72,7 @@ START_TEST(lengths_of_every_form_are_written_and_read_back)
 }
 END_TEST
 
-START_TEST(what_does_not_fit_is_not_written)
+START_TEST(oversized_element_is_not_written)
 {
     static uint8_t content[DER_SIZE_MAX + 1], large[DER_SIZE_MAX + 16];
     struct der_writer writer;
@@ -168,7 +168,7 @@ TEST_MAIN()
     tcase_add_test(tests, elements_with_the_right_tag_and_length_are_read);
     tcase_add_test(tests, lengths_have_one_form);
     tcase_add_test(tests, lengths_of_every_form_are_written_and_read_back);
-    tcase_add_test(tests, what_does_not_fit_is_not_written);
+    tcase_add_test(tests, oversized_element_is_not_written);
     tcase_add_test(tests, integers_are_not_negative_and_as_short_as_can_be);
     tcase_add_test(tests, integers_are_written_in_their_shortest_form);
     tcase_add_test(tests, bit_strings_are_whole_bytes);

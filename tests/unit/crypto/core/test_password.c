@@ -83,7 +83,7 @@ START_TEST(two_verifiers_of_one_pin_differ)
 }
 END_TEST
 
-START_TEST(what_is_no_verifier_is_told_from_a_wrong_pin)
+START_TEST(malformed_verifier_is_distinguished_from_a_wrong_pin)
 {
     char verifier[PASSWORD_VERIFIER_SIZE];
     char full[PASSWORD_VERIFIER_SIZE];
@@ -161,7 +161,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_right_pin_passes_and_a_wrong_one_does_not);
     tcase_add_loop_test(tcase, one_line_end_may_follow_the_pin, 0, 5);
     tcase_add_test(tcase, two_verifiers_of_one_pin_differ);
-    tcase_add_test(tcase, what_is_no_verifier_is_told_from_a_wrong_pin);
+    tcase_add_test(tcase, malformed_verifier_is_distinguished_from_a_wrong_pin);
     tcase_add_test(tcase, a_verifier_of_other_costs_is_refused);
     tcase_add_test(tcase, a_derived_key_depends_on_passphrase_and_salt);
     if (ADDRESS_SPACE_LIMITED) {

@@ -56,7 +56,7 @@ static enum qh_err open_at(const struct secret *with, struct seal_place place, c
     return seal_open(with, &place, (struct bytes){base, sealed_size}, plain, sizeof plain, &size);
 }
 
-START_TEST(what_was_closed_opens_again)
+START_TEST(sealed_value_opens_again)
 {
     struct seal_place place = place_of("a");
     uint8_t sealed[ROOM], plain[ROOM];
@@ -259,7 +259,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("seal");
 
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, what_was_closed_opens_again);
+    tcase_add_test(tcase, sealed_value_opens_again);
     tcase_add_test(tcase, the_layout_is_the_one_of_the_header);
     tcase_add_test(tcase, two_seals_of_one_text_differ);
     tcase_add_test(tcase, another_place_or_key_does_not_open);

@@ -211,7 +211,7 @@ START_TEST(a_mechanism_that_hashes_first_names_the_plain_one)
 END_TEST
 
 /* Every mechanism with every key: it works if and only if the table says so. */
-START_TEST(what_does_not_fit_is_refused_by_name)
+START_TEST(mismatched_mechanisms_and_keys_get_specific_errors)
 {
     static const uint8_t value[32] = {9, 8, 7};
     struct key *keys[10];
@@ -376,7 +376,7 @@ TEST_MAIN()
     tcase_add_test(tests, flags_come_in_pairs);
     tcase_add_test(tests, keys_of_other_types_are_taken_where_that_makes_sense);
     tcase_add_test(tests, a_mechanism_that_hashes_first_names_the_plain_one);
-    tcase_add_test(tests, what_does_not_fit_is_refused_by_name);
+    tcase_add_test(tests, mismatched_mechanisms_and_keys_get_specific_errors);
     tcase_add_test(tests, a_mechanism_that_does_not_exist_is_refused);
     tcase_add_test(tests, memory_that_runs_out_is_an_error_and_the_key_survives);
     suite_add_tcase(suite, tests);

@@ -632,7 +632,7 @@ START_TEST(rsa_aes_key_wrap_checks_everything)
 }
 END_TEST
 
-START_TEST(what_cannot_wrap_is_refused_by_name)
+START_TEST(mechanisms_and_keys_that_cannot_wrap_get_specific_errors)
 {
     struct key *aes = secret_key(CKK_AES, hex(KEK_128));
     struct key *generic = secret_key(CKK_GENERIC_SECRET, hex(KEK_128));
@@ -711,7 +711,7 @@ TEST_MAIN()
     tcase_add_test(tests, wrong_pkcs1_padding_unwraps_to_bytes_that_stay_the_same);
     tcase_add_test(tests, rsa_aes_key_wrap_is_oaep_and_kwp);
     tcase_add_test(tests, rsa_aes_key_wrap_checks_everything);
-    tcase_add_test(tests, what_cannot_wrap_is_refused_by_name);
+    tcase_add_test(tests, mechanisms_and_keys_that_cannot_wrap_get_specific_errors);
     tcase_add_test(tests, nothing_of_a_wrapped_key_stays_in_memory);
     suite_add_tcase(suite, tests);
     return test_main(suite);

@@ -416,7 +416,7 @@ static enum qh_err read_pem(const char *pem)
     return err;
 }
 
-START_TEST(what_is_no_certificate_in_pem_is_refused)
+START_TEST(malformed_pem_certificates_are_refused)
 {
     struct buffer pem;
     char *text;
@@ -471,7 +471,7 @@ TEST_MAIN()
     tcase_add_test(tcase, an_authority_needs_a_name_that_fits);
     tcase_add_test(tcase, pem_is_read_by_openssl_and_by_us);
     tcase_add_test(tcase, a_key_in_pem_is_read_by_openssl);
-    tcase_add_test(tcase, what_is_no_certificate_in_pem_is_refused);
+    tcase_add_test(tcase, malformed_pem_certificates_are_refused);
     tcase_add_test(tcase, a_fingerprint_is_the_one_openssl_prints);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

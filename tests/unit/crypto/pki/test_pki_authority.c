@@ -247,7 +247,7 @@ START_TEST(an_intermediate_authority_of_any_kind_serves)
 }
 END_TEST
 
-START_TEST(what_an_owners_authority_lacks_is_said)
+START_TEST(defects_of_an_owners_authority_are_named)
 {
     static const struct {
         struct own own;
@@ -319,7 +319,7 @@ TEST_MAIN()
     tcase_add_test(tcase, renewal_by_a_wrong_clock_keeps_the_old_validity);
     tcase_add_test(tcase, an_authority_at_its_end_issues_whole_certificates);
     tcase_add_loop_test(tcase, an_intermediate_authority_of_any_kind_serves, 0, 3);
-    tcase_add_test(tcase, what_an_owners_authority_lacks_is_said);
+    tcase_add_test(tcase, defects_of_an_owners_authority_are_named);
     tcase_add_test(tcase, requests_are_read_in_both_forms);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

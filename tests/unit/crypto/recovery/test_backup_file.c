@@ -234,7 +234,7 @@ START_TEST(another_secret_does_not_open_it)
 END_TEST
 
 /* Everything except the public half can be read from a backup or guessed. */
-START_TEST(who_does_not_know_the_public_half_makes_no_backup)
+START_TEST(backup_forged_without_the_public_half_is_refused)
 {
     struct backup_file_head head = {.cluster_name = "test", .node = "alpha"};
     uint8_t public[RECOVERY_PUBLIC_SIZE], forged[RECOVERY_PUBLIC_SIZE] = {9};
@@ -388,7 +388,7 @@ TEST_MAIN()
     tcase_add_test(tcase, lines_that_are_missing_exchanged_or_too_many_are_refused);
     tcase_add_test(tcase, a_backup_is_read_as_it_was_written);
     tcase_add_test(tcase, another_secret_does_not_open_it);
-    tcase_add_test(tcase, who_does_not_know_the_public_half_makes_no_backup);
+    tcase_add_test(tcase, backup_forged_without_the_public_half_is_refused);
     tcase_add_test(tcase, every_change_is_found_with_and_without_the_secret);
     tcase_add_test(tcase, every_cut_is_found_and_nothing_may_follow);
     tcase_add_test(tcase, a_signed_backup_names_its_signer_without_the_secret);

@@ -196,7 +196,7 @@ START_TEST(older_nodes_know_no_roles)
 }
 END_TEST
 
-START_TEST(what_does_not_exist_is_told)
+START_TEST(grant_says_whether_the_client_or_the_partition_is_unknown)
 {
     ck_assert_int_eq(change(GRANT, "nobody", "first", 0), QH_ENOTFOUND);
     ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "client"));
@@ -236,7 +236,7 @@ TEST_MAIN()
     tcase_add_test(tcase, looking_changes_nothing);
     tcase_add_test(tcase, the_last_administrator_stays_the_officer);
     tcase_add_test(tcase, older_nodes_know_no_roles);
-    tcase_add_test(tcase, what_does_not_exist_is_told);
+    tcase_add_test(tcase, grant_says_whether_the_client_or_the_partition_is_unknown);
     tcase_add_test(tcase, a_change_by_somebody_else_at_the_same_time_is_not_lost);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -99,7 +99,7 @@ static enum qh_err ask(Quadhsm__Request *message, const uint8_t *id)
     return fixture_ask(message, 0, HSM_ROLE_NONE, dispatch_handle);
 }
 
-START_TEST(who_knows_the_token_becomes_a_node_once)
+START_TEST(join_token_admits_one_node_only)
 {
     ck_assert_int_eq(ask(join_message(token_secret, "eu-1"), NULL), QH_OK);
     ck_assert_int_eq(fixture.answer->result_case, QUADHSM__RESPONSE__RESULT_JOIN);
@@ -209,7 +209,7 @@ START_TEST(a_witness_gets_no_key_and_a_certificate_that_clients_refuse)
 }
 END_TEST
 
-START_TEST(who_does_not_know_the_token_is_told_nothing)
+START_TEST(join_with_a_wrong_token_is_refused_without_a_result)
 {
     struct secret *guess;
 
@@ -618,11 +618,11 @@ TEST_MAIN()
 
     tcase_set_timeout(tcase, 120.0); /* Argon2id is slow under sanitizers */
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, who_knows_the_token_becomes_a_node_once);
+    tcase_add_test(tcase, join_token_admits_one_node_only);
     tcase_add_test(tcase, a_build_that_cannot_read_what_is_stored_does_not_join);
     tcase_add_loop_test(tcase, a_node_that_unlocks_by_members_is_noted_as_it_joins, 0, 2);
     tcase_add_test(tcase, a_witness_gets_no_key_and_a_certificate_that_clients_refuse);
-    tcase_add_test(tcase, who_does_not_know_the_token_is_told_nothing);
+    tcase_add_test(tcase, join_with_a_wrong_token_is_refused_without_a_result);
     tcase_add_test(tcase, a_joiner_that_heard_nothing_is_told_again);
     tcase_add_test(tcase, two_that_join_with_one_name_at_once_do_not_both_succeed);
     tcase_add_test(tcase, a_join_counts_as_giving_a_name);

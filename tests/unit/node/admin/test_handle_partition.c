@@ -543,7 +543,7 @@ START_TEST(an_enrolled_client_is_known_by_its_certificate)
 }
 END_TEST
 
-START_TEST(what_cannot_be_enrolled_is_told)
+START_TEST(invalid_enrollments_get_specific_errors)
 {
     Quadhsm__Request *message;
 
@@ -783,7 +783,7 @@ TEST_MAIN()
     tcase_add_test(tcase, fields_of_newer_builds_stay_when_a_record_is_written);
     tcase_add_test(tcase, a_new_partition_may_have_a_policy_and_wait_to_be_claimed);
     tcase_add_test(tcase, an_enrolled_client_is_known_by_its_certificate);
-    tcase_add_test(tcase, what_cannot_be_enrolled_is_told);
+    tcase_add_test(tcase, invalid_enrollments_get_specific_errors);
     tcase_add_test(tcase, a_revoked_client_is_gone_but_the_last_administrator_stays);
     tcase_add_test(tcase, clients_are_listed);
     tcase_add_test(tcase, a_token_names_the_cluster_and_its_nodes);

@@ -229,7 +229,7 @@ static void lose_it_later(void)
     fixture.before_proposal = lose_majority;
 }
 
-START_TEST(what_was_cut_short_can_be_finished_and_is_not_used_before)
+START_TEST(interrupted_init_blocks_the_partition_until_it_is_finished)
 {
     put_objects(150, 0);
     fixture.before_proposal = lose_it_later;
@@ -257,7 +257,7 @@ static void lose_it_even_later(void)
 }
 
 /* All objects are deleted, but the record does not say so yet. */
-START_TEST(what_was_cut_short_at_its_very_end_can_be_finished_by_another_request)
+START_TEST(init_interrupted_at_its_very_end_is_finished_by_another_request)
 {
     put_objects(1, 0);
     fixture.before_proposal = lose_it_even_later;
@@ -565,8 +565,8 @@ TEST_MAIN()
     tcase_add_test(group, a_wrong_pin_is_counted_and_destroys_nothing);
     tcase_add_test(group, a_right_pin_takes_failures_back_and_unlocks_nobody_else);
     tcase_add_test(group, a_name_that_cannot_be_given_destroys_nothing);
-    tcase_add_test(group, what_was_cut_short_can_be_finished_and_is_not_used_before);
-    tcase_add_test(group, what_was_cut_short_at_its_very_end_can_be_finished_by_another_request);
+    tcase_add_test(group, interrupted_init_blocks_the_partition_until_it_is_finished);
+    tcase_add_test(group, init_interrupted_at_its_very_end_is_finished_by_another_request);
     tcase_add_test(group, a_repeated_request_goes_on_and_then_leaves_what_is_new_alone);
     tcase_add_test(group, an_object_that_is_made_at_the_same_time_goes_too);
     tcase_add_test(group, a_record_that_changes_in_the_middle_stops_nothing);

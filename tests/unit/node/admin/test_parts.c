@@ -164,7 +164,7 @@ START_TEST(the_partition_officer_does_not_zeroize_a_key_through_its_old_record)
 }
 END_TEST
 
-START_TEST(what_an_older_node_says_about_the_key_binds_the_parts_that_outlive_it)
+START_TEST(key_restrictions_from_an_older_node_bind_the_parts_that_outlive_the_key)
 {
     struct naming_id hmac, public;
 
@@ -309,7 +309,7 @@ TEST_MAIN()
     tcase_add_loop_test(test, a_public_half_without_its_key_is_no_way_around_the_officers, 0, 2);
     tcase_add_test(test, an_ended_public_half_does_not_join_a_key_that_is_not);
     tcase_add_test(test, the_partition_officer_does_not_zeroize_a_key_through_its_old_record);
-    tcase_add_test(test, what_an_older_node_says_about_the_key_binds_the_parts_that_outlive_it);
+    tcase_add_test(test, key_restrictions_from_an_older_node_bind_the_parts_that_outlive_the_key);
     tcase_add_test(test, a_key_that_cannot_be_modified_takes_only_a_state);
     tcase_add_loop_test(
         test, the_version_before_takes_over_from_a_removed_one_whose_number_stays_used, 0, 2);

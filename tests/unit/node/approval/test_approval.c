@@ -580,7 +580,7 @@ START_TEST(a_request_that_comes_again_takes_nothing_more)
 }
 END_TEST
 
-START_TEST(what_the_key_does_not_do_takes_nothing)
+START_TEST(failed_use_of_a_key_does_not_spend_its_approval)
 {
     Quadhsm__Request *message;
 
@@ -776,7 +776,7 @@ TEST_MAIN()
     tcase_add_test(test, the_remaining_officers_replace_one_who_is_gone);
     tcase_add_test(test, usage_are_taken_away_one_by_one);
     tcase_add_test(test, a_request_that_comes_again_takes_nothing_more);
-    tcase_add_test(test, what_the_key_does_not_do_takes_nothing);
+    tcase_add_test(test, failed_use_of_a_key_does_not_spend_its_approval);
     tcase_add_test(test, the_size_of_an_export_spends_no_approval);
     tcase_add_test(test, the_size_of_a_use_spends_no_approval);
     tcase_add_test(test, an_earlier_copy_of_a_marked_key_works_with_approvals_of_its_own);

@@ -98,7 +98,7 @@ START_TEST(a_change_has_its_event)
 }
 END_TEST
 
-START_TEST(what_is_refused_before_it_is_a_change_has_none)
+START_TEST(request_refused_before_it_becomes_a_change_leaves_no_event)
 {
     ck_assert_int_eq(create("first"), QH_EEXIST);
     fixture.no_majority = true;
@@ -306,7 +306,7 @@ START_TEST(a_whole_trail_is_right)
 }
 END_TEST
 
-START_TEST(what_is_missing_or_moved_or_cut_off_is_named)
+START_TEST(missing_moved_or_cut_off_events_are_named)
 {
     const Quadhsm__AuditPage *page = make_trail();
     Quadhsm__AuditBlock *blocks[3] = {page->blocks[0], page->blocks[2], page->blocks[1]};
@@ -553,7 +553,7 @@ TEST_MAIN()
     tcase_set_timeout(tcase, TIMEOUT_S);
     tcase_add_checked_fixture(tcase, setup, fixture_teardown);
     tcase_add_test(tcase, a_change_has_its_event);
-    tcase_add_test(tcase, what_is_refused_before_it_is_a_change_has_none);
+    tcase_add_test(tcase, request_refused_before_it_becomes_a_change_leaves_no_event);
     tcase_add_test(tcase, nodes_that_know_no_events_write_none);
     tcase_add_test(tcase, a_wrong_pin_has_its_event_and_no_pin_is_in_one);
     tcase_add_test(tcase, long_names_of_keys_are_cut_to_fit);
@@ -561,7 +561,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_token_is_in_no_text);
     tcase_add_test(tcase, the_kinds_of_a_policy_have_names);
     tcase_add_test(tcase, a_whole_trail_is_right);
-    tcase_add_test(tcase, what_is_missing_or_moved_or_cut_off_is_named);
+    tcase_add_test(tcase, missing_moved_or_cut_off_events_are_named);
     tcase_add_test(tcase, a_beginning_that_was_cut_off_is_found);
     tcase_add_test(tcase, the_oldest_events_go_when_there_are_too_many);
     tcase_add_test(tcase, a_changed_event_is_named);

@@ -104,7 +104,7 @@ START_TEST(a_process_that_stood_still_has_heard_nothing_meanwhile)
 END_TEST
 
 /* The barrier may take long. Entries committed in the meantime may still be missing here. */
-START_TEST(what_counts_is_when_the_barrier_began)
+START_TEST(contact_dates_from_the_start_of_the_barrier)
 {
     (void)quorum_contact_interrupted(&contact, now_ms, 1);
     for (unsigned i = 0; i < 100; i++) {
@@ -252,7 +252,7 @@ TEST_MAIN()
     tcase_add_test(tcase, without_a_leader_the_moment_stays);
     tcase_add_test(tcase, each_leader_has_to_be_confirmed);
     tcase_add_test(tcase, a_process_that_stood_still_has_heard_nothing_meanwhile);
-    tcase_add_test(tcase, what_counts_is_when_the_barrier_began);
+    tcase_add_test(tcase, contact_dates_from_the_start_of_the_barrier);
     tcase_add_test(tcase, entries_that_are_not_applied_hold_the_moment_back);
     tcase_add_test(tcase, the_first_seconds_of_a_machine_count_from_its_start);
     tcase_add_test(tcase, a_restart_keeps_the_moment_but_for_a_second);

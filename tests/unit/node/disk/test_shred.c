@@ -103,7 +103,7 @@ START_TEST(a_folder_is_emptied_but_for_one_file)
 }
 END_TEST
 
-START_TEST(what_a_symbolic_link_names_is_left_alone)
+START_TEST(target_of_a_symbolic_link_is_left_alone)
 {
     struct shred shred = {.remains = take};
     char target[512];
@@ -134,7 +134,7 @@ START_TEST(a_key_file_behind_a_link_is_destroyed_with_the_link)
 }
 END_TEST
 
-START_TEST(what_cannot_be_removed_is_said)
+START_TEST(path_that_cannot_be_removed_is_reported)
 {
     struct shred shred = {.remains = take};
 
@@ -153,9 +153,9 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_file_is_overwritten_and_removed);
     tcase_add_test(tcase, a_folder_is_emptied_but_for_one_file);
-    tcase_add_test(tcase, what_a_symbolic_link_names_is_left_alone);
+    tcase_add_test(tcase, target_of_a_symbolic_link_is_left_alone);
     tcase_add_test(tcase, a_key_file_behind_a_link_is_destroyed_with_the_link);
-    tcase_add_test(tcase, what_cannot_be_removed_is_said);
+    tcase_add_test(tcase, path_that_cannot_be_removed_is_reported);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

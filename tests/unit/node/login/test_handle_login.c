@@ -233,7 +233,7 @@ START_TEST(a_failure_counted_elsewhere_at_the_same_time_is_added_to)
 }
 END_TEST
 
-START_TEST(what_is_missing_or_not_allowed_is_told)
+START_TEST(incomplete_or_forbidden_logins_get_specific_errors)
 {
     Quadhsm__Request *message = fixture_login(HSM_ROLE_CO, "co-pin");
 
@@ -597,7 +597,7 @@ START_TEST(pins_have_a_range)
 }
 END_TEST
 
-START_TEST(who_stands_above_a_role_sets_its_pin)
+START_TEST(only_the_role_above_initializes_a_pin)
 {
     ck_assert_int_eq(
         fixture_ask(fixture_role_init(HSM_ROLE_PO, "1234"), USER, HSM_ROLE_PO, dispatch_handle),
@@ -673,7 +673,7 @@ TEST_MAIN()
     tcase_add_test(tcase, many_tries_at_once_are_no_more_than_there_are);
     tcase_add_test(tcase, without_a_majority_there_are_no_more_tries_either);
     tcase_add_test(tcase, a_failure_counted_elsewhere_at_the_same_time_is_added_to);
-    tcase_add_test(tcase, what_is_missing_or_not_allowed_is_told);
+    tcase_add_test(tcase, incomplete_or_forbidden_logins_get_specific_errors);
     tcase_add_test(tcase, with_the_ticket_of_the_login_it_is_for_one_operation);
     tcase_add_test(tcase, wrong_clock_does_not_change_the_wait_of_an_officer);
     tcase_add_test(tcase, a_ticket_without_a_pin_is_renewed_at_once_and_changes_nothing);
@@ -689,7 +689,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_wrong_old_pin_is_counted_as_at_login);
     tcase_add_test(tcase, a_retried_change_of_the_pin_is_answered_as_the_first);
     tcase_add_test(tcase, pins_have_a_range);
-    tcase_add_test(tcase, who_stands_above_a_role_sets_its_pin);
+    tcase_add_test(tcase, only_the_role_above_initializes_a_pin);
     tcase_add_test(tcase, a_new_pin_unlocks_and_an_epoch_is_never_used_twice);
     tcase_add_test(tcase, a_role_is_unlocked_by_who_stands_above_it);
     suite_add_tcase(suite, tcase);

@@ -336,7 +336,7 @@ START_TEST(each_role_is_managed_by_the_one_above)
 }
 END_TEST
 
-START_TEST(what_is_missing_or_wrong_is_told)
+START_TEST(incomplete_or_invalid_user_requests_get_specific_errors)
 {
     Quadhsm__Request *message = user_set(HSM_ROLE_CO, "ann", "ann-1234");
 
@@ -766,7 +766,7 @@ TEST_MAIN()
     tcase_add_test(tcase, somebody_can_always_log_in_as_security_officer);
     tcase_add_test(tcase, of_two_officers_that_remove_each_other_one_remains);
     tcase_add_test(tcase, each_role_is_managed_by_the_one_above);
-    tcase_add_test(tcase, what_is_missing_or_wrong_is_told);
+    tcase_add_test(tcase, incomplete_or_invalid_user_requests_get_specific_errors);
     tcase_add_test(tcase, a_user_logs_in_with_a_key);
     tcase_add_test(tcase, wrong_signatures_do_not_keep_an_officer_from_logging_in);
     tcase_add_test(tcase, a_challenge_is_for_one_client_and_a_short_time);

@@ -71,7 +71,7 @@ START_TEST(another_client_partition_or_role_has_its_own)
 }
 END_TEST
 
-START_TEST(what_stays_unknown_is_forgotten_in_the_end)
+START_TEST(login_with_an_unknown_outcome_is_eventually_forgotten)
 {
     ck_assert(login_pending_begin(&who, id(1), 1, NOW_MS));
     ck_assert(!login_pending_begin(&who, id(2), 1, NOW_MS + LOGIN_PENDING_MS - 1));
@@ -102,7 +102,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_try_that_is_known_gives_its_place_back);
     tcase_add_test(tcase, the_same_try_again_takes_no_other_place);
     tcase_add_test(tcase, another_client_partition_or_role_has_its_own);
-    tcase_add_test(tcase, what_stays_unknown_is_forgotten_in_the_end);
+    tcase_add_test(tcase, login_with_an_unknown_outcome_is_eventually_forgotten);
     tcase_add_test(tcase, a_full_table_refuses);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -117,7 +117,7 @@ START_TEST(zones_and_power_supplies_are_shown)
 }
 END_TEST
 
-START_TEST(what_is_no_number_is_left_out)
+START_TEST(sensors_without_a_valid_number_are_left_out)
 {
     make("hwmon/hwmon0", "temp1_input", "", "temp2_input", "hot\n", "temp3_input", "1x\n",
          "temp4_input", "99999999999999999999999\n", "temp_input", "1\n", "temp5_inputs", "1\n",
@@ -136,7 +136,7 @@ TEST_MAIN()
     tcase_add_test(tcase, sensors_have_base_units_and_their_labels);
     tcase_add_test(tcase, several_alarms_of_a_sensor_are_told_apart);
     tcase_add_test(tcase, zones_and_power_supplies_are_shown);
-    tcase_add_test(tcase, what_is_no_number_is_left_out);
+    tcase_add_test(tcase, sensors_without_a_valid_number_are_left_out);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

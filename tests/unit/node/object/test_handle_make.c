@@ -141,7 +141,7 @@ START_TEST(keys_are_made_where_they_disturb_nobody)
 }
 END_TEST
 
-START_TEST(what_cannot_end_well_costs_no_key)
+START_TEST(request_bound_to_fail_is_refused_before_a_key_is_generated)
 {
     struct template template = empty, private_template = empty;
 
@@ -279,7 +279,7 @@ TEST_MAIN()
     tcase_add_test(make, a_pair_that_takes_long_is_made_by_a_worker);
     tcase_add_test(make, one_half_of_a_pair_can_be_a_session_object);
     tcase_add_test(make, keys_are_made_where_they_disturb_nobody);
-    tcase_add_test(make, what_cannot_end_well_costs_no_key);
+    tcase_add_test(make, request_bound_to_fail_is_refused_before_a_key_is_generated);
     tcase_add_test(make, a_change_that_was_overtaken_is_computed_again_and_done_once);
     tcase_add_test(make, nothing_is_put_into_a_partition_that_is_gone);
     tcase_add_test(make, a_partition_holds_so_many_objects_and_no_more);

@@ -38,7 +38,7 @@ START_TEST(the_partition_officer_destroys_what_is_public)
 }
 END_TEST
 
-START_TEST(what_is_not_destroyable_stays)
+START_TEST(undestroyable_object_stays)
 {
     struct template template;
     struct kept kept;
@@ -53,7 +53,7 @@ START_TEST(what_is_not_destroyable_stays)
 }
 END_TEST
 
-START_TEST(what_is_damaged_may_be_destroyed)
+START_TEST(damaged_object_may_be_destroyed)
 {
     struct kept kept;
     struct bytes id = make_token_key(&kept, "label", false);
@@ -98,7 +98,7 @@ static bool expect_value(void *data, const struct store_record *record)
     return true;
 }
 
-START_TEST(what_is_destroyed_is_moved_aside_if_the_owner_says_so)
+START_TEST(destroyed_object_is_moved_aside_if_the_owner_says_so)
 {
     struct record_key prefix = record_prefix("k");
     struct store_record record;
@@ -542,9 +542,9 @@ TEST_MAIN()
     tcase_set_timeout(change, 60);
     tcase_add_test(change, objects_are_destroyed_by_the_crypto_officer);
     tcase_add_test(change, the_partition_officer_destroys_what_is_public);
-    tcase_add_test(change, what_is_not_destroyable_stays);
-    tcase_add_test(change, what_is_damaged_may_be_destroyed);
-    tcase_add_test(change, what_is_destroyed_is_moved_aside_if_the_owner_says_so);
+    tcase_add_test(change, undestroyable_object_stays);
+    tcase_add_test(change, damaged_object_may_be_destroyed);
+    tcase_add_test(change, destroyed_object_is_moved_aside_if_the_owner_says_so);
     tcase_add_test(change, attributes_are_set_and_the_material_stays);
     tcase_add_test(change, two_who_set_different_attributes_both_get_their_way);
     tcase_add_test(change, an_object_destroyed_meanwhile_is_not_brought_back);

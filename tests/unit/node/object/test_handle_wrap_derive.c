@@ -155,7 +155,7 @@ START_TEST(a_private_key_is_not_wrapped_by_who_may_not_see_it)
 }
 END_TEST
 
-START_TEST(what_may_not_be_wrapped_says_why)
+START_TEST(refused_wrap_says_why)
 {
     Quadhsm__Mechanism kwp = of_type(CKM_AES_KEY_WRAP_KWP), gcm = of_type(CKM_SHA256_HMAC);
     struct kept wrapping, secret, closed, idle, data;
@@ -759,7 +759,7 @@ TEST_MAIN()
     tcase_add_test(group, unwrapping_into_the_store_is_a_change_by_the_crypto_officer);
     tcase_add_test(group, wrapping_needs_the_login_of_a_user);
     tcase_add_test(group, a_private_key_is_not_wrapped_by_who_may_not_see_it);
-    tcase_add_test(group, what_may_not_be_wrapped_says_why);
+    tcase_add_test(group, refused_wrap_says_why);
     tcase_add_test(group,
                    a_trusted_key_is_made_by_the_partition_officer_and_wraps_what_asks_for_it);
     tcase_add_test(group, the_partition_officer_makes_public_objects_and_no_others);

@@ -349,7 +349,7 @@ START_TEST(an_empty_or_oversized_frame_is_told_and_ends_the_connection)
 }
 END_TEST
 
-START_TEST(who_is_not_enrolled_may_send_small_frames_alone)
+START_TEST(unenrolled_client_may_send_only_small_frames)
 {
     struct fixture_client client;
     uint8_t *frame = calloc(1, 65536 + 4);
@@ -645,7 +645,7 @@ START_TEST(a_request_waits_for_the_revision_that_its_client_has_seen)
 }
 END_TEST
 
-START_TEST(who_is_revoked_while_waiting_is_refused)
+START_TEST(client_revoked_while_waiting_is_refused)
 {
     struct fixture_client client;
     Quadhsm__Request request;
@@ -738,7 +738,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, an_enrolled_client_pings_and_draws_random_bytes);
     tcase_add_test(group, a_ping_tells_of_the_node);
     tcase_add_test(group, a_request_waits_for_the_revision_that_its_client_has_seen);
-    tcase_add_test(group, who_is_revoked_while_waiting_is_refused);
+    tcase_add_test(group, client_revoked_while_waiting_is_refused);
     group = add_case(suite, "entry", begin);
     tcase_add_test(group, a_client_without_a_certificate_is_refused);
     tcase_add_test(group, a_certificate_of_another_authority_is_refused);
@@ -755,7 +755,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, joiners_are_counted_and_do_not_take_the_clients_place);
     group = add_case(suite, "frames", begin);
     tcase_add_test(group, an_empty_or_oversized_frame_is_told_and_ends_the_connection);
-    tcase_add_test(group, who_is_not_enrolled_may_send_small_frames_alone);
+    tcase_add_test(group, unenrolled_client_may_send_only_small_frames);
     tcase_add_test(group, the_largest_frame_is_taken);
     tcase_add_test(group, random_bytes_end_their_connection_alone);
     tcase_add_test(group, bytes_that_are_no_tls_are_refused);

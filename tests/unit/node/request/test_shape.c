@@ -196,7 +196,7 @@ START_TEST(the_data_of_a_use_is_bounded)
 }
 END_TEST
 
-START_TEST(what_belongs_to_mechanisms_is_bounded)
+START_TEST(mechanism_parameters_are_bounded)
 {
     ProtobufCBinaryData *fields[4];
     Quadhsm__Mechanism mechanism;
@@ -486,7 +486,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, templates_are_bounded);
     tcase_add_test(group, a_use_names_one_object_and_a_mechanism);
     tcase_add_test(group, the_data_of_a_use_is_bounded);
-    tcase_add_test(group, what_belongs_to_mechanisms_is_bounded);
+    tcase_add_test(group, mechanism_parameters_are_bounded);
     tcase_add_test(group, a_wrap_names_two_objects);
     tcase_add_test(group, a_wrapped_key_is_bounded);
     tcase_add_test(group, an_initialization_has_a_pin_and_a_label_in_range);

@@ -168,7 +168,7 @@ END_TEST
 
 /* The test may need several rounds, because the worker may happen to look for work at that
  * moment. */
-START_TEST(what_is_held_is_taken_together)
+START_TEST(held_requests_are_taken_together)
 {
     bool together = false;
 
@@ -494,7 +494,7 @@ static void *stop(void *data)
     return NULL;
 }
 
-START_TEST(what_waits_when_the_node_stops_is_answered)
+START_TEST(waiting_requests_are_answered_when_the_node_stops)
 {
     unsigned count = 20;
     pthread_t thread;
@@ -536,7 +536,7 @@ static Suite *make_suite(void)
     tcase_set_timeout(group, 60);
     tcase_add_test(group, a_connection_with_many_requests_does_not_keep_others_waiting);
     tcase_add_test(group, requests_that_gather_are_taken_together);
-    tcase_add_test(group, what_is_held_is_taken_together);
+    tcase_add_test(group, held_requests_are_taken_together);
     tcase_add_test(group, more_are_taken_when_many_wait);
     tcase_add_test(group, a_full_queue_takes_nothing_more_and_the_other_still_does);
     tcase_add_test(group, a_request_that_finds_the_queue_full_is_told_so);
@@ -549,7 +549,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, an_abandoned_request_is_dropped_unless_it_must_run);
     tcase_add_test(group, the_queue_stands_still_when_one_request_takes_too_long);
     tcase_add_test(group, service_threads_put_work_off_and_others_do_not);
-    tcase_add_test(group, what_waits_when_the_node_stops_is_answered);
+    tcase_add_test(group, waiting_requests_are_answered_when_the_node_stops);
     tcase_add_test(group, users_take_turns_at_rsa_keys);
     tcase_add_test(group, the_number_of_threads_has_limits);
     suite_add_tcase(suite, group);

@@ -94,7 +94,7 @@ START_TEST(a_partition_chooses_what_is_written)
 }
 END_TEST
 
-START_TEST(what_cannot_be_recorded_is_refused_if_the_partition_wants_it)
+START_TEST(unrecordable_use_is_refused_if_the_partition_wants_it)
 {
     struct use use;
 
@@ -271,7 +271,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, each_use_is_in_the_record_when_its_answer_comes);
     tcase_add_test(group, by_default_uses_are_counted_and_failures_are_written);
     tcase_add_test(group, a_partition_chooses_what_is_written);
-    tcase_add_test(group, what_cannot_be_recorded_is_refused_if_the_partition_wants_it);
+    tcase_add_test(group, unrecordable_use_is_refused_if_the_partition_wants_it);
     tcase_add_test(group, otherwise_the_record_says_how_many_are_missing);
     tcase_add_test(group, a_record_goes_on_after_a_start);
     tcase_add_test(group, a_page_ends_in_the_middle_and_the_next_one_goes_on);

@@ -110,7 +110,7 @@ static struct seen read_all(struct usage_range range)
 
 /* ---- cases ---- */
 
-START_TEST(what_was_written_is_there_after_a_start)
+START_TEST(written_groups_survive_a_restart)
 {
     struct usage_file *file = open_file(0);
     struct usage_head head;
@@ -383,7 +383,7 @@ static Suite *make_suite(void)
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, what_was_written_is_there_after_a_start);
+    tcase_add_test(tcase, written_groups_survive_a_restart);
     tcase_add_test(tcase, a_crash_at_any_byte_of_a_write_leaves_what_was_before);
     tcase_add_test(tcase, a_crash_in_the_middle_of_zeroes_cuts_only_what_was_written);
     tcase_add_test(tcase, a_crash_in_the_first_write_leaves_nothing);

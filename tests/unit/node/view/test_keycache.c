@@ -101,7 +101,7 @@ START_TEST(an_object_that_does_not_open_is_not_kept)
 }
 END_TEST
 
-START_TEST(what_was_not_used_for_long_is_let_go)
+START_TEST(idle_keys_expire)
 {
     struct view_object *old, *young;
     struct key *key = NULL;
@@ -329,7 +329,7 @@ static Suite *make_suite(void)
     tcase_add_test(group, a_key_is_opened_once);
     tcase_add_test(group, a_changed_object_is_opened_anew);
     tcase_add_test(group, an_object_that_does_not_open_is_not_kept);
-    tcase_add_test(group, what_was_not_used_for_long_is_let_go);
+    tcase_add_test(group, idle_keys_expire);
     tcase_add_test(group, the_key_of_a_destroyed_object_is_not_kept);
     tcase_add_test(group, the_longest_unused_makes_room);
     tcase_add_test(group, a_session_object_is_known_by_its_bytes);

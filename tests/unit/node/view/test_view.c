@@ -190,7 +190,7 @@ START_TEST(a_locked_view_shows_no_object)
 }
 END_TEST
 
-START_TEST(what_is_applied_is_found_at_once)
+START_TEST(applied_changes_show_in_searches_at_once)
 {
     load();
     put_labelled(first, 1, "one", true);
@@ -574,7 +574,7 @@ START_TEST(a_place_is_found_though_nobody_remembers_the_object)
 }
 END_TEST
 
-START_TEST(what_does_not_open_is_left_out_and_counted)
+START_TEST(objects_that_do_not_open_are_left_out_and_counted)
 {
     struct template template;
     struct buffer sealed;
@@ -726,9 +726,9 @@ TEST_MAIN()
     tcase_add_test(content, a_load_shows_what_the_store_has);
     tcase_add_test(content, a_locked_view_shows_no_object);
     tcase_add_test(content, a_key_pair_counts_as_one_key);
-    tcase_add_test(content, what_is_applied_is_found_at_once);
+    tcase_add_test(content, applied_changes_show_in_searches_at_once);
     tcase_add_test(content, the_sealed_value_is_the_records);
-    tcase_add_test(content, what_does_not_open_is_left_out_and_counted);
+    tcase_add_test(content, objects_that_do_not_open_are_left_out_and_counted);
     tcase_add_test(content, the_directory_follows_its_records);
     tcase_add_test(content, a_thread_may_register_twice);
     suite_add_tcase(suite, content);

@@ -34,7 +34,7 @@ static void teardown(void)
     test_remove_dir(dir);
 }
 
-START_TEST(what_was_written_last_is_read)
+START_TEST(last_written_counters_are_read)
 {
     struct counters copy = {0};
 
@@ -138,7 +138,7 @@ TEST_MAIN()
     TCase *tcase = tcase_create("counters");
 
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, what_was_written_last_is_read);
+    tcase_add_test(tcase, last_written_counters_are_read);
     tcase_add_test(tcase, the_applied_index_follows_within_its_time);
     tcase_add_test(tcase, a_damaged_sector_gives_way_to_the_other_one);
     tcase_add_test(tcase, a_folder_that_is_not_there_is_an_error_and_changes_nothing);

@@ -322,7 +322,7 @@ START_TEST(the_store_is_built_as_of_any_index)
 }
 END_TEST
 
-START_TEST(what_libraft_leaves_when_it_dies_is_accepted)
+START_TEST(files_left_by_a_libraft_crash_are_accepted)
 {
     static const uint8_t zeroes[4096];
 
@@ -647,7 +647,7 @@ START_TEST(segments_that_do_not_reach_the_snapshot_are_refused)
 }
 END_TEST
 
-START_TEST(what_libraft_set_aside_or_nobody_knows_is_refused)
+START_TEST(unknown_files_and_those_libraft_set_aside_are_refused)
 {
     static const char *const names[] = {"corrupt-1700000000-0000000000000001-0000000000000002",
                                         "notes.txt",
@@ -690,7 +690,7 @@ static void add_first_half(TCase *tcase)
     tcase_add_test(tcase, a_log_is_read_as_libraft_reads_it);
     tcase_add_test(tcase, a_log_with_snapshots_is_read_as_libraft_reads_it);
     tcase_add_test(tcase, the_store_is_built_as_of_any_index);
-    tcase_add_test(tcase, what_libraft_leaves_when_it_dies_is_accepted);
+    tcase_add_test(tcase, files_left_by_a_libraft_crash_are_accepted);
     tcase_add_test(tcase, a_fresh_directory_is_no_members);
     tcase_add_test(tcase, a_closed_segment_cut_anywhere_is_refused);
     tcase_add_test(tcase, a_snapshot_cut_anywhere_is_refused);
@@ -707,7 +707,7 @@ static void add_second_half(TCase *tcase)
     tcase_add_test(tcase, a_missing_file_is_refused);
     tcase_add_test(tcase, a_gap_between_segments_is_refused);
     tcase_add_test(tcase, segments_that_do_not_reach_the_snapshot_are_refused);
-    tcase_add_test(tcase, what_libraft_set_aside_or_nobody_knows_is_refused);
+    tcase_add_test(tcase, unknown_files_and_those_libraft_set_aside_are_refused);
     tcase_add_test(tcase, a_file_that_is_none_is_refused);
 }
 

@@ -323,7 +323,7 @@ START_TEST(a_directory_that_cannot_be_written_keeps_the_old_identity)
 }
 END_TEST
 
-START_TEST(what_is_no_directory_or_no_file_is_a_system_error)
+START_TEST(unusable_directory_or_file_is_a_system_error)
 {
     struct identity identity;
 
@@ -444,7 +444,7 @@ START_TEST(a_refusal_remembers_nothing)
 }
 END_TEST
 
-START_TEST(what_is_remembered_survives_our_restart_but_for_the_term)
+START_TEST(remembered_peer_state_survives_our_restart_except_for_the_term)
 {
     struct identity identity;
     struct identity loaded;
@@ -633,13 +633,13 @@ TEST_MAIN()
     tcase_add_test(tcase, every_truncation_and_flipped_bit_is_refused);
     tcase_add_test(tcase, a_right_checksum_does_not_make_up_for_wrong_content);
     tcase_add_test(tcase, a_directory_that_cannot_be_written_keeps_the_old_identity);
-    tcase_add_test(tcase, what_is_no_directory_or_no_file_is_a_system_error);
+    tcase_add_test(tcase, unusable_directory_or_file_is_a_system_error);
     tcase_add_test(tcase, a_link_in_the_place_of_the_new_file_is_not_followed);
     tcase_add_test(tcase, a_write_that_fails_halfway_keeps_the_old_identity);
     tcase_add_test(tcase, names_are_checked_on_both_sides_of_every_limit);
     tcase_add_test(tcase, a_peer_may_come_back_and_start_again_but_never_go_back);
     tcase_add_test(tcase, a_refusal_remembers_nothing);
-    tcase_add_test(tcase, what_is_remembered_survives_our_restart_but_for_the_term);
+    tcase_add_test(tcase, remembered_peer_state_survives_our_restart_except_for_the_term);
     tcase_add_test(tcase, a_full_table_forgets_the_peer_whose_start_is_longest_ago);
     tcase_add_test(tcase, an_older_format_has_no_more_peers_than_older_builds_read);
     tcase_add_test(tcase, a_peer_from_the_past_stays_refused_after_restarts_of_both);

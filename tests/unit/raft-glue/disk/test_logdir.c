@@ -232,7 +232,7 @@ START_TEST(a_few_zeroes_are_no_segment_to_libraft_and_are_mended)
 }
 END_TEST
 
-START_TEST(what_is_left_of_a_segment_that_had_entries_is_refused)
+START_TEST(stub_of_a_segment_that_had_entries_is_refused)
 {
     make_log(3);
     for (off_t size = 1; size <= 16; size++) {
@@ -617,7 +617,7 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_segment_that_is_full_but_for_8_bytes_kills_libraft_and_is_mended);
     tcase_add_test(tcase, a_few_zeroes_are_no_segment_to_libraft_and_are_mended);
-    tcase_add_test(tcase, what_is_left_of_a_segment_that_had_entries_is_refused);
+    tcase_add_test(tcase, stub_of_a_segment_that_had_entries_is_refused);
     tcase_add_test(tcase, a_long_batch_that_went_past_the_file_is_mended_only_in_its_own_segment);
     tcase_add_test(tcase, a_first_write_without_its_first_sector_is_mended);
     tcase_add_test(tcase, a_torn_last_write_loses_itself_and_nothing_else);

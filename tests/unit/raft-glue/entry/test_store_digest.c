@@ -80,7 +80,7 @@ START_TEST(the_sum_follows_every_change_and_every_record_that_expires)
 }
 END_TEST
 
-START_TEST(what_changes_while_the_store_is_counted_is_not_lost)
+START_TEST(changes_made_while_the_store_is_counted_are_not_lost)
 {
     struct store *store = fixture_store();
     struct store_digest store_digest = {0};
@@ -190,7 +190,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, the_sum_follows_every_change_and_every_record_that_expires);
-    tcase_add_test(tcase, what_changes_while_the_store_is_counted_is_not_lost);
+    tcase_add_test(tcase, changes_made_while_the_store_is_counted_are_not_lost);
     tcase_add_test(tcase, equal_stores_agree_with_the_digest);
     tcase_add_test(tcase, a_store_that_differs_is_found);
     tcase_add_test(tcase, a_snapshot_is_valid_only_at_the_entry_of_its_digest);

@@ -395,7 +395,7 @@ START_TEST(the_end_of_a_send_is_told_as_libraft_knows_it)
 }
 END_TEST
 
-START_TEST(what_is_not_taken_is_not_called_back)
+START_TEST(refused_send_gets_no_callback)
 {
     static const enum qh_err refusals[] = {QH_ECONN, QH_EBUSY, QH_ELIMIT, QH_ENOMEM};
     struct raft_message message = timeout_now();
@@ -555,7 +555,7 @@ TEST_MAIN()
     tcase_add_test(tcase, calls_back_after_the_leadership_is_lost_are_harmless);
     tcase_add_test(tcase, a_send_that_fails_later_does_not_stop_the_leader);
     tcase_add_test(tcase, the_end_of_a_send_is_told_as_libraft_knows_it);
-    tcase_add_test(tcase, what_is_not_taken_is_not_called_back);
+    tcase_add_test(tcase, refused_send_gets_no_callback);
     tcase_add_test(tcase, a_send_without_a_callback_may_outlive_its_request);
     tcase_add_test(tcase, a_malformed_frame_is_refused_and_an_early_one_dropped);
     tcase_add_test(tcase, the_disk_is_that_of_raft_uv);

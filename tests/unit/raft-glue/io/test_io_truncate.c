@@ -126,7 +126,7 @@ static size_t reload(raft_term *ret_term)
     return load(&server_again, ret_term);
 }
 
-START_TEST(what_is_appended_after_a_truncation_waits_for_it_and_follows_it)
+START_TEST(appends_after_a_truncation_wait_for_it_and_follow_it)
 {
     raft_term term;
 
@@ -194,7 +194,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, NULL);
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, what_is_appended_after_a_truncation_waits_for_it_and_follows_it);
+    tcase_add_test(tcase, appends_after_a_truncation_wait_for_it_and_follow_it);
     tcase_add_test(tcase, the_whole_log_may_be_truncated);
     tcase_add_test(tcase, behind_a_truncation_that_does_not_happen_nothing_is_written);
     suite_add_tcase(suite, tcase);

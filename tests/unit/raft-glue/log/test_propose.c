@@ -79,7 +79,7 @@ START_TEST(a_far_leader_gets_more_time_before_a_second_copy)
 }
 END_TEST
 
-START_TEST(what_waited_goes_to_the_leader_that_appears)
+START_TEST(waiting_proposal_goes_to_the_leader_that_appears)
 {
     ck_assert_int_eq(submit_put(1, "k", false, 0, 1000), QH_OK);
     ck_assert_uint_eq(world.sent_count, 0);
@@ -348,7 +348,7 @@ START_TEST(closing_answers_everybody)
 }
 END_TEST
 
-START_TEST(what_was_sent_before_closing_may_still_happen)
+START_TEST(proposal_sent_before_closing_has_an_unknown_outcome)
 {
     follow(LEADER, 1, 0);
     ck_assert_int_eq(submit_put(1, "a", false, 0, 1000), QH_OK);
@@ -372,7 +372,7 @@ TEST_MAIN()
     tcase_add_test(tcase, after_sending_the_deadline_says_that_the_outcome_is_unknown);
     tcase_add_test(tcase, an_abandoned_proposal_fails_in_the_next_tick_as_at_its_deadline);
     tcase_add_test(tcase, a_far_leader_gets_more_time_before_a_second_copy);
-    tcase_add_test(tcase, what_waited_goes_to_the_leader_that_appears);
+    tcase_add_test(tcase, waiting_proposal_goes_to_the_leader_that_appears);
     tcase_add_test(tcase, a_new_leader_gets_it_again_and_it_happens_once);
     tcase_add_test(tcase, silence_and_a_new_connection_make_it_send_again);
     tcase_add_test(tcase, a_failed_send_is_tried_again_at_the_next_tick);
@@ -388,7 +388,7 @@ TEST_MAIN()
     tcase_add_test(tcase, an_id_that_is_pending_is_refused);
     tcase_add_test(tcase, the_limit_of_pending_proposals_holds);
     tcase_add_test(tcase, closing_answers_everybody);
-    tcase_add_test(tcase, what_was_sent_before_closing_may_still_happen);
+    tcase_add_test(tcase, proposal_sent_before_closing_has_an_unknown_outcome);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -31,7 +31,7 @@ static void submit_another(void *data, const struct propose_result *result)
                      result->outcome == PROPOSE_FAILED ? QH_ECANCELED : QH_OK);
 }
 
-START_TEST(what_callbacks_submit_travels_in_one_entry)
+START_TEST(transactions_submitted_by_callbacks_travel_in_one_entry)
 {
     lead(1, 0);
     for (uint8_t i = 1; i <= 3; i++) {
@@ -280,7 +280,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, a_leader_appends_at_once_and_gathers_while_the_disk_writes);
-    tcase_add_test(tcase, what_callbacks_submit_travels_in_one_entry);
+    tcase_add_test(tcase, transactions_submitted_by_callbacks_travel_in_one_entry);
     tcase_add_test(tcase, no_more_entries_than_the_limit_are_under_way);
     tcase_add_test(tcase, an_entry_that_libraft_refuses_stays_with_us);
     tcase_add_test(tcase,

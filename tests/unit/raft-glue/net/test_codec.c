@@ -345,7 +345,7 @@ START_TEST(every_flipped_bit_is_refused_or_read_as_it_stands)
 }
 END_TEST
 
-START_TEST(what_must_not_be_zero_is_checked)
+START_TEST(zero_in_required_fields_and_nonzero_padding_are_refused)
 {
     struct samples samples;
     const struct raft_message *messages = samples.messages;
@@ -722,7 +722,7 @@ TEST_MAIN()
     tcase_add_test(tcase, the_payload_is_not_copied);
     tcase_add_test(tcase, every_truncation_and_every_extra_byte_is_refused);
     tcase_add_test(tcase, every_flipped_bit_is_refused_or_read_as_it_stands);
-    tcase_add_test(tcase, what_must_not_be_zero_is_checked);
+    tcase_add_test(tcase, zero_in_required_fields_and_nonzero_padding_are_refused);
     tcase_add_test(tcase, ranges_are_checked_on_both_sides);
     tcase_add_test(tcase, a_configuration_is_checked);
     tcase_add_test(tcase, a_configuration_holds_so_many_servers_and_names_so_long);

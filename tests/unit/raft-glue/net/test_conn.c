@@ -98,7 +98,7 @@ START_TEST(garbage_instead_of_tls_ends_the_connection)
 }
 END_TEST
 
-START_TEST(who_says_nothing_is_dropped_after_the_handshakes_time)
+START_TEST(silent_peer_is_dropped_after_the_handshake_timeout)
 {
     int fd;
 
@@ -139,7 +139,7 @@ static int silent_after_tls(struct fixture *parent, void *data)
     return connect_alpha(&peer, parent, "quadhsm-raft/1") ? (int)raw_peer_read_rest(&peer) : 1;
 }
 
-START_TEST(who_says_no_hello_is_dropped_after_the_handshakes_time)
+START_TEST(peer_without_a_hello_is_dropped_after_the_handshake_timeout)
 {
     run_out_of_time(silent_after_tls, CONN_HELLO);
     ck_assert(fixture_logged(&fixture, "no answer within the handshake's time"));
@@ -162,7 +162,7 @@ static int silent_after_hello(struct fixture *parent, void *data)
                : 1;
 }
 
-START_TEST(who_gives_no_verdict_is_dropped_and_was_never_up)
+START_TEST(peer_without_a_verdict_is_dropped_and_was_never_up)
 {
     run_out_of_time(silent_after_hello, CONN_VERDICT);
     ck_assert_uint_eq(fixture.nodes[1].checks, 1);
@@ -493,9 +493,9 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, open_beta, close_fixture);
     tcase_add_test(tcase, garbage_instead_of_tls_ends_the_connection);
-    tcase_add_test(tcase, who_says_nothing_is_dropped_after_the_handshakes_time);
-    tcase_add_test(tcase, who_says_no_hello_is_dropped_after_the_handshakes_time);
-    tcase_add_test(tcase, who_gives_no_verdict_is_dropped_and_was_never_up);
+    tcase_add_test(tcase, silent_peer_is_dropped_after_the_handshake_timeout);
+    tcase_add_test(tcase, peer_without_a_hello_is_dropped_after_the_handshake_timeout);
+    tcase_add_test(tcase, peer_without_a_verdict_is_dropped_and_was_never_up);
     tcase_add_test(tcase, a_dialler_that_refuses_us_was_never_up_and_its_reason_is_told);
     tcase_add_test(tcase, tls_but_garbage_instead_of_a_hello_ends_the_connection);
     tcase_add_test(tcase, a_hello_larger_than_any_ends_the_connection_at_its_announcement);

@@ -279,7 +279,7 @@ static const struct {
      "move its data directory away and join as a new node"},
 };
 
-START_TEST(what_the_acceptor_refuses_is_told_to_the_dialler)
+START_TEST(refusal_by_the_acceptor_is_reported_to_the_dialler)
 {
     char line[128];
 
@@ -300,7 +300,7 @@ START_TEST(what_the_acceptor_refuses_is_told_to_the_dialler)
 }
 END_TEST
 
-START_TEST(what_the_dialler_refuses_is_told_to_the_acceptor)
+START_TEST(refusal_by_the_dialler_is_reported_to_the_acceptor)
 {
     fixture_start(&fixture, 1);
     fixture.nodes[0].check_answer = refusals[_i].code;
@@ -469,8 +469,8 @@ static void add_refusal_tests(TCase *tcase)
 {
     const int count = sizeof refusals / sizeof *refusals;
 
-    tcase_add_loop_test(tcase, what_the_acceptor_refuses_is_told_to_the_dialler, 0, count);
-    tcase_add_loop_test(tcase, what_the_dialler_refuses_is_told_to_the_acceptor, 0, count);
+    tcase_add_loop_test(tcase, refusal_by_the_acceptor_is_reported_to_the_dialler, 0, count);
+    tcase_add_loop_test(tcase, refusal_by_the_dialler_is_reported_to_the_acceptor, 0, count);
     tcase_add_test(tcase, an_acceptor_with_another_id_than_dialled_is_refused);
     tcase_add_test(tcase, an_acceptor_with_another_name_than_dialled_is_refused);
     tcase_add_test(tcase, a_dialler_with_the_certificate_of_another_node_is_refused);

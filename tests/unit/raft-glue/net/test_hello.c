@@ -33,7 +33,7 @@ static enum qh_err decode(const uint8_t *base, size_t size)
     return err;
 }
 
-START_TEST(what_is_encoded_decodes_to_the_same)
+START_TEST(encoded_hello_decodes_to_the_same)
 {
     static const size_t lengths[] = {1, 5, NODE_NAME_LENGTH_MAX};
 
@@ -129,7 +129,7 @@ TEST_MAIN()
     Suite *suite = suite_create("hello");
     TCase *tcase = tcase_create("hello");
 
-    tcase_add_test(tcase, what_is_encoded_decodes_to_the_same);
+    tcase_add_test(tcase, encoded_hello_decodes_to_the_same);
     tcase_add_test(tcase, the_bytes_are_the_documented_ones);
     tcase_add_test(tcase, every_other_size_is_malformed);
     tcase_add_test(tcase, each_field_is_checked);

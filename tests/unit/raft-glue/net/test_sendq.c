@@ -165,7 +165,7 @@ static void push_again(void *data, enum qh_err status)
     }
 }
 
-START_TEST(what_a_callback_adds_waits_for_the_next_run)
+START_TEST(frame_added_by_a_callback_waits_for_the_next_run)
 {
     uint8_t head = 1;
 
@@ -194,7 +194,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_large_piece_is_taken_where_it_stands);
     tcase_add_test(tcase, a_piece_that_ends_with_its_chunk_leaves_nothing_to_take);
     tcase_add_test(tcase, a_frame_is_over_when_its_last_byte_is_written);
-    tcase_add_test(tcase, what_a_callback_adds_waits_for_the_next_run);
+    tcase_add_test(tcase, frame_added_by_a_callback_waits_for_the_next_run);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -380,7 +380,7 @@ START_TEST(it_is_known_when_a_peer_was_last_heard)
 }
 END_TEST
 
-START_TEST(what_is_queued_fails_once_when_the_connection_is_lost)
+START_TEST(queued_frames_fail_once_when_the_connection_is_lost)
 {
     uint8_t *base = calloc(1, MIB);
     unsigned sent;
@@ -665,7 +665,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_large_frame_needs_little_memory_at_the_sender);
     tcase_add_test(tcase, a_paused_receiver_fills_the_senders_queue_and_nothing_is_lost);
     tcase_add_test(tcase, it_is_known_when_a_peer_was_last_heard);
-    tcase_add_test(tcase, what_is_queued_fails_once_when_the_connection_is_lost);
+    tcase_add_test(tcase, queued_frames_fail_once_when_the_connection_is_lost);
     tcase_add_test(tcase, closing_cancels_what_is_queued_before_it_says_closed);
     tcase_add_test(tcase, a_frame_to_nobody_is_refused);
     tcase_add_test(tcase, the_largest_rpc_frame_passes_and_a_larger_one_does_not);
