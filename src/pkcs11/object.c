@@ -7,8 +7,6 @@
 #include "pkcs11/repair.h"
 #include "pkcs11/template.h"
 
-#define NSS_CERT_SHA1_HASH 0xce5363b4ul /* an attribute of each trust object of NSS */
-
 /* ---- create, copy ---- */
 
 CK_RV impl_C_CreateObject(struct session *session, CK_ATTRIBUTE_PTR list, CK_ULONG count,
@@ -31,9 +29,7 @@ CK_RV impl_C_CreateObject(struct session *session, CK_ATTRIBUTE_PTR list, CK_ULO
         int error =
             quadhsm_create(session->slot->token, template.attributes, template.count, &object);
 
-        /* NSS logs in after a refusal, and keeps a refused trust object in its own database. */
-        if (error == QUADHSM_ENOLOGIN ||
-            (error == QUADHSM_EATTRIBUTE && template_get(&template, NSS_CERT_SHA1_HASH) != NULL)) {
+        if (error == QUADHSM_ENOLOGIN) { /* NSS logs in only after this refusal. */
             reason_give("%s", "");
         }
         rv = access_failed(session, login, CK_INVALID_HANDLE, error, ABOUT_NEW);

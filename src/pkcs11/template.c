@@ -310,6 +310,9 @@ static void translate(const CK_ATTRIBUTE *from, struct bytes_writer *writer,
     to->size = writer->size - before;
 }
 
+#define NSS_CERT_SHA1_HASH 0xce5363b4ul /* the first vendor's attribute in a trust object of NSS \
+                                         */
+
 CKR_RESULT template_open(const CK_ATTRIBUTE *list, CK_ULONG count, struct template *ret_template)
 {
     struct template template = {.count = count};
@@ -328,6 +331,10 @@ CKR_RESULT template_open(const CK_ATTRIBUTE *list, CK_ULONG count, struct templa
         size_t one = 0;
 
         rv = translated_size(&attribute, &one);
+        if (rv != CKR_OK && attribute.type == NSS_CERT_SHA1_HASH) {
+            return rv; /* NSS then keeps its trust object in its own database, so nothing has
+                          failed. */
+        }
         if (rv != CKR_OK) {
             reason_give("the template's attribute 0x%lx has a wrong type, size or structure",
                         attribute.type);

@@ -21,9 +21,9 @@ certs() {
     replicated certutil -d "$database" -f "$PIN_FILE" "$@"
 }
 
-# Succeeds if the command does, and the module has printed no failure.
+# Succeeds if the command does, and the module has printed no failure, as it would at a terminal.
 without_errors() { # COMMAND...
-    "$@" 2>"$work/errors" && ! grep CKR_ "$work/errors"
+    QUADHSM_LOG=stderr "$@" 2>"$work/errors" && ! grep CKR_ "$work/errors"
 }
 
 # The database, and the module in it. "Friendly" is a token whose certificates need no login.
