@@ -310,8 +310,7 @@ static void translate(const CK_ATTRIBUTE *from, struct bytes_writer *writer,
     to->size = writer->size - before;
 }
 
-#define NSS_CERT_SHA1_HASH 0xce5363b4ul /* the first vendor's attribute in a trust object of NSS \
-                                         */
+#define NSS_CERT_SHA1_HASH 0xce5363b4ul /* the first of its own attributes in a trust object */
 
 CKR_RESULT template_open(const CK_ATTRIBUTE *list, CK_ULONG count, struct template *ret_template)
 {
@@ -332,8 +331,7 @@ CKR_RESULT template_open(const CK_ATTRIBUTE *list, CK_ULONG count, struct templa
 
         rv = translated_size(&attribute, &one);
         if (rv != CKR_OK && attribute.type == NSS_CERT_SHA1_HASH) {
-            return rv; /* NSS then keeps its trust object in its own database, so nothing has
-                          failed. */
+            return rv; /* NSS then keeps the object in its own database, so nothing has failed. */
         }
         if (rv != CKR_OK) {
             reason_give("the template's attribute 0x%lx has a wrong type, size or structure",
