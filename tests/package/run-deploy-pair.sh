@@ -39,6 +39,7 @@ port_has_certificate() { # PORT
 gateway_pid() { remote beta 'systemctl show --property=MainPID quadhsm-gateway'; }
 
 need curl openssl
+export QUADHSM_CONFIG=$work/example/admin/client.yaml
 hosts_make
 describe
 run mv known_hosts.later known_hosts
@@ -64,7 +65,7 @@ check_refused "a node that a recovery has left out is not started while all are 
 check_refused "nor upgraded" 1 'beta is no node of the cluster' deploy_officer upgrade
 check_refused "and the status names it" 1 '^beta .*no node of the cluster' deploy status
 run remote alpha 'systemctl start quadhsmd'
-run soon "$quadhsm" node remove beta --yes --config example/admin/client.yaml --password-file "$so_password"
+run soon officer node remove beta --yes
 run remote beta 'mkdir /root/old && mv /var/lib/quadhsm/* /root/old'
 check "with an empty directory it joins anew" prints '^done: beta: join' deploy_officer apply
 id=$(remote beta 'quadhsm node status --json' | grep -oE '"raft_id": *[0-9]+')
@@ -124,7 +125,15 @@ run remote beta 'echo "timming: region" >>/etc/quadhsm/node.yaml'
 pids=$(main_pids)
 check "a typing error in the file of a running node is noted" prints '^note: beta keeps' deploy_officer apply
 check "and restarts nothing" test "$(main_pids)" = "$pids"
+run packages_copy newer "${version/git20/git21}"
+run officer cluster transfer alpha
+check_refused "an upgrade does not stop that node" 1 'timming' deploy_officer upgrade --packages newer
 run remote beta 'sed -i /^timming/d /etc/quadhsm/node.yaml'
+run officer client enroll former --admin --out former
+run officer client revoke former --yes
+check_refused "nor does it begin with a client that cannot ask the cluster" 1 "asking for the cluster's state failed" \
+    deploy_officer upgrade --packages newer --config former/client.yaml
+check "so that both nodes still run" test "$(main_pids)" = "$pids"
 
 key=/run/credentials/quadhsmd.service/unlock.key
 run remote beta "quadhsm node rekey --file /run/quadhsm/new.key && install -m 400 /run/quadhsm/new.key /etc/quadhsm/unlock.cred &&
@@ -144,9 +153,10 @@ unlock_alpha() { remote alpha 'quadhsm node unlock --passphrase-file /root/passp
 run remote alpha 'echo a-long-pass-phrase-1 >/root/passphrase && quadhsm node rekey --method passphrase --new-passphrase-file /root/passphrase &&
     sed -i "s/method: file/method: passphrase/; /^  file:/d" /etc/quadhsm/node.yaml && systemctl restart quadhsmd'
 run soon unlock_alpha
-run packages_copy newer "${version/git20/git21}"
 check_refused "an upgrade stops at a node with a passphrase" 1 'alpha is locked after its restart' deploy_officer upgrade --packages newer
 run unlock_alpha
 check "and goes on when that node is unlocked" deploy_officer upgrade --packages newer
 check "so that all nodes run the new build" soon all_run "${version/git20/git21}"
+run officer client revoke gateway1 --yes
+check_refused "the status fails for a gateway that was revoked" 1 '^gateway1 .*no client of the cluster' deploy status
 finish

@@ -17,7 +17,7 @@
 
 /* ---- looking ---- */
 
-static int ask_cluster(struct deploy *deploy, const struct deploy_seen *seen,
+static int ask_cluster(struct deploy *deploy, struct deploy_seen *seen,
                        struct deploy_cluster *ret_cluster)
 {
     static const char *const partitions[] = {"partition", "list", "--json", NULL};

@@ -20,17 +20,31 @@ bool deploy_seen_member(const struct deploy_seen *seen)
 }
 
 /* The id tells a replaced node from its successor. A copy of a data directory has the same id, but
- * the cluster then hears the node although this host is stopped. */
+ * the cluster then hears the node although this host is stopped. Without a quorum the list of nodes
+ * may be an old one. */
 bool deploy_is_former(const json_t *status, const char *name, const struct deploy_seen *seen)
 {
     const json_t *node = deploy_json_find(json_object_get(status, "nodes"), "node", name);
     uint64_t id = (uint64_t)cli_json_field(node, "raft_id");
     bool stopped = seen->state[0] == '\0' && strcmp(seen->service, "active") != 0;
+    bool current = cli_json_field(status, "voters_alive") * 2 > cli_json_field(status, "voters");
 
-    return seen->superseded || (status != NULL && node == NULL) ||
-           strcmp(cli_json_field_text(node, "state"), "left out") == 0 ||
-           (id != 0 && seen->raft_id != 0 && id != seen->raft_id) ||
+    return seen->superseded || strcmp(cli_json_field_text(node, "state"), "left out") == 0 ||
+           (current && (node == NULL || (id != 0 && seen->raft_id != 0 && id != seen->raft_id))) ||
            (stopped && json_is_true(json_object_get(node, "connected")));
+}
+
+void deploy_mark_superseded(const struct deploy_config *config, const json_t *status,
+                            struct deploy_seen *seen)
+{
+    for (unsigned i = 0; i < config->host_count; i++) {
+        bool counts = !deploy_is_former(status, config->hosts[i].name, &seen[i]);
+
+        for (unsigned k = 0; counts && k < config->host_count; k++) {
+            seen[k].superseded |= seen[k].origin == seen[i].origin && seen[k].generation != 0 &&
+                                  seen[k].generation < seen[i].generation;
+        }
+    }
 }
 
 /* ---- the same script on several hosts ---- */
@@ -243,9 +257,10 @@ static void read_node(const char *text, struct deploy_seen *seen)
     const char *status = strstr(text, "\nstatus=\n");
     JSON_SCOPED json_t *node =
         status != NULL ? json_loads(status + 9, JSON_DISABLE_EOF_CHECK, NULL) : NULL;
-    char numbers[100], *rest = numbers;
+    char numbers[140], *rest = numbers;
 
     find_line(text, "identity", numbers, sizeof(numbers));
+    seen->origin = strtoull(rest, &rest, 10);
     seen->raft_id = strtoull(rest, &rest, 10);
     seen->generation = strtoull(rest, &rest, 10);
     (void)strtoull(rest, &rest, 10);
@@ -317,7 +332,6 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
     const struct deploy_variable variables[] = {{"version", deploy->packages.version},
                                                 {NULL, NULL}};
     SCOPED(round_close) struct round round = {.deploy = deploy};
-    uint64_t newest = 0;
     int status;
 
     for (unsigned i = 0; i < count; i++) {
@@ -332,10 +346,6 @@ static int look(const struct deploy *deploy, unsigned first, unsigned count,
             return output_fail(&deploy->cli->output, QH_ENOMEM, NULL, "looking at the hosts");
         }
         read_seen(&round.jobs[i], wanted, &ret_seen[i]);
-        newest = ret_seen[i].generation > newest ? ret_seen[i].generation : newest;
-    }
-    for (unsigned i = 0; status == EXIT_DONE && i < round.count; i++) {
-        ret_seen[i].superseded = ret_seen[i].generation != 0 && ret_seen[i].generation < newest;
     }
     return status;
 }

@@ -23,7 +23,8 @@ struct deploy_seen {
     char cluster_id[64];
     char cluster[64];
     char build[VERSION_LENGTH_MAX + 1]; /* reported by the node */
-    uint64_t raft_id, generation; /* from the data directory; 0: not known, or not yet a member */
+    /* From the data directory; 0: not known, or not yet a member. @origin: of the cluster's id. */
+    uint64_t origin, raft_id, generation;
     bool superseded; /* Another host has a newer generation, which a recovery or a restore began. */
     enum node_kind kind; /* reported by the node, if it answers */
     bool leading;
@@ -43,6 +44,9 @@ bool deploy_seen_member(const struct deploy_seen *seen);
  * `cluster status`, or NULL. A stopped node counts as heard for less than DEPLOY_SILENT_US. */
 #define DEPLOY_SILENT_US 3000000u
 bool deploy_is_former(const json_t *status, const char *name, const struct deploy_seen *seen);
+/* Set @superseded of all hosts. One that @status has left behind supersedes no other. */
+void deploy_mark_superseded(const struct deploy_config *config, const json_t *status,
+                            struct deploy_seen *seen);
 
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
  * what is wrong. */

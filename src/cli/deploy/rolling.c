@@ -39,8 +39,7 @@ static json_t *try_cluster(const struct deploy *deploy, char ret_detail[DEPLOY_D
 }
 
 /* A node that the file lacks may be the only one that serves. */
-int deploy_ask_cluster(const struct deploy *deploy, const struct deploy_seen *seen,
-                       json_t **ret_status)
+int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, json_t **ret_status)
 {
     char detail[DEPLOY_DETAIL_ROOM];
     int failed = EXIT_DONE;
@@ -57,6 +56,7 @@ int deploy_ask_cluster(const struct deploy *deploy, const struct deploy_seen *se
     ready = (ready && unlocked) || deploy_json_find(nodes, "state", "ready") != NULL ||
             deploy_json_find(nodes, "state", "stale") != NULL;
     *ret_status = ready ? json_incref(status) : NULL;
+    deploy_mark_superseded(deploy->config, *ret_status, seen);
     return ready && status == NULL && failed != EXIT_DONE
                ? deploy_fail(deploy, failed, detail, "asking for the cluster's state failed")
                : EXIT_DONE;
@@ -317,13 +317,14 @@ static int check_restart(const struct deploy *deploy, unsigned index,
     bool guess = seen->edits.config == SEEN_CONFIG_NONE && node_kind_has_master_key(host->kind);
     const struct deploy_variable variables[] = {
         {"name", host->name},
+        {"keep", seen->edits.config == SEEN_CONFIG_FOREIGN ? "yes" : "no"},
         {"key", guess ? host->unlock.file : seen->edits.unlock.file},
         {NULL, NULL}};
     int status = EXIT_DONE;
 
     if (seen->state[0] != '\0') {
         status = deploy_script(deploy, host, DEPLOY_SCRIPT_MISSING_KEY, variables, "",
-                               "looking for the node's key file", &missing);
+                               "checking that the node would start again", &missing);
     }
     if (missing != NULL && answered &&
         deploy_command_run(deploy, false, arguments, &job) == QH_OK) {
@@ -354,6 +355,12 @@ int deploy_cycle(struct deploy *deploy, unsigned index, deploy_change change, vo
     status = status == EXIT_DONE ? deploy_look_at(deploy, index, &seen) : status;
     if (status == EXIT_DONE && !seen.reached) {
         return deploy_fail(deploy, EXIT_UNREACHABLE, seen.error, "%s is not reached", name);
+    }
+    /* A node that serves is never restarted blindly, even if this machine has lost its way in. */
+    if (status == EXIT_DONE && !answered && node_kind_serves(seen.kind) &&
+        strcmp(seen.state, "ready") == 0) {
+        answered = true;
+        status = deploy_await_cluster(deploy, name, false, &state);
     }
     /* A rekey restarts the node only after it has sealed it for a key that is there. */
     if (status == EXIT_DONE && change != deploy_rekey) {

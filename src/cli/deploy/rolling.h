@@ -9,9 +9,9 @@
  * what is wrong. */
 
 /* Ask for the cluster's state. *ret_status is NULL if there is no client yet, or if no node serves.
- * It is an error if the hosts @seen serve, but do not answer. *ret_status: json_decref(). */
-int deploy_ask_cluster(const struct deploy *deploy, const struct deploy_seen *seen,
-                       json_t **ret_status);
+ * It is an error if the hosts @seen serve, but do not answer. It marks those that are superseded.
+ * *ret_status: json_decref(). */
+int deploy_ask_cluster(const struct deploy *deploy, struct deploy_seen *seen, json_t **ret_status);
 /* The state that any node gives, without a report, or NULL. Owns: json_decref(). */
 json_t *deploy_peek_cluster(const struct deploy *deploy);
 /* Does @status have a replica of this name, which has no vote left from a demotion? */

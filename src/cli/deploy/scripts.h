@@ -62,7 +62,7 @@
     "    exit 1\n"                                                                             \
     "}\n"
 
-/* "identity" has the id, generation, start count and flags (raft-glue/disk/identity.c). */
+/* "identity": half the cluster's id, id, generation, starts, flags (raft-glue/disk/identity.c). */
 #define DEPLOY_SCRIPT_LOOK                                                                   \
     DEPLOY_SCRIPT_AS_ROOT                                                                    \
     "file=/etc/quadhsm/node.yaml package=quadhsm-node unit=quadhsmd\n" DEPLOY_SCRIPT_SHOW    \
@@ -74,7 +74,7 @@
     "journalctl --quiet --output=cat \"_SYSTEMD_INVOCATION_ID=$run\" 2>/dev/null |\n"        \
     "    head -n 200 | grep -q 'there are no metrics' && echo metrics=failed\n"              \
     "[ ! -e /var/lib/quadhsm/identity ] || printf 'data=yes\\nidentity=%s\\n' "              \
-    "\"$(od -An -w32 -t u8 --endian=little -j 32 -N 32 /var/lib/quadhsm/identity)\"\n"       \
+    "\"$(od -An -w40 -t u8 --endian=little -j 24 -N 40 /var/lib/quadhsm/identity)\"\n"       \
     "[ ! -e /var/lib/quadhsm/join-attempt ] || echo request=yes\n"                           \
     "[ ! -x /usr/bin/quadhsm-chaos ] || echo chaos=yes\n"                                    \
     "[ -z \"$installed\" ] || { echo status=; quadhsm node status --json ||\n"               \
@@ -143,9 +143,11 @@
         "node.yaml && start\n"
 
 /* Print the key file without which the node $name cannot start, if it is missing. $key is that of
- * the configuration, or empty. For a credential of the unit, its source counts. */
+ * the configuration, or empty. For a credential of the unit, its source counts. Fail if the
+ * configuration is wrong, and $keep says that the restart does not replace it. */
 #define DEPLOY_SCRIPT_MISSING_KEY                                                                \
     DEPLOY_SCRIPT_AS_ROOT                                                                        \
+    "[ $keep = no ] || quadhsmd --config /etc/quadhsm/node.yaml --check >/dev/null || exit\n"    \
     "case $key in\n"                                                                             \
     "/run/credentials/*) systemctl cat quadhsmd |\n"                                             \
     "    sed -n \"s|^LoadCredential[A-Za-z]*=${key##*/}:/|/|p\" | tail -n 1 | grep -v % |\n"     \

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/deploy/gateway.h"
 #include "cli/deploy/plan.h"
 #include "cli/deploy/rolling.h"
@@ -128,12 +129,32 @@ static json_t *gateways_json(const struct deploy *deploy, const struct deploy_se
     return gateways;
 }
 
-static int show(struct deploy *deploy, const struct deploy_seen *seen,
-                const struct deploy_seen *gateways)
+/* The status lists only some gateways, so the list of clients tells which were revoked. */
+static bool find_revoked(const struct deploy *deploy, struct deploy_seen *gateways)
+{
+    static const char *const arguments[] = {"client", "list", "--json", NULL};
+    SCOPED(process_run_close) struct process_run job = {.out = NULL};
+    JSON_SCOPED json_t *clients = deploy_command_run(deploy, false, arguments, &job) == QH_OK
+                                      ? json_loads(job.out, 0, NULL)
+                                      : NULL;
+    bool found = false;
+
+    for (unsigned i = 0; json_is_array(clients) && i < deploy->config->gateway_count; i++) {
+        if (gateways[i].has_data &&
+            deploy_json_find(clients, "name", deploy->config->gateways[i].host.name) == NULL) {
+            (void)text_append(gateways[i].error, sizeof(gateways[i].error),
+                              "is no client of the cluster");
+            found = true;
+        }
+    }
+    return found;
+}
+
+static int show(struct deploy *deploy, struct deploy_seen *seen, struct deploy_seen *gateways)
 {
     JSON_SCOPED json_t *state = NULL;
     int status = deploy_ask_cluster(deploy, seen, &state);
-    bool down = false;
+    bool down = state != NULL && find_revoked(deploy, gateways);
 
     if (deploy->cli->output.json) {
         output_json(&deploy->cli->output,

@@ -41,10 +41,9 @@ static enum rank rank(const struct upgrade *upgrade, unsigned index)
 /* Replicas that are down before the upgrade do not hold it up. The node at which an earlier run
  * stopped is no such replica, because the new build may be the cause. Only the cluster knows the
  * role of a node that is down. */
-static void find_absent(struct upgrade *upgrade)
+static void find_absent(struct upgrade *upgrade, const json_t *state)
 {
     struct deploy *deploy = upgrade->deploy;
-    JSON_SCOPED json_t *state = deploy_peek_cluster(deploy);
 
     for (unsigned i = 0; i < deploy->config->host_count; i++) {
         deploy->absent[i] = upgrade->seen[i].state[0] == '\0' &&
@@ -78,7 +77,7 @@ static void choose_hosts(struct upgrade *upgrade)
     }
 }
 
-static int check_hosts(const struct upgrade *upgrade)
+static int check_hosts(const struct upgrade *upgrade, const json_t *state)
 {
     const struct deploy *deploy = upgrade->deploy;
     int status = deploy_check_reached(deploy, upgrade->seen);
@@ -93,7 +92,7 @@ static int check_hosts(const struct upgrade *upgrade)
         if (seen->version[0] == '\0' || !deploy_seen_member(seen)) {
             status = deploy_fail(deploy, EXIT_FAILED, "add it with `quadhsm deploy apply`",
                                  "%s is not a node of the cluster yet", name);
-        } else if (deploy_is_former(NULL, name, seen)) {
+        } else if (deploy_is_former(state, name, seen)) {
             status = deploy_fail(deploy, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
                                  "%s is no node of the cluster", name);
         } else if (seen->compared > 0 && !deploy->back) {
@@ -293,11 +292,13 @@ static int run(struct upgrade *upgrade)
 {
     struct deploy *deploy = upgrade->deploy;
     unsigned ended = 0;
+    JSON_SCOPED json_t *state = NULL;
     int status = deploy_look(deploy, upgrade->seen);
 
+    status = status == EXIT_DONE ? deploy_ask_cluster(deploy, upgrade->seen, &state) : status;
     if (status == EXIT_DONE) {
-        find_absent(upgrade);
-        status = check_hosts(upgrade);
+        find_absent(upgrade, state);
+        status = check_hosts(upgrade, state);
     }
     if (status == EXIT_DONE && !deploy_has_client(deploy)) {
         status = deploy_fail(deploy, EXIT_FAILED,

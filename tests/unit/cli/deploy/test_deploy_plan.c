@@ -69,7 +69,7 @@ static void be_complete(void)
         (void)json_array_append_new(nodes, json_pack("{s:s, s:s}", "node", seen[i].node, "role",
                                                      node_kind_name(config->hosts[i].kind)));
     }
-    cluster.status = json_pack("{s:o}", "nodes", nodes);
+    cluster.status = json_pack("{s:o, s:i, s:i}", "nodes", nodes, "voters", 3, "voters_alive", 2);
     cluster.partitions = json_loads(
         "[{\"name\": \"web\", \"export\": \"wrapped\", \"max_staleness_s\": 600}]", 0, NULL);
     cluster.clients =
@@ -552,12 +552,41 @@ START_TEST(a_replaced_node_is_not_started_while_its_successor_is_down)
 }
 END_TEST
 
+START_TEST(a_list_of_nodes_without_a_quorum_accuses_nobody)
+{
+    be_complete();
+    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 2);
+    (void)json_object_set_new(cluster.status, "voters_alive", json_integer(1));
+    make(true);
+    ck_assert_uint_eq(plan.conflict_count, 0);
+}
+END_TEST
+
+/* In the second turn, the newer generation is that of another cluster. */
 START_TEST(a_node_of_an_older_generation_is_not_started_while_all_are_down)
 {
     for (unsigned i = 0; i < config->host_count; i++) {
-        seen[i] = (struct deploy_seen){
-            .reached = true, .version = "2", .has_data = true, .superseded = i == 2};
+        seen[i] = (struct deploy_seen){.reached = true,
+                                       .version = "2",
+                                       .has_data = true,
+                                       .origin = i == 2 ? (unsigned)_i : 0,
+                                       .generation = i == 2 ? 1 : 2};
     }
+    deploy_mark_superseded(config, NULL, seen);
+    make(true);
+    ck_assert_uint_eq(plan.conflict_count, _i == 0);
+    ck_assert(_i != 0 || strstr(plan.conflicts[0], "beta: has a node's data") != NULL);
+}
+END_TEST
+
+START_TEST(a_survivor_that_the_cluster_has_removed_supersedes_nobody)
+{
+    be_complete();
+    for (unsigned i = 0; i < config->host_count; i++) {
+        seen[i].generation = i == 2 ? 3 : 2;
+    }
+    (void)json_array_remove(json_object_get(cluster.status, "nodes"), 2);
+    deploy_mark_superseded(config, cluster.status, seen);
     make(true);
     ck_assert_uint_eq(plan.conflict_count, 1);
     ck_assert_ptr_nonnull(strstr(plan.conflicts[0], "beta: has a node's data"));
@@ -673,7 +702,10 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_removed_node_is_a_conflict_whether_it_runs_or_not, 0, 2);
     tcase_add_test(tcase, a_node_that_is_left_out_is_not_started);
     tcase_add_loop_test(tcase, a_replaced_node_is_not_started_while_its_successor_is_down, 0, 2);
-    tcase_add_test(tcase, a_node_of_an_older_generation_is_not_started_while_all_are_down);
+    tcase_add_test(tcase, a_list_of_nodes_without_a_quorum_accuses_nobody);
+    tcase_add_loop_test(tcase, a_node_of_an_older_generation_is_not_started_while_all_are_down, 0,
+                        2);
+    tcase_add_test(tcase, a_survivor_that_the_cluster_has_removed_supersedes_nobody);
     tcase_add_test(tcase, a_stopped_host_whose_node_runs_elsewhere_is_not_started);
     tcase_add_test(tcase, a_gateway_with_an_edited_file_gets_its_new_certificate);
     tcase_add_test(tcase, a_timer_that_is_only_enabled_is_switched_off_too);
