@@ -107,10 +107,12 @@ static enum qh_err make_padded(const struct mech_call *call, uint8_t *out, size_
     return mech_cipher_decrypt_padded(call, out, room, ret_size);
 }
 
-/* NIST SP 800-38D has these seven sizes. */
-static bool mech_aes_tag_bits_ok(uint32_t bits)
+/* NIST SP 800-38D has these seven sizes of a tag. */
+bool mech_is_gcm(size_t iv_size, uint64_t tag_bits)
 {
-    return bits == 32 || bits == 64 || (bits >= 96 && bits <= 128 && bits % 8 == 0);
+    return iv_size > 0 && iv_size <= MECH_IV_SIZE_MAX &&
+           (tag_bits == 32 || tag_bits == 64 ||
+            (tag_bits >= 96 && tag_bits <= 128 && tag_bits % 8 == 0));
 }
 
 static enum qh_err encrypt_gcm(const struct mech_call *call, EVP_CIPHER_CTX *ctx, uint8_t *out)
@@ -163,8 +165,8 @@ static enum qh_err make_gcm(const struct mech_call *call, uint8_t *out, size_t r
     EVP_CIPHER_CTX *ctx;
     enum qh_err err;
 
-    if (!mech_aes_tag_bits_ok(params->tag_bits) || params->iv.size == 0 ||
-        params->iv.size > MECH_IV_SIZE_MAX || params->aad.size > MECH_CIPHER_SIZE_MAX) {
+    if (!mech_is_gcm(params->iv.size, params->tag_bits) ||
+        params->aad.size > MECH_CIPHER_SIZE_MAX) {
         return QH_EPARAMETER;
     }
     if (call->use == KEY_DECRYPT && call->data.size < tag_size) {
@@ -230,23 +232,4 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
     return make_plain(call, out, room, ret_size);
 }
 
-static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
-{
-    (void)key;
-    if (params->type == CKM_AES_GCM || params->type == CKM_AES_CBC_PAD) {
-        /* The block is a tag, or padding. */
-        return data_size + BLOCK_SIZE + (params->own_iv ? MECH_OWN_IV_SIZE : 0);
-    }
-    return data_size;
-}
-
-bool mech_is_gcm(size_t iv_size, uint64_t tag_bits)
-{
-    return iv_size > 0 && iv_size <= MECH_IV_SIZE_MAX && tag_bits <= UINT32_MAX &&
-           mech_aes_tag_bits_ok((uint32_t)tag_bits);
-}
-
-const struct mech_family mech_aes = {
-    .output_size = output_size,
-    .make = make,
-};
+const struct mech_family mech_aes = {.make = make};

@@ -108,14 +108,4 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
     return err;
 }
 
-static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
-{
-    (void)key;
-    (void)params;
-    return data_size + TAG_SIZE_MAX;
-}
-
-const struct mech_family mech_ccm = {
-    .output_size = output_size,
-    .make = make,
-};
+const struct mech_family mech_ccm = {.make = make};

@@ -79,12 +79,8 @@ static enum qh_err load_peer(const struct mech_call *call, EVP_PKEY **ret_peer)
     struct material material = {.type = call->key->type, .curve = curve};
     struct bytes raw = material_unwrap_point(curve, call->params->public_data);
     uint8_t point[CURVE_POINT_SIZE_MAX];
-    enum qh_err err;
+    enum qh_err err = raw.size > 0 ? material_check_point(curve, raw, point) : QH_EPARAMETER;
 
-    if (raw.size == 0) {
-        return QH_EPARAMETER;
-    }
-    err = material_check_point(curve, raw, point);
     if (err == QH_OK) {
         material.point = (struct bytes){point, curve->point_size};
         err = material_load(&material, false, ret_peer);
@@ -97,7 +93,7 @@ static enum qh_err load_peer(const struct mech_call *call, EVP_PKEY **ret_peer)
 static enum qh_err agree(const struct mech_call *call, struct secret *shared)
 {
     size_t size = secret_size(shared);
-    EVP_PKEY *peer = NULL;
+    SCOPED_BY(EVP_PKEY_free) EVP_PKEY *peer = NULL;
     EVP_PKEY_CTX *ctx = NULL;
     enum qh_err err = load_peer(call, &peer);
 
@@ -112,7 +108,6 @@ static enum qh_err agree(const struct mech_call *call, struct secret *shared)
         err = material_error(QH_EPARAMETER);
     }
     sodium_stackzero(STACK_SIZE);
-    EVP_PKEY_free(peer);
     return err;
 }
 

@@ -1,6 +1,5 @@
 /* Implements the simple derivations of PKCS#11: encrypting data, concatenating a key with data or
  * another key, XOR with data, and extracting bits from a key. */
-#include <string.h>
 
 #include "crypto/core/scoped.h"
 #include "crypto/mech/mech_private.h"
@@ -57,64 +56,42 @@ static enum qh_err encrypt_data(const struct mech_call *call, struct secret **re
 /* One of the two spans may be empty. */
 static enum qh_err join(struct bytes first, struct bytes second, struct secret **ret_all)
 {
-    struct secret *all = NULL;
-    enum qh_err err = secret_new(first.size + second.size, &all);
+    enum qh_err err = secret_new(first.size + second.size, ret_all);
+    struct bytes_writer writer;
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        bytes_writer_init(&writer, secret_bytes(*ret_all), secret_size(*ret_all));
+        bytes_write_span(&writer, first.base, first.size);
+        bytes_write_span(&writer, second.base, second.size);
     }
-    if (first.size > 0) {
-        memcpy(secret_bytes(all), first.base, first.size);
-    }
-    if (second.size > 0) {
-        memcpy(secret_bytes(all) + first.size, second.base, second.size);
-    }
-    *ret_all = all;
-    return QH_OK;
+    return err;
 }
 
 static enum qh_err combine(struct bytes base, struct bytes data, struct secret **ret_all)
 {
-    struct secret *all = NULL;
-    enum qh_err err;
+    size_t size = base.size < data.size ? base.size : data.size;
+    enum qh_err err = data.size > 0 ? secret_from(base.base, size, ret_all) : QH_EPARAMETER;
 
-    if (data.size == 0) {
-        return QH_EPARAMETER;
+    for (size_t i = 0; err == QH_OK && i < size; i++) {
+        secret_bytes(*ret_all)[i] ^= data.base[i];
     }
-    err = secret_from(base.base, base.size < data.size ? base.size : data.size, &all);
-    if (err != QH_OK) {
-        return err;
-    }
-    for (size_t i = 0; i < secret_size(all); i++) {
-        secret_bytes(all)[i] ^= data.base[i];
-    }
-    *ret_all = all;
-    return QH_OK;
+    return err;
 }
 
 /* Copy the bits from @first on, wrapping around at the end. Bit 0 is the most significant bit of
  * the first byte. */
 static enum qh_err rotate(struct bytes base, size_t first, struct secret **ret_all)
 {
-    struct secret *all = NULL;
+    enum qh_err err = first < 8 * base.size ? secret_new(base.size, ret_all) : QH_EPARAMETER;
     unsigned shift = first % 8;
-    enum qh_err err;
 
-    if (first >= 8 * base.size) {
-        return QH_EPARAMETER;
-    }
-    err = secret_new(base.size, &all);
-    if (err != QH_OK) {
-        return err;
-    }
-    for (size_t i = 0; i < base.size; i++) {
+    for (size_t i = 0; err == QH_OK && i < base.size; i++) {
         unsigned high = base.base[(first / 8 + i) % base.size];
         unsigned low = base.base[(first / 8 + i + 1) % base.size];
 
-        secret_bytes(all)[i] = (uint8_t)((high << 8 | low) >> (8 - shift));
+        secret_bytes(*ret_all)[i] = (uint8_t)((high << 8 | low) >> (8 - shift));
     }
-    *ret_all = all;
-    return QH_OK;
+    return err;
 }
 
 static enum qh_err make_all(const struct mech_call *call, struct secret **ret_all)

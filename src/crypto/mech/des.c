@@ -26,11 +26,4 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
                            ret_size);
 }
 
-static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
-{
-    (void)key;
-    (void)params;
-    return data_size;
-}
-
-const struct mech_family mech_des = {.output_size = output_size, .make = make};
+const struct mech_family mech_des = {.make = make};

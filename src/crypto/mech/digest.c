@@ -48,17 +48,13 @@ bool mech_is_mgf(CK_RSA_PKCS_MGF_TYPE type)
 /* Returns NULL if memory runs out. */
 static struct mech_digest *new_empty(size_t size)
 {
-    struct mech_digest *digest = calloc(1, sizeof *digest);
+    struct mech_digest *digest = malloc(sizeof *digest);
 
-    if (digest == NULL) {
-        return NULL;
-    }
-    digest->size = size;
-    digest->ctx = EVP_MD_CTX_new();
-    if (digest->ctx == NULL) {
+    if (digest == NULL || (digest->ctx = EVP_MD_CTX_new()) == NULL) {
         free(digest);
         return NULL;
     }
+    digest->size = size;
     return digest;
 }
 
@@ -67,7 +63,6 @@ QH_RESULT mech_digest_new(CK_MECHANISM_TYPE type, struct mech_digest **ret_diges
     const struct key_hash *hash = key_hash_find(type);
     struct mech_digest *digest;
     SCOPED_BY(EVP_MD_free) EVP_MD *algorithm = NULL;
-    enum qh_err err = QH_OK;
 
     if (hash == NULL) {
         return QH_EMECHANISM;
@@ -78,11 +73,8 @@ QH_RESULT mech_digest_new(CK_MECHANISM_TYPE type, struct mech_digest **ret_diges
     }
     algorithm = EVP_MD_fetch(library_context(), hash->name, NULL);
     if (algorithm == NULL || EVP_DigestInit_ex2(digest->ctx, algorithm, NULL) != 1) {
-        err = material_error(QH_ESYSTEM);
-    }
-    if (err != QH_OK) {
         mech_digest_free(digest);
-        return err;
+        return material_error(QH_ESYSTEM);
     }
     *ret_digest = digest;
     return QH_OK;
@@ -112,10 +104,7 @@ QH_RESULT mech_digest_copy(const struct mech_digest *digest, struct mech_digest 
 
     QH_ASSERT(digest != NULL);
     copy = new_empty(digest->size);
-    if (copy == NULL) {
-        return material_error(QH_ENOMEM);
-    }
-    if (EVP_MD_CTX_copy_ex(copy->ctx, digest->ctx) != 1) {
+    if (copy == NULL || EVP_MD_CTX_copy_ex(copy->ctx, digest->ctx) != 1) {
         mech_digest_free(copy);
         return material_error(QH_ENOMEM);
     }

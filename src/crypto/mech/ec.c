@@ -1,6 +1,7 @@
 /* ECDSA and EdDSA. */
 #include <openssl/evp.h>
 
+#include "base/number.h"
 #include "crypto/core/der.h"
 #include "crypto/core/library.h"
 #include "crypto/key/material.h"
@@ -34,12 +35,7 @@ enum qh_err mech_ec_context(const struct mech_call *call, EVP_PKEY_CTX **ret_ctx
 /* Keep the leftmost bytes. OpenSSL drops the surplus bits for P-521. */
 static struct bytes truncate_hash(const struct mech_call *call)
 {
-    struct bytes hash = call->data;
-
-    if (hash.size > call->key->size) {
-        hash.size = call->key->size;
-    }
-    return hash;
+    return (struct bytes){call->data.base, number_min(call->data.size, call->key->size)};
 }
 
 static enum qh_err sign_ecdsa(const struct mech_call *call, uint8_t *out, size_t room,
@@ -169,21 +165,5 @@ static enum qh_err verify_eddsa(const struct mech_call *call, struct bytes signa
     return QH_OK;
 }
 
-static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
-{
-    (void)params;
-    (void)data_size;
-    return 2 * key->size;
-}
-
-const struct mech_family mech_ecdsa = {
-    .output_size = output_size,
-    .make = sign_ecdsa,
-    .verify = verify_ecdsa,
-};
-
-const struct mech_family mech_eddsa = {
-    .output_size = output_size,
-    .make = sign_eddsa,
-    .verify = verify_eddsa,
-};
+const struct mech_family mech_ecdsa = {.make = sign_ecdsa, .verify = verify_ecdsa};
+const struct mech_family mech_eddsa = {.make = sign_eddsa, .verify = verify_eddsa};

@@ -109,14 +109,4 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
     return QH_OK;
 }
 
-static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
-{
-    (void)key;
-    (void)params;
-    return kwp_size(data_size);
-}
-
-const struct mech_family mech_kw = {
-    .output_size = output_size,
-    .make = make,
-};
+const struct mech_family mech_kw = {.make = make};

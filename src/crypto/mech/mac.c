@@ -130,15 +130,4 @@ static enum qh_err verify(const struct mech_call *call, struct bytes signature)
     return err;
 }
 
-static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
-{
-    (void)key;
-    (void)data_size;
-    return mech_mac_size(params->type);
-}
-
-const struct mech_family mech_mac = {
-    .output_size = output_size,
-    .make = sign,
-    .verify = verify,
-};
+const struct mech_family mech_mac = {.make = sign, .verify = verify};

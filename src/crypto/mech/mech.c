@@ -7,6 +7,7 @@
 
 /* Some mechanisms only decrypt. */
 #define CRYPTS (CKF_ENCRYPT | CKF_DECRYPT)
+#define BLOCK_SIZE 16u /* of AES */
 
 const struct mech_family *mech_family_of(const struct mech_info *info)
 {
@@ -89,12 +90,14 @@ enum qh_err mech_hash_first(struct mech_call *call, uint8_t room[KEY_HASH_SIZE_M
     return err;
 }
 
-QH_RESULT mech_sign(struct key *key, const struct mech_params *params, struct bytes data,
-                    uint8_t *out, size_t room, size_t *ret_size)
+/* Sign, encrypt or decrypt. */
+static enum qh_err make(struct key *key, const struct mech_params *params, CK_FLAGS flag,
+                        enum key_use use, struct bytes data, uint8_t *out, size_t room,
+                        size_t *ret_size)
 {
     uint8_t hash[KEY_HASH_SIZE_MAX];
     struct mech_call call;
-    enum qh_err err = mech_begin(key, params, CKF_SIGN, KEY_SIGN, data, &call);
+    enum qh_err err = mech_begin(key, params, flag, use, data, &call);
 
     if (err == QH_OK) {
         err = mech_hash_first(&call, hash);
@@ -103,6 +106,12 @@ QH_RESULT mech_sign(struct key *key, const struct mech_params *params, struct by
         return err;
     }
     return mech_family_of(call.info)->make(&call, out, room, ret_size);
+}
+
+QH_RESULT mech_sign(struct key *key, const struct mech_params *params, struct bytes data,
+                    uint8_t *out, size_t room, size_t *ret_size)
+{
+    return make(key, params, CKF_SIGN, KEY_SIGN, data, out, room, ret_size);
 }
 
 QH_RESULT mech_verify(struct key *key, const struct mech_params *params, struct bytes data,
@@ -121,29 +130,16 @@ QH_RESULT mech_verify(struct key *key, const struct mech_params *params, struct 
     return mech_family_of(call.info)->verify(&call, signature);
 }
 
-static enum qh_err crypt(struct key *key, const struct mech_params *params, enum key_use use,
-                         struct bytes data, uint8_t *out, size_t room, size_t *ret_size)
-{
-    CK_FLAGS flag = use == KEY_ENCRYPT ? CKF_ENCRYPT : CKF_DECRYPT;
-    struct mech_call call;
-    enum qh_err err = mech_begin(key, params, flag, use, data, &call);
-
-    if (err != QH_OK) {
-        return err;
-    }
-    return mech_family_of(call.info)->make(&call, out, room, ret_size);
-}
-
 QH_RESULT mech_encrypt(struct key *key, const struct mech_params *params, struct bytes data,
                        uint8_t *out, size_t room, size_t *ret_size)
 {
-    return crypt(key, params, KEY_ENCRYPT, data, out, room, ret_size);
+    return make(key, params, CKF_ENCRYPT, KEY_ENCRYPT, data, out, room, ret_size);
 }
 
 QH_RESULT mech_decrypt(struct key *key, const struct mech_params *params, struct bytes data,
                        uint8_t *out, size_t room, size_t *ret_size)
 {
-    return crypt(key, params, KEY_DECRYPT, data, out, room, ret_size);
+    return make(key, params, CKF_DECRYPT, KEY_DECRYPT, data, out, room, ret_size);
 }
 
 size_t mech_signature_size(const struct key *key, const struct mech_params *params)
@@ -154,17 +150,20 @@ size_t mech_signature_size(const struct key *key, const struct mech_params *para
         !class_fits(key->object_class, KEY_SIGN)) {
         return 0;
     }
-    return mech_family_of(info)->output_size(key, params, 0);
+    if (key->set != NULL) {
+        return key->set->output_size;
+    }
+    if (key->curve != NULL) {
+        return 2 * key->size;
+    }
+    return key->type == CKK_RSA ? key->size : mech_mac_size(params->type);
 }
 
 size_t mech_fixed_signature_size(CK_MECHANISM_TYPE type)
 {
-    const struct mech_params params = {.type = type};
     const struct mech_info *info = mech_find(type);
 
-    return info != NULL && (info->flags & CKF_SIGN) != 0 && mech_family_of(info) == &mech_mac
-               ? mech_mac.output_size(NULL, &params, 0)
-               : 0;
+    return info != NULL && (info->flags & CKF_SIGN) != 0 ? mech_mac_size(type) : 0;
 }
 
 size_t mech_output_size(const struct key *key, const struct mech_params *params, size_t data_size)
@@ -174,7 +173,17 @@ size_t mech_output_size(const struct key *key, const struct mech_params *params,
     if (info == NULL || (info->flags & CRYPTS) == 0 || !mech_takes(info, key->type)) {
         return 0;
     }
-    return mech_family_of(info)->output_size(key, params, data_size);
+    if (info->family == FAMILY_KEY_WRAP) {
+        return kwp_size(data_size);
+    }
+    if (params->type == CKM_AES_GCM || params->type == CKM_AES_CBC_PAD) {
+        /* The block is a tag, or padding. */
+        return data_size + BLOCK_SIZE + (params->own_iv ? MECH_OWN_IV_SIZE : 0);
+    }
+    if (params->type == CKM_AES_CCM) {
+        return data_size + BLOCK_SIZE;
+    }
+    return key->type == CKK_RSA ? key->size : data_size;
 }
 
 /* ---- mechanisms that stand in for others ---- */

@@ -19,8 +19,6 @@ struct mech_call {
 
 /* The functions of a family; NULL if its mechanisms do not have one. @out has @room bytes. */
 struct mech_family {
-    size_t (*output_size)(const struct key *key, const struct mech_params *params,
-                          size_t data_size); /* an upper bound */
     enum qh_err (*make)(const struct mech_call *call, uint8_t *out, size_t room,
                         size_t *ret_size); /* sign, encrypt, decrypt */
     enum qh_err (*verify)(const struct mech_call *call, struct bytes signature);

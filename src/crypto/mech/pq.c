@@ -91,15 +91,15 @@ static enum qh_err write_hashed(const struct mech_call *call, uint8_t room[MESSA
     return QH_OK;
 }
 
-/* Make the context of one operation. *ret_message is the message that OpenSSL signs. */
+/* Make the context of one operation. *ret_message is the message that OpenSSL signs.
+ * Owns: EVP_MD_CTX_free(*ctx), also after a failure. */
 static enum qh_err begin(const struct mech_call *call, uint8_t room[MESSAGE_SIZE_MAX],
-                         struct bytes *ret_message, EVP_MD_CTX **ret_ctx)
+                         struct bytes *ret_message, EVP_MD_CTX **ctx)
 {
     struct bytes context = call->params->context, message = call->data;
     int deterministic = call->params->hedge == CKH_DETERMINISTIC_REQUIRED, encoding = 0;
     OSSL_PARAM params[3];
     size_t count = 0;
-    EVP_MD_CTX *ctx;
     enum qh_err err;
     int status;
 
@@ -121,20 +121,18 @@ static enum qh_err begin(const struct mech_call *call, uint8_t room[MESSAGE_SIZE
         params[count++] = OSSL_PARAM_construct_int(PARAM_DETERMINISTIC, &deterministic);
     }
     params[count] = OSSL_PARAM_construct_end();
-    ctx = EVP_MD_CTX_new();
-    if (ctx == NULL) {
+    *ctx = EVP_MD_CTX_new();
+    if (*ctx == NULL) {
         return material_error(QH_ENOMEM);
     }
-    status = call->use == KEY_SIGN ? EVP_DigestSignInit_ex(ctx, NULL, NULL, library_context(), NULL,
-                                                           call->key->pkey, params)
-                                   : EVP_DigestVerifyInit_ex(ctx, NULL, NULL, library_context(),
+    status = call->use == KEY_SIGN ? EVP_DigestSignInit_ex(*ctx, NULL, NULL, library_context(),
+                                                           NULL, call->key->pkey, params)
+                                   : EVP_DigestVerifyInit_ex(*ctx, NULL, NULL, library_context(),
                                                              NULL, call->key->pkey, params);
     if (status != 1) {
-        EVP_MD_CTX_free(ctx);
         return material_error(QH_ESYSTEM);
     }
     *ret_message = message;
-    *ret_ctx = ctx;
     return QH_OK;
 }
 
@@ -187,15 +185,4 @@ bool mech_takes_context(CK_MECHANISM_TYPE type)
     return info != NULL && (info->flags & CKF_SIGN) != 0 && mech_family_of(info) == &mech_pq;
 }
 
-static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
-{
-    (void)params;
-    (void)data_size;
-    return key->set->output_size;
-}
-
-const struct mech_family mech_pq = {
-    .output_size = output_size,
-    .make = sign,
-    .verify = verify,
-};
+const struct mech_family mech_pq = {.make = sign, .verify = verify};

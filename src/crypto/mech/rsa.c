@@ -103,17 +103,16 @@ static bool is_empty_pkcs1(const struct mech_call *call)
            call->use != KEY_DECRYPT;
 }
 
-static struct mech_call as_raw(const struct mech_call *call, struct mech_params *params,
-                               uint8_t room[MATERIAL_RSA_SIZE_MAX])
+static struct mech_call as_raw(const struct mech_call *call, uint8_t room[MATERIAL_RSA_SIZE_MAX])
 {
+    static const struct mech_params params = {.type = CKM_RSA_X_509};
     struct mech_call raw = *call;
 
-    *params = (struct mech_params){.type = CKM_RSA_X_509};
     memset(room, 0xff, call->key->size);
     room[0] = 0;
     room[1] = 1;
     room[call->key->size - 1] = 0;
-    raw.params = params;
+    raw.params = &params;
     raw.info = mech_find(CKM_RSA_X_509);
     raw.data = (struct bytes){room, call->key->size};
     return raw;
@@ -250,9 +249,7 @@ static enum qh_err open_pkcs1(const struct mech_call *call, bool may_be_empty,
         return err;
     }
     *ret_size = mech_rsa_unpad_or(secret_bytes(room), size, may_be_empty);
-    *ret_room = room;
-    room = NULL;
-    return QH_OK;
+    return scoped_give(QH_OK, &room, ret_room);
 }
 
 enum qh_err mech_rsa_decrypt_or(const struct mech_call *call, struct secret **ret_message)
@@ -331,8 +328,7 @@ static enum qh_err make(const struct mech_call *call, uint8_t *out, size_t room,
     }
     if (is_empty_pkcs1(call)) {
         uint8_t padded[MATERIAL_RSA_SIZE_MAX];
-        struct mech_params params;
-        struct mech_call raw = as_raw(call, &params, padded);
+        struct mech_call raw = as_raw(call, padded);
 
         return make_sized(&raw, out, room, ret_size);
     }
@@ -369,25 +365,13 @@ static enum qh_err verify_sized(const struct mech_call *call, struct bytes signa
 static enum qh_err verify(const struct mech_call *call, struct bytes signature)
 {
     uint8_t padded[MATERIAL_RSA_SIZE_MAX];
-    struct mech_params params;
     struct mech_call raw;
 
     if (!is_empty_pkcs1(call)) {
         return verify_sized(call, signature);
     }
-    raw = as_raw(call, &params, padded);
+    raw = as_raw(call, padded);
     return verify_sized(&raw, signature);
 }
 
-static size_t output_size(const struct key *key, const struct mech_params *params, size_t data_size)
-{
-    (void)params;
-    (void)data_size;
-    return key->size;
-}
-
-const struct mech_family mech_rsa = {
-    .output_size = output_size,
-    .make = make,
-    .verify = verify,
-};
+const struct mech_family mech_rsa = {.make = make, .verify = verify};

@@ -241,7 +241,7 @@ enum qh_err mech_derive_sp800(const struct mech_call *call, size_t size, struct 
     }
     kdf.prf = (struct mech_call){
         .key = call->key, .params = &prf, .info = mech_find(prf.type), .use = KEY_SIGN};
-    kdf.prf_size = mech_mac.output_size(call->key, &prf, 0);
+    kdf.prf_size = mech_mac_size(prf.type);
     kdf.key_bits = 8 * size;
     kdf.segment_bits = 8 * ((size + kdf.prf_size - 1) / kdf.prf_size * kdf.prf_size);
     err = check_pieces(&kdf);

@@ -31,16 +31,12 @@ static size_t round_up(size_t size)
     return (size + BLOCK_SIZE - 1) / BLOCK_SIZE * BLOCK_SIZE;
 }
 
-static bool can_wrap(const struct key *key, const struct mech_info *info)
-{
-    return info != NULL && (info->flags & CKF_WRAP) != 0 && mech_takes(info, key->type);
-}
-
 size_t mech_wrapped_size(const struct key *key, const struct mech_params *params, size_t plain_size)
 {
     const struct mech_info *info = mech_find(params->type);
 
-    if (!can_wrap(key, info) || plain_size > MECH_WRAP_SIZE_MAX) {
+    if (info == NULL || (info->flags & CKF_WRAP) == 0 || !mech_takes(info, key->type) ||
+        plain_size > MECH_WRAP_SIZE_MAX) {
         return 0;
     }
     if ((info->traits & MECH_TAGGED) != 0) {
@@ -90,10 +86,10 @@ static enum qh_err unwrap_bytes(const struct mech_call *call, struct secret **re
     size_t size = 0;
     enum qh_err err = secret_new(call->data.size, &plain);
 
-    if (err != QH_OK) {
-        return err;
+    if (err == QH_OK) {
+        err =
+            mech_family_of(call->info)->make(call, secret_bytes(plain), secret_size(plain), &size);
     }
-    err = mech_family_of(call->info)->make(call, secret_bytes(plain), secret_size(plain), &size);
     QH_ASSERT(err != QH_EROOM);
     if (err != QH_OK) {
         return err;
